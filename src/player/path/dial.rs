@@ -6,8 +6,8 @@ use std::sync::Arc;
 use super::card::{Block, Card, Input};
 use super::{Clock, Path, Run, words};
 use crate::base::Lang;
-use crate::player::panels::Ink;
 use crate::player::stage::{Figure, Gauge, Row, Segment, Span, Texture, WHOLE};
+use crate::player::{answers::PAIR, panels::Ink};
 use crate::scenario::lesson::staging::{Dial, Turned};
 use crate::world::plan::Plan;
 
@@ -90,8 +90,9 @@ fn comparison(dial: &Dial, runs: &[(usize, &Turned)], lang: Lang) -> Figure {
         for (notch, run) in runs {
             let ink = if *notch == dial.start { Ink::Text } else { Ink::Accent };
             let value = dial.notches[*notch].label.get(lang);
-            let label = format!("{} · {value}", reading.label.get(lang));
-            let text = reading.text(run.numbers[i], lang);
+            let label = format!("{} {value}", dial.label.get(lang));
+            let number = reading.text(run.numbers[i], lang);
+            let text = PAIR.with(lang, &[&reading.label.get(lang), &number]);
             let Some(n) = run.numbers[i] else {
                 rows.push(Row { label, gauge: None, text: vec![Span::new(text, Ink::Warn)] });
                 continue;

@@ -40,6 +40,8 @@ struct Outcome {
     without: Vec<Met>,
     /// The index of the mistake that the learner has made.
     mistake: Option<usize>,
+    /// Whether commands from before an earlier check are part of this one.
+    is_repeated: bool,
     /// Where the learner was.
     left_at: Dur,
 }
@@ -60,6 +62,11 @@ pub(crate) fn solution_lines(steps: &[Step], mut now: Dur) -> Vec<String> {
 
 /// Returns a goal's line with its number. `without` is the goal without the learner's actions.
 pub(super) fn goal_line(met: &Met, without: Option<&Met>, lang: Lang) -> String {
+    let line = measured(met, without, lang);
+    if met.ok { line } else { words::NOT_MET.with(lang, &[&line]) }
+}
+
+fn measured(met: &Met, without: Option<&Met>, lang: Lang) -> String {
     let text = met.text.get(lang);
     let Some((measure, n)) = &met.number else {
         let seen = met.seen.get(lang).lines().next().unwrap_or_default();
@@ -168,14 +175,29 @@ impl Path {
             check_all(goals, &w, &book, &[])
         };
         let results = run(attempt.actions);
-        let mut outcome =
-            Outcome { results, without: Vec::new(), mistake: None, left_at: attempt.now };
+        let earlier = self.work.checked.as_ref().map_or(0, Vec::len);
+        let mut outcome = Outcome {
+            results,
+            without: Vec::new(),
+            mistake: None,
+            is_repeated: earlier > 0,
+            left_at: attempt.now,
+        };
         if are_met(&outcome.results) {
             outcome.without = run(&[]);
             self.work.has_passed = true;
         } else {
-            let mut mistakes = self.staging.exercise.mistakes.iter();
-            outcome.mistake = mistakes.position(|m| self.has_made(m, attempt, &outcome.results));
+            // The latest commands explain the result better than those of an earlier try.
+            let latest =
+                Attempt { actions: attempt.actions.get(earlier..).unwrap_or(&[]), ..attempt };
+            let made_in = |attempt| {
+                let mut mistakes = self.staging.exercise.mistakes.iter();
+                mistakes.position(|mistake| self.has_made(mistake, attempt, &outcome.results))
+            };
+            outcome.mistake = made_in(latest).or_else(|| made_in(attempt));
+            if outcome.mistake.is_none() && !attempt.actions.is_empty() {
+                self.work.hints = self.lesson.exercise.hints.len().min(self.work.hints + 1);
+            }
         }
         self.work.checked = Some(attempt.actions.to_vec());
         self.work.outcome = Some(outcome);
@@ -220,8 +242,17 @@ impl Path {
             card.text(task.mistakes[i].why.get(lang), Ink::Voice);
         } else if attempt.actions.is_empty() {
             card.text(words::NOTHING_DONE.get(lang), Ink::Voice);
+        } else if let Some(hint) = self.lesson.exercise.hints[..self.work.hints].last() {
+            card.text(hint.get(lang), Ink::Voice);
         }
-        card.button(Input::Enter, words::TRY_AGAIN.get(lang));
+        if attempt.actions.is_empty() {
+            card.button(Input::Enter, words::CONTINUE.get(lang));
+        } else {
+            card.button(Input::Enter, words::TRY_AGAIN.get(lang));
+        }
+        if outcome.is_repeated {
+            card.aside(words::STILL_COUNT.get(lang));
+        }
         card.button(Input::Exercise, words::START_OVER.get(lang));
     }
 
@@ -241,7 +272,9 @@ impl Path {
             );
         } else {
             card.text(exercise.task.get(lang), Ink::Voice);
-            let other = self.plan.nodes.get(1).unwrap_or(&self.plan.nodes[0]);
+            let nodes = &self.plan.nodes;
+            let sentinel = nodes.iter().find(|node| node.sentinel.is_some());
+            let other = sentinel.or(nodes.get(1)).unwrap_or(&nodes[0]);
             card.aside(&words::HOW_TO_TYPE.with(lang, &[&other.name]));
         }
         let enter = match self.next_help(attempt) {

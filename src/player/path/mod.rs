@@ -133,7 +133,8 @@ pub(crate) fn title(lesson: &Lesson, lang: Lang) -> Phrase {
     } else {
         Phrase::new(short, Ink::Strong)
     };
-    phrase.or(format!("{} · {name}", lesson.order))
+    let bare = lesson.title.get(lang);
+    phrase.or(format!("{} · {name}", lesson.order)).or(format!("{} · {bare}", lesson.order))
 }
 
 fn stops(lesson: &Lesson, staging: &Staging) -> Vec<(Stop, Option<Dur>)> {

@@ -14,7 +14,7 @@ localized! {
     GOAL: "About this lesson", "这一课讲什么";
     PREDICT: "Predict", "先猜一猜";
     RESULT: "Result", "揭晓";
-    KEYS: "Type any key", "输入任意一个键";
+    KEYS: "Try a key name", "试一个键名";
     EXERCISE: "Exercise", "练习";
     SOLUTION: "A solution to type", "参考答案，请照着输入";
     NOT_YET: "Not solved yet", "还没完成";
@@ -35,7 +35,7 @@ localized! {
     TURN: "turn it", "调一格";
     RUN: "run it", "运行";
     FIX: "fix it", "去修复";
-    TRY_AGAIN: "try again", "再试一次";
+    TRY_AGAIN: "add to your commands", "接着操作";
     CHECK: "check", "检查";
     GET_HINT: "get a hint", "看提示";
     GET_SOLUTION: "see the solution", "看答案";
@@ -61,10 +61,13 @@ localized! {
     ACTUAL: "{0} (actual: {1})", "{0}（实际：{1}）";
     WITHOUT: "{0} ({1} without your changes)", "{0}（不做改动时是 {1}）";
     HINT: "Hint {0} of {1}: {2}", "提示 {0}/{1}：{2}";
-    HOW_TO_TYPE: "Type a command. `{0}> PING` sends one to {0}, and `help` lists the others.",
-        "直接输入命令。`{0}> PING` 把命令发给 {0}，`help` 列出其他命令。";
+    HOW_TO_TYPE: "To send a command to {0}, put its name first: `{0}> PING`. See also `help`.",
+        "要把命令发给 {0}，在前面写上它的名字：`{0}> PING`。另见 `help`。";
+    NOT_MET: "Not yet: {0}", "未达成：{0}";
+    STILL_COUNT: "Your commands so far still count, unless you start over.",
+        "除非重新开始，之前输入的命令仍然有效。";
     SCORE_SOLVED: "Correct predictions: {0} of {1}. The exercise is solved.",
-        "预测答对 {0} 题，共 {1} 题。练习已完成。";
+        "{1} 道预测题，答对 {0} 道。练习已完成。";
     SCORE_UNSOLVED: "Correct predictions: {0} of {1}. The exercise is not solved.",
-        "预测答对 {0} 题，共 {1} 题。练习未完成。";
+        "{1} 道预测题，答对 {0} 道。练习未完成。";
 }

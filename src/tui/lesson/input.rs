@@ -40,7 +40,16 @@ impl LessonPlayer {
             }
             return;
         }
+        let is_checked = self.path.stop() == Stop::Exercise && !self.card.has_console;
+        let has_field = self
+            .card
+            .blocks
+            .iter()
+            .any(|block| matches!(block, Block::Field { is_number: false, .. }));
         match (key.code, keys::action(key)) {
+            // The learner may still be typing a command, or trying to move the cursor.
+            (KeyCode::Char(c), _) if is_checked && c.is_alphanumeric() && c != 'q' => {}
+            (KeyCode::Left | KeyCode::Right, _) if has_field => {}
             (KeyCode::Enter, _) => self.enter(),
             (KeyCode::Char(' '), _) if self.is_at_stop() => self.enter(),
             (KeyCode::Esc, _)

@@ -278,6 +278,7 @@ impl LessonPlayer {
         }
         if !stays {
             self.scroll = 0;
+            self.model.note = None;
             self.model.show_picture(true);
             // Outside the exercise, the learner may have left the stop's moment or changed the run.
             if self.path.clock() != before || self.path.stop() != Stop::Exercise {

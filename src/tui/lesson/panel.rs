@@ -247,6 +247,7 @@ fn keys(player: &LessonPlayer) -> Vec<(&'static str, String)> {
             Block::Choices { .. } => keys.insert(1, ("↑ ↓", say(localized("choose", "选择")))),
             Block::Dial { .. } => keys[1] = ("← →", say(localized("turn", "调节"))),
             Block::Field { is_number: false, .. } => {
+                keys.retain(|(key, _)| *key != "←");
                 keys.push(("ctrl-u", say(localized("clear the key", "清空"))));
                 return keys;
             }
