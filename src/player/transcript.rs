@@ -172,7 +172,7 @@ impl<'a> Reader<'a> {
             return;
         };
         if let Some(&(arrived, value)) = self.answers.get(&command) {
-            let text = value.to_string();
+            let text = value.clone().into_resp2().to_string();
             exchange.reply.extend(text.lines().map(|line| line.trim_end_matches('\r').into()));
             // redis: redis-cli prints how long a reply took if it was half a second or more.
             let took = arrived.since(exchange.at).0 / 10_000;

@@ -216,7 +216,7 @@ fn enter_returns_from_an_experiment_to_the_lesson() {
 #[test]
 fn shows_the_slot_of_a_key_as_it_is_typed() {
     let mut l = Learner::built_in("6");
-    l.go_to("Type any key");
+    l.go_to("Try a key name");
     l.send(Msg::Term(Event::Key(KeyEvent::new(KeyCode::Char('u'), KeyModifiers::CONTROL))));
     l.type_in("q{bar}").sees("5061").type_in(" more").sees("5061");
     for _ in 0.." more}".len() {
@@ -228,8 +228,8 @@ fn shows_the_slot_of_a_key_as_it_is_typed() {
 #[test]
 fn the_dial_shows_before_and_after() {
     let mut l = Learner::of(SMALL);
-    l.go_to("Turn the dial").sees("outage · 1000").sees_no("outage · 60000").sees("● n4");
-    l.press(Right).sees("outage · 1000").sees("outage · 60000").sees("no failover").sees("○ n4");
+    l.go_to("Turn the dial").sees("timeout 1000 ").sees_no("timeout 60000 ").sees("● n4");
+    l.press(Right).sees("timeout 1000 ").sees("timeout 60000 ").sees("no failover").sees("○ n4");
     l.press(Right).sees("● 60000").press(Left).sees("● 1000").sees("● n4");
     l.press(Enter).sees("Spot the bug (§1.4)");
 }
@@ -238,7 +238,7 @@ fn the_dial_shows_before_and_after() {
 fn a_script_and_its_fixes_run_on_the_cluster() {
     let mut l = Learner::of(SMALL);
     l.go_to("It promotes n4.").sees("except ConnectionError:").press(Enter).read();
-    l.sees("n4> CLUSTER FAILOVER").sees("It prints: n4 says OK").sees("✗ n4 is a master");
+    l.sees("n4> CLUSTER FAILOVER").sees("It prints: n4 says OK").sees("✗ Not yet: n4 is a master");
     let wrong = l.press(Enter).digit_of("cluster_size");
     l.type_in(&wrong).read().sees("n4> CLUSTER INFO").sees("This only asks.");
     l.press(Enter).sees(&format!("✗ {wrong}")).press(Enter).read().sees("✓ n4 is a master");
@@ -251,7 +251,7 @@ fn the_learner_chooses_the_keys_of_an_exercise() {
     l.type_in("L");
     assert_eq!((l.player.stage, l.player.now()), (Stage::Exercise, Dur::secs(1)));
     l.type_in("mset b x f y\n").sees("CROSSSLOT").press(Enter).read();
-    l.sees("✗ One MSET stores two keys").sees("They are in two slots.");
+    l.sees("✗ Not yet: One MSET stores two keys").sees("They are in two slots.");
     assert_eq!(l.player.stage, Stage::Advice);
     l.press(Enter).sees("enter get a hint").press(Enter).sees("Hint 1 of 1: Use a tag.");
     l.send(Msg::Term(Event::Key(KeyEvent::new(KeyCode::Char('r'), KeyModifiers::CONTROL))));

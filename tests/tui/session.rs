@@ -123,7 +123,7 @@ fn explains_the_first_kill_step_by_step() {
     let mut v = Visitor::new(Lang::En, (80, 24));
     v.sees("Press K to kill a master.").sees("lesson 1").sees("lessons");
     v.wait(3.0).sees_no("×");
-    v.type_in("K").wait(1.0).sees("n1 is down, but no other node knows yet").sees("K start");
+    v.type_in("K").wait(1.0).sees("n1 is down, but nobody suspects it yet").sees("K start");
     v.until("so others suspect it (PFAIL)")
         .until("A majority of the masters agrees")
         .until("Writes succeeded again after");
@@ -227,8 +227,8 @@ fn shows_votes_on_their_way() {
     let screen = v.screen();
     let killed = screen.lines().find(|l| l.contains("n1 stops answering")).expect("the first step");
     let at = killed.split_whitespace().nth(1).expect("its time");
-    assert!(at.starts_with("1.") && screen.contains(&format!("from {at} s")), "{at}:\n{screen}");
-    v.until("refuses writes").sees("0.2x").until("vote?").sees("0.0002x").until("yes");
+    assert!(at.starts_with("1.") && screen.contains(&format!("at +{at}")), "{at}:\n{screen}");
+    v.until("refuses commands").sees("0.2x").until("vote?").sees("0.0002x").until("yes");
     v.until("1 of 2 votes")
         .until("replaced by n4")
         .until("Writes succeeded again")
@@ -357,7 +357,7 @@ fn searches_names_titles_and_numbers_in_both_languages() {
 fn the_palette_runs_actions_panels_and_scenarios() {
     let mut v = Visitor::new(Lang::En, (120, 36));
     v.palette().sees("Commands: type a few letters").type_in("kill n2").press(KeyCode::Enter);
-    v.wait(0.5).sees("n2 is down, but no other node knows yet");
+    v.wait(0.5).sees("n2 is down, but nobody suspects it yet");
     v.palette()
         .type_in("beliefs")
         .press(KeyCode::Enter)

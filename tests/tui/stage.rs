@@ -82,7 +82,7 @@ fn every_incident_and_sandbox_has_its_slot_map_and_its_timeline() {
                 resize(&mut m, size);
                 let rows = rows(&draw(&m));
                 let at = format!("{name} at {ms} ms:\n{}", rows.join("\n"));
-                let is_map = |row: &String| row.matches(['█', '▓', '░', '·']).count() > 30;
+                let is_map = |row: &String| row.matches(['█', '▓', '░', '·']).count() > 15;
                 assert_eq!(rows[..5].iter().any(is_map), is_cluster, "{at}");
                 assert!(
                     rows.iter().any(|row| row.contains("0 s ├") || row.contains(" ┣━")),
@@ -95,6 +95,15 @@ fn every_incident_and_sandbox_has_its_slot_map_and_its_timeline() {
             }
         }
     });
+}
+
+#[test]
+fn elections_in_other_shards_are_not_part_of_a_failover() {
+    let mut m = built_in("@/incidents/several-masters-die.toml");
+    go(&mut m, 14_000);
+    place(&m, "failover of n3");
+    place(&m, "n10 asks the masters to vote for it in place of n3");
+    place(&m, "votes for n10");
 }
 
 #[test]

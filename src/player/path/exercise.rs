@@ -238,6 +238,7 @@ impl Path {
             return;
         }
         card.heading = words::NOT_YET.get(lang).into();
+        card.cue.only_typed = !attempt.actions.is_empty();
         if let Some(i) = outcome.mistake {
             card.text(task.mistakes[i].why.get(lang), Ink::Voice);
         } else if attempt.actions.is_empty() {

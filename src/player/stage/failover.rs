@@ -180,12 +180,21 @@ impl Scene<'_> {
         self.requests().max_by_key(|(_, at)| *at)
     }
 
-    /// Returns when a sentinel or a node of the victim's shard first asked for votes after `from`.
+    /// Returns the requests of sentinels and of the victim's shard. Other shards may be holding
+    /// elections of their own.
+    fn requests_about(&self, victim: usize) -> impl Iterator<Item = (usize, SimTime)> {
+        let shard = self.shard_of(victim);
+        self.requests().filter(move |(node, _)| {
+            self.is_sentinel(*node) || shard.is_some_and(|shard| shard.nodes.contains(node))
+        })
+    }
+
+    pub(super) fn latest_request_about(&self, victim: usize) -> Option<(usize, SimTime)> {
+        self.requests_about(victim).max_by_key(|(_, at)| *at)
+    }
+
     fn first_request(&self, victim: usize, from: SimTime) -> Option<SimTime> {
-        let shard = self.shard_of(victim)?;
-        let is_candidate = |node| self.is_sentinel(node) || shard.nodes.contains(&node);
-        let requests = self.requests().filter(|&(node, at)| is_candidate(node) && at >= from);
-        requests.map(|(_, at)| at).min()
+        self.requests_about(victim).map(|(_, at)| at).filter(|at| *at >= from).min()
     }
 
     fn is_slot_of(&self, slot: u16, node: usize) -> bool {

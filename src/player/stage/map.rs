@@ -93,7 +93,7 @@ impl Scene<'_> {
                 &[&name],
                 Ink::Bad,
             );
-            (Fill::Unserved, label.or(format!("✗ {name}")))
+            (Fill::Unserved, label.or(name))
         } else if let Some(rival) = self.rival(owner, run.first) {
             let forms = [
                 localized("{0}, but {1} claims them too", "归 {0}，{1} 仍自认为主"),

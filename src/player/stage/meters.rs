@@ -134,8 +134,9 @@ impl Scene<'_> {
 
     /// Returns the latest candidate of the failover, and the votes that it has received.
     fn votes(&self) -> Option<(usize, usize)> {
-        let began = self.failover.as_ref()?.began;
-        let (candidate, asked) = self.latest_request().filter(|(_, asked)| *asked >= began)?;
+        let failover = self.failover.as_ref()?;
+        let request = self.latest_request_about(failover.victim);
+        let (candidate, asked) = request.filter(|(_, asked)| *asked >= failover.began)?;
         let mut count = 0;
         for event in self.since(asked).iter().filter(|event| event.host.index() == candidate) {
             match event.fact {

@@ -50,6 +50,8 @@ pub(crate) struct Cue {
     pub figures: Vec<Figure>,
     /// Whether the stage shows only what the learner has asked a node.
     pub blind: bool,
+    /// Whether the transcript leaves out the commands of the lesson itself.
+    pub only_typed: bool,
 }
 
 impl Cue {

@@ -101,7 +101,8 @@ impl Scene<'_> {
     }
 
     fn voting(&self, victim: usize) -> Situation {
-        let candidate = self.latest_request().map_or(victim, |(candidate, _)| candidate);
+        let request = self.latest_request_about(victim);
+        let candidate = request.map_or(victim, |(candidate, _)| candidate);
         Situation::Voting { victim, candidate }
     }
 

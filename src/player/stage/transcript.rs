@@ -15,7 +15,7 @@ const FRESH: Dur = Dur::secs(2);
 impl Scene<'_> {
     pub(super) fn transcript(&self, cue: &Cue) -> Vec<Exchange> {
         let mut all = exchanges(self.timeline, self.lang);
-        all.retain(|exchange| exchange.by_user || !cue.blind);
+        all.retain(|exchange| exchange.by_user || !(cue.blind || cue.only_typed));
         let first = all.len().saturating_sub(MAX_EXCHANGES);
         let mut shown: Vec<Exchange> =
             all[first..].iter().map(|e| exchange(e, self.ago(FRESH))).collect();

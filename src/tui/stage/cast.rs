@@ -14,6 +14,8 @@ const NARROWEST_BOX: u16 = 11;
 const WIDEST_BOX: u16 = 30;
 /// Replicas stand side by side if each gets at least this width.
 const COMFORTABLE_BOX: u16 = 18;
+/// The columns that a node without a box needs to say its state.
+const STATE_COLUMNS: u16 = 20;
 /// Replicas that stand below each other leave this many columns for the link from their master.
 const INDENT: u16 = 3;
 
@@ -118,12 +120,16 @@ impl Cast {
         Some(Cast { area, places, has_lanes: size.lane > 0, left_out })
     }
 
-    /// Lists the names of the nodes. If they do not all fit, shards in trouble come first.
+    /// Lists the nodes without boxes. If they do not all fit, shards in trouble come first.
     fn crowd(stage: &Stage, room: Rect) -> Cast {
         let mut groups: Vec<&Vec<Actor>> = stage.shards.iter().chain([&stage.sentinels]).collect();
-        let wide = stage.actors().map(|actor| columns(&actor.name)).max().unwrap_or(0) + 3;
-        let per_row = usize::from((room.width / wide).max(1));
         let count: usize = groups.iter().map(|group| group.len()).sum();
+        let in_a_row = |wide: u16| usize::from((room.width / wide).max(1));
+        let mut wide = stage.actors().map(|actor| columns(&actor.name)).max().unwrap_or(0) + 3;
+        if count <= in_a_row(wide + STATE_COLUMNS) * usize::from(room.height) {
+            wide += STATE_COLUMNS;
+        }
+        let per_row = in_a_row(wide);
         let mut capacity = per_row * usize::from(room.height);
         if count > capacity {
             let stands_out = |actor: &Actor| actor.lit || actor.sign == '✗';

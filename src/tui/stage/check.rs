@@ -32,7 +32,7 @@ pub(crate) fn missing(m: &Model, screen: &Buffer) -> Vec<String> {
     let everything = rows(1, m.area().bottom());
     for pointer in &m.cue.pointers {
         // On a stage with only this pointer, everything that is lit belongs to it.
-        let cue = Cue { pointers: vec![pointer.clone()], figures: Vec::new(), blind: m.cue.blind };
+        let cue = Cue { pointers: vec![pointer.clone()], blind: m.cue.blind, ..Cue::default() };
         let parts = lit_parts(&scene.stage(&cue), &stage, &layout, screen, &everything);
         if parts.is_empty() || parts.contains(&false) {
             missing.push(pointer.to_string());
