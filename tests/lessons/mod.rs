@@ -90,7 +90,8 @@ fn every_question_has_an_answer_in_the_run() {
 fn lesson_texts_are_narrated_in_the_run() {
     for (name, s) in lessons() {
         let says = &of(&s).says;
-        assert!(says.first().is_some_and(|say| say.at == Dur::ZERO), "{name} begins in silence");
+        // The goal is on screen until the first text is due.
+        assert!(says.first().is_some_and(|say| say.at <= Dur::secs(4)), "{name} begins too late");
         for (i, say) in says.iter().enumerate() {
             // Several texts may share a moment.
             let last = of(&s).saying(say.at).expect("a text");

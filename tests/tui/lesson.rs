@@ -265,7 +265,7 @@ fn the_learner_chooses_the_keys_of_an_exercise() {
 fn a_solved_exercise_shows_its_effect() {
     let mut l = Learner::built_in("20");
     l.type_in("LCONFIG SET min-replicas-to-write 1\nCONFIG SET min-replicas-max-lag 1\n\n\n");
-    l.sees("✓ shop loses at most 250 writes: ").sees("without your changes");
+    l.sees("✓ Lost writes of shop (at most 250): ").sees("without your changes");
     let Change::Number { before, after, .. } = l.player.changes[0] else { panic!("a number") };
     assert!(before > 500 && after <= 250, "{before} {after}");
 }

@@ -82,8 +82,10 @@ fn every_incident_and_sandbox_has_its_slot_map_and_its_timeline() {
                 resize(&mut m, size);
                 let rows = rows(&draw(&m));
                 let at = format!("{name} at {ms} ms:\n{}", rows.join("\n"));
-                let is_map = |row: &String| row.matches(['█', '▓', '░', '·']).count() > 15;
-                assert_eq!(rows[..5].iter().any(is_map), is_cluster, "{at}");
+                let is_map = |pair: &[String]| {
+                    pair[0].trim_end().ends_with("16383") && pair[1].contains(['█', '▓', '░', '·'])
+                };
+                assert_eq!(rows[..5].windows(2).any(is_map), is_cluster, "{at}");
                 assert!(
                     rows.iter().any(|row| row.contains("0 s ├") || row.contains(" ┣━")),
                     "{at}"
