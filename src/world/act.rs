@@ -118,6 +118,7 @@ impl World {
                 if let Some(h) = self.running(node) {
                     let words: Vec<String> = words.iter().map(|w| self.with_ids(w)).collect();
                     let words: Vec<&str> = words.iter().map(String::as_str).collect();
+                    self.leave_blocked_connection(h);
                     self.operate(h, &words);
                 }
             }
@@ -272,7 +273,7 @@ impl World {
     /// Sends a command to a node, as an operator on its machine would.
     pub(super) fn operate(&mut self, host: HostId, words: &[&str]) {
         let known =
-            self.operator_conns.get(&host).copied().filter(|&conn| self.is_usable(host, conn));
+            self.operator_conns.get(&host).copied().filter(|&conn| self.is_open(host, conn));
         let conn = known.unwrap_or_else(|| {
             let (conn, client) = (self.conns.take(), HostId(u32::MAX));
             self.net.open(
@@ -298,13 +299,20 @@ impl World {
         self.input(host, Input::Message { conn, tag, message }, fact);
     }
 
-    /// Whether the operator's connection can take another command. The server may have closed it,
-    /// or a blocking command may still hold it up.
-    fn is_usable(&self, host: HostId, id: ConnId) -> bool {
+    /// Whether an operator's connection is still open. The server may have closed it.
+    fn is_open(&self, host: HostId, id: ConnId) -> bool {
         let conn = self.net.conn(id);
-        let is_open = conn.open(net::SERVER) && conn.hosts == [HostId(u32::MAX), host];
-        let is_unanswered = self.asked.iter().any(|&(asked, on, _)| asked == host && on == id);
-        is_open && !(is_unanswered && self.hosts[host].is_reading(self.now))
+        conn.open(net::SERVER) && conn.hosts == [HostId(u32::MAX), host]
+    }
+
+    /// Gives up the operator's connection if a blocking command holds it up, so that the next
+    /// command opens a new one.
+    fn leave_blocked_connection(&mut self, host: HostId) {
+        let Some(&conn) = self.operator_conns.get(&host) else { return };
+        let is_unanswered = self.asked.iter().any(|&(asked, on, _)| asked == host && on == conn);
+        if is_unanswered && self.hosts[host].is_reading(self.now) {
+            self.operator_conns.remove(&host);
+        }
     }
 
     /// Sends a command of the redis-cli on host `tool`, and records it like an operator's command.
