@@ -85,8 +85,10 @@ impl Lower {
                     "list the lines in order of time",
                 );
             }
-            // Insert the explanation before any actions scheduled for the same time.
-            let place = self.steps.partition_point(|s| s.at < at);
+            // Among the steps of one moment, the texts come first and keep their order.
+            let first = self.steps.partition_point(|s| s.at < at);
+            let is_text = |s: &&Step| s.at == at && matches!(s.action, Action::Say { .. });
+            let place = first + self.steps[first..].iter().take_while(is_text).count();
             let action = Action::Say { text: self.with_translation(&text) };
             self.steps.insert(place, Step { at, action });
             let shown = self.shown(say.get_ref());
