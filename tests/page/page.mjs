@@ -430,6 +430,25 @@ step("on a telephone, in the dark, in Chinese", async () => {
   await page.close();
 });
 
+step("the animation in the README plays a failover", async () => {
+  const page = await browser.newPage();
+  await page.goto(`file://${web}/../images/failover.svg`);
+  await page.evaluate(() => document.documentElement.pauseAnimations());
+  const wordsAt = async (second) => {
+    await page.evaluate((t) => document.documentElement.setCurrentTime(t), second);
+    return page.evaluate(async () => {
+      await new Promise(requestAnimationFrame);
+      const isShown = (group) => getComputedStyle(group).display !== "none";
+      const shown = [...document.querySelectorAll("g")].filter(isShown);
+      return shown.map((group) => group.textContent).join(" ");
+    });
+  };
+  assert.match(await wordsAt(1), /Press K to kill a master/);
+  assert.doesNotMatch(await wordsAt(1), /took over/);
+  assert.match(await wordsAt(25), /n4 took over from n1/);
+  await page.close();
+});
+
 if (book) {
   step("a lesson's page in the book holds it", async () => {
     const page = await browser.newPage();

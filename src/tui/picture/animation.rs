@@ -108,9 +108,11 @@ impl Animation {
             }
         }
         let ms = u64::from(self.frames) * self.frame.0 / 1000;
+        // Without `calcMode`, Chromium ignores an animation whose last key time is not 1.
         format!(
-            "<g display=\"{first}\"><animate attributeName=\"display\" values=\"{values}\" \
-             keyTimes=\"{times}\" dur=\"{ms}ms\" repeatCount=\"indefinite\"/>\n{elements}</g>\n"
+            "<g display=\"{first}\"><animate calcMode=\"discrete\" attributeName=\"display\" \
+             values=\"{values}\" keyTimes=\"{times}\" dur=\"{ms}ms\" repeatCount=\"indefinite\"/>\n\
+             {elements}</g>\n"
         )
     }
 }
