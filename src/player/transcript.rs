@@ -172,7 +172,11 @@ impl<'a> Reader<'a> {
             return;
         };
         if let Some(&(arrived, value)) = self.answers.get(&command) {
-            let text = value.clone().into_resp2().to_string();
+            // redis-cli speaks RESP2, but prints reports such as INFO without quoting them.
+            let text = match value {
+                Value::Verbatim { .. } => value.to_string(),
+                _ => value.clone().into_resp2().to_string(),
+            };
             exchange.reply.extend(text.lines().map(|line| line.trim_end_matches('\r').into()));
             // redis: redis-cli prints how long a reply took if it was half a second or more.
             let took = arrived.since(exchange.at).0 / 10_000;

@@ -262,6 +262,13 @@ fn the_learner_chooses_the_keys_of_an_exercise() {
 }
 
 #[test]
+fn replies_look_as_redis_cli_prints_them() {
+    let mut l = Learner::of(SMALL);
+    l.type_in("LCONFIG GET appendonly\n").sees("1) \"appendonly\"").sees("2) \"no\"");
+    l.type_in("CLUSTER INFO\n").sees("cluster_state:ok").sees_no("\\r\\n");
+}
+
+#[test]
 fn a_solved_exercise_shows_its_effect() {
     let mut l = Learner::built_in("20");
     l.type_in("LCONFIG SET min-replicas-to-write 1\nCONFIG SET min-replicas-max-lag 1\n\n\n");
