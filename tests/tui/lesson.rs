@@ -265,7 +265,7 @@ fn the_learner_chooses_the_keys_of_an_exercise() {
 fn replies_look_as_redis_cli_prints_them() {
     let mut l = Learner::of(SMALL);
     l.type_in("LCONFIG GET appendonly\n").sees("1) \"appendonly\"").sees("2) \"no\"");
-    l.type_in("CLUSTER INFO\n").sees("cluster_state:ok").sees_no("\\r\\n");
+    l.type_in("CLUSTER INFO\n").sees("\n cluster_stats_messages_sent:").sees_no("\\r\\n");
 }
 
 #[test]
