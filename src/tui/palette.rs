@@ -173,7 +173,9 @@ fn keys(m: &Model, lang: Lang, items: &mut Vec<Item>) {
         if for_lessons || b.action == Action::Everything || b.action == Action::NodeByNumber {
             continue;
         }
-        let (key, name, what) = (b.universal_key(), b.help.get(lang), b.group.title().get(lang));
+        let key = b.universal_key();
+        let name = b.help.get(lang);
+        let what = b.group.title().get(lang);
         let also = format!("{} {}", b.help.en, b.footer.map_or("", |(_, name)| name.en));
         items.push(Item::new(&key.name(lang), name, what, &also, Command::Press(key)));
     }

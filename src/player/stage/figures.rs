@@ -80,7 +80,8 @@ impl Scene<'_> {
     /// Shows how a key leads to its slot.
     fn hashing(&self, key: &str) -> Vec<Row> {
         let tag = String::from_utf8_lossy(hash_tag(key.as_bytes()));
-        let parts = key.split_once(&format!("{{{tag}}}")).filter(|_| tag.len() < key.len());
+        let has_tag = tag.len() < key.len();
+        let parts = if has_tag { key.split_once(&format!("{{{tag}}}")) } else { None };
         let shown = match parts {
             Some((before, after)) => vec![
                 Span::new(format!("{before}{{"), Ink::Faint),

@@ -17,7 +17,9 @@ impl LessonPlayer {
         if is_ctrl && key.code == KeyCode::Char('r') && self.path.stop() == Stop::Exercise {
             return self.press(Input::Exercise);
         }
-        if let Some(line) = self.typed_line().filter(|_| key.code == KeyCode::Enter) {
+        if key.code == KeyCode::Enter
+            && let Some(line) = self.typed_line()
+        {
             if line.trim().is_empty() && self.card.has_console {
                 return self.enter();
             }

@@ -59,7 +59,7 @@ impl Model {
 
     /// Returns the current narration, unless it is muted.
     pub fn narration(&self) -> Option<&str> {
-        self.said.as_deref().filter(|_| !self.muted)
+        if self.muted { None } else { self.said.as_deref() }
     }
 
     /// Returns the latest narration, unless it has timed out and a landmark event has happened
