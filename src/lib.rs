@@ -113,6 +113,7 @@
 //! | --- | --- | --- |
 //! | L0 | [`base`] | time, random streams, distributions, typed ids |
 //! | L0 | [`files`] | reading and writing users' files, and escaping text for terminals |
+//! | L0 | `report` | reports and errors for people: width, colour, tables and plurals |
 //! | L1 | [`slot`] | hash slots of keys, and sets of slots |
 //! | L1 | [`resp`] | RESP values, quoting, and the output format of redis-cli |
 //! | L1 | [`params`] | the directives of redis.conf |
@@ -173,6 +174,9 @@ pub mod production;
 #[cfg(feature = "engine")]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 pub mod redis;
+#[cfg(feature = "engine")]
+#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
+mod report;
 #[cfg(feature = "engine")]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 pub mod resp;

@@ -1,6 +1,9 @@
 //! Supported languages and localised strings.
+//!
+//! Reports, help and errors are written with [`tr!`], in the thread's current language. Screens can
+//! switch their language at any time, so they keep [`Localized`] strings.
 
-use std::fmt::Display;
+use std::fmt::{self, Display};
 
 #[doc(hidden)]
 pub use crate::deprecated::base::lang::*;
@@ -13,8 +16,46 @@ pub enum Lang {
     Zh,
 }
 
+#[allow(clippy::disallowed_types)] // Only messages for people depend on it, never a run.
+mod current {
+    use std::cell::Cell;
+
+    thread_local! {
+        pub static LANG: Cell<super::Lang> = const { Cell::new(super::Lang::En) };
+    }
+}
+
+/// Like `format!`, with an English and a Chinese text. [`Lang::current`] selects one.
+macro_rules! tr {
+    ($en:literal, $zh:literal $(, $($argument:tt)*)?) => {
+        match $crate::base::Lang::current() {
+            $crate::base::Lang::En => ::std::fmt::format(format_args!($en $(, $($argument)*)?)),
+            $crate::base::Lang::Zh => ::std::fmt::format(format_args!($zh $(, $($argument)*)?)),
+        }
+    };
+}
+pub(crate) use tr;
+
 impl Lang {
     pub const ALL: [Lang; 2] = [Lang::En, Lang::Zh];
+
+    /// Returns the language of this thread's messages. It is English until it is changed.
+    pub(crate) fn current() -> Lang {
+        current::LANG.get()
+    }
+
+    pub(crate) fn make_current(self) {
+        current::LANG.set(self);
+    }
+
+    /// Calls `work` with this language as the current one. JSON, CSV and stored files are made in
+    /// English, because programs read them.
+    pub(crate) fn scope<T>(self, work: impl FnOnce() -> T) -> T {
+        let before = current::LANG.replace(self);
+        let result = work();
+        before.make_current();
+        result
+    }
 
     /// Returns the name that `--lang` and scenario files use.
     pub fn name(self) -> &'static str {
@@ -77,11 +118,21 @@ impl Localized {
     }
 }
 
-/// Joins names for an English sentence: `a, b and c`.
+/// Writes the string in the current language.
+impl Display for Localized {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(self.get(Lang::current()))
+    }
+}
+
+/// Joins names for a sentence in the current language: `a, b and c`, `a、b 和 c`.
 pub(crate) fn listed(names: &[impl AsRef<str>]) -> String {
     let names: Vec<&str> = names.iter().map(AsRef::as_ref).collect();
     match names.split_last() {
-        Some((last, others)) if !others.is_empty() => format!("{} and {last}", others.join(", ")),
+        Some((last, others)) if !others.is_empty() => {
+            let others = others.join(&tr!(", ", "、"));
+            localized("{0} and {1}", "{0} 和 {1}").with(Lang::current(), &[&others, last])
+        }
         _ => names.concat(),
     }
 }

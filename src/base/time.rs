@@ -44,18 +44,25 @@ impl Dur {
         Dur(self.0.saturating_sub(o.0))
     }
 
-    /// Formats the duration to about three digits: `85 us`, `1.2 ms`, `340 ms`, `2.44 s`,
-    /// `3 min 20 s`.
+    /// Rounds the duration to three digits, and writes it with its unit: `85 µs`, `1.25 ms`,
+    /// `340 ms`, `19.4 s`, `3 min 20 s`. A whole number, such as `15 s`, has no decimals.
     pub(crate) fn rounded(self) -> String {
-        let us = self.0;
-        match us {
-            0..100_000_000 if us.is_multiple_of(1_000_000) => format!("{} s", us / 1_000_000),
-            0..1_000 => format!("{us} us"),
-            1_000..10_000 => format!("{}.{} ms", us / 1000, us % 1000 / 100),
-            10_000..1_000_000 => format!("{} ms", us / 1000),
-            1_000_000..10_000_000 => format!("{}.{:02} s", us / 1_000_000, us % 1_000_000 / 10_000),
-            10_000_000..100_000_000 => format!("{}.{} s", us / 1_000_000, us % 1_000_000 / 100_000),
-            _ => format!("{} min {} s", us / 60_000_000, us / 1_000_000 % 60),
+        let step = 10u64.pow(self.0.checked_ilog10().unwrap_or(0).saturating_sub(2).min(6));
+        let us = self.0.saturating_add(step / 2) / step * step;
+        let (unit, name) = match us {
+            0 => return "0 s".into(),
+            1..1_000 => (1, "µs"),
+            1_000..1_000_000 => (1_000, "ms"),
+            1_000_000..100_000_000 => (1_000_000, "s"),
+            _ if us.is_multiple_of(60_000_000) => (60_000_000, "min"),
+            _ => return format!("{} min {} s", us / 60_000_000, us / 1_000_000 % 60),
+        };
+        let whole = us / unit;
+        match whole {
+            _ if self.0.is_multiple_of(unit) || name == "min" => format!("{whole} {name}"),
+            0..10 => format!("{whole}.{:02} {name}", us % unit / (unit / 100)),
+            10..100 => format!("{whole}.{} {name}", us % unit / (unit / 10)),
+            _ => format!("{whole} {name}"),
         }
     }
 

@@ -116,9 +116,9 @@ impl FromStr for Seeds {
 
 pub fn run(args: &HuntArgs) -> ExitCode {
     if args.checks {
-        return finish("hunt", output::print(list).map(|()| ExitCode::SUCCESS));
+        return finish(output::print(list).map(|()| ExitCode::SUCCESS));
     }
-    finish("hunt", try_run(args))
+    finish(try_run(args))
 }
 
 fn list(out: &mut output::Out) -> io::Result<()> {
@@ -167,7 +167,7 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
     let file = args.file.as_deref().ok_or("no scenario given")?;
     let source = scenario::source(file).map_err(|d| d.to_string())?;
     let base = scenario::read(&source).map_err(|d| d.to_string())?;
-    super::note_ignored("hunt", &base);
+    super::note_ignored(&base);
     let mut search = Search::new(&base, options)?;
     if let Some(n) = args.threads {
         set_threads(n);

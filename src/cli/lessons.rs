@@ -65,7 +65,7 @@ pub(super) fn language(lang: Option<Lang>) -> Lang {
 }
 
 pub fn run(args: &LessonsArgs) -> ExitCode {
-    finish("lessons", try_run(args))
+    finish(try_run(args))
 }
 
 /// A lesson and its file.

@@ -9,9 +9,11 @@ use std::{path::Path, process::ExitCode};
 
 use clap::error::{ContextKind, ContextValue};
 use clap::{ArgMatches, Args, CommandFactory as _, FromArgMatches as _, Parser};
-use indicatif::{HumanCount, ProgressBar, ProgressStyle};
+use indicatif::{ProgressBar, ProgressStyle};
 
+use crate::base::tr;
 use crate::files::{acts, decode, printable, read_limited, read_text, shell_quote};
+use crate::report::{Detail, grouped};
 use crate::scenario::{Scenario, lesson::Lang, library};
 use crate::text::{MAX_TEXT_BYTES, check_limits};
 use crate::trace::MODEL;
@@ -30,6 +32,7 @@ pub mod ingest;
 pub mod lab;
 pub mod lessons;
 pub mod limits;
+mod overrides;
 pub mod play;
 pub mod run;
 pub mod serve;
@@ -103,6 +106,24 @@ struct GlobalOptions {
     /// Colours: okabe-ito, brightness (greys) or plain (none)
     #[arg(long, value_name = "NAME", global = true, display_order = 900, value_parser = play::palette)]
     palette: Option<Palette>,
+    /// Print all details
+    #[arg(short, long, global = true, display_order = 900)]
+    verbose: bool,
+    /// Print only the answer
+    #[arg(short, long, global = true, display_order = 900, conflicts_with = "verbose")]
+    quiet: bool,
+}
+
+impl GlobalOptions {
+    fn detail(&self) -> Detail {
+        if self.verbose {
+            Detail::Full
+        } else if self.quiet {
+            Detail::Answer
+        } else {
+            Detail::Normal
+        }
+    }
 }
 
 /// Output format of a result.
@@ -118,8 +139,10 @@ pub fn main() -> ExitCode {
         return serve::shim::run(name);
     }
     let found = arguments();
+    let global = GlobalOptions::from_arg_matches(&found).unwrap_or_else(|e| exit(&e));
+    lessons::language(global.lang).make_current();
+    output::prefer(output::Preferences { detail: global.detail(), palette: global.palette });
     let Some((name, options)) = found.subcommand() else {
-        let global = GlobalOptions::from_arg_matches(&found).unwrap_or_else(|e| exit(&e));
         return play::open(global.lang, global.palette);
     };
     let mut all = subcommands().into_iter().flat_map(|(_, group)| group);
@@ -213,9 +236,9 @@ fn exit(message: &clap::Error) -> ! {
 
 /// Returns the exit code of a command. If the command failed, prints the error to stderr and
 /// returns 2.
-fn finish(command: &str, result: Result<ExitCode, String>) -> ExitCode {
+fn finish(result: Result<ExitCode, String>) -> ExitCode {
     result.unwrap_or_else(|e| {
-        complain!("slotscope {command}: {}", e.trim_end());
+        output::error(e);
         ExitCode::from(2)
     })
 }
@@ -235,9 +258,9 @@ fn read_paste(path: &Path) -> Result<String, String> {
 }
 
 /// Prints the scenario's notes about directives without effect to stderr.
-fn note_ignored(command: &str, scenario: &Scenario) {
+fn note_ignored(scenario: &Scenario) {
     for note in scenario.ignored_directives() {
-        complain!("slotscope {command}: {note}");
+        output::note(note);
     }
 }
 
@@ -246,7 +269,10 @@ fn progress(total: u64, unit: &str) -> ProgressBar {
     if !io::stderr().is_terminal() {
         return ProgressBar::hidden();
     }
-    let template = format!("{{wide_bar}} {{pos}}/{{len}} {unit}, {{per_sec}}, {{eta}} left");
+    let template = tr!(
+        "{{wide_bar}} {{human_pos}}/{{human_len}} {unit}, {{per_sec:.0}}, {{eta}} left",
+        "{{wide_bar}} {{human_pos}}/{{human_len}} {unit}，{{per_sec:.0}}，还需 {{eta}}"
+    );
     ProgressBar::new(total)
         .with_style(ProgressStyle::with_template(&template).expect("a valid template"))
 }
@@ -275,7 +301,7 @@ impl Job {
 
 /// Formats the progress of interrupted work, such as `1,101 of 6,000`.
 fn part(done: u64, all: u64) -> String {
-    format!("{} of {}", HumanCount(done), HumanCount(all))
+    tr!("{} of {}", "{}/{}", grouped(done), grouped(all))
 }
 
 /// Returns a flag that Ctrl-C or SIGTERM sets. Once it is set, another Ctrl-C ends the program.

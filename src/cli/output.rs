@@ -4,11 +4,18 @@
 
 use std::borrow::Cow;
 use std::io::{self, IsTerminal, StdoutLock, Write};
+use std::sync::OnceLock;
 
 use serde::Serialize;
 
+use crate::base::tr;
 use crate::files::{acts, printable};
 use crate::redis::rules::Version;
+use crate::report::{DEFAULT_WIDTH, Detail, Report, Screen, Severity, Styles, notice};
+use crate::tui::theme::Palette;
+
+/// Reports are not fitted to fewer columns than this.
+const NARROWEST: usize = 40;
 
 /// Writes a line to stderr and ignores errors.
 macro_rules! complain {
@@ -18,17 +25,92 @@ macro_rules! complain {
     }};
 }
 
+/// The options that apply to the output of every command.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Preferences {
+    pub detail: Detail,
+    pub palette: Option<Palette>,
+}
+
+static PREFERENCES: OnceLock<Preferences> = OnceLock::new();
+
+/// Applies the options to all later output.
+pub(super) fn prefer(preferences: Preferences) {
+    PREFERENCES.get_or_init(|| preferences);
+}
+
+fn preferences() -> Preferences {
+    PREFERENCES.get().copied().unwrap_or_default()
+}
+
+/// Returns an empty report with the detail that `-v` or `-q` asked for.
+pub(super) fn report() -> Report {
+    Report::new(preferences().detail)
+}
+
+/// Prints a report to standard output.
+///
+/// # Errors
+/// Same as [`print`].
+pub(super) fn show(report: &Report) -> Result<(), String> {
+    let text = report.render(screen(&io::stdout()));
+    // The report has escaped its text, and escaping it again would spoil its colours.
+    Out::new(|text| Cow::Borrowed(text)).print(|out| out.write_all(text.as_bytes()))
+}
+
+/// Prints an error to standard error. Commands return theirs to [`finish`](super::finish).
+pub(super) fn error(message: impl AsRef<str>) {
+    tell(Severity::Error, message.as_ref());
+}
+
+/// Prints a warning to standard error.
+pub(super) fn warn(message: impl AsRef<str>) {
+    tell(Severity::Warning, message.as_ref());
+}
+
+/// Prints a note to standard error.
+pub(super) fn note(message: impl AsRef<str>) {
+    tell(Severity::Note, message.as_ref());
+}
+
+fn tell(severity: Severity, message: &str) {
+    let text = notice(severity, message, screen(&io::stderr()));
+    // There is nowhere left to report a failure.
+    let _ = io::stderr().write_all(text.as_bytes());
+}
+
+/// Returns the width and styles of an output stream. `COLUMNS` overrides the width.
+fn screen(stream: &impl IsTerminal) -> Screen {
+    let var = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
+    let mut width = var("COLUMNS").and_then(|columns| columns.parse().ok());
+    if width.is_none() && stream.is_terminal() {
+        width = crossterm::terminal::size().ok().map(|(columns, _)| usize::from(columns));
+    }
+    let width = width.filter(|width| *width > 0).unwrap_or(DEFAULT_WIDTH).max(NARROWEST);
+    let is_dumb = var("TERM").is_some_and(|term| term == "dumb");
+    if !stream.is_terminal() || is_dumb || var("NO_COLOR").is_some() {
+        return Screen { width, styles: Styles::None };
+    }
+    let named = || super::play::palette(&var("SLOTSCOPE_PALETTE")?).ok();
+    let styles = match preferences().palette.or_else(named).unwrap_or_default() {
+        Palette::OkabeIto => Styles::Colours,
+        Palette::Brightness => Styles::Brightness,
+        Palette::Plain => Styles::None,
+    };
+    Screen { width, styles }
+}
+
 /// Parses a version argument. If the release is too new to be modelled, warns and falls back to an
 /// older release's rules.
 pub(super) fn read_version(name: &str) -> Result<Version, String> {
     let version = Version::read(name)?;
-    if let Some(note) = version.substitute_note() {
-        complain!("{note}");
+    if let Some(substitute) = version.substitute_note() {
+        note(substitute);
     }
     Ok(version)
 }
 
-/// Prints text to standard output.
+/// Prints text for programs, such as CSV or a scenario, to standard output.
 ///
 /// # Errors
 /// If the write fails, for example because the disk is full. A closed pipe is not an error.
@@ -76,7 +158,9 @@ impl Out {
     fn print(mut self, write: impl FnOnce(&mut Out) -> io::Result<()>) -> Result<(), String> {
         let written = write(&mut self).and_then(|()| self.flush());
         match self.failed.take().map_or(written, Err) {
-            Err(e) if e.kind() != io::ErrorKind::BrokenPipe => Err(format!("standard output: {e}")),
+            Err(e) if e.kind() != io::ErrorKind::BrokenPipe => {
+                Err(tr!("standard output: {e}", "标准输出：{e}"))
+            }
             _ => Ok(()),
         }
     }

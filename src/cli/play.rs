@@ -65,7 +65,7 @@ pub fn run(args: &PlayArgs) -> ExitCode {
         (Some(file), _) => load(file).and_then(|s| play(args, file, &s)),
         (None, port) => watch(args, port.unwrap_or_default()),
     };
-    finish("play", played.map(|()| ExitCode::SUCCESS))
+    finish(played.map(|()| ExitCode::SUCCESS))
 }
 
 /// Opens the home screen, which lists the lessons and scenarios. Without a terminal, prints
@@ -79,7 +79,7 @@ pub fn open(lang: Option<Lang>, palette: Option<Palette>) -> ExitCode {
         let library = library(lang, theme);
         show(library.home()?, library, lang)
     });
-    finish("play", opened.map(|()| ExitCode::SUCCESS))
+    finish(opened.map(|()| ExitCode::SUCCESS))
 }
 
 /// Returns the library of built-in scenarios, along with the user's lesson progress.

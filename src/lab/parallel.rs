@@ -5,6 +5,8 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Mutex, PoisonError};
 use std::{num::NonZeroUsize, thread};
 
+use crate::base::Lang;
+
 static THREADS: AtomicUsize = AtomicUsize::new(0);
 
 /// Sets the number of worker threads. Zero means one per core.
@@ -93,8 +95,11 @@ pub(crate) fn par_while(max_threads: usize, count: usize, f: &(dyn Fn(usize) -> 
         0 => thread::available_parallelism().map_or(1, NonZeroUsize::get),
         n => n,
     };
+    let lang = Lang::current();
     thread::scope(|scope| {
-        (1..threads.min(max_threads).min(count)).for_each(|_| drop(scope.spawn(work)));
+        for _ in 1..threads.min(max_threads).min(count) {
+            scope.spawn(|| lang.scope(work));
+        }
         work();
     });
 }

@@ -1,7 +1,7 @@
 //! Formats and parses times, and describes events.
 
 use crate::base::{Dur, Lang, Localized, localized};
-use crate::scenario::lesson::text::is_wide;
+pub(crate) use crate::report::wrap::padded;
 use crate::trace::{Event, Fact, HostId, Level, Names, text::headline_in};
 use crate::world::timeline::Timeline;
 
@@ -18,7 +18,7 @@ pub fn seconds(us: i64, decimals: usize) -> String {
     }
 }
 
-/// Formats a duration to about three significant digits: `85 us`, `1.2 ms`, `340 ms`, `2.44 s`,
+/// Formats a duration to about three significant digits: `85 µs`, `1.25 ms`, `340 ms`, `2.44 s`,
 /// `3 min 20 s`.
 pub fn about(d: Dur) -> String {
     d.rounded()
@@ -31,12 +31,6 @@ pub fn moment(since: Dur) -> String {
         0 => (tenths / 10).to_string(),
         part => format!("{}.{part}", tenths / 10),
     }
-}
-
-/// Pads text to a display width of `columns`. Chinese characters are two columns wide.
-pub(crate) fn padded(text: &str, columns: usize) -> String {
-    let width: usize = text.chars().map(|c| 1 + usize::from(is_wide(c))).sum();
-    format!("{text}{}", " ".repeat(columns.saturating_sub(width)))
 }
 
 /// Formats a speed: `1x`, `0.05x`, `2,000x`.
@@ -127,8 +121,10 @@ mod tests {
         assert_eq!(seconds(5_683_440, 3), "+5.683");
         assert_eq!(seconds(-7_019_549, 6), "-7.019549");
         assert_eq!(seconds(12_000_000, 0), "+12");
-        assert_eq!(about(Dur(85)), "85 us");
-        assert_eq!(about(Dur(1_250)), "1.2 ms");
+        assert_eq!(about(Dur(85)), "85 µs");
+        assert_eq!(about(Dur(1_250)), "1.25 ms");
+        assert_eq!(about(Dur(999_600)), "1.00 s");
+        assert_eq!(about(Dur(19_381_000)), "19.4 s");
         assert_eq!(about(Dur(2_440_356)), "2.44 s");
         assert_eq!(about(Dur::secs(200)), "3 min 20 s");
         assert_eq!(about(Dur::secs(3)), "3 s");

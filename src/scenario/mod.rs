@@ -173,6 +173,17 @@ pub fn load(path: &Path) -> Result<Scenario, Box<Diagnostics>> {
     Ok(scenario)
 }
 
+/// Like [`load`], with `settings` applied.
+pub(crate) fn load_with(path: &Path, settings: &[vary::Setting]) -> Result<Scenario, String> {
+    if settings.is_empty() {
+        return load(path).map_err(|errors| errors.to_string());
+    }
+    let (source, notes) = read_source(path).map_err(|errors| errors.to_string())?;
+    let mut scenario = vary::vary(&source.name, &source.text, &source.dir, settings)?;
+    scenario.notes.extend(notes);
+    Ok(scenario)
+}
+
 /// Parses a scenario file returned by [`source`], and reads the files it refers to.
 ///
 /// # Errors

@@ -38,10 +38,12 @@ impl Output {
     }
 }
 
-/// Returns a command that runs the program with these arguments, without input and colours.
+/// Returns a command that runs the program with these arguments, in English, and without input
+/// and colours. Its screen is so wide that no sentence is wrapped.
 pub fn program<A: AsRef<OsStr>>(args: impl IntoIterator<Item = A>) -> Command {
     let mut command = Command::new(PROGRAM);
-    command.args(args).env("NO_COLOR", "1").stdin(Stdio::null());
+    command.args(args).stdin(Stdio::null());
+    command.env("NO_COLOR", "1").env("LC_ALL", "C.UTF-8").env("COLUMNS", "1000");
     command
 }
 

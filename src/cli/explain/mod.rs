@@ -57,7 +57,7 @@ pub struct ExplainArgs {
 const BAR: u64 = 40;
 
 pub fn run(args: &ExplainArgs) -> ExitCode {
-    finish("explain", try_run(args))
+    finish(try_run(args))
 }
 
 fn try_run(args: &ExplainArgs) -> Result<ExitCode, String> {

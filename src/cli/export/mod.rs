@@ -52,14 +52,14 @@ pub struct ExportArgs {
 }
 
 pub fn run(args: &ExportArgs) -> ExitCode {
-    finish("export", export(args).map(|()| ExitCode::SUCCESS))
+    finish(export(args).map(|()| ExitCode::SUCCESS))
 }
 
 fn export(args: &ExportArgs) -> Result<(), String> {
     // The file may be a pipe, which can be read only once.
     let source = scenario::source(&args.file).map_err(|e| e.to_string())?;
     let s = scenario::read(&source).map_err(|e| e.to_string())?;
-    super::note_ignored("export", &s);
+    super::note_ignored(&s);
     let seed = args.seed.unwrap_or(s.seed);
     args.picture.draw(&s, seed, args.lang)?;
     if let Some(path) = &args.html {

@@ -97,7 +97,7 @@ pub(super) struct PictureArgs {
 pub fn run(args: &ShotArgs) -> ExitCode {
     let drawn = load(&args.file)
         .and_then(|s| args.picture.draw(&s, args.seed.unwrap_or(s.seed), args.lang));
-    finish("shot", drawn.map(|()| ExitCode::SUCCESS))
+    finish(drawn.map(|()| ExitCode::SUCCESS))
 }
 
 impl PictureArgs {

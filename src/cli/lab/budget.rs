@@ -50,7 +50,7 @@ pub struct BudgetArgs {
 }
 
 pub fn run(args: &BudgetArgs) -> ExitCode {
-    finish("lab budget", try_run(args))
+    finish(try_run(args))
 }
 
 fn try_run(args: &BudgetArgs) -> Result<ExitCode, String> {
@@ -60,7 +60,7 @@ fn try_run(args: &BudgetArgs) -> Result<ExitCode, String> {
         source.text = varied_text(&source.name, &source.text, &[setting])?;
     }
     let judge = Detector::of(&source)?;
-    crate::cli::note_ignored("lab budget", &scenario::read(&source).map_err(|d| d.to_string())?);
+    crate::cli::note_ignored(&scenario::read(&source).map_err(|d| d.to_string())?);
     let all = args.trials * args.timeouts.len() as u64;
     let job = Job::new(all, "trials");
     let trials = crate::lab::budget::Trials { count: args.trials, first_seed: args.seed };

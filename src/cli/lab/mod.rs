@@ -65,8 +65,8 @@ pub fn run(args: &LabArgs) -> ExitCode {
         Some(LabCommand::Budget(args)) => budget::run(args),
         Some(LabCommand::Versions(args)) => versions::run(args),
         Some(LabCommand::NoReturn(args)) => no_return::run(args),
-        Some(LabCommand::Merge(args)) => finish("lab merge", experiment::merge(args)),
-        None => finish("lab", try_run(args)),
+        Some(LabCommand::Merge(args)) => finish(experiment::merge(args)),
+        None => finish(try_run(args)),
     }
 }
 

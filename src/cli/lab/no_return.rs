@@ -57,13 +57,13 @@ struct Report<'a> {
 }
 
 pub fn run(args: &NoReturnArgs) -> ExitCode {
-    finish("lab no-return", try_run(args))
+    finish(try_run(args))
 }
 
 fn try_run(args: &NoReturnArgs) -> Result<ExitCode, String> {
     let scenario = scenario::load(&args.file).map_err(|d| d.to_string())?;
     let length = run_length(&scenario::source(&args.file).map_err(|d| d.to_string())?.text);
-    crate::cli::note_ignored("lab no-return", &scenario);
+    crate::cli::note_ignored(&scenario);
     args.svg.as_deref().map_or(Ok(()), check_writable)?;
     let seed = args.seed.unwrap_or(scenario.seed);
     let (futures, moments) = (args.futures, args.moments);

@@ -51,7 +51,7 @@ enum Printed {
 }
 
 pub fn run(args: &VersionsArgs) -> ExitCode {
-    finish("lab versions", try_run(args))
+    finish(try_run(args))
 }
 
 /// A version, its results, and the rules that explain how they differ from the previous row.
@@ -90,7 +90,7 @@ const NOTICEABLE: f64 = 0.03;
 fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
     let s = scenario::load(&args.file).map_err(|d| d.to_string())?;
     let length = run_length(&scenario::source(&args.file).map_err(|d| d.to_string())?.text);
-    crate::cli::note_ignored("lab versions", &s);
+    crate::cli::note_ignored(&s);
     let mut subjects: Vec<(Option<usize>, Scenario)> = Vec::new();
     for &n in &args.killed {
         let wrong =

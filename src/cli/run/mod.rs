@@ -55,7 +55,7 @@ pub fn run(args: &RunArgs) -> ExitCode {
             return ExitCode::from(2);
         }
     };
-    finish("run", try_run(args, &scenario))
+    finish(try_run(args, &scenario))
 }
 
 fn try_run(args: &RunArgs, scenario: &Scenario) -> Result<ExitCode, String> {

@@ -24,7 +24,7 @@ pub struct InstallShimsArgs {
 }
 
 pub fn run(args: &InstallShimsArgs) -> ExitCode {
-    finish("install-shims", install(&args.dir).map(|()| ExitCode::SUCCESS))
+    finish(install(&args.dir).map(|()| ExitCode::SUCCESS))
 }
 
 pub(super) fn install(dir: &Path) -> Result<(), String> {

@@ -78,7 +78,7 @@ pub struct ServeArgs {
 }
 
 pub fn run(args: &ServeArgs) -> ExitCode {
-    finish("serve", serve(args).map(|()| ExitCode::SUCCESS))
+    finish(serve(args).map(|()| ExitCode::SUCCESS))
 }
 
 fn serve(args: &ServeArgs) -> Result<(), String> {

@@ -80,13 +80,13 @@ fn read_ports(text: &str) -> Result<RangeInclusive<u16>, String> {
 }
 
 pub fn run(args: &VerifyArgs) -> ExitCode {
-    finish("verify", try_run(args))
+    finish(try_run(args))
 }
 
 fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
     let source = scenario::source(&args.file).map_err(|d| d.to_string())?;
     let s = scenario::load(&args.file).map_err(|d| d.to_string())?;
-    super::note_ignored("verify", &s);
+    super::note_ignored(&s);
     if args.compare.is_some() {
         let repeat = recording::Repeat {
             trials: args.simulated,

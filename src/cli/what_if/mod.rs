@@ -79,7 +79,7 @@ const NODE_TIMEOUT_MS: u64 = 15_000;
 const MOST_MOVES: usize = 200;
 
 pub fn run(args: &WhatIfArgs) -> ExitCode {
-    finish("what-if", try_run(args))
+    finish(try_run(args))
 }
 
 fn try_run(args: &WhatIfArgs) -> Result<ExitCode, String> {

@@ -74,8 +74,7 @@ pub fn reading_time(text: &str) -> Dur {
 
 /// Returns whether a character is two columns wide, like Chinese characters and punctuation.
 pub fn is_wide(c: char) -> bool {
-    matches!(c, '\u{2e80}'..='\u{a4cf}' | '\u{ac00}'..='\u{d7a3}' | '\u{f900}'..='\u{faff}'
-        | '\u{fe30}'..='\u{fe6f}' | '\u{ff00}'..='\u{ff60}' | '\u{ffe0}'..='\u{ffe6}')
+    crate::report::wrap::is_wide(c)
 }
 
 #[cfg(test)]

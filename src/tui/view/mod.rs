@@ -36,6 +36,7 @@ use super::theme::{Ink, Theme};
 use super::words::{self, Localized, localized};
 use super::{panel::Panel, stage, text::seconds};
 use crate::files::acts;
+use crate::report::wrap::padded;
 use crate::world::probe::view::{HealthLevel, Observer};
 
 /// Draws the whole screen.
@@ -490,24 +491,9 @@ fn popup(t: Theme, frame: &mut Frame<'_>, area: Rect, size: (u16, u16), name: &s
     inside
 }
 
-/// Pads text with spaces to a width of `columns`.
-fn padded(text: &str, columns: usize) -> String {
-    format!("{text}{}", " ".repeat(columns.saturating_sub(Span::raw(text).width())))
-}
-
 /// Breaks text into lines of at most `width` columns. A longer word gets its own line.
 pub fn wrap(text: &str, width: usize) -> Vec<String> {
-    let mut lines = vec![String::new()];
-    for word in text.split_whitespace() {
-        let last = lines.last_mut().expect("there is a line");
-        let used = self::width(last);
-        if used > 0 && used + 1 + self::width(word) > width {
-            lines.push(word.to_string());
-        } else {
-            last.extend([if used > 0 { " " } else { "" }, word]);
-        }
-    }
-    lines
+    wrap_any(&text.split_whitespace().collect::<Vec<_>>().join(" "), width)
 }
 
 /// Truncates text to at most `cells` columns, ending it with an ellipsis if anything was cut.

@@ -1,0 +1,43 @@
+//! `--set` and `--version`, which every command that runs a scenario accepts.
+
+use std::path::Path;
+
+use super::output;
+use crate::base::tr;
+use crate::redis::rules::Version;
+use crate::scenario::{self, Scenario, vary::Setting};
+
+#[derive(clap::Args, Clone, Debug, Default)]
+pub(super) struct Overrides {
+    #[arg(long, value_name = "KEY=VALUE", help = tr!(
+        "Change a setting of the scenario, such as cluster-node-timeout=5s. Can be repeated",
+        "修改场景中的一项设置，例如 cluster-node-timeout=5s。可重复使用"
+    ))]
+    pub set: Vec<Setting>,
+    #[arg(long, value_name = "VERSION", value_parser = output::read_version, help = tr!(
+        "Redis or Valkey version to simulate, such as valkey-9.1 [default: the scenario's]",
+        "要模拟的 Redis 或 Valkey 版本，例如 valkey-9.1 [默认：场景中的版本]"
+    ))]
+    pub version: Option<Version>,
+}
+
+impl Overrides {
+    /// Returns both options as settings.
+    pub fn settings(&self) -> Vec<Setting> {
+        let mut settings = self.set.clone();
+        if let Some(version) = self.version {
+            settings.push(Setting { key: "version".into(), value: version.to_string() });
+        }
+        settings
+    }
+
+    /// Loads a file or a built-in scenario, and applies the options.
+    pub fn load(&self, file: &Path) -> Result<Scenario, String> {
+        let mut scenario = scenario::load_with(file, &self.settings())?;
+        if let Some(version) = self.version {
+            // Also nodes that have a version of their own.
+            std::sync::Arc::make_mut(&mut scenario.plan).follow(version);
+        }
+        Ok(scenario)
+    }
+}

@@ -1,0 +1,220 @@
+//! Tables that fit the screen.
+//!
+//! A table that is too wide first wraps its titles and its text. If that is not enough, the columns
+//! that are left over form another table below, which repeats the first column.
+
+use super::wrap::{self, width};
+use super::{INDENT, Screen, Tone};
+use crate::files::printable;
+
+const GAP: &str = "  ";
+/// Text is not wrapped to fewer columns than this.
+const NARROWEST_TEXT: usize = 24;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Column {
+    title: String,
+    is_right_aligned: bool,
+}
+
+impl Column {
+    /// A column of text. Its cells may be wrapped.
+    pub fn left(title: impl Into<String>) -> Column {
+        Column { title: title.into(), is_right_aligned: false }
+    }
+
+    /// A column of numbers or times. Its cells are never wrapped.
+    pub fn right(title: impl Into<String>) -> Column {
+        Column { title: title.into(), is_right_aligned: true }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Cell {
+    text: String,
+    tone: Tone,
+}
+
+impl Cell {
+    pub fn new(tone: Tone, text: impl AsRef<str>) -> Cell {
+        Cell { text: printable(text.as_ref()).replace(['\n', '\t'], " "), tone }
+    }
+}
+
+impl<T: AsRef<str>> From<T> for Cell {
+    fn from(text: T) -> Cell {
+        Cell::new(Tone::Plain, text)
+    }
+}
+
+/// Rows of cells. If no column has a title, there is no header.
+#[derive(Clone, Debug)]
+pub(crate) struct Table {
+    columns: Vec<Column>,
+    header: Vec<Cell>,
+    rows: Vec<Vec<Cell>>,
+}
+
+/// A column's place in the table, and the room that it gets and needs.
+#[derive(Clone, Copy)]
+struct Fit {
+    index: usize,
+    room: usize,
+    least: usize,
+}
+
+impl Table {
+    pub fn new(columns: impl IntoIterator<Item = Column>) -> Table {
+        let columns: Vec<Column> = columns.into_iter().collect();
+        let header = columns.iter().map(|column| Cell::new(Tone::Dim, &column.title)).collect();
+        Table { columns, header, rows: Vec::new() }
+    }
+
+    /// Adds a row. Missing cells are empty.
+    pub fn row(&mut self, cells: impl IntoIterator<Item = impl Into<Cell>>) {
+        let mut row: Vec<Cell> = cells.into_iter().map(Into::into).collect();
+        debug_assert!(row.len() <= self.columns.len(), "more cells than columns");
+        row.resize(self.columns.len(), Cell::default());
+        self.rows.push(row);
+    }
+
+    /// Returns no lines if there are no rows.
+    pub(super) fn lines(&self, screen: Screen) -> Vec<String> {
+        let mut lines = Vec::new();
+        if self.rows.is_empty() {
+            return lines;
+        }
+        for mut part in self.parts(screen.width) {
+            shrink(&mut part, screen.width);
+            if !lines.is_empty() {
+                lines.push(String::new());
+            }
+            if self.header.iter().any(|title| !title.text.is_empty()) {
+                lines.extend(self.row_lines(&self.header, &part, true, screen));
+            }
+            for row in &self.rows {
+                lines.extend(self.row_lines(row, &part, false, screen));
+            }
+        }
+        lines
+    }
+
+    /// Splits the columns into groups that can be fitted to `room`. Empty columns are left out.
+    fn parts(&self, room: usize) -> Vec<Vec<Fit>> {
+        let all = (0..self.columns.len()).map(|index| self.measure(index));
+        let mut parts: Vec<Vec<Fit>> = Vec::new();
+        let mut part: Vec<Fit> = Vec::new();
+        for fit in all.filter(|fit| fit.room > 0) {
+            let needed = total(part.iter().chain([&fit]).map(|fit| fit.least));
+            if needed > room && part.len() > 1 {
+                let first = part[0];
+                parts.push(std::mem::replace(&mut part, vec![first]));
+            }
+            part.push(fit);
+        }
+        parts.push(part);
+        parts
+    }
+
+    fn measure(&self, index: usize) -> Fit {
+        let title = &self.header[index].text;
+        let widest = self.rows.iter().map(|row| width(&row[index].text)).max().unwrap_or(0);
+        let column = &self.columns[index];
+        let least = if column.is_right_aligned { widest } else { widest.min(NARROWEST_TEXT) };
+        let room = widest.max(width(title));
+        // A title takes about two lines at most.
+        let least_for_title = wrap::widest_word(title).max(width(title).div_ceil(2));
+        Fit { index, room, least: least.max(least_for_title) }
+    }
+
+    fn row_lines(&self, row: &[Cell], part: &[Fit], is_header: bool, on: Screen) -> Vec<String> {
+        let mut cells: Vec<Vec<String>> =
+            part.iter().map(|fit| wrap::cell(&row[fit.index].text, fit.room)).collect();
+        let height = cells.iter().map(Vec::len).max().unwrap_or(0);
+        for cell in &mut cells {
+            let missing = height - cell.len();
+            cell.resize(height, String::new());
+            // Titles stand on their column.
+            if is_header {
+                cell.rotate_right(missing);
+            }
+        }
+        let mut lines = Vec::new();
+        for y in 0..height {
+            let mut texts = Vec::new();
+            for (fit, cell) in part.iter().zip(&cells) {
+                let text = on.paint(row[fit.index].tone, &cell[y]);
+                let padding = " ".repeat(fit.room.saturating_sub(width(&cell[y])));
+                let is_right_aligned = self.columns[fit.index].is_right_aligned;
+                texts.push(if is_right_aligned { padding + &text } else { text + &padding });
+            }
+            lines.push(format!("{INDENT}{}", texts.join(GAP)).trim_end().to_string());
+        }
+        lines
+    }
+}
+
+/// Returns the width of a table whose columns have these widths.
+fn total(columns: impl Iterator<Item = usize>) -> usize {
+    let with_gaps: usize = columns.map(|room| room + GAP.len()).sum();
+    (INDENT.len() + with_gaps).saturating_sub(GAP.len())
+}
+
+/// Takes room from the columns that can spare the most, until the table fits.
+fn shrink(part: &mut [Fit], room: usize) {
+    for fit in part.iter_mut() {
+        fit.room = fit.room.min(room).max(fit.least);
+    }
+    while total(part.iter().map(|fit| fit.room)) > room {
+        match part.iter_mut().max_by_key(|fit| fit.room - fit.least) {
+            Some(fit) if fit.room > fit.least => fit.room -= 1,
+            _ => return,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::report::Styles;
+
+    fn lines(table: &Table, width: usize) -> Vec<String> {
+        table.lines(Screen { width, styles: Styles::None })
+    }
+
+    #[test]
+    fn aligns_wide_characters() {
+        let mut table = Table::new([Column::left("客户端"), Column::right("lost writes")]);
+        table.row(["app", "1,144"]);
+        assert_eq!(lines(&table, 80), ["  客户端  lost writes", "  app           1,144"]);
+    }
+
+    #[test]
+    fn wraps_text_under_itself() {
+        let mut table = Table::new([Column::right(""), Column::left("")]);
+        table.row(["23.4 s", "n2 marks n1 FAIL, and all masters refuse writes"]);
+        let expected = ["  23.4 s  n2 marks n1 FAIL, and all", "          masters refuse writes"];
+        assert_eq!(lines(&table, 36), expected);
+    }
+
+    #[test]
+    fn continues_below_when_the_columns_do_not_fit() {
+        let titles = ["client", "lost writes", "acknowledged"];
+        let mut table = Table::new(titles.map(Column::right));
+        table.row(["app", "0", "5,320"]);
+        let expected = [
+            "  client  lost writes",
+            "     app            0",
+            "",
+            "  client  acknowledged",
+            "     app         5,320",
+        ];
+        assert_eq!(lines(&table, 24), expected);
+        let expected = [
+            "            lost",
+            "  client  writes  acknowledged",
+            "     app       0         5,320",
+        ];
+        assert_eq!(lines(&table, 30), expected);
+    }
+}
