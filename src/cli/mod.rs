@@ -32,9 +32,11 @@ pub mod ingest;
 pub mod lab;
 pub mod lessons;
 pub mod limits;
+mod new;
 mod overrides;
 pub mod play;
 pub mod run;
+mod scenarios;
 pub mod serve;
 pub mod slot;
 mod typed;
@@ -51,6 +53,12 @@ fn subcommands() -> [(&'static str, Vec<Subcommand>); 5] {
         Subcommand::new("explain", explain::run),
         Subcommand::new("export", export::run),
     ];
+    let experiment = vec![
+        Subcommand::new("new", new::run),
+        Subcommand::new("scenarios", scenarios::run),
+        Subcommand::new("lab", lab::run),
+        Subcommand::new("hunt", hunt::run),
+    ];
     let your_cluster = vec![
         Subcommand::new("what-if", what_if::run),
         Subcommand::new("ingest", ingest::run),
@@ -66,7 +74,7 @@ fn subcommands() -> [(&'static str, Vec<Subcommand>); 5] {
     ];
     [
         ("Watch", watch),
-        ("Experiment", vec![Subcommand::new("lab", lab::run), Subcommand::new("hunt", hunt::run)]),
+        ("Experiment", experiment),
         ("Your cluster", your_cluster),
         ("Real clients", vec![Subcommand::new("serve", serve::run)]),
         (EARLIER_NAMES, earlier),
@@ -169,7 +177,7 @@ pub fn command() -> clap::Command {
         for Subcommand { name, define, .. } in subcommands {
             let subcommand = define(clap::Command::new(name)).hide(hidden);
             if let Some(about) = subcommand.get_about().filter(|_| !hidden) {
-                list += &format!("  {literal}{name:<8}{literal:#}  {}\n", about.ansi());
+                list += &format!("  {literal}{name:<9}{literal:#}  {}\n", about.ansi());
             }
             program = program.subcommand(subcommand);
         }

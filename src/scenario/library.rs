@@ -3,6 +3,7 @@
 use std::path::{Component, Path};
 
 use super::Scenario;
+use crate::base::{Localized, localized};
 
 macro_rules! files {
     ($($folder:literal: $($file:literal)*;)*) => {
@@ -69,9 +70,75 @@ const FILES: &[(&str, &str)] = files! {
         "26379.conf" "26380.conf" "26381.conf";
 };
 
-/// Returns the paths of the built-in scenarios, for [`super::load`].
+/// The scenarios for comparisons with real servers and recordings. They are in no menu.
+#[cfg(feature = "lab")]
+const COMPARISONS: &[(&str, &str)] = files! {
+    "verify":
+        "cluster-cut.toml" "cluster-force.toml" "cluster-kill.toml" "cluster-kill-return.toml"
+        "cluster-majority-lost.toml" "cluster-pause.toml" "cluster-pause-return.toml"
+        "cluster-shutdown.toml" "cluster-two-replicas.toml" "sentinel-failover.toml"
+        "sentinel-five.toml" "sentinel-kill.toml" "sentinel-pause.toml"
+        "sentinel-pause-return.toml" "sentinel-shutdown.toml";
+    "oracle":
+        "R1cut.toml" "R1full.toml" "R1handshake.toml" "R1lag.toml" "S1.toml" "S2.toml" "S3.toml"
+        "S4.toml" "S5.toml" "S6.toml" "S7.toml" "S8.toml" "S9.toml" "S10.toml" "S11.toml" "T1.toml"
+        "T2.toml" "T3.toml" "T4.toml" "T5.toml" "T6.toml" "T7.toml" "T8.toml" "T9.toml" "T10.toml";
+};
+#[cfg(not(feature = "lab"))]
+const COMPARISONS: &[(&str, &str)] = &[];
+
+/// Further names of scenarios. They take precedence over the names of files.
+const ALIASES: [(&str, &str); 2] =
+    [("failover", "cluster/chapter-cluster"), ("sentinel-failover", "sentinel/chapter-sentinel")];
+
+/// The folders, with what their scenarios are about.
+pub(crate) const FOLDERS: [(&str, Localized); 11] = [
+    ("cluster", localized("Failovers, partitions and restarts", "故障转移、网络分区和重启")),
+    ("sentinel", localized("Failovers with sentinels", "由哨兵完成的故障转移")),
+    ("replication", localized("A master and its replicas", "一个主节点和它的从节点")),
+    (
+        "operations",
+        localized("Growing, resharding, upgrades and backups", "扩容、重新分片、升级和备份"),
+    ),
+    ("incidents", localized("Typical outages, and what would have helped", "典型事故及其对策")),
+    ("lessons", localized("The runs of the lessons", "课程中的运行")),
+    ("debates", localized("What maintainers argue about", "维护者之间有争议的问题")),
+    ("regressions", localized("Defects of Redis and Valkey", "Redis 和 Valkey 的缺陷")),
+    ("hunt", localized("Starting points for `hunt`", "`hunt` 的起点")),
+    ("verify", localized("Short runs to repeat on real servers", "可在真实服务器上重复的简短运行")),
+    (
+        "oracle",
+        localized("The deployments of recordings of real servers", "真实服务器的记录所用的部署"),
+    ),
+];
+
+/// Returns the paths of the built-in scenarios in menus, for [`super::load`].
 pub fn paths() -> impl Iterator<Item = String> {
-    FILES.iter().filter(|(path, _)| path.ends_with(".toml")).map(|(path, _)| format!("@/{path}"))
+    paths_of(FILES)
+}
+
+/// Like [`paths`], with the scenarios for comparisons.
+pub(crate) fn all_paths() -> impl Iterator<Item = String> {
+    paths().chain(paths_of(COMPARISONS))
+}
+
+fn paths_of(files: &'static [(&str, &str)]) -> impl Iterator<Item = String> {
+    files.iter().filter(|(path, _)| path.ends_with(".toml")).map(|(path, _)| format!("@/{path}"))
+}
+
+/// Returns the shortest name of each scenario in a folder.
+pub(crate) fn names_in(folder: &str) -> Vec<String> {
+    let mut names = Vec::new();
+    for path in all_paths() {
+        let whole = inside(&path);
+        let Some((its_folder, stem)) = whole.split_once('/') else { continue };
+        if its_folder == folder {
+            let is_folder = FOLDERS.iter().any(|(name, _)| *name == stem);
+            let is_enough = !is_folder && find(stem).as_ref() == Some(&path);
+            names.push(String::from(if is_enough { stem } else { whole }));
+        }
+    }
+    names
 }
 
 /// Returns whether the path starts with `@/`, the prefix of built-in scenarios.
@@ -79,13 +146,14 @@ pub fn has(path: &str) -> bool {
     path.starts_with("@/")
 }
 
-/// Resolves `name` to a built-in scenario's path. Accepts the path without `@/`, the file stem or a
-/// lesson number.
+/// Resolves `name` to a built-in scenario's path. Accepts the path without `@/`, the file stem, an
+/// alias or a lesson number.
 pub fn find(name: &str) -> Option<String> {
     let number: Option<u32> =
         name.parse().ok().filter(|_| name.bytes().all(|b| b.is_ascii_digit()));
     let name = name.strip_suffix(".toml").unwrap_or(name);
-    paths().find(|path| {
+    let name = ALIASES.iter().find(|(alias, _)| *alias == name).map_or(name, |(_, path)| path);
+    all_paths().find(|path| {
         let inside = inside(path);
         let file = inside.rsplit('/').next().unwrap_or(inside);
         let order = inside.strip_prefix("lessons/").and_then(|f| f.split('-').next()?.parse().ok());
@@ -97,7 +165,8 @@ pub fn find(name: &str) -> Option<String> {
 pub(crate) fn nearest(name: &str) -> Option<String> {
     let file =
         |path: &str| path.rsplit('/').next().unwrap_or(path).trim_end_matches(".toml").to_string();
-    let names: Vec<String> = paths().map(|path| file(&path)).collect();
+    let mut names: Vec<String> = all_paths().map(|path| file(&path)).collect();
+    names.extend(ALIASES.map(|(alias, _)| alias.to_string()));
     crate::params::nearest(&file(name), names.iter().map(String::as_str)).map(str::to_string)
 }
 
@@ -140,7 +209,7 @@ pub(super) fn text(path: &Path) -> Option<&'static str> {
         .components()
         .map(|c| if let Component::Normal(part) = c { part.to_str() } else { None });
     let wanted = parts.collect::<Option<Vec<&str>>>()?.join("/");
-    FILES.iter().find(|(path, _)| *path == wanted).map(|(_, text)| *text)
+    FILES.iter().chain(COMPARISONS).find(|(path, _)| *path == wanted).map(|(_, text)| *text)
 }
 
 #[cfg(test)]
@@ -164,20 +233,17 @@ mod tests {
     fn the_program_contains_all_scenario_files() {
         let mut found = Vec::new();
         files_below(&Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios"), "", &mut found);
-        // Scenarios that compare against real servers are always loaded from disk, and shell
-        // scripts are not scenarios.
-        found.retain(|path| {
-            !path.starts_with("oracle/") && !path.starts_with("verify/") && !path.ends_with(".sh")
-        });
+        found.retain(|path| !path.ends_with(".sh"));
         found.sort();
-        let mut have: Vec<String> = FILES.iter().map(|(path, _)| path.to_string()).collect();
+        let mut have: Vec<String> =
+            FILES.iter().chain(COMPARISONS).map(|(path, _)| path.to_string()).collect();
         have.sort();
-        assert_eq!(have, found, "the list FILES of src/scenario/library.rs");
+        assert_eq!(have, found, "the lists of src/scenario/library.rs");
     }
 
     #[test]
     fn all_built_in_scenarios_load() {
-        for path in paths() {
+        for path in all_paths() {
             let scenario = super::super::load(Path::new(&path));
             assert!(scenario.is_ok_and(|s| !s.title.is_empty()), "{path}");
         }
@@ -207,6 +273,9 @@ mod tests {
         let path = Some("@/cluster/chapter-cluster.toml".to_string());
         assert_eq!(find("chapter-cluster"), path);
         assert_eq!(find("cluster/chapter-cluster.toml"), path);
+        assert_eq!(find("failover"), path);
+        assert_eq!(find("sentinel-failover"), find("chapter-sentinel"));
+        assert_eq!(find("S1"), Some("@/oracle/S1.toml".to_string()));
         assert_eq!(find("chapter"), None);
         assert_eq!(find("20"), Some("@/lessons/20-lost-writes.toml".to_string()));
         assert_eq!(find("1"), find("01-one-node"));

@@ -37,6 +37,7 @@
 
 mod amend;
 mod diagnostics;
+pub(crate) mod draft;
 pub mod lesson;
 pub mod library;
 mod lookalikes;

@@ -151,7 +151,7 @@ fn put_if(out: &mut String, needed: bool, key: &str, value: impl std::fmt::Displ
 }
 
 /// Formats a TOML string.
-fn quoted(text: &str) -> String {
+pub(super) fn quoted(text: &str) -> String {
     let mut out = String::from('"');
     for c in text.chars() {
         match c {
@@ -174,7 +174,7 @@ fn told(plan: &Plan, text: &str) -> String {
     }
 }
 
-fn list(words: &[String]) -> String {
+pub(super) fn list(words: &[String]) -> String {
     format!("[{}]", words.iter().map(|w| quoted(w)).collect::<Vec<_>>().join(", "))
 }
 
@@ -186,7 +186,7 @@ fn words(words: &[String]) -> String {
     }
 }
 
-fn time(d: Dur) -> String {
+pub(super) fn time(d: Dur) -> String {
     quoted(&d.to_string())
 }
 

@@ -1,0 +1,186 @@
+//! `slotscope new`: writes a first scenario.
+
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use clap::builder::RangedU64ValueParser;
+
+use super::{finish, output};
+use crate::base::{Dur, tr};
+use crate::files::{shell_quote, write_new, write_whole};
+use crate::redis::rules::Version;
+use crate::report::{Report, Tone, counted, with_help};
+use crate::scenario::MAX_NODES;
+use crate::scenario::draft::{Draft, Sentinels};
+
+const MAX_SENTINELS: usize = 99;
+const LONGEST_TIMEOUT: Dur = Dur::secs(3600);
+
+#[derive(clap::Args, Debug)]
+#[command(about = tr!(
+    "Write a scenario for your own deployment",
+    "为你自己的部署生成一个场景"
+))]
+pub(super) struct NewArgs {
+    #[arg(value_name = "FILE", help = tr!(
+        "The file to write, such as mine.toml [default: print the scenario]",
+        "要写入的文件，例如 mine.toml [默认：打印场景]"
+    ))]
+    out: Option<PathBuf>,
+    #[arg(long, value_name = "N", value_parser = between(1, MAX_NODES),
+        conflicts_with_all = ["sentinel", "sentinels", "quorum"], help = tr!(
+        "Number of masters of the cluster [default: 3]",
+        "集群的主节点数 [默认：3]"
+    ))]
+    masters: Option<usize>,
+    #[arg(long, value_name = "N", value_parser = between(0, MAX_NODES - 1), help = tr!(
+        "Number of replicas per master [default: 1, with sentinels 2]",
+        "每个主节点的从节点数 [默认：1，有哨兵时为 2]"
+    ))]
+    replicas: Option<usize>,
+    #[arg(long, help = tr!(
+        "One master with replicas and sentinels, instead of a cluster",
+        "不用集群，而用一个主节点加从节点和哨兵"
+    ))]
+    sentinel: bool,
+    #[arg(long, value_name = "N", value_parser = between(1, MAX_SENTINELS), help = tr!(
+        "Number of sentinels. Implies --sentinel [default: 3]",
+        "哨兵数，隐含 --sentinel [默认：3]"
+    ))]
+    sentinels: Option<usize>,
+    #[arg(long, value_name = "N", value_parser = between(1, MAX_SENTINELS), help = tr!(
+        "The sentinels' quorum. Implies --sentinel [default: a majority]",
+        "哨兵的 quorum，隐含 --sentinel [默认：过半数]"
+    ))]
+    quorum: Option<usize>,
+    #[arg(long, value_name = "N", value_parser = between(1, MAX_NODES), help = tr!(
+        "Spread the nodes over this many hosts, named h1, h2, ...",
+        "把节点分散到这么多台主机上，主机名为 h1、h2……"
+    ))]
+    hosts: Option<usize>,
+    #[arg(long, value_name = "N", value_parser = between(1, 26), help = tr!(
+        "Spread the nodes over this many zones, named a, b, ...",
+        "把节点分散到这么多个可用区，可用区名为 a、b……"
+    ))]
+    zones: Option<usize>,
+    #[arg(long, value_name = "TIME", value_parser = read_timeout, help = tr!(
+        "cluster-node-timeout or down-after-milliseconds, such as 5s [default: 15s, with \
+         sentinels 30s]",
+        "cluster-node-timeout 或 down-after-milliseconds，例如 5s [默认：15s，有哨兵时为 30s]"
+    ))]
+    timeout: Option<Dur>,
+    #[arg(long, value_name = "N", value_parser = between(1, 1000), help = tr!(
+        "Make the client WAIT for this many replicas after each write",
+        "让客户端每次写入后用 WAIT 等待这么多个从节点确认"
+    ))]
+    wait: Option<usize>,
+    #[arg(long, value_name = "VERSION", value_parser = output::read_version, help = tr!(
+        "Redis or Valkey version to simulate, such as valkey-9.1 [default: redis-7.0]",
+        "要模拟的 Redis 或 Valkey 版本，例如 valkey-9.1 [默认：redis-7.0]"
+    ))]
+    version: Option<Version>,
+    #[arg(long, requires = "out", help = tr!(
+        "Replace FILE if it exists",
+        "FILE 已存在时将其覆盖"
+    ))]
+    force: bool,
+}
+
+fn between(least: usize, most: usize) -> RangedU64ValueParser<usize> {
+    RangedU64ValueParser::new().range(least as u64..=most as u64)
+}
+
+/// Parses a duration, or a number of milliseconds.
+fn read_timeout(text: &str) -> Result<Dur, String> {
+    let timeout = match text.parse::<u32>() {
+        Ok(ms) => Dur::ms(ms.into()),
+        Err(_) => Dur::parse(text)?,
+    };
+    if timeout < Dur::ms(1) || timeout > LONGEST_TIMEOUT {
+        return Err(tr!("it must be between 1ms and 1h", "必须在 1ms 到 1h 之间"));
+    }
+    Ok(timeout)
+}
+
+pub(super) fn run(args: &NewArgs) -> ExitCode {
+    finish(write(args).map(|()| ExitCode::SUCCESS))
+}
+
+fn write(args: &NewArgs) -> Result<(), String> {
+    let mut draft = from_options(args)?;
+    if let Some(version) = args.version {
+        draft.version = version;
+    }
+    if let Some(timeout) = args.timeout {
+        draft.set_timeout(timeout);
+    }
+    draft.wait = args.wait;
+    if let Some(wait) = args.wait
+        && wait > draft.replicas
+    {
+        let replicas = counted(draft.replicas, "replica", "个从节点");
+        return Err(tr!(
+            "--wait {wait} would never be confirmed, because each master has {replicas}",
+            "--wait {wait} 永远得不到确认，因为每个主节点只有 {replicas}"
+        ));
+    }
+    let Some(path) = args.out.as_deref().filter(|path| *path != Path::new("-")) else {
+        let text = draft.text("new")?;
+        return output::print(|out| out.write_all(text.as_bytes()));
+    };
+    let name = path.display().to_string();
+    let text = draft.text(&name)?;
+    if args.force {
+        write_whole(path, text.as_bytes())?;
+    } else if !write_new(path, text.as_bytes())? {
+        return Err(with_help(
+            tr!("{name} already exists", "{name} 已存在"),
+            tr!(
+                "choose another name, or replace it with --force",
+                "换一个文件名，或用 --force 覆盖"
+            ),
+        ));
+    }
+    output::show(&report(&draft, &name))
+}
+
+fn from_options(args: &NewArgs) -> Result<Draft, String> {
+    let mut draft = Draft::default();
+    if args.sentinel || args.sentinels.is_some() || args.quorum.is_some() {
+        let mut sentinels = Sentinels::new(args.sentinels.unwrap_or(3));
+        if let Some(quorum) = args.quorum {
+            sentinels.monitor.quorum = quorum as i64;
+        }
+        draft.sentinels = Some(sentinels);
+        draft.replicas = args.replicas.unwrap_or(2);
+    } else {
+        draft.masters = Some(args.masters.unwrap_or(3));
+        draft.replicas = args.replicas.unwrap_or(1);
+    }
+    draft.check_size()?;
+    let hosts: Vec<String> = (1..=args.hosts.unwrap_or(0)).map(|n| format!("h{n}")).collect();
+    let zones: Vec<String> = ('a'..='z').take(args.zones.unwrap_or(0)).map(String::from).collect();
+    draft.spread(&hosts, &zones);
+    Ok(draft)
+}
+
+fn report(draft: &Draft, name: &str) -> Report {
+    let mut report = output::report();
+    let summary = draft.summary();
+    let version = draft.version;
+    report.answer(
+        Tone::Good,
+        tr!("Wrote {name}: {summary} ({version}).", "已写入 {name}：{summary}（{version}）。"),
+    );
+    report.text(tr!(
+        "In this scenario, a client writes and the master n1 is killed.",
+        "在这个场景中，一个客户端持续写入，主节点 n1 被杀死。"
+    ));
+    report.blank();
+    report.text(tr!("Run it once, or many times:", "运行一次，或运行多次："));
+    let file = shell_quote(name);
+    report.command(format!("slotscope run {file}"));
+    report.command(format!("slotscope lab {file}"));
+    report
+}
