@@ -25,7 +25,8 @@ mod world;
 mod differential;
 mod recordings;
 
-// The repository: earlier releases, conventions and generated pages.
+// The repository: earlier releases, conventions and the book.
+mod book;
 mod released;
 mod tidy;
 

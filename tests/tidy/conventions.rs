@@ -1,6 +1,6 @@
 //! Rules for all files: module docs, width of comments, `unsafe`, scenarios, links.
 
-use super::{files_ending, no_mistakes, read, root};
+use super::{book_pages, files_ending, no_mistakes, read, root};
 
 #[test]
 fn every_module_file_has_a_header() {
@@ -145,9 +145,8 @@ fn links(text: &str) -> Vec<String> {
 
 #[test]
 fn links_between_pages_are_valid() {
-    let pages = files_ending("book/src", ".md").into_iter().chain(["README.md".to_string()]);
     let mut mistakes = Vec::new();
-    for path in pages {
+    for path in book_pages() {
         let folder = root().join(&path).parent().expect("a file has a folder").to_path_buf();
         for target in links(&read(&path)) {
             if !folder.join(&target).exists() {

@@ -10,7 +10,6 @@ mod ledger;
 mod library;
 mod outputs;
 mod pages;
-mod questions;
 mod shape;
 mod source;
 mod translations;
@@ -19,12 +18,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Returns the folder of the package.
-fn root() -> &'static Path {
+pub fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
 /// Reads a file, given by its path from the package root.
-fn read(path: &str) -> String {
+pub fn read(path: &str) -> String {
     fs::read_to_string(root().join(path)).unwrap_or_else(|e| panic!("{path}: {e}"))
 }
 
@@ -52,6 +51,13 @@ fn files_ending(below: &str, ending: &str) -> Vec<String> {
     files(below).into_iter().filter(|f| f.ends_with(ending)).collect()
 }
 
+/// Returns the README and all pages of the book.
+pub fn book_pages() -> Vec<String> {
+    let mut pages = files_ending("book/src", ".md");
+    pages.push("README.md".to_string());
+    pages
+}
+
 /// Compares a generated page with its current text, or writes it if `SLOTSCOPE_BLESS=1`.
 fn page(path: &str, text: &str) {
     let full = root().join(path);
@@ -75,6 +81,6 @@ fn page(path: &str, text: &str) {
 }
 
 /// Panics with the rule and all violations.
-fn no_mistakes(rule: &str, mistakes: &[String]) {
+pub fn no_mistakes(rule: &str, mistakes: &[String]) {
     assert!(mistakes.is_empty(), "{rule}\n  {}", mistakes.join("\n  "));
 }
