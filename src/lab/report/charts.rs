@@ -16,7 +16,7 @@ use crate::lab::no_return::{Answer, Moment};
 use crate::lab::stats::{Interval, wilson};
 use crate::lab::{report::number, samples::Unit};
 
-const COLOURS: [RGBColor; 7] = [
+pub(super) const COLOURS: [RGBColor; 7] = [
     RGBColor(0x00, 0x72, 0xB2),
     RGBColor(0xD5, 0x5E, 0x00),
     RGBColor(0x00, 0x9E, 0x73),
@@ -27,7 +27,7 @@ const COLOURS: [RGBColor; 7] = [
 ];
 pub(crate) const INK: RGBColor = RGBColor(0x22, 0x2A, 0x35);
 pub(crate) const SOFT: RGBColor = RGBColor(0x6B, 0x74, 0x80);
-const GRID: RGBColor = RGBColor(0xE6, 0xE9, 0xED);
+pub(super) const GRID: RGBColor = RGBColor(0xE6, 0xE9, 0xED);
 const WIDTH: u32 = 860;
 /// Maximum number of grid points in a chart. Any further points are omitted.
 const MOST: usize = 40;

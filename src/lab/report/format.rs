@@ -1,4 +1,44 @@
-//! Formats numbers and names for the columns of a report.
+//! Formats measurements, some of which are only lower bounds.
+
+use crate::base::Dur;
+use crate::lab::bounds::Value;
+use crate::report::{grouped, percent, wrap::width};
+
+/// What a number measures. This decides how it is written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Scale {
+    /// Milliseconds: `8.41 s`.
+    Time,
+    /// A count, a mean of counts, or a rate: `0.25`, `1,144`.
+    Number,
+    /// A share from 0 to 1: `28%`.
+    Share,
+}
+
+impl Scale {
+    /// Writes a value, with `≥` before a lower bound: `≥10 s`.
+    pub(crate) fn value(self, value: Value) -> String {
+        format!("{}{}", value.mark(), self.exact(value.low()))
+    }
+
+    /// Writes a statistic, or `-` if there is none.
+    pub(crate) fn cell(self, value: Option<Value>) -> String {
+        value.map_or("-".into(), |value| self.value(value))
+    }
+
+    pub(crate) fn exact(self, x: f64) -> String {
+        let sign = if x < 0.0 { "-" } else { "" };
+        let size = x.abs();
+        let digits = match self {
+            Scale::Time => Dur((size * 1000.0).round() as u64).rounded(),
+            Scale::Share => percent((size * 1e6).round() as u64, 1_000_000),
+            Scale::Number if size >= 100.0 => grouped(size.round() as u64),
+            Scale::Number if size > 0.0 && size < 0.005 => "<0.01".into(),
+            Scale::Number => number(size),
+        };
+        format!("{sign}{digits}")
+    }
+}
 
 /// Formats a number with up to two decimal places below 10, one below 99,999, and none above that.
 /// The result fits in 8 characters for numbers from -9,999,999 to 99,999,999.
@@ -16,6 +56,16 @@ pub(crate) fn number(x: f64) -> String {
     }
 }
 
+/// Shortens a text to this many columns, and ends it with `…` if it was longer.
+pub(crate) fn cut(text: &str, columns: usize) -> String {
+    if width(text) <= columns {
+        return text.into();
+    }
+    let ends = text.char_indices().map(|(end, _)| end);
+    let end = ends.take_while(|&end| width(&text[..end]) < columns).last().unwrap_or(0);
+    format!("{}…", &text[..end])
+}
+
 /// Makes a name safe to print, and truncates it to `width` characters.
 pub(crate) fn name(text: &str, width: usize) -> String {
     let mut shown: Vec<char> = text.chars().map(|c| if c.is_control() { '?' } else { c }).collect();
@@ -29,6 +79,17 @@ pub(crate) fn name(text: &str, width: usize) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn values_have_their_unit_and_lower_bounds_their_mark() {
+        assert_eq!(Scale::Time.value(Value::Exact(8412.5)), "8.41 s");
+        assert_eq!(Scale::Time.value(Value::AtLeast(10_000.0)), "≥10 s");
+        assert_eq!(Scale::Time.cell(None), "-");
+        assert_eq!(Scale::Time.exact(-250.0), "-250 ms");
+        assert_eq!(Scale::Share.exact(0.284), "28%");
+        let numbers = [0.0, 0.001, 0.25, 12.34, 1144.4].map(|x| Scale::Number.exact(x));
+        assert_eq!(numbers, ["0", "<0.01", "0.25", "12.3", "1,144"]);
+    }
 
     #[test]
     fn numbers_and_names_are_short() {
@@ -46,5 +107,9 @@ mod tests {
         }
         assert_eq!(name("a\u{1b}[2J", 9), "a?[2J");
         assert_eq!(name("abcdef", 4), "abc~");
+        assert_eq!(
+            [cut("abcd", 4), cut("abcde", 4), cut("主节点宕机", 6)],
+            ["abcd", "abc…", "主节…"]
+        );
     }
 }

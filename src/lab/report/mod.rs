@@ -1,6 +1,7 @@
 //! Reports of an experiment as text, HTML, JSON and CSV. All numbers come from
 //! [`stats`](super::stats).
 
+pub(crate) mod chart;
 pub mod charts;
 mod columns;
 pub mod experiment;
@@ -15,7 +16,7 @@ use std::io::Write;
 
 use serde::Serialize;
 
-pub(crate) use format::{name, number};
+pub(crate) use format::{Scale, name, number};
 
 #[doc(hidden)]
 pub use crate::deprecated::lab::report::*;

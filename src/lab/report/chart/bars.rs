@@ -1,0 +1,136 @@
+//! Horizontal bars, each with its value and a whisker for its spread.
+
+use plotters::style::Color as _;
+
+use super::canvas::{Area, Canvas, Font, Ruler, SMALL, TEXT, WARNING, X_AXIS_HEIGHT, colour, fit};
+use super::{Axis, Estimate};
+use crate::lab::report::charts::{GRID, INK, SOFT};
+
+/// More bars are not readable on a slide.
+pub(crate) const MAX_BARS: usize = 16;
+/// The space between two groups, as a share of a row.
+const GROUP_GAP: f64 = 0.5;
+
+pub(crate) struct Bars {
+    pub axis: Axis,
+    /// What the labels of the bars are values of.
+    pub labels_title: String,
+    pub legend_title: String,
+    /// The name of each colour. Empty if all bars have the same.
+    pub legend: Vec<String>,
+    /// Neighbours with the same label form a group.
+    pub bars: Vec<Bar>,
+}
+
+pub(crate) struct Bar {
+    pub label: String,
+    /// An index into the legend.
+    pub series: usize,
+    /// `None` if nothing was measured.
+    pub estimate: Option<Estimate>,
+    /// Divides the bar into these lengths, one for each colour of the legend.
+    pub parts: Vec<f64>,
+}
+
+impl Bar {
+    pub fn new(label: String, estimate: Option<Estimate>) -> Bar {
+        Bar { label, series: 0, estimate, parts: Vec::new() }
+    }
+}
+
+impl Bars {
+    pub(super) fn draw(&self, canvas: &Canvas<'_, '_>, mut area: Area) {
+        canvas.legend(&mut area, &self.legend_title, &self.legend);
+        if !self.labels_title.is_empty() {
+            canvas.text(&self.labels_title, Font::new(TEXT, SOFT), (area.left, area.top + 10.0));
+            area.top += 32.0;
+        }
+        area.bottom -= X_AXIS_HEIGHT;
+        let groups: Vec<&[Bar]> = self.bars.chunk_by(|a, b| a.label == b.label).collect();
+        let gap = if groups.len() < self.bars.len() { GROUP_GAP } else { 0.0 };
+        let rows = self.bars.len() as f64 + gap * groups.len() as f64;
+        let pitch = ((area.bottom - area.top) / rows).min(150.0);
+        let size = (pitch * 0.7).clamp(14.0, 26.0);
+
+        let font = Font::new(size, INK);
+        let labels = groups.iter().map(|group| font.width(&group[0].label));
+        let label_room = labels.fold(0.0, f64::max).min(400.0);
+        area.left += label_room + 24.0;
+        let ruler = self.ruler(area, size);
+        let ticks = ruler.ticks(8);
+        for &tick in &ticks {
+            canvas.line(&[(ruler.at(tick), area.top), (ruler.at(tick), area.bottom)], GRID, 1);
+        }
+        canvas.x_axis(area, &ruler, &ticks);
+
+        let mut y = f64::midpoint(area.top, area.bottom) - pitch * (rows - gap) / 2.0;
+        for group in groups {
+            let label = fit(&group[0].label, font, label_room);
+            let middle = y + pitch * group.len() as f64 / 2.0;
+            canvas.text(&label, font.right(), (area.left - 16.0, middle));
+            for bar in group {
+                let thickness = pitch * if gap > 0.0 { 0.86 } else { 0.62 };
+                self.draw_bar(canvas, &ruler, bar, Row { y: y + pitch / 2.0, thickness, size });
+                y += pitch;
+            }
+            y += pitch * gap;
+        }
+    }
+
+    /// Returns the axis, with room for the text at the end of each bar.
+    fn ruler(&self, area: Area, size: f64) -> Ruler {
+        let mut high: f64 = 0.0;
+        let mut room: f64 = 0.0;
+        for estimate in self.bars.iter().filter_map(|bar| bar.estimate) {
+            high = high.max(estimate.top());
+            let value = Font::new(size, INK).bold().width(&self.axis.scale.value(estimate.value));
+            let warning = estimate.warning().unwrap_or_default();
+            room = room.max(value + Font::new(SMALL, WARNING).width(&warning) + 36.0);
+        }
+        Ruler::new(&self.axis, (0.0, high), (area.left, area.right - room))
+    }
+
+    fn draw_bar(&self, canvas: &Canvas<'_, '_>, ruler: &Ruler, bar: &Bar, row: Row) {
+        let Row { y, thickness, size } = row;
+        let Some(estimate) = bar.estimate else {
+            return canvas.text("-", Font::new(size, SOFT), (ruler.at(0.0) + 14.0, y));
+        };
+        // A pale bar is only a lower bound.
+        let opacity = if estimate.value.exact().is_some() { 1.0 } else { 0.4 };
+        let fill = |from: f64, to: f64, series: usize| {
+            let right = ruler.at(to).max(ruler.at(0.0) + 3.0);
+            let corner = (ruler.at(from), y - thickness / 2.0);
+            canvas.rectangle(corner, (right, y + thickness / 2.0), colour(series).mix(opacity));
+        };
+        if bar.parts.is_empty() {
+            fill(0.0, estimate.value.low(), bar.series);
+        }
+        let mut from = 0.0;
+        for (series, length) in bar.parts.iter().enumerate().filter(|(_, length)| **length > 0.0) {
+            fill(from, from + length, series);
+            from += length;
+        }
+        if let Some((low, high)) = estimate.spread.filter(|(low, high)| low < high) {
+            let cap = (thickness / 4.0).min(11.0);
+            canvas.line(&[(ruler.at(low), y), (ruler.at(high), y)], INK, 3);
+            for x in [ruler.at(low), ruler.at(high)] {
+                canvas.line(&[(x, y - cap), (x, y + cap)], INK, 3);
+            }
+        }
+        let font = Font::new(size, INK).bold();
+        let value = self.axis.scale.value(estimate.value);
+        let x = ruler.at(estimate.top()) + 16.0;
+        canvas.text(&value, font, (x, y));
+        if let Some(warning) = estimate.warning() {
+            canvas.text(&warning, Font::new(SMALL, WARNING), (x + font.width(&value) + 16.0, y));
+        }
+    }
+}
+
+/// The middle of a bar, its thickness and the size of its text, in pixels.
+#[derive(Clone, Copy)]
+struct Row {
+    y: f64,
+    thickness: f64,
+    size: f64,
+}

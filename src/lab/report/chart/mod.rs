@@ -1,0 +1,129 @@
+//! Charts for slides: 16:9, with the conclusion as their title.
+//!
+//! A command describes its data in a [`Chart`] and calls [`Chart::svg`]. Axes, units, colours, the
+//! legend and the marks of trials that did not recover follow from the data.
+
+mod bars;
+mod canvas;
+mod grid;
+mod histogram;
+mod lines;
+
+use super::Scale;
+use super::charts::{INK, SOFT, svg};
+use crate::base::tr;
+use crate::lab::bounds::{Sample, Value};
+use crate::report::{grouped, wrap::wrap};
+pub(crate) use bars::{Bar, Bars, MAX_BARS};
+use canvas::{Area, Canvas, Font, HEIGHT, MARGIN, SMALL, TEXT, WIDTH, fit};
+pub(crate) use grid::Grid;
+pub(crate) use histogram::Histogram;
+pub(crate) use lines::{Guide, Line, Lines, MAX_LINES};
+
+pub(crate) struct Chart {
+    /// The conclusion, in one sentence.
+    pub title: String,
+    /// What was simulated, and how often.
+    pub subtitle: String,
+    /// What the marks mean, such as "Dots: median. Band: 5th to 95th percentile."
+    pub caption: String,
+    pub plot: Plot,
+}
+
+pub(crate) enum Plot {
+    Lines(Lines),
+    Bars(Bars),
+    Histogram(Histogram),
+    Grid(Grid),
+}
+
+/// A numeric axis. It includes zero, and the unit of its scale is added to its title.
+pub(crate) struct Axis {
+    pub title: String,
+    pub scale: Scale,
+}
+
+/// A statistic, and how the trials vary around it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Estimate {
+    pub value: Value,
+    /// The ends of a whisker or a band.
+    pub spread: Option<(f64, f64)>,
+    pub not_recovered: usize,
+}
+
+impl Estimate {
+    /// Returns a value without a spread.
+    pub fn of(value: Value) -> Estimate {
+        Estimate { value, spread: None, not_recovered: 0 }
+    }
+
+    /// Returns the median of a sample, with its 5th and 95th percentile.
+    pub fn median(sample: &Sample, not_recovered: usize) -> Option<Estimate> {
+        let spread = (sample.quantile(0.05)?.low(), sample.quantile(0.95)?.low());
+        Some(Estimate { value: sample.quantile(0.5)?, spread: Some(spread), not_recovered })
+    }
+
+    fn top(self) -> f64 {
+        self.value.low().max(self.spread.map_or(0.0, |(_, high)| high))
+    }
+
+    /// Returns whether longer trials could raise the value or its spread.
+    fn is_open(self) -> bool {
+        self.not_recovered > 0 || self.value.exact().is_none()
+    }
+
+    fn warning(self) -> Option<String> {
+        let count = grouped(self.not_recovered);
+        (self.not_recovered > 0).then(|| tr!("{count} not recovered", "{count} 次未恢复"))
+    }
+}
+
+impl Chart {
+    pub fn svg(&self) -> String {
+        svg((WIDTH as u32, HEIGHT as u32), |page| {
+            let canvas = Canvas::new(page);
+            let area = self.frame(&canvas);
+            match &self.plot {
+                Plot::Lines(lines) => lines.draw(&canvas, area),
+                Plot::Bars(bars) => bars.draw(&canvas, area),
+                Plot::Histogram(histogram) => histogram.draw(&canvas, area),
+                Plot::Grid(grid) => grid.draw(&canvas, area),
+            }
+            Ok(())
+        })
+    }
+
+    /// Draws the texts around the plot, and returns the area that is left for it.
+    fn frame(&self, canvas: &Canvas<'_, '_>) -> Area {
+        let room = WIDTH - 2.0 * MARGIN;
+        let mut font = Font::new(30.0, INK).bold();
+        if wrap(&self.title, font.columns(room)).len() > 2 {
+            font = Font::new(25.0, INK).bold();
+        }
+        let mut top = 54.0;
+        for line in wrap(&self.title, font.columns(room)) {
+            canvas.text(&line, font, (MARGIN, top));
+            top += font.size * 1.3;
+        }
+        let font = Font::new(TEXT, SOFT);
+        canvas.text(&fit(&self.subtitle, font, room), font, (MARGIN, top));
+
+        let mut caption = self.caption.clone();
+        if let Plot::Lines(lines) = &self.plot
+            && lines.has_open_points()
+        {
+            caption = tr!(
+                "{caption} Hollow dots: some trials did not recover, so values may be higher.",
+                "{caption}空心点：有试验未恢复，实际数值可能更高。"
+            );
+        }
+        let font = Font::new(SMALL, SOFT);
+        let mut bottom = HEIGHT - 28.0;
+        for line in wrap(caption.trim(), font.columns(room)).iter().rev() {
+            canvas.text(line, font, (MARGIN, bottom));
+            bottom -= font.size * 1.35;
+        }
+        Area { left: MARGIN, right: WIDTH - MARGIN, top: top + 36.0, bottom: bottom - 4.0 }
+    }
+}
