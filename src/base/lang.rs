@@ -79,7 +79,7 @@ impl Lang {
 }
 
 /// A string in English and Chinese, with placeholders `{0}`, `{1}` and so on.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Localized {
     pub en: &'static str,
     pub zh: &'static str,

@@ -7,6 +7,8 @@
 use std::fmt;
 use std::ops::{Add, AddAssign, Mul, Sub};
 
+use super::tr;
+
 /// True time, in microseconds since the start of the simulation.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct SimTime(pub u64);
@@ -35,6 +37,17 @@ impl Dur {
     /// Returns the duration in whole milliseconds, rounded down.
     pub const fn as_ms(self) -> u64 {
         self.0 / 1000
+    }
+    /// Returns the duration in milliseconds, or an error if a fraction would be lost.
+    #[cfg(feature = "engine")]
+    pub(crate) fn whole_ms(self) -> Result<u64, String> {
+        if self != self.ceil_ms() {
+            return Err(tr!(
+                "`{self}` is not a whole number of milliseconds",
+                "`{self}` 不是整数毫秒"
+            ));
+        }
+        Ok(self.as_ms())
     }
     /// Rounds up to whole milliseconds, the unit of `epoll_wait` timeouts.
     pub const fn ceil_ms(self) -> Dur {
@@ -74,6 +87,15 @@ impl Dur {
         let t = text.trim();
         let digits = t.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(t.len());
         let (num, unit) = t.split_at(digits);
+        let bad = || {
+            tr!(
+                "`{text}` is not a duration such as `250ms` or `1.5s`",
+                "`{text}` 不是有效的时长，应写成 `250ms` 或 `1.5s` 这样"
+            )
+        };
+        if num.is_empty() {
+            return Err(bad());
+        }
         let scale: u64 = match unit.trim() {
             "us" | "µs" => 1,
             "ms" => 1_000,
@@ -81,10 +103,20 @@ impl Dur {
             "m" | "min" => 60_000_000,
             "h" => 3_600_000_000,
             "d" => 86_400_000_000,
-            "" => return Err(format!("`{text}` has no unit: write `{t}ms` or `{t}s`")),
-            u => return Err(format!("unknown unit `{u}`: use us, ms, s, m, h or d")),
+            "" => {
+                return Err(tr!(
+                    "`{text}` has no unit: write `{t}ms` or `{t}s`",
+                    "`{text}` 缺少单位，请写成 `{t}ms` 或 `{t}s`"
+                ));
+            }
+            u => {
+                return Err(tr!(
+                    "unknown unit `{u}`: use us, ms, s, m, h or d",
+                    "未知的单位 `{u}`，可用的单位有 us、ms、s、m、h、d"
+                ));
+            }
         };
-        let bad = || format!("`{text}` is not a duration: write for example `250ms` or `1.5s`");
+
         let (whole, frac) = num.split_once('.').unwrap_or((num, ""));
         if (whole.is_empty() && frac.is_empty()) || frac.contains('.') || frac.len() > 9 {
             return Err(bad());

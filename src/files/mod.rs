@@ -10,13 +10,16 @@ mod utf16;
 mod write;
 
 use std::borrow::Cow;
+
+use crate::base::tr;
 use std::fmt::Write as _;
+use std::io::{self, ErrorKind};
 
 pub use lock::lock_within;
 #[cfg(all(feature = "lab", feature = "terminal"))]
 pub(crate) use read::read_limited;
 pub use read::{Text, decode, read_text, size};
-pub(crate) use read::{decode_lossy, read_bytes};
+pub(crate) use read::{decode_lossy, read_bytes, too_large};
 pub use utf16::Utf16;
 pub(crate) use write::remove_leftovers;
 pub use write::{Output, check_writable, write_by, write_new, write_soon, write_whole};
@@ -43,6 +46,38 @@ pub fn printable(text: &str) -> Cow<'_, str> {
         }
     }
     Cow::Owned(out)
+}
+
+/// Describes an error of the operating system in the current language, without its number. Rare
+/// errors keep the system's own words.
+pub(crate) fn os_error(error: &io::Error) -> String {
+    let text = error.to_string();
+    let english = text.split(" (os error ").next().unwrap_or_default();
+    let chinese = match error.kind() {
+        ErrorKind::NotFound => "文件或目录不存在",
+        ErrorKind::PermissionDenied => "没有权限",
+        ErrorKind::AlreadyExists => "文件已存在",
+        ErrorKind::IsADirectory => "这是一个目录",
+        ErrorKind::NotADirectory => "路径中有一段不是目录",
+        ErrorKind::DirectoryNotEmpty => "目录不为空",
+        ErrorKind::InvalidFilename => "文件名无效或过长",
+        ErrorKind::ReadOnlyFilesystem => "文件系统是只读的",
+        ErrorKind::StorageFull => "磁盘空间不足",
+        ErrorKind::QuotaExceeded => "超出磁盘配额",
+        ErrorKind::FileTooLarge => "文件过大",
+        ErrorKind::UnexpectedEof => "数据不完整",
+        ErrorKind::OutOfMemory => "内存不足",
+        ErrorKind::BrokenPipe => "管道已关闭",
+        ErrorKind::AddrInUse => "地址已被占用",
+        ErrorKind::AddrNotAvailable => "本机没有这个地址",
+        ErrorKind::ConnectionRefused => "连接被拒绝",
+        ErrorKind::ConnectionReset => "连接被对方重置",
+        ErrorKind::HostUnreachable => "主机不可达",
+        ErrorKind::NetworkUnreachable => "网络不可达",
+        ErrorKind::TimedOut => "操作超时",
+        _ => english,
+    };
+    tr!("{english}", "{chinese}")
 }
 
 /// Quotes a word for a POSIX shell if necessary.

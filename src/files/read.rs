@@ -7,6 +7,8 @@ use std::path::Path;
 
 use encoding_rs::{Encoding, GB18030, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
+use crate::base::tr;
+
 /// Decoded text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Text {
@@ -26,7 +28,7 @@ pub fn read_text(path: &Path, limit: u64) -> Result<Text, String> {
 /// Like [`read_text`], without decoding.
 pub(crate) fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, String> {
     if fs::metadata(path).map_err(unreadable)?.is_dir() {
-        return Err("is a directory: name a file in it".into());
+        return Err(tr!("is a directory, not a file", "这是目录，不是文件"));
     }
     read_limited(File::open(path).map_err(unreadable)?, limit)
 }
@@ -36,13 +38,18 @@ pub(crate) fn read_limited(input: impl Read, limit: u64) -> Result<Vec<u8>, Stri
     let mut bytes = Vec::new();
     input.take(limit.saturating_add(1)).read_to_end(&mut bytes).map_err(unreadable)?;
     if bytes.len() as u64 > limit {
-        return Err(format!("larger than {}", size(limit)));
+        return Err(too_large(limit));
     }
     Ok(bytes)
 }
 
+/// Returns the message for a file of more than `limit` bytes.
+pub(crate) fn too_large(limit: u64) -> String {
+    tr!("larger than {}, which is the limit", "超过了 {} 的大小上限", size(limit))
+}
+
 fn unreadable(e: io::Error) -> String {
-    format!("cannot be read: {e}")
+    tr!("cannot be read: {}", "无法读取：{}", super::os_error(&e))
 }
 
 /// Decodes UTF-8, UTF-16 with or without a byte order mark, GB 18030 (which includes GBK and GB
@@ -60,7 +67,11 @@ pub fn decode(bytes: Vec<u8>) -> Result<Text, String> {
     let binary =
         |&b: &u8| b < 0x20 && !matches!(b, b'\t' | b'\n' | b'\r' | 0x0c | 0x1b) || b == 0x7f;
     if let Some(at) = bytes.iter().position(binary) {
-        return Err(format!("not a text file: byte {at} is 0x{:02x}", bytes[at]));
+        return Err(tr!(
+            "not a text file: byte {at} is 0x{:02x}",
+            "不是文本文件：第 {at} 个字节是 0x{:02x}",
+            bytes[at]
+        ));
     }
     match String::from_utf8(bytes) {
         Ok(text) => Ok(Text {
@@ -69,8 +80,12 @@ pub fn decode(bytes: Vec<u8>) -> Result<Text, String> {
         }),
         Err(e) => {
             let at = e.utf8_error().valid_up_to();
-            strictly(legacy_encoding(e.as_bytes()), e.as_bytes())
-                .map_err(|_| format!("neither UTF-8 nor GB 18030 from byte {at} on"))
+            strictly(legacy_encoding(e.as_bytes()), e.as_bytes()).map_err(|_| {
+                tr!(
+                    "the text from byte {at} on is neither UTF-8 nor GB 18030",
+                    "从第 {at} 个字节起，既不是 UTF-8 也不是 GB 18030 编码"
+                )
+            })
         }
     }
 }
@@ -111,13 +126,17 @@ fn strictly(encoding: &'static Encoding, bytes: &[u8]) -> Result<Text, String> {
     let name = encoding.name();
     let text = encoding.decode_without_bom_handling_and_without_replacement(bytes);
     let text = text.ok_or_else(|| {
-        format!("not a text file: it starts like {name}, but the rest is not valid")
+        tr!(
+            "not a text file: it starts like {name}, but the rest is not valid",
+            "不是文本文件：开头像 {name} 编码，但后面的内容无效"
+        )
     })?;
     if let Some(c) =
         text.chars().find(|&c| c < ' ' && !matches!(c, '\t' | '\n' | '\r' | '\x0c' | '\x1b'))
     {
-        return Err(format!(
-            "not a text file: as {name} it has the character U+{:04X}",
+        return Err(tr!(
+            "not a text file: read as {name}, it contains U+{:04X}",
+            "不是文本文件：按 {name} 解码后含有字符 U+{:04X}",
             u32::from(c)
         ));
     }

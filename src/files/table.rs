@@ -9,6 +9,7 @@ use std::io::{self, BufRead};
 use memchr::{memchr, memchr_iter, memchr3, memrchr};
 
 use super::{decode_lossy, lookalike};
+use crate::base::{Localized, localized, tr};
 
 /// Maximum length of a row in bytes. A spreadsheet allows 32,767 characters per cell.
 pub const MAX_ROW_BYTES: usize = 16 << 20;
@@ -25,10 +26,10 @@ const ROWS_ABOVE: usize = 10;
 /// Why reading a table stopped.
 #[derive(Debug, thiserror::Error)]
 pub enum TableError {
-    #[error("{0}")]
+    #[error("{}", super::os_error(.0))]
     Io(#[from] io::Error),
     /// An error on a specific line, numbered from 1.
-    #[error("line {line}: {what}")]
+    #[error("{}", tr!("line {}: {}", "第 {} 行：{}", .line, .what))]
     Line { line: u64, what: String },
 }
 
@@ -149,7 +150,10 @@ impl<R: BufRead> Rows<R> {
                 return Ok(true);
             }
             if self.ends.len() == MAX_CELLS {
-                let what = format!("more than {MAX_CELLS} cells: a table has a line for each row");
+                let what = tr!(
+                    "more than {MAX_CELLS} cells in one row; each row needs its own line",
+                    "一行中的单元格超过 {MAX_CELLS} 个，每条记录应各占一行"
+                );
                 return Err(wrong(line, what));
             }
         }
@@ -162,7 +166,10 @@ impl<R: BufRead> Rows<R> {
     /// Reads up to the next separator or the end of the line. Returns whether another cell follows.
     fn rest_of_cell(&mut self, line: u64) -> Result<bool, TableError> {
         loop {
-            self.check_length(line, "a table has a line for each row")?;
+            self.check_length(
+                line,
+                localized("each row needs its own line", "每条记录应各占一行"),
+            )?;
             let buffer = self.input.fill_buf()?;
             if buffer.is_empty() {
                 self.line += 1;
@@ -190,12 +197,18 @@ impl<R: BufRead> Rows<R> {
         self.quoted = true;
         self.input.consume(1);
         loop {
-            self.check_length(opened, "is the quote that opens here ever closed?")?;
+            self.check_length(
+                opened,
+                localized("is the quote that opens here ever closed?", "这里的引号是否没有闭合？"),
+            )?;
             let buffer = self.input.fill_buf()?;
             if buffer.is_empty() {
-                let what = "the quote that opens here is never closed; a quote in a cell is \
-                            written twice, in quotes";
-                return Err(wrong(opened, what.into()));
+                let what = tr!(
+                    "the quote that opens here is never closed; inside a quoted cell, write a \
+                     quote twice",
+                    "这里的引号没有闭合；单元格内的引号要连写两个，并给整个单元格加上引号"
+                );
+                return Err(wrong(opened, what));
             }
             let end = memchr(b'"', buffer);
             let taken = &buffer[..end.unwrap_or(buffer.len())];
@@ -218,19 +231,28 @@ impl<R: BufRead> Rows<R> {
         if !after.trim_ascii().is_empty() {
             let after = &after[..after.len().min(20)];
             let shown = after.escape_ascii();
-            let what =
-                format!("`{shown}` follows a closing quote; a quote in a cell is written twice");
+            let what = tr!(
+                "`{shown}` follows a closing quote; inside a quoted cell, write a quote twice",
+                "闭合的引号后面还有 `{shown}`；单元格内的引号要连写两个"
+            );
             return Err(wrong(line, lookalike::with_fix(what, &String::from_utf8_lossy(after))));
         }
         self.bytes.truncate(closed);
         Ok(more)
     }
 
-    fn check_length(&self, line: u64, cause: &str) -> Result<(), TableError> {
+    fn check_length(&self, line: u64, cause: Localized) -> Result<(), TableError> {
         if self.bytes.len() <= MAX_ROW_BYTES {
             return Ok(());
         }
-        Err(wrong(line, format!("a row of more than {} MiB: {cause}", MAX_ROW_BYTES >> 20)))
+        Err(wrong(
+            line,
+            tr!(
+                "a row of more than {} MiB: {cause}",
+                "一行超过了 {} MiB：{cause}",
+                MAX_ROW_BYTES >> 20
+            ),
+        ))
     }
 }
 
@@ -406,12 +428,15 @@ fn plain_number(text: &str) -> Result<u64, String> {
     }
     let no_number = || {
         let rounded = text.starts_with(|c: char| c.is_ascii_digit()) && text.contains(['E', 'e']);
-        let help = if rounded {
-            ": a spreadsheet has rounded it, give its column a plain format"
-        } else {
-            ""
-        };
-        format!("'{}' should be a whole number{help}", text.escape_debug())
+        let text = text.escape_debug();
+        if rounded {
+            return tr!(
+                "'{text}' should be a whole number: a spreadsheet has rounded it, so give its \
+                 column a plain format",
+                "'{text}' 应为整数：它被电子表格舍入了，请把这一列设为普通数字格式"
+            );
+        }
+        tr!("'{text}' should be a whole number", "'{text}' 应为整数")
     };
     let zeros = |part: &str| matches!(part, "0" | "00");
     let fraction = text.rsplit_once(['.', ',']).filter(|(_, part)| zeros(part));
@@ -428,9 +453,10 @@ fn plain_number(text: &str) -> Result<u64, String> {
     }
     if matches!(mark, '.' | ',') && fraction.is_none() && whole.matches(mark).count() == 1 {
         let digits = whole.replace(mark, "");
-        return Err(format!(
-            "'{whole}' is {digits} to some and {first} and a fraction to others: write it without \
-             the mark"
+        return Err(tr!(
+            "'{whole}' could be {digits}, or {first} and a fraction: write it without the \
+             separator",
+            "'{whole}' 既可能是 {digits}，也可能是整数部分为 {first} 的小数，请去掉分隔符"
         ));
     }
     whole.replace(mark, "").parse().map_err(|_| no_number())

@@ -4,6 +4,8 @@ use std::io::{self, Cursor, Read};
 
 use encoding_rs::{Decoder, DecoderResult, Encoding};
 
+use crate::base::tr;
+
 /// Converts a UTF-16 stream of any length to UTF-8.
 pub struct Utf16<R> {
     input: R,
@@ -36,7 +38,10 @@ impl<R: Read> Utf16<R> {
         } else if let (DecoderResult::Malformed(..), _) =
             self.decoder.decode_to_string_without_replacement(&bytes, &mut text, self.ended)
         {
-            let why = "starts like UTF-16, but the rest is not valid";
+            let why = tr!(
+                "starts like UTF-16, but the rest is not valid",
+                "开头像 UTF-16 编码，但后面的内容无效"
+            );
             return Err(io::Error::new(io::ErrorKind::InvalidData, why));
         }
         self.text = Cursor::new(text);

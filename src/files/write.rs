@@ -7,6 +7,8 @@ use std::path::{Path, PathBuf};
 
 use tempfile::{Builder, NamedTempFile};
 
+use crate::base::tr;
+
 /// An output file that replaces the old file when it is [finished](Output::finish). If it is
 /// dropped before that, the old file is left untouched.
 #[derive(Debug)]
@@ -35,7 +37,11 @@ impl Output {
         let place = fs::canonicalize(path).unwrap_or_else(|_| path.to_path_buf());
         let old = fs::metadata(&place).ok();
         if old.as_ref().is_some_and(fs::Metadata::is_dir) {
-            return Err(format!("{}: is a directory", path.display()));
+            return Err(tr!(
+                "{}: is a directory, not a file",
+                "{}: 这是目录，不是文件",
+                path.display()
+            ));
         }
         let to = match &old {
             Some(m) if !m.is_file() => {
@@ -201,13 +207,11 @@ fn beside(dir: &Path, place: &Path, old: Option<&fs::Metadata>) -> io::Result<Na
 }
 
 fn sentence(path: &Path, e: &io::Error) -> String {
-    // The error's own message contains the path of the temporary file, which means nothing to the
-    // user.
-    let cause = e
-        .get_ref()
-        .and_then(|inner| inner.source())
-        .map_or_else(|| e.to_string(), |e| e.to_string());
-    format!("{}: cannot be written: {cause}", path.display())
+    // The error's own message goes on with the path of the temporary file, which means nothing to
+    // the user.
+    let cause = super::os_error(e);
+    let cause = cause.split(" at path ").next().unwrap_or_default();
+    tr!("{}: cannot be written: {cause}", "{}: 无法写入：{cause}", path.display())
 }
 
 #[cfg(test)]

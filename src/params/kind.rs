@@ -3,6 +3,7 @@
 
 use std::fmt::Write;
 
+use crate::base::{Dur, tr};
 use crate::resp::integer;
 
 /// The type of a directive's value.
@@ -116,6 +117,24 @@ impl Kind {
         }
     }
 
+    /// Converts a duration such as `5s` to the number that a directive in milliseconds or seconds
+    /// takes. Returns any other value as it is. Only scenarios allow this; Redis does not.
+    pub(crate) fn without_unit(self, value: &str) -> Result<String, String> {
+        let (Kind::Number(number), Ok(time)) = (self, Dur::parse(value)) else {
+            return Ok(value.into());
+        };
+        match number.unit {
+            Unit::Milliseconds => Ok(time.whole_ms()?.to_string()),
+            Unit::Seconds if time.0.is_multiple_of(1_000_000) => {
+                Ok((time.0 / 1_000_000).to_string())
+            }
+            Unit::Seconds => {
+                Err(tr!("`{value}` is not a whole number of seconds", "`{value}` 不是整数秒"))
+            }
+            _ => Ok(value.into()),
+        }
+    }
+
     /// Returns whether the directive accepts several arguments.
     pub fn takes_many(self) -> bool {
         !matches!(
@@ -153,6 +172,11 @@ impl Kind {
             Kind::ReplicaOf => read_replica_of(words),
             Kind::Percentiles => read_percentiles(words),
         }
+    }
+
+    /// Returns the help for an invalid value of the directive `name`.
+    pub(crate) fn help(self, name: &str) -> String {
+        tr!("`{name}` takes: {}", "`{name}` 的取值：{}", self.describe())
     }
 
     /// Returns a description of the valid values, such as `yes or no`.

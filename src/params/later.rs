@@ -4,7 +4,7 @@
 
 use std::ops::Deref;
 
-use super::kind::Kind;
+use super::kind::{Kind, Unit};
 use super::table::*;
 use crate::base::Release;
 
@@ -98,7 +98,7 @@ later! {
     "Redis 7.2" {
         "client-default-resp" => int(2, 3), "2", HIDDEN, "For tests: protocol of new clients.";
         "cluster-announce-human-nodename" => TEXT, "", RUNTIME, "Name of the node in logs.";
-        "cluster-ping-interval" => many(LONG), "0", HIDDEN, "For tests: milliseconds between two pings.";
+        "cluster-ping-interval" => many(LONG).unit(Unit::Milliseconds), "0", HIDDEN, "For tests: milliseconds between two pings.";
         "locale-collate" => TEXT, "", RUNTIME, "Order of letters in SORT ALPHA.";
         "lua-enable-insecure-api" => YES_NO, "no", PROTECTED | HIDDEN, "Let scripts use functions that are unsafe.";
         "req-res-logfile" => TEXT, "", HIDDEN, "For tests: log of requests and replies.";
@@ -126,8 +126,8 @@ later! {
         "aof-load-corrupt-tail-max-size" => umem(0, LONG), "0", RUNTIME, "Damaged end of an append-only file that is cut off.";
         "cluster-slot-migration-handoff-max-lag-bytes" => umem(0, LONG), "1048576", RUNTIME, "Lag at which a slot that moves is handed over.";
         "cluster-slot-migration-max-archived-tasks" => many(LONG), "32", RUNTIME, "Finished moves of slots that are remembered.";
-        "cluster-slot-migration-sync-buffer-drain-timeout" => many(LONG), "60000", RUNTIME, "Milliseconds for the last writes of a slot that moves.";
-        "cluster-slot-migration-write-pause-timeout" => many(LONG), "10000", RUNTIME, "Most milliseconds that writes stop while a slot moves.";
+        "cluster-slot-migration-sync-buffer-drain-timeout" => many(LONG).unit(Unit::Milliseconds), "60000", RUNTIME, "Milliseconds for the last writes of a slot that moves.";
+        "cluster-slot-migration-write-pause-timeout" => many(LONG).unit(Unit::Milliseconds), "10000", RUNTIME, "Most milliseconds that writes stop while a slot moves.";
         "lookahead" => many(INT), "16", HIDDEN, "Requests of one client that are read ahead.";
         "lua-enable-deprecated-api" => YES_NO, "no", PROTECTED | HIDDEN, "Let scripts use functions that are deprecated.";
     }
@@ -174,7 +174,7 @@ later! {
     }
     "Valkey 8.1" {
         "active-defrag-cycle-us" => int(0, 100_000), "500", RUNTIME, "Microseconds of one step of defragmentation.";
-        "cluster-manual-failover-timeout" => int(1, INT), "5000", RUNTIME, "Milliseconds for a manual failover.";
+        "cluster-manual-failover-timeout" => int(1, INT).unit(Unit::Milliseconds), "5000", RUNTIME, "Milliseconds for a manual failover.";
         "commandlog-large-reply-max-len" => many(LONG), "128", RUNTIME, "Entries of the log of large replies.";
         "commandlog-large-request-max-len" => many(LONG), "128", RUNTIME, "Entries of the log of large requests.";
         "commandlog-reply-larger-than" => mem(-1, LONG), "1048576", RUNTIME, "Bytes that make a reply large; -1 means none.";

@@ -45,6 +45,7 @@ pub use include::{
 pub use kind::{Form, Kind, Number, Source, TextRule, Unit};
 pub(crate) use later::*;
 pub use later::{CLUSTER_DATABASES, GOSSIP_SHARE, LATER, Later, MANUAL_TIMEOUT};
+pub(crate) use nearest::did_you_mean;
 pub use nearest::nearest;
 pub use reference::reference_markdown;
 pub use rewrite::rewrite;

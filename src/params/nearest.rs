@@ -2,6 +2,8 @@
 
 use strsim::osa_distance;
 
+use crate::base::tr;
+
 /// Returns the candidate with the smallest edit distance to `word`, ignoring case, or `None` if
 /// none is close enough. Ties go to the first candidate.
 pub fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
@@ -19,6 +21,11 @@ pub fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) ->
         .filter_map(near)
         .min_by_key(|(distance, _)| *distance)
         .map(|(_, name)| name)
+}
+
+/// Returns the help that suggests a name.
+pub(crate) fn did_you_mean(name: &str) -> String {
+    tr!("did you mean `{name}`?", "是不是想写 `{name}`？")
 }
 
 /// Maximum word length. Longer words are not compared, to bound the running time.

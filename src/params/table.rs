@@ -479,7 +479,7 @@ directives! {
         "unixsocket" => TEXT, "", IMMUTABLE, "Path of a Unix socket to listen on.";
         "unixsocketperm" => octal(0, 511), "0", IMMUTABLE, "Permissions of the Unix socket, octal.";
         "use-exit-on-panic" => YES_NO, "no", HIDDEN, "Exit instead of abort at a panic.";
-        "watchdog-period" => int(0, INT), "0", HIDDEN, "For tests: milliseconds of the software watchdog.";
+        "watchdog-period" => int(0, INT).unit(Unit::Milliseconds), "0", HIDDEN, "For tests: milliseconds of the software watchdog.";
         "zset-max-listpack-entries" | "zset-max-ziplist-entries" => uint(0, LONG), "128", RUNTIME,
             "Members up to which a sorted set is compact.";
         "zset-max-listpack-value" | "zset-max-ziplist-value" => umem(0, LONG), "64", RUNTIME,

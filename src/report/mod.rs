@@ -4,6 +4,7 @@
 //! next command. This layer does the rest. It fits the text to the terminal, colours it, escapes
 //! what users wrote, and leaves out everything but the answer for `-q`.
 
+mod excerpt;
 mod notice;
 mod number;
 mod table;
@@ -12,7 +13,8 @@ pub(crate) mod wrap;
 use anstyle::{AnsiColor, Style};
 
 use crate::files::printable;
-pub(crate) use notice::{Severity, notice, with_help};
+pub(crate) use excerpt::excerpt;
+pub(crate) use notice::{Severity, notice, split_help, with_help};
 pub(crate) use number::{bar, counted, grouped, percent};
 pub(crate) use table::{Cell, Column, Table};
 

@@ -7,7 +7,7 @@
 
 use std::fmt::Display;
 
-use super::{INDENT, Screen, Tone, wrap};
+use super::{INDENT, Screen, Tone, excerpt::MARGIN, wrap};
 use crate::base::tr;
 use crate::files::printable;
 
@@ -37,6 +37,14 @@ pub(crate) fn with_help(message: impl Display, help: impl Display) -> String {
     format!("{message}\n{}{help}", help_label())
 }
 
+/// Splits a message of [`with_help`] into its two parts.
+pub(crate) fn split_help(message: &str) -> (&str, Option<&str>) {
+    match message.split_once(&format!("\n{}", help_label())) {
+        Some((message, help)) => (message, Some(help)),
+        None => (message, None),
+    }
+}
+
 /// Lays a message out. Each line ends with a newline.
 pub(crate) fn notice(severity: Severity, message: &str, screen: Screen) -> String {
     let help = help_label();
@@ -48,6 +56,10 @@ pub(crate) fn notice(severity: Severity, message: &str, screen: Screen) -> Strin
         } else if is_first {
             let (label, tone) = severity.label();
             lines.extend(labelled(&label, tone, line, screen));
+        } else if let Some(marks) = line.strip_prefix(MARGIN) {
+            let is_carets = marks.trim_start().chars().all(|c| c == '^');
+            let tone = if is_carets { Tone::Bad } else { Tone::Plain };
+            lines.push(screen.paint(Tone::Dim, MARGIN) + &screen.paint(tone, marks));
         } else if line.is_empty() || line.starts_with(' ') {
             lines.push(line.to_string());
         } else {

@@ -269,7 +269,7 @@ impl Lower {
     fn wrong(&mut self, span: Range<usize>, message: impl Into<String>, help: impl Into<String>) {
         if self.problems.len() < MAX_PROBLEMS {
             let help = Some(help.into()).filter(|help| !help.is_empty());
-            self.problems.push(Problem { source: 0, span, message: message.into(), help });
+            self.problems.push(Problem::new(span, &message.into(), help));
         }
     }
 

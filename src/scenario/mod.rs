@@ -56,9 +56,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use self::lesson::staging::Staging;
-use crate::base::{Dur, Lang, localized};
+use crate::base::{Dur, Lang, localized, tr};
 use crate::check::{self, Outcome, Script};
 use crate::files;
+use crate::params::did_you_mean;
 use crate::trace::{Level, MODEL};
 use crate::world::plan::Plan;
 
@@ -151,8 +152,8 @@ impl Scenario {
         let text = localized(
             "Slotscope's model differs from when this run was saved (now {0}, then {1}), so the \
              same seed may give a different run",
-            "Slotscope 的模型与保存这次运行时不同（现在是 {0}，当时是 \
-             {1}），同一个种子可能得到不同的运行",
+            "Slotscope 的模型与保存这次运行时不同（现在是 {0}，当时是 {1}），\
+             同一个种子可能得到不同的运行",
         );
         self.model.filter(|saved| *saved != MODEL).map(|saved| text.with(lang, &[&MODEL, &saved]))
     }
@@ -228,16 +229,25 @@ fn read_source(path: &Path) -> Result<(Source, Vec<String>), Box<Diagnostics>> {
     if let Some(name) = name.filter(|name| known.is_none() && !library::has(name)) {
         let is_number = name.bytes().all(|b| b.is_ascii_digit());
         let help = match nearest_file(path).or_else(|| library::nearest(name)) {
-            _ if is_number => {
-                Some(format!("the lessons have the numbers 1 to {}", library::count()))
-            }
-            near => near.map(|near| format!("did you mean `{near}`?")),
+            _ if is_number => Some(tr!(
+                "the lessons are numbered 1 to {}",
+                "课程的编号是 1 到 {}",
+                library::count()
+            )),
+            Some(near) => Some(did_you_mean(&near)),
+            None => Some(tr!(
+                "`slotscope scenarios` lists the built-in ones",
+                "用 `slotscope scenarios` 可以列出内置场景"
+            )),
         };
-        let message = "no file or built-in scenario has this name";
-        return Err(Box::new(Diagnostics::whole_file(&shown, message, help.as_deref())));
+        let message = tr!(
+            "no file or built-in scenario has this name",
+            "没有这个文件，也没有叫这个名字的内置场景"
+        );
+        return Err(Diagnostics::whole_file(&shown, &message, help));
     }
     let files::Text { text, encoding } = read_text(path, MAX_BYTES)
-        .map_err(|message| Box::new(Diagnostics::whole_file(&shown, message, None)))?;
+        .map_err(|message| Diagnostics::whole_file(&shown, &message, None))?;
     let dir = path.parent().unwrap_or(Path::new("")).to_path_buf();
     let name = path.file_stem().map_or("scenario".into(), |s| s.to_string_lossy().into_owned());
     let (text, note) = read::without_paste(text);
@@ -260,7 +270,10 @@ fn nearest_file(path: &Path) -> Option<String> {
 
 /// Returns a note saying that a file was decoded as `encoding` rather than UTF-8.
 fn read_as(shown: &str, encoding: &str) -> String {
-    format!("{shown}: read as {encoding}; if its words look wrong, save it as UTF-8")
+    tr!(
+        "{shown}: read as {encoding}; if its words look wrong, save it as UTF-8",
+        "{shown}: 已按 {encoding} 编码读取；如果出现乱码，请另存为 UTF-8"
+    )
 }
 
 /// Parses the text of a scenario. `name` is used in messages, and relative paths are resolved
@@ -270,8 +283,7 @@ fn read_as(shown: &str, encoding: &str) -> String {
 /// Returns all errors with their positions.
 pub fn parse(name: &str, text: &str, dir: &Path) -> Result<Scenario, Box<Diagnostics>> {
     if text.len() as u64 > MAX_BYTES {
-        let message = format!("larger than {}", files::size(MAX_BYTES));
-        return Err(Box::new(Diagnostics::whole_file(name, message, None)));
+        return Err(Diagnostics::whole_file(name, &files::too_large(MAX_BYTES), None));
     }
     let (text, note) = read::without_paste(text.into());
     let (mut scenario, _) = lower::scenario(name, name, text.into(), dir)?;

@@ -19,6 +19,8 @@ use std::collections::BTreeSet;
 
 use unicode_normalization::UnicodeNormalization as _;
 
+use crate::base::tr;
+
 pub(crate) use class::Lookalike;
 pub(crate) use twins::twins;
 pub(crate) use variants::variants;
@@ -133,7 +135,7 @@ pub(crate) fn explain(mut errors: Vec<String>, file: &str, text: &str) -> Vec<St
     for (number, line) in (1..).zip(text.lines()) {
         for (_, lookalike) in all(line) {
             if named.len() < MAX_NAMED && named.insert(lookalike) {
-                errors.push(format!("{file}:{number}: help: {}", lookalike.fix()));
+                errors.push(format!("{file}:{number}: {}", lookalike.fix()));
             }
         }
     }
@@ -143,7 +145,7 @@ pub(crate) fn explain(mut errors: Vec<String>, file: &str, text: &str) -> Vec<St
 /// Adds to an error message how to fix the first lookalike in the rejected text, if there is one.
 pub(crate) fn with_fix(message: String, text: &str) -> String {
     match first(text) {
-        Some(lookalike) => format!("{message}; {}", lookalike.fix()),
+        Some(lookalike) => tr!("{message}; {}", "{message}；{}", lookalike.fix()),
         None => message,
     }
 }

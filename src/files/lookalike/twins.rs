@@ -6,6 +6,7 @@ use std::fmt;
 use unicode_security::skeleton;
 
 use super::{Lookalike, normalized};
+use crate::base::tr;
 
 /// Two names that differ, although a reader cannot tell them apart.
 pub(crate) struct Twins<'a> {
@@ -50,11 +51,17 @@ impl<'a> Twins<'a> {
 
 impl fmt::Display for Twins<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "`{}` and `{}` look the same, but ", self.odd, self.other)?;
-        match self.culprit {
-            Some((odd, other)) => write!(f, "have {} and {}", describe(odd), describe(other)),
-            None => f.write_str("differ in their spaces"),
-        }
+        let Twins { odd, other, culprit } = self;
+        f.write_str(&match culprit.map(|(one, another)| [describe(one), describe(another)]) {
+            Some([one, another]) => tr!(
+                "`{odd}` and `{other}` look the same, but have {one} and {another}",
+                "`{odd}` 和 `{other}` 看起来一样，但分别含有 {one} 和 {another}"
+            ),
+            None => tr!(
+                "`{odd}` and `{other}` look the same, but differ in their spaces",
+                "`{odd}` 和 `{other}` 看起来一样，但其中的空格不同"
+            ),
+        })
     }
 }
 

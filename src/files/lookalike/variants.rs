@@ -7,6 +7,7 @@ use std::net::IpAddr;
 use unicode_normalization::{UnicodeNormalization as _, char::is_combining_mark};
 
 use super::{normalized, twins::describe};
+use crate::base::tr;
 
 /// Two names that differ only in quotes, punctuation, symbols or an appended remark.
 pub(crate) struct Variants<'a>(&'a str, &'a str);
@@ -62,10 +63,15 @@ fn may_be_misdecoded(c: char) -> bool {
 impl fmt::Display for Variants<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Variants(name, other) = self;
-        write!(f, "`{name}` and `{other}` may be the same name")?;
+        f.write_str(&tr!(
+            "`{name}` and `{other}` may be the same name",
+            "`{name}` 和 `{other}` 可能是同一个名字"
+        ))?;
         let only_in = |one: &str, another: &str| one.chars().find(|&c| !another.contains(c));
         match only_in(name, other).max(only_in(other, name)) {
-            Some(c) => write!(f, ", but only one has {}", describe(c)),
+            Some(c) => {
+                f.write_str(&tr!(", but only one has {}", "，但只有一个含有 {}", describe(c)))
+            }
             None => Ok(()),
         }
     }

@@ -7,13 +7,13 @@ use serde_spanned::Spanned;
 
 use super::super::schema::{self, Form, Latency, Named, Setting, StartWord, Words};
 use super::super::units;
-use super::{Lower, MAX_NODES, span};
-use crate::base::{Dur, Quantiles, address};
+use super::{Lower, MAX_NODES, Problem, span};
+use crate::base::{Dur, Quantiles, address, tr};
 use crate::files;
 use crate::files::lookalike::strays;
 use crate::params::{
-    ConfError, ConfFile, Config, DIRECTIVES, MAX_CONF_BYTES, Source, ascii_comments, directive,
-    follow_includes, ignored, later, nearest, parse_conf, without_effect,
+    ConfError, ConfFile, Config, DIRECTIVES, MAX_CONF_BYTES, Source, Unmodelled, ascii_comments,
+    did_you_mean, directive, follow_includes, ignored, later, nearest, parse_conf, without_effect,
 };
 use crate::redis::Addr;
 use crate::redis::access::{Access, is_loopback_only};
@@ -167,14 +167,14 @@ impl Lower {
         for e in read.err().unwrap_or_default() {
             let near = e.nearest.map(|n| format!("did you mean `{n}`?"));
             let (file, start) = whole.origin(e.place.start);
-            self.problems.push(super::Problem {
+            self.problems.push(Problem {
                 source: first + file,
                 span: start..start + e.place.len,
                 message: e.message,
                 help: e.help.or(near),
             });
         }
-        self.problems.extend(whole.mistakes.into_iter().map(|m| super::Problem {
+        self.problems.extend(whole.mistakes.into_iter().map(|m| Problem {
             source: first + m.file,
             span: m.place,
             message: m.message,
@@ -290,24 +290,10 @@ impl Lower {
     /// duplicates.
     fn settings(&mut self, conf: &mut Config, settings: &Named<Setting>, report: bool) {
         for (name, value) in settings {
-            let (place, name, text) = (name.span(), name.get_ref(), &value.get_ref().0);
-            let set = conf.set(name, &[text], Source::File);
-            if !report {
-                continue;
-            }
-            let later = later(name);
-            let Some(known) = directive(name).or(later.map(|later| &**later)) else {
-                let names = DIRECTIVES.iter().flat_map(|d| [Some(d.name), d.alias]).flatten();
-                let help = nearest(name, names)
-                    .map_or_else(String::new, |n| format!("did you mean `{n}`?"));
-                self.wrong(place, format!("redis.conf has no directive `{name}`"), help);
-                continue;
-            };
-            if let Err(e) = set {
-                let help = format!("{} takes: {}", known.name, known.kind.describe());
-                self.wrong(value.span(), format!("{}: {}", known.name, e.file_message()), help);
-            } else {
-                self.ignored.extend(ignored(name, text));
+            match set(conf, name, value) {
+                Ok(ignored) if report => self.ignored.extend(ignored),
+                Err(problem) if report => self.problems.push(problem),
+                _ => {}
             }
         }
     }
@@ -551,6 +537,29 @@ impl Lower {
         }
         q
     }
+}
+
+/// Sets a directive of a `config` table. Returns it if it has no effect.
+fn set(
+    conf: &mut Config,
+    key: &Spanned<String>,
+    value: &Spanned<Setting>,
+) -> Result<Option<Unmodelled>, Problem> {
+    let name = key.get_ref();
+    let Some(known) = directive(name).or(later(name).map(|later| &**later)) else {
+        let names = DIRECTIVES.iter().flat_map(|d| [Some(d.name), d.alias]).flatten();
+        let message =
+            tr!("redis.conf has no directive `{name}`", "redis.conf 中没有配置项 `{name}`");
+        return Err(Problem::new(key.span(), &message, nearest(name, names).map(did_you_mean)));
+    };
+    let text = known.kind.without_unit(&value.get_ref().0);
+    let text = text.map_err(|why| Problem::new(value.span(), &why, None))?;
+    if let Err(error) = conf.set(name, &[&text], Source::File) {
+        let why = error.file_message();
+        let message = tr!("Redis rejects this value: `{why}`", "Redis 不接受这个值：`{why}`");
+        return Err(Problem::new(value.span(), &message, Some(known.kind.help(name))));
+    }
+    Ok(ignored(name, &text))
 }
 
 /// Reads a configuration file. Comments need not be UTF-8, because Redis accepts any bytes there.

@@ -5,7 +5,7 @@ use std::{net::Ipv4Addr, sync::Arc};
 
 use serde_spanned::Spanned;
 
-use super::super::schema;
+use super::super::schema::{self, Milliseconds};
 use super::{Lower, MAX_NODES, deploy::Read, span};
 use crate::base::{Dur, address};
 use crate::explain::sentinel::watched_replicas;
@@ -135,9 +135,12 @@ impl Lower {
         let mut set = |field: &mut i64, value: &Option<Spanned<i64>>, what: &str| {
             *field = self.number(value, 1..=86_400_000, what).unwrap_or(*field);
         };
-        set(&mut m.down_after_ms, &s.down_after_milliseconds, "number of milliseconds");
-        set(&mut m.failover_timeout_ms, &s.failover_timeout, "number of milliseconds");
-        set(&mut m.parallel_syncs, &s.parallel_syncs, "number of replicas");
+        let ms = |time: &Option<Spanned<Milliseconds>>| {
+            time.as_ref().map(|time| Spanned::new(time.span(), time.get_ref().0))
+        };
+        set(&mut m.down_after_ms, &ms(&s.down_after_milliseconds), "down-after-milliseconds");
+        set(&mut m.failover_timeout_ms, &ms(&s.failover_timeout), "failover-timeout");
+        set(&mut m.parallel_syncs, &s.parallel_syncs, "parallel-syncs");
         let password = self.nodes.first().map(|n| n.conf.requirepass.clone());
         m.auth_pass = password.filter(|password| !password.is_empty());
         SentinelConf { masters: vec![m], ..SentinelConf::default() }
@@ -204,12 +207,16 @@ pub(super) fn is_sentinel(node: &Spanned<schema::Node>) -> bool {
 
 /// Overrides values from a sentinel.conf with those set in the scenario.
 fn override_with(m: &mut MonitorConf, s: &schema::Sentinel, keys: &MonitorConf) {
-    let pick = |given: &Option<Spanned<i64>>, key: i64, file: i64| {
-        if given.is_some() { key } else { file }
-    };
-    m.quorum = pick(&s.quorum, keys.quorum, m.quorum);
-    m.down_after_ms = pick(&s.down_after_milliseconds, keys.down_after_ms, m.down_after_ms);
-    m.failover_timeout_ms =
-        pick(&s.failover_timeout, keys.failover_timeout_ms, m.failover_timeout_ms);
-    m.parallel_syncs = pick(&s.parallel_syncs, keys.parallel_syncs, m.parallel_syncs);
+    if s.quorum.is_some() {
+        m.quorum = keys.quorum;
+    }
+    if s.down_after_milliseconds.is_some() {
+        m.down_after_ms = keys.down_after_ms;
+    }
+    if s.failover_timeout.is_some() {
+        m.failover_timeout_ms = keys.failover_timeout_ms;
+    }
+    if s.parallel_syncs.is_some() {
+        m.parallel_syncs = keys.parallel_syncs;
+    }
 }

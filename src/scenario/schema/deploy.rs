@@ -3,7 +3,7 @@
 use serde_spanned::Spanned;
 
 use super::super::table::{table, words};
-use super::{Latency, NODE, Named, Setting, SignedTime, Slow, TIME, Time, Words};
+use super::{Latency, Milliseconds, NODE, Named, Setting, SignedTime, Slow, TIME, Time, Words};
 
 table! {
     Cluster = "[cluster]", "The nodes are named n1, n2, and so on. Masters come first, then replicas.";
@@ -63,9 +63,9 @@ table! {
     master: Option<Spanned<String>> = "name", "mymaster", "The sentinels' name for the master.";
     quorum: Option<Spanned<i64>> = "1 to 99", "a majority",
         "Number of sentinels that must agree that the master is down before a failover starts.";
-    down_after_milliseconds: Option<Spanned<i64>> = "number", "30000",
+    down_after_milliseconds: Option<Spanned<Milliseconds>> = "number", "30000",
         "How long an instance may be silent before it is considered down.";
-    failover_timeout: Option<Spanned<i64>> = "number", "180000", "As in sentinel.conf, in milliseconds.";
+    failover_timeout: Option<Spanned<Milliseconds>> = "number", "180000", "As in sentinel.conf, in milliseconds.";
     parallel_syncs: Option<Spanned<i64>> = "number", "1",
         "How many replicas switch to a new master at the same time.";
     base_port: Option<Spanned<i64>> = "port", "26379",

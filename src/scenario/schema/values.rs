@@ -22,6 +22,10 @@ const LONGEST: Dur = Dur::secs(31 * 86_400);
 #[derive(Clone, Copy)]
 pub struct SignedTime(pub i64);
 
+/// A number of milliseconds, which may be written as a duration such as `"5s"`.
+#[derive(Clone, Copy)]
+pub struct Milliseconds(pub i64);
+
 /// A condition on a number.
 #[derive(Clone, Copy)]
 pub struct Number(pub Count);
@@ -97,6 +101,16 @@ impl FromValue for SignedTime {
                 .made(value, Err(format!("`{text}` is too long. The maximum is a hundred years")));
         }
         Some(SignedTime(if negative.is_some() { -(time.0 as i64) } else { time.0 as i64 }))
+    }
+}
+
+impl FromValue for Milliseconds {
+    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
+        if value.get_ref().is_integer() {
+            return i64::from_value(value, r).map(Milliseconds);
+        }
+        let Time(time) = Time::from_value(value, r)?;
+        r.made(value, time.whole_ms()).map(|ms| Milliseconds(ms as i64))
     }
 }
 

@@ -1,0 +1,76 @@
+//! A line of a user's file, with carets under the part that is wrong.
+
+use unicode_width::UnicodeWidthChar as _;
+
+use super::DEFAULT_WIDTH;
+use crate::files::acts;
+
+pub(super) const MARGIN: &str = "  | ";
+const CUT: &str = "...";
+/// The columns for the line itself, if neither of its ends is cut.
+const ROOM: usize = DEFAULT_WIDTH - MARGIN.len();
+
+/// Returns two lines for a message: `line`, and carets under its `length` characters from index
+/// `start`. A line that is too wide is cut to the part around them.
+pub(crate) fn excerpt(line: &str, start: usize, length: usize) -> String {
+    let harmless = |c: char| if c == '\t' || acts(c) { ' ' } else { c };
+    let chars: Vec<char> = line.trim_end_matches([' ', '\r']).chars().map(harmless).collect();
+    let start = start.min(chars.len());
+    let end = (start + length).min(chars.len());
+
+    let mut from = 0;
+    let mut head = "";
+    if columns(&chars) > ROOM && columns(&chars[..start]) > ROOM / 2 + CUT.len() {
+        from = start - fitting(chars[..start].iter().rev(), ROOM / 2);
+        head = CUT;
+    }
+    let mut to = chars.len();
+    let mut tail = "";
+    // The last column is kept for a caret after the end of the line.
+    if head.len() + columns(&chars[from..]) >= ROOM {
+        to = from + fitting(chars[from..].iter(), ROOM - head.len() - CUT.len());
+        tail = CUT;
+    }
+    let text: String = chars[from..to].iter().collect();
+    let gap = " ".repeat(head.len() + columns(&chars[from..start.min(to)]));
+    let carets = "^".repeat(columns(&chars[start.min(to)..end.min(to)]).max(1));
+    format!("{MARGIN}{head}{text}{tail}\n{MARGIN}{gap}{carets}")
+}
+
+fn columns(chars: &[char]) -> usize {
+    chars.iter().map(|c| c.width().unwrap_or(0)).sum()
+}
+
+/// Returns how many of the characters fit in `room` columns. Invisible ones count as one column, so
+/// that a flood of them is cut too.
+fn fitting<'a>(chars: impl Iterator<Item = &'a char>, room: usize) -> usize {
+    let mut used = 0;
+    let fits = |c: &&char| {
+        used += c.width().unwrap_or(0).max(1);
+        used <= room
+    };
+    chars.take_while(fits).count()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::report::wrap::width;
+
+    #[test]
+    fn carets_are_under_the_marked_part_of_any_line() {
+        for filler in ["a", "主"] {
+            for before in 0..100 {
+                for after in [0, 1, 30, 200] {
+                    let line = format!("{}X节{}", filler.repeat(before), filler.repeat(after));
+                    let shown = excerpt(&line, before, 2);
+                    let (text, carets) = shown.split_once('\n').expect("two lines");
+                    let (left, _) = text.split_once('X').expect("the marked part is shown");
+                    assert_eq!(carets.find('^'), Some(width(left)), "{shown}");
+                    assert_eq!(carets.matches('^').count(), 3, "{shown}");
+                    assert!(width(text) <= DEFAULT_WIDTH, "{shown}");
+                }
+            }
+        }
+    }
+}
