@@ -2,8 +2,9 @@
 
 use std::fmt;
 
-use super::{happening::Pattern, judge::list, ledger::Cause};
-use crate::base::{Dur, Lang, Localized, localized};
+use super::{Wording, happening::Pattern, judge::list, ledger::Cause};
+use crate::base::{Dur, Lang, listed, localized, tr};
+use crate::report::grouped;
 use crate::slot::SlotSet;
 use crate::trace::CantFailover;
 use crate::world::probe::health::Overall;
@@ -46,9 +47,10 @@ impl Count {
         let split = t.find(|c: char| c.is_ascii_digit()).unwrap_or(t.len());
         let (sign, digits) = t.split_at(split);
         let bad = || {
-            format!(
+            tr!(
                 "`{text}` is not a condition on a number: write for example 5, \">= 5\" or \"<= \
-                 5\""
+                 5\"",
+                "`{text}` 不是对数值的条件：可以写 5、\">= 5\" 或 \"<= 5\""
             )
         };
         let n: u64 = digits.parse().map_err(|_| bad())?;
@@ -69,6 +71,34 @@ impl Count {
             Count::AtMost(n) => localized("at most {0}", "最多 {0}").with(lang, &[&n]),
         }
     }
+}
+
+/// The English singular and plural of a noun, and the Chinese noun.
+type Noun = [&'static str; 3];
+
+const LOST_WRITE: Noun = ["lost write", "lost writes", "丢失的写入"];
+
+/// What each of [`WRITE_COUNTS`] counts.
+const WRITE_NOUNS: [Noun; 7] = [
+    ["acknowledged write", "acknowledged writes", "已确认的写入"],
+    ["surviving write", "surviving writes", "保留的写入"],
+    LOST_WRITE,
+    ["refused write", "refused writes", "被拒绝的写入"],
+    ["unanswered write", "unanswered writes", "结果不明的写入"],
+    ["unavailable write", "unavailable writes", "无法访问的写入"],
+    ["stale read", "stale reads", "读到旧值的读取"],
+];
+
+/// Returns a phrase such as "at least 1,000 lost writes".
+fn quantity(count: Count, [one, many, zh]: Noun, lang: Lang) -> String {
+    let (text, n) = match count {
+        Count::Exactly(0) | Count::AtMost(0) => (localized("no {1}", "0 次{1}"), 0),
+        Count::Exactly(n) => (localized("{0} {1}", "{0} 次{1}"), n),
+        Count::AtLeast(n) => (localized("at least {0} {1}", "至少 {0} 次{1}"), n),
+        Count::AtMost(n) => (localized("at most {0} {1}", "最多 {0} 次{1}"), n),
+    };
+    let noun = localized(if n == 1 { one } else { many }, zh);
+    text.with(lang, &[&grouped(n), &noun.get(lang)])
 }
 
 impl fmt::Display for Count {
@@ -137,18 +167,6 @@ pub struct WritesWanted {
 pub const WRITE_COUNTS: [&str; 7] =
     ["acknowledged", "kept", "lost", "refused", "unknown", "unserved", "stale reads"];
 
-/// [`WRITE_COUNTS`] in every language.
-pub(super) const WRITE_COUNTS_IN: [Localized; 7] = {
-    const ZH: [&str; 7] = ["已确认", "保留", "丢失", "被拒绝", "结果不明", "无法访问", "读到旧值"];
-    let mut all = [localized("", ""); 7];
-    let mut i = 0;
-    while i < all.len() {
-        all[i] = localized(WRITE_COUNTS[i], ZH[i]);
-        i += 1;
-    }
-    all
-};
-
 /// A condition that a scenario can check. Where `node` or `who` is optional, `None` means every
 /// running node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -201,10 +219,18 @@ pub const REFUSALS: [(&str, CantFailover); 4] = [
     ("waiting-votes", CantFailover::WaitingVotes),
 ];
 
+pub(super) fn refusal_name(why: CantFailover) -> &'static str {
+    REFUSALS.iter().find(|(_, other)| *other == why).map_or("", |(name, _)| name)
+}
+
 impl Expect {
-    /// Describes the expectation in a sentence. Experiments store the English sentence as the name
-    /// of a metric, so it must not change.
+    /// Describes the expectation for people, as a clause.
     pub(crate) fn text(&self, lang: Lang) -> String {
+        self.worded(Wording::People(lang))
+    }
+
+    pub(super) fn worded(&self, wording: Wording) -> String {
+        let lang = wording.lang();
         let every = || localized("every running node", "每个运行中的节点").get(lang).to_string();
         let who = |node: &Option<String>| node.clone().unwrap_or_else(every);
         match self {
@@ -236,7 +262,7 @@ impl Expect {
                         "{0} takes over the slots of {1} within {2} of its fault",
                         "{0} 在故障后 {2} 之内接管 {1} 的槽",
                     )
-                    .with(lang, &[&by, of, d]),
+                    .with(lang, &[&by, of, &wording.time(*d)]),
                     None => localized("{0} takes over the slots of {1}", "{0} 接管 {1} 的槽")
                         .with(lang, &[&by, of]),
                 }
@@ -249,9 +275,9 @@ impl Expect {
                 localized("no failover happens", "不发生故障转移").get(lang).into()
             }
             Expect::Refused { node, why } => {
-                let why = REFUSALS.iter().find(|(_, w)| w == why).map_or("", |(name, _)| name);
-                localized("{0} says that it cannot fail over: {1}", "{0} 不能做故障转移：{1}")
-                    .with(lang, &[node, &why])
+                let why = refusal_name(*why);
+                let text = localized("{0} cannot fail over ({1})", "{0} 无法故障转移（{1}）");
+                wording.either("{0} says that it cannot fail over: {1}", text, &[node, &why])
             }
             Expect::Migrated { node, to: Some(to) } => {
                 localized("{0} migrates to {1}", "{0} 迁移到 {1}").with(lang, &[node, to])
@@ -270,7 +296,8 @@ impl Expect {
                 localized("no running node knows {0}", "没有运行中的节点认识 {0}")
                     .with(lang, &[node])
             }
-            Expect::Writes(w) => w.text(lang),
+            Expect::Writes(w) if wording == Wording::Stored => w.stored(),
+            Expect::Writes(w) => w.clause(lang),
             Expect::Link { node, up: true } => {
                 localized("{0} is in sync with its master", "{0} 已与主节点同步")
                     .with(lang, &[node])
@@ -285,10 +312,11 @@ impl Expect {
             Expect::Key { node, key, value: None } => {
                 localized("{0} has no {1}", "{0} 没有 {1}").with(lang, &[node, key])
             }
-            Expect::Health { node, overall } => {
-                localized("the cluster is {0} in the eyes of {1}", "{1} 认为集群{0}")
-                    .with(lang, &[&overall.text().get(lang), &who(node)])
-            }
+            Expect::Health { node, overall } => wording.either(
+                "the cluster is {0} in the eyes of {1}",
+                localized("{1} sees the cluster as {0}", "{1} 认为集群{0}"),
+                &[&overall.text().get(lang), &who(node)],
+            ),
             Expect::RedisCli { exit, prints } => {
                 let text = match (exit, prints) {
                     (None, None) => localized("redis-cli is done", "redis-cli 已结束"),
@@ -315,25 +343,12 @@ impl Expect {
                 };
                 localized("{0} replied {1}", "{0} 返回 {1}").with(lang, &[node, &reply])
             }
-            Expect::Happened { what, times, since } => {
-                let text = match times {
-                    Count::Exactly(0) | Count::AtMost(0) => {
-                        localized("never: {0}", "从未发生：{0}")
-                    }
-                    Count::AtLeast(1) => localized("{0}", "{0}"),
-                    _ => localized("{0}, {1} times", "{0}，{1} 次"),
-                };
-                let text = text.with(lang, &[what, &times.text(lang)]);
-                match since {
-                    Some(d) => {
-                        localized("{0}, since {1}", "{0}，从 {1} 起").with(lang, &[&text, d])
-                    }
-                    None => text,
-                }
-            }
+            Expect::Happened { what, times, since } => happened(what, *times, *since, wording),
             Expect::Order(patterns) => {
-                let parts: Vec<String> = patterns.iter().map(|p| p.to_string()).collect();
-                parts.join(localized(", then ", "，然后 ").get(lang))
+                let events: Vec<String> = patterns.iter().map(|p| event(p, wording)).collect();
+                let then = localized("{0}, then {1}", "{0}，然后 {1}");
+                let joined = events.into_iter().reduce(|a, b| then.with(lang, &[&a, &b]));
+                joined.unwrap_or_default()
             }
             Expect::Agreement => localized(
                 "all running nodes agree on slots and roles",
@@ -345,26 +360,65 @@ impl Expect {
     }
 }
 
-impl WritesWanted {
-    fn text(&self, lang: Lang) -> String {
-        let all = || localized("all clients", "所有客户端").get(lang).to_string();
-        let counts = WRITE_COUNTS_IN.iter().zip(&self.counts);
-        let counts = counts.filter_map(|(name, c)| {
-            Some(localized("{0} {1}", "{0} {1}").with(lang, &[&name.get(lang), &(*c)?.text(lang)]))
-        });
-        let by = self.lost_by.iter().map(|(cause, c)| {
-            localized("lost ({0}) {1}", "丢失（{0}）{1}")
-                .with(lang, &[&cause.text().get(lang), &c.text(lang)])
-        });
-        let parts: Vec<String> = counts.chain(by).collect();
-        localized("writes of {0}: {1}", "{0} 的写入：{1}")
-            .with(lang, &[&self.client.clone().unwrap_or_else(all), &list(&parts, lang)])
+pub(super) fn event(pattern: &Pattern, wording: Wording) -> String {
+    match wording {
+        Wording::Stored => pattern.to_string(),
+        Wording::People(lang) => pattern.clause(lang),
     }
 }
 
+fn happened(what: &Pattern, times: Count, since: Option<Dur>, wording: Wording) -> String {
+    let (stored, text) = match times {
+        Count::Exactly(0) | Count::AtMost(0) => {
+            ("never: {0}", localized("it never happens that {0}", "不会出现“{0}”"))
+        }
+        Count::AtLeast(1) => ("{0}", localized("{0}", "{0}")),
+        Count::Exactly(1) => ("{0}, {1} times", localized("{0} (once)", "{0}（1 次）")),
+        Count::AtMost(1) => ("{0}, {1} times", localized("{0} (at most once)", "{0}（最多 1 次）")),
+        _ => ("{0}, {1} times", localized("{0} ({1} times)", "{0}（{1} 次）")),
+    };
+    let text = wording.either(stored, text, &[&event(what, wording), &times.text(wording.lang())]);
+    let Some(since) = since else { return text };
+    let from = localized("from {1} on, {0}", "从 {1} 起，{0}");
+    wording.either("{0}, since {1}", from, &[&text, &wording.time(since)])
+}
+
+impl WritesWanted {
+    fn stored(&self) -> String {
+        let mut parts = Vec::new();
+        for (name, count) in WRITE_COUNTS.iter().zip(self.counts) {
+            parts.extend(count.map(|count| format!("{name} {count}")));
+        }
+        for (cause, count) in &self.lost_by {
+            parts.push(format!("lost ({}) {count}", cause.name()));
+        }
+        let client = self.client.as_deref().unwrap_or("all clients");
+        format!("writes of {client}: {}", list(&parts, Lang::En))
+    }
+
+    /// Returns a clause such as "shop has no lost writes".
+    pub(super) fn clause(&self, lang: Lang) -> String {
+        let mut parts = Vec::new();
+        for (noun, count) in WRITE_NOUNS.into_iter().zip(self.counts) {
+            parts.extend(count.map(|count| quantity(count, noun, lang)));
+        }
+        for (cause, count) in &self.lost_by {
+            let lost = quantity(*count, LOST_WRITE, lang);
+            let text = localized("{0} with the cause \"{1}\"", "{0}（原因：{1}）");
+            parts.push(text.with(lang, &[&lost, &cause.text().get(lang)]));
+        }
+        let counts = lang.scope(|| listed(&parts));
+        match &self.client {
+            Some(client) => localized("{0} has {1}", "{0} 有 {1}").with(lang, &[client, &counts]),
+            None => localized("the clients have {0}", "客户端共有 {0}").with(lang, &[&counts]),
+        }
+    }
+}
+
+/// Writes the stored wording, which experiments use as the name of a metric.
 impl fmt::Display for Expect {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.text(Lang::En))
+        f.write_str(&self.worded(Wording::Stored))
     }
 }
 

@@ -6,8 +6,7 @@ use std::sync::Arc;
 use super::expect::{Count, Expect, Role, SlotsWanted};
 use super::judge::{answer, role_of, running};
 use super::ledger::{Book, ledger};
-use super::{Finding, Run, Script};
-use crate::base::Lang;
+use super::{Finding, Run, Script, Wording};
 use crate::trace::Level;
 use crate::world::{World, plan::Plan, probe::health::Overall};
 
@@ -82,5 +81,5 @@ fn instead(w: &World, book: &Book, expect: &Expect) -> Option<Expect> {
         | Expect::Order(_)
         | Expect::Agreement => Vec::new(),
     };
-    all.into_iter().find(|e| answer(w, book, e, Lang::En).0)
+    all.into_iter().find(|e| answer(w, book, e, Wording::Stored).0)
 }

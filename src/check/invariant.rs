@@ -6,8 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::{fmt, sync::Arc};
 
 use super::ledger::{Book, Cause, ledger};
+use super::violation::{self, reword};
 use super::{judge::running, shards::Shards};
-use crate::base::{Dur, SimTime};
+use crate::base::{Dur, Localized, SimTime, localized, tr};
 use crate::redis::bus::node::{NO_ROW, flag};
 use crate::redis::{
     Addr, bus::Bus, bus::failover::is_too_old, registry::ClaimId, rules::SubReplica,
@@ -44,56 +45,99 @@ pub struct Invariant {
     pub kind: Kind,
     /// A one-sentence description.
     pub doc: &'static str,
+    doc_zh: &'static str,
     what: What,
+}
+
+impl Invariant {
+    /// Returns [`Invariant::doc`] in every language.
+    pub(crate) fn meaning(&self) -> Localized {
+        localized(self.doc, self.doc_zh)
+    }
 }
 
 /// Declares the enum [`What`] and the rows of [`INVARIANTS`].
 macro_rules! invariants {
-    ($($what:ident $kind:ident $name:literal $doc:literal)*) => {
+    ($($what:ident $kind:ident $name:literal $doc:literal $zh:literal)*) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         enum What {
             $($what,)*
         }
-        const ROWS: &[Invariant] =
-            &[$(Invariant { name: $name, kind: Kind::$kind, doc: $doc, what: What::$what },)*];
+        const ROWS: &[Invariant] = &[$(Invariant {
+            name: $name, kind: Kind::$kind, doc: $doc, doc_zh: $zh, what: What::$what,
+        },)*];
     };
 }
 
 invariants! {
     OneOwner Always "one-owner-per-epoch" "No two masters claim the same slot under the same configEpoch."
+        "两个主节点不会以相同的 configEpoch 声称负责同一个槽。"
     NewerWins Always "newer-claim-wins" "A node gives up its slots only to a claim with a higher configEpoch."
+        "节点只把槽让给 configEpoch 更大的声明。"
     OneVote Always "one-vote-per-epoch" "No master votes twice in one epoch."
+        "主节点在一个纪元内最多投一票。"
     EpochGrows Always "epoch-grows" "The currentEpoch of a node never goes down."
+        "节点的 currentEpoch 不会变小。"
     FailMajority Always "fail-by-majority" "A node is marked FAIL only if a majority of the masters suspected it recently."
+        "只有多数主节点最近都怀疑某个节点，它才会被标记为 FAIL。"
     OneWin Always "one-win-per-epoch" "Each epoch has at most one winner."
+        "每个纪元最多有一个当选者。"
     WinMajority Always "win-by-majority" "A replica wins only with the votes of a majority of the masters in its own epoch."
+        "从节点必须在自己的纪元内得到多数主节点的选票才能当选。"
     NeededFailover Always "no-needless-failover" "No master is replaced that all voters consider healthy, unless an operator asks for it."
+        "除非运维人员要求，所有投票者都认为正常的主节点不会被取代。"
     OneSuccessor Always "one-successor" "A failed master is replaced only once, as long as its successor is healthy."
+        "只要继任者正常，下线的主节点只会被取代一次。"
     NeededElection Always "no-needless-election" "A replica of a dead master needs only one election if it has no rival, a majority of the masters runs, and the last fault is a node timeout ago."
+        "如果没有竞争者、多数主节点在运行，且距上次故障已超过节点超时时间，从节点只需一次选举就能取代宕机的主节点。"
     PromotedHasData Always "promoted-has-data" "A replica that takes over without force has been in sync with its shard."
+        "非强制接管的从节点一定与所在分片同步过。"
     MovedSlotsStay Always "moved-slots-stay" "A failover does not take back slots that have moved to another shard."
+        "故障转移不会夺回已迁移到其他分片的槽。"
     ReturnsByVote Always "returns-by-vote" "A master that lost slots takes them back only after an election."
+        "失去槽的主节点只有经过选举才能重新得到它们。"
     NoLoops Always "no-replication-loops" "No node of a Valkey cluster follows a node that follows it."
+        "Valkey 集群中不会有两个节点互相跟随。"
     OneLeader Always "one-leader-per-epoch" "No two sentinels lead a failover of the same master in the same epoch."
+        "同一个纪元内，不会有两个哨兵主持同一个主节点的故障转移。"
     ChosenHasData Always "chosen-has-data" "A replica that a sentinel selects for promotion has been in sync with a master since its start."
+        "被哨兵选中提升的从节点，启动后一定与主节点同步过。"
     LossesExplained Always "losses-explained" "Every acknowledged write that is lost has one of the documented causes."
+        "每一次丢失的已确认写入都有文档中列出的原因。"
     EpochsUnique Eventually "config-epochs-unique" "After the last fault all masters have different configEpochs."
+        "最后一次故障之后，各主节点的 configEpoch 互不相同。"
     ViewsConverge Eventually "views-converge" "After the last fault all running nodes agree on the owner of every slot."
+        "最后一次故障之后，所有运行中的节点对每个槽由谁负责看法一致。"
     StatesAgree Eventually "states-agree" "After the last fault all running nodes report the same cluster_state."
+        "最后一次故障之后，所有运行中的节点报告相同的 cluster_state。"
     FollowOwner Eventually "replicas-follow-owner" "After the last fault every replica follows the master that serves its shard's slots."
+        "最后一次故障之后，每个从节点都跟随负责本分片的主节点。"
     NoSubReplicas Eventually "no-sub-replicas" "After the last fault no replica follows another replica."
+        "最后一次故障之后，没有从节点跟随另一个从节点。"
     NoEmptyMasters Eventually "no-empty-masters" "After the last fault no master is without slots in a shard that has some."
+        "最后一次故障之后，有槽的分片中不存在没有槽的主节点。"
     CoverageReturns Eventually "coverage-returns" "After the last fault, if all nodes are running, all of them report cluster_state:ok."
+        "最后一次故障之后，只要所有节点都在运行，它们就都报告 cluster_state:ok。"
     ReplicaServes Eventually "replica-serves" "After the last fault a shard is served if one of its replicas runs with recent data, even if its old master stays down."
+        "最后一次故障之后，只要分片还有数据较新的从节点在运行，即使原主节点没有恢复，分片也可用。"
     NoGhosts Eventually "no-ghost-keys" "After the last fault no node holds keys of slots that neither it nor its master serves."
+        "最后一次故障之后，节点不会存有自己和自己的主节点都不负责的槽的键。"
     SentinelsAgree Eventually "sentinels-agree" "After the last fault all running sentinels agree on the master, and it has that role."
+        "最后一次故障之后，所有运行中的哨兵认定同一个主节点，而且它确实是主节点。"
     NoPhantoms Eventually "no-phantom-replicas" "After the last fault the sentinels know only replicas that exist."
+        "最后一次故障之后，哨兵只记录确实存在的从节点。"
     Failover Sometimes "failover" "A replica takes over."
+        "有从节点接管。"
     SameEpoch Sometimes "split-election" "Two replicas ask for votes in the same epoch."
+        "两个从节点在同一个纪元请求投票。"
     VoteDenied Sometimes "vote-denied" "A master refuses its vote."
+        "主节点拒绝投票。"
     FailByReplica Sometimes "fail-by-replica" "A replica is the first to see a majority agree on a failure."
+        "从节点最先发现多数主节点认定某节点下线。"
     ElectionRepeated Sometimes "election-repeated" "A replica asks for votes a second time."
+        "从节点第二次请求投票。"
     StateFlap Sometimes "state-flap" "A node's cluster_state changes to fail more than once."
+        "某个节点的 cluster_state 不止一次变为 fail。"
 }
 
 /// All invariants.
@@ -134,20 +178,27 @@ impl Finding {
     }
 }
 
+/// Describes the result for people, in the current language.
 impl fmt::Display for Finding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let i = self.invariant;
-        write!(f, "{} {}: ", i.kind.name(), i.name)?;
-        if self.expected && !self.is_broken() {
-            f.write_str("EXPECTED TO BREAK, and ")?;
-        }
-        match &self.held {
-            Held::Yes => f.write_str("held"),
-            Held::No { seen, .. } if self.expected => write!(f, "broken as expected: {seen}"),
-            Held::No { seen, .. } if i.kind == Kind::Sometimes => f.write_str(seen),
-            Held::No { seen, .. } => write!(f, "BROKEN {seen}"),
-            Held::Unjudged(why) => write!(f, "not judged, {why}"),
-        }
+        let name = self.invariant.name;
+        let is_rare_event = self.invariant.kind == Kind::Sometimes;
+        f.write_str(&match &self.held {
+            Held::Yes if is_rare_event => tr!("{name} occurred", "出现了 {name}"),
+            Held::No { .. } if is_rare_event => tr!("{name} did not occur", "没有出现 {name}"),
+            Held::Yes if self.expected => tr!(
+                "{name} held, but the scenario expects a violation",
+                "场景预期违反 {name}，但它没有被违反"
+            ),
+            Held::Yes => tr!("{name} held", "{name} 成立"),
+            Held::No { seen, .. } => tr!("{name} violated: {}", "违反 {name}：{}", reword(seen)),
+            Held::Unjudged(why) if self.expected => tr!(
+                "the scenario expects a violation of {name}, which was skipped: {}",
+                "场景预期违反 {name}，但没能检查它：{}",
+                reword(why)
+            ),
+            Held::Unjudged(why) => tr!("{name} skipped: {}", "跳过 {name}：{}", reword(why)),
+        })
     }
 }
 
@@ -258,7 +309,9 @@ impl Monitor {
         self.losses(w);
         let held = |i: &Invariant| match (i.kind, self.broken.get(&i.what)) {
             (Kind::Sometimes, _) if self.met.contains(&i.what) => Held::Yes,
-            (Kind::Sometimes, _) => Held::No { at: w.now(), seen: "not in this run".into() },
+            (Kind::Sometimes, _) => {
+                Held::No { at: w.now(), seen: violation::DID_NOT_OCCUR.stored.into() }
+            }
             (_, Some((at, seen))) => Held::No { at: *at, seen: seen.clone() },
             (Kind::Eventually, None) => match i.what {
                 What::SentinelsAgree | What::NoPhantoms => sentinels,
@@ -358,11 +411,7 @@ impl Monitor {
                 if w.hosts[e.host].rules.cluster.sub_replica == SubReplica::MasterChanges =>
             {
                 let (who, whom) = (w.names.host_name(e.host), w.names.nick(master));
-                self.broke(
-                    What::NoLoops,
-                    e.at,
-                    format!("{who} follows {whom}, which follows {who}"),
-                );
+                self.broke(What::NoLoops, e.at, violation::LOOP.of(&[&who, &whom]));
             }
             Fact::SlotsMoved { to, from, .. } => {
                 self.surrendered(w, e, to, from);
@@ -386,7 +435,7 @@ impl Monitor {
         let before = self.epochs.insert(id, epoch).unwrap_or(0);
         if epoch < before {
             let who = w.names.host_name(e.host);
-            self.broke(What::EpochGrows, e.at, format!("{who} went from {before} to {epoch}"));
+            self.broke(What::EpochGrows, e.at, violation::EPOCH_FELL.of(&[&who, &before, &epoch]));
         }
     }
 
@@ -397,11 +446,7 @@ impl Monitor {
         if let Some(before) = self.votes.insert((bus.me().id, epoch), Vote { to, is_down }) {
             let (who, a, b) =
                 (w.names.host_name(e.host), w.names.nick(before.to), w.names.nick(to));
-            self.broke(
-                What::OneVote,
-                e.at,
-                format!("{who} voted for {a} and for {b} in epoch {epoch}"),
-            );
+            self.broke(What::OneVote, e.at, violation::TWO_VOTES.of(&[&who, &a, &b, &epoch]));
         }
     }
 
@@ -442,9 +487,7 @@ impl Monitor {
             self.broke(
                 What::NeededElection,
                 e.at,
-                format!(
-                    "{who} needed another election to replace {master}, without a rival or a fault"
-                ),
+                violation::ANOTHER_ELECTION.of(&[&who, &master]),
             );
         }
     }
@@ -457,8 +500,8 @@ impl Monitor {
         if let Some(before) = self.wins.insert(epoch, e.host) {
             let (a, b) = (w.names.host_name(before), w.names.host_name(e.host));
             let seen = match a == b {
-                true => format!("{a} won with the votes of epoch {epoch} a second time"),
-                false => format!("{a} and {b} both won epoch {epoch}"),
+                true => violation::WON_TWICE.of(&[&a, &epoch]),
+                false => violation::TWO_WINNERS.of(&[&a, &b, &epoch]),
             };
             self.broke(What::OneWin, e.at, seen);
         }
@@ -480,18 +523,14 @@ impl Monitor {
             mine.fold((0, 0), |(n, down), (_, vote)| (n + 1, down + u32::from(vote.is_down)));
         let who = w.names.host_name(e.host);
         if votes < needed {
-            let seen = format!(
-                "{who} won epoch {epoch} with {votes} of the {needed} votes that it needed"
-            );
+            let seen = violation::FEW_VOTES.of(&[&who, &epoch, &votes, &needed]);
             self.broke(What::WinMajority, e.at, seen);
         } else if votes > 0
             && doubts == 0
             && kind == FailoverKind::Automatic
             && !self.ordered.contains(&e.host)
         {
-            let seen = format!(
-                "{who} replaced its master, which none of its {votes} voters considered down"
-            );
+            let seen = violation::HEALTHY_REPLACED.of(&[&who, &votes]);
             self.broke(What::NeededFailover, e.at, seen);
         }
     }
@@ -501,7 +540,7 @@ impl Monitor {
         let how = self.won.take().unwrap_or(FailoverKind::Takeover);
         let (who, old) = (w.names.host_name(e.host), w.names.nick(from));
         if !has_data && matches!(how, FailoverKind::Automatic | FailoverKind::Manual) {
-            let seen = format!("{who} took over {old} without the data of its shard");
+            let seen = violation::WITHOUT_DATA.of(&[&who, &old]);
             self.broke(What::PromotedHasData, e.at, seen);
         }
         let successor = self.successors.insert(from, (e.host, e.at));
@@ -510,10 +549,7 @@ impl Monitor {
             && self.is_healthy_since(w, other, at)
             && claim(w, other).is_some()
         {
-            let seen = format!(
-                "{who} took over {old}, which {} had already replaced",
-                w.names.host_name(other)
-            );
+            let seen = violation::REPLACED_TWICE.of(&[&who, &old, &w.names.host_name(other)]);
             self.broke(What::OneSuccessor, e.at, seen);
         }
         if let Some(bus) = w.bus(e.host) {
@@ -529,8 +565,7 @@ impl Monitor {
                     .find(|(_, bus)| moved(bus) && bus.me().config_epoch <= epoch)
             });
             if let Some((other, _)) = rival {
-                let seen =
-                    format!("{who} took slots back that had moved to {}", w.names.host_name(other));
+                let seen = violation::MOVED_SLOTS.of(&[&who, &w.names.host_name(other)]);
                 self.broke(What::MovedSlotsStay, e.at, seen);
             }
         }
@@ -555,7 +590,7 @@ impl Monitor {
             && !w.trace.get(e.cause).is_some_and(is_bump)
         {
             let (who, other) = (w.names.host_name(e.host), w.names.host_name(other));
-            let seen = format!("{who} took back slots of {other} with epoch {now}, without a vote");
+            let seen = violation::WITHOUT_VOTE.of(&[&who, &other, &now]);
             self.broke(What::ReturnsByVote, e.at, seen);
         }
     }
@@ -569,11 +604,7 @@ impl Monitor {
                 let other = self.leaders.insert((about.group.clone(), epoch), e.host);
                 if let Some(other) = other.filter(|&other| other != e.host) {
                     let (a, b) = (w.names.host_name(other), w.names.host_name(e.host));
-                    self.broke(
-                        What::OneLeader,
-                        e.at,
-                        format!("{a} and {b} both lead in epoch {epoch}"),
-                    );
+                    self.broke(What::OneLeader, e.at, violation::TWO_LEADERS.of(&[&a, &b, &epoch]));
                 }
             }
             sentinel::Kind::Selected => {
@@ -581,8 +612,7 @@ impl Monitor {
                 let chosen = w.plan.nodes.iter().position(here).map(|i| HostId(i as u32));
                 if let Some(chosen) = chosen.filter(|h| self.unsynced.contains(h)) {
                     let (who, whom) = (w.names.host_name(e.host), w.names.host_name(chosen));
-                    let seen =
-                        format!("{who} chose {whom}, which has not been in sync since its start");
+                    let seen = violation::UNSYNCED_CHOSEN.of(&[&who, &whom]);
                     self.broke(What::ChosenHasData, e.at, seen);
                 }
             }
@@ -598,8 +628,7 @@ impl Monitor {
         let mine = bus.me().config_epoch;
         if theirs <= mine {
             let (me, to) = (w.names.host_name(e.host), w.names.nick(to));
-            let seen =
-                format!("{me}, which has epoch {mine}, gave slots up to {to}, which has {theirs}");
+            let seen = violation::OLDER_WON.of(&[&me, &mine, &to, &theirs]);
             self.broke(What::NewerWins, e.at, seen);
         }
     }
@@ -621,11 +650,7 @@ impl Monitor {
             rivals(w, e.host, &[slots]).find(|(_, bus)| bus.me().config_epoch == epoch)
         {
             let (a, b) = (w.names.host_name(e.host), w.names.host_name(other));
-            self.broke(
-                What::OneOwner,
-                e.at,
-                format!("{a} and {b} share slots under epoch {epoch}"),
-            );
+            self.broke(What::OneOwner, e.at, violation::SHARED_SLOTS.of(&[&a, &b, &epoch]));
         }
     }
 
@@ -663,8 +688,7 @@ impl Monitor {
         let masters = suspecting.take(needed as usize).count() as u32;
         if masters < needed {
             let (who, about) = (w.names.host_name(e.host), w.names.nick(node));
-            let seen =
-                format!("{who} marked {about} with {masters} of {needed} masters suspecting it");
+            let seen = violation::FEW_REPORTS.of(&[&who, &about, &masters, &needed]);
             self.broke(What::FailMajority, e.at, seen);
         }
     }
@@ -673,17 +697,17 @@ impl Monitor {
     /// and the last fault or command was long enough ago.
     fn settled(&self, w: &World) -> Result<(), &'static str> {
         if w.formed_at.is_none() {
-            return Err("the deployment was never formed");
+            return Err(violation::NEVER_FORMED.stored);
         }
         if !w.net.cuts.is_empty() {
-            return Err("links are cut at the end");
+            return Err(violation::CUT.stored);
         }
         if !w.net.slow.is_empty() {
-            return Err("links are slow at the end");
+            return Err(violation::SLOW.stored);
         }
         let timeout = running(w).map(|(_, bus)| bus.conf.cluster_node_timeout).max().unwrap_or(0);
         if w.now().since(self.last_fault) < Dur::ms(2 * timeout) + SETTLE {
-            return Err("the last fault or command is too close to the end");
+            return Err(violation::TOO_SOON.stored);
         }
         Ok(())
     }
@@ -699,11 +723,11 @@ impl Monitor {
             })
         });
         match long.max() {
-            None => Err("there are no sentinels"),
+            None => Err(violation::NO_SENTINELS.stored),
             Some(ms)
                 if w.now().since(self.last_fault) < Dur::ms(ms.max(0) as u64) + Dur::secs(10) =>
             {
-                Err("the last fault or command is too close to the end")
+                Err(violation::TOO_SOON.stored)
             }
             Some(_) => Ok(()),
         }
@@ -722,18 +746,14 @@ impl Monitor {
                         || w.plan.nodes.iter().any(|n| n.is_at(at.ip, at.port))
                 };
                 if let Some(phantom) = { known }.find(|r| !exists(r.addr)) {
-                    let seen = format!(
-                        "{} knows the replica {}, which does not exist",
-                        w.names.host_name(host),
-                        phantom.name
-                    );
+                    let seen = violation::PHANTOM.of(&[&w.names.host_name(host), &phantom.name]);
                     self.broke(What::NoPhantoms, w.now(), seen);
                 }
                 let (name, addr) = (s.groups[g].name.clone(), s.current_address(g));
                 let (first, other) = *named.entry(name.clone()).or_insert((host, addr));
                 if other != addr {
                     let (a, b) = (w.names.host_name(first), w.names.host_name(host));
-                    let seen = format!("{a} says that {other} is {name}, {b} says {addr}");
+                    let seen = violation::TWO_MASTERS.of(&[&a, &other, &name, &b, &addr]);
                     self.broke(What::SentinelsAgree, w.now(), seen);
                 }
             }
@@ -742,7 +762,7 @@ impl Monitor {
             let node = w.plan.nodes.iter().find(|n| n.addr() == addr).and_then(|n| w.host(&n.name));
             let Some(server) = node.and_then(|h| w.server(h)) else { continue };
             if server.repl.is_replica() {
-                let seen = format!("{addr}, which they call {name}, is a replica");
+                let seen = violation::MASTER_IS_REPLICA.of(&[&addr, &name]);
                 self.broke(What::SentinelsAgree, w.now(), seen);
             }
         }
@@ -759,7 +779,7 @@ impl Monitor {
             let says = |ok| if ok { "ok" } else { "fail" };
             let (a, b) = (w.names.host_name(*a), w.names.host_name(*b));
             let seen =
-                format!("{a} says {}, {b} says {}", says(first.state_ok), says(other.state_ok));
+                violation::TWO_STATES.of(&[&a, &says(first.state_ok), &b, &says(other.state_ok)]);
             self.broke(What::StatesAgree, at, seen);
         }
         // The master that serves the slots of each shard.
@@ -776,16 +796,11 @@ impl Monitor {
                 let (who, owner) = (w.names.host_name(host), w.names.host_name(owner));
                 match bus.me().is_master() {
                     true => {
-                        let seen = format!(
-                            "{who} is a master without slots, and {owner} serves its shard"
-                        );
+                        let seen = violation::EMPTY_MASTER.of(&[&who, &owner]);
                         self.broke(What::NoEmptyMasters, at, seen);
                     }
                     false => {
-                        let seen = format!(
-                            "{who} follows {}, but {owner} serves its shard",
-                            w.names.nick(mine)
-                        );
+                        let seen = violation::WRONG_MASTER.of(&[&who, &w.names.nick(mine), &owner]);
                         self.broke(What::FollowOwner, at, seen);
                     }
                 }
@@ -794,7 +809,7 @@ impl Monitor {
                 w.names.owner(mine).filter(|&h| w.bus(h).is_some_and(|bus| !bus.me().is_master()));
             if let Some(master) = master.filter(|&h| h != host) {
                 let (a, b) = (w.names.host_name(host), w.names.host_name(master));
-                self.broke(What::NoSubReplicas, at, format!("{a} follows {b}, which is a replica"));
+                self.broke(What::NoSubReplicas, at, violation::SUB_REPLICA.of(&[&a, &b]));
             }
             let open = |slot| {
                 let importer = w.names.owner(mine).and_then(|h| w.bus(h)).unwrap_or(bus);
@@ -802,7 +817,7 @@ impl Monitor {
             };
             let ghosts = |slot: &u16| bus.owners.get(*slot) != Some(mine) && !open(*slot);
             if let Some(slot) = server.db.used_slots().find(ghosts) {
-                let seen = format!("{} holds keys of slot {slot}", w.names.host_name(host));
+                let seen = violation::GHOST_KEYS.of(&[&w.names.host_name(host), &slot]);
                 self.broke(What::NoGhosts, at, seen);
             }
         }
@@ -810,7 +825,7 @@ impl Monitor {
 
     fn covered(&mut self, w: &World) {
         if let Some((host, _)) = running(w).find(|(_, bus)| bus.nodes.len() > 1 && !bus.state_ok) {
-            let seen = format!("{} says cluster_state:fail", w.names.host_name(host));
+            let seen = violation::STILL_DOWN.of(&[&w.names.host_name(host)]);
             self.broke(What::CoverageReturns, w.now(), seen);
         }
     }
@@ -820,11 +835,11 @@ impl Monitor {
     fn elected(&self, w: &World) -> Result<(), &'static str> {
         let masters = running(w).filter(|(_, bus)| bus.me().may_vote()).count() as u32;
         if running(w).any(|(_, bus)| masters < bus.size / 2 + 1) {
-            return Err("too few masters run");
+            return Err(violation::FEW_MASTERS.stored);
         }
         let long = running(w).map(|(_, bus)| election_time(bus)).max().unwrap_or_default();
         match w.now() < self.last_fault.max(self.clocks_right) + long {
-            true => Err("the last fault or command is too close to the end"),
+            true => Err(violation::TOO_SOON.stored),
             false => Ok(()),
         }
     }
@@ -854,7 +869,7 @@ impl Monitor {
         });
         if let Some((host, bus)) = waits {
             let (who, master) = (w.names.host_name(host), w.names.nick(served_by(bus)));
-            let seen = format!("{who} does not replace {master}, which is down");
+            let seen = violation::NOT_REPLACED.of(&[&who, &master]);
             self.broke(What::ReplicaServes, w.now(), seen);
         }
     }
@@ -865,11 +880,7 @@ impl Monitor {
         }
         let all = ledger(w, &self.book, None);
         if let Some(n) = all.lost_by_cause.get(&Cause::Unexplained) {
-            self.broke(
-                What::LossesExplained,
-                w.now(),
-                format!("{n} writes are gone without a cause"),
-            );
+            self.broke(What::LossesExplained, w.now(), violation::UNEXPLAINED.of(&[&n]));
         }
     }
 
@@ -880,11 +891,7 @@ impl Monitor {
             let [(a, x), (b, y)] = pair else { continue };
             if !x.owners.same_as(&y.owners) {
                 let (a, b) = (w.names.host_name(*a), w.names.host_name(*b));
-                self.broke(
-                    What::ViewsConverge,
-                    at,
-                    format!("{a} and {b} differ on the owner of some slot"),
-                );
+                self.broke(What::ViewsConverge, at, violation::TWO_OWNERS.of(&[&a, &b]));
             }
         }
         let mut epochs: BTreeMap<u64, HostId> = BTreeMap::new();
@@ -892,11 +899,7 @@ impl Monitor {
             let epoch = bus.me().config_epoch;
             if let Some(other) = epochs.insert(epoch, *h) {
                 let (a, b) = (w.names.host_name(other), w.names.host_name(*h));
-                self.broke(
-                    What::EpochsUnique,
-                    at,
-                    format!("{a} and {b} both have configEpoch {epoch}"),
-                );
+                self.broke(What::EpochsUnique, at, violation::SAME_EPOCH.of(&[&a, &b, &epoch]));
             }
         }
     }
@@ -946,7 +949,7 @@ fn all_run(w: &World) -> Result<(), &'static str> {
         |n: &NodeSpec| w.host(&n.name).is_some_and(|h| w.bus(h).is_some() && !w.hosts[h].paused);
     match w.plan.nodes.iter().filter(formed).all(runs) {
         true => Ok(()),
-        false => Err("a node does not run"),
+        false => Err(violation::NODE_DOWN.stored),
     }
 }
 

@@ -1,8 +1,10 @@
 //! Checks whether an expectation holds in the current state of a world.
 
-use super::expect::{Expect, ReplyWanted, Role, SlotsWanted, WRITE_COUNTS_IN};
-use super::ledger::{Book, Cause, ledger};
-use super::{Expectation, Verdict, happening::Pattern};
+use super::expect::{
+    Count, Expect, ReplyWanted, Role, SlotsWanted, WRITE_COUNTS, WritesWanted, event, refusal_name,
+};
+use super::ledger::{Book, ledger};
+use super::{Expectation, Verdict, Wording, happening::Pattern};
 use crate::base::{Dur, Lang, Localized, SimTime, localized};
 use crate::redis::bus::node::{NO_ROW, flag};
 use crate::redis::{bus::Bus, data::keyspace::Object, repl::LinkState, server::Server};
@@ -12,18 +14,22 @@ use crate::world::World;
 /// Checks the expectation in the current state of the world, which the caller must have advanced to
 /// `e.at`.
 pub fn judge(w: &World, book: &Book, e: &Expectation) -> Verdict {
-    judge_in(w, book, e, Lang::En)
+    judge_in(w, book, e, Wording::Stored)
 }
 
-/// Like [`judge`], with messages in the given language.
-pub(crate) fn judge_in(w: &World, book: &Book, e: &Expectation, lang: Lang) -> Verdict {
-    let (ok, seen) = answer(w, book, &e.expect, lang);
-    Verdict { at: e.at, line: e.line, text: e.expect.text(lang), ok, seen }
+/// Like [`judge`], in the given wording.
+pub(crate) fn judge_in(w: &World, book: &Book, e: &Expectation, wording: Wording) -> Verdict {
+    let (ok, seen) = answer(w, book, &e.expect, wording);
+    Verdict { at: e.at, line: e.line, text: e.expect.worded(wording), ok, seen }
 }
 
 pub(super) type Answer = (bool, String);
 
 const DOWN: Localized = localized("it is down", "它没有运行");
+const SAYS: Localized = localized("{0} says {1}", "{0} 报告 {1}");
+const DOES: Localized = localized("{0} {1}", "{0} {1}");
+/// A verdict for people names this many of the nodes that do not meet an expectation.
+const MOST_NAMED: usize = 3;
 const NO_NODE: Localized = localized("no node is running", "没有节点在运行");
 
 /// Joins items with the language's list separator.
@@ -32,14 +38,16 @@ pub(super) fn list(items: &[String], lang: Lang) -> String {
 }
 
 /// Returns whether the expectation holds, and a description of the actual state.
-pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Answer {
+pub(super) fn answer(w: &World, book: &Book, expect: &Expect, wording: Wording) -> Answer {
+    let lang = wording.lang();
     let say = |text: Localized| text.get(lang).to_string();
+    let when = |at: SimTime| wording.time(Dur::ms(w.since_formed(at).max(0) as u64 / 1000));
     match expect {
-        Expect::ClusterState { node, ok } => each(w, node, lang, |_, bus| {
+        Expect::ClusterState { node, ok } => each(w, node, wording, SAYS, |_, bus| {
             let says = if bus.state_ok { "ok" } else { "fail" };
             (bus.state_ok == *ok, says.into())
         }),
-        Expect::Epoch { node, want } => each(w, node, lang, |_, bus| {
+        Expect::Epoch { node, want } => each(w, node, wording, SAYS, |_, bus| {
             (want.holds(bus.current_epoch), bus.current_epoch.to_string())
         }),
         Expect::Role { node, .. } if w.host(node).is_some_and(|h| w.sentinel(h).is_some()) => {
@@ -57,7 +65,7 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
             let seen = match found {
                 None => say(localized("there was none", "没有发生")),
                 Some((e, _)) => localized("{0} was promoted at {1}", "{0} 在 {1} 升为主节点")
-                    .with(lang, &[&w.names.host_name(e.host), &when(w, e.at)]),
+                    .with(lang, &[&w.names.host_name(e.host), &when(e.at)]),
             };
             (found.is_none(), seen)
         }
@@ -65,8 +73,11 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
             let reason =
                 |e: &Event| if let Fact::CantFailover { why } = e.fact { Some(why) } else { None };
             let ok = on(w, node).any(|e| reason(e) == Some(*why));
-            let said: Vec<String> =
-                on(w, node).filter_map(reason).map(|why| format!("{why:?}")).collect();
+            let name = |why| match wording {
+                Wording::Stored => format!("{why:?}"),
+                Wording::People(_) => refusal_name(why).into(),
+            };
+            let said: Vec<String> = on(w, node).filter_map(reason).map(name).collect();
             let seen = match said.is_empty() {
                 true => say(localized("it logged no reason", "它没有记录原因")),
                 false => {
@@ -94,39 +105,17 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
                 let never = localized("{0} never had a node ID", "{0} 从未有过节点 ID");
                 return (!knows, never.with(lang, &[node]));
             };
-            each(w, who, lang, |_, bus| {
+            each(w, who, wording, DOES, |_, bus| {
                 let found = bus.find(id).is_some();
                 let seen = if found {
-                    localized("knows it", "认识")
+                    localized("knows it", "认识它")
                 } else {
-                    localized("does not know it", "不认识")
+                    localized("does not know it", "不认识它")
                 };
                 (found == *knows || bus.me().id == id, say(seen))
             })
         }
-        Expect::Writes(want) => {
-            let l = ledger(w, book, want.client.as_deref());
-            let counts = l.counts();
-            let by = |cause| l.lost_by_cause.get(cause).copied().unwrap_or(0);
-            let ok =
-                want.counts.iter().zip(counts).all(|(want, n)| want.is_none_or(|c| c.holds(n)))
-                    && want.lost_by.iter().all(|(cause, want)| want.holds(by(cause)));
-            // If the expectation breaks lost writes down by cause, show all counts, since the
-            // breakdown means little without them.
-            let wants_all = !want.lost_by.is_empty();
-            let wanted = counts
-                .into_iter()
-                .enumerate()
-                .filter(|(i, _)| wants_all || want.counts[*i].is_some());
-            let name = |i: usize| WRITE_COUNTS_IN[i].get(lang);
-            let count = |(i, n)| localized("{0} {1}", "{1} {0}").with(lang, &[&n, &name(i)]);
-            let mut seen: Vec<String> = wanted.map(count).collect();
-            if wants_all {
-                let cause = |(cause, n): (&Cause, &u64)| format!("{n} {}", cause.text().get(lang));
-                seen.extend(l.lost_by_cause.iter().map(cause));
-            }
-            (ok, list(&seen, lang))
-        }
+        Expect::Writes(want) => writes(w, book, want, wording),
         Expect::Link { node, up } => match server(w, node) {
             None => (!up, say(DOWN)),
             Some(_) if w.host(node).is_some_and(|h| w.hosts[h].paused) => {
@@ -166,8 +155,10 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
             },
         },
         Expect::Health { node, overall } => {
-            each(w, node, lang, |host, _| match w.health_in(host, lang) {
-                None => (false, say(localized("it does not answer", "它没有响应"))),
+            each(w, node, wording, SAYS, |host, _| match w.health_in(host, lang) {
+                None => {
+                    (false, wording.either("it does not answer", localized("nothing", "为空"), &[]))
+                }
                 Some(health) => (health.overall == *overall, health.text(lang)),
             })
         }
@@ -193,38 +184,92 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
                 w.trace.events.iter().filter(|e| e.at >= from && what.matches(w, e)).collect();
             let seen = match found.first() {
                 None => say(localized("it did not happen", "没有发生")),
-                Some(e) => localized("{0} times, first at {1}", "{0} 次，第一次在 {1}")
-                    .with(lang, &[&found.len(), &when(w, e.at)]),
+                Some(e) => {
+                    let text = if found.len() == 1 {
+                        localized("it happened once, at {1}", "它在 {1} 发生了一次")
+                    } else {
+                        localized(
+                            "it happened {0} times, first at {1}",
+                            "它发生了 {0} 次，第一次在 {1}",
+                        )
+                    };
+                    wording.either("{0} times, first at {1}", text, &[&found.len(), &when(e.at)])
+                }
             };
             (times.holds(found.len() as u64), seen)
         }
-        Expect::Order(patterns) => order(w, patterns, lang),
+        Expect::Order(patterns) => order(w, patterns, wording),
         Expect::Agreement => agreement(w, lang),
     }
 }
 
+fn writes(w: &World, book: &Book, want: &WritesWanted, wording: Wording) -> Answer {
+    let ledger = ledger(w, book, want.client.as_deref());
+    let mut ok = true;
+    // What people are told: the counts that differ from the expectation.
+    let mut wrong = WritesWanted { client: want.client.clone(), ..WritesWanted::default() };
+    let mut stored = Vec::new();
+    for (i, n) in ledger.counts().into_iter().enumerate() {
+        if want.counts[i].is_some_and(|count| !count.holds(n)) {
+            ok = false;
+            wrong.counts[i] = Some(Count::Exactly(n));
+        }
+        // A breakdown of lost writes by cause means little without all counts.
+        if want.counts[i].is_some() || !want.lost_by.is_empty() {
+            stored.push(format!("{n} {}", WRITE_COUNTS[i]));
+        }
+    }
+    for (cause, count) in &want.lost_by {
+        let n = ledger.lost_by_cause.get(cause).copied().unwrap_or(0);
+        if !count.holds(n) {
+            ok = false;
+            wrong.lost_by.push((*cause, Count::Exactly(n)));
+        }
+    }
+    if !want.lost_by.is_empty() {
+        stored.extend(ledger.lost_by_cause.iter().map(|(by, n)| format!("{n} {}", by.name())));
+    }
+    let seen = match wording {
+        Wording::Stored => list(&stored, Lang::En),
+        Wording::People(lang) if ok => want.clause(lang),
+        Wording::People(lang) => wrong.clause(lang),
+    };
+    (ok, seen)
+}
+
 /// Checks one node, or all running nodes. On failure, the answer names the offending nodes.
+/// `clause` joins the name of a node and its answer.
 fn each(
     w: &World,
     node: &Option<String>,
-    lang: Lang,
+    wording: Wording,
+    clause: Localized,
     f: impl Fn(HostId, &Bus) -> Answer,
 ) -> Answer {
+    let lang = wording.lang();
     if let Some(name) = node {
-        let found = w.host(name).and_then(|h| Some(f(h, w.bus(h)?)));
-        return found.unwrap_or_else(|| (false, DOWN.get(lang).into()));
+        return match w.host(name).and_then(|h| Some(f(h, w.bus(h)?))) {
+            Some((ok, seen)) => (ok, wording.either("{1}", clause, &[name, &seen])),
+            None => (false, DOWN.get(lang).into()),
+        };
     }
-    let answers: Vec<(&str, Answer)> =
-        running(w).map(|(h, bus)| (w.names.host_name(h), f(h, bus))).collect();
-    let named = |(name, (_, seen)): &(&str, Answer)| {
-        localized("{0}: {1}", "{0}：{1}").with(lang, &[name, seen])
-    };
-    let wrong: Vec<String> = answers.iter().filter(|(_, (ok, _))| !ok).map(named).collect();
-    match (answers.is_empty(), wrong.is_empty()) {
-        (true, _) => (false, NO_NODE.get(lang).into()),
-        (_, true) => (true, localized("all of them", "全部如此").get(lang).into()),
-        _ => (false, list(&wrong, lang)),
+    if running(w).next().is_none() {
+        return (false, NO_NODE.get(lang).into());
     }
+    let mut wrong = Vec::new();
+    for (host, bus) in running(w) {
+        if let (false, seen) = f(host, bus) {
+            wrong.push(wording.either("{0}: {1}", clause, &[&w.names.host_name(host), &seen]));
+        }
+    }
+    if wrong.is_empty() {
+        return (true, localized("all of them", "全部如此").get(lang).into());
+    }
+    if wording != Wording::Stored && wrong.len() > MOST_NAMED {
+        let all = localized("{0} ({1} nodes differ)", "{0}（共 {1} 个节点不符）");
+        return (false, all.with(lang, &[&wrong[0], &wrong.len()]));
+    }
+    (false, list(&wrong, lang))
 }
 
 /// Returns the node's last reply to an operator.
@@ -248,11 +293,6 @@ fn on<'a>(w: &'a World, node: &str) -> impl Iterator<Item = &'a Event> {
     let host = w.host(node);
     let from = w.formed_at.unwrap_or_default();
     w.trace.events.iter().filter(move |e| e.at >= from && Some(e.host) == host)
-}
-
-/// Converts `t` to the time since the deployment was formed, rounded down to milliseconds.
-fn when(w: &World, t: SimTime) -> Dur {
-    Dur::ms(w.since_formed(t).max(0) as u64 / 1000)
 }
 
 /// Checks the exit code and the output of the last run of redis-cli.
@@ -391,7 +431,8 @@ fn hits(e: &Event, host: HostId) -> bool {
     }
 }
 
-fn order(w: &World, patterns: &[Pattern], lang: Lang) -> Answer {
+fn order(w: &World, patterns: &[Pattern], wording: Wording) -> Answer {
+    let lang = wording.lang();
     let formed = w.formed_at.unwrap_or_default();
     let mut from = w.trace.events.partition_point(|e| e.at < formed);
     for p in patterns {
@@ -400,7 +441,7 @@ fn order(w: &World, patterns: &[Pattern], lang: Lang) -> Answer {
                 "there was no \"{0}\" after the events before it",
                 "前面的事件之后没有“{0}”",
             );
-            return (false, none.with(lang, &[p]));
+            return (false, none.with(lang, &[&event(p, wording)]));
         };
         from += i + 1;
     }

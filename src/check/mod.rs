@@ -32,10 +32,12 @@ pub mod invariant;
 mod judge;
 pub mod ledger;
 mod shards;
+mod violation;
+mod wording;
 
 use std::{fmt, sync::Arc};
 
-use crate::base::{Dur, SimTime};
+use crate::base::{Dur, Lang, SimTime, localized};
 use crate::trace::Level;
 use crate::world::{FORMATION_LIMIT, World, plan::Plan, trigger::Waiting};
 
@@ -46,6 +48,8 @@ pub use invariant::{Finding, Held, Invariant, Monitor};
 pub use judge::judge;
 pub(crate) use judge::{judge_in, last_reply, role_of, running};
 pub use ledger::{Book, Cause, Ledger, ledger};
+pub(crate) use violation::reword;
+pub(crate) use wording::Wording;
 
 /// The expectations and the length of a run.
 #[derive(Clone, Debug, Default)]
@@ -92,11 +96,17 @@ pub struct Verdict {
     pub seen: String,
 }
 
+/// Describes the result in the current language.
 impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mark = if self.ok { "ok  " } else { "FAIL" };
-        write!(f, "{mark} {:>8} {}", self.at.to_string(), self.text)?;
-        if self.ok { Ok(()) } else { write!(f, ": {}", self.seen) }
+        let text = if self.ok {
+            localized("ok at {0}: {1}", "{0} 时满足：{1}")
+        } else if self.seen.is_empty() {
+            localized("FAILED at {0}: {1}", "{0} 时未满足：{1}")
+        } else {
+            localized("FAILED at {0}: expected that {1}, but {2}", "{0} 时未满足：预期 {1}，但 {2}")
+        };
+        f.write_str(&text.with(Lang::current(), &[&self.at.rounded(), &self.text, &self.seen]))
     }
 }
 
@@ -119,9 +129,19 @@ impl Outcome {
 
 /// Runs the plan to the end of the script.
 pub fn run(plan: &Arc<Plan>, script: &Script, seed: u64, level: Level) -> Outcome {
+    Run::new(plan, seed, level).complete(script)
+}
+
+/// Like [`run`], with verdicts that are worded for people, in the current language.
+pub(crate) fn run_for_people(
+    plan: &Arc<Plan>,
+    script: &Script,
+    seed: u64,
+    level: Level,
+) -> Outcome {
     let mut run = Run::new(plan, seed, level);
-    run.advance(script, script.over());
-    run.finish(script)
+    run.wording = Wording::People(Lang::current());
+    run.complete(script)
 }
 
 /// A run in progress and its results so far. Clone it to explore different continuations.
@@ -130,6 +150,7 @@ pub struct Run {
     pub world: World,
     monitor: Monitor,
     verdicts: Vec<Verdict>,
+    wording: Wording,
 }
 
 impl Run {
@@ -138,7 +159,7 @@ impl Run {
         let mut world = World::new(plan.clone(), seed, level);
         let mut monitor = Monitor::default();
         form(&mut world, &mut monitor);
-        Run { world, monitor, verdicts: Vec::new() }
+        Run { world, monitor, verdicts: Vec::new(), wording: Wording::Stored }
     }
 
     /// Starts a run and advances it only as far as other seeds share it. See [`Plan::formations`].
@@ -146,7 +167,7 @@ impl Run {
     pub(crate) fn shared(plan: &Arc<Plan>, seed: u64, level: Level) -> Run {
         let (mut world, mut monitor) = (World::new(plan.clone(), seed, level), Monitor::default());
         form_until(&mut world, &mut monitor, |world| world.agreed_at.is_some());
-        Run { world, monitor, verdicts: Vec::new() }
+        Run { world, monitor, verdicts: Vec::new(), wording: Wording::Stored }
     }
 
     /// Turns a [shared](Run::shared) run into the one that [`Run::new`] returns for `seed`.
@@ -162,27 +183,36 @@ impl Run {
         let Some(formed) = self.world.formed_at else { return };
         while let Some(e) = script.expectations.get(self.verdicts.len()).filter(|e| e.at <= to) {
             advance(&mut self.world, &mut self.monitor, formed + e.at);
-            self.verdicts.push(judge(&self.world, &self.monitor.book, e));
+            self.verdicts.push(judge_in(&self.world, &self.monitor.book, e, self.wording));
         }
         advance(&mut self.world, &mut self.monitor, formed + to);
+    }
+
+    fn complete(mut self, script: &Script) -> Outcome {
+        self.advance(script, script.over());
+        self.finish(script)
     }
 
     /// Ends the run, checks the invariants that apply at its end, and returns all results.
     pub fn finish(mut self, script: &Script) -> Outcome {
         if self.world.formed_at.is_none() {
-            let text = "the deployment is formed".to_string();
-            let seen = format!("not formed within {FORMATION_LIMIT}");
+            let wording = self.wording;
+            let lang = wording.lang();
+            let text = localized("the deployment is formed", "部署组建完成").get(lang).into();
+            let late = localized("it was not formed within {0}", "{0} 内没有完成");
+            let seen =
+                wording.either("not formed within {0}", late, &[&wording.time(FORMATION_LIMIT)]);
             self.verdicts.push(Verdict { at: Dur::ZERO, line: 0, text, ok: false, seen });
             let never = |e: &Expectation| Verdict {
                 at: e.at,
                 line: e.line,
-                text: e.expect.to_string(),
+                text: e.expect.worded(wording),
                 ok: false,
-                seen: "the deployment was never formed".into(),
+                seen: lang.scope(|| reword(violation::NEVER_FORMED.stored)),
             };
             self.verdicts.extend(script.expectations.iter().map(never));
         }
-        self.verdicts.extend(triggered(&self.world));
+        self.verdicts.extend(triggered(&self.world, self.wording));
         let mut findings = self.monitor.finish(&self.world);
         for f in &mut findings {
             f.expected = script.breaks.iter().any(|i| i.name == f.invariant.name);
@@ -193,20 +223,36 @@ impl Run {
 
 /// Returns a verdict for each event trigger. A verdict fails if the run ended before the triggered
 /// steps were executed.
-fn triggered(w: &World) -> Vec<Verdict> {
+fn triggered(w: &World, wording: Wording) -> Vec<Verdict> {
+    let lang = wording.lang();
     let since = |t: SimTime| Dur::ms(w.since_formed(t) as u64 / 1000);
     let verdict = |Waiting { step, trigger, due }: &Waiting| {
         let (from, end) = (w.plan.steps[*step].at, since(w.now()));
-        let delay =
-            if trigger.by == Dur::ZERO { String::new() } else { format!("{} ", trigger.by) };
-        let text = format!("the step {delay}after \"{}\" is carried out", trigger.event);
-        let seen = match *due {
-            None => format!("that event did not happen between {from} and the end at {end}"),
-            Some(due) if due > w.now() => {
-                format!("it is due at {}, after the end at {end}", since(due))
-            }
-            Some(due) => format!("at {}", since(due)),
+        let text = if trigger.by == Dur::ZERO {
+            localized("the step after \"{0}\" is carried out", "“{0}”之后的步骤得到执行")
+        } else {
+            localized("the step {1} after \"{0}\" is carried out", "“{0}”之后 {1} 的步骤得到执行")
         };
+        let text =
+            text.with(lang, &[&expect::event(&trigger.event, wording), &wording.time(trigger.by)]);
+        let (seen, time) = match *due {
+            None => (
+                localized(
+                    "that event did not happen between {0} and the end at {1}",
+                    "从 {0} 到运行结束（{1}），该事件没有发生",
+                ),
+                from,
+            ),
+            Some(due) if due > w.now() => (
+                localized(
+                    "it is due at {0}, after the end at {1}",
+                    "它要到 {0} 才执行，而运行在 {1} 就已结束",
+                ),
+                since(due),
+            ),
+            Some(due) => (localized("at {0}", "它在 {0} 执行"), since(due)),
+        };
+        let seen = seen.with(lang, &[&wording.time(time), &wording.time(end)]);
         let done = due.filter(|due| *due <= w.now());
         Verdict { at: done.map_or(end, since), line: 0, text, ok: done.is_some(), seen }
     };

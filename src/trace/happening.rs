@@ -5,6 +5,7 @@ use std::fmt;
 
 use super::sentinel::{Kind, Place, SentinelEvent};
 use super::{EpochCause, Fact, HostId};
+use crate::base::{Lang, Localized, localized};
 
 /// A kind of event.
 pub struct Happening {
@@ -14,6 +15,9 @@ pub struct Happening {
     pub doc: &'static str,
     /// Whether the event involves another node, which `about` can name.
     pub(crate) has_subject: bool,
+    /// The event as a clause, in which `{0}` is `on` and `{1}` is `about`. Events of sentinels have
+    /// none, because people know them by their names in the log.
+    clause: Option<Localized>,
     pub(crate) read: fn(&Fact) -> Option<About>,
 }
 
@@ -34,10 +38,14 @@ fn watched(e: &SentinelEvent) -> About {
 }
 
 macro_rules! happenings {
-    ($($name:literal, $doc:literal, $pattern:pat $(if $only:expr)? => $about:expr;)*) => {
+    (@clause) => { None };
+    (@clause $en:literal $zh:literal) => { Some(localized($en, $zh)) };
+    ($($name:literal, $doc:literal $(as $en:literal, $zh:literal)?,
+       $pattern:pat $(if $only:expr)? => $about:expr;)*) => {
         &[$(Happening {
             name: $name,
             doc: $doc,
+            clause: happenings!(@clause $($en $zh)?),
             has_subject: !matches!(stringify!($about).as_bytes(), b"Nobody"),
             read: |fact| match fact { $pattern $(if $only)? => Some($about), _ => None },
         },)*]
@@ -46,52 +54,107 @@ macro_rules! happenings {
 
 /// All event names accepted by `after`, `expect.happened` and `expect.order`.
 pub const HAPPENINGS: &[Happening] = happenings! {
-    "killed", "The process was killed (kill -9).", Fact::Killed => Nobody;
-    "crashed", "The machine lost power.", Fact::Crashed => Nobody;
-    "exited", "The process exited by itself.", Fact::Exited { .. } => Nobody;
-    "ready", "The process is up and accepts connections.", Fact::Ready { .. } => Nobody;
-    "paused", "The process was stopped (SIGSTOP).", Fact::Paused => Nobody;
-    "busy", "One long task blocks the event loop of `on`.", Fact::Busy { .. } => Nobody;
-    "resumed", "The process runs again (SIGCONT).", Fact::Resumed => Nobody;
-    "pfail", "`on` suspects `about`, which did not reply within cluster-node-timeout.", Fact::Pfail { node } => Node(*node);
-    "pfail-cleared", "`on` no longer suspects `about`.", Fact::PfailCleared { node } => Node(*node);
-    "report", "`on` heard that another master suspects `about`.", Fact::Reported { node, .. } => Node(*node);
-    "fail", "`on` marks `about` as FAIL because a majority agrees.", Fact::FailQuorum { node, .. } => Node(*node);
-    "fail-heard", "`on` marks `about` as FAIL because another node said so.", Fact::FailMessage { node, .. } => Node(*node);
-    "fail-cleared", "`on` removes the FAIL flag of `about`.", Fact::FailCleared { node, .. } => Node(*node);
-    "state-ok", "`on` reports cluster_state:ok.", Fact::StateChanged { ok: true } => Nobody;
-    "state-fail", "`on` reports cluster_state:fail.", Fact::StateChanged { ok: false } => Nobody;
-    "election-scheduled", "The replica `on` schedules an election.", Fact::ElectionScheduled { .. } => Nobody;
-    "election-started", "The replica `on` asks for votes.", Fact::ElectionStarted { .. } => Nobody;
-    "vote-granted", "The master `on` votes for `about`.", Fact::VoteGranted { to, .. } => Node(*to);
-    "vote-denied", "The master `on` refuses its vote to `about`.", Fact::VoteDenied { to, .. } => Node(*to);
-    "election-won", "The replica `on` has a majority of the votes.", Fact::ElectionWon { .. } => Nobody;
-    "cannot-fail-over", "The replica `on` logs why it cannot fail over.", Fact::CantFailover { .. } => Nobody;
-    "promoted", "`on` became a master and took the slots of `about`.", Fact::Promoted { from } => Node(*from);
-    "reconfigured", "`on` became a replica of `about`, which now serves its slots.",
+    "killed", "The process was killed (kill -9)."
+        as "{0} is killed", "{0} 被杀死", Fact::Killed => Nobody;
+    "crashed", "The machine lost power."
+        as "{0} loses power", "{0} 断电", Fact::Crashed => Nobody;
+    "exited", "The process exited by itself."
+        as "{0} exits", "{0} 退出", Fact::Exited { .. } => Nobody;
+    "ready", "The process is up and accepts connections."
+        as "{0} accepts connections", "{0} 开始接受连接", Fact::Ready { .. } => Nobody;
+    "paused", "The process was stopped (SIGSTOP)."
+        as "{0} is paused", "{0} 被暂停", Fact::Paused => Nobody;
+    "busy", "One long task blocks the event loop of `on`."
+        as "{0} is blocked by a long task", "{0} 被耗时任务阻塞", Fact::Busy { .. } => Nobody;
+    "resumed", "The process runs again (SIGCONT)."
+        as "{0} resumes", "{0} 继续运行", Fact::Resumed => Nobody;
+    "pfail", "`on` suspects `about`, which did not reply within cluster-node-timeout."
+        as "{0} suspects {1}", "{0} 怀疑 {1} 下线", Fact::Pfail { node } => Node(*node);
+    "pfail-cleared", "`on` no longer suspects `about`."
+        as "{0} stops suspecting {1}", "{0} 不再怀疑 {1}",
+        Fact::PfailCleared { node } => Node(*node);
+    "report", "`on` heard that another master suspects `about`."
+        as "{0} gets a failure report about {1}", "{0} 收到 {1} 的下线报告",
+        Fact::Reported { node, .. } => Node(*node);
+    "fail", "`on` marks `about` as FAIL because a majority agrees."
+        as "{0} marks {1} FAIL", "{0} 把 {1} 标记为 FAIL",
+        Fact::FailQuorum { node, .. } => Node(*node);
+    "fail-heard", "`on` marks `about` as FAIL because another node said so."
+        as "{0} is told that {1} is FAIL", "{0} 得知 {1} 已被标记为 FAIL",
+        Fact::FailMessage { node, .. } => Node(*node);
+    "fail-cleared", "`on` removes the FAIL flag of `about`."
+        as "{0} clears the FAIL of {1}", "{0} 撤销 {1} 的 FAIL",
+        Fact::FailCleared { node, .. } => Node(*node);
+    "state-ok", "`on` reports cluster_state:ok."
+        as "{0} changes to cluster_state:ok", "{0} 变为 cluster_state:ok",
+        Fact::StateChanged { ok: true } => Nobody;
+    "state-fail", "`on` reports cluster_state:fail."
+        as "{0} changes to cluster_state:fail", "{0} 变为 cluster_state:fail",
+        Fact::StateChanged { ok: false } => Nobody;
+    "election-scheduled", "The replica `on` schedules an election."
+        as "{0} schedules an election", "{0} 安排选举",
+        Fact::ElectionScheduled { .. } => Nobody;
+    "election-started", "The replica `on` asks for votes."
+        as "{0} asks for votes", "{0} 请求投票", Fact::ElectionStarted { .. } => Nobody;
+    "vote-granted", "The master `on` votes for `about`."
+        as "{0} votes for {1}", "{0} 投票给 {1}", Fact::VoteGranted { to, .. } => Node(*to);
+    "vote-denied", "The master `on` refuses its vote to `about`."
+        as "{0} refuses to vote for {1}", "{0} 拒绝投票给 {1}",
+        Fact::VoteDenied { to, .. } => Node(*to);
+    "election-won", "The replica `on` has a majority of the votes."
+        as "{0} wins an election", "{0} 赢得选举", Fact::ElectionWon { .. } => Nobody;
+    "cannot-fail-over", "The replica `on` logs why it cannot fail over."
+        as "{0} logs that it cannot fail over", "{0} 记录自己无法故障转移",
+        Fact::CantFailover { .. } => Nobody;
+    "promoted", "`on` became a master and took the slots of `about`."
+        as "{0} replaces {1}", "{0} 取代 {1}", Fact::Promoted { from } => Node(*from);
+    "reconfigured", "`on` became a replica of `about`, which now serves its slots."
+        as "{0} becomes a replica of {1}", "{0} 成为 {1} 的从节点",
         Fact::Reconfigured { master } => Node(*master);
-    "migrating", "The replica `on` moves to `about`, a master without replicas.",
+    "migrating", "The replica `on` moves to `about`, a master without replicas."
+        as "{0} migrates to {1}", "{0} 迁移到 {1}",
         Fact::MigratingTo { master } => Node(*master);
-    "move-copies", "`on` starts an atomic slot migration and copies the keys to `about`.",
+    "move-copies", "`on` starts an atomic slot migration and copies the keys to `about`."
+        as "{0} starts to copy slots to {1}", "{0} 开始把槽复制给 {1}",
         Fact::SlotMoveCopies { to, .. } => Node(*to);
-    "move-pauses", "`on` pauses writes until `about` owns these slots.", Fact::SlotMovePauses { to } => Node(*to);
-    "move-taken", "`on` has all keys and takes the slots from `about`.",
+    "move-pauses", "`on` pauses writes until `about` owns these slots."
+        as "{0} pauses writes to hand slots to {1}", "{0} 暂停写入，把槽交给 {1}",
+        Fact::SlotMovePauses { to } => Node(*to);
+    "move-taken", "`on` has all keys and takes the slots from `about`."
+        as "{0} takes slots from {1}", "{0} 从 {1} 接管槽",
         Fact::SlotMoveTaken { from, .. } => Node(*from);
-    "move-done", "`on` learns that `about` owns the slots, and accepts writes again.", Fact::SlotMoveDone { to, .. } => Node(*to);
-    "move-failed", "`on` aborts an atomic slot migration.", Fact::SlotMoveFailed { .. } => Nobody;
-    "epoch-taken", "`on` took a new configEpoch without a vote: for a slot, after a collision, or by CLUSTER BUMPEPOCH.",
+    "move-done", "`on` learns that `about` owns the slots, and accepts writes again."
+        as "{0} finishes moving slots to {1}", "{0} 完成向 {1} 的槽迁移",
+        Fact::SlotMoveDone { to, .. } => Node(*to);
+    "move-failed", "`on` aborts an atomic slot migration."
+        as "{0} aborts a slot migration", "{0} 放弃槽迁移",
+        Fact::SlotMoveFailed { .. } => Nobody;
+    "epoch-taken", "`on` took a new configEpoch without a vote: for a slot, after a collision, or by CLUSTER BUMPEPOCH."
+        as "{0} takes a new configEpoch without a vote", "{0} 未经投票取得新的 configEpoch",
         Fact::EpochSet { cause: EpochCause::Bump | EpochCause::Import { .. } | EpochCause::Collision { .. }, .. } => Nobody;
-    "epoch-collision", "`on` and `about` had the same configEpoch; `on` took a new one.",
+    "epoch-collision", "`on` and `about` had the same configEpoch; `on` took a new one."
+        as "{0} resolves an epoch collision with {1}", "{0} 解决与 {1} 的纪元冲突",
         Fact::EpochSet { cause: EpochCause::Collision { with }, .. } => Node(*with);
-    "handshake", "`on` starts a handshake with another node.", Fact::HandshakeStarted { .. } => Nobody;
-    "discovered", "`on` learns of the node `about` through gossip.", Fact::NodeDiscovered { node, .. } => Node(*node);
-    "forgotten", "`on` removes `about` from its table.", Fact::NodeForgotten { node } => Node(*node);
-    "master-link-lost", "The replica `on` lost the connection to its master.", Fact::MasterLinkLost => Nobody;
-    "full-resync", "The replica `on` starts a full synchronisation.", Fact::FullResync { .. } => Nobody;
-    "partial-resync", "The replica `on` starts a partial synchronisation.", Fact::PartialResync { .. } => Nobody;
-    "write-accepted", "`on` accepts a client's writes (again), seen from the node or from the client `about`.",
+    "handshake", "`on` starts a handshake with another node."
+        as "{0} starts a handshake", "{0} 开始握手", Fact::HandshakeStarted { .. } => Nobody;
+    "discovered", "`on` learns of the node `about` through gossip."
+        as "{0} learns of {1}", "{0} 得知 {1} 的存在",
+        Fact::NodeDiscovered { node, .. } => Node(*node);
+    "forgotten", "`on` removes `about` from its table."
+        as "{0} forgets {1}", "{0} 忘记 {1}", Fact::NodeForgotten { node } => Node(*node);
+    "master-link-lost", "The replica `on` lost the connection to its master."
+        as "{0} loses the connection to its master", "{0} 与主节点断开",
+        Fact::MasterLinkLost => Nobody;
+    "full-resync", "The replica `on` starts a full synchronisation."
+        as "{0} starts a full resync", "{0} 开始全量同步", Fact::FullResync { .. } => Nobody;
+    "partial-resync", "The replica `on` starts a partial synchronisation."
+        as "{0} starts a partial resync", "{0} 开始部分同步",
+        Fact::PartialResync { .. } => Nobody;
+    "write-accepted", "`on` accepts a client's writes (again), seen from the node or from the client `about`."
+        as "writes start to succeed on {0}", "{0} 上的写入开始成功",
         Fact::WriteAccepted { by, .. } => Host(*by);
-    "write-refused", "`on` starts to refuse a client's writes, seen from the node or from the client `about`.",
+    "write-refused", "`on` starts to refuse a client's writes, seen from the node or from the client `about`."
+        as "writes start to fail on {0}", "{0} 上的写入开始失败",
         Fact::WriteRefused { by, .. } => Host(*by);
     "+sdown", "The sentinel `on` considers an instance down.", Fact::Sentinel(e) if e.event == Kind::Sdown => watched(e);
     "-sdown", "The sentinel `on` considers an instance up again.", Fact::Sentinel(e) if e.event == Kind::SdownCleared => watched(e);
@@ -117,10 +180,14 @@ pub const HAPPENINGS: &[Happening] = happenings! {
     "-failover-abort-no-good-slave", "No replica was suitable.", Fact::Sentinel(e) if e.event == Kind::AbortNoGoodSlave => watched(e);
     "-failover-abort-slave-timeout", "The replica was not promoted in time.", Fact::Sentinel(e) if e.event == Kind::AbortSlaveTimeout => watched(e);
     "-failover-abort-master-timeout", "The master could not be asked in time to hand over.", Fact::Sentinel(e) if e.event == Kind::AbortMasterTimeout => watched(e);
-    "file-copied", "An operator copied a file.", Fact::FileCopied { found: true, to, .. } if !to.is_empty() => Nobody;
-    "file-missing", "The file that an operator wanted to copy does not exist.",
+    "file-copied", "An operator copied a file."
+        as "an operator copies a file", "运维人员复制文件",
+        Fact::FileCopied { found: true, to, .. } if !to.is_empty() => Nobody;
+    "file-missing", "The file that an operator wanted to copy does not exist."
+        as "a file to copy is missing", "要复制的文件不存在",
         Fact::FileCopied { found: false, .. } => Nobody;
-    "clock-jumped", "The clock of `on` was set.", Fact::ClockJumped { .. } => Nobody;
+    "clock-jumped", "The clock of `on` was set."
+        as "the clock of {0} is set", "{0} 的时钟被调整", Fact::ClockJumped { .. } => Nobody;
 };
 
 /// Finds a kind of event by name.
@@ -144,6 +211,21 @@ impl Pattern {
 
     pub fn name(&self) -> &'static str {
         self.name
+    }
+
+    /// Describes the event as a clause, such as "a node suspects n1".
+    pub(crate) fn clause(&self, lang: Lang) -> String {
+        if let Some(clause) = happening(self.name).and_then(|what| what.clause) {
+            let on = self.on.as_deref().unwrap_or(localized("a node", "某个节点").get(lang));
+            let other = localized("another node", "另一个节点").get(lang);
+            return clause.with(lang, &[&on, &self.about.as_deref().unwrap_or(other)]);
+        }
+        let on = self.on.as_deref().unwrap_or(localized("a sentinel", "某个哨兵").get(lang));
+        match &self.about {
+            Some(about) => localized("{0} logs {1} for {2}", "{0} 记录 {2} 的 {1}")
+                .with(lang, &[&on, &self.name, about]),
+            None => localized("{0} logs {1}", "{0} 记录 {1}").with(lang, &[&on, &self.name]),
+        }
     }
 }
 
@@ -174,6 +256,7 @@ mod tests {
         for (i, h) in HAPPENINGS.iter().enumerate() {
             assert!(HAPPENINGS[..i].iter().all(|other| other.name != h.name), "{}", h.name);
             assert!(h.doc.ends_with('.'), "{}", h.name);
+            assert_eq!(h.clause.is_none(), h.name.starts_with(['+', '-']), "{}", h.name);
         }
         let of = |fact: &Fact| -> Vec<&str> {
             HAPPENINGS.iter().filter(|h| (h.read)(fact).is_some()).map(|h| h.name).collect()

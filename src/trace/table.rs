@@ -7,10 +7,10 @@
 use std::fmt::Display;
 
 use super::text::{
-    Topic, brief, cannot_log, cannot_said, denied_in, denied_log, packet_kind, short,
+    Topic, brief, cannot_log, cannot_said, denied_in, denied_log, packet_kind, short, write_error,
 };
 use super::{EpochCause, Fact, FailClearReason, FailoverKind, HostId, Job, Level, LogLevel, Names};
-use crate::base::{Dur, Hex, Lang, Localized, address::shown, localized};
+use crate::base::{Hex, Lang, Localized, address::shown, localized};
 
 /// Declares the fact table. Each row is `Pattern => Level Topic, log Severity "log line"
 /// [arguments], "sentence", "句子" [arguments];` Omit `log` for facts that Redis does not log, or
@@ -86,13 +86,6 @@ fn count(n: impl Into<u64>, of: Count, lang: Lang) -> String {
     of[usize::from(n != 1)].with(lang, &[&n])
 }
 
-/// Formats a duration with a space before the unit: `3 s`.
-fn apart(time: &Dur) -> String {
-    let time = time.to_string();
-    let unit = time.find(|c: char| c.is_ascii_alphabetic()).unwrap_or(time.len());
-    format!("{} {}", &time[..unit], &time[unit..])
-}
-
 /// Describes the task that blocks a process.
 fn busy_with(what: &str, lang: Lang) -> String {
     if what == "slow command" {
@@ -145,7 +138,7 @@ facts! { names, lang;
     Upgraded { release } => Headline Action, "now runs {0}", "从现在起是 {0}" [release];
     Paused => Headline Action, "is paused: it neither reads nor answers", "被暂停：既不读取也不响应";
     Resumed => Headline Action, "runs again after the pause", "暂停结束，继续运行";
-    Busy { what, time } => Headline Action, "is busy for {0} ({1})", "忙于 {1}，持续 {0}" [apart(time), busy_with(what, lang)];
+    Busy { what, time } => Headline Action, "is busy for {0} ({1})", "忙于 {1}，持续 {0}" [time.rounded(), busy_with(what, lang)];
     LinkCut { from, to } => Headline Action,
         "packets from {0} to {1} are now dropped", "从现在起，{0} 发给 {1} 的报文都会丢失"
         [names.host(*from), names.host(*to)];
@@ -476,7 +469,7 @@ facts! { names, lang;
         "has nothing to resume from and asks for all data", "没有可以接续的进度，请求全部数据";
     FullResync { replid, offset } => Headline Replication,
         log Notice "Full resync from master: {}:{offset}" [Hex(replid)],
-        "gets all data again (full resync at offset {0})", "重新获取全部数据（全量同步，偏移量 {0}）" [offset];
+        "starts a full resync", "开始全量同步";
     PartialResync { new_replid: None } => Headline Replication,
         log Notice "Successful partial resynchronization with master.",
         "resumes where it stopped (partial resync)", "从中断处继续同步（部分同步）";
@@ -681,7 +674,7 @@ facts! { names, lang;
     FileCopied { from, to, found: true } => Headline Action, "copies {0} to {1}", "把 {0} 复制到 {1}" [from, to];
     FileCopied { from, found: false, .. } => Headline Action, "finds no {0} to copy", "没有 {0} 可复制" [from];
     DiskSlowed { by } => Headline Action,
-        "has a slow disk: each fsync takes {0} more", "磁盘变慢：每次 fsync 多用 {0}" [by];
+        "has a slow disk: each fsync takes {0} more", "磁盘变慢：每次 fsync 多用 {0}" [by.rounded()];
     ErrorSet { command, error } => Headline Action,
         "now answers {0} with an error: {1}", "从现在起对 {0} 返回错误：{1}" [command, error];
     ErrorUnset { command } => Headline Action, "answers {0} normally again", "对 {0} 恢复正常响应" [command];
@@ -704,13 +697,14 @@ facts! { names, lang;
     WriteRefused { by: HostId(u32::MAX), slot, error } => Headline Client,
         "refuses a write to slot {0}: {1}", "拒绝对槽 {0} 的写入：{1}" [slot, brief(error)];
     WriteRefused { slot, error, .. } => Headline Client,
-        "cannot write to slot {0}: {1}", "对槽 {0} 的写入被拒绝：{1}" [slot, brief(error)];
+        "cannot write to slot {0}: {1}", "无法写入槽 {0}：{1}" [slot, write_error(error, lang)];
     WriteAcked { key, version, slot, .. } => Debug Client,
         "gets write {0} to its key {1} acknowledged, slot {2}", "对键 {1} 的第 {0} 次写入得到确认，槽 {2}"
         [version, key, slot];
     WriteFailed { key, version, slot, error, .. } => Debug Client,
         "gets no acknowledgement of write {0} to its key {1}, slot {2}: {3}",
-        "对键 {1} 的第 {0} 次写入没有得到确认，槽 {2}：{3}" [version, key, slot, brief(error)];
+        "对键 {1} 的第 {0} 次写入没有得到确认，槽 {2}：{3}"
+        [version, key, slot, write_error(error, lang)];
     Printed { text, routine: true } => Notice Client, "prints {0}", "打印 {0}" [brief(text)];
     Printed { text, routine: false } => Headline Client, "prints {0}", "打印 {0}" [brief(text)];
     ToolStarted { line } => Headline Action, "runs redis-cli {0}", "运行 redis-cli {0}" [line];

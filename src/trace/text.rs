@@ -246,6 +246,25 @@ pub(super) fn brief(text: &str) -> String {
     if cut.len() < text.trim_end().len() { format!("{cut}...") } else { cut }
 }
 
+/// Describes why a write failed. The reasons that simulated clients record are translated, and a
+/// server's reply is only shortened.
+pub(super) fn write_error(error: &str, lang: Lang) -> String {
+    let text = match error {
+        "no node told the slots" => localized("no node returned a slot map", "没有节点返回槽表"),
+        "no node to ask for the slots" => {
+            localized("there is no node to ask for the slot map", "没有可以查询槽表的节点")
+        }
+        "too few replicas acknowledged" => {
+            localized("too few replicas acknowledged", "确认的从节点不够")
+        }
+        "connection refused" => localized("connection refused", "连接被拒绝"),
+        "connection lost" => localized("connection lost", "连接断开"),
+        "timeout" => localized("timeout", "超时"),
+        reply => return brief(reply),
+    };
+    text.get(lang).into()
+}
+
 pub(super) fn short(names: &dyn Names, node: NodeId) -> String {
     names.node_hex(node).chars().take(8).collect()
 }

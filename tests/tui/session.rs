@@ -313,7 +313,7 @@ fn an_incident_ends() {
         }
         v.wait(3.0);
     }
-    v.sees("The end.").sees("What it was").sees("60.0 s");
+    v.sees("The end.").sees("Cause:").sees("60.0 s");
     let end = v.screen();
     assert_eq!(v.wait(1.0).screen(), end);
 }

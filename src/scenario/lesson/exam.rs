@@ -7,7 +7,7 @@ use crate::base::{Dur, Rng, SimTime, localized};
 use crate::check::expect::{ReplyWanted, SlotsWanted};
 use crate::check::ledger::{self, Book, ledger as count_writes};
 use crate::check::{
-    Expect, Expectation, Monitor, Pattern, Verdict, advance, form, judge_in, last_reply,
+    Expect, Expectation, Monitor, Pattern, Verdict, Wording, advance, form, judge_in, last_reply,
 };
 use crate::redis::bus::Bus;
 use crate::slot::key_slot;
@@ -270,7 +270,7 @@ fn find(w: &World, book: &Book, at: Dur, expect: &Expect, lang: Lang) -> Found {
 }
 
 pub(super) fn holds(w: &World, book: &Book, at: Dur, expect: &Expect, lang: Lang) -> Verdict {
-    judge_in(w, book, &Expectation { at, line: 0, expect: expect.clone() }, lang)
+    judge_in(w, book, &Expectation { at, line: 0, expect: expect.clone() }, Wording::People(lang))
 }
 
 impl Measure {

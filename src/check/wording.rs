@@ -1,0 +1,43 @@
+//! The two wordings of an expectation: the stored one, and the one for people.
+
+use std::fmt::Display;
+
+use crate::base::{Dur, Lang, Localized, localized};
+
+/// Selects the words of a verdict.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Wording {
+    /// The English text in JSON and in the names of metrics. It must not change.
+    Stored,
+    /// Clauses that complete "expected that ..., but ...".
+    People(Lang),
+}
+
+impl Wording {
+    pub(super) fn lang(self) -> Lang {
+        match self {
+            Wording::Stored => Lang::En,
+            Wording::People(lang) => lang,
+        }
+    }
+
+    /// Fills in a text that reads differently when it is stored.
+    pub(super) fn either(
+        self,
+        stored: &'static str,
+        text: Localized,
+        parts: &[&dyn Display],
+    ) -> String {
+        match self {
+            Wording::Stored => localized(stored, "").with(Lang::En, parts),
+            Wording::People(lang) => text.with(lang, parts),
+        }
+    }
+
+    pub(super) fn time(self, time: Dur) -> String {
+        match self {
+            Wording::Stored => time.to_string(),
+            Wording::People(_) => time.rounded(),
+        }
+    }
+}
