@@ -1,36 +1,39 @@
 //! Finds the failovers in a trace and analyses each of them.
 
-use super::story::{Index, Story, failed_node, failure, is_candidacy, stops};
+use super::story::{Index, Story, failed_node, is_candidacy, stops};
 use super::votes::{ballots, losers};
-use super::{Failover, Phase, Times, mechanism::mechanisms};
-use crate::base::{Dur, Lang, Localized, SimTime, localized};
+use super::{Failover, Times, mechanism::mechanisms, recap::Recap, steps};
+use crate::base::SimTime;
 use crate::redis::registry::Registry;
 use crate::trace::{Event, Fact, FactId, FailoverKind, HostId, NodeId, Trace};
-use crate::world::plan::Plan;
+use crate::world::{World, plan::Plan};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns all failovers since the deployment was formed: the successful ones in chronological
 /// order, then the failed attempts.
 pub fn failovers(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Failover> {
-    failovers_in(trace, names, plan, Lang::En)
+    let index = Index::new(trace, names, plan);
+    tried(Story::new(trace, names, plan, &index)).into_iter().map(|(f, _)| f).collect()
 }
 
-/// Like [`failovers`], with phases described in the given language.
-pub(crate) fn failovers_in(
-    trace: &Trace,
-    names: &Registry,
-    plan: &Plan,
-    lang: Lang,
-) -> Vec<Failover> {
-    let index = Index::new(trace, names, plan);
-    let s = Story::new(trace, names, plan, &index).in_language(lang);
-    let formed = trace.time_zero();
+/// Returns the [`failovers`] of a world and then its [`unreplaced`] masters, each with its recap.
+pub(crate) fn all(w: &World) -> Vec<(Failover, Recap)> {
+    let index = Index::new(&w.trace, &w.names, &w.plan);
+    let s = Story::new(&w.trace, &w.names, &w.plan, &index);
+    let mut all = tried(s);
+    let known: Vec<&Failover> = all.iter().map(|(f, _)| f).collect();
+    let others = untried(s, &known);
+    all.extend(others);
+    all
+}
+
+fn tried(s: Story<'_>) -> Vec<(Failover, Recap)> {
+    let formed = s.trace.time_zero();
     let promoted = |(id, e): (FactId, &Event)| match e.fact {
         Fact::Promoted { from } => Some(finished(s, id, e, from)),
         _ => None,
     };
-    let mut out: Vec<Failover> =
-        s.in_short().between(formed, s.end()).filter_map(promoted).collect();
+    let mut out: Vec<_> = s.in_short().between(formed, s.end()).filter_map(promoted).collect();
     out.extend(unfinished(s, formed, &out));
     out
 }
@@ -46,7 +49,11 @@ pub fn unreplaced(
 ) -> Vec<Failover> {
     let index = Index::new(trace, names, plan);
     let s = Story::new(trace, names, plan, &index);
-    let formed = trace.time_zero();
+    untried(s, &tried.iter().collect::<Vec<_>>()).into_iter().map(|(f, _)| f).collect()
+}
+
+fn untried(s: Story<'_>, tried: &[&Failover]) -> Vec<(Failover, Recap)> {
+    let formed = s.trace.time_zero();
     // For each suspected node, the time at which a majority first agreed on its failure (`true`),
     // or else the time at which it was first suspected (`false`).
     let mut suspects: BTreeMap<NodeId, (SimTime, bool)> = BTreeMap::new();
@@ -71,7 +78,7 @@ pub fn unreplaced(
 }
 
 /// Builds a failover without a winner. `at` is any time by which other nodes suspected the master.
-fn unwon(s: Story<'_>, victim: HostId, victim_node: NodeId, at: SimTime) -> Failover {
+fn unwon(s: Story<'_>, victim: HostId, victim_node: NodeId, at: SimTime) -> (Failover, Recap) {
     let injected = s.fault(victim, at);
     build(s, Begun { kind: FailoverKind::Automatic, victim, victim_node, injected }, None, s.end())
 }
@@ -90,7 +97,7 @@ fn end_after(s: Story<'_>, done: SimTime) -> SimTime {
     next.map_or(s.end(), |(_, e)| SimTime(e.at.0 - 1))
 }
 
-fn finished(s: Story<'_>, promoted: FactId, e: &Event, victim_node: NodeId) -> Failover {
+fn finished(s: Story<'_>, promoted: FactId, e: &Event, victim_node: NodeId) -> (Failover, Recap) {
     let winner = e.host;
     let victim = s.owner(victim_node).unwrap_or(winner);
     let order = s.cause(promoted, |f| matches!(f, Fact::ManualAccepted { .. } | Fact::TakingOver));
@@ -115,7 +122,7 @@ fn finished(s: Story<'_>, promoted: FactId, e: &Event, victim_node: NodeId) -> F
 
 /// Returns the failovers without a winner in which a replica scheduled an election or logged why it
 /// could not.
-fn unfinished(s: Story<'_>, formed: SimTime, done: &[Failover]) -> Vec<Failover> {
+fn unfinished(s: Story<'_>, formed: SimTime, done: &[(Failover, Recap)]) -> Vec<(Failover, Recap)> {
     // For each victim, the last time at which a replica scheduled an election or could not hold
     // one.
     let mut tried: BTreeMap<NodeId, SimTime> = BTreeMap::new();
@@ -137,7 +144,7 @@ fn unfinished(s: Story<'_>, formed: SimTime, done: &[Failover]) -> Vec<Failover>
     };
     let covered = |node: NodeId, at: SimTime| {
         let ends_it = |won: SimTime| won >= at || !has_slots_again(node, won, at);
-        done.iter().any(|f| f.victim_node == node && f.times.won.is_some_and(ends_it))
+        done.iter().any(|(f, _)| f.victim_node == node && f.times.won.is_some_and(ends_it))
     };
     let open = tried.into_iter().filter(|&(node, at)| !covered(node, at));
     open.filter_map(|(node, at)| Some(unwon(s, s.owner(node)?, node, at))).collect()
@@ -150,7 +157,7 @@ struct Begun {
     injected: Option<FactId>,
 }
 
-fn build(s: Story<'_>, b: Begun, end: Option<(FactId, HostId)>, to: SimTime) -> Failover {
+fn build(s: Story<'_>, b: Begun, end: Option<(FactId, HostId)>, to: SimTime) -> (Failover, Recap) {
     let (promoted, winner) = end.unzip();
     let focus = s.focus((b.victim, b.victim_node), winner);
     let s = s.about(&focus);
@@ -180,10 +187,11 @@ fn build(s: Story<'_>, b: Begun, end: Option<(FactId, HostId)>, to: SimTime) -> 
     };
     let served = times(s, &mut f, won_at, to);
     f.losers = losers(s, &f, to);
-    f.phases = phases(s, &f);
+    let recap = steps::recap(s, &f);
+    f.phases = recap.described_phases();
     f.chain = chain(s, &f, promoted, served);
     f.mechanisms = mechanisms(s, &f, to);
-    f
+    (f, recap)
 }
 
 /// Fills in the time of each step of a failover. Returns the event that shows the winner serving
@@ -247,167 +255,6 @@ fn times(s: Story<'_>, f: &mut Failover, won: Option<SimTime>, to: SimTime) -> O
     }
     f.times = t;
     served
-}
-
-/// Collects phases. Phases without a start or an end are omitted.
-pub(super) struct Phases(pub Vec<Phase>);
-
-impl Phases {
-    pub fn put(
-        &mut self,
-        name: &'static str,
-        from: Option<SimTime>,
-        to: Option<SimTime>,
-        what: String,
-    ) {
-        let span = from.zip(to).filter(|(from, to)| from <= to);
-        self.0.extend(span.map(|(from, to)| Phase { name, from, to, what }));
-    }
-}
-
-fn phases(s: Story<'_>, f: &Failover) -> Vec<Phase> {
-    let t = &f.times;
-    let name = |h: HostId| s.names.host_name(h).to_string();
-    let winner = f.winner.map_or_else(|| localized("nobody", "无").get(s.lang).to_string(), name);
-    let mut out = Phases(Vec::new());
-    match f.kind {
-        FailoverKind::Automatic => automatic(s, f, &winner, &mut out),
-        FailoverKind::Manual | FailoverKind::Forced => by_command(s, f, &mut out),
-        FailoverKind::Takeover => {}
-    }
-    let votes = match f.ballots.iter().find(|b| b.won) {
-        Some(b) if b.needed > 0 => {
-            localized("{0} votes for {1}, {2} needed", "{1} 得到 {0} 票，需要 {2} 票")
-                .with(s.lang, &[&b.received, &winner, &b.needed])
-        }
-        // Real logs don't record how many votes were needed.
-        won => localized("{0} votes for {1}", "{1} 得到 {0} 票")
-            .with(s.lang, &[&won.map_or(0, |b| b.granted.len()), &winner]),
-    };
-    out.put("votes", t.election_start, t.won, votes);
-    let what =
-        localized("{0} starts to serve the slots", "{0} 开始服务这些槽").with(s.lang, &[&winner]);
-    out.put("first write", t.won, t.slots_served, what);
-    let what = localized(
-        "until the last running node knows who serves the slots",
-        "直到最后一个运行中的节点知道这些槽由谁负责",
-    );
-    out.put("propagation", t.won, t.views_converged, what.get(s.lang).into());
-    out.0
-}
-
-/// Returns the first event matching `test`, starting at the fault or command that triggered the
-/// failover.
-fn first<'a>(s: Story<'a>, f: &Failover, test: impl Fn(&Fact) -> bool) -> Option<&'a Event> {
-    s.events(f.injected_at, f.times.won.unwrap_or(s.end())).find(|e| test(&e.fact))
-}
-
-fn automatic(s: Story<'_>, f: &Failover, winner: &str, out: &mut Phases) {
-    let (t, victim) = (&f.times, f.victim_node);
-    let name = |h: HostId| s.names.host_name(h);
-    if let Some(e) = first(s, f, |x| matches!(x, Fact::Pfail { node } if *node == victim)) {
-        let what = if f.injected.is_none() && f.injected_at == e.at {
-            localized(
-                "not measured, because no fault is known. Times count from when {0} had waited \
-                 {1} ms without an answer",
-                "没有找到对应的故障，无法测量。时间从 {0} 等了 {1} ms 仍没有回应时算起",
-            )
-        } else {
-            localized(
-                "until the first node, {0}, has waited {1} ms without an answer",
-                "直到 {0} 作为第一个节点等了 {1} ms 仍没有回应",
-            )
-        };
-        let what = what.with(s.lang, &[&name(e.host), &s.node_timeout(e.host)]);
-        out.put("silence", Some(f.injected_at), t.pfail_first, what);
-    }
-    if let Some(e) = first(s, f, |x| matches!(x, Fact::FailQuorum { node, .. } if *node == victim))
-    {
-        let what = localized(
-            "until {0} knows from gossip that a majority suspects it",
-            "直到 {0} 从 gossip 得知多数主节点都怀疑它",
-        )
-        .with(s.lang, &[&name(e.host)]);
-        out.put("agreement", t.pfail_first, t.fail_first, what);
-    }
-    let mut from = t.fail_first;
-    if f.ballots.iter().any(|b| t.scheduled.is_some_and(|s| b.started < s)) {
-        let what = localized(
-            "an election without a majority, and the wait before the next one",
-            "一次没有得到多数票的选举，以及下一次之前的等待",
-        );
-        out.put("failed attempt", from, t.scheduled, what.get(s.lang).into());
-        from = t.scheduled;
-    }
-    if let Some(delay) = t.announced_delay_ms {
-        let since = t.scheduled.unwrap_or(f.injected_at);
-        let reasons = f.winner.map_or_else(String::new, |host| s.delay(host, since, delay));
-        let waits = localized("{0} waits {1} ms: {2}", "{0} 等待 {1} ms：{2}")
-            .with(s.lang, &[&winner, &delay, &reasons]);
-        let what = match held_back(s, f) {
-            Some(held) => localized(
-                "{1} may not ask for {0} ms, because its data is too old for \
-                 cluster-replica-validity-factor; then {2}",
-                "{1} 有 {0} ms 不能请求投票：数据对 cluster-replica-validity-factor \
-                 来说太旧；然后 {2}",
-            )
-            .with(s.lang, &[&(held.0 / 1000), &winner, &waits]),
-            None => waits,
-        };
-        let end = t.election_start.unwrap_or(since);
-        let refuses =
-            |e: &Event| matches!(e.fact, Fact::StateChanged { ok: false }) && e.host != f.victim;
-        let what = match s.between(f.injected_at, end).any(|(_, e)| refuses(e)) {
-            true => localized(
-                "{0}; meanwhile, all masters refuse writes",
-                "{0}；这期间所有主节点都拒绝写入",
-            )
-            .with(s.lang, &[&what]),
-            false => what,
-        };
-        out.put("election delay", from, t.election_start, what);
-    }
-}
-
-/// Returns how long the winner waited between learning of its master's failure and scheduling an
-/// election. `None` if this was at most 1 s. The only possible reason for a longer wait is that the
-/// winner's data was too old, which Redis does not log at first.
-///
-/// redis: cluster.c clusterHandleSlaveFailover, clusterLogCantFailover @7.0.15
-fn held_back(s: Story<'_>, f: &Failover) -> Option<Dur> {
-    const USUAL: Dur = Dur(1_000_000);
-    let planned = f.times.scheduled.filter(|&at| f.ballots.iter().all(|b| b.started >= at))?;
-    let knows = |e: &&Event| Some(e.host) == f.winner && failure(&e.fact) == Some(f.victim_node);
-    let known = s.events(f.injected_at, planned).find(knows)?;
-    Some(planned.since(known.at)).filter(|&held| held > USUAL)
-}
-
-fn by_command(s: Story<'_>, f: &Failover, out: &mut Phases) {
-    let mut from = Some(f.injected_at);
-    let mut step = |name, event: Option<&Event>, what: Localized| {
-        if let Some(e) = event {
-            out.put(name, from, Some(e.at), what.get(s.lang).into());
-            from = Some(e.at);
-        }
-    };
-    let asked = first(s, f, |x| matches!(x, Fact::ManualRequested { .. }));
-    let paused = localized(
-        "until the master gets the request and pauses writes",
-        "直到主节点收到请求并暂停写入",
-    );
-    step("request", asked, paused);
-    let offset = first(s, f, |x| matches!(x, Fact::ManualOffset { .. }));
-    let known = localized(
-        "until the replica knows the offset at which its master stopped",
-        "直到从节点知道主节点停在哪个偏移量",
-    );
-    step("offset", offset, known);
-    let ready = first(s, f, |x| matches!(x, Fact::ManualReady));
-    let caught_up =
-        localized("until the replica has all of its master's data", "直到从节点追平主节点的数据");
-    step("catch-up", ready, caught_up);
-    let asks = localized("until it asks for votes", "直到它请求投票").get(s.lang);
-    out.put("start", from, f.times.election_start, asks.into());
 }
 
 /// Returns the causal chain from the fault or command to the promotion, and on to the first write.

@@ -5,7 +5,7 @@
 //! state of a run, such as [`waits_for`], also look at the nodes themselves. Start with
 //! [`Failover`], then [`failovers`]. `votes` has the elections, `mechanism` the mechanisms, `story`
 //! the state of hosts at a given time, and `words` the sentences. [`sentinel`] does the same for
-//! failovers by sentinels.
+//! failovers by sentinels. `summary` condenses both for reports.
 //!
 //! ```
 //! use slotscope::explain::failovers;
@@ -31,9 +31,12 @@ mod formation;
 mod lost;
 mod mechanism;
 pub(crate) mod obstacle;
+pub(crate) mod recap;
 pub(crate) mod restart;
 pub mod sentinel;
+mod steps;
 mod story;
+pub(crate) mod summary;
 mod votes;
 pub(crate) mod watch;
 mod words;
@@ -42,8 +45,8 @@ use crate::base::{Dur, SimTime};
 use crate::trace::{FactId, FailoverKind, HostId, NodeId};
 
 pub use absence::{Absence, absences};
+pub(crate) use anatomy::is_trouble;
 pub use anatomy::{failovers, unreplaced};
-pub(crate) use anatomy::{failovers_in, is_trouble};
 pub use formation::waits_for;
 pub(crate) use lost::{last_owners, lost_master};
 pub use mechanism::Mechanism;

@@ -4,9 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::base::{Dur, Id, Lang, SimTime};
+use crate::base::{Dur, Id, Lang, SimTime, tr};
 use crate::redis::registry::Registry;
 use crate::redis::rules::{Rules, Version};
+use crate::trace::text::headline_in;
 use crate::trace::{Event, Fact, FactId, HostId, Names, NodeId, Trace};
 use crate::world::plan::{Action, Formation, Plan};
 
@@ -16,8 +17,6 @@ pub(super) struct Story<'a> {
     pub trace: &'a Trace,
     pub names: &'a Registry,
     pub plan: &'a Plan,
-    /// The language of the explanations.
-    pub lang: Lang,
     index: &'a Index,
     /// Indices of the relevant events, in chronological order. `None` means all events.
     focus: Option<&'a [u32]>,
@@ -171,12 +170,7 @@ impl<'a> Story<'a> {
         plan: &'a Plan,
         index: &'a Index,
     ) -> Story<'a> {
-        Story { trace, names, plan, lang: Lang::En, index, focus: None }
-    }
-
-    /// Sets the language of the explanations.
-    pub fn in_language(self, lang: Lang) -> Story<'a> {
-        Story { lang, ..self }
+        Story { trace, names, plan, index, focus: None }
     }
 
     /// Limits the story to the events with these indexes, such as those from [`Story::focus`].
@@ -256,7 +250,7 @@ impl<'a> Story<'a> {
     /// change the formula.
     pub fn delay(self, host: HostId, at: SimTime, delay_ms: i64) -> String {
         let rules = rules_at(self.trace, self.plan, host, at);
-        super::words::delay(&rules, self.node_timeout(host), delay_ms, self.lang)
+        super::words::delay(&rules, self.node_timeout(host), delay_ms, Lang::current())
     }
 
     /// Returns the nodes whose process is running and not paused at the given time.
@@ -283,6 +277,46 @@ impl<'a> Story<'a> {
         let s = self.in_short();
         let at = s.events(SimTime::ZERO, until).rfind(|e| self.hits(e, host))?.at;
         s.between(at, at).find(|(_, e)| self.hits(e, host)).map(|(id, _)| id)
+    }
+
+    /// Returns when the host's process stopped or froze, if it is not running at `at`.
+    pub fn down_since(self, host: HostId, at: SimTime) -> Option<SimTime> {
+        let changes = &self.index.running;
+        let &(since, _, runs) = changes.iter().rfind(|(time, h, _)| *h == host && *time <= at)?;
+        (!runs).then_some(since)
+    }
+
+    /// Describes the fault or command that began a failover.
+    pub fn trigger(self, id: FactId) -> Option<String> {
+        let e = self.trace.get(id)?;
+        let name = self.names.host_name(e.host);
+        Some(match e.fact {
+            Fact::Killed => tr!("{name} is killed", "{name} 的进程被杀掉"),
+            Fact::LinkCut { .. } => tr!("a network partition begins", "网络分区开始"),
+            _ => format!("{name} {}", headline_in(&e.fact, self.names, Lang::current())),
+        })
+    }
+
+    /// Returns the client whose write a server accepted at `at`, if the trace shows it.
+    pub fn client_of_write(self, server: HostId, at: SimTime) -> Option<String> {
+        // The slot of a write that a server, or else a client, has recorded.
+        let slot = |e: &Event, is_client: bool| match e.fact {
+            Fact::WriteAccepted { by, slot } if (by == e.host) == is_client => Some(slot),
+            _ => None,
+        };
+        let written =
+            self.events(at, at).filter(|e| e.host == server).find_map(|e| slot(e, false))?;
+        let client = self.events(at, at + Dur::secs(1)).find(|e| slot(e, true) == Some(written))?;
+        Some(self.names.host_name(client.host).into())
+    }
+
+    /// Returns when a host first became a replica, from `from` on.
+    pub fn demotion(self, host: HostId, from: SimTime) -> Option<SimTime> {
+        let follows = |e: &&Event| {
+            e.host == host
+                && matches!(e.fact, Fact::Reconfigured { .. } | Fact::ReplicaofEnabled { .. })
+        };
+        self.in_short().events(from, self.end()).find(follows).map(|e| e.at)
     }
 
     /// Returns the time of the step that delays a host's messages at time `at`, if a round trip

@@ -30,6 +30,7 @@ mod fact;
 pub(crate) mod happening;
 pub mod log;
 pub mod ndjson;
+pub(crate) mod phase;
 pub mod read;
 pub mod sentinel;
 mod table;

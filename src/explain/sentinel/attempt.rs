@@ -1,9 +1,9 @@
 //! Finds the failover attempts in a trace and analyses each of them.
 
-use super::{Attempt, Outcome, Vote, clocks::clocks, mechanism::mechanisms, votes::ledger};
-use crate::base::{Lang, Localized, SimTime, address, localized};
+use super::{Attempt, Outcome, Vote, clocks::clocks, mechanism::mechanisms, steps, votes::ledger};
+use crate::base::{SimTime, address};
+use crate::explain::recap::Recap;
 use crate::explain::story::{Index, Story};
-use crate::explain::{Phase, anatomy::Phases};
 use crate::redis::registry::Registry;
 use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote, Watched};
 use crate::trace::thought::{DownWhy, Eligible, SentinelThought};
@@ -14,18 +14,13 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Returns every Sentinel failover attempt, in chronological order. The trace must contain all
 /// events up to `Level::Notice`.
 pub fn attempts(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Attempt> {
-    attempts_in(trace, names, plan, Lang::En)
+    analyse(trace, names, plan).into_iter().map(|(attempt, _)| attempt).collect()
 }
 
-/// Like [`attempts`], with phases described in the given language.
-pub(crate) fn attempts_in(
-    trace: &Trace,
-    names: &Registry,
-    plan: &Plan,
-    lang: Lang,
-) -> Vec<Attempt> {
+/// Like [`attempts`], with a recap of each.
+pub(crate) fn analyse(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<(Attempt, Recap)> {
     let index = Index::new(trace, names, plan);
-    let s = Story::new(trace, names, plan, &index).in_language(lang);
+    let s = Story::new(trace, names, plan, &index);
     let is_try = |(_, e): &(FactId, &Event)| event(e).is_some_and(|x| x.event == Kind::TryFailover);
     s.between(SimTime::ZERO, s.end())
         .filter(is_try)
@@ -96,7 +91,7 @@ impl Scene<'_> {
     }
 }
 
-fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<Attempt> {
+fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<(Attempt, Recap)> {
     let tried = event(e)?;
     let subject = tried.about.as_ref()?;
     let (group, by, master) = (subject.group.clone(), e.host, subject.at);
@@ -144,7 +139,9 @@ fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<Attempt> {
         // Without COORDINATED, SENTINEL FAILOVER skips the election, so there are no votes to show.
         votes.clear();
     }
-    Some(Attempt {
+    let mut recap = steps::recap(&scene, &votes, manual);
+    recap.trigger = injected.and_then(|id| s.trigger(id));
+    let attempt = Attempt {
         by,
         epoch,
         manual,
@@ -153,7 +150,7 @@ fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<Attempt> {
         injected_at,
         began,
         ended,
-        phases: phases(&scene, &votes, manual),
+        phases: steps::described_phases(&scene, &recap),
         choice: choice(&scene),
         clocks: clocks(&scene),
         mechanisms: mechanisms(&scene, &votes, host),
@@ -161,7 +158,8 @@ fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<Attempt> {
         votes,
         outcome,
         group: group.to_string(),
-    })
+    };
+    Some((attempt, recap))
 }
 
 /// Returns whether the node is unreachable at the given time, because its process is dead, paused
@@ -264,110 +262,6 @@ fn choice(c: &Scene<'_>) -> Vec<Eligible> {
     all
 }
 
-fn phases(c: &Scene<'_>, votes: &[Vote], manual: bool) -> Vec<Phase> {
-    let lang = c.s.lang;
-    let mut out = Phases(Vec::new());
-    let mut put = |name, from, to, what| out.put(name, from, to, what);
-    let by = c.name(c.by);
-    let first = c.seen_down.first();
-    if let Some(&(h, at, ms)) = first.filter(|_| !manual) {
-        let what = match says_replica(c, h) {
-            Some(ms) => localized(
-                "{2} has reported to {0} for {1} ms that it is a replica: SDOWN",
-                "{0} 连续 {1} ms 听说 {2} 是从节点：SDOWN",
-            )
-            .with(lang, &[&c.name(h), &ms, &called(c.s, c.master)]),
-            None => localized(
-                "until the first sentinel, {0}, has had no answer for {1} ms: SDOWN",
-                "直到 {0} 作为第一个哨兵 {1} ms 没有得到回应：SDOWN",
-            )
-            .with(lang, &[&c.name(h), &ms]),
-        };
-        put("silence", Some(c.injected_at), Some(at), what);
-    }
-    if !manual {
-        let (odown, detail) = last_odown(c).unzip();
-        let agreeing = match detail {
-            Some(Detail::Agree { count, quorum }) => format!("{count} (quorum {quorum})"),
-            _ => localized("enough", "足够多").get(lang).into(),
-        };
-        let what = localized(
-            "until {0} knows that {1} agree: ODOWN",
-            "直到 {0} 知道有 {1} 个哨兵同意：ODOWN",
-        )
-        .with(lang, &[&by, &agreeing]);
-        put("agreement", first.map(|d| d.1), odown, what);
-        let what = localized(
-            "it starts a new epoch, at the earliest 2 x failover-timeout after the last attempt",
-            "它开始新的纪元，离上次尝试至少 2 倍 failover-timeout",
-        );
-        put("epoch", odown, Some(c.began), what.get(lang).into());
-    } else {
-        let what =
-            localized("SENTINEL FAILOVER needs no quorum", "SENTINEL FAILOVER 不需要 quorum");
-        put("command", Some(c.injected_at), Some(c.began), what.get(lang).into());
-    }
-    let granted = votes.iter().filter(|v| v.granted).count();
-    let needed = candidate(c).map_or(0, |(_, needed)| needed);
-    let elected = c.step(Kind::Elected);
-    let what = match (manual, elected) {
-        (true, _) if votes.is_empty() => localized("needs no votes", "不需要投票"),
-        (_, Some(_)) => localized(
-            "{0} of {1} votes, {2} needed; counted once per tick",
-            "{1} 票中得到 {0} 票，需要 {2} 票；每个 tick 统计一次",
-        ),
-        _ => localized("{0} of {1} votes, {2} needed", "{1} 票中得到 {0} 票，需要 {2} 票"),
-    };
-    let what = what.with(lang, &[&granted, &known(c, votes), &needed]);
-    put("election", Some(c.began), elected.or(Some(c.ended)), what);
-    let any = || localized("a replica", "某个从节点").get(lang).to_string();
-    let chosen = c.promoted.map_or_else(any, |p| called(c.s, p));
-    let about_chosen = |text: Localized| text.with(lang, &[&chosen]);
-    let selected = c.step(Kind::Selected);
-    let what = about_chosen(localized("{0} is selected", "选中 {0}"));
-    put("selection", elected, selected.or(c.step(Kind::AbortNoGoodSlave)), what);
-    let sent = c.step(Kind::WaitPromotion);
-    let what = match manual && !votes.is_empty() {
-        true => about_chosen(localized(
-            "the master is told to hand over to {0}",
-            "通知主节点把角色交给 {0}",
-        )),
-        false => {
-            about_chosen(localized("{0} receives REPLICAOF NO ONE", "向 {0} 发送 REPLICAOF NO ONE"))
-        }
-    };
-    put("order", selected, sent, what);
-    let promoted = c.step(Kind::Promoted);
-    let what = about_chosen(localized(
-        "until the next INFO of {0} shows that it is a master",
-        "直到 {0} 的下一次 INFO 表明它是主节点",
-    ));
-    put("promotion", sent, promoted.or(c.step(Kind::AbortSlaveTimeout)), what);
-    let end = c.step(Kind::End);
-    let what = localized("until the other replicas follow it", "直到其他从节点跟随它").get(lang);
-    put("reconfiguration", promoted, end, what.into());
-    let (first, last) = switches(c);
-    let what = match (first, last) {
-        (Some(f), Some(l)) if f.1 != l.1 => localized(
-            "{0} announces the new address first, {1} last",
-            "{0} 最先公布新地址，{1} 最后",
-        )
-        .with(lang, &[&c.name(f.0), &c.name(l.0)]),
-        _ => localized("the sentinels announce the new master", "哨兵公布新的主节点")
-            .get(lang)
-            .into(),
-    };
-    put("switch", promoted, last.map(|l| l.1), what);
-    let (from, to) = first_write(c);
-    put(
-        "first write",
-        from,
-        to,
-        about_chosen(localized("a client writes to {0}", "客户端写入 {0}")),
-    );
-    out.0
-}
-
 /// Returns the number of sentinels that the candidate knows, including itself, and the number of
 /// votes that it needs.
 pub(super) fn candidate(c: &Scene<'_>) -> Option<(u32, u32)> {
@@ -393,48 +287,4 @@ pub(super) fn says_replica(c: &Scene<'_>, by: HostId) -> Option<i64> {
         is_it.then_some((*why == DownWhy::SaysReplica).then_some(*for_ms))
     };
     c.s.between(SimTime::ZERO, c.began).rev().find_map(|(_, e)| of(e)).flatten()
-}
-
-/// Returns the time of the candidate's last `+odown` for the master, and the event's vote count and
-/// quorum.
-fn last_odown<'a>(c: &Scene<'a>) -> Option<(SimTime, &'a Detail)> {
-    let own = c.s.events(SimTime::ZERO, c.began).rev().filter(|e| e.host == c.by);
-    own.filter_map(|e| Some((e.at, c.event(e, Kind::Odown)?))).map(|(at, x)| (at, &x.detail)).next()
-}
-
-type At = Option<(HostId, SimTime)>;
-
-/// Returns when the first and the last sentinel switched to the new address.
-fn switches(c: &Scene<'_>) -> (At, At) {
-    let Some(promoted) = c.step(Kind::Promoted) else { return (None, None) };
-    let is_new = |e: &&Event| {
-        let detail = event(e).filter(|x| x.group() == Some(c.group)).map(|x| &x.detail);
-        matches!(detail, Some(Detail::Switch { to, .. }) if Some(*to) == c.promoted)
-    };
-    // Sentinels that are down during the failover learn of the new address later. Exclude those
-    // late switches.
-    let until = c.step(Kind::End).map_or(c.ended, |end| end.max(c.ended));
-    let all = || c.s.events(promoted, until).filter(is_new).map(|e| (e.host, e.at));
-    (all().next(), all().next_back())
-}
-
-/// Returns when the chosen replica became a master, and when it accepted its first write. Both are
-/// `None` if it accepted no write.
-fn first_write(c: &Scene<'_>) -> (Option<SimTime>, Option<SimTime>) {
-    let Some(host) = c.promoted.and_then(|p| node_at(c.s, p)) else { return (None, None) };
-    // If this attempt did not promote the replica, don't credit it with a promotion by a later
-    // attempt.
-    let Some(sent) = c.step(Kind::Promoted).and(c.step(Kind::WaitPromotion)) else {
-        return (None, None);
-    };
-    let mut is_master = None;
-    for (_, e) in c.s.between(sent, c.s.end()).filter(|(_, e)| e.host == host) {
-        match e.fact {
-            Fact::MasterModeEnabled { .. } => is_master = is_master.or(Some(e.at)),
-            Fact::ReplicaofEnabled { .. } => break,
-            Fact::WriteAccepted { .. } if is_master.is_some() => return (is_master, Some(e.at)),
-            _ => {}
-        }
-    }
-    (None, None)
 }

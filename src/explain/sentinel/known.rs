@@ -6,6 +6,8 @@ use super::attempt::event;
 use crate::base::{Id as _, address};
 use crate::explain::copies::{self, Holder};
 use crate::explain::restart::{Condition, Files};
+use crate::explain::story::stops;
+use crate::explain::summary::Lost;
 use crate::explain::watch::{Follower, Heir, LostName, Other, Sentinel, Watch};
 use crate::params::{MonitorConf, SentinelConf};
 use crate::redis::Addr;
@@ -185,6 +187,32 @@ pub(crate) fn stuck(w: &World) -> Vec<(String, Vec<String>)> {
         |watch: &Watch| watch.sentinels.iter().any(|s| s.is_forcing && reaches(&s.name, &s.name));
     let down = all.iter().filter(|watch| watch.is_down && !is_forced(watch));
     down.map(reasons).filter(|(_, reasons)| !reasons.is_empty()).collect()
+}
+
+/// Returns the monitored masters that are down and have not been replaced.
+pub(crate) fn lost_masters(w: &World) -> Vec<Lost> {
+    let reaches = |a: &str, b: &str| reaches(w, a, b);
+    let mut all = Vec::new();
+    for watch in watches(w, When::Now).iter().filter(|watch| watch.is_down) {
+        let is_forced = watch.sentinels.iter().any(|s| s.is_forcing && reaches(&s.name, &s.name));
+        let causes = if is_forced { Vec::new() } else { watch.obstacles(&reaches) };
+        let master = w.host(&watch.master);
+        let is_connected =
+            |h: HostId| w.hosts[h].is_active() && !w.node_hosts().any(|other| is_cut(w, h, other));
+        let mut advice = Vec::new();
+        if !causes.is_empty() && !master.is_some_and(is_connected) {
+            let condition = match master {
+                Some(master) => copies::condition(w, master, &copies::holders(w, master)),
+                None => Condition::Down(Files::Unknown),
+            };
+            advice = watch.advice(&reaches, condition).notes();
+        }
+        let stopped = master.filter(|&host| !w.hosts[host].is_active());
+        let stop = w.trace.events.iter().rfind(|e| Some(e.host) == stopped && stops(&e.fact));
+        let since = stop.map(|e| e.at);
+        all.push(Lost { masters: vec![watch.master.clone()], since, causes, advice });
+    }
+    all
 }
 
 /// Describes each running master that no sentinel knows about. Empty unless the sentinels monitor

@@ -11,13 +11,15 @@ mod clocks;
 mod known;
 mod mechanism;
 mod placement;
+mod steps;
 mod votes;
 
 use crate::base::{Dur, SimTime};
 use crate::trace::{FactId, HostId, thought::Eligible};
 
+pub(crate) use attempt::analyse;
 pub use attempt::attempts;
-pub(crate) use known::{strays, stuck};
+pub(crate) use known::{lost_masters, strays, stuck};
 pub(crate) use placement::placements_now;
 pub use placement::{Placement, Row, placements, watched_replicas};
 

@@ -12,7 +12,7 @@ pub(crate) fn failovers(timeline: &Timeline, lang: Lang) -> Vec<Failover> {
     let mut trace = Trace::new(Level::Debug);
     let record = timeline.record();
     trace.events = record[..record.partition_point(|e| e.at <= timeline.now())].to_vec();
-    explain::failovers_in(&trace, timeline.names(), &timeline.world().plan, lang)
+    lang.scope(|| explain::failovers(&trace, timeline.names(), &timeline.world().plan))
 }
 
 pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {

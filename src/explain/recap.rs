@@ -1,0 +1,249 @@
+//! One failover in a few words: its milestones, who took part, and a sentence for each step.
+
+use std::collections::BTreeMap;
+
+use crate::base::{Dur, SimTime, tr};
+use crate::report::{Cell, Column, Report, Table, Tone, bar, counted};
+use crate::trace::phase::{Milestones, Phase, PhaseTime};
+
+/// The width of the longest bar, in columns.
+const BAR: usize = 20;
+
+/// A failover or a failed attempt, in a cluster or by sentinels. Whatever is unknown is left out
+/// of the sentences.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Recap {
+    pub milestones: Milestones,
+    /// The master that was to be replaced.
+    pub master: String,
+    /// The replica that was promoted.
+    pub successor: Option<String>,
+    /// The fault or command at `milestones.began`, as a sentence without a full stop.
+    pub trigger: Option<String>,
+    /// When the master went down, if that was before the command that replaced it.
+    pub down_since: Option<SimTime>,
+    /// The node or sentinel that suspected the master first.
+    pub first_to_suspect: Option<String>,
+    /// The node that marked the master FAIL first.
+    pub first_to_confirm: Option<String>,
+    /// The number of masters or sentinels that agreed on the failure.
+    pub agreeing: Option<u32>,
+    /// Whether other nodes refused writes between FAIL and the election.
+    pub is_cluster_down: bool,
+    /// The sentinel that led the failover.
+    pub leader: Option<String>,
+    pub votes: Option<u32>,
+    pub votes_needed: Option<u32>,
+    /// The client whose write reached the new master first.
+    pub client: Option<String>,
+    /// When the old master became a replica.
+    pub rejoined: Option<SimTime>,
+    /// What determined the length of each phase, in more words than the table of phases has.
+    pub reasons: BTreeMap<Phase, String>,
+}
+
+/// A turning point of a run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct KeyMoment {
+    pub at: SimTime,
+    /// A sentence without a full stop.
+    pub text: String,
+}
+
+impl Recap {
+    /// Says who replaced whom, and how long the outage was.
+    pub fn sentence(&self) -> String {
+        let old = &self.master;
+        let Some(new) = &self.successor else {
+            return tr!("{old} was not replaced.", "{old} 没有被接替。");
+        };
+        let Some(outage) = self.outage().map(Dur::rounded) else {
+            return tr!(
+                "{new} replaced {old}, but the cluster was still down.",
+                "{new} 接替了 {old}，但集群仍不可用。"
+            );
+        };
+        if !self.milestones.is_manual {
+            tr!(
+                "{new} replaced {old}. Outage: {outage}.",
+                "{new} 接替了 {old}，不可用时间 {outage}。"
+            )
+        } else if self.down_since.is_some() {
+            tr!(
+                "{new} replaced {old} by command. Outage: {outage}.",
+                "{new} 按命令接替了 {old}，不可用时间 {outage}。"
+            )
+        } else {
+            tr!(
+                "{new} took over from {old} by command in {outage}.",
+                "{new} 按命令接替了 {old}，用时 {outage}。"
+            )
+        }
+    }
+
+    /// Returns the outage, including the time in which a failed master waited for a command.
+    pub fn outage(&self) -> Option<Dur> {
+        let began = self.down_since.or(self.milestones.began);
+        Milestones { began, ..self.milestones }.outage()
+    }
+
+    /// Adds a table of the phases of the outage, with a bar and a few words for each.
+    pub fn add_phases(&self, report: &mut Report) {
+        let phases = self.shown_phases();
+        let longest = phases.iter().map(|time| time.length().0).max().unwrap_or(0);
+        let left = || Column::left("");
+        let mut table = Table::new([left(), Column::right(""), left(), left()]);
+        for time in phases {
+            table.row([
+                Cell::from(time.phase.name().to_string()),
+                Cell::from(time.length().rounded()),
+                Cell::new(Tone::Accent, bar(time.length().0, longest, BAR)),
+                Cell::new(Tone::Dim, self.note(time).unwrap_or_default()),
+            ]);
+        }
+        report.table(table);
+    }
+
+    /// Returns the phases of the outage that took any time.
+    pub fn shown_phases(&self) -> Vec<PhaseTime> {
+        let mut phases = self.milestones.outage_phases();
+        phases.retain(|time| time.length() > Dur::ZERO);
+        phases
+    }
+
+    /// Says in a few words what happens in a phase.
+    fn note(&self, time: PhaseTime) -> Option<String> {
+        let old = &self.master;
+        let new = self.successor.as_ref();
+        let candidate = self.leader.as_ref().or(new);
+        let is_given_up = self.milestones.given_up == Some(time.to);
+        Some(match time.phase {
+            Phase::Silence => {
+                let first = self.first_to_suspect.as_ref()?;
+                tr!("{first} is first to time out", "{first} 最先等到超时")
+            }
+            Phase::Agreement | Phase::Detection => match (self.agreeing, &self.first_to_confirm) {
+                (Some(1), _) => tr!("one opinion is enough", "一方的判断就够了"),
+                (Some(n), _) if self.milestones.by_sentinels => {
+                    tr!("{n} sentinels suspect {old}", "{n} 个哨兵怀疑 {old}")
+                }
+                (Some(n), _) => tr!("{n} masters suspect {old}", "{n} 个主节点怀疑 {old}"),
+                (None, by) => tr!("{} marks {old} FAIL", "{} 把 {old} 标记为 FAIL", by.as_ref()?),
+            },
+            Phase::FailedAttempt => tr!("nobody wins a majority", "没有节点得到多数票"),
+            Phase::ElectionDelay => {
+                tr!("{} waits before asking", "{} 等待，然后请求投票", candidate?)
+            }
+            Phase::Request => tr!("{old} pauses writes", "{old} 暂停写入"),
+            Phase::Offset => tr!("{old} sends its last offset", "{old} 发来最终的偏移量"),
+            Phase::CatchUp => tr!("{} gets all of the data", "{} 收到全部数据", new?),
+            Phase::Start => tr!("{} starts the failover", "{} 发起故障转移", candidate?),
+            Phase::Votes => {
+                let votes = counted(self.votes?, "vote", "票");
+                match self.votes_needed {
+                    Some(needed) => {
+                        tr!("{votes}, {needed} needed", "得到 {votes}，需要 {needed} 票")
+                    }
+                    None => votes,
+                }
+            }
+            Phase::Selection if is_given_up => tr!("no replica is suitable", "没有合适的从节点"),
+            Phase::Selection => tr!("{} selects {}", "{} 选中 {}", candidate?, new?),
+            Phase::Instruction => tr!("{} is told to take over", "通知 {} 接替", new?),
+            Phase::Promotion if is_given_up => tr!("the promotion times out", "提升超时"),
+            Phase::Promotion => tr!("INFO shows {} as a master", "INFO 显示 {} 已是主节点", new?),
+            Phase::FirstWrite => match &self.client {
+                Some(client) => tr!("{client} reaches {}", "{client} 写入 {}", new?),
+                None => tr!("{} serves the data", "{} 开始提供服务", new?),
+            },
+            Phase::Unknown | Phase::Reconfiguration | Phase::Propagation => return None,
+        })
+    }
+
+    /// Returns the few moments that tell the story, in chronological order.
+    pub fn key_moments(&self) -> Vec<KeyMoment> {
+        let times = &self.milestones;
+        let old = &self.master;
+        let all = [
+            (self.down_since, Some(tr!("{old} goes down", "{old} 下线"))),
+            (times.began, self.trigger.clone()),
+            (times.suspected, self.suspicion()),
+            (times.failed, self.confirmation()),
+            (
+                times.retried,
+                Some(tr!("an election has failed; another one is due", "选举失败，准备再次选举")),
+            ),
+            (times.elected, self.leadership()),
+            (times.promoted, self.promotion()),
+            (times.writable, self.first_write()),
+            (self.rejoined, Some(tr!("{old} becomes a replica", "{old} 成为从节点"))),
+        ];
+        let known = all.into_iter().filter_map(|(at, text)| at.zip(text));
+        let mut moments: Vec<KeyMoment> = known.map(|(at, text)| KeyMoment { at, text }).collect();
+        moments.sort_by_key(|moment| moment.at);
+        moments
+    }
+
+    fn suspicion(&self) -> Option<String> {
+        let first = self.first_to_suspect.as_ref()?;
+        let flag = if self.milestones.by_sentinels { "SDOWN" } else { "PFAIL" };
+        Some(tr!("{first} suspects {} ({flag})", "{first} 怀疑 {} 已下线（{flag}）", self.master))
+    }
+
+    fn confirmation(&self) -> Option<String> {
+        let old = &self.master;
+        if self.milestones.by_sentinels {
+            return Some(tr!(
+                "a quorum of sentinels agrees that {old} is down (ODOWN)",
+                "认为 {old} 下线的哨兵数达到 quorum（ODOWN）"
+            ));
+        }
+        let by = self.first_to_confirm.as_ref()?;
+        Some(if self.is_cluster_down {
+            tr!(
+                "{by} marks {old} FAIL; the cluster refuses writes",
+                "{by} 把 {old} 标记为 FAIL，集群拒绝写入"
+            )
+        } else {
+            tr!("{by} marks {old} FAIL", "{by} 把 {old} 标记为 FAIL")
+        })
+    }
+
+    fn leadership(&self) -> Option<String> {
+        let leader = self.leader.as_ref()?;
+        let votes = counted(self.votes?, "vote", "票");
+        Some(tr!("{leader} is elected leader with {votes}", "{leader} 以 {votes}当选领头哨兵"))
+    }
+
+    fn promotion(&self) -> Option<String> {
+        let new = self.successor.as_ref()?;
+        Some(match (&self.leader, self.votes) {
+            (Some(leader), _) => {
+                tr!("{leader} has promoted {new}", "{leader} 已把 {new} 提升为主节点")
+            }
+            (None, Some(votes)) => {
+                let votes = counted(votes, "vote", "票");
+                tr!("{new} wins the election with {votes}", "{new} 以 {votes}赢得选举")
+            }
+            (None, None) => tr!("{new} becomes a master", "{new} 成为主节点"),
+        })
+    }
+
+    fn first_write(&self) -> Option<String> {
+        let new = self.successor.as_ref()?;
+        Some(match &self.client {
+            Some(client) => tr!("{client} writes to {new}", "{client} 成功写入 {new}"),
+            None => tr!("{new} is ready for writes", "{new} 可以接受写入"),
+        })
+    }
+
+    /// Returns the phases in the form that the library and JSON have.
+    pub(super) fn described_phases(&self) -> Vec<super::Phase> {
+        let describe = |time: PhaseTime| {
+            let what = self.reasons.get(&time.phase)?.clone();
+            let name = time.phase.key(self.milestones.by_sentinels);
+            Some(super::Phase { name, from: time.from, to: time.to, what })
+        };
+        self.milestones.phases().into_iter().filter_map(describe).collect()
+    }
+}

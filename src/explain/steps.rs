@@ -1,0 +1,195 @@
+//! The milestones of a failover in a cluster, and what determined the length of each phase.
+
+use super::story::{Story, failure};
+use super::{Failover, recap::Recap};
+use crate::base::{Dur, SimTime, tr};
+use crate::trace::phase::{Milestones, Phase};
+use crate::trace::{Event, Fact, FailoverKind, HostId};
+
+/// Condenses a failover whose times and ballots are known.
+pub(super) fn recap(s: Story<'_>, f: &Failover) -> Recap {
+    let name = |host: HostId| s.names.host_name(host).to_string();
+    let won = f.ballots.iter().find(|ballot| ballot.won);
+    let mut recap = Recap {
+        milestones: milestones(s, f),
+        master: name(f.victim),
+        successor: f.winner.map(name),
+        trigger: f.injected.and_then(|id| s.trigger(id)),
+        votes: won.map(|ballot| ballot.received.max(1)),
+        votes_needed: won.map(|ballot| ballot.needed).filter(|needed| *needed > 0),
+        ..Recap::default()
+    };
+    if let Some((winner, won)) = f.winner.zip(f.times.won) {
+        recap.client = f.times.slots_served.and_then(|at| s.client_of_write(winner, at));
+        recap.rejoined = s.demotion(f.victim, won);
+    }
+    match f.kind {
+        FailoverKind::Automatic => detection(s, f, &mut recap),
+        FailoverKind::Manual | FailoverKind::Forced => hand_over(&mut recap),
+        FailoverKind::Takeover => {}
+    }
+    if f.kind != FailoverKind::Automatic {
+        recap.down_since = s.down_since(f.victim, f.injected_at);
+    }
+    let winner = recap.successor.as_deref().unwrap_or_default();
+    let votes = match won {
+        Some(b) if b.needed > 0 => {
+            tr!(
+                "{} votes for {winner}, {} needed",
+                "{winner} 得到 {} 票，需要 {} 票",
+                b.received,
+                b.needed
+            )
+        }
+        // Real logs don't record how many votes were needed.
+        _ => {
+            tr!("{} votes for {winner}", "{winner} 得到 {} 票", won.map_or(0, |b| b.granted.len()))
+        }
+    };
+    let serves = tr!("{winner} starts to serve the slots", "{winner} 开始服务这些槽");
+    let spreads = tr!(
+        "until the last running node knows who serves the slots",
+        "直到最后一个运行中的节点知道这些槽由谁负责"
+    );
+    let reasons =
+        [(Phase::Votes, votes), (Phase::FirstWrite, serves), (Phase::Propagation, spreads)];
+    recap.reasons.extend(reasons);
+    recap
+}
+
+fn milestones(s: Story<'_>, f: &Failover) -> Milestones {
+    let times = &f.times;
+    let common = Milestones {
+        began: Some(f.injected_at),
+        asked: times.election_start,
+        promoted: times.won,
+        writable: times.slots_served,
+        propagated: times.views_converged,
+        ..Milestones::default()
+    };
+    if f.kind == FailoverKind::Automatic {
+        let is_retry = |at: &SimTime| f.ballots.iter().any(|ballot| ballot.started < *at);
+        let retried = times.scheduled.filter(is_retry);
+        return Milestones {
+            suspected: times.pfail_first,
+            failed: times.fail_first,
+            retried,
+            ..common
+        };
+    }
+    let time_of = |test: fn(&Fact) -> bool| first(s, f, test).map(|event| event.at);
+    Milestones {
+        is_manual: true,
+        paused: time_of(|fact| matches!(fact, Fact::ManualRequested { .. })),
+        offset_known: time_of(|fact| matches!(fact, Fact::ManualOffset { .. })),
+        caught_up: time_of(|fact| matches!(fact, Fact::ManualReady)),
+        ..common
+    }
+}
+
+/// Returns the first event matching `test`, starting at the fault or command that triggered the
+/// failover.
+fn first<'a>(s: Story<'a>, f: &Failover, test: impl Fn(&Fact) -> bool) -> Option<&'a Event> {
+    s.events(f.injected_at, f.times.won.unwrap_or(s.end())).find(|e| test(&e.fact))
+}
+
+/// Describes the phases up to the election of an automatic failover.
+fn detection(s: Story<'_>, f: &Failover, recap: &mut Recap) {
+    let victim = f.victim_node;
+    if let Some(e) = first(s, f, |fact| matches!(fact, Fact::Pfail { node } if *node == victim)) {
+        let name = s.names.host_name(e.host);
+        let timeout = s.node_timeout(e.host);
+        let reason = if f.injected.is_none() && f.injected_at == e.at {
+            tr!(
+                "not measured, because no fault is known. Times count from when {name} had waited \
+                 {timeout} ms without an answer",
+                "没有找到对应的故障，无法测量。时间从 {name} 等了 {timeout} ms 仍没有回应时算起"
+            )
+        } else {
+            tr!(
+                "until the first node, {name}, has waited {timeout} ms without an answer",
+                "直到 {name} 作为第一个节点等了 {timeout} ms 仍没有回应"
+            )
+        };
+        recap.first_to_suspect = Some(name.into());
+        recap.reasons.insert(Phase::Silence, reason);
+    }
+    let confirms = |fact: &Fact| matches!(fact, Fact::FailQuorum { node, .. } if *node == victim);
+    if let Some(e) = first(s, f, confirms) {
+        let name = s.names.host_name(e.host);
+        let reason = tr!(
+            "until {name} knows from gossip that a majority suspects it",
+            "直到 {name} 从 gossip 得知多数主节点都怀疑它"
+        );
+        if let Fact::FailQuorum { reports, .. } = e.fact {
+            recap.agreeing = Some(reports);
+        }
+        recap.first_to_confirm = Some(name.into());
+        recap.reasons.insert(Phase::Agreement, reason);
+    }
+    let reason = tr!(
+        "an election without a majority, and the wait before the next one",
+        "一次没有得到多数票的选举，以及下一次之前的等待"
+    );
+    recap.reasons.insert(Phase::FailedAttempt, reason);
+    let refuses =
+        |e: &Event| matches!(e.fact, Fact::StateChanged { ok: false }) && e.host != f.victim;
+    let election = f.times.election_start.unwrap_or(s.end());
+    recap.is_cluster_down = s.events(f.injected_at, election).any(refuses);
+    if let Some(reason) = election_delay(s, f, recap.is_cluster_down) {
+        recap.reasons.insert(Phase::ElectionDelay, reason);
+    }
+}
+
+fn election_delay(s: Story<'_>, f: &Failover, is_cluster_down: bool) -> Option<String> {
+    let delay = f.times.announced_delay_ms?;
+    let winner = s.names.host_name(f.winner?);
+    let parts = s.delay(f.winner?, f.times.scheduled?, delay);
+    let mut reason = tr!("{winner} waits {delay} ms: {parts}", "{winner} 等待 {delay} ms：{parts}");
+    if let Some(held) = delay_before_scheduling(s, f) {
+        reason = tr!(
+            "{winner} may not ask for {} ms, because its data is too old for \
+             cluster-replica-validity-factor; then {reason}",
+            "{winner} 有 {} ms 不能请求投票：数据对 cluster-replica-validity-factor 来说太旧；然后 {reason}",
+            held.0 / 1000
+        );
+    }
+    if is_cluster_down {
+        reason = tr!(
+            "{reason}; meanwhile, all masters refuse writes",
+            "{reason}；这期间所有主节点都拒绝写入"
+        );
+    }
+    Some(reason)
+}
+
+/// Returns how long the winner waited between learning of its master's failure and scheduling an
+/// election. `None` if this was at most 1 s. The only possible reason for a longer wait is that the
+/// winner's data was too old, which Redis does not log at first.
+///
+/// redis: cluster.c clusterHandleSlaveFailover, clusterLogCantFailover @7.0.15
+fn delay_before_scheduling(s: Story<'_>, f: &Failover) -> Option<Dur> {
+    const USUAL: Dur = Dur(1_000_000);
+    let planned = f.times.scheduled.filter(|&at| f.ballots.iter().all(|b| b.started >= at))?;
+    let knows = |e: &&Event| Some(e.host) == f.winner && failure(&e.fact) == Some(f.victim_node);
+    let known = s.events(f.injected_at, planned).find(knows)?;
+    Some(planned.since(known.at)).filter(|&held| held > USUAL)
+}
+
+/// Describes the phases up to the election of a manual failover.
+fn hand_over(recap: &mut Recap) {
+    let request =
+        tr!("until the master gets the request and pauses writes", "直到主节点收到请求并暂停写入");
+    let offset = tr!(
+        "until the replica knows the offset at which its master stopped",
+        "直到从节点知道主节点停在哪个偏移量"
+    );
+    let catch_up =
+        tr!("until the replica has all of its master's data", "直到从节点追平主节点的数据");
+    recap.reasons.extend([
+        (Phase::Request, request),
+        (Phase::Offset, offset),
+        (Phase::CatchUp, catch_up),
+        (Phase::Start, tr!("until it asks for votes", "直到它请求投票")),
+    ]);
+}

@@ -1,0 +1,338 @@
+//! What became of the masters in a run, for Cluster, Sentinel and plain replication alike.
+//!
+//! `run`, `serve` and `explain` all report from a [`Summary`]. Its texts are in the current
+//! language. The world must have recorded its trace at `Scenario::explained_at` or in more detail,
+//! and need not have finished.
+//!
+//! - [`Summary::verdict`] is one or two short sentences, such as "n4 replaced n1. Outage: 19.4 s."
+//! - [`Summary::key_moments`] tells the story in a few timed sentences.
+//! - [`Summary::add_obstacles`] adds why masters were not replaced, and what helps.
+//! - [`Summary::failovers`] has a [`Recap`] of each failover. [`Recap::add_phases`] adds its phases
+//!   to a report, as a table with bars. A reader of logs fills in a `Recap` itself, as far as it
+//!   can.
+//!
+//! The phases, their names and the outage are defined in [`crate::trace::phase`].
+
+use super::obstacle::Obstacle;
+use super::recap::{KeyMoment, Recap};
+use super::{Absence, Failover, absences, anatomy, last_owners, lost_master, sentinel, waits_for};
+use crate::base::{SimTime, listed, tr};
+use crate::report::{Report, Tone, counted};
+use crate::trace::{HostId, NodeId};
+use crate::world::World;
+
+/// The number of names from which on a list ends with "and N more".
+const MOST_NAMES: usize = 4;
+/// The number of outages whose causes a report lists without `-v`.
+const MOST_OUTAGES: usize = 2;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Summary {
+    /// What the deployment is waiting for, if it did not form.
+    pub unformed: Option<Vec<String>>,
+    /// The failovers that promoted a replica, in the order of their promotions.
+    pub failovers: Vec<Recap>,
+    /// The last attempt to replace each master that was not replaced.
+    pub attempts: Vec<Recap>,
+    /// The masters that are lost when the run ends.
+    pub lost: Vec<Lost>,
+    /// The masters that went down and came back without being replaced.
+    pub restarts: Vec<Restart>,
+    /// Sentences about other trouble, such as slots without an owner.
+    pub remarks: Vec<String>,
+}
+
+/// Masters that nobody has replaced, for the same reasons.
+#[derive(Clone, Debug)]
+pub(crate) struct Lost {
+    pub masters: Vec<String>,
+    /// When the first of them failed, if that is known.
+    pub since: Option<SimTime>,
+    /// Why no replica takes over. Empty if the run just ends too early.
+    pub causes: Vec<String>,
+    pub advice: Vec<String>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Restart {
+    pub master: String,
+    pub from: SimTime,
+    pub to: SimTime,
+}
+
+impl Summary {
+    pub fn of(w: &World) -> Summary {
+        let mut summary = Summary::default();
+        if w.formed_at.is_none() {
+            summary.unformed = Some(waits_for(w));
+        } else if w.plan.has_sentinels() {
+            summary.add_sentinel_failovers(w);
+        } else {
+            summary.add_cluster_failovers(w);
+        }
+        summary.failovers.sort_by_key(|recap| recap.milestones.promoted);
+        summary
+    }
+
+    fn add_cluster_failovers(&mut self, w: &World) {
+        let (all, recaps): (Vec<Failover>, Vec<Recap>) = anatomy::all(w).into_iter().unzip();
+        (self.failovers, self.attempts) = recaps.into_iter().partition(|r| r.successor.is_some());
+        for open in all.iter().filter(|f| f.winner.is_none()) {
+            self.add_lost(Lost::of(w, open.victim, Some(open.victim_node), Some(open.injected_at)));
+        }
+        let away = absences(&w.trace, &w.names, &w.plan, &all);
+        for lost in unexplained(w, &all, &away) {
+            self.add_lost(Some(lost));
+        }
+        self.add_restarts(w, &away);
+        let (owners, free) = last_owners(w);
+        if !owners.is_empty() && !free.is_empty() {
+            self.remarks.push(tr!(
+                "No master owns these slots when the run ends: {free}. Run CLUSTER ADDSLOTS on the \
+                 master that has their keys.",
+                "运行结束时，这些槽没有主节点负责：{free}。请在存有这些键的主节点上执行 CLUSTER ADDSLOTS。"
+            ));
+        }
+    }
+
+    fn add_sentinel_failovers(&mut self, w: &World) {
+        for (_, recap) in sentinel::analyse(&w.trace, &w.names, &w.plan) {
+            self.attempts.retain(|earlier| earlier.master != recap.master);
+            if recap.successor.is_some() {
+                self.failovers.push(recap);
+            } else if !self.failovers.iter().any(|done| is_same_failure(done, &recap)) {
+                self.attempts.push(recap);
+            }
+        }
+        let mut away = absences(&w.trace, &w.names, &w.plan, &[]);
+        away.retain(|absence| {
+            let was_replaced = |recap: &Recap| {
+                recap.master == w.names.host_name(absence.host)
+                    && absence.to.is_none_or(|to| recap.milestones.began <= Some(to))
+            };
+            !self.failovers.iter().any(was_replaced)
+        });
+        self.lost = sentinel::lost_masters(w);
+        self.add_restarts(w, &away);
+        self.remarks.extend(sentinel::strays(w));
+    }
+
+    fn add_lost(&mut self, lost: Option<Lost>) {
+        let Some(lost) = lost else { return };
+        let is_alike =
+            |known: &&mut Lost| known.causes == lost.causes && known.advice == lost.advice;
+        match self.lost.iter_mut().find(is_alike) {
+            Some(known) => {
+                known.masters.extend(lost.masters);
+                known.since = known.since.into_iter().chain(lost.since).min();
+            }
+            None => self.lost.push(lost),
+        }
+    }
+
+    fn add_restarts(&mut self, w: &World, away: &[Absence]) {
+        for absence in away {
+            let master = w.names.host_name(absence.host).to_string();
+            if let Some(to) = absence.to
+                && !self.is_lost(&master)
+            {
+                self.restarts.push(Restart { master, from: absence.from, to });
+            }
+        }
+    }
+
+    pub fn is_lost(&self, master: &str) -> bool {
+        self.lost.iter().any(|lost| lost.masters.iter().any(|name| name == master))
+    }
+
+    /// Returns the failover with the longest outage. One whose outage did not end comes first.
+    pub fn slowest(&self) -> Option<&Recap> {
+        self.failovers.iter().max_by_key(|recap| (recap.outage().is_none(), recap.outage()))
+    }
+
+    /// Says in one or two short sentences who replaced whom, or who was not replaced.
+    pub fn verdict(&self) -> String {
+        if self.unformed.is_some() {
+            return tr!("The deployment did not form.", "部署没有组建完成。");
+        }
+        let sentences: Vec<String> = self.replaced().into_iter().chain(self.unreplaced()).collect();
+        if sentences.is_empty() {
+            return self.without_failover();
+        }
+        sentences.join(&tr!(" ", ""))
+    }
+
+    /// Returns the colour of the verdict.
+    pub fn tone(&self) -> Tone {
+        if self.unformed.is_some() || !self.lost.is_empty() { Tone::Bad } else { Tone::Strong }
+    }
+
+    fn replaced(&self) -> Option<String> {
+        let slowest = self.slowest()?;
+        if self.failovers.len() == 1 {
+            return Some(slowest.sentence());
+        }
+        let failovers = counted(self.failovers.len(), "failover", "次故障转移");
+        let is_planned = |recap: &Recap| recap.milestones.is_manual && recap.down_since.is_none();
+        Some(match slowest.outage().map(|outage| outage.rounded()) {
+            Some(longest) if self.failovers.iter().all(is_planned) => tr!(
+                "{failovers} by command. The slowest took {longest}.",
+                "按命令进行了 {failovers}，最慢的一次用时 {longest}。"
+            ),
+            Some(longest) => tr!(
+                "{failovers}. Longest outage: {longest}.",
+                "发生了 {failovers}，最长的不可用时间为 {longest}。"
+            ),
+            None => tr!("{failovers} took place.", "发生了 {failovers}。"),
+        })
+    }
+
+    /// Names the masters that are lost when the run ends.
+    pub fn unreplaced(&self) -> Option<String> {
+        let masters: Vec<&String> = self.lost.iter().flat_map(|lost| &lost.masters).collect();
+        let names = some_names(&masters);
+        match masters.len() {
+            0 => None,
+            1 => {
+                Some(tr!("{names} failed and was not replaced.", "{names} 发生故障，没有被接替。"))
+            }
+            _ => {
+                Some(tr!("{names} failed and were not replaced.", "{names} 发生故障，没有被接替。"))
+            }
+        }
+    }
+
+    fn without_failover(&self) -> String {
+        match (&self.restarts[..], self.attempts.first()) {
+            ([], None) => tr!("No failover took place.", "没有发生故障转移。"),
+            ([], Some(attempt)) => tr!(
+                "No failover was completed: {} is still a master.",
+                "故障转移没有完成：{} 仍是主节点。",
+                attempt.master
+            ),
+            ([restart], _) => tr!(
+                "No failover took place: {} was back after {}.",
+                "没有发生故障转移：{} 在 {} 后恢复运行。",
+                restart.master,
+                restart.to.since(restart.from).rounded()
+            ),
+            (restarts, _) => tr!(
+                "No failover took place, although masters were restarted {} times.",
+                "没有发生故障转移，但主节点重启了 {} 次。",
+                restarts.len()
+            ),
+        }
+    }
+
+    /// Returns the key moments of all failovers and failures, in chronological order.
+    pub fn key_moments(&self) -> Vec<KeyMoment> {
+        let recaps = self.failovers.iter().chain(&self.attempts);
+        let mut moments: Vec<KeyMoment> = recaps.flat_map(Recap::key_moments).collect();
+        let mut add = |at: SimTime, text: String| {
+            if moments.iter().all(|moment| moment.at != at) {
+                moments.push(KeyMoment { at, text });
+            }
+        };
+        for Restart { master, from, to } in &self.restarts {
+            add(*from, tr!("{master} goes down", "{master} 下线"));
+            add(*to, tr!("{master} restarts as a master", "{master} 重启，仍是主节点"));
+        }
+        for lost in &self.lost {
+            let Some(since) = lost.since else { continue };
+            let first = &lost.masters[0];
+            add(since, tr!("{first} goes down", "{first} 下线"));
+        }
+        moments.sort_by_key(|moment| moment.at);
+        moments.dedup();
+        moments
+    }
+
+    /// Adds what the deployment waits for, why masters were not replaced, and what helps.
+    pub fn add_obstacles(&self, report: &mut Report) {
+        if let Some(conditions) = &self.unformed {
+            report.heading(tr!("It is waiting for:", "它还在等待："));
+            for condition in conditions {
+                report.item(condition);
+            }
+        }
+        let most = if report.is_verbose() { self.lost.len() } else { MOST_OUTAGES };
+        for lost in self.lost.iter().take(most) {
+            let names = some_names(&lost.masters);
+            report.heading(tr!("Why nobody replaced {names}:", "{names} 没有被接替的原因："));
+            for line in lost.hindrances() {
+                report.item(line);
+            }
+        }
+        if self.lost.len() > most {
+            let others: usize = self.lost[most..].iter().map(|lost| lost.masters.len()).sum();
+            let others = counted(others, "other master", "个主节点");
+            report.aside(tr!("The reasons for {others}: -v", "其余 {others}的原因：-v"));
+        }
+        for remark in &self.remarks {
+            report.blank();
+            report.text(remark);
+        }
+        report.blank();
+    }
+}
+
+impl Lost {
+    /// Returns `None` if the master is running and needs no replacement.
+    pub fn of(
+        w: &World,
+        host: HostId,
+        node: Option<NodeId>,
+        since: Option<SimTime>,
+    ) -> Option<Lost> {
+        let lost = lost_master(w, host, node)?;
+        let causes = lost.obstacles().iter().map(Obstacle::cause).collect();
+        let advice = lost.advice().map(|advice| advice.notes()).unwrap_or_default();
+        Some(Lost { masters: vec![lost.name], since, causes, advice })
+    }
+
+    /// Returns the causes, followed by the advice.
+    pub fn hindrances(&self) -> Vec<String> {
+        if self.causes.is_empty() {
+            return vec![tr!(
+                "the run ends before a replica takes over, and no obstacle was found. Set a later \
+                 `end` to see whether a failover follows",
+                "从节点接替之前运行就结束了，没有发现障碍。把 `end` 设得晚一些，看看随后是否发生故障转移"
+            )];
+        }
+        [&self.causes[..], &self.advice].concat()
+    }
+}
+
+/// Returns the masters whose slots are not served when the run ends, except those with an
+/// unsuccessful failover in `told`.
+pub(crate) fn unexplained(w: &World, told: &[Failover], away: &[Absence]) -> Vec<Lost> {
+    let (owners, _) = last_owners(w);
+    let mut masters: Vec<_> = owners.iter().map(|&(host, node)| (host, Some(node))).collect();
+    for absence in away.iter().filter(|absence| absence.to.is_none()) {
+        if owners.iter().all(|(host, _)| *host != absence.host) {
+            masters.push((absence.host, w.node_id(absence.host)));
+        }
+    }
+    masters.retain(|&(host, _)| !told.iter().any(|f| f.victim == host && f.winner.is_none()));
+    let mut grouped = Summary::default();
+    for (host, node) in masters {
+        let since = away.iter().rfind(|absence| absence.host == host).map(|absence| absence.from);
+        grouped.add_lost(Lost::of(w, host, node, since));
+    }
+    grouped.lost
+}
+
+/// Returns whether an attempt is a rival or a latecomer of a failover that succeeded.
+fn is_same_failure(done: &Recap, attempt: &Recap) -> bool {
+    done.master == attempt.master && attempt.milestones.began <= done.milestones.promoted
+}
+
+/// Lists the first few names, and counts the rest.
+pub(crate) fn some_names(names: &[impl AsRef<str>]) -> String {
+    if names.len() <= MOST_NAMES {
+        return listed(names);
+    }
+    let first: Vec<&str> = names.iter().take(MOST_NAMES - 1).map(AsRef::as_ref).collect();
+    let first = first.join(&tr!(", ", "、"));
+    tr!("{first} and {} more", "{first}（另有 {} 个）", names.len() - (MOST_NAMES - 1))
+}
