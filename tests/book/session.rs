@@ -191,9 +191,10 @@ fn client_ports(command: &Command) -> Vec<u16> {
     ports
 }
 
+/// Prefers the system's program, because the wrappers of pyenv and the like need their own PATH.
 fn installed(name: &str) -> Option<PathBuf> {
-    let folders = std::env::var_os("PATH")?;
-    std::env::split_paths(&folders).map(|folder| folder.join(name)).find(|path| path.is_file())
+    let folders = format!("/usr/bin:{}", std::env::var_os("PATH")?.display());
+    folders.split(':').map(|folder| Path::new(folder).join(name)).find(|path| path.is_file())
 }
 
 fn quoted(text: &str) -> String {
