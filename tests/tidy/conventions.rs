@@ -1,6 +1,6 @@
-//! Rules for all files: module docs, width of comments, `unsafe`, scenarios, links.
+//! Rules for all files: module docs, width of comments, `unsafe`, scenarios.
 
-use super::{book_pages, files_ending, no_mistakes, read, root};
+use super::{files_ending, no_mistakes, read};
 
 #[test]
 fn every_module_file_has_a_header() {
@@ -119,57 +119,4 @@ fn scenarios_have_titles_and_expectations() {
         scenario_mistakes("x", "title = 'T'\n[[step]]\nexpect.cluster-state = 'ok'").len(),
         0
     );
-}
-
-/// Returns the file targets of `[text](target)` and `<img src="target">`.
-fn links(text: &str) -> Vec<String> {
-    let mut found = Vec::new();
-    let mut code = false;
-    for line in text.lines() {
-        code ^= line.trim_start().starts_with("```");
-        if code {
-            continue;
-        }
-        for (open, close) in [("](", ')'), ("src=\"", '"')] {
-            for rest in line.split(open).skip(1) {
-                let target = rest.split(close).next().unwrap_or_default();
-                let target = target.split('#').next().unwrap_or_default();
-                if !target.is_empty() && !target.contains("://") && !target.contains(' ') {
-                    found.push(target.to_string());
-                }
-            }
-        }
-    }
-    found
-}
-
-#[test]
-fn links_between_pages_are_valid() {
-    let mut mistakes = Vec::new();
-    for path in book_pages() {
-        let folder = root().join(&path).parent().expect("a file has a folder").to_path_buf();
-        for target in links(&read(&path)) {
-            if !folder.join(&target).exists() {
-                mistakes.push(format!("{path}: {target}"));
-            }
-        }
-    }
-    no_mistakes("Broken links:", &mistakes);
-    assert_eq!(
-        links("[a](b.md#c) ![p](d.svg) [x](https://e)\n```\n[f](g)\n```"),
-        ["b.md", "d.svg"]
-    );
-}
-
-#[test]
-fn pages_of_the_book_are_in_its_summary() {
-    let listed = links(&read("book/src/SUMMARY.md"));
-    let mut mistakes = Vec::new();
-    for path in files_ending("book/src", ".md") {
-        let inside = path.trim_start_matches("book/src/");
-        if inside != "SUMMARY.md" && !listed.iter().any(|l| l.trim_start_matches("./") == inside) {
-            mistakes.push(path);
-        }
-    }
-    no_mistakes("These pages are not in book/src/SUMMARY.md:", &mistakes);
 }

@@ -8,6 +8,7 @@ mod conventions;
 mod layers;
 mod ledger;
 mod library;
+mod links;
 mod outputs;
 mod pages;
 mod shape;

@@ -1,0 +1,110 @@
+//! Links between pages, and the book's table of contents.
+
+use std::fs;
+
+use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
+
+use super::{book_pages, files_ending, no_mistakes, page, read, root};
+
+const SUMMARY: &str = "book/src/SUMMARY.md";
+
+/// Returns the local targets of links, images and frames.
+fn links(markdown: &str) -> Vec<String> {
+    let mut targets = Vec::new();
+    for event in Parser::new_ext(markdown, Options::ENABLE_TABLES) {
+        match event {
+            Event::Start(Tag::Link { dest_url, .. } | Tag::Image { dest_url, .. }) => {
+                targets.push(dest_url.to_string());
+            }
+            Event::Html(html) | Event::InlineHtml(html) => {
+                for rest in html.split("src=\"").skip(1) {
+                    targets.extend(rest.split('"').next().map(String::from));
+                }
+            }
+            _ => {}
+        }
+    }
+    targets.retain(|target| !target.contains("://"));
+    targets
+}
+
+/// Returns the anchors that mdbook and GitHub give to the headings.
+fn anchors(markdown: &str) -> Vec<String> {
+    let mut anchors = Vec::new();
+    let mut text = String::new();
+    for event in Parser::new(markdown) {
+        match event {
+            Event::Start(Tag::Heading { .. }) => text.clear(),
+            Event::Text(part) | Event::Code(part) => text += &part,
+            Event::End(TagEnd::Heading(_)) => {
+                let mut anchor = text.to_lowercase().replace(' ', "-");
+                anchor.retain(|c| c.is_alphanumeric() || c == '-' || c == '_');
+                anchors.push(anchor);
+            }
+            _ => {}
+        }
+    }
+    anchors
+}
+
+#[test]
+fn links_between_pages_are_valid() {
+    let mut mistakes = Vec::new();
+    for path in book_pages() {
+        let page = root().join(&path);
+        for link in links(&read(&path)) {
+            let (file, anchor) = link.split_once('#').unwrap_or((&link, ""));
+            let target = if file.is_empty() { page.clone() } else { page.with_file_name(file) };
+            let names_heading = !anchor.is_empty() && target.extension().is_some_and(|e| e == "md");
+            let is_valid = if names_heading {
+                let text = fs::read_to_string(target).unwrap_or_default();
+                anchors(&text).iter().any(|other| other == anchor)
+            } else {
+                target.exists()
+            };
+            if !is_valid {
+                mistakes.push(format!("{path}: {link}"));
+            }
+        }
+    }
+    no_mistakes("Broken links:", &mistakes);
+    assert_eq!(
+        links("[a](b.md#c) ![p](d.svg) [x](https://e)\n```\n[f](g)\n```"),
+        ["b.md#c", "d.svg"]
+    );
+    assert_eq!(anchors("Text\n## A master's `[[step]]`"), ["a-masters-step"]);
+}
+
+#[test]
+fn pages_of_the_book_are_in_its_summary() {
+    let listed = links(&read(SUMMARY));
+    let mut mistakes = Vec::new();
+    for path in files_ending("book/src", ".md") {
+        if path != SUMMARY && !listed.iter().any(|link| path == format!("book/src/{link}")) {
+            mistakes.push(path);
+        }
+    }
+    no_mistakes("These pages are not in book/src/SUMMARY.md:", &mistakes);
+}
+
+#[test]
+fn the_summary_has_the_title_of_each_page() {
+    let mut summary = String::new();
+    for line in read(SUMMARY).lines() {
+        let (Some((indent, _)), Some(link)) = (line.split_once('['), links(line.trim()).pop())
+        else {
+            summary += &format!("{line}\n");
+            continue;
+        };
+        let text = read(&format!("book/src/{link}"));
+        let title = text.lines().find_map(|line| line.strip_prefix("# "));
+        summary += &format!("{indent}[{}]({link})\n", without_section(title.expect("a title")));
+    }
+    page(SUMMARY, &summary);
+}
+
+/// Removes the section of the textbook from the title of a lesson.
+fn without_section(title: &str) -> &str {
+    let before = title.split_once(" (§").or_else(|| title.split_once("（§"));
+    before.map_or(title, |(before, _)| before)
+}
