@@ -13,7 +13,7 @@ mkdir -p book/src/images/debates
 lab() {
     name=$1
     shift
-    set -- lab "scenarios/debates/$name.toml" --trials "$trials" "$@"
+    set -- lab "$name" --trials "$trials" "$@"
     # Exit code 1 means that some trials missed an expectation, which is what is measured here.
     "$program" "$@" --lang en --out "$work/$name" >/dev/null || [ $? = 1 ]
     printf '%s\n' '```sh' "slotscope $*" '```' | sed 's/ --sweep/ \\\n    --sweep/g'
@@ -51,12 +51,13 @@ plot() {
 
 Four questions from Valkey's issues and pull requests, each with an experiment. All use Valkey 9.1 with three masters and a node timeout of 2 s, change
 one [rule](reference/versions.md) or setting, and run $trials seeds per setting. Black lines are 95% intervals. The figures are simulated, and
-depend on the delays in the scenarios. \`book/debates.sh\` writes this page.
+depend on the delays in the scenarios. The commands exit with 1, because they count the trials that miss an expectation.
+\`book/debates.sh\` writes this page.
 
 ## Should a master vote only once in two node timeouts?
 
-Redis denies a second vote about the same failed master for that long. Valkey 8.1 removed the limit (#1356), and later a test saw two replicas win one
-after the other (#2683, #3164).
+Redis denies a second vote about the same failed master for that long. Valkey 8.1 removed the limit ([#1356](https://github.com/valkey-io/valkey/issues/1356)), and later a test saw two replicas win one
+after the other ([#2683](https://github.com/valkey-io/valkey/issues/2683), [#3164](https://github.com/valkey-io/valkey/issues/3164)).
 
 A master with two replicas dies on a congested network, where one packet in ten takes longer than the given time. A trial fails if both are promoted.
 
@@ -73,8 +74,8 @@ $(plot 4 second-successor-outage "Distribution of the time until the slots are s
 
 ## Should a replica without data be a candidate?
 
-Its promotion deletes the data of the shard. Valkey 9.1 only makes it wait longer (\`always\`). #4317 proposed that masters deny it their votes while
-they know a replica with data (\`if-alone\`). That was closed, and #4425 added an option with which it starts no election (\`never\`).
+Its promotion deletes the data of the shard. Valkey 9.1 only makes it wait longer (\`always\`). [#4317](https://github.com/valkey-io/valkey/issues/4317) proposed that masters deny it their votes while
+they know a replica with data (\`if-alone\`). That was closed, and [#4425](https://github.com/valkey-io/valkey/issues/4425) added an option with which it starts no election (\`never\`).
 
 A master dies just after an empty replica has joined it. The packets of its other replica are delayed. A trial fails if that one does not take over.
 
@@ -90,7 +91,7 @@ $(plot 1 empty-replica "Share of trials in which the replica with data takes ove
 ## How dangerous is a failover at the end of an atomic slot move?
 
 The target takes the slots with a new epoch, without a vote. A replica that wins an election before it hears of this claims the old slots of its shard
-(#2724).
+([#2724](https://github.com/valkey-io/valkey/issues/2724)).
 
 The source's replica is told to take over with FORCE, at the given time after the target took the slots. A trial fails if the slots go back, or
 two masters claim them in one epoch. The setting that changes is \`hz\`.
@@ -106,7 +107,7 @@ $(plot 1 failover-after-move "Share of trials in which the slots stay with the t
 
 ## How often does the best replica lose?
 
-In #4684, the request of the replica with the newest data was late, and another one won. The test was changed, because this was seen as a rare case.
+In [#4684](https://github.com/valkey-io/valkey/issues/4684), the request of the replica with the newest data was late, and another one won. The test was changed, because this was seen as a rare case.
 
 A master dies, and one of its two replicas lacks its last second of writes. The packets of the other one are delayed. A trial fails if the better
 replica does not take over. Since 9.0, the head start of the better replica shrinks with the node timeout (\`scaled\`).

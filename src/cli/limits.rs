@@ -124,7 +124,8 @@ pub fn reference_markdown() -> String {
     let mut out = String::from(
         "# Limits\n\nInput beyond these limits is rejected immediately, with an error that says \
          where and what is allowed. Below the\nlimits, time and memory grow linearly: see \
-         [performance](../internals/performance.md#what-is-read).\n",
+         [performance](../internals/performance.md#input-size). Missing features are listed \
+         under\n[What is not simulated](../not-simulated.md).\n",
     );
     for (title, limits) in [("Input", input()), ("Output", output())] {
         let _ = write!(out, "\n## {title}\n\n| what | maximum | above it |\n| --- | --- | --- |\n");

@@ -8,7 +8,7 @@ use super::{DIRECTIVES, Directive, LATER, MAX_CONF_BYTES, MAX_INCLUDE_DEPTH};
 /// Returns the reference as Markdown: first the directives that have an effect, then the others.
 pub fn reference_markdown() -> String {
     let mut out = String::from(
-        "# Directives of redis.conf\n\nNames, ranges and defaults are those of Redis 7.0.15. Each \
+        "# redis.conf directives\n\nNames, ranges and defaults are those of Redis 7.0.15. Each \
          works in a `redis.conf`, in `config` of a\nscenario and with `CONFIG GET`; those marked \
          *runtime* also with `CONFIG SET`.\n\n## Modelled\n\n",
     );

@@ -407,7 +407,7 @@ impl Binding {
 /// Returns the book's key reference page as Markdown.
 pub fn reference_markdown() -> String {
     let mut out = String::from(
-        "# Keys of the player\n\nThe mouse works, too. Click the chart to go to that time, or a \
+        "# Keyboard shortcuts\n\nThe mouse works, too. Click the chart to go to that time, or a \
          node, an event, a slot or a panel\nto select it. The wheel scrolls events and panels, \
          and zooms the chart.\n",
     );

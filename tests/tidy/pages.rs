@@ -107,9 +107,9 @@ fn facts() -> String {
     let mut sections = sections(&text).into_iter().peekable();
     let mut out = made_by("src/trace/fact.rs");
     out.push_str(
-        "# Facts\n\nEverything that can happen in a run. Each fact has a time, a host and the \
-         fact that caused it. A trace keeps\nfacts up to its level: headline, notice, debug or \
-         packet. \"Self\" is the host of the fact. The fields are\nexplained with the \
+        "# Trace events\n\nEverything that can happen in a run. Each event has a time, a host and \
+         the event that caused it. A trace keeps\nevents up to its level: headline, notice, debug \
+         or packet. \"Self\" is the host of the event. The fields are\nexplained with the \
          [outputs](outputs.md#fields-of-facts).\n",
     );
     for variant in &fact.expect("the enum Fact").variants {
@@ -119,7 +119,7 @@ fn facts() -> String {
             let mut letters = title.chars();
             let first = letters.next().map(|c| c.to_uppercase().to_string()).unwrap_or_default();
             out.push_str(&format!(
-                "\n## {first}{}\n\n| fact | fields | level | description |\n| --- | --- | --- | \
+                "\n## {first}{}\n\n| event | fields | level | description |\n| --- | --- | --- | \
                  --- |\n",
                 letters.as_str()
             ));
@@ -168,12 +168,16 @@ fn the_map_has_the_table_of_layers() {
 }
 
 #[test]
-fn the_page_of_real_clients_has_the_examples_that_ci_runs() {
-    for (file, language) in
-        [("failover.py", "python"), ("failover.js", "js"), ("failover.rs", "rust")]
-    {
+fn the_book_has_the_examples_that_ci_runs() {
+    for (page, file, language) in [
+        ("serve.md", "failover.py", "python"),
+        ("serve.md", "sentinel.py", "python"),
+        ("reference/packages.md", "replicated_writes.py", "python"),
+        ("reference/packages.md", "failover.js", "js"),
+        ("reference/packages.md", "failover.rs", "rust"),
+    ] {
         let text = read(&format!("tests/packages/examples/{file}"));
-        part("book/src/serve.md", file, &format!("```{language}\n{text}```\n"));
+        part(&format!("book/src/{page}"), file, &format!("```{language}\n{text}```\n"));
     }
 }
 
@@ -244,10 +248,7 @@ fn the_pages_of_lessons_are_up_to_date() {
 
 #[test]
 fn the_glossary_is_up_to_date() {
-    let mut text = made_by("src/scenario/lesson/glossary.rs");
-    text += "# Glossary 术语表\n\nThe terms in the lessons, in order of appearance. \
-             课程中的术语，按出现的先后排列。\n\n| term 术语 | meaning | 含义 |\n| --- | --- | \
-             --- |\n";
+    let mut text = String::from("| term 术语 | meaning | 含义 |\n| --- | --- | --- |\n");
     for Term { word, meaning } in GLOSSARY {
         let both = if word.en == word.zh {
             word.en.to_string()
@@ -256,7 +257,7 @@ fn the_glossary_is_up_to_date() {
         };
         text += &format!("| {both} | {} | {} |\n", meaning.en, meaning.zh);
     }
-    page("book/src/reference/glossary.md", &text);
+    part("book/src/reference/glossary.md", "terms", &text);
 }
 
 #[test]

@@ -384,7 +384,7 @@ pub fn rule(key: &str) -> Option<&'static Rule> {
 pub fn reference_markdown() -> String {
     let versions: Vec<String> = Version::ALL.iter().map(|v| format!("`{v}`")).collect();
     let mut out = format!(
-        "# Rules of versions\n\nVersions of Redis and Valkey differ in how they detect failures, \
+        "# Version rules\n\nVersions of Redis and Valkey differ in how they detect failures, \
          elect replicas and fail over. `version` in `[cluster]`, `[replication]`, `[sentinel]` or \
          `[[node]]` of a scenario can be any release since Redis 6.2, such as `redis-7.2.5`. The \
          name of a series means its latest known release: {}. The default is `{}`. A release that \
