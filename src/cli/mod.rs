@@ -141,6 +141,25 @@ enum Format {
     Json,
 }
 
+impl Format {
+    /// Returns the language of the output. JSON is always English.
+    fn lang(self) -> Lang {
+        match self {
+            Format::Text => Lang::current(),
+            Format::Json => Lang::En,
+        }
+    }
+
+    /// Calls `read` in the language of the output. If that fails, calls it again to get the error
+    /// in the reader's language.
+    fn read<T>(self, read: impl Fn() -> Result<T, String>) -> Result<T, String> {
+        match self.lang().scope(&read) {
+            Err(_) if self.lang() != Lang::current() => read(),
+            result => result,
+        }
+    }
+}
+
 /// Runs the program with the process's command-line arguments.
 pub fn main() -> ExitCode {
     if let Some(name) = serve::shim::called_as() {
@@ -249,6 +268,22 @@ fn finish(result: Result<ExitCode, String>) -> ExitCode {
         output::error(e);
         ExitCode::from(2)
     })
+}
+
+/// Joins the errors of one input. Of many, keeps the first few and the last, which may be a hint.
+fn one_error(mut errors: Vec<String>) -> String {
+    const FIRST: usize = 5;
+    if errors.len() > FIRST + 2 {
+        let last = errors.len() - 1;
+        let more = last - FIRST;
+        errors.splice(FIRST..last, [tr!("... {more} more errors", "……另有 {more} 处错误")]);
+    }
+    errors.join("\n")
+}
+
+/// Parses a duration such as `5s`, or a number of milliseconds.
+fn milliseconds(text: &str) -> Result<u64, String> {
+    text.parse().or_else(|_| crate::base::Dur::parse(text)?.whole_ms())
 }
 
 /// Reads pasted text from a file or, for `-`, standard input. The error includes the path.

@@ -1,80 +1,95 @@
 //! The conditions of `slotscope what-if --gate`.
 
+use super::rows::{Row, outage_time};
+use crate::base::{Dur, tr};
 use crate::lab::stats::quantile;
 use crate::production::what_if::Class;
+use crate::report::counted;
 
-use super::shown;
+#[derive(Clone, Debug)]
+pub(super) struct Gate {
+    /// The condition as the user wrote it.
+    text: String,
+    limit: Limit,
+}
 
-#[derive(Clone, Debug, PartialEq)]
-pub(super) enum Gate {
-    /// Maximum number of single points of failure: nodes, hosts, racks or zones whose loss alone is
-    /// fatal.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Limit {
+    /// Maximum number of nodes, hosts, racks or zones whose failure alone is fatal.
     Fatal(usize),
-    /// The outage quantile, its limit in ms, and the condition as the user wrote it.
-    Outage(f64, f64, String),
+    /// A quantile of the outage, and the time in ms that it must stay below.
+    Outage(f64, f64),
 }
 
 impl std::str::FromStr for Gate {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Gate, String> {
-        let bad =
-            || format!("`{text}` is not a condition such as \"fatal = 0\" or \"p99 outage < 8s\"");
-        let words: Vec<&str> = text.split_whitespace().collect();
-        match words[..] {
-            ["fatal", "=" | "<=", n] => n.parse().map(Gate::Fatal).map_err(|_| bad()),
+        let limit = Limit::parse(text).ok_or_else(|| {
+            tr!(
+                "`{text}` is not a condition such as `fatal = 0` or `p99 outage < 8s`",
+                "`{text}` 不是有效的条件，请写成 `fatal = 0` 或 `p99 outage < 8s` 这样"
+            )
+        })?;
+        Ok(Gate { text: text.into(), limit })
+    }
+}
+
+impl Limit {
+    fn parse(text: &str) -> Option<Limit> {
+        match text.split_whitespace().collect::<Vec<_>>()[..] {
+            ["fatal", "=" | "<=", n] => n.parse().ok().map(Limit::Fatal),
             [q, "outage", "<", limit] => {
                 let q = match q {
                     "p50" | "median" => 0.5,
                     "p90" => 0.9,
                     "p99" => 0.99,
                     "max" => 1.0,
-                    _ => return Err(bad()),
+                    _ => return None,
                 };
-                let ms = crate::base::Dur::parse(limit).map_err(|_| bad())?.0 as f64 / 1000.0;
-                Ok(Gate::Outage(q, ms, text.into()))
+                Some(Limit::Outage(q, Dur::parse(limit).ok()?.0 as f64 / 1000.0))
             }
-            _ => Err(bad()),
+            _ => None,
         }
     }
 }
 
-/// The result of losing a single node, host, rack or zone.
-pub(super) struct Tried<'a> {
-    pub title: String,
-    pub class: Class,
-    /// Simulated outages in ms, in ascending order.
-    pub outages: &'a [f64],
+impl Gate {
+    /// Returns why the single failures violate the condition, or `None` if it holds.
+    pub(super) fn failure(&self, singles: &[Row<'_>]) -> Option<String> {
+        let fatal: Vec<&Row<'_>> = singles.iter().filter(|row| row.class == Class::Fatal).collect();
+        let why = match (self.limit, &fatal[..]) {
+            (Limit::Fatal(most), _) if fatal.len() <= most => return None,
+            (Limit::Fatal(_), [first, _, ..]) => tr!(
+                "{} are fatal, such as that of {}",
+                "有 {}是致命的，例如{}",
+                counted(fatal.len(), "single failure", "种单个故障"),
+                first.title()
+            ),
+            (Limit::Fatal(_), _) | (Limit::Outage(..), [_, ..]) => {
+                tr!("the failure of {} is fatal", "{} 的故障是致命的", fatal[0].title())
+            }
+            (Limit::Outage(q, limit), []) => singles.iter().find_map(|row| {
+                let is_harmless = row.class == Class::Survivable;
+                let ms = if is_harmless { 0.0 } else { quantile(row.outages, q)? };
+                (ms >= limit).then(|| too_long(row, ms))
+            })?,
+        };
+        Some(tr!("gate `{}` failed: {why}", "未通过 `{}` 检查：{why}", self.text))
+    }
 }
 
-impl Gate {
-    /// Returns why the condition is violated, or `None` if it holds. `singles` yields the result of
-    /// each single node, host, rack or zone failure.
-    pub(super) fn violated<'a>(
-        &self,
-        mut singles: impl Iterator<Item = Tried<'a>>,
-    ) -> Option<String> {
-        match self {
-            Gate::Fatal(most) => {
-                let n = singles.filter(|c| c.class == Class::Fatal).count();
-                (n > *most)
-                    .then(|| format!("{n} single losses are fatal, but only {most} are allowed"))
-            }
-            Gate::Outage(q, limit, text) => singles.find_map(|c| {
-                let ms = match c.class {
-                    Class::Survivable => 0.0,
-                    Class::Fatal => f64::MAX,
-                    Class::Degraded => quantile(c.outages, *q)?,
-                };
-                let title = c.title;
-                (ms >= *limit).then(|| {
-                    format!(
-                        "`{text}` does not hold: the outage after losing {title} lasts {}",
-                        shown(ms)
-                    )
-                })
-            }),
-        }
+fn too_long(row: &Row<'_>, ms: f64) -> String {
+    let title = row.title();
+    match outage_time(ms) {
+        Some(time) => tr!(
+            "the outage after the failure of {title} is {time}",
+            "{title} 故障后的不可用时间为 {time}"
+        ),
+        None => tr!(
+            "a trial did not recover from the failure of {title}",
+            "{title} 故障后，有试验未能恢复"
+        ),
     }
 }
 
@@ -84,11 +99,8 @@ mod tests {
 
     #[test]
     fn parses_conditions() {
-        assert_eq!("fatal = 0".parse(), Ok(Gate::Fatal(0)));
-        assert_eq!(
-            "p99 outage < 8s".parse(),
-            Ok(Gate::Outage(0.99, 8000.0, "p99 outage < 8s".into()))
-        );
+        assert_eq!(Limit::parse("fatal = 0"), Some(Limit::Fatal(0)));
+        assert_eq!(Limit::parse("p99 outage < 8s"), Some(Limit::Outage(0.99, 8000.0)));
         for bad in ["", "fatal", "p98 outage < 8s", "p99 outage < 8", "p99 outage > 8s"] {
             assert!(bad.parse::<Gate>().is_err(), "{bad}");
         }

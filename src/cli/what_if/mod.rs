@@ -1,65 +1,95 @@
 //! `slotscope what-if`: finds which node, host, rack and zone failures a real cluster survives, and
 //! suggests commands that remove single points of failure.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use super::{Format, Job, finish, output, read_paste};
-use crate::production::what_if::grow::{add_host, grow};
-use crate::production::what_if::host_map;
-use crate::production::what_if::loss::{Kind, Unit};
-use crate::production::what_if::survey::{Case, Observer, Survey, relapse};
-use crate::production::what_if::{
-    Class, Layout, compare::differences, moves::repair_while, now::present, sentinels::is_sentinel,
-    shards::Shards,
-};
-use crate::redis::rules::Version;
-use gate::{Gate, Tried};
-use report::{Advice, Report};
+use serde_json::{Value, json};
 
+use super::{Format, Job, finish, milliseconds, one_error, output, read_paste};
+use crate::base::tr;
+use crate::lab::stats::quantile;
+use crate::production::what_if::{host_map, sentinels::is_sentinel, survey::Observer};
+use crate::redis::rules::Version;
+use gate::Gate;
+use report::Summary;
+
+mod cluster;
 mod gate;
 mod report;
+mod rows;
 mod sentinels;
 
-/// Find the failures that your cluster would not survive
-///
-/// Examines every single and double failure of nodes, hosts, racks and zones. Reports which are
-/// harmless, which cause an outage and which are fatal, and suggests commands that prevent the
-/// fatal ones.
 #[derive(clap::Args, Debug)]
+#[command(
+    about = tr!(
+        "Find the failures that your cluster would not survive",
+        "找出你的集群承受不了的故障"
+    ),
+    long_about = tr!(
+        "Find the failures that your cluster would not survive\n\n\
+         Examines every single and double failure of nodes, hosts, racks and zones. Reports which \
+         are harmless, which cause an outage and which are fatal, and suggests commands that \
+         prevent the fatal ones.",
+        "找出你的集群承受不了的故障\n\n\
+         逐一检查节点、主机、机架和可用区的单个故障和双重故障，报告哪些无害、哪些会造成短暂不可用、\
+         哪些是致命的，并给出消除致命故障的命令。"
+    )
+)]
 pub struct WhatIfArgs {
-    /// File with the output of CLUSTER NODES or `redis-cli --cluster check`, a nodes.conf, or the
-    /// outputs of SENTINEL MASTERS, REPLICAS and SENTINELS for one master, one after the other; `-`
-    /// reads standard input
-    #[arg(value_name = "NODES")]
+    #[arg(value_name = "NODES", help = tr!(
+        "File with the output of CLUSTER NODES or `redis-cli --cluster check`, a nodes.conf, or \
+         the replies to SENTINEL MASTERS, REPLICAS and SENTINELS for one master; `-` reads \
+         standard input",
+        "文件，内容可以是 CLUSTER NODES 或 `redis-cli --cluster check` 的输出、nodes.conf，\
+         或针对一个主节点的 SENTINEL MASTERS、REPLICAS 和 SENTINELS 回复；`-` 表示标准输入"
+    ))]
     nodes: PathBuf,
-    /// File that says where each node runs: lines of NODE HOST [RACK [ZONE]], or a table with these
-    /// columns. For the sentinel whose output you pass, write `asked` as NODE [default: nodes with
-    /// the same address share a host]
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = tr!(
+        "File that says where each node runs: lines of `NODE HOST [RACK [ZONE]]`, or a table with \
+         these columns. The queried sentinel is called `asked` [default: nodes with the same \
+         address share a host]",
+        "说明各节点位置的文件：每行写 `NODE HOST [RACK [ZONE]]`，或使用含这些列的表格。\
+         被询问的哨兵写作 `asked` [默认：地址相同的节点在同一台主机上]"
+    ))]
     hosts: Option<PathBuf>,
-    /// The cluster's cluster-node-timeout in milliseconds
-    #[arg(long, value_name = "MS", default_value_t = NODE_TIMEOUT_MS, value_parser = clap::value_parser!(u64).range(100..=600_000))]
+    #[arg(long, value_name = "TIME", default_value_t = NODE_TIMEOUT_MS, value_parser = node_timeout)]
+    #[arg(help = tr!(
+        "The cluster's cluster-node-timeout, such as 5s or 5000",
+        "集群的 cluster-node-timeout，例如 5s 或 5000"
+    ))]
     node_timeout: u64,
-    /// Number of outages to simulate for each kind of failure
-    #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=10_000))]
+    #[arg(long, value_name = "N", default_value_t = 20)]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=10_000), help = tr!(
+        "Number of trials for each kind of outage",
+        "每一类故障的试验次数"
+    ))]
     trials: u64,
-    /// Examine only single node, host, rack or zone failures, not pairs
-    #[arg(long)]
+    #[arg(long, help = tr!(
+        "Examine only single failures, not pairs",
+        "只检查单个故障，不检查双重故障"
+    ))]
     single: bool,
-    /// Maximum number of failures to print per category
-    #[arg(long, value_name = "N", default_value_t = 10)]
-    show: usize,
-    /// Exit with 1 if the loss of any single node, host, rack or zone violates this condition:
-    /// `fatal = 0`, or `p99 outage < 8s` (also p50, p90 and max). Can be repeated
-    #[arg(long, value_name = "CONDITION")]
+    #[arg(long, value_name = "N", help = tr!(
+        "Maximum number of rows for fatal failures, for outages and for harmless failures \
+         [default: 4, or 10 with -v]",
+        "致命、不可用和无害三类故障各自最多显示的行数 [默认：4，使用 -v 时为 10]"
+    ))]
+    show: Option<usize>,
+    #[arg(long, value_name = "CONDITION", help = tr!(
+        "Exit with 1 unless the single failures meet this condition: `fatal = 0`, or \
+         `p99 outage < 8s` (also p50, p90 and max). Can be repeated",
+        "单个故障不满足此条件时以 1 退出：`fatal = 0` 或 `p99 outage < 8s`（也可用 p50、p90 和 \
+         max）。可重复使用"
+    ))]
     gate: Vec<Gate>,
-    /// Version to simulate, such as redis-7.4 or valkey-9.1 [default: detected from the input, else
-    /// redis-7.0]
-    #[arg(long, value_name = "VERSION", value_parser = output::read_version)]
+    #[arg(long, value_name = "VERSION", value_parser = output::read_version, help = tr!(
+        "Redis or Valkey version to simulate, such as valkey-9.1 [default: detected from the \
+         input, or redis-7.0]",
+        "要模拟的 Redis 或 Valkey 版本，例如 valkey-9.1 [默认：根据输入判断，否则为 redis-7.0]"
+    ))]
     version: Option<Version>,
-    /// Output format
-    #[arg(long, value_enum, default_value_t = Format::Text)]
+    #[arg(long, value_enum, default_value_t = Format::Text, help = tr!("Output format", "输出格式"))]
     format: Format,
 }
 
@@ -78,64 +108,70 @@ const NODE_TIMEOUT_MS: u64 = 15_000;
 /// commands.
 const MOST_MOVES: usize = 200;
 
+fn node_timeout(text: &str) -> Result<u64, String> {
+    let ms = milliseconds(text)?;
+    if !(100..=600_000).contains(&ms) {
+        return Err(tr!(
+            "the timeout must be between 100 ms and 10 min",
+            "超时必须在 100 毫秒到 10 分钟之间"
+        ));
+    }
+    Ok(ms)
+}
+
+/// The name and contents of a file.
+struct Input {
+    name: String,
+    text: String,
+}
+
+impl Input {
+    fn read(path: &Path) -> Result<Input, String> {
+        Ok(Input { name: path.display().to_string(), text: read_paste(path)? })
+    }
+}
+
 pub fn run(args: &WhatIfArgs) -> ExitCode {
     finish(try_run(args))
 }
 
 fn try_run(args: &WhatIfArgs) -> Result<ExitCode, String> {
-    let name = args.nodes.display().to_string();
-    let text = read_paste(&args.nodes)?;
-    let map = args
-        .hosts
-        .as_deref()
-        .map(|path| Ok::<_, String>((path.display().to_string(), read_paste(path)?)));
-    let map = map.transpose()?;
-    if let Some((path, text)) = &map
+    let paste = Input::read(&args.nodes)?;
+    let hosts = args.hosts.as_deref().map(Input::read).transpose()?;
+    if let Some(Input { name, text }) = &hosts
         && !args.gate.is_empty()
     {
-        host_map::check_for_gate(text).map_err(|e| format!("{path}: {e}"))?;
+        host_map::check_for_gate(text).map_err(|e| format!("{name}: {e}"))?;
     }
-    if is_sentinel(&text) {
-        return sentinels::run(args, &name, &text, map);
-    }
-    let (mut layout, views, believed) =
-        Layout::read_views(&name, &text).map_err(|e| e.join("\n"))?;
-    if let Some((path, text)) = map {
-        layout.place(&path, &text).map_err(|e| e.join("\n"))?;
-    }
-    layout.version = args.version_of(&text);
-    let mut present = present(&layout, &views[believed], args.node_timeout);
-    let differences = differences(&views, believed);
-    if present.lines.is_empty() {
-        present.lines = differences;
+    if is_sentinel(&paste.text) {
+        sentinels::run(args, &paste, hosts.as_ref())
     } else {
-        layout.notes.splice(0..0, differences);
+        cluster::run(args, &paste, hosts.as_ref())
     }
-    let run = Job::new(0, "simulated losses");
-    let mut survey = Survey::new(&layout, !args.single, &run);
-    survey.simulate(args.node_timeout, args.trials, &run)?;
-    let advice = advice(args, &survey, &run)?;
-    run.bar.finish_and_clear();
-    let stopped = !run.goes_on();
-    let tried = |c: &Case| Tried {
-        title: title(survey.lost(c)),
-        class: c.toll.class,
-        outages: survey.outages(c),
-    };
-    let broken = args.gate.iter().filter_map(|g| g.violated(survey.singles.iter().map(tried)));
-    let broken: Vec<String> = broken.collect();
-    let report = Report { args, survey: &survey, present, advice, stopped };
-    match args.format {
-        Format::Text => output::print(|out| report.text(out))?,
-        Format::Json => output::json(&report.json())?,
-    }
-    Ok(exit_code(&broken, stopped))
 }
 
-/// Prints the violated conditions and returns the exit code.
-fn exit_code(broken: &[String], stopped: bool) -> ExitCode {
-    broken.iter().for_each(|b| complain!("gate: {b}"));
-    ExitCode::from(if stopped { 130 } else { u8::from(!broken.is_empty()) })
+fn start_job() -> Job {
+    Job::new(0, &tr!("trials", "次试验"))
+}
+
+/// Prints the gates that have failed, and returns the exit code.
+fn check_gates(args: &WhatIfArgs, summary: &Summary<'_>) -> ExitCode {
+    let mut code = 0;
+    for failure in args.gate.iter().filter_map(|gate| gate.failure(&summary.singles)) {
+        output::error(failure);
+        code = 1;
+    }
+    ExitCode::from(if summary.stopped.is_some() { 130 } else { code })
+}
+
+/// Returns the simulated version for JSON.
+fn rules(version: Version) -> String {
+    version.name().trim_start_matches("redis-").into()
+}
+
+fn outage_json(outages: &[f64]) -> Value {
+    let q = |at| quantile(outages, at).filter(|ms| *ms != f64::MAX);
+    json!({"median": q(0.5), "p90": q(0.9), "p99": q(0.99), "max": q(1.0)})
 }
 
 impl Observer for Job {
@@ -148,62 +184,4 @@ impl Observer for Job {
     fn one_more(&self) {
         self.bar.inc(1);
     }
-}
-
-/// Finds commands that remove single points of failure, then simulates the previously fatal
-/// failures to verify them.
-fn advice(args: &WhatIfArgs, survey: &Survey<'_>, run: &Job) -> Result<Advice, String> {
-    let fatal = |l: &Layout| {
-        let shards = Shards::of(l);
-        l.units().iter().filter(|u| shards.toll(&u.nodes).class == Class::Fatal).count()
-    };
-    let (l, before) = (survey.layout, fatal(survey.layout));
-    let now = survey.singles.iter().filter(|c| c.toll.class == Class::Fatal).count();
-    if l.voters().any(|k| l.members[k].failing) {
-        return Ok(Advice { is_outage: true, now, fatal: (before, before), ..Advice::default() });
-    }
-    let repair = |base: &Layout| repair_while(base, MOST_MOVES, &|| run.goes_on());
-    let (mut commands, mut base) =
-        grow(l).filter(|_| before > 0).unwrap_or_else(|| (Vec::new(), l.clone()));
-    let (mut moves, mut after) = repair(&base);
-    let two_hosts = if fatal(&after) > 0 && commands.is_empty() { add_host(l) } else { None };
-    let needs_host = two_hosts.is_some();
-    if let Some((lines, wide)) = two_hosts {
-        let (more, wider) = repair(&wide);
-        if fatal(&wider) == 0 {
-            (commands, base, moves, after) = (lines, wide, more, wider);
-        }
-    }
-    for m in &moves {
-        commands.push(m.command(&base));
-        m.apply(&mut base);
-    }
-    let proof =
-        if commands.is_empty() { (0, 0) } else { survey.prove(&after, args.node_timeout, run)? };
-    Ok(Advice {
-        is_outage: false,
-        now,
-        fatal: (before, fatal(&after)),
-        relapse: if commands.is_empty() { None } else { relapse(&after, run) },
-        needs_host,
-        commands,
-        proof,
-    })
-}
-
-fn title<'a>(units: impl Iterator<Item = &'a Unit>) -> String {
-    units.map(named).collect::<Vec<_>>().join(" + ")
-}
-
-fn named(u: &Unit) -> String {
-    match u.kind {
-        Kind::Node => u.name.clone(),
-        Kind::Host => format!("host {}", u.name),
-        Kind::Rack => format!("rack {}", u.name),
-        Kind::Zone => format!("zone {}", u.name),
-    }
-}
-
-fn shown(ms: f64) -> String {
-    if ms == f64::MAX { "forever".into() } else { format!("{:.1} s", ms / 1000.0) }
 }

@@ -1,323 +1,323 @@
-//! Formats the report of `slotscope what-if` as text and as JSON.
+//! The report of `slotscope what-if`, which is the same for clusters and for Sentinel.
 
-use std::io::{self, Write};
-use std::{cmp::Reverse, collections::BTreeSet};
+use super::rows::{CLASSES, Row, detailed, grouped_singles};
+use crate::base::tr;
+use crate::cli::{output, part};
+use crate::production::what_if::{Class, now::Present};
+use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 
-use indicatif::HumanCount;
-use serde::{Serialize, Serializer};
-use serde_json::{Value, json};
+/// The default of `--show`, without and with `-v`.
+const ROWS: usize = 4;
+const VERBOSE_ROWS: usize = 10;
+/// Maximum number of notes without `-v`.
+const NOTES: usize = 4;
 
-use super::{WhatIfArgs, named, shown, title};
-use crate::lab::stats::quantile;
-use crate::production::what_if::survey::{Case, MOST_NODES, Survey};
-use crate::production::what_if::{Class, loss::Unit, now::Present};
-use crate::redis::rules::Version;
-
-pub(super) struct Report<'a> {
-    pub args: &'a WhatIfArgs,
-    pub survey: &'a Survey<'a>,
-    pub present: Present,
-    pub advice: Advice,
-    /// Whether Ctrl-C interrupted the run before all node and host failures had been simulated.
-    pub stopped: bool,
-}
-
-/// Commands that remove single points of failure, and how well they work in simulations.
-#[derive(Default)]
-pub(super) struct Advice {
-    pub commands: Vec<String>,
-    /// Whether a third host is needed. With only two hosts, one of them always runs at least half
-    /// of the masters.
-    pub needs_host: bool,
-    /// Whether a master with slots is down. No commands are proposed then, because moving its
-    /// replica would erase the last copy of its data.
+pub(super) struct Summary<'a> {
+    /// What sentences call the deployment, without an article.
+    pub subject: String,
+    /// One line about the deployment and the assumptions.
+    pub deployment: String,
+    /// The options that change the assumptions.
+    pub options: &'static str,
+    pub hosts: usize,
+    pub present: Option<&'a Present>,
+    /// Whether a master is down now.
     pub is_outage: bool,
-    /// Number of single points of failure in the current state.
-    pub now: usize,
-    /// Number of single points of failure before and after the commands, assuming that all masters
-    /// are up.
+    pub notes: Vec<String>,
+    /// All single failures, worst first.
+    pub singles: Vec<Row<'a>>,
+    pub doubles: Doubles<'a>,
+    pub repair: Repair<'a>,
+    /// If Ctrl-C interrupted the run, how many failures had been simulated, and the total.
+    pub stopped: Option<(u64, u64)>,
+}
+
+/// The double failures, of which there may be millions.
+pub(super) struct Doubles<'a> {
+    pub counts: [usize; 3],
+    /// The first few of each class.
+    pub worst: Vec<Row<'a>>,
+}
+
+impl Doubles<'_> {
+    pub fn most_rows(show: Option<usize>) -> usize {
+        show.unwrap_or(VERBOSE_ROWS)
+    }
+
+    /// Counts failures by class, in the order of [`CLASSES`].
+    pub fn count(classes: impl Iterator<Item = Class> + Clone) -> [usize; 3] {
+        CLASSES.map(|class| classes.clone().filter(|other| *other == class).count())
+    }
+}
+
+/// The changes that remove single points of failure.
+pub(super) struct Repair<'a> {
+    /// Sentences that say what the deployment lacks.
+    pub needs: Vec<String>,
+    pub commands: &'a [String],
+    /// A change may take several commands.
+    pub changes: usize,
+    /// Number of single points of failure before and after the changes.
     pub fatal: (usize, usize),
-    /// The number of former single points of failure that were simulated after applying the
-    /// commands, and the number of those runs that ended with all slots served.
+    /// How many of the fatal failures were simulated with the changes, and how many were survived.
     pub proof: (usize, usize),
-    /// The node, host, rack or zone whose temporary failure creates the most new single points of
-    /// failure, followed by the first of those and their count.
-    pub relapse: Option<(Unit, Unit, usize)>,
+    pub holds_after_failover: bool,
+    /// The risk that remains once a failover has changed the roles.
+    pub after_failover: Option<String>,
+    /// What to say if no change helps.
+    pub dead_end: String,
 }
 
-/// Returns the simulated version for the JSON report.
-pub(super) fn rules(version: Version) -> String {
-    version.name().trim_start_matches("redis-").into()
-}
-
-pub(super) fn print_version(out: &mut impl Write, version: Version) -> io::Result<()> {
-    writeln!(out, "note: outages are simulated with {version}; --version selects another version")?;
-    version.substitute_note().map_or(Ok(()), |note| writeln!(out, "note: {note}"))
-}
-
-/// Replaces the proposed changes while a master is down.
-pub(super) const OUTAGE_FIRST: &str =
-    "First end the outage as described above. Then run what-if again, to see which changes help.";
-
-const CLASSES: [(Class, &str); 3] =
-    [(Class::Fatal, "FATAL"), (Class::Degraded, "outage"), (Class::Survivable, "ok")];
-
-/// Prints the number of single and double failures in each class, followed by the details of each
-/// class. `lines` formats the first few failures in a class.
-pub(super) fn print_losses<C>(
-    out: &mut impl Write,
-    all: [&[C]; 2],
-    class_of: fn(&C) -> Class,
-    lines: impl Fn(&[C], Class) -> Vec<String>,
-) -> io::Result<()> {
-    for (name, cases) in
-        ["single", "double"].into_iter().zip(all).filter(|(_, cases)| !cases.is_empty())
-    {
-        let count = |class| cases.iter().filter(|c| class_of(c) == class).count();
-        let ([fatal, failover, none], n) = (CLASSES.map(|(class, _)| count(class)), cases.len());
-        writeln!(
-            out,
-            "\n{n} {name} losses: {fatal} fatal, {failover} with an outage, {none} without"
-        )?;
-        for (class, word) in CLASSES {
-            let shown = lines(cases, class);
-            shown.iter().try_for_each(|line| writeln!(out, "  {word:<6} {line}"))?;
-            if let more @ 1.. = count(class) - shown.len() {
-                writeln!(out, "  {word:<6} ... {more} more")?;
+impl Summary<'_> {
+    /// `show` is the maximum number of rows for each class.
+    pub fn report(&self, show: Option<usize>) -> Report {
+        let mut report = output::report();
+        if let Some(present) = self.present {
+            add_present(&mut report, present, self.is_outage);
+            report.blank();
+        }
+        if !self.is_outage {
+            self.add_verdict(&mut report);
+        }
+        if let Some((tried, all)) = self.stopped {
+            let part = part(tried, all);
+            report.warning(tr!("stopped after {part} failures", "已中断，只检查了 {part} 种故障"));
+        }
+        if report.is_verbose() {
+            report.aside(&self.deployment);
+            self.add_all_failures(&mut report, Doubles::most_rows(show));
+        } else if !self.is_outage {
+            report.aside(&self.deployment);
+            report.blank();
+            report.table(grouped_singles(&self.singles, self.hosts, show.unwrap_or(ROWS)));
+            report.blank();
+            if let Some(doubles) = doubles_sentence(self.doubles.counts) {
+                report.text(doubles);
             }
         }
+        self.add_notes(&mut report);
+        report.blank();
+        if self.is_outage {
+            report.aside(tr!(
+                "First end the outage. Then run what-if again, to see which changes help.",
+                "请先恢复服务，再运行一次 what-if，查看哪些改动有用。"
+            ));
+            return report;
+        }
+        self.add_repair(&mut report);
+        if !report.is_verbose() {
+            report.blank();
+            report.aside(tr!(
+                "Each failure: -v. Other assumptions: {}",
+                "逐项查看：-v。修改假设：{}",
+                self.options
+            ));
+        }
+        report
     }
-    Ok(())
+
+    fn fatal(&self) -> Vec<&Row<'_>> {
+        self.singles.iter().filter(|row| row.class == Class::Fatal).collect()
+    }
+
+    fn add_verdict(&self, report: &mut Report) {
+        let subject = &self.subject;
+        let fatal = self.fatal();
+        let certain = fatal.iter().filter(|row| row.guessed.is_none()).count();
+        let Some(worst) = fatal.iter().min_by_key(|row| row.guessed.is_some()) else {
+            let (tone, verdict) = match self.singles.iter().find(|row| row.unrecovered() > 0) {
+                Some(row) => (
+                    Tone::Warning,
+                    tr!(
+                        "The {subject} did not always recover from the failure of {}.",
+                        "{} 故障后，{subject}并非每次都能恢复。",
+                        row.title()
+                    ),
+                ),
+                None => (
+                    Tone::Good,
+                    tr!(
+                        "The {subject} would survive any single failure.",
+                        "{subject}能承受任何单个故障。"
+                    ),
+                ),
+            };
+            return report.answer(tone, verdict);
+        };
+        let worst = worst.title();
+        let verdict = match certain {
+            0 => tr!(
+                "The {subject} might not survive the failure of {worst}.",
+                "{subject}可能承受不了{worst} 的故障。"
+            ),
+            1 => tr!(
+                "The {subject} would not survive the failure of {worst}.",
+                "{subject}承受不了{worst} 的故障。"
+            ),
+            _ => tr!(
+                "The {subject} has {} single points of failure, such as {worst}.",
+                "{subject}有 {} 个单点，例如{worst}。",
+                grouped(certain)
+            ),
+        };
+        report.answer(Tone::Bad, verdict);
+    }
+
+    fn add_all_failures(&self, report: &mut Report, most: usize) {
+        let singles = Doubles::count(self.singles.iter().map(|row| row.class));
+        for (rows, counts, en, zh) in [
+            (&self.singles, singles, "single failure", "种单个故障"),
+            (&self.doubles.worst, self.doubles.counts, "double failure", "种双重故障"),
+        ] {
+            let all: usize = counts.iter().sum();
+            if all == 0 {
+                continue;
+            }
+            let [fatal, outage, harmless] = counts.map(grouped);
+            report.heading(tr!(
+                "{}: {fatal} fatal, {outage} with an outage, {harmless} harmless",
+                "{}：{fatal} 种致命，{outage} 种短暂不可用，{harmless} 种无害",
+                counted(all, en, zh)
+            ));
+            report.table(detailed(rows, counts, most));
+        }
+        report.blank();
+    }
+
+    fn add_notes(&self, report: &mut Report) {
+        let is_cut = !report.is_verbose() && self.notes.len() > NOTES + 1;
+        let shown = if is_cut { NOTES } else { self.notes.len() };
+        for note in &self.notes[..shown] {
+            report.note(note);
+        }
+        if is_cut {
+            let more = self.notes.len() - shown;
+            report.aside(tr!("{more} more notes: -v", "另有 {more} 条注意事项：-v"));
+        }
+    }
+
+    fn add_repair(&self, report: &mut Report) {
+        let repair = &self.repair;
+        if self.fatal().is_empty() && repair.needs.is_empty() {
+            return;
+        }
+        for sentence in &repair.needs {
+            report.text(sentence);
+        }
+        if repair.commands.is_empty() {
+            let stopped = tr!(
+                "The search for changes that help was interrupted.",
+                "寻找改进方案的过程被中断了。"
+            );
+            return report.text(if self.stopped.is_some() { &stopped } else { &repair.dead_end });
+        }
+        report.paragraph(Tone::Strong, repair.heading());
+        for step in repair.commands {
+            add_step(report, step);
+        }
+        if self.stopped.is_some() {
+            return;
+        }
+        report.blank();
+        let mut sentences = Vec::from_iter(self.proof());
+        if repair.holds_after_failover && repair.proof.0 == repair.proof.1 {
+            sentences.push(tr!(
+                "No new single point of failure appears after a failover.",
+                "故障转移之后也不会出现新的单点。"
+            ));
+        }
+        sentences.extend(repair.after_failover.clone());
+        report.text(sentences.join(&tr!(" ", "")));
+    }
+
+    fn proof(&self) -> Option<String> {
+        let subject = &self.subject;
+        let (tried, survived) = self.repair.proof;
+        let failures = match self.fatal()[..] {
+            _ if tried == 0 => return None,
+            [only] if survived == 1 => tr!("the failure of {}", "{} 的故障", only.title()),
+            ref fatal if survived == fatal.len() => tr!("each of these failures", "上述每一种故障"),
+            ref fatal => tr!(
+                "{survived} of these {} failures",
+                "上述 {} 种故障中的 {survived} 种",
+                fatal.len()
+            ),
+        };
+        Some(tr!(
+            "In a simulation with these changes, the {subject} survives {failures}.",
+            "在改动后的模拟中，{subject}承受住了{failures}。"
+        ))
+    }
 }
 
-/// Formats the median and p99 of the sorted `outages` as a suffix for a report line. Returns an
-/// empty string if nothing was simulated.
-pub(super) fn out_for(outages: &[f64]) -> String {
-    let both = quantile(outages, 0.5).zip(quantile(outages, 0.99));
-    both.map_or(String::new(), |(median, p99)| {
-        format!("; out for {} (p99 {})", shown(median), shown(p99))
+impl Repair<'_> {
+    fn heading(&self) -> String {
+        let (changes, s) = match self.changes {
+            1 => (tr!("This change", "这项改动"), "s"),
+            count => (tr!("These {count} changes", "这 {count} 项改动"), ""),
+        };
+        match self.fatal {
+            (0, 0) => tr!("{changes} reduce{s} that risk:", "{changes}可以降低这种风险："),
+            (1, 0) => tr!(
+                "{changes} remove{s} the only single point of failure:",
+                "{changes}可以消除唯一的单点："
+            ),
+            (_, 0) => tr!(
+                "{changes} remove{s} every single point of failure:",
+                "{changes}可以消除所有单点："
+            ),
+            (_, left) => tr!(
+                "{changes} help{s}, but leave{s} {} of failure:",
+                "{changes}有所帮助，但仍会留下 {}：",
+                counted(left, "single point", "个单点")
+            ),
+        }
+    }
+}
+
+fn doubles_sentence(counts: [usize; 3]) -> Option<String> {
+    let all: usize = counts.iter().sum();
+    let are = if counts[0] == 1 { "is" } else { "are" };
+    (all > 0).then(|| {
+        tr!(
+            "Of {}, {} {are} fatal.",
+            "{}中，有 {} 种是致命的。",
+            counted(all, "double failure", "种双重故障"),
+            grouped(counts[0])
+        )
     })
 }
 
-pub(super) fn outage_json(outages: &[f64]) -> Value {
-    let q = |at| quantile(outages, at).filter(|ms| *ms != f64::MAX);
-    json!({"median": q(0.5), "p90": q(0.9), "p99": q(0.99), "max": q(1.0)})
-}
-
-impl Report<'_> {
-    /// Returns up to `most` cases of a severity class, worst first. Ranks by the number of
-    /// permanently lost slots, then interrupted slots, then masters without a replica, then by
-    /// name.
-    fn ranked<'c>(&self, cases: &'c [Case], class: Class, most: usize) -> Vec<&'c Case> {
-        let mut by_name: Vec<usize> = (0..self.survey.units.len()).collect();
-        by_name.sort_by_cached_key(|&u| named(&self.survey.units[u]));
-        let mut rank = vec![0; by_name.len()];
-        by_name.iter().enumerate().for_each(|(i, &u)| rank[u] = i);
-        let worst = |c: &&Case| {
-            let toll = (c.toll.stranded, c.toll.slots, c.toll.bare);
-            (Reverse(toll), rank[c.first()], c.second().map(|b| rank[b]))
-        };
-        let mut out: Vec<&Case> = cases.iter().filter(|c| c.toll.class == class).collect();
-        if most < out.len() {
-            out.select_nth_unstable_by_key(most, worst);
-            out.truncate(most);
-        }
-        out.sort_unstable_by_key(worst);
-        out
+fn add_present(report: &mut Report, present: &Present, is_outage: bool) {
+    report.answer(if is_outage { Tone::Bad } else { Tone::Warning }, &present.verdict);
+    let mut facts = Table::new(["", ""].map(Column::left));
+    for (label, fact) in &present.facts {
+        facts.row([Cell::new(Tone::Dim, label), fact.into()]);
     }
-
-    pub fn text(&self, out: &mut impl Write) -> io::Result<()> {
-        let l = self.survey.layout;
-        let masters = l.voters().count();
-        let hosts: BTreeSet<&str> = l.members.iter().map(|m| m.host.as_str()).collect();
-        let counted = |n: usize, what: &str| format!("{n} {what}{}", if n == 1 { "" } else { "s" });
-        let (nodes, masters) = (counted(l.members.len(), "node"), counted(masters, "master"));
-        let hosts = if hosts.len() == 1 { "one host".into() } else { counted(hosts.len(), "host") };
-        let timeout = self.args.node_timeout;
-        writeln!(
-            out,
-            "{nodes} on {hosts}: {masters} with slots; cluster-node-timeout {timeout} ms"
-        )?;
-        self.present.lines.iter().try_for_each(|line| writeln!(out, "{line}"))?;
-        l.remarks().iter().try_for_each(|note| writeln!(out, "note: {note}"))?;
-        if self.survey.simulations(1) > 0 {
-            print_version(out, l.version)?;
-        }
-        if self.survey.takes_extracts() {
-            writeln!(
-                out,
-                "note: each simulation has only the affected shards and the voting masters"
-            )?;
-        }
-        if !self.args.single && l.members.len() > MOST_NODES {
-            let most = HumanCount(MOST_NODES as u64);
-            writeln!(out, "note: double losses are only tried in clusters of up to {most} nodes")?;
-        }
-        if self.stopped {
-            let (tried, all) = self.survey.tried(self.args.trials);
-            writeln!(out, "stopped: {} of {} losses tried", HumanCount(tried), HumanCount(all))?;
-        }
-        let lines = |cases: &[Case], class| {
-            self.ranked(cases, class, self.args.show).iter().map(|c| self.line(c)).collect()
-        };
-        print_losses(out, [&self.survey.singles, &self.survey.doubles], |c| c.toll.class, lines)?;
-        self.advice(out)
+    report.table(facts);
+    if is_outage {
+        report.blank();
     }
-
-    fn line(&self, c: &Case) -> String {
-        let (v, title) = (self.survey.verdict(c), title(self.survey.lost(c)));
-        let staggered = match (v.class, v.staggered) {
-            (Class::Fatal, Some(Class::Fatal)) => "; also if lost one after the other",
-            (Class::Fatal, Some(_)) => "; not if the cluster recovers in between",
-            (_, Some(Class::Fatal)) => "; fatal if lost one after the other",
-            _ => "",
-        };
-        format!(
-            "{title:<34} {:>5} slots  {}{}{staggered}",
-            v.slots,
-            v.why,
-            out_for(self.survey.outages(c))
-        )
-    }
-
-    fn advice(&self, out: &mut impl Write) -> io::Result<()> {
-        let Advice { commands, needs_host, is_outage, now, relapse, .. } = &self.advice;
-        let ((before, after), (cases, served)) = (self.advice.fatal, self.advice.proof);
-        if *is_outage {
-            return writeln!(out, "\n{OUTAGE_FIRST}");
+    for line in present.advice.sentences() {
+        match line.strip_prefix("  ") {
+            Some(command) => report.command(command),
+            None => report.text(line),
         }
-        if *now == 0 && before == 0 {
-            let no = if self.present.lines.is_empty() { "No" } else { "After that, no" };
-            return writeln!(out, "\n{no} single loss is fatal.");
-        }
-        writeln!(out)?;
-        if *needs_host {
-            writeln!(
-                out,
-                "Of two hosts, one always has the majority of the masters. The cluster needs a \
-                 third host."
-            )?;
-        }
-        if commands.is_empty() {
-            let why = match self.stopped {
-                true => "Stopped before finding commands that help.",
-                false => {
-                    "Moving roles or replicas does not help. The cluster needs more hosts or \
-                     replicas."
-                }
-            };
-            return writeln!(out, "{why}");
-        }
-        match self.survey.layout.voters().count() {
-            1 => writeln!(
-                out,
-                "The cluster needs three masters with slots. If the only one is lost, none can \
-                 vote."
-            )?,
-            2 => writeln!(
-                out,
-                "The cluster needs a third master with slots. One of two is not a majority."
-            )?,
-            _ => {}
-        }
-        let reduce = if commands.len() == 1 { "command reduces" } else { "commands reduce" };
-        writeln!(
-            out,
-            "{} {reduce} the fatal single losses from {before} to {after}:",
-            commands.len()
-        )?;
-        commands.iter().try_for_each(|line| writeln!(out, "  {line}"))?;
-        if self.stopped {
-            return Ok(());
-        }
-        writeln!(
-            out,
-            "Simulated with these changes: all slots are served again after {served} of {cases} \
-             losses."
-        )?;
-        let Some((lost, next, n)) = relapse else {
-            return writeln!(out, "This also holds after a first failover.");
-        };
-        let more = if *n > 1 { format!(", and {} more", n - 1) } else { String::new() };
-        writeln!(
-            out,
-            "After a first failover it may not hold: when {} was lost and is back, losing {} \
-             would be fatal{more}. Run CLUSTER FAILOVER on the former masters to restore their \
-             roles.",
-            named(lost),
-            named(next)
-        )
-    }
-
-    pub fn json(&self) -> impl Serialize {
-        let (advice, layout) = (&self.advice, self.survey.layout);
-        let (tried, all) = self.survey.tried(self.args.trials);
-        Page {
-            already_failing: layout
-                .members
-                .iter()
-                .filter(|m| m.failing)
-                .map(|m| &*m.addr)
-                .collect(),
-            commands: &advice.commands,
-            double: Cases(self, &self.survey.doubles),
-            extract: self.survey.takes_extracts().then_some(true),
-            node_timeout_ms: self.args.node_timeout,
-            nodes: self.survey.layout.members.len(),
-            notes: [&self.present.lines[..], &self.survey.layout.remarks()].concat(),
-            proof: json!({"losses": advice.proof.0, "served_again": advice.proof.1}),
-            rules: rules(self.survey.layout.version),
-            single: Cases(self, &self.survey.singles),
-            stopped: self.stopped.then(|| json!({"losses_tried": tried, "losses": all})),
-            trials: self.args.trials,
-        }
-    }
-
-    fn case(&self, c: &Case) -> Value {
-        let v = self.survey.verdict(c);
-        json!({
-            "lost": self.survey.lost(c).map(|u| json!({"kind": u.kind, "name": u.name})).collect::<Vec<_>>(),
-            "class": v.class,
-            "why": v.why,
-            "masters_lost": v.masters.len(),
-            "slots_interrupted": v.slots,
-            "slots_stranded": v.stranded,
-            "votes": v.votes,
-            "votes_needed": v.needed,
-            "masters_without_replica": v.bare,
-            "one_after_the_other": v.staggered,
-            "outage_ms": outage_json(self.survey.outages(c)),
-        })
     }
 }
 
-/// The report as JSON. The cases are serialised one by one, because there may be half a million.
-#[derive(Serialize)]
-struct Page<'a> {
-    already_failing: Vec<&'a str>,
-    commands: &'a [String],
-    double: Cases<'a>,
-    /// Set if the simulations omit the replicas of unaffected shards.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    extract: Option<bool>,
-    node_timeout_ms: u64,
-    nodes: usize,
-    notes: Vec<String>,
-    proof: Value,
-    /// Version of Redis or Valkey that was simulated.
-    rules: String,
-    single: Cases<'a>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    stopped: Option<Value>,
-    trials: u64,
-}
-
-struct Cases<'a>(&'a Report<'a>, &'a [Case]);
-
-impl Serialize for Cases<'_> {
-    fn serialize<S: Serializer>(&self, s: S) -> Result<S::Ok, S::Error> {
-        let Cases(report, cases) = self;
-        let ranked = CLASSES.iter().flat_map(|&(class, _)| report.ranked(cases, class, usize::MAX));
-        s.collect_seq(ranked.map(|c| report.case(c)))
+/// Adds a command, an instruction, or an instruction that ends with something to copy. The part to
+/// copy gets its own line, so that it is not wrapped.
+fn add_step(report: &mut Report, step: &str) {
+    if step.starts_with("redis-cli ") || step.starts_with("sleep ") {
+        report.command(step);
+    } else if let Some(at) = step.find("redis-cli ") {
+        report.item(&step[..at]);
+        report.command(&step[at..]);
+    } else if let Some((text, line)) = step.strip_suffix('`').and_then(|s| s.split_once('`')) {
+        report.item(text);
+        report.command(format!("  {line}"));
+    } else {
+        report.item(step);
     }
 }

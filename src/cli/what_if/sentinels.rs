@@ -1,28 +1,27 @@
 //! `slotscope what-if` for a master with replicas and sentinels.
 
-use std::io::{self, Write};
-use std::process::ExitCode;
+use std::{collections::BTreeSet, process::ExitCode};
 
-use indicatif::HumanCount;
 use serde_json::{Value, json};
 
-use super::super::{Format, Job, output};
-use super::report::{out_for, outage_json, print_losses, print_version, rules};
-use super::{MOST_MOVES, WhatIfArgs, exit_code, gate::Tried, title};
+use super::report::{Doubles, Repair, Summary};
+use super::rows::{CLASSES, Noun, Row, Target};
+use super::{Format, Input, MOST_MOVES, WhatIfArgs, check_gates, one_error, output};
+use super::{outage_json, rules, start_job};
+use crate::base::{Dur, tr};
 use crate::lab::parallel::par_map;
 use crate::lab::stats::sorted;
 use crate::production::what_if::Class;
 use crate::production::what_if::loss::{Unit, are_two};
+use crate::production::what_if::now::Present;
 use crate::production::what_if::rearrange::{
     after_failovers, commands, fatal, prove, prove_next, repair,
 };
-use crate::production::what_if::sentinels::{Judged, Part, Watch};
+use crate::production::what_if::sentinels::{ASKED, Judged, Part, Watch};
 use crate::production::what_if::survey::Observer as _;
+use crate::report::counted;
 
-/// The name and contents of the `--hosts` file.
-type HostMap = Option<(String, String)>;
-
-/// A failure to examine: the loss of one node, host, rack or zone, or of two at the same time.
+/// A failure to examine: that of one node, host, rack or zone, or of two at the same time.
 struct Case {
     units: Vec<Unit>,
     judged: Judged,
@@ -51,20 +50,23 @@ struct Advice {
 
 pub(super) fn run(
     args: &WhatIfArgs,
-    name: &str,
-    text: &str,
-    map: HostMap,
+    paste: &Input,
+    hosts: Option<&Input>,
 ) -> Result<ExitCode, String> {
-    let mut watch = Watch::read(name, text).map_err(|e| e.join("\n"))?;
-    if let Some((path, text)) = map {
-        watch.place(&path, &text).map_err(|e| e.join("\n"))?;
-    }
-    watch.version = args.version_of(text);
+    let lang = args.format.lang();
+    let watch = args.format.read(|| {
+        let mut watch = Watch::read(&paste.name, &paste.text).map_err(one_error)?;
+        if let Some(hosts) = hosts {
+            watch.place(&hosts.name, &hosts.text).map_err(one_error)?;
+        }
+        watch.version = args.version_of(&paste.text);
+        Ok(watch)
+    })?;
     if args.node_timeout != super::NODE_TIMEOUT_MS {
-        complain!(
-            "slotscope what-if: --node-timeout has no effect on sentinels, which use their own \
-             down-after-milliseconds"
-        );
+        output::warn(tr!(
+            "--node-timeout has no effect on sentinels, which use their own down-after-milliseconds",
+            "--node-timeout 对哨兵不起作用，哨兵使用自己的 down-after-milliseconds"
+        ));
     }
     let (down, unplaced) = (watch.down(), watch.unplaced());
     let units: Vec<Unit> =
@@ -78,7 +80,7 @@ pub(super) fn run(
         doubles.extend(others.map(|b| case(vec![a.clone(), b.clone()])));
     }
     // Double failures are classified analytically rather than simulated.
-    let run = Job::new(0, "simulated losses");
+    let run = start_job();
     let failovers = singles.iter().filter(|c| c.judged.class == Class::Degraded).count();
     run.expects(failovers as u64 * args.trials);
     let outages = par_map(singles.len(), |i| {
@@ -95,27 +97,21 @@ pub(super) fn run(
     });
     singles.iter_mut().zip(outages).for_each(|(c, outages)| c.outages = outages);
     run.bar.finish_and_clear();
-    let advice = if run.goes_on() { advice(&watch) } else { Advice::default() };
+    let advice = if run.goes_on() { lang.scope(|| advice(&watch)) } else { Advice::default() };
     let stopped = (!run.goes_on()).then(|| {
         let is_tried =
             |c: &&Case| c.judged.class != Class::Degraded || c.outages.len() as u64 == args.trials;
         let (tried, all) = (singles.iter().filter(is_tried).count(), singles.len());
         ((tried + doubles.len()) as u64, (all + doubles.len()) as u64)
     });
-    let tried = || {
-        singles.iter().map(|c| Tried {
-            title: title(c.units.iter()),
-            class: c.judged.class,
-            outages: &c.outages,
-        })
-    };
-    let broken: Vec<String> = args.gate.iter().filter_map(|g| g.violated(tried())).collect();
-    let report = Report { args, watch: &watch, singles, doubles, advice, stopped };
+    let present = lang.scope(|| watch.present());
+    let findings = Findings { watch: &watch, present, singles, doubles, advice, stopped };
+    let summary = findings.summary(args.show);
     match args.format {
-        Format::Text => output::print(|out| report.text(out))?,
-        Format::Json => output::json(&report.json())?,
+        Format::Text => output::show(&summary.report(args.show))?,
+        Format::Json => output::json(&lang.scope(|| findings.json()))?,
     }
-    Ok(exit_code(&broken, stopped.is_some()))
+    Ok(check_gates(args, &summary))
 }
 
 fn advice(watch: &Watch) -> Advice {
@@ -125,16 +121,21 @@ fn advice(watch: &Watch) -> Advice {
     Advice {
         commands: commands(watch, &changes),
         fatal: fatal(&after),
-        next: after_failovers(&after).iter().map(fatal).max().unwrap_or(0),
+        next: fatal_after_failover(&after),
         changes: changes.len(),
         proof: prove(watch, &after, 1),
         next_proof: if changes.is_empty() { (0, 0) } else { prove_next(&after, 1) },
     }
 }
 
-struct Report<'a> {
-    args: &'a WhatIfArgs,
+/// Returns the number of single points of failure after the least fortunate failover.
+fn fatal_after_failover(watch: &Watch) -> usize {
+    after_failovers(watch).iter().map(fatal).max().unwrap_or(0)
+}
+
+struct Findings<'a> {
     watch: &'a Watch,
+    present: Option<Present>,
     singles: Vec<Case>,
     doubles: Vec<Case>,
     advice: Advice,
@@ -142,88 +143,105 @@ struct Report<'a> {
     stopped: Option<(u64, u64)>,
 }
 
-impl Report<'_> {
-    fn text(&self, out: &mut impl Write) -> io::Result<()> {
-        let Report { args, watch: w, .. } = self;
+impl Findings<'_> {
+    fn summary(&self, show: Option<usize>) -> Summary<'_> {
+        let w = self.watch;
         let count = |part| w.processes.iter().filter(|p| p.part == part).count();
-        let sentinels = count(Part::Sentinel);
-        write!(out, "{}: {} replicas, {sentinels} sentinels; ", w.name, count(Part::Replica))?;
-        write!(
-            out,
-            "quorum {}, a leader needs {} votes; ",
+        let deployment = tr!(
+            "{}: {}, {}, quorum {}, down after {}. Assumed: {}.",
+            "{}：{}，{}，quorum {}，{} 无响应即判下线。假设：{}。",
+            w.name,
+            counted(count(Part::Replica), "replica", "个从节点"),
+            counted(count(Part::Sentinel), "sentinel", "个哨兵"),
             w.quorum,
-            (sentinels / 2 + 1).max(w.quorum)
-        )?;
-        writeln!(out, "down-after-milliseconds {}", w.down_after_ms)?;
-        w.present().iter().try_for_each(|line| writeln!(out, "{line}"))?;
-        w.remarks().iter().try_for_each(|note| writeln!(out, "note: {note}"))?;
-        if self.singles.iter().any(|c| !c.outages.is_empty()) {
-            print_version(out, w.version)?;
+            Dur::ms(w.down_after_ms.max(0) as u64).rounded(),
+            w.version
+        );
+        let mut notes = Vec::new();
+        if !w.unplaced().is_empty() {
+            notes.push(tr!(
+                "The host of the queried sentinel is unknown, so the worst case is assumed. Add \
+                 `{ASKED} HOST` to the --hosts file.",
+                "不知道被询问的哨兵在哪台主机上，因此按最坏情况计算。请在 --hosts 文件中加上 \
+                 `{ASKED} HOST`。"
+            ));
         }
-        if let Some((tried, all)) = self.stopped {
-            writeln!(out, "stopped: {} of {} losses tried", HumanCount(tried), HumanCount(all))?;
+        notes.extend(w.notes.iter().cloned());
+        let placed = w.processes.iter().filter(|p| p.maybe.is_empty());
+        Summary {
+            subject: tr!("deployment", "这套部署"),
+            deployment,
+            options: "--hosts, --version",
+            hosts: placed.map(|p| &p.host).collect::<BTreeSet<_>>().len(),
+            present: self.present.as_ref(),
+            is_outage: w.is_master_down(),
+            notes,
+            singles: self.rows(&self.singles, usize::MAX),
+            doubles: Doubles {
+                counts: Doubles::count(self.doubles.iter().map(|c| c.judged.class)),
+                worst: self.rows(&self.doubles, Doubles::most_rows(show)),
+            },
+            repair: self.repair(),
+            stopped: self.stopped,
         }
-        let line = |c: &Case| {
-            format!("{:<40} {}{}", title(c.units.iter()), c.judged.why, out_for(&c.outages))
-        };
-        let lines = |cases: &[Case], class| {
-            cases.iter().filter(|c| c.judged.class == class).take(args.show).map(line).collect()
-        };
-        print_losses(out, [&self.singles, &self.doubles], |c| c.judged.class, lines)?;
-        self.advice(out)
     }
 
-    fn advice(&self, out: &mut impl Write) -> io::Result<()> {
-        if self.watch.is_master_down() {
-            return writeln!(out, "\n{}", super::report::OUTAGE_FIRST);
-        }
-        let advice = &self.advice;
-        let now = self.singles.iter().filter(|c| c.judged.class == Class::Fatal).count();
-        if now == 0 {
-            writeln!(out, "\nNo single loss is fatal.")?;
-            let next = after_failovers(self.watch).iter().map(fatal).max().unwrap_or(0);
-            if next == 0 {
-                return Ok(());
-            }
-            let losses = if next == 1 { "one is".into() } else { format!("{next} are") };
-            writeln!(out, "After a failover, {losses}.")?;
-        }
-        if advice.changes == 0 && self.stopped.is_some() {
-            return writeln!(out, "\nStopped before looking for changes that help.");
-        }
-        if advice.changes == 0 {
-            return writeln!(
-                out,
-                "\nMoving processes, or changing roles or the quorum, does not help."
-            );
-        }
-        let left = match advice.fatal {
-            0 => "no fatal single loss".to_string(),
-            n => format!("{n} fatal single losses"),
+    /// Returns up to `most` rows of each class.
+    fn rows<'c>(&self, cases: &'c [Case], most: usize) -> Vec<Row<'c>> {
+        let w = self.watch;
+        let noun = |i: usize| match w.processes[i].part {
+            Part::Master => Noun::Master,
+            Part::Replica => Noun::Replica,
+            Part::Sentinel => Noun::Sentinel,
         };
-        let changes = if advice.changes == 1 { "change leaves" } else { "changes leave" };
-        writeln!(out, "\n{} {changes} {left} of {now}:", advice.changes)?;
-        advice.commands.iter().try_for_each(|line| writeln!(out, "  {line}"))?;
-        let (cases, served) = advice.proof;
-        writeln!(
-            out,
-            "Simulated with these changes: a master accepts writes again after {served} of \
-             {cases} losses."
-        )?;
-        let (cases, served) = advice.next_proof;
-        match advice.next {
-            _ if cases == 0 => Ok(()),
-            0 => writeln!(
-                out,
-                "This also holds after a first failover: when the new master is lost with its \
-                 host, a master accepts writes again after {served} of {cases} losses."
+        let mut rows = Vec::new();
+        for class in CLASSES {
+            for c in cases.iter().filter(|c| c.judged.class == class).take(most) {
+                let is_guess = class == Class::Fatal && w.is_guess(&c.units);
+                rows.push(Row {
+                    targets: c.units.iter().map(|unit| Target::of(unit, noun)).collect(),
+                    class,
+                    staggered: None,
+                    reason: w.reason(&c.units.iter().flat_map(|u| u.nodes.clone()).collect()),
+                    guessed: is_guess.then(|| tr!("the queried sentinel", "被询问的哨兵")),
+                    outages: &c.outages,
+                });
+            }
+        }
+        rows
+    }
+
+    fn repair(&self) -> Repair<'_> {
+        let advice = &self.advice;
+        let now = fatal(self.watch);
+        let risk = |count: usize| {
+            let points = counted(count, "single point", "个单点");
+            tr!(
+                "After a failover, there may be {points} of failure.",
+                "故障转移之后，可能会有 {points}。"
+            )
+        };
+        let next = fatal_after_failover(self.watch);
+        let (failovers, served) = advice.next_proof;
+        Repair {
+            needs: if now == 0 && next > 0 { vec![risk(next)] } else { Vec::new() },
+            commands: &advice.commands,
+            changes: advice.changes,
+            fatal: (now, advice.fatal),
+            proof: advice.proof,
+            holds_after_failover: advice.next == 0 && failovers > 0 && served == failovers,
+            after_failover: (advice.next > 0).then(|| risk(advice.next)),
+            dead_end: tr!(
+                "Moving processes, or changing roles or the quorum, does not help.",
+                "迁移进程、调换角色或修改 quorum 都无济于事。"
             ),
-            n => writeln!(out, "After a failover, {n} single losses may still be fatal."),
         }
     }
 
     fn json(&self) -> Value {
-        let Report { watch: w, advice, .. } = self;
+        let Findings { watch: w, advice, .. } = self;
+        let mut notes = self.present.as_ref().map(Present::all_json_notes).unwrap_or_default();
+        notes.extend(w.json_notes());
         let case = |c: &Case| {
             json!({
                 "lost": c.units.iter().map(|u| json!({"kind": u.kind, "name": u.name})).collect::<Vec<_>>(),
@@ -242,7 +260,7 @@ impl Report<'_> {
             "fatal_after": advice.fatal,
             "fatal_after_failover": advice.next,
             "already_down": w.down().iter().map(|&i| &w.processes[i].addr).collect::<Vec<_>>(),
-            "notes": w.present().into_iter().chain(w.remarks()).collect::<Vec<_>>(),
+            "notes": notes,
             "rules": rules(w.version),
             "proof": {"losses": advice.proof.0, "served_again": advice.proof.1},
         });

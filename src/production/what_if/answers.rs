@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::places::is_loopback;
 use super::records::{Record, records};
 use super::sentinels::{ASKED, Part, Process, Watch};
+use crate::base::tr;
 use crate::redis::rules::Version;
 use crate::text::check_limits;
 use crate::text::paste::{Kind, Pasted, clean, mistaken};
@@ -36,7 +37,10 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
     let pasted = clean(text);
     let records = records(&pasted).map_err(|e| match mistaken(&pasted.text, &ANSWERS) {
         Some(says) => {
-            vec![format!("{file}: {says}, then the same with `replicas NAME` and `sentinels NAME`")]
+            vec![tr!(
+                "{file}: {says}, then the same with `replicas NAME` and `sentinels NAME`",
+                "{file}: {says}，再分别用 `replicas NAME` 和 `sentinels NAME` 各查询一次"
+            )]
         }
         None => vec![format!("{file}:{e}")],
     })?;
@@ -47,16 +51,21 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
         let unknown = records.iter().find(|(_, r)| part(r).is_none());
         return Err(vec![match unknown {
             Some((line, r)) => no_part(file, *line, r),
-            None => format!("{file}: no master: the reply to SENTINEL MASTERS is missing"),
+            None => tr!(
+                "{file}: no master: the reply to SENTINEL MASTERS is missing",
+                "{file}: 没有主节点：缺少 SENTINEL MASTERS 的回复"
+            ),
         }]);
     };
     if let Some((line, second)) = masters.get(1) {
         let (a, b) = (get(master, "name"), get(second, "name"));
         let ask = |what| format!("sentinel {what} {a}");
         let [master, replicas, sentinels] = ["master", "replicas", "sentinels"].map(ask);
-        return Err(vec![format!(
+        return Err(vec![tr!(
             "{file}:{line}: a second master, {b}: give the replies for one at a time: `{master}`, \
-             `{replicas}` and `{sentinels}`"
+             `{replicas}` and `{sentinels}`",
+            "{file}:{line}: 出现了第二个主节点 {b}。一次只能分析一个，请提供 `{master}`、\
+             `{replicas}` 和 `{sentinels}` 的回复"
         )]);
     }
     // After a restart or SENTINEL RESET, a sentinel's lists stay empty until it rediscovers the
@@ -65,16 +74,21 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
         && ["num-slaves", "num-other-sentinels"].iter().all(|key| get(master, key) == "0");
     if is_unconnected(master) || is_new {
         let master = format!("{}:{}", get(master, "ip"), get(master, "port"));
-        return Err(vec![format!(
+        return Err(vec![tr!(
             "{file}:{at}: the sentinel that was asked has only begun to watch {master}, as after \
              a start or SENTINEL RESET. It does not know all replicas and sentinels yet. Ask it \
              again in {} s",
+            "{file}:{at}: 被询问的哨兵刚开始监控 {master}（例如刚启动，或刚执行过 \
+             SENTINEL RESET），还没有发现全部从节点和哨兵。请 {} 秒后再问一次",
             FRESH / 1000
         )]);
     }
     let mut number = |key: &str| {
         get(master, key).parse::<i64>().unwrap_or_else(|_| {
-            wrong.push(format!("{file}:{at}: the master has no number `{key}`"));
+            wrong.push(tr!(
+                "{file}:{at}: the master's `{key}` is missing or not a number",
+                "{file}:{at}: 主节点的 `{key}` 缺失或不是数字"
+            ));
             0
         })
     };
@@ -99,11 +113,15 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
         let (ip, port) = (get(r, "ip"), get(r, "port"));
         let addr = format!("{ip}:{port}");
         if port.parse::<u16>().is_err() || ip.is_empty() {
-            wrong.push(format!(
-                "{file}:{line}: `{addr}` is no address: the record lacks ip or port"
+            wrong.push(tr!(
+                "{file}:{line}: `{addr}` is not an address: the record lacks ip or port",
+                "{file}:{line}: `{addr}` 不是地址：这条记录缺少 ip 或 port"
             ));
         } else if let Some(first) = seen.insert(addr.clone(), *line) {
-            wrong.push(format!("{file}:{line}: {addr} is there twice, first in line {first}"));
+            wrong.push(tr!(
+                "{file}:{line}: {addr} is there twice, first in line {first}",
+                "{file}:{line}: {addr} 出现了两次，第一次在第 {first} 行"
+            ));
         } else {
             watch.take(part, addr, r, master);
         }
@@ -112,14 +130,16 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
     let replicas = get(master, "num-slaves").parse().unwrap_or(0);
     let name = &watch.name;
     for (known, part, what, command) in [
-        (others, Part::Sentinel, "other sentinels", "SENTINELS"),
-        (replicas, Part::Replica, "replicas", "REPLICAS"),
+        (others, Part::Sentinel, tr!("other sentinels", "其他哨兵"), "sentinels"),
+        (replicas, Part::Replica, tr!("replicas", "从节点"), "replicas"),
     ] {
         let here = have(part);
         if wrong.is_empty() && (here < known || here != known && part == Part::Sentinel) {
-            wrong.push(format!(
-                "{file}: {name} knows {known} {what}, and {here} are here: add the answer of \
-                 SENTINEL {command} {name}"
+            wrong.push(tr!(
+                "{file}: the number of {what} of {name} is {known}, but the text has {here}: add \
+                 the reply to `sentinel {command} {name}`",
+                "{file}: {name} 的{what}有 {known} 个，文本中却有 {here} 个：请附上 \
+                 `sentinel {command} {name}` 的回复"
             ));
         }
     }
@@ -127,9 +147,11 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
         return Err(wrong);
     }
     if get(master, "ip").parse::<std::net::IpAddr>().is_err() {
-        watch.notes.push(format!(
+        watch.notes.push(tr!(
             "{} is a name. If it no longer resolves when its machine is gone, as with Kubernetes \
              pods, there may be no failover. The simulated outages assume that it does",
+            "{} 是主机名。如果机器消失后它就无法解析（Kubernetes 的 pod 就是这样），\
+             故障转移可能不会发生。模拟时假定它仍能解析",
             get(master, "ip")
         ));
     }
@@ -158,7 +180,11 @@ fn get<'a>(r: &'a Fields, key: &str) -> &'a str {
 }
 
 fn no_part(file: &str, line: usize, r: &Fields) -> String {
-    format!("{file}:{line}: flags `{}` are of no master, slave or sentinel", get(r, "flags"))
+    tr!(
+        "{file}:{line}: flags `{}` are not those of a master, replica or sentinel",
+        "{file}:{line}: flags `{}` 不属于主节点、从节点或哨兵",
+        get(r, "flags")
+    )
 }
 
 fn has_flag(r: &Fields, flag: &str) -> bool {
@@ -194,16 +220,20 @@ impl Watch {
         let ms = |key: &str| get(r, key).parse::<i64>().ok();
         let down = is_down(r);
         if is_unconnected(r) {
-            let advice = "ask again in some seconds";
-            self.notes.push(format!("{addr} has no connection yet, or has just lost it: {advice}"));
+            self.notes.push(tr!(
+                "{addr} has no connection yet, or has just lost it: ask again in some seconds",
+                "{addr} 尚未连上，或刚刚断开：请过几秒再问一次"
+            ));
         }
         let greets = part == Part::Sentinel
             && down
             && ms("last-hello-message").is_some_and(|age| age < self.fresh());
         if greets {
-            self.notes.push(format!(
+            self.notes.push(tr!(
                 "{addr} cannot be reached, but says hello: it runs. Look at `bind` and \
-                 `protected-mode` in its sentinel.conf, and at firewalls on its port"
+                 `protected-mode` in its sentinel.conf, and at firewalls on its port",
+                "{addr} 无法连接，但仍在发送 hello 消息，说明它在运行。请检查它的 sentinel.conf \
+                 中的 `bind` 和 `protected-mode`，以及该端口的防火墙"
             ));
         }
         let alone = ms("master-link-down-time").unwrap_or(0);
@@ -212,9 +242,10 @@ impl Watch {
             && get(r, "master-link-status") == "err"
             && alone > STALE * self.down_after_ms;
         if stale {
-            self.notes.push(format!(
+            self.notes.push(tr!(
                 "{addr} has had no link to its master for {} s and is not promoted: look at \
                  `masterauth`, `bind` and firewalls",
+                "{addr} 与主节点断开已有 {} 秒，不会被提升：请检查 `masterauth`、`bind` 和防火墙",
                 alone / 1000
             ));
         }

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::read::{address, is_failing};
-use crate::base::listed;
+use crate::base::{listed, tr};
 use crate::slot::SLOTS;
 use crate::text::{NodeLine, NodeName, NodesText};
 
@@ -42,8 +42,9 @@ pub(crate) fn differences(views: &[NodesText], believed: usize) -> Vec<String> {
         let age = time(best).saturating_sub(time(view));
         found.extend(difference(view, best).map(|text| match age {
             APART.. => {
-                format!(
+                tr!(
                     "{} was asked {} s earlier: ask all nodes at the same time",
+                    "{} 的输出早了 {} 秒：请同时询问所有节点",
                     name(view),
                     age / 1000
                 )
@@ -57,10 +58,17 @@ pub(crate) fn differences(views: &[NodesText], believed: usize) -> Vec<String> {
     let more = found.len().saturating_sub(SHOWN);
     found.truncate(SHOWN);
     if more > 0 {
-        found.push(format!("{more} more tables differ"));
+        found.push(tr!("{more} more tables differ", "另有 {more} 份节点表不一致"));
     }
-    let why = "it has the newest owners of the slots, and reaches the most nodes";
-    found.insert(0, format!("The nodes disagree. Believe {}: {why}.", name(best)));
+    found.insert(
+        0,
+        tr!(
+            "The nodes disagree. Believe {}: it has the newest owners of the slots, and reaches \
+             the most nodes.",
+            "各节点的看法不一致。请以 {} 为准：它的槽归属最新，能连上的节点也最多。",
+            name(best)
+        ),
+    );
     found
 }
 
@@ -88,8 +96,9 @@ fn difference(view: &NodesText, best: &NodesText) -> Option<String> {
             lost.contains(&n.name) && !also.contains(&n.name) && known.contains(&n.name)
         };
         if let Some(names) = names(&only) {
-            parts.push(format!(
-                "{one} cannot reach {names}, but {other} can: check the network between them"
+            parts.push(tr!(
+                "{one} cannot reach {names}, but {other} can: check the network between them",
+                "{one} 连不上 {names}，{other} 却能连上：请检查它们之间的网络"
             ));
         }
     }
@@ -97,16 +106,24 @@ fn difference(view: &NodesText, best: &NodesText) -> Option<String> {
     let mut moved =
         (0..old.len()).filter(|&slot| old[slot].map(|n| n.name) != new[slot].map(|n| n.name));
     if let Some(first) = moved.next() {
-        let [old, new] = [old[first], new[first]].map(|n| n.map_or("nobody".into(), address));
+        let [old, new] =
+            [old[first], new[first]].map(|n| n.map_or(tr!("nobody", "（无）"), address));
         let count = 1 + moved.count();
-        parts.push(format!(
+        parts.push(tr!(
             "for {this}, {count} slots from {first} on still belong to {old}, not {new}: writes \
-             to {old} will be lost"
+             to {old} will be lost",
+            "在 {this} 看来，从 {first} 起的 {count} 个槽仍属于 {old}，而不是 {new}：\
+             发给 {old} 的写入会丢失"
         ));
     }
     let unknown = names(&|n| !known.contains(&n.name) && !is_failing(n));
-    parts.extend(unknown.map(|names| format!("{this} does not know {names}: CLUSTER MEET")));
-    (!parts.is_empty()).then(|| parts.join("; "))
+    parts.extend(unknown.map(|names| {
+        tr!(
+            "{this} does not know {names}: CLUSTER MEET",
+            "{this} 不认识 {names}：请执行 CLUSTER MEET"
+        )
+    }));
+    (!parts.is_empty()).then(|| parts.join(&tr!("; ", "；")))
 }
 
 /// Returns the owner of each slot.

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 
 use super::layout::{Layout, Member};
 use super::loss::promote;
-use super::rearrange::{NEW_HOST, THIRD_HOST};
+use super::rearrange::{NEW_HOST, THIRD_HOST, on_host};
+use crate::base::tr;
 use crate::files::shell_quote;
 use crate::slot::SLOTS;
 
@@ -50,9 +51,7 @@ pub fn grow(layout: &Layout) -> Option<(Vec<String>, Layout)> {
         } else {
             new += 1;
             let host = if new == 1 { NEW_HOST } else { THIRD_HOST };
-            lines.push(format!(
-                "on {host}: start a node, then {cli} --cluster add-node ITS-IP:PORT {entry}"
-            ));
+            lines.push(add_node(host, cli, &entry));
             newcomer(&mut l, new, None, host.into())
         };
         masters.push(next);
@@ -70,9 +69,7 @@ pub fn grow(layout: &Layout) -> Option<(Vec<String>, Layout)> {
         if l.replicas(k).next().is_none() && spare(&l).is_none() {
             new += 1;
             let host = quiet_host(&l, k);
-            let add = "--cluster add-node ITS-IP:PORT";
-            lines
-                .push(format!("on {host}: start a node, then {cli} {add} {entry} --cluster-slave"));
+            lines.push(add_node(&host, cli, &format!("{entry} --cluster-slave")));
             newcomer(&mut l, new, Some(k), host);
         }
     }
@@ -93,18 +90,24 @@ pub(crate) fn add_host(layout: &Layout) -> Option<(Vec<String>, Layout)> {
         // Leave only a minority of the masters on this host, so that the others keep the majority
         // without it.
         for &master in masters.iter().skip(voters - (voters / 2 + 1)) {
-            lines.push(format!(
-                "on {THIRD_HOST}: start a node, then {cli} --cluster add-node ITS-IP:PORT {} \
-                 --cluster-slave --cluster-master-id {}",
+            let arguments = format!(
+                "{} --cluster-slave --cluster-master-id {}",
                 shell_quote(&entry.addr),
                 l.members[master].id
-            ));
+            );
+            lines.push(add_node(THIRD_HOST, cli, &arguments));
             lines.push(format!("{cli} -h ITS-IP -p PORT cluster failover"));
             let new = newcomer(&mut l, lines.len() / 2, Some(master), THIRD_HOST.into());
             promote(&mut l, new);
         }
     }
     (!lines.is_empty()).then_some((lines, l))
+}
+
+/// Returns the step that starts a node on `host` and adds it to the cluster.
+fn add_node(host: &str, cli: &str, arguments: &str) -> String {
+    let command = format!("{cli} --cluster add-node ITS-IP:PORT {arguments}");
+    on_host(host, &tr!("start a node, then {command}", "启动一个节点，然后执行 {command}"))
 }
 
 /// Picks a spare replica from the master with the most healthy replicas. Returns `None` if no
@@ -129,7 +132,7 @@ fn quiet_host(l: &Layout, master: usize) -> String {
 }
 
 fn newcomer(l: &mut Layout, number: usize, master: Option<usize>, host: String) -> usize {
-    let (id, addr) = (format!("{number:z>40}"), format!("new node {number}"));
+    let (id, addr) = (format!("{number:z>40}"), tr!("new node {number}", "新节点 {number}"));
     l.members.push(Member { id, addr, master, host, ..Member::default() });
     l.members.len() - 1
 }

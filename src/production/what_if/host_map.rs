@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::base::listed;
+use crate::base::{listed, tr};
 use crate::files::lookalike::{self, ascii, is_wide_separator};
 use crate::files::table::{Row, Shape, plain_name, whole_number};
 use crate::text::{NodeName, check_limits};
@@ -37,7 +37,11 @@ pub(super) type Line = (u64, Vec<String>);
 /// Returns advice for a header with unknown names.
 pub(super) fn known_columns() -> String {
     let names: Vec<&str> = COLUMNS.iter().map(|names| names[0]).collect();
-    format!("write the header as a table with the names {}", names.join(", "))
+    tr!(
+        "write the header as a table with the names {}",
+        "请把它写成表格的表头，可用的列名有 {}",
+        names.join(", ")
+    )
 }
 
 #[derive(Default)]
@@ -54,9 +58,11 @@ pub(super) struct HostMap {
 /// Other mistakes are reported when the map is matched with the nodes.
 pub(crate) fn check_for_gate(text: &str) -> Result<(), String> {
     match read(text).ok().and_then(|map| map.doubt) {
-        Some(ignored) => Err(format!(
+        Some(ignored) => Err(tr!(
             "{ignored}, so --gate may miss a fatal rack or zone: name a column `rack` or `zone` \
-             to check it, or `note` to skip it"
+             to check it, or `note` to skip it",
+            "{ignored}，因此 --gate 可能漏掉致命的机架或可用区：要检查某一列，请把它命名为 \
+             `rack` 或 `zone`；要跳过它，请命名为 `note`"
         )),
         None => Ok(()),
     }
@@ -72,7 +78,11 @@ pub(super) fn read(text: &str) -> Result<HostMap, String> {
     if shape.header.as_ref().is_some_and(|header| header.columns[1].is_none()) {
         let header = text.lines().nth(shape.above as usize - 1).unwrap_or_default();
         let advice = known_columns();
-        return Err(format!("line {}: no column of `{header}` is the host: {advice}", shape.above));
+        return Err(tr!(
+            "line {}: no column of `{header}` is the host: {advice}",
+            "第 {} 行：`{header}` 中没有主机列：{advice}",
+            shape.above
+        ));
     }
     let mut rows = shape.rows(text.as_bytes()).map_err(|e| e.to_string())?;
     let mut map = HostMap::default();
@@ -84,7 +94,8 @@ pub(super) fn read(text: &str) -> Result<HostMap, String> {
         let is_complete = shape.header.as_ref().is_some_and(|header| row.width() >= header.width);
         let cell = |column: usize| {
             let cell = String::from_utf8_lossy(row.get(column).unwrap_or(b""));
-            name(&cell, row.quoted || is_complete).map_err(|e| format!("line {}: {e}", row.line))
+            name(&cell, row.quoted || is_complete)
+                .map_err(|e| tr!("line {}: {e}", "第 {} 行：{e}", row.line))
         };
         let words = match &shape.header {
             Some(header) => {
@@ -104,7 +115,10 @@ pub(super) fn read(text: &str) -> Result<HostMap, String> {
     if let Some(header) = &shape.header {
         filled.retain(|&column| !header.columns.contains(&Some(column)));
         if let Some(ignored) = ignored(&filled, &shape.column_names(text.as_bytes(), &COLUMNS)) {
-            map.notes.push(format!("{ignored}; only the node, port, host, rack and zone are read"));
+            map.notes.push(tr!(
+                "{ignored}; only the node, port, host, rack and zone are read",
+                "{ignored}；只读取节点、端口、主机、机架和可用区"
+            ));
             let lacks_rack_or_zone = header.columns[2..=3].contains(&None);
             map.doubt = lacks_rack_or_zone.then_some(ignored);
         }
@@ -126,8 +140,12 @@ fn ignored(unused: &BTreeSet<usize>, names: &[String]) -> Option<String> {
     }
     match &shown[..] {
         [] => None,
-        [one] => Some(format!("column {one} of the host map is ignored")),
-        several => Some(format!("columns {} of the host map are ignored", listed(several))),
+        [one] => Some(tr!("column {one} of the host map is ignored", "主机表中的 {one} 列被忽略")),
+        several => Some(tr!(
+            "columns {} of the host map are ignored",
+            "主机表中的 {} 列被忽略",
+            listed(several)
+        )),
     }
 }
 
@@ -159,8 +177,9 @@ fn name(typed: &str, is_delimited: bool) -> Result<String, String> {
     let name = unquoted.unwrap_or(typed).trim();
     let is_at_an_end = name.starts_with(is_wide_separator) || name.ends_with(is_wide_separator);
     if is_at_an_end || !is_delimited && unquoted.is_none() && name.contains(is_wide_separator) {
-        return Err(format!(
-            "`{name}` may be one name or several: put it in quotes, or use one kind of separator"
+        return Err(tr!(
+            "`{name}` may be one name or several: put it in quotes, or use one kind of separator",
+            "`{name}` 可能是一个名字，也可能是几个：请加上引号，或只用一种分隔符"
         ));
     }
     Ok(lookalike::plain(name).into_owned())
@@ -197,9 +216,10 @@ fn words(text: &str) -> Result<HostMap, String> {
         let (content, comment) = line.trim_end().split_at(comment_start(line.trim_end()));
         let is_attached = !comment.is_empty() && !content.ends_with([' ', '\t', ',']);
         if is_attached && map.notes.is_empty() {
-            map.notes.push(format!(
+            map.notes.push(tr!(
                 "`{comment}` in line {number} of the host map is read as a comment; if a name \
-                 contains `#`, put it in quotes"
+                 contains `#`, put it in quotes",
+                "主机表第 {number} 行的 `{comment}` 被当作注释；如果名字中含有 `#`，请加上引号"
             ));
         }
         let words = split(content).map_err(|e| format!("{number}: {e}"))?;
@@ -255,7 +275,7 @@ fn split(line: &str) -> Result<Vec<String>, String> {
         }
     }
     if is_in_quotes {
-        return Err("a quote is never closed".into());
+        return Err(tr!("a quote is never closed", "引号没有闭合"));
     }
     words.push(name(&word, has_quotes)?);
     words.retain(|word| !word.is_empty());

@@ -4,10 +4,12 @@
 use super::compare::most_credible;
 use super::places::{Key, places_of, reject_twins};
 pub use super::places::{Place, places};
-use super::read::{guess, is_failing, read};
+use super::read::{is_failing, read};
+use crate::base::tr;
 use crate::files::{lookalike, shell_quote};
 use crate::redis::rules::Version;
-use crate::text::{NodeFlags, NodeLine, NodesText, paste};
+use crate::report::with_help;
+use crate::text::{NodeFlags, NodeLine, NodesText, check_limits, paste};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Member {
@@ -79,7 +81,11 @@ impl Layout {
         text: &str,
     ) -> Result<(Layout, Vec<NodesText>, usize), Vec<String>> {
         let explain = |errors| lookalike::explain(errors, name, text);
-        let (views, note) = paste::views(name, text).map_err(explain)?;
+        let (views, note) = match paste::views(name, text) {
+            Ok(read) => read,
+            Err(_) if is_unknown_text(text) => return Err(explain(vec![not_a_table(name)])),
+            Err(errors) => return Err(explain(errors)),
+        };
         let believed = most_credible(&views);
         let mut table = views.get(believed).cloned().unwrap_or_default();
         // Each node lists only its own open slots, so collect them from all tables.
@@ -127,11 +133,6 @@ impl Layout {
             .filter(|&k| self.members[k].master.is_none() && !self.members[k].slots.is_empty())
     }
 
-    /// Returns notes about unusual data and assumptions.
-    pub(crate) fn remarks(&self) -> Vec<String> {
-        guess(&self.members).into_iter().chain(self.notes.iter().cloned()).collect()
-    }
-
     /// Returns the nodes whose host is unknown.
     pub(crate) fn unplaced(&self) -> impl Iterator<Item = usize> + '_ {
         (0..self.members.len()).filter(|&k| !self.members[k].maybe.is_empty())
@@ -140,6 +141,29 @@ impl Layout {
     pub fn replicas(&self, master: usize) -> impl Iterator<Item = usize> + '_ {
         (0..self.members.len()).filter(move |&k| self.members[k].master == Some(master))
     }
+}
+
+/// Returns whether the text is of no known kind, and has nothing that looks like a node id.
+fn is_unknown_text(text: &str) -> bool {
+    let is_id = |word: &str| word.bytes().take_while(u8::is_ascii_hexdigit).count() >= 8;
+    check_limits(text.as_bytes()).is_ok()
+        && !text.split_whitespace().any(is_id)
+        && paste::kind(&paste::clean(text).text).is_none()
+}
+
+fn not_a_table(name: &str) -> String {
+    with_help(
+        tr!(
+            "{name}: this is not the output of CLUSTER NODES",
+            "{name}: 这不是 CLUSTER NODES 的输出"
+        ),
+        tr!(
+            "pass the output of `redis-cli cluster nodes`, or a sentinel's replies to SENTINEL \
+             MASTERS, REPLICAS and SENTINELS",
+            "请提供 `redis-cli cluster nodes` 的输出，或哨兵对 SENTINEL MASTERS、REPLICAS 和 \
+             SENTINELS 的回复"
+        ),
+    )
 }
 
 #[cfg(test)]
@@ -221,10 +245,10 @@ pub(super) mod tests {
         assert!(Layout::read("n", all.as_bytes()).is_ok());
         for (text, says) in [
             ("".to_string(), "no node"),
-            ("hello".into(), "line 1"),
+            ("hello".into(), "not the output of CLUSTER NODES"),
             (
                 line('a', "master - 0 0 1 connected 0-16382"),
-                "1 slots have no owner, the first is 16383",
+                "no node owns 1 slot, starting with slot 16383",
             ),
             (all.clone() + &all, "twice"),
             (all.clone() + &line('b', "master - 0 0 2 connected 5"), "slot 5 has two owners"),

@@ -7,6 +7,8 @@ use serde::Serialize;
 
 use super::layout::{Layout, Member};
 use super::shards::{Aftermath, Shards, Toll};
+use crate::base::tr;
+use crate::report::{counted, grouped};
 
 /// The type of a [`Unit`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -157,7 +159,119 @@ pub(crate) fn verdict(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>) 
     }
 }
 
-/// Explains in a sentence what happens to the cluster when these nodes are lost.
+/// Why a failure has its class, for the report.
+#[derive(Default)]
+pub(crate) struct Reason {
+    /// Names no node, so that similar failures share it. Empty if the class says it all.
+    pub general: String,
+    pub specific: String,
+}
+
+impl Reason {
+    pub fn same(text: String) -> Reason {
+        Reason { general: text.clone(), specific: text }
+    }
+}
+
+/// Why no replica takes over for a master, although there are enough votes.
+enum Orphan {
+    NoReplica,
+    /// `cluster-replica-no-failover`.
+    Forbidden,
+    AllCopiesFail,
+}
+
+/// Returns the first failed master that no replica can replace, why, and the number of other such
+/// masters.
+fn orphan(
+    layout: &Layout,
+    shards: &Shards,
+    lost: &BTreeSet<usize>,
+) -> Option<(usize, Orphan, usize)> {
+    let gone = |k: usize| lost.contains(&k);
+    let mut orphaned = lost.iter().filter(|&&m| shards.votes(m) && shards.heir(m, gone).is_none());
+    let master = *orphaned.next()?;
+    let why = match shards.replicas(master) {
+        [] => Orphan::NoReplica,
+        all if all.iter().any(|&r| !gone(r) && !layout.members[r].failing) => Orphan::Forbidden,
+        _ => Orphan::AllCopiesFail,
+    };
+    Some((master, why, orphaned.count()))
+}
+
+/// Explains in the reader's language what happens to the cluster when these nodes fail.
+pub(super) fn reason(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>) -> Reason {
+    let Toll { class, masters, slots, stranded, votes, needed, bare } = shards.toll(lost);
+    let specific = |specific| Reason { specific, ..Reason::default() };
+    let all = shards.size();
+    match class {
+        Class::Survivable if bare == 0 => {
+            return specific(tr!("every master keeps a replica", "每个主节点都仍有从节点"));
+        }
+        Class::Survivable => {
+            let bare = counted(bare, "master", "个主节点");
+            return specific(tr!("leaves {bare} without a replica", "{bare}没有从节点"));
+        }
+        Class::Degraded => {
+            return specific(tr!(
+                "{} for {}; {votes} masters can vote, {needed} needed",
+                "{}，涉及 {}；{votes} 个主节点能投票，需要 {needed} 票",
+                counted(masters, "failover", "次故障转移"),
+                counted(slots, "slot", "个槽")
+            ));
+        }
+        Class::Fatal if votes < needed => {
+            return Reason::same(tr!(
+                "no majority: leaves {votes} of {}, and an election needs {needed}",
+                "达不到多数：{}只剩 {votes} 个，而选举需要 {needed} 票",
+                counted(all, "master", "个主节点")
+            ));
+        }
+        Class::Fatal => {}
+    }
+    let Some((master, why, others)) = orphan(layout, shards, lost) else {
+        return Reason::default();
+    };
+    let name = &layout.members[master].addr;
+    let mut reason = match why {
+        Orphan::NoReplica => Reason {
+            general: tr!("a master fails that has no replica", "故障的主节点没有从节点"),
+            specific: tr!("{name} has no replica", "{name} 没有从节点"),
+        },
+        Orphan::Forbidden => Reason {
+            general: tr!(
+                "cluster-replica-no-failover forbids the failover",
+                "cluster-replica-no-failover 禁止了故障转移"
+            ),
+            specific: tr!(
+                "cluster-replica-no-failover forbids replacing {name}",
+                "cluster-replica-no-failover 禁止从节点接替 {name}"
+            ),
+        },
+        Orphan::AllCopiesFail => Reason {
+            general: tr!(
+                "leaves a shard with neither master nor replica",
+                "某个分片的主从节点全部故障"
+            ),
+            specific: tr!(
+                "leaves neither {name} nor any of its replicas",
+                "{name} 和它的从节点全部故障"
+            ),
+        },
+    };
+    reason.specific += &match others {
+        0 => tr!(" ({})", "（{}）", counted(stranded, "slot", "个槽")),
+        _ => tr!(
+            " ({1} slots in {0} shards)",
+            "（共 {0} 个分片、{1} 个槽）",
+            others + 1,
+            grouped(stranded)
+        ),
+    };
+    reason
+}
+
+/// Returns [`Verdict::why`], which programs read in JSON.
 fn why(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>, toll: &Toll) -> String {
     let Toll { masters, votes, needed, .. } = *toll;
     match (toll.class, toll.bare) {
@@ -175,20 +289,18 @@ fn why(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>, toll: &Toll) ->
         }
         (Class::Fatal, _) => {}
     }
-    let gone = |k: usize| lost.contains(&k);
-    let mut orphaned = lost.iter().filter(|&&m| shards.votes(m) && shards.heir(m, gone).is_none());
-    let Some(&first) = orphaned.next() else { return String::new() };
+    let Some((first, why, others)) = orphan(layout, shards, lost) else { return String::new() };
     let name = |k: usize| layout.members[k].addr.as_str();
-    let (master, replicas) = (name(first), shards.replicas(first));
-    let names = replicas.iter().map(|&r| name(r)).collect::<Vec<_>>().join(", ");
-    let why = match replicas {
-        [] => format!("no replica: {master} has none"),
-        _ if replicas.iter().any(|&r| !gone(r) && !layout.members[r].failing) => {
+    let master = name(first);
+    let names = shards.replicas(first).iter().map(|&r| name(r)).collect::<Vec<_>>().join(", ");
+    let why = match why {
+        Orphan::NoReplica => format!("no replica: {master} has none"),
+        Orphan::Forbidden => {
             format!("no replica may take over for {master}: cluster-replica-no-failover")
         }
-        _ => format!("master and every replica lost: {master} and {names}"),
+        Orphan::AllCopiesFail => format!("master and every replica lost: {master} and {names}"),
     };
-    match orphaned.count() {
+    match others {
         0 => why,
         1 => format!("{why}, and 1 more shard"),
         more => format!("{why}, and {more} more shards"),

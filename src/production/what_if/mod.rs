@@ -18,7 +18,7 @@ pub mod loss;
 pub mod moves;
 pub(crate) mod now;
 mod places;
-mod read;
+pub(crate) mod read;
 pub mod rearrange;
 mod records;
 pub mod sentinels;

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use super::host_map::{self, known_columns};
+use crate::base::tr;
 use crate::files::lookalike;
 use crate::text::paste::without_colours;
 
@@ -26,7 +27,7 @@ pub(super) struct Key {
 }
 
 /// The expected format of a line, for error messages.
-const WANTED: &str = "write NODE HOST [RACK [ZONE]]";
+const WANTED: &str = "`NODE HOST [RACK [ZONE]]`";
 
 /// Parses a host map with lines of the form `NODE HOST [RACK [ZONE]]`. NODE is `ip:port`, a bare
 /// `ip` for all nodes at that address, or a node id prefix. `#` starts a comment. The map may also
@@ -74,13 +75,20 @@ fn match_lines(name: &str, text: &str, keys: &[Key]) -> Result<Matched, Vec<Stri
         let word = |k: usize| words.get(k).filter(|w| !w.is_empty());
         let (Some(node), Some(host)) = (word(0), word(1)) else {
             let said = words.iter().find(|w| !w.is_empty()).map_or("", String::as_str);
-            let lacks = if word(0).is_some() { "host" } else { "node" };
-            wrong.push(format!("{at}: `{said}` has no {lacks}: {WANTED}"));
+            let lacks =
+                if word(0).is_some() { tr!("host", "主机") } else { tr!("node", "节点") };
+            wrong.push(tr!(
+                "{at}: `{said}` has no {lacks}: write {WANTED}",
+                "{at}: `{said}` 缺少{lacks}：请写成 {WANTED}"
+            ));
             continue;
         };
         if words.len() > 4 {
-            let help = "if names contain spaces, separate the cells with semicolons or tabs";
-            wrong.push(format!("{at}: too many words: {WANTED}; {help}"));
+            wrong.push(tr!(
+                "{at}: too many words: write {WANTED}. If names contain spaces, separate the cells \
+                 with semicolons or tabs",
+                "{at}: 这一行的词太多：请写成 {WANTED}。名字中有空格时，请用分号或制表符分隔"
+            ));
             continue;
         }
         // If a name is spelled in several ways, use the first spelling everywhere.
@@ -96,20 +104,22 @@ fn match_lines(name: &str, text: &str, keys: &[Key]) -> Result<Matched, Vec<Stri
             Some(line) == first_line && !node.contains(|c: char| c.is_ascii_digit());
         if hits.is_empty() && may_be_header {
             let columns = words.join("`, `");
-            wrong.push(format!(
+            wrong.push(tr!(
                 "{at}: there is no node `{node}`. If `{columns}` are columns, {}",
+                "{at}: 没有节点 `{node}`。如果 `{columns}` 是列名，{}",
                 known_columns()
             ));
         } else if hits.is_empty() {
-            wrong.push(format!("{at}: there is no node `{node}`"));
+            wrong.push(tr!("{at}: there is no node `{node}`", "{at}: 没有节点 `{node}`"));
         }
         for (k, exact) in hits {
             match &found[k] {
                 Some((true, ..)) if !exact => {}
                 Some((was_exact, first, other)) if *was_exact == exact && *other != place => {
                     let (addr, other) = (&keys[k].addr, &other.host);
-                    wrong.push(format!(
-                        "{at}: {addr} is on `{host}` here, and on `{other}` in line {first}"
+                    wrong.push(tr!(
+                        "{at}: {addr} is on `{host}` here, and on `{other}` in line {first}",
+                        "{at}: 这一行说 {addr} 在 `{host}` 上，第 {first} 行却说在 `{other}` 上"
                     ));
                 }
                 _ => found[k] = Some((exact, line, place.clone())),
@@ -117,7 +127,9 @@ fn match_lines(name: &str, text: &str, keys: &[Key]) -> Result<Matched, Vec<Stri
         }
     }
     let missing = (0..keys.len()).filter(|&k| found[k].is_none());
-    wrong.extend(missing.map(|k| format!("{name}: {} has no line", keys[k].addr)));
+    wrong.extend(
+        missing.map(|k| tr!("{name}: {} has no line", "{name}: 缺少 {} 的那一行", keys[k].addr)),
+    );
     if !wrong.is_empty() {
         return Err(wrong);
     }
@@ -134,9 +146,11 @@ fn reject_variants(file: &str, places: &[Place]) -> Result<(), Vec<String>> {
     let hosts = lookalike::variants(places.iter().map(|p| p.host.as_str()));
     let racks = lookalike::variants(places.iter().filter_map(|p| p.rack.as_deref()));
     let zones = lookalike::variants(places.iter().filter_map(|p| p.zone.as_deref()));
-    let help = "write both the same way, or make them clearly different";
     match hosts.or(racks).or(zones) {
-        Some(found) => Err(vec![format!("{file}: {found}: {help}")]),
+        Some(found) => Err(vec![tr!(
+            "{file}: {found}: write both the same way, or make them clearly different",
+            "{file}: {found}：请统一写法，或改成明显不同的名字"
+        )]),
         None => Ok(()),
     }
 }

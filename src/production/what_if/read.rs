@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::layout::{Layout, Member};
 use super::places::is_loopback;
-use crate::base::listed;
+use crate::base::{listed, tr};
 use crate::redis::rules::Version;
+use crate::report::{counted, with_help};
 use crate::slot::SLOTS;
 use crate::text::{NodeFlags, NodeLine, NodeName, NodesText, OpenSlot};
 
@@ -70,11 +71,16 @@ fn leftover(n: &NodeLine) -> String {
     let id = &n.name.as_str()[..8];
     if n.flags.has(NodeFlags::HANDSHAKE) {
         let addr = format!("{}:{}", n.ip, n.port);
-        return format!("{addr} is in handshake and no member yet; it is left out");
+        return tr!(
+            "{addr} is in handshake and no member yet; it is left out",
+            "{addr} 还在握手，尚未加入集群，已忽略"
+        );
     }
-    format!(
+    tr!(
         "node {id}... has no slots, and no address or one that another node has now: it was \
          replaced or reset. CLUSTER FORGET {} on every node removes it",
+        "节点 {id}... 没有槽，也没有地址，或地址已被别的节点占用：它已被替换或重置。\
+         在每个节点上执行 CLUSTER FORGET {} 即可移除它",
         n.name
     )
 }
@@ -84,9 +90,9 @@ pub(super) fn address(n: &NodeLine) -> String {
     if is_lost(n) {
         let id = &n.name.as_str()[..8];
         let was = if n.ip.is_empty() {
-            "no address".into()
+            tr!("no address", "无地址")
         } else {
-            format!("was {}:{}", n.ip, n.client_port().0)
+            tr!("was {}:{}", "原为 {}:{}", n.ip, n.client_port().0)
         };
         return format!("{id}... ({was})");
     }
@@ -121,25 +127,34 @@ fn mistakes(file: &str, nodes: &[&NodeLine]) -> Vec<String> {
     for (i, n) in nodes.iter().enumerate() {
         if let Some(first) = index.insert(n.name, i) {
             let (name, first, second) = (n.name, first + 1, i + 1);
-            wrong.push(format!("{file}: node {name} is there twice, as node {first} and {second}"));
+            wrong.push(tr!(
+                "{file}: node {name} is there twice, as node {first} and {second}",
+                "{file}: 节点 {name} 出现了两次，分别是第 {first} 个和第 {second} 个"
+            ));
         } else if let Some(other) = addrs.insert(address(n), n.name) {
-            wrong.push(format!(
+            wrong.push(tr!(
                 "{file}: {} is the address of {other} and of {}",
+                "{file}: {} 同时是 {other} 和 {} 的地址",
                 address(n),
                 n.name
             ));
         }
     }
     if nodes.is_empty() {
-        wrong.push(format!(
-            "{file}: no node; expected the output of CLUSTER NODES, or a nodes.conf"
+        wrong.push(tr!(
+            "{file}: no node; expected the output of CLUSTER NODES, or a nodes.conf",
+            "{file}: 没有节点；这里应是 CLUSTER NODES 的输出或 nodes.conf"
         ));
     }
     let mut owner: Vec<Option<usize>> = vec![None; SLOTS.into()];
     for (i, n) in nodes.iter().enumerate() {
         let mut slots = n.slots.iter().flat_map(|&(a, b)| a..=b);
         if let Some(slot) = slots.find(|&s| owner[usize::from(s)].replace(i).is_some()) {
-            wrong.push(format!("{file}: slot {slot} has two owners, one is {}", n.name));
+            wrong.push(tr!(
+                "{file}: slot {slot} has two owners, one is {}",
+                "{file}: 槽 {slot} 属于两个节点，其中一个是 {}",
+                n.name
+            ));
         }
     }
     let bare = owner.iter().filter(|o| o.is_none()).count();
@@ -151,13 +166,21 @@ fn mistakes(file: &str, nodes: &[&NodeLine]) -> Vec<String> {
     let is_whole = !wrong.is_empty() || bare == 0 && orphans.is_empty();
     if !is_whole && bare > 0 {
         let first = owner.iter().position(Option::is_none).unwrap_or(0);
-        wrong.push(format!("{file}: {bare} slots have no owner, the first is {first}"));
+        wrong.push(tr!(
+            "{file}: no node owns {}, starting with slot {first}",
+            "{file}: 有 {}不属于任何节点，第一个是槽 {first}",
+            counted(bare, "slot", "个槽")
+        ));
     }
-    let orphan =
-        |addr: &String| format!("{file}: {addr} is a replica of a node that is not in the text");
+    let orphan = |addr: &String| {
+        tr!(
+            "{file}: {addr} is a replica of a node that is not in the text",
+            "{file}: {addr} 是从节点，但它的主节点不在文本中"
+        )
+    };
     wrong.extend(orphans.iter().map(orphan));
-    if !is_whole {
-        wrong.extend(nodes.iter().find(|n| !is_failing(n)).map(|n| incomplete(n, nodes)));
+    if !is_whole && let Some(node) = nodes.iter().find(|n| !is_failing(n)) {
+        wrong[0] = with_help(&wrong[0], incomplete(node, nodes));
     }
     wrong
 }
@@ -168,23 +191,30 @@ fn incomplete(node: &NodeLine, nodes: &[&NodeLine]) -> String {
     let ask = member(node, None).ask();
     let warning = crate::explain::restart::Files::Unknown.warning();
     let next = if nodes.iter().any(|n| n.flags.has(NodeFlags::MYSELF)) {
-        format!(
+        tr!(
             "Either the text is cut off, or a master was removed. Next: `{ask} cluster info`. \
              With cluster_known_nodes above {}, paste the complete text. Otherwise, copy the \
              data of its replicas before anything else.\n{warning}.\nThen start the node that had \
              the slots, and add it again with `cluster meet`.",
+            "可能是文本被截断了，也可能是某个主节点已被移除。请先执行 `{ask} cluster info`。\
+             如果 cluster_known_nodes 大于 {}，请粘贴完整的文本；否则，先备份它的从节点上的数据。\
+             \n{warning}。\n然后启动原先持有这些槽的节点，并用 `cluster meet` 把它加回集群。",
             nodes.len()
         )
     } else {
-        format!(
+        tr!(
             "Their master is probably down, because `--cluster check` leaves out nodes that it \
              cannot reach.\n{warning}.\nNext: pass the output of `{ask} cluster nodes` to what-if, \
-             which shows the replica to promote."
+             which shows the replica to promote.",
+            "这些槽的主节点很可能已宕机，因为 `--cluster check` 不列出连不上的节点。\n\
+             {warning}。\n下一步：把 `{ask} cluster nodes` 的输出交给 what-if，\
+             它会指出该提升哪个从节点。"
         )
     };
-    format!(
+    tr!(
         "{next}\nDo not run `redis-cli --cluster fix`: if the master returns later, it deletes \
-         its keys."
+         its keys.",
+        "{next}\n不要执行 `redis-cli --cluster fix`：主节点之后一旦回来，就会删除自己的键。"
     )
 }
 
@@ -195,8 +225,12 @@ fn open_slots(nodes: &[&NodeLine], members: &[Member], all_up: bool) -> Option<S
         at.map_or_else(|| format!("{}...", &id.as_str()[..8]), |k| members[k].addr.clone())
     };
     let one = |me: &str, open: &OpenSlot| match open {
-        OpenSlot::Migrating(slot, to) => format!("{slot} (from {me} to {})", name(*to)),
-        OpenSlot::Importing(slot, from) => format!("{slot} (from {} to {me})", name(*from)),
+        OpenSlot::Migrating(slot, to) => {
+            tr!("{slot} (from {me} to {})", "{slot}（从 {me} 到 {}）", name(*to))
+        }
+        OpenSlot::Importing(slot, from) => {
+            tr!("{slot} (from {} to {me})", "{slot}（从 {} 到 {me}）", name(*from))
+        }
     };
     let all =
         nodes.iter().zip(members).flat_map(|(n, m)| n.open.iter().map(|open| one(&m.addr, open)));
@@ -209,20 +243,29 @@ fn open_slots(nodes: &[&NodeLine], members: &[Member], all_up: bool) -> Option<S
     let on_replica =
         nodes.iter().zip(members).find(|(n, m)| !n.open.is_empty() && m.master.is_some());
     let cure = match on_replica.and_then(|(n, m)| Some((n.open.first()?, &members[m.master?]))) {
-        _ if !all_up => format!("close {them} when all masters can be reached again"),
+        _ if !all_up => tr!(
+            "close {them} when all masters can be reached again",
+            "请等所有主节点都能连上后再结束迁移"
+        ),
         Some((OpenSlot::Migrating(slot, _) | OpenSlot::Importing(slot, _), master)) => {
-            let more = if all.len() > 1 { ", and the same for the others" } else { "" };
-            format!(
+            let others = tr!(", and the same for the others", "，其余的槽同理");
+            let more = if all.len() > 1 { others.as_str() } else { "" };
+            tr!(
                 "`{} cluster setslot {slot} stable` on the master closes it{more}",
+                "在主节点上执行 `{} cluster setslot {slot} stable` 可以结束迁移{more}",
                 master.ask()
             )
         }
-        None => format!("redis-cli --cluster fix closes {them}"),
+        None => {
+            tr!("redis-cli --cluster fix closes {them}", "`redis-cli --cluster fix` 可以结束迁移")
+        }
     };
     (!all.is_empty()).then(|| {
-        format!(
+        tr!(
             "{} {slot} {verb} open: {shown}{more}: a resharding runs, or was broken off; a \
              failover loses track of {them}, and {cure}",
+            "{} 个槽处于迁移状态：{shown}{more}。重新分片正在进行，或曾被中断。\
+             故障转移会丢掉迁移状态；{cure}",
             all.len()
         )
     })
@@ -240,11 +283,16 @@ fn misnamed(members: &mut [Member], asked: &str) -> Option<String> {
     let first = here.first()?;
     let port = first.addr.rsplit_once(':').map_or("", |(_, port)| port);
     let names = listed(&here.iter().map(|m| &m.addr).collect::<Vec<_>>());
-    let cure =
-        other.map(|ask| format!(": `{ask} cluster meet {asked} {port}` tells them the right one"));
-    Some(format!(
+    let cure = other.map(|ask| {
+        tr!(
+            ": `{ask} cluster meet {asked} {port}` tells them the right one",
+            "：执行 `{ask} cluster meet {asked} {port}` 可以告知正确的地址"
+        )
+    });
+    Some(tr!(
         "{names} runs on {asked}, but is known by an address at which other hosts cannot reach \
          it{}",
+        "{names} 运行在 {asked} 上，但集群记录的地址是其他主机连不上的{}",
         cure.unwrap_or_default()
     ))
 }
@@ -263,23 +311,57 @@ fn place_those_that_were_asked(members: &mut [Member]) {
     members.iter_mut().filter(|m| is_loopback(&m.host)).for_each(|m| m.maybe = maybe.clone());
 }
 
-/// Returns a note about the nodes whose host had to be guessed.
-pub(super) fn guess(members: &[Member]) -> Option<String> {
-    let (here, others): (Vec<&Member>, Vec<&Member>) =
-        members.iter().partition(|m| is_loopback(&m.host));
-    let (first, _) = (here.first()?, others.first()?);
-    let names = listed(&here.iter().map(|m| &m.addr).collect::<Vec<_>>());
-    Some(match &first.maybe[..] {
-        [] => format!(
-            "{names} is where the cluster was asked: it is taken to run on a host of its own, \
-             since its port is taken on all others; --hosts FILE says otherwise"
-        ),
-        maybe => format!(
-            "{names} is where the cluster was asked: its host is unknown, and may be {}. The \
-             worst case is taken until --hosts FILE names it",
-            maybe.join(" or ")
-        ),
-    })
+/// The nodes with a loopback address, whose host had to be guessed.
+pub(crate) struct Guess<'a> {
+    names: String,
+    /// The hosts that they may run on. If there is none, they have a host of their own.
+    hosts: &'a [String],
+}
+
+impl<'a> Guess<'a> {
+    pub fn of(members: &'a [Member]) -> Option<Guess<'a>> {
+        let (here, others): (Vec<&Member>, Vec<&Member>) =
+            members.iter().partition(|m| is_loopback(&m.host));
+        if others.is_empty() {
+            return None;
+        }
+        let names = listed(&here.iter().map(|m| &m.addr).collect::<Vec<_>>());
+        Some(Guess { names, hosts: &here.first()?.maybe })
+    }
+
+    /// Returns the note for the report.
+    pub fn note(&self) -> String {
+        let names = &self.names;
+        if self.hosts.is_empty() {
+            return tr!(
+                "The host of {names} is unknown. A separate host is assumed, because the port is \
+                 taken on all others. Name the host in a --hosts file.",
+                "不知道 {names} 在哪台主机上。其他主机上的这个端口都已被占用，因此假定它独占一台。\
+                 请在 --hosts 文件中写明。"
+            );
+        }
+        tr!(
+            "The host of {names} is unknown, so the worst case is assumed. Name the host in a \
+             --hosts file.",
+            "不知道 {names} 在哪台主机上，因此按最坏情况计算。请在 --hosts 文件中写明。"
+        )
+    }
+
+    /// Returns the entry of `notes` in JSON.
+    pub fn json_note(&self) -> String {
+        let names = &self.names;
+        match self.hosts {
+            [] => format!(
+                "{names} is where the cluster was asked: it is taken to run on a host of its own, \
+                 since its port is taken on all others; --hosts FILE says otherwise"
+            ),
+            maybe => format!(
+                "{names} is where the cluster was asked: its host is unknown, and may be {}. The \
+                 worst case is taken until --hosts FILE names it",
+                maybe.join(" or ")
+            ),
+        }
+    }
 }
 
 fn newborn(members: &[Member]) -> Option<String> {
@@ -289,9 +371,11 @@ fn newborn(members: &[Member]) -> Option<String> {
     let is_bare = |i: usize| !members[i].slots.is_empty() && !followed.contains(&i);
     let bare = (0..members.len()).any(is_bare);
     (idle > 0 && bare).then(|| {
-        format!(
+        tr!(
             "{idle} masters without slots, and masters without a replica: in a new cluster a node \
-             may not have heard yet who replicates whom; ask again in some seconds"
+             may not have heard yet who replicates whom; ask again in some seconds",
+            "有 {idle} 个主节点没有槽，同时有主节点没有从节点：在新建的集群中，\
+             节点可能还不知道谁复制谁，请过几秒再问一次"
         )
     })
 }

@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 use super::moves::{Each, Puzzle, greedy};
 use super::sentinels::{ASKED, Part, Process, Watch};
 use super::{Class, layout::Place};
+use crate::base::{Lang, localized, tr};
 use crate::files::shell_quote;
 
 /// Placeholder name for a new host in the suggested changes.
@@ -20,6 +21,20 @@ pub(super) const THIRD_HOST: &str = "a third host";
 /// The default priority of a replica.
 const USUAL_PRIORITY: u32 = 100;
 const FIRST_PRIORITY: u32 = 1;
+
+/// Returns a host's name. The placeholders for new hosts are translated.
+pub(crate) fn host_name(host: &str) -> String {
+    match host {
+        NEW_HOST => tr!("{NEW_HOST}", "另一台主机"),
+        THIRD_HOST => tr!("{THIRD_HOST}", "第三台主机"),
+        _ => host.into(),
+    }
+}
+
+/// Returns a step that says where it is done.
+pub(super) fn on_host(host: &str, step: &str) -> String {
+    localized("on {0}: {1}", "在 {0} 上：{1}").with(Lang::current(), &[&host_name(host), &step])
+}
 
 /// A change to a deployment. Processes are identified by their index before the change.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -204,8 +219,11 @@ impl Change {
             }
             Change::Go(i, at) => {
                 let p = &mut w.processes[*i];
-                let what = if p.part == Part::Sentinel { "sentinel" } else { "replica" };
-                p.addr = format!("new {what} on {}", at.host);
+                let host = host_name(&at.host);
+                p.addr = match p.part {
+                    Part::Sentinel => tr!("new sentinel on {host}", "新哨兵（{host}）"),
+                    _ => tr!("new replica on {host}", "新从节点（{host}）"),
+                };
                 (p.host, p.rack, p.zone) = (at.host.clone(), at.rack.clone(), at.zone.clone());
                 (p.maybe, p.stale) = (Vec::new(), false);
             }
@@ -228,8 +246,10 @@ impl Change {
             Some((ip, port)) => {
                 format!("redis-cli -h {} -p {} {words}", shell_quote(ip), shell_quote(port))
             }
-            None if p.addr == ASKED => format!("on the sentinel that was asked: {words}"),
-            None => format!("on the {}: {words}", p.addr),
+            None if p.addr == ASKED => {
+                tr!("on the sentinel that was asked: {words}", "在被询问的哨兵上执行 `{words}`")
+            }
+            None => tr!("on the {}: {words}", "在{}上执行 `{words}`", p.addr),
         };
         // Builds the command lines that send `words` to every running sentinel except `but`.
         let tell = |but: Option<usize>, words: &str| -> Vec<String> {
@@ -240,28 +260,34 @@ impl Change {
         };
         let master = w.processes.iter().find(|p| p.part == Part::Master);
         let (ip, port) = master.and_then(|p| p.addr.rsplit_once(':')).unwrap_or(("MASTER", "6379"));
-        let start = |part: Part, host: &str| match part {
-            Part::Sentinel => {
-                format!(
-                    "on {host}: start a sentinel with `sentinel monitor {name} {ip} {port} {}`",
+        let start = |part: Part, host: &str| {
+            let step = match part {
+                Part::Sentinel => tr!(
+                    "start a sentinel with `sentinel monitor {name} {ip} {port} {}`",
+                    "启动一个哨兵，配置为 `sentinel monitor {name} {ip} {port} {}`",
                     w.quorum
-                )
-            }
-            _ => format!("on {host}: start a redis-server with `replicaof {ip} {port}`"),
+                ),
+                _ => tr!(
+                    "start a redis-server with `replicaof {ip} {port}`",
+                    "启动一个 redis-server，配置为 `replicaof {ip} {port}`"
+                ),
+            };
+            on_host(host, &step)
         };
         match self {
             Change::Forget => tell(None, &format!("sentinel reset {name}")),
             Change::Admit => {
                 let admit = |p: &Process| {
-                    format!(
+                    tr!(
                         "on {}: let the other sentinels in: `bind`, `protected-mode`, firewalls",
+                        "在 {} 上：允许其他哨兵连入，检查 `bind`、`protected-mode` 和防火墙",
                         p.addr
                     )
                 };
                 w.processes.iter().filter(|p| p.greets).map(admit).collect()
             }
             Change::Start(i) if w.processes[*i].part == Part::Master => w.repair().notes(),
-            Change::Start(i) => vec![format!("start {} again", w.processes[*i].addr)],
+            Change::Start(i) => vec![tr!("start {} again", "重新启动 {}", w.processes[*i].addr)],
             Change::Quorum(n) => tell(None, &format!("sentinel set {name} quorum {n}")),
             Change::Allow(i) => {
                 vec![ask(
@@ -274,7 +300,10 @@ impl Change {
                     &w.processes[*i],
                     &format!("config set replica-priority {FIRST_PRIORITY}"),
                 )];
-                out.push("wait 10 s: sentinels learn the priority with their next INFO".into());
+                out.push(tr!(
+                    "wait 10 s: sentinels learn the priority with their next INFO",
+                    "等待 10 秒：哨兵要到下一次 INFO 才知道新的优先级"
+                ));
                 out.extend(tell(None, &format!("sentinel failover {name}")).into_iter().take(1));
                 out
             }

@@ -8,6 +8,7 @@
 //! - `--json`: `"name":"cache"`
 //! - the same, `-2`: `"name","cache"`
 
+use crate::base::tr;
 use crate::files::lookalike::plain;
 use crate::resp::split_words;
 use crate::text::paste::Pasted;
@@ -79,7 +80,7 @@ pub(super) fn records(text: &Pasted<'_>) -> Result<Vec<Record>, String> {
 }
 
 fn cut_off(line: usize, key: &str) -> String {
-    format!("{line}: `{key}` has no value: the text is cut off")
+    tr!("{line}: `{key}` has no value: the text is cut off", "{line}: `{key}` 没有值：文本被截断了")
 }
 
 /// Parses the keys and values in a line. `at_key` is true if a key comes next. Sets `is_spaced` if
@@ -91,7 +92,11 @@ fn said(line: &str, at_key: bool, is_spaced: &mut bool) -> Result<Vec<Said>, Str
         return Ok(vec![Said::Nothing]);
     }
     if rest.starts_with("(error) ") || rest.starts_with("ERR ") {
-        return Err(format!("the sentinel refused: {}", rest.trim_start_matches("(error) ")));
+        return Err(tr!(
+            "the sentinel refused: {}",
+            "哨兵拒绝了请求：{}",
+            rest.trim_start_matches("(error) ")
+        ));
     }
     if rest.starts_with("(empty") || rest == "(nil)" {
         return Ok(Vec::new());
@@ -151,12 +156,18 @@ impl Records {
             self.0.push((line, BTreeMap::new()));
         }
         let Some((_, record)) = self.0.last_mut() else {
-            let help =
-                "expected what redis-cli prints for SENTINEL MASTERS, REPLICAS and SENTINELS";
-            return Err(format!("{line}: `{key}` begins no record: {help}"));
+            return Err(tr!(
+                "{line}: `{key}` begins no record: expected what redis-cli prints for SENTINEL \
+                 MASTERS, REPLICAS and SENTINELS",
+                "{line}: 记录不能以 `{key}` 开头：这里应是 redis-cli 执行 SENTINEL MASTERS、\
+                 REPLICAS 和 SENTINELS 的输出"
+            ));
         };
         match record.insert(key.clone(), value) {
-            Some(_) => Err(format!("{line}: `{key}` is there twice in one record")),
+            Some(_) => Err(tr!(
+                "{line}: `{key}` is there twice in one record",
+                "{line}: `{key}` 在一条记录中出现了两次"
+            )),
             None => Ok(()),
         }
     }
@@ -168,7 +179,9 @@ impl Records {
             let from = text.len() - text[values.byte_offset()..].trim_start().len();
             let line = 1 + text[..from].matches('\n').count();
             let Some(value) = values.next() else { return Ok(()) };
-            self.value(line, &value.map_err(|e| format!("{}: not JSON: {e}", e.line()))?)?;
+            let value =
+                value.map_err(|e| tr!("{}: not JSON: {e}", "{}: 不是有效的 JSON", e.line()))?;
+            self.value(line, &value)?;
         }
     }
 
@@ -192,7 +205,10 @@ impl Records {
                 })
             }
             Value::Array(items) => items.iter().try_for_each(|item| self.value(line, item)),
-            other => Err(format!("{line}: `{other}` is no reply of a sentinel")),
+            other => Err(tr!(
+                "{line}: `{other}` is not a sentinel's reply",
+                "{line}: `{other}` 不是哨兵的回复"
+            )),
         }
     }
 }

@@ -8,15 +8,17 @@
 use std::{collections::BTreeSet, net::Ipv4Addr, sync::Arc};
 
 use super::answers::{ANSWERS, read};
-use super::loss::{Class, Kind as UnitKind, Placed, Unit, units_of};
+use super::loss::{Class, Kind as UnitKind, Placed, Reason, Unit, units_of};
+use super::now::Present;
 use super::places::{Key, places_of, reject_twins};
 use super::records::records;
-use crate::base::Dur;
+use crate::base::{Dur, tr};
 use crate::explain::restart::{Advice, Condition, Files, Promotion, Step};
 use crate::explain::watch::{failover_on, promote_by_hand, votes_needed};
 use crate::files::{lookalike, shell_quote};
 use crate::params::{Config, MonitorConf, ReplicaOf, SentinelConf};
 use crate::redis::rules::{Rules, Version};
+use crate::report::counted;
 use crate::text::paste::{Kind, clean, kind};
 use crate::trace::{HostId, Level};
 use crate::world::plan::{Action, Formation, NodeSpec, Plan, Start};
@@ -86,6 +88,20 @@ pub struct Judged {
     pub master: bool,
 }
 
+/// What a failure leaves of a deployment.
+struct Survivors {
+    /// Number of sentinels, including those that have failed.
+    all: usize,
+    /// Number of running sentinels.
+    votes: usize,
+    /// Number of votes that elect a leader.
+    needed: usize,
+    /// Number of running replicas that can be promoted.
+    heirs: usize,
+    /// Whether the master has failed.
+    master: bool,
+}
+
 /// Returns whether the text looks like output from a SENTINEL command, or like a sentinel's INFO or
 /// configuration file.
 pub fn is_sentinel(text: &str) -> bool {
@@ -144,8 +160,8 @@ impl Watch {
         units_of(&self.processes.iter().map(Process::placed).collect::<Vec<_>>())
     }
 
-    /// Returns notes about unusual data and assumptions.
-    pub(crate) fn remarks(&self) -> Vec<String> {
+    /// Returns the entries of `notes` in JSON that are about unusual data and assumptions.
+    pub(crate) fn json_notes(&self) -> Vec<String> {
         let guess = self.processes.iter().find(|p| !p.maybe.is_empty()).map(|p| {
             format!(
                 "the place of the sentinel that was asked is unknown: it may run on {}. The worst \
@@ -167,42 +183,72 @@ impl Watch {
     }
 
     /// Describes which processes are down, whether a failover will follow, and what to do next.
-    /// Empty if every process is up.
-    pub(crate) fn present(&self) -> Vec<String> {
-        let down: Vec<&Process> = self.processes.iter().filter(|p| p.down).collect();
-        let master = self.of(Part::Master).next();
-        let Some(master) = master.filter(|_| !down.is_empty()) else { return Vec::new() };
-        let names: Vec<&str> = down.iter().map(|p| p.addr.as_str()).collect();
-        let mut lines = vec![format!("already down, and treated as lost: {}", names.join(", "))];
-        let now = self.judge(&self.down());
-        if !master.down {
-            lines.push(format!("  ok     {}", now.why));
-            return lines;
+    /// `None` if every process is up.
+    pub(crate) fn present(&self) -> Option<Present> {
+        let down = self.down();
+        let names: Vec<&str> = down.iter().map(|&i| self.processes[i].addr.as_str()).collect();
+        if names.is_empty() {
+            return None;
         }
-        let since = self.down_s.map_or(String::new(), |s| format!("master down for {s} s: "));
+        let mut present = Present::default();
+        present.add_down(&names);
+        present.json_notes.push(format!("already down, and treated as lost: {}", names.join(", ")));
+        let now = self.judge(&down);
+        if !now.master {
+            let are = if names.len() == 1 { "is" } else { "are" };
+            present.verdict = tr!(
+                "{} {are} down, but the master is running.",
+                "有 {}故障，但主节点仍在运行。",
+                counted(names.len(), "process", "个进程")
+            );
+            present.json_notes.push(format!("  ok     {}", now.why));
+            return Some(present);
+        }
+        let mut since = String::new();
+        if let Some(seconds) = self.down_s {
+            since = format!("master down for {seconds} s: ");
+            present.facts.push((tr!("down for", "已持续"), Dur::secs(seconds).rounded()));
+        }
         let is_late = self.down_s.is_some_and(|s| s > USUAL_FAILOVER_S);
-        let (class, why, advice) = match now.class {
-            Class::Fatal => ("FATAL ", now.why, self.repair()),
-            _ if is_late && !self.is_agreed => {
-                let why = "only the sentinel that was asked says so, and no failover follows \
-                           until the quorum agrees";
-                let next =
-                    "run `sentinel master` on another sentinel, and check the network between them";
-                ("FATAL ", why.into(), Advice::before_any_start(next.into()))
-            }
-            _ if is_late => {
-                let why =
-                    "a failover should have followed: the logs of the sentinels say why it has not";
-                ("FATAL ", why.into(), self.repair())
-            }
-            _ => {
-                let next = "wait until a replica has taken over, then ask the sentinel again";
-                ("outage", now.why, Advice::before_any_start(next.into()))
-            }
+        if now.class != Class::Fatal && !is_late {
+            present.verdict = tr!(
+                "The master is down, but a failover should follow.",
+                "主节点已故障，不过故障转移应该很快就会发生。"
+            );
+            present.advice = Advice::before_any_start(tr!(
+                "wait until a replica has taken over, then ask the sentinel again",
+                "等从节点接替之后，再问一次哨兵"
+            ));
+            present.json_notes.push(format!("  outage {since}{}", now.why));
+            return Some(present);
+        }
+        present.verdict = tr!(
+            "The master cannot be reached, and the sentinels are not replacing it.",
+            "主节点连不上，而且哨兵没有替换它。"
+        );
+        present.advice = self.repair();
+        let cause = if now.class == Class::Fatal {
+            self.reason(&down).specific
+        } else if self.is_agreed {
+            tr!(
+                "a failover should have followed: the logs of the sentinels say why it has not",
+                "故障转移本应已经发生：哨兵的日志里有没能发生的原因"
+            )
+        } else {
+            present.advice = Advice::before_any_start(tr!(
+                "run `sentinel master` on another sentinel, and check the network between them",
+                "在另一个哨兵上执行 `sentinel master`，并检查哨兵之间的网络"
+            ));
+            tr!(
+                "only the sentinel that was asked says so, and no failover follows until the \
+                 quorum agrees",
+                "只有被询问的哨兵这样认为，同意的哨兵达到 quorum 之前不会有故障转移"
+            )
         };
-        lines.push(format!("  {class} {since}{why}"));
-        lines.extend(advice.sentences());
-        lines
+        let why = if now.class == Class::Fatal { &now.why } else { &cause };
+        present.json_notes.push(format!("  FATAL  {since}{why}"));
+        present.add_cause(cause);
+        Some(present)
     }
 
     pub(crate) fn is_master_down(&self) -> bool {
@@ -230,7 +276,7 @@ impl Watch {
             _ => "ITS-PORT",
         };
         let command = format!("redis-cli -p {port} sentinel failover {}", shell_quote(&self.name));
-        let text = failover_on(&self.name, "the sentinel that was asked");
+        let text = failover_on(&self.name, &tr!("the sentinel that was asked", "被询问的哨兵"));
         Some(Promotion::of(Step { text, commands: vec![command] }))
     }
 
@@ -243,21 +289,28 @@ impl Watch {
         let others: Vec<String> = others.iter().map(|p| p.addr.clone()).collect();
         let promotion =
             promote_by_hand(&self.name, (&best.addr, &at), &others, &self.quorum.to_string());
-        Some(promotion.after(best.down.then(|| format!("start the replica {}", best.addr))))
+        Some(
+            promotion
+                .after(best.down.then(|| tr!("start the replica {}", "启动从节点 {}", best.addr))),
+        )
     }
 
     /// Determines the effect of losing `units`. If the loss is fatal and involves a process whose
     /// host was guessed, the reason mentions the guess.
     pub(crate) fn judge_units(&self, units: &[Unit]) -> Judged {
         let mut judged = self.judge(&units.iter().flat_map(|u| u.nodes.iter().copied()).collect());
-        let guessed = |u: &Unit, i: usize| {
-            u.kind == UnitKind::Host && u.nodes.contains(&i) && u.name != self.processes[i].host
-        };
-        let is_guess = self.unplaced().iter().any(|&i| units.iter().any(|u| guessed(u, i)));
-        if judged.class == Class::Fatal && is_guess {
+        if judged.class == Class::Fatal && self.is_guess(units) {
             judged.why += ", if the sentinel that was asked runs there";
         }
         judged
+    }
+
+    /// Returns whether the queried sentinel is only assumed to run on one of these units.
+    pub(crate) fn is_guess(&self, units: &[Unit]) -> bool {
+        let guessed = |u: &Unit, i: usize| {
+            u.kind == UnitKind::Host && u.nodes.contains(&i) && u.name != self.processes[i].host
+        };
+        self.unplaced().iter().any(|&i| units.iter().any(|u| guessed(u, i)))
     }
 
     /// Returns whether process `i` is a replica that is eligible for promotion.
@@ -276,14 +329,7 @@ impl Watch {
     /// redis: sentinel.c sentinelCheckObjectivelyDown, sentinelGetLeader,
     /// sentinelSelectSlave @7.0.15
     pub fn judge(&self, lost: &BTreeSet<usize>) -> Judged {
-        let lives = |i: usize| !lost.contains(&i) && !self.processes[i].down;
-        let all = self.of(Part::Sentinel).count();
-        let living = || (0..self.processes.len()).filter(|&i| lives(i));
-        let votes = living().filter(|&i| self.processes[i].part == Part::Sentinel).count();
-        let heirs = living().filter(|&i| self.is_heir(i)).count();
-        let needed = votes_needed(all, self.quorum);
-        let master =
-            (0..self.processes.len()).any(|i| self.processes[i].part == Part::Master && !lives(i));
+        let Survivors { all, votes, needed, heirs, master } = self.survivors(lost);
         let authorised = votes >= needed && votes >= self.quorum;
         let class = match master {
             false => Class::Survivable,
@@ -315,6 +361,50 @@ impl Watch {
             }
         };
         Judged { class, why, master }
+    }
+
+    fn survivors(&self, lost: &BTreeSet<usize>) -> Survivors {
+        let lives = |i: usize| !lost.contains(&i) && !self.processes[i].down;
+        let all = self.of(Part::Sentinel).count();
+        let living = || (0..self.processes.len()).filter(|&i| lives(i));
+        Survivors {
+            all,
+            votes: living().filter(|&i| self.processes[i].part == Part::Sentinel).count(),
+            needed: votes_needed(all, self.quorum),
+            heirs: living().filter(|&i| self.is_heir(i)).count(),
+            master: (0..self.processes.len())
+                .any(|i| self.processes[i].part == Part::Master && !lives(i)),
+        }
+    }
+
+    /// Explains in the reader's language what happens when these processes fail.
+    pub(crate) fn reason(&self, lost: &BTreeSet<usize>) -> Reason {
+        let Survivors { all, votes, needed, heirs, master } = self.survivors(lost);
+        let sentinels = counted(all, "sentinel", "个哨兵");
+        let quorum = self.quorum;
+        let general = if master && votes < quorum {
+            tr!(
+                "no quorum: leaves {votes} of {sentinels}, and the quorum is {quorum}",
+                "达不到 quorum：{sentinels}只剩 {votes} 个，而 quorum 是 {quorum}"
+            )
+        } else if master && votes < needed {
+            tr!(
+                "no majority: leaves {votes} of {sentinels}, and an election needs {needed}",
+                "达不到多数：{sentinels}只剩 {votes} 个，而选举需要 {needed} 票"
+            )
+        } else if master && heirs == 0 {
+            tr!("no replica can be promoted", "没有可以提升的从节点")
+        } else if votes < needed {
+            tr!("but too few sentinels are left for a failover", "但剩下的哨兵不足以完成故障转移")
+        } else {
+            let specific = tr!(
+                "leaves {votes} of {sentinels}, and {} to promote",
+                "{sentinels}还剩 {votes} 个，有 {}可以提升",
+                counted(heirs, "replica", "个从节点")
+            );
+            return Reason { specific, ..Reason::default() };
+        };
+        Reason::same(general)
     }
 
     /// Simulates the loss of these processes. Returns the time in ms until a sentinel reports a new
@@ -473,13 +563,13 @@ pub(super) mod tests {
         let t = text();
         for (from, to, says) in [
             ("flags\nslave\n", "flags\nbogus\n", "flags `bogus`"),
-            ("port\n26379\n", "port\nx\n", "is no address"),
+            ("port\n26379\n", "port\nx\n", "is not an address"),
             ("10.0.0.3\n", "10.0.0.2\n", "is there twice"),
             ("quorum\n2\n", "quorum\n", "s:"),
             (
                 "num-other-sentinels\n2",
                 "num-other-sentinels\n3",
-                "add the answer of SENTINEL SENTINELS",
+                "add the reply to `sentinel sentinels mymaster`",
             ),
             ("name\nmymaster\n", "nome\nmymaster\n", "s:1: `nome` begins no record"),
         ] {

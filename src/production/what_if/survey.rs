@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::layout::Layout;
-use super::loss::{Class, Kind as UnitKind, Unit, Verdict, are_two, verdict};
+use super::loss::{Class, Kind as UnitKind, Reason, Unit, Verdict, are_two, reason, verdict};
 use super::shards::{Aftermath, Shards, Toll};
 use super::trial::{SMALL, outages};
 use crate::base::listed;
@@ -288,20 +288,27 @@ impl<'a> Survey<'a> {
     pub fn verdict(&self, c: &Case) -> Verdict {
         let mut v = verdict(self.layout, &self.shards, &self.gone(c.first, c.second));
         v.staggered = c.staggered;
-        if v.class == Class::Fatal && !self.unplaced.is_empty() {
-            let members = &self.layout.members;
-            let is_guess = |&&k: &&usize| {
-                self.lost(c).any(|u| {
-                    u.kind == UnitKind::Host && u.nodes.contains(&k) && u.name != members[k].host
-                })
-            };
-            let guessed = self.unplaced.iter().filter(is_guess).map(|&k| members[k].addr.as_str());
-            let guessed: Vec<&str> = guessed.collect();
-            if !guessed.is_empty() {
-                v.why += &format!(", if {} runs there", listed(&guessed));
-            }
+        if let Some(guessed) = self.guessed(c) {
+            v.why += &format!(", if {guessed} runs there");
         }
         v
+    }
+
+    pub fn reason(&self, c: &Case) -> Reason {
+        reason(self.layout, &self.shards, &self.gone(c.first, c.second))
+    }
+
+    /// If this case is fatal, returns its nodes that are only assumed to run on the failed hosts.
+    pub fn guessed(&self, c: &Case) -> Option<String> {
+        let members = &self.layout.members;
+        let is_guess = |&&k: &&usize| {
+            self.lost(c).any(|u| {
+                u.kind == UnitKind::Host && u.nodes.contains(&k) && u.name != members[k].host
+            })
+        };
+        let guessed = self.unplaced.iter().filter(is_guess).map(|&k| members[k].addr.as_str());
+        let guessed: Vec<&str> = guessed.collect();
+        (c.toll.class == Class::Fatal && !guessed.is_empty()).then(|| listed(&guessed))
     }
 
     /// Returns the one or two units that are lost in this case.

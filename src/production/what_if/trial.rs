@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::{collections::BTreeSet, net::Ipv4Addr};
 
 use super::{extract::extracts, layout::Layout, shards::Shards, survey::Observer};
-use crate::base::{Dur, SimTime};
+use crate::base::{Dur, SimTime, tr};
 use crate::explain;
 use crate::lab::parallel::{par_while, try_par_map};
 use crate::lab::stats::sorted;
@@ -81,7 +81,10 @@ impl Base {
                 return Ok(None);
             }
             if world.now() >= SimTime::ZERO + FORMATION_LIMIT || world.next_time().is_none() {
-                return Err("the cluster does not form in the simulator".into());
+                return Err(tr!(
+                    "the cluster does not form in the simulator",
+                    "这个集群在模拟器中无法组建"
+                ));
             }
             (0..EVENTS).all(|_| world.formed_at.is_none() && world.step());
         }

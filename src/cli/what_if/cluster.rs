@@ -1,0 +1,365 @@
+//! `slotscope what-if` for a cluster.
+
+use std::{cmp::Reverse, collections::BTreeSet, process::ExitCode};
+
+use serde::{Serialize, Serializer};
+use serde_json::{Value, json};
+
+use super::report::{Doubles, Repair, Summary};
+use super::rows::{CLASSES, Noun, Row, Target};
+use super::{Format, Input, Job, MOST_MOVES, WhatIfArgs, check_gates, one_error, output};
+use super::{outage_json, rules, start_job};
+use crate::base::{Dur, tr};
+use crate::production::what_if::grow::{add_host, grow};
+use crate::production::what_if::now::{Present, present};
+use crate::production::what_if::survey::{Case, MOST_NODES, Observer as _, Survey, relapse};
+use crate::production::what_if::{
+    Class, Layout,
+    compare::differences,
+    loss::{Kind, Unit},
+    moves::repair_while,
+    read::Guess,
+    shards::Shards,
+};
+use crate::report::{counted, grouped};
+
+struct Findings<'a> {
+    args: &'a WhatIfArgs,
+    survey: Survey<'a>,
+    present: Option<Present>,
+    advice: Advice,
+    /// If Ctrl-C interrupted the run, how many failures had been simulated, and the total.
+    stopped: Option<(u64, u64)>,
+}
+
+/// Commands that remove single points of failure, and how well they work in simulations.
+#[derive(Default)]
+struct Advice {
+    commands: Vec<String>,
+    /// Whether a third host is needed. With only two hosts, one of them always runs at least half
+    /// of the masters.
+    needs_host: bool,
+    /// Number of single points of failure before and after the commands.
+    fatal: (usize, usize),
+    /// The number of former single points of failure that were simulated after applying the
+    /// commands, and the number of those runs that ended with all slots served.
+    proof: (usize, usize),
+    /// The node, host, rack or zone whose temporary failure creates the most new single points of
+    /// failure, followed by the first of those and their count.
+    relapse: Option<(Unit, Unit, usize)>,
+}
+
+pub(super) fn run(
+    args: &WhatIfArgs,
+    paste: &Input,
+    hosts: Option<&Input>,
+) -> Result<ExitCode, String> {
+    let (layout, present) = args.format.read(|| read(args, paste, hosts))?;
+    let run = start_job();
+    let mut survey = Survey::new(&layout, !args.single, &run);
+    survey.simulate(args.node_timeout, args.trials, &run)?;
+    let advice = args.format.lang().scope(|| advice(args, &survey, &run))?;
+    run.bar.finish_and_clear();
+    let stopped = run.is_stopped().then(|| survey.tried(args.trials));
+    let findings = Findings { args, survey, present, advice, stopped };
+    let summary = findings.summary();
+    match args.format {
+        Format::Text => output::show(&summary.report(args.show))?,
+        Format::Json => args.format.lang().scope(|| output::json(&findings.json()))?,
+    }
+    Ok(check_gates(args, &summary))
+}
+
+/// Returns the cluster, and the trouble that it is in now.
+fn read(
+    args: &WhatIfArgs,
+    paste: &Input,
+    hosts: Option<&Input>,
+) -> Result<(Layout, Option<Present>), String> {
+    let (mut layout, views, believed) =
+        Layout::read_views(&paste.name, &paste.text).map_err(one_error)?;
+    if let Some(hosts) = hosts {
+        layout.place(&hosts.name, &hosts.text).map_err(one_error)?;
+    }
+    layout.version = args.version_of(&paste.text);
+    let differences = differences(&views, believed);
+    let Some(present) = present(&layout, &views[believed], args.node_timeout) else {
+        return Ok((layout, Present::of(differences)));
+    };
+    layout.notes.splice(0..0, differences);
+    Ok((layout, Some(present)))
+}
+
+fn is_master_down(layout: &Layout) -> bool {
+    layout.voters().any(|k| layout.members[k].failing)
+}
+
+/// Finds commands that remove single points of failure, then simulates the previously fatal
+/// failures to verify them.
+fn advice(args: &WhatIfArgs, survey: &Survey<'_>, run: &Job) -> Result<Advice, String> {
+    let l = survey.layout;
+    // While a master is down, moving its replica would erase the last copy of its data.
+    if is_master_down(l) {
+        return Ok(Advice::default());
+    }
+    let fatal = |l: &Layout| {
+        let shards = Shards::of(l);
+        l.units().iter().filter(|u| shards.toll(&u.nodes).class == Class::Fatal).count()
+    };
+    let before = fatal(l);
+    let repair = |base: &Layout| repair_while(base, MOST_MOVES, &|| run.goes_on());
+    let grown = if before > 0 { grow(l) } else { None };
+    let (mut commands, mut base) = grown.unwrap_or_else(|| (Vec::new(), l.clone()));
+    let (mut moves, mut after) = repair(&base);
+    let two_hosts = if fatal(&after) > 0 && commands.is_empty() { add_host(l) } else { None };
+    let needs_host = two_hosts.is_some();
+    if let Some((lines, wide)) = two_hosts {
+        let (more, wider) = repair(&wide);
+        if fatal(&wider) == 0 {
+            (commands, base, moves, after) = (lines, wide, more, wider);
+        }
+    }
+    for m in &moves {
+        commands.push(m.command(&base));
+        m.apply(&mut base);
+    }
+    let proof =
+        if commands.is_empty() { (0, 0) } else { survey.prove(&after, args.node_timeout, run)? };
+    Ok(Advice {
+        fatal: (before, fatal(&after)),
+        relapse: if commands.is_empty() { None } else { relapse(&after, run) },
+        needs_host,
+        commands,
+        proof,
+    })
+}
+
+impl Findings<'_> {
+    /// Returns up to `most` cases of a severity class, worst first. Ranks by the number of
+    /// permanently lost slots, then interrupted slots, then masters without a replica, then by
+    /// name.
+    fn ranked<'c>(&self, cases: &'c [Case], class: Class, most: usize) -> Vec<&'c Case> {
+        let mut by_name: Vec<usize> = (0..self.survey.units.len()).collect();
+        by_name.sort_by_cached_key(|&u| sort_key(&self.survey.units[u]));
+        let mut rank = vec![0; by_name.len()];
+        for (i, &u) in by_name.iter().enumerate() {
+            rank[u] = i;
+        }
+        let worst = |c: &&Case| {
+            let toll = (c.toll.stranded, c.toll.slots, c.toll.bare);
+            (Reverse(toll), rank[c.first()], c.second().map(|b| rank[b]))
+        };
+        let mut out: Vec<&Case> = cases.iter().filter(|c| c.toll.class == class).collect();
+        if most < out.len() {
+            out.select_nth_unstable_by_key(most, worst);
+            out.truncate(most);
+        }
+        out.sort_unstable_by_key(worst);
+        out
+    }
+
+    fn summary(&self) -> Summary<'_> {
+        let Findings { args, survey, .. } = self;
+        let l = survey.layout;
+        let placed = l.members.iter().filter(|m| m.maybe.is_empty());
+        let hosts = placed.map(|m| &m.host).collect::<BTreeSet<_>>().len();
+        let deployment = tr!(
+            "{} on {}. Assumed: {}, cluster-node-timeout {}.",
+            "{}，{}。假设：{}，cluster-node-timeout {}。",
+            counted(l.members.len(), "node", "个节点"),
+            counted(hosts, "host", "台主机"),
+            l.version,
+            Dur::ms(args.node_timeout).rounded()
+        );
+        let mut notes = Vec::from_iter(Guess::of(&l.members).map(|guess| guess.note()));
+        notes.extend(l.notes.iter().cloned());
+        if !args.single && l.members.len() > MOST_NODES {
+            notes.push(tr!(
+                "Double failures are only examined in clusters of up to {} nodes.",
+                "只有不超过 {} 个节点的集群才检查双重故障。",
+                grouped(MOST_NODES)
+            ));
+        }
+        if survey.takes_extracts() {
+            notes.push(tr!(
+                "Each trial has only the affected shards and the voting masters.",
+                "每次试验只模拟受影响的分片和参与投票的主节点。"
+            ));
+        }
+        let rows = |cases, most| {
+            let ranked = CLASSES.iter().flat_map(|&class| self.ranked(cases, class, most));
+            ranked.map(|c| self.row(c)).collect()
+        };
+        Summary {
+            subject: tr!("cluster", "集群"),
+            deployment,
+            options: "--hosts, --version, --node-timeout",
+            hosts,
+            present: self.present.as_ref(),
+            is_outage: is_master_down(l),
+            notes,
+            singles: rows(&survey.singles, usize::MAX),
+            doubles: Doubles {
+                counts: Doubles::count(survey.doubles.iter().map(|c| c.toll.class)),
+                worst: rows(&survey.doubles, Doubles::most_rows(args.show)),
+            },
+            repair: self.repair(),
+            stopped: self.stopped,
+        }
+    }
+
+    fn row(&self, c: &Case) -> Row<'_> {
+        let survey = &self.survey;
+        Row {
+            targets: survey.lost(c).map(|unit| self.target(unit)).collect(),
+            class: c.toll.class,
+            staggered: c.staggered,
+            reason: survey.reason(c),
+            guessed: survey.guessed(c),
+            outages: survey.outages(c),
+        }
+    }
+
+    fn target(&self, unit: &Unit) -> Target {
+        let members = &self.survey.layout.members;
+        Target::of(unit, |k| match &members[k] {
+            member if member.master.is_some() => Noun::Replica,
+            member if member.slots.is_empty() => Noun::EmptyMaster,
+            _ => Noun::Master,
+        })
+    }
+
+    fn repair(&self) -> Repair<'_> {
+        let advice = &self.advice;
+        let mut needs = Vec::new();
+        if advice.needs_host {
+            needs.push(tr!(
+                "The cluster needs a third host. Of two, one is always needed for a majority of \
+                 the masters.",
+                "集群需要第三台主机。只有两台时，总有一台是主节点达到多数所离不开的。"
+            ));
+        }
+        match self.survey.layout.voters().count() {
+            _ if advice.commands.is_empty() => {}
+            1 => needs.push(tr!(
+                "The cluster needs three masters with slots. If the only one fails, none can vote.",
+                "集群需要三个持有槽的主节点。唯一的主节点故障后，就没有节点能投票了。"
+            )),
+            2 => needs.push(tr!(
+                "The cluster needs a third master with slots. One of two is not a majority.",
+                "集群需要第三个持有槽的主节点。两个中剩下一个，达不到多数。"
+            )),
+            _ => {}
+        }
+        let after_failover = advice.relapse.as_ref().map(|(first, next, count)| {
+            // The roles are those after the changes, so a node is named without one.
+            let [first, next] = [first, next].map(|unit| Target::of(unit, |_| Noun::Node));
+            let others = match count - 1 {
+                0 => String::new(),
+                more => tr!(", and {more} more", "（另外还有 {more} 个）"),
+            };
+            tr!(
+                "Once {first} has failed and come back, there is a new single point of failure: \
+                 {next}{others}. Run CLUSTER FAILOVER on the former masters to restore their roles.",
+                "{first} 故障并恢复之后，会出现新的单点：{next}{others}。\
+                 届时请在原主节点上执行 CLUSTER FAILOVER，换回角色。"
+            )
+        });
+        Repair {
+            needs,
+            commands: &advice.commands,
+            changes: advice.commands.len(),
+            fatal: advice.fatal,
+            proof: advice.proof,
+            holds_after_failover: after_failover.is_none(),
+            after_failover,
+            dead_end: tr!(
+                "Moving roles or replicas does not help. The cluster needs more hosts or replicas.",
+                "调换角色或从节点都无济于事。集群需要更多的主机或从节点。"
+            ),
+        }
+    }
+
+    fn json(&self) -> impl Serialize {
+        let advice = &self.advice;
+        let layout = self.survey.layout;
+        let mut notes = self.present.as_ref().map(Present::all_json_notes).unwrap_or_default();
+        notes.extend(Guess::of(&layout.members).map(|guess| guess.json_note()));
+        notes.extend(layout.notes.iter().cloned());
+        Page {
+            already_failing: layout
+                .members
+                .iter()
+                .filter(|m| m.failing)
+                .map(|m| &*m.addr)
+                .collect(),
+            commands: &advice.commands,
+            double: Cases(self, &self.survey.doubles),
+            extract: self.survey.takes_extracts().then_some(true),
+            node_timeout_ms: self.args.node_timeout,
+            nodes: self.survey.layout.members.len(),
+            notes,
+            proof: json!({"losses": advice.proof.0, "served_again": advice.proof.1}),
+            rules: rules(self.survey.layout.version),
+            single: Cases(self, &self.survey.singles),
+            stopped: self.stopped.map(|(tried, all)| json!({"losses_tried": tried, "losses": all})),
+            trials: self.args.trials,
+        }
+    }
+
+    fn case(&self, c: &Case) -> Value {
+        let v = self.survey.verdict(c);
+        json!({
+            "lost": self.survey.lost(c).map(|u| json!({"kind": u.kind, "name": u.name})).collect::<Vec<_>>(),
+            "class": v.class,
+            "why": v.why,
+            "masters_lost": v.masters.len(),
+            "slots_interrupted": v.slots,
+            "slots_stranded": v.stranded,
+            "votes": v.votes,
+            "votes_needed": v.needed,
+            "masters_without_replica": v.bare,
+            "one_after_the_other": v.staggered,
+            "outage_ms": outage_json(self.survey.outages(c)),
+        })
+    }
+}
+
+/// Orders failures that are equally bad, in the same way in every language.
+fn sort_key(unit: &Unit) -> String {
+    match unit.kind {
+        Kind::Node => unit.name.clone(),
+        kind => format!("{} {}", format!("{kind:?}").to_lowercase(), unit.name),
+    }
+}
+
+/// The report as JSON. The cases are serialised one by one, because there may be half a million.
+#[derive(Serialize)]
+struct Page<'a> {
+    already_failing: Vec<&'a str>,
+    commands: &'a [String],
+    double: Cases<'a>,
+    /// Set if the simulations omit the replicas of unaffected shards.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    extract: Option<bool>,
+    node_timeout_ms: u64,
+    nodes: usize,
+    notes: Vec<String>,
+    proof: Value,
+    /// Version of Redis or Valkey that was simulated.
+    rules: String,
+    single: Cases<'a>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    stopped: Option<Value>,
+    trials: u64,
+}
+
+struct Cases<'a>(&'a Findings<'a>, &'a [Case]);
+
+impl Serialize for Cases<'_> {
+    fn serialize<S: Serializer>(&self, s: S) -> Result<S::Ok, S::Error> {
+        let Cases(findings, cases) = self;
+        let ranked = CLASSES.iter().flat_map(|&class| findings.ranked(cases, class, usize::MAX));
+        s.collect_seq(ranked.map(|c| findings.case(c)))
+    }
+}

@@ -1,0 +1,212 @@
+//! The tables of failures in the report of `slotscope what-if`.
+
+use std::fmt::{self, Display};
+
+use crate::base::{Dur, Lang, Localized, localized, tr};
+use crate::lab::stats::quantile;
+use crate::production::what_if::loss::{Kind, Reason, Unit};
+use crate::production::what_if::{Class, rearrange::host_name, sentinels::ASKED};
+use crate::report::{Cell, Column, Table, Tone, counted, grouped};
+
+/// The classes in the order of the report.
+pub(super) const CLASSES: [Class; 3] = [Class::Fatal, Class::Degraded, Class::Survivable];
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Noun {
+    Master,
+    EmptyMaster,
+    Replica,
+    Sentinel,
+    Node,
+    Host,
+    Rack,
+    Zone,
+}
+
+impl Noun {
+    fn name(self) -> Localized {
+        match self {
+            Noun::Master => localized("master", "主节点"),
+            Noun::EmptyMaster => localized("empty master", "无槽的主节点"),
+            Noun::Replica => localized("replica", "从节点"),
+            Noun::Sentinel => localized("sentinel", "哨兵"),
+            Noun::Node => localized("node", "节点"),
+            Noun::Host => localized("host", "主机"),
+            Noun::Rack => localized("rack", "机架"),
+            Noun::Zone => localized("zone", "可用区"),
+        }
+    }
+}
+
+/// A node, host, rack or zone that fails.
+pub(super) struct Target {
+    noun: Noun,
+    name: String,
+}
+
+impl Target {
+    /// `role` returns the noun for the node with an index.
+    pub fn of(unit: &Unit, role: impl Fn(usize) -> Noun) -> Target {
+        let noun = match unit.kind {
+            Kind::Node => unit.nodes.first().map_or(Noun::Node, |&k| role(k)),
+            Kind::Host => Noun::Host,
+            Kind::Rack => Noun::Rack,
+            Kind::Zone => Noun::Zone,
+        };
+        let name = match noun {
+            Noun::Sentinel if unit.name == ASKED => format!("`{ASKED}`"),
+            Noun::Host => host_name(&unit.name),
+            _ => unit.name.clone(),
+        };
+        Target { noun, name }
+    }
+}
+
+impl Display for Target {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.noun.name(), self.name)
+    }
+}
+
+/// A single or double failure, and its effect.
+pub(super) struct Row<'a> {
+    pub targets: Vec<Target>,
+    pub class: Class,
+    /// The class of a double failure if there is time to recover in between.
+    pub staggered: Option<Class>,
+    pub reason: Reason,
+    /// The processes that are only assumed to run on the failed host.
+    pub guessed: Option<String>,
+    /// Simulated outages in ms, in ascending order.
+    pub outages: &'a [f64],
+}
+
+/// Formats a simulated outage. `None` if it never ended.
+pub(super) fn outage_time(ms: f64) -> Option<String> {
+    (ms != f64::MAX).then(|| Dur((ms * 1000.0) as u64).rounded())
+}
+
+impl Row<'_> {
+    pub fn title(&self) -> String {
+        self.targets.iter().map(Target::to_string).collect::<Vec<_>>().join(" + ")
+    }
+
+    /// Returns the number of trials in which the outage never ended.
+    pub fn unrecovered(&self) -> usize {
+        self.outages.iter().filter(|ms| **ms == f64::MAX).count()
+    }
+
+    fn outage(&self) -> Option<String> {
+        let [median, p99] = [0.5, 0.99].map(|q| quantile(self.outages, q).and_then(outage_time));
+        if let unrecovered @ 1.. = self.unrecovered() {
+            let trials = counted(self.outages.len(), "trial", "次试验");
+            return Some(tr!(
+                "no recovery in {unrecovered} of {trials}",
+                "{trials}中有 {unrecovered} 次未能恢复"
+            ));
+        }
+        match (median?, p99?) {
+            (median, p99) if median == p99 => Some(median),
+            (median, p99) => Some(tr!("{median} (p99 {p99})", "{median}（p99 {p99}）")),
+        }
+    }
+
+    /// Describes the effect, with this reason.
+    fn effect(&self, reason: &str) -> String {
+        let mut parts = Vec::from_iter(self.outage());
+        if let Some(guessed) = &self.guessed {
+            let text = localized("{0}, if {1} runs there", "{0}（假如 {1} 也在那里）");
+            parts.push(text.with(Lang::current(), &[&reason, guessed]));
+        } else if !reason.is_empty() {
+            parts.push(reason.into());
+        }
+        match (self.class, self.staggered) {
+            (Class::Fatal, Some(Class::Fatal)) | (_, None) => {}
+            (Class::Fatal, Some(_)) => parts
+                .push(tr!("fatal only if both fail at the same time", "只有两者同时故障才致命")),
+            (_, Some(Class::Fatal)) => {
+                parts.push(tr!("fatal if they fail one after the other", "两者先后故障则是致命的"))
+            }
+            _ => {}
+        }
+        parts.join(&tr!("; ", "；"))
+    }
+}
+
+fn label(class: Class) -> Cell {
+    match class {
+        Class::Fatal => Cell::new(Tone::Bad, tr!("FATAL", "致命")),
+        Class::Degraded => Cell::new(Tone::Warning, tr!("outage", "不可用")),
+        Class::Survivable => Cell::new(Tone::Good, tr!("harmless", "无害")),
+    }
+}
+
+fn new_table() -> Table {
+    Table::new(["", "", ""].map(Column::left))
+}
+
+fn add_rest(table: &mut Table, class: Class, count: usize) {
+    if count > 0 {
+        let more = tr!("and {} more", "另有 {} 种", grouped(count));
+        table.row([label(class), Cell::new(Tone::Dim, more)]);
+    }
+}
+
+/// Lists up to `most` failures of each class. `counts` has the number of all failures in each.
+pub(super) fn detailed(rows: &[Row<'_>], counts: [usize; 3], most: usize) -> Table {
+    let mut table = new_table();
+    for (class, count) in CLASSES.into_iter().zip(counts) {
+        for row in rows.iter().filter(|row| row.class == class).take(most) {
+            table.row([label(class), row.title().into(), row.effect(&row.reason.specific).into()]);
+        }
+        add_rest(&mut table, class, count.saturating_sub(most));
+    }
+    table
+}
+
+/// Lists single failures with one row for all that have the same effect, and up to `most` rows for
+/// each class. `hosts` is the number of hosts, including those with only one node.
+pub(super) fn grouped_singles(rows: &[Row<'_>], hosts: usize, most: usize) -> Table {
+    let mut table = new_table();
+    for class in CLASSES {
+        let mut groups: Vec<(Noun, String, Vec<&Row<'_>>)> = Vec::new();
+        for row in rows.iter().filter(|row| row.class == class) {
+            let noun = row.targets[0].noun;
+            let effect = row.effect(&row.reason.general);
+            match groups.iter_mut().find(|group| group.0 == noun && group.1 == effect) {
+                Some((.., members)) => members.push(row),
+                None => groups.push((noun, effect, vec![row])),
+            }
+        }
+        for (noun, effect, members) in groups.iter().take(most) {
+            let all = match noun {
+                Noun::Host => hosts,
+                _ => rows.iter().filter(|row| row.targets[0].noun == *noun).count(),
+            };
+            let effect = match members[..] {
+                [only] if class == Class::Fatal => only.effect(&only.reason.specific),
+                _ => effect.clone(),
+            };
+            table.row([label(class), group_title(*noun, members, all).into(), effect.into()]);
+        }
+        add_rest(&mut table, class, groups.iter().skip(most).map(|group| group.2.len()).sum());
+    }
+    table
+}
+
+/// Names the failures of a group. `all` is the number of targets with this noun.
+fn group_title(noun: Noun, members: &[&Row<'_>], all: usize) -> String {
+    let noun = noun.name();
+    let mut names: Vec<&str> = members.iter().map(|row| row.targets[0].name.as_str()).collect();
+    names.sort_unstable();
+    match names[..] {
+        [_, _, ..] if names.len() == all => tr!("any one {noun}", "任意一个{noun}"),
+        [first, second] => tr!("{noun} {first} or {second}", "{noun} {first} 或 {second}"),
+        [first, _, _, ..] => tr!(
+            "{noun} {first} or {} others",
+            "{noun} {first} 或另外 {} 个之一",
+            grouped(names.len() - 1)
+        ),
+        _ => format!("{noun} {}", names.concat()),
+    }
+}
