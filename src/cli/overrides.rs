@@ -31,6 +31,28 @@ impl Overrides {
         settings
     }
 
+    /// Returns the text of a file or a built-in scenario, with the options written into it.
+    pub fn source(&self, file: &Path) -> Result<scenario::Source, String> {
+        let mut source = scenario::source(file).map_err(|errors| errors.to_string())?;
+        let settings = self.settings();
+        if !settings.is_empty() {
+            source.text = scenario::vary::varied_text(&source.name, &source.text, &settings)?;
+        }
+        Ok(source)
+    }
+
+    /// Returns the scenario and the options as words of a command that the user can copy.
+    pub fn words(&self, file: &Path) -> String {
+        let mut words = crate::files::shell_quote(&file.to_string_lossy()).into_owned();
+        for setting in &self.set {
+            words += &format!(" --set {}", crate::files::shell_quote(&setting.to_string()));
+        }
+        if let Some(version) = self.version {
+            words += &format!(" --version {version}");
+        }
+        words
+    }
+
     /// Loads a file or a built-in scenario, and applies the options.
     pub fn load(&self, file: &Path) -> Result<Scenario, String> {
         let mut scenario = scenario::load_with(file, &self.settings())?;

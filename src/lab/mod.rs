@@ -54,6 +54,7 @@ pub mod remaining;
 pub mod report;
 pub mod samples;
 pub mod stats;
+pub(crate) mod steps;
 pub mod store;
 pub mod versions;
 

@@ -17,9 +17,10 @@ pub mod swarm;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::{collections::BTreeSet, sync::Arc};
 
-use crate::base::Dur;
+use crate::base::{Dur, tr};
 use crate::check::invariant::{self, INVARIANTS};
 use crate::check::{Finding, Held, Invariant, Outcome};
+use crate::report::with_help;
 use crate::scenario::Scenario;
 use crate::trace::Level;
 
@@ -98,9 +99,10 @@ impl Hunt {
         with_faults: bool,
     ) -> Result<(), String> {
         if !self.base.plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
-            return Err("--orders varies messages of the cluster bus, and this deployment is no \
-                        cluster"
-                .into());
+            return Err(tr!(
+                "--orders varies messages of the cluster bus, and this deployment is not a cluster",
+                "--orders 改变的是集群总线上的消息，而这个部署不是集群"
+            ));
         }
         self.faults.retain(|_| with_faults);
         self.aim = Some(Arc::new(Aim { targets: targets.to_vec(), known: known.clone() }));
@@ -180,9 +182,9 @@ impl Known {
         let lines =
             text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
         let line = |line: &str| {
-            let (check, seen) = line
-                .split_once(':')
-                .ok_or_else(|| format!("no colon after the check in `{line}`"))?;
+            let (check, seen) = line.trim_matches('`').split_once(':').ok_or_else(|| {
+                tr!("no colon after the invariant in `{line}`", "`{line}` 中不变量的后面没有冒号")
+            })?;
             Ok(signature(wanted(check.trim())?.name, seen.trim()))
         };
         lines.map(line).collect::<Result<_, String>>().map(Known)
@@ -276,9 +278,17 @@ pub fn wanted(name: &str) -> Result<&'static Invariant, String> {
     let must = || INVARIANTS.iter().filter(|i| i.kind != invariant::Kind::Sometimes);
     must().find(|i| i.name == name).ok_or_else(|| {
         let near = crate::params::nearest(name, must().map(|i| i.name));
-        let help = near.map_or_else(String::new, |n| format!("; did you mean `{n}`?"));
-        format!("there is no check `{name}` that can fail{help}")
+        let message = tr!("there is no invariant `{name}`", "没有名为 `{name}` 的不变量");
+        with_help(message, suggestion(near))
     })
+}
+
+/// Returns the help for an unknown name of an invariant or a fault.
+fn suggestion(near: Option<&str>) -> String {
+    match near {
+        Some(near) => tr!("did you mean `{near}`?", "是不是想写 `{near}`？"),
+        None => tr!("`slotscope hunt --checks` lists all", "`slotscope hunt --checks` 会列出全部"),
+    }
 }
 
 /// Generates the manual's page on faults and checks.

@@ -12,9 +12,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use super::results::{Checked, Outcome, Results, Row, invariants};
 use super::store::Store;
 use super::{Hunt, Known, guarded, report, run, shrink::repeatable};
-use crate::base::Lang;
+use crate::base::{Lang, tr};
 use crate::check::Invariant;
 use crate::lab::parallel::par_while;
+use crate::report::with_help;
 use crate::scenario::{self, Scenario, Source};
 use crate::trace::MODEL;
 
@@ -98,9 +99,15 @@ impl Search {
     /// If a scenario file cannot express the deployment or the seeds up to `last_seed`.
     pub(crate) fn check_savable(&self, last_seed: u64) -> Result<(), String> {
         if last_seed > MAX_SAVED_SEED {
-            return Err(format!(
-                "seed {last_seed} is too large to be saved in a scenario. With --save or --out, \
-                 use seeds up to {MAX_SAVED_SEED}"
+            return Err(with_help(
+                tr!(
+                    "seed {last_seed} is too large to be saved in a scenario",
+                    "种子 {last_seed} 太大，无法保存到场景中"
+                ),
+                tr!(
+                    "with --save or --report, use seeds up to {MAX_SAVED_SEED}",
+                    "使用 --save 或 --report 时，种子不能超过 {MAX_SAVED_SEED}"
+                ),
             ));
         }
         scenario::write(&self.hunt.with_faults(self.options.first_seed)).map(drop)
@@ -141,12 +148,15 @@ impl Search {
         stop: &AtomicBool,
     ) -> Result<(), String> {
         let goes_on = || !stop.load(Ordering::Relaxed) && driver.has_time();
-        self.add_pending(driver, stop)?;
-        while self.results.seeds() < count && goes_on() {
-            self.run_batch(count, driver, &goes_on)?;
+        // The results and the bug reports are stored, so they are in English.
+        Lang::En.scope(|| {
             self.add_pending(driver, stop)?;
-        }
-        Ok(())
+            while self.results.seeds() < count && goes_on() {
+                self.run_batch(count, driver, &goes_on)?;
+                self.add_pending(driver, stop)?;
+            }
+            Ok(())
+        })
     }
 
     /// Returns the results of all seeds up to the first unfinished one, and the first hit among

@@ -4,9 +4,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::base::{Dur, Rng, address};
+use super::suggestion;
+use crate::base::{Dur, Lang, Rng, address, localized, tr};
 use crate::redis::rules::Version;
 use crate::redis::tools::{cli::master_range, clients::ClientSpec};
+use crate::report::with_help;
 use crate::slot::key_slot;
 use crate::world::plan::{Action, Formation, NodeSpec, Plan, Step};
 
@@ -16,43 +18,67 @@ pub struct Fault {
     pub name: &'static str,
     /// Description for the manual.
     pub doc: &'static str,
+    doc_zh: &'static str,
     kind: Kind,
 }
 
 /// Declares the enum [`Kind`] and the rows of [`FAULTS`].
 macro_rules! faults {
-    ($($kind:ident $name:literal $doc:literal)*) => {
+    ($($kind:ident $name:literal $doc:literal $zh:literal)*) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         enum Kind {
             $($kind,)*
         }
-        const ROWS: &[Fault] = &[$(Fault { name: $name, doc: $doc, kind: Kind::$kind },)*];
+        const ROWS: &[Fault] =
+            &[$(Fault { name: $name, doc: $doc, doc_zh: $zh, kind: Kind::$kind },)*];
     };
 }
 
 faults! {
     Kill "kill" "Kills a node with SIGKILL. In most cases, it restarts within 15 s."
+        "用 SIGKILL 杀死一个节点。多数情况下它会在 15 s 内重启。"
     Restart "restart" "Kills a node with SIGKILL and restarts it immediately."
+        "用 SIGKILL 杀死一个节点，并立即重启。"
     RestartEmpty "restart-empty" "Kills a node with SIGKILL, empties its disk and restarts it. Not for clusters."
+        "用 SIGKILL 杀死一个节点，清空磁盘后重启。不适用于集群。"
     PowerOff "power-off" "Cuts the power of one node's machine, which stays off. Not in seeds with `reset` or `forget`."
+        "切断一个节点所在机器的电源，不再恢复。不与 `reset`、`forget` 同时出现。"
     Pause "pause" "Freezes a node with SIGSTOP for up to 15 s."
+        "用 SIGSTOP 暂停一个节点，最长 15 s。"
     Cut "cut" "Splits the network in two, in one or both directions. In most cases, it heals within 15 s."
+        "把网络单向或双向地分成两半。多数情况下会在 15 s 内恢复。"
     Slow "slow" "Delays packets between a node and all others by up to 2 s, for up to 15 s."
+        "让一个节点与其他所有节点之间的数据包延迟最多 2 s，最长持续 15 s。"
     OneNeighbour "one-neighbour" "Delays packets between a node and all others except one by up to 2 s, and starts a failover in the meantime."
+        "让一个节点与其他节点（只留一个例外）之间的数据包延迟最多 2 s，并在此期间发起故障转移。"
     Clock "clock" "Sets the clock of a node forward or back by up to a minute."
+        "把一个节点的时钟调快或调慢，最多一分钟。"
     Busy "busy" "Blocks the event loop of a node for up to 10 s."
+        "阻塞一个节点的事件循环，最长 10 s。"
     Failover "failover" "Sends CLUSTER FAILOVER to a node."
+        "向一个节点发送 CLUSTER FAILOVER。"
     Force "force" "Sends CLUSTER FAILOVER FORCE to a node."
+        "向一个节点发送 CLUSTER FAILOVER FORCE。"
     BumpEpoch "bump-epoch" "Sends CLUSTER BUMPEPOCH to a node."
+        "向一个节点发送 CLUSTER BUMPEPOCH。"
     MoveSlot "move-slot" "Sends some of the CLUSTER SETSLOT commands that move a slot to another master or cancel the move (IMPORTING, MIGRATING, NODE, STABLE), in random order. Moves no keys."
+        "以随机顺序发送部分用于迁移槽或取消迁移的 CLUSTER SETSLOT 命令（IMPORTING、MIGRATING、NODE、STABLE）。不迁移键。"
     MoveRange "move-range" "Starts an atomic slot migration. In most cases, its source or target fails at about the time of the handover. Since Redis 8.4 and Valkey 9.0."
+        "开始一次原子槽迁移。多数情况下，源节点或目标节点会在交接前后发生故障。需要 Redis 8.4 或 Valkey 9.0 及以上版本。"
     Reset "reset" "Sends CLUSTER RESET to a replica, and adds it again with CLUSTER MEET and CLUSTER REPLICATE."
+        "向一个从节点发送 CLUSTER RESET，再用 CLUSTER MEET 和 CLUSTER REPLICATE 把它加回来。"
     Forget "forget" "Sends CLUSTER FORGET for a replica to some or all other nodes, and CLUSTER MEET when their ban of 60 s is over. Only a few seeds use it, because it doubles the length of a run."
+        "让部分或全部其他节点用 CLUSTER FORGET 忘掉一个从节点，60 s 的禁入期过后再发送 CLUSTER MEET。它会使运行时间加倍，所以只有少数种子使用。"
     LostName "lost-name" "Kills a node. In this run, the host names of nodes that are down do not resolve, and a lookup takes up to 5 s to fail. Only for sentinels with `resolve-hostnames`."
+        "杀死一个节点。在这次运行中，宕机节点的主机名无法解析，一次查询最长要 5 s 才失败。只适用于启用了 `resolve-hostnames` 的哨兵。"
     Upgrade "upgrade" "Starts all nodes with the previous version, and upgrades them one by one, with a failover before each master. Only if `--faults` names it, because it also finds the defects of the previous version."
+        "用上一个版本启动所有节点，再逐个升级，升级主节点之前先做故障转移。它也会找到上一个版本的缺陷，所以只在 --faults 指定时使用。"
     SentinelFailover "sentinel-failover" "Sends SENTINEL FAILOVER to a sentinel."
+        "向一个哨兵发送 SENTINEL FAILOVER。"
     SentinelReset "sentinel-reset" "Sends SENTINEL RESET to a sentinel."
+        "向一个哨兵发送 SENTINEL RESET。"
     Proxy "proxy" "Puts the servers behind proxies, as a service mesh does: they connect from another address and announce their own. Then one restarts and loses one of its new connections. With sentinels, since Redis 8.0."
+        "像服务网格那样把服务器放到代理后面：它们从另一个地址发起连接，并通告自己的地址。随后一台服务器重启，并丢失一条新连接。适用于哨兵，需要 Redis 8.0 及以上版本。"
 }
 
 /// Every fault kind that the search can inject.
@@ -67,6 +93,11 @@ const LONGEST_MS: u32 = 15_000;
 const BAN: Dur = Dur::secs(61);
 
 impl Fault {
+    /// Returns the description in the current language.
+    pub(crate) fn description(&self) -> &'static str {
+        localized(self.doc, self.doc_zh).get(Lang::current())
+    }
+
     fn fits(&self, plan: &Plan) -> bool {
         let clustered = plan.nodes.iter().any(|n| n.conf.cluster_enabled);
         match self.kind {
@@ -100,19 +131,15 @@ pub(super) fn fitting(plan: &Plan, names: &[String]) -> Result<Vec<&'static Faul
     for name in names {
         let Some(fault) = FAULTS.iter().find(|f| f.name == name) else {
             let near = crate::params::nearest(name, FAULTS.iter().map(|f| f.name));
-            let help = near.map_or_else(
-                || {
-                    format!(
-                        "; known are {}",
-                        FAULTS.iter().map(|f| f.name).collect::<Vec<_>>().join(", ")
-                    )
-                },
-                |n| format!("; did you mean `{n}`?"),
-            );
-            return Err(format!("there is no fault `{name}`{help}"));
+            let message = tr!("there is no fault `{name}`", "没有名为 `{name}` 的故障");
+            return Err(with_help(message, suggestion(near)));
         };
         if !fault.fits(plan) {
-            return Err(format!("the fault `{name}` does not suit this deployment. {}", fault.doc));
+            let message = tr!(
+                "the fault `{name}` does not suit this deployment",
+                "故障 `{name}` 不适用于这个部署"
+            );
+            return Err(with_help(message, fault.description()));
         }
         found.push(fault);
     }
@@ -120,7 +147,7 @@ pub(super) fn fitting(plan: &Plan, names: &[String]) -> Result<Vec<&'static Faul
         found = FAULTS.iter().filter(|f| f.fits(plan) && f.kind != Kind::Upgrade).collect();
     }
     if plan.nodes.is_empty() || found.is_empty() {
-        return Err("no fault suits this deployment".into());
+        return Err(tr!("no fault suits this deployment", "没有适用于这个部署的故障"));
     }
     Ok(found)
 }

@@ -6,6 +6,7 @@ use std::path::Path;
 use serde::Deserialize;
 
 use super::{Provenance, SAVED};
+use crate::base::tr;
 use crate::check::invariant::Kind;
 use crate::lab::hunt::{Hunt, results::Results, search::Options, signature};
 use crate::lab::provenance::{Differences, refuse_if_different};
@@ -37,7 +38,11 @@ impl Saved {
     ) -> Result<(Results, Vec<String>), String> {
         let Some((then, first_run)) = self.provenance(now) else {
             let path = dir.join(SAVED);
-            return Err(format!("{} is damaged: its `subject` is invalid", path.display()));
+            return Err(tr!(
+                "{} is damaged: its `subject` is invalid",
+                "{} 已损坏：其中的 `subject` 无效",
+                path.display()
+            ));
         };
         // Format 1 has the faults as they were given, so an empty list means the default.
         let now = Provenance { faults: options.faults.clone(), ..now.clone() };
@@ -50,9 +55,10 @@ impl Saved {
         self.compare_known(&now.known, &mut found);
         refuse_if_different(dir, "search", &found.sentences)?;
 
-        let note = format!(
+        let note = tr!(
             "{} was written by an older version, which did not save --known and --verify. The \
              search assumes that they are unchanged.",
+            "{} 由旧版本写入，没有保存 --known 和 --verify。本次搜索假定它们没有变。",
             dir.display()
         );
         let mut results = self.results;

@@ -1,0 +1,383 @@
+//! `slotscope hunt`: searches for fault sequences that violate an invariant, and shrinks them.
+
+mod summary;
+
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+use std::{process::ExitCode, str::FromStr};
+
+use indicatif::ProgressBar;
+
+use super::{finish, output, overrides::Overrides, part, progress, stop_on_ctrl_c};
+use crate::base::{Dur, Lang, tr};
+use crate::check::Invariant;
+use crate::fidelity::real::{folder, servers::Program};
+use crate::files::{check_writable, lookalike, read_text, write_whole};
+use crate::lab::hunt::search::{Driver, Options, Search, for_saving};
+use crate::lab::hunt::shrink::shrink;
+use crate::lab::hunt::{self, Known};
+use crate::lab::parallel::set_threads;
+use crate::report::{counted, grouped, with_help};
+use crate::scenario::{self, Scenario};
+use summary::{Reduced, Summary};
+
+#[derive(clap::Args, Debug)]
+#[command(
+    about = tr!(
+        "Search for fault sequences that violate an invariant",
+        "搜索会违反不变量的故障序列"
+    ),
+    long_about = tr!(
+        "Search for fault sequences that violate an invariant\n\n\
+         For each seed, this injects random faults, heals them and checks the invariants. The \
+         first run that violates one is reduced to as few steps and nodes as possible.",
+        "搜索会违反不变量的故障序列\n\n\
+         对每个种子注入随机故障，修复后检查不变量。第一次违反不变量的运行会被精简到尽可能少的步骤和节点。"
+    )
+)]
+pub struct HuntArgs {
+    #[arg(value_name = "FILE", help = tr!(
+        "Scenario to inject faults into, such as hunt/cluster. Its expectations are ignored",
+        "要注入故障的场景，例如 hunt/cluster。其中的预期会被忽略"
+    ))]
+    file: Option<PathBuf>,
+    #[arg(long, value_name = "A..B", help = tr!(
+        "Range of random seeds, including both ends [default: 1..200; with --orders, 1..10; with \
+         --for, as many as time allows]",
+        "随机种子的范围，包含两端 [默认：1..200；有 --orders 时为 1..10；有 --for 时直到时间用完]"
+    ))]
+    seeds: Option<Seeds>,
+    #[arg(long = "for", value_name = "TIME", value_parser = Dur::parse, help = tr!(
+        "Stop after this much time, such as 8h",
+        "运行这么久之后停止，例如 8h"
+    ))]
+    time: Option<Dur>,
+    #[arg(long, value_name = "KIND", value_delimiter = ',', help = tr!(
+        "Kinds of faults to inject [default: all that suit the deployment]",
+        "要注入的故障种类 [默认：适用于该部署的全部种类]"
+    ))]
+    faults: Vec<String>,
+    #[arg(
+        long,
+        help = tr!(
+            "Try every order in which nodes can hear of a failover",
+            "尝试各节点得知故障转移的每一种顺序"
+        ),
+        long_help = tr!(
+            "At each promotion, new epoch and slot handover, try every order in which up to five \
+             other nodes hear of it. A scenario with steps gets only the random faults that \
+             --faults names",
+            "在每次晋升、新纪元和槽交接时，尝试最多五个其他节点得知此事的每一种顺序。\
+             自带步骤的场景只注入 --faults 指定的随机故障"
+        )
+    )]
+    orders: bool,
+    #[arg(long, value_name = "NAME", value_delimiter = ',', help = tr!(
+        "Look for runs that violate all of these invariants, and only count other violations \
+         [default: any invariant]",
+        "只寻找同时违反这些不变量的运行，其他违反只计数 [默认：任何不变量]"
+    ))]
+    check: Vec<String>,
+    #[arg(
+        long,
+        value_name = "FILE",
+        help = tr!("File with known violations to leave out", "列出已知违反的文件，它们不计入结果"),
+        long_help = tr!(
+            "File with known violations, one per line, as -v prints them. Numbers may differ. \
+             Seeds with a known violation are only counted",
+            "列出已知违反的文件，每行一条，格式与 -v 的输出相同，数字可以不同。\
+             出现已知违反的种子只计数"
+        )
+    )]
+    known: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", conflicts_with = "report", help = tr!(
+        "Save the reduced run as a scenario that expects the violation",
+        "把精简后的运行保存为场景，并在其中预期这次违反"
+    ))]
+    save: Option<PathBuf>,
+    #[arg(
+        long,
+        visible_alias = "out",
+        value_name = "DIR",
+        help = tr!("Write a bug report folder for each defect", "为每个缺陷写一个报告目录"),
+        long_help = tr!(
+            "Write a bug report folder for each defect\n\n\
+             Each folder has a report in English, the reduced scenario, and a script that \
+             reproduces it on real servers. Every finished seed is kept in DIR, so the same \
+             command continues an interrupted search",
+            "为每个缺陷写一个报告目录\n\n\
+             每个目录包含一份英文报告、精简后的场景，以及在真实服务器上重现它的脚本。\
+             运行完的种子都保存在 DIR 中，因此同一条命令可以继续被中断的搜索"
+        )
+    )]
+    report: Option<PathBuf>,
+    #[arg(long, value_name = "PATH", requires = "report", help = tr!(
+        "Run the scripts against this redis-server or valkey-server, and add their success rates \
+         to the reports",
+        "用这个 redis-server 或 valkey-server 运行脚本，并把成功率写入报告"
+    ))]
+    verify: Vec<PathBuf>,
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = 10,
+        value_parser = clap::value_parser!(u64).range(1..=10_000),
+        help = tr!("Number of times that --verify runs each script", "--verify 运行每个脚本的次数")
+    )]
+    trials: u64,
+    #[command(flatten)]
+    overrides: Overrides,
+    #[arg(long, value_name = "N", help = tr!(
+        "Number of worker threads. Does not change the result [default: one per core]",
+        "工作线程数，不影响结果 [默认：每个核心一个]"
+    ))]
+    threads: Option<u16>,
+    #[arg(long, help = tr!("List the invariants and kinds of faults", "列出不变量和故障种类"))]
+    checks: bool,
+}
+
+/// An inclusive range of seeds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Seeds {
+    first: u64,
+    last: u64,
+}
+
+impl Seeds {
+    fn count(self) -> u64 {
+        self.last - self.first + 1
+    }
+}
+
+/// Maximum number of seeds.
+const MOST_SEEDS: u64 = 10_000_000;
+
+impl FromStr for Seeds {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Seeds, String> {
+        let bad = || tr!("expected a range of seeds such as 1..1000", "应为种子范围，例如 1..1000");
+        let (a, b) = text.split_once("..").ok_or_else(bad)?;
+        let number = |t: &str| t.trim().parse::<u64>().map_err(|_| bad());
+        let (first, last) = (number(a)?, number(b.trim_start_matches('='))?);
+        if first > last {
+            return Err(tr!("the first seed is larger than the last", "第一个种子比最后一个大"));
+        }
+        if last - first >= MOST_SEEDS {
+            let most = grouped(MOST_SEEDS);
+            return Err(tr!("the range has more than {most} seeds", "范围超过了 {most} 个种子"));
+        }
+        Ok(Seeds { first, last })
+    }
+}
+
+pub fn run(args: &HuntArgs) -> ExitCode {
+    if args.checks {
+        let mut report = output::report();
+        summary::catalogue(&mut report);
+        return finish(output::show(&report).map(|()| ExitCode::SUCCESS));
+    }
+    finish(try_run(args))
+}
+
+impl HuntArgs {
+    fn seeds(&self) -> Seeds {
+        let last = match (self.time, self.orders) {
+            (Some(_), _) => MOST_SEEDS,
+            (None, true) => 10,
+            (None, false) => 200,
+        };
+        self.seeds.unwrap_or(Seeds { first: 1, last })
+    }
+
+    /// Returns the number of seeds to run, or `None` if only the time limits it.
+    fn planned(&self) -> Option<u64> {
+        let is_open_ended = self.time.is_some() && self.seeds.is_none();
+        (!is_open_ended).then(|| self.seeds().count())
+    }
+
+    /// Returns `5 of 200 seeds`, or `5 seeds` if no more were planned.
+    fn progress_text(&self, done: u64) -> String {
+        match self.planned() {
+            Some(planned) if done < planned && planned > 1 => {
+                tr!("{} seeds", "{} 个种子", part(done, planned))
+            }
+            _ => counted(done, "seed", "个种子"),
+        }
+    }
+
+    fn options(&self) -> Result<Options, String> {
+        let known = match &self.known {
+            Some(path) => read_text(path, scenario::MAX_BYTES)
+                .and_then(|file| Known::parse(&lookalike::plain_sentences(&file.text)))
+                .map_err(|e| format!("{}: {e}", path.display()))?,
+            None => Known::default(),
+        };
+        Ok(Options {
+            first_seed: self.seeds().first,
+            faults: self.faults.clone(),
+            orders: self.orders,
+            targets: self.check.iter().map(|name| hunt::wanted(name)).collect::<Result<_, _>>()?,
+            known,
+        })
+    }
+}
+
+fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
+    let options = args.options()?;
+    let Some(file) = args.file.as_deref() else {
+        return Err(with_help(
+            tr!("hunt needs a scenario to inject faults into", "hunt 需要一个用来注入故障的场景"),
+            tr!(
+                "name a file, or try `slotscope hunt hunt/cluster` or `slotscope hunt hunt/sentinel`",
+                "请指定一个文件，或试试 `slotscope hunt hunt/cluster`、`slotscope hunt hunt/sentinel`"
+            ),
+        ));
+    };
+    let base = args.overrides.load(file)?;
+    super::note_ignored(&base);
+    let mut search = Search::new(&base, options)?;
+    if let Some(n) = args.threads {
+        set_threads(n);
+    }
+    let seeds = args.seeds();
+    if let Some(path) = &args.save {
+        check_writable(path)?;
+    }
+    if args.save.is_some() || args.report.is_some() {
+        search.check_savable(seeds.last)?;
+    }
+    let programs: Vec<Program> =
+        args.verify.iter().map(|p| Program::find(Some(p))).collect::<Result<_, _>>()?;
+    if let Some(dir) = &args.report {
+        let servers = programs.iter().map(|p| format!("{p} (--trials {})", args.trials));
+        for note in search.keep_in(dir, &args.overrides.source(file)?, servers.collect())? {
+            output::note(note);
+        }
+    }
+
+    let stop = stop_on_ctrl_c();
+    // If the simulator panics, the search continues without that seed.
+    std::panic::set_hook(Box::new(|panic| output::error(panic.to_string())));
+    let driver = Terminal {
+        bar: progress(seeds.count(), &tr!("seeds", "个种子")).with_position(search.finished()),
+        end: args.time.map(|time| Instant::now() + Duration::from_micros(time.0)),
+        programs,
+        trials: args.trials,
+        stop: &stop,
+        lang: Lang::current(),
+    };
+    let searched = search.run(seeds.count(), &driver, &stop);
+    driver.bar.finish_and_clear();
+    searched?;
+    conclude(args, &base, &search, &stop)
+}
+
+/// Prints the results, and returns the exit code.
+fn conclude(
+    args: &HuntArgs,
+    base: &Scenario,
+    search: &Search,
+    stop: &AtomicBool,
+) -> Result<ExitCode, String> {
+    let (results, unreported) = search.summary();
+    let mut reduced = None;
+    if let Some((seed, broken)) = unreported.clone()
+        && args.report.is_none()
+    {
+        let found = search.hunt.scenario(seed);
+        let (small, runs) = shrink_with_progress(&found, &broken, stop);
+        reduced = Some(Reduced { found, small, broken, runs });
+    }
+    // The finding is printed even if it cannot be saved, and saved even if it cannot be printed.
+    let saved = args.save.as_deref().zip(reduced.as_ref()).map(|(path, run)| save(path, run));
+    let is_saved = matches!(saved, Some(Ok(())));
+    let is_stopped = stop.load(Ordering::Relaxed);
+    let summary =
+        Summary { args, base, search, results, unreported, reduced, is_saved, is_stopped };
+    let mut report = output::report();
+    summary.write(&mut report);
+    let shown = output::show(&report);
+    if is_stopped {
+        let seeds = args.progress_text(summary.results.seeds());
+        output::warn(tr!("stopped after {seeds}", "已中止，运行了 {seeds}"));
+    }
+    saved.transpose().and(shown)?;
+    Ok(ExitCode::from(if is_stopped { 130 } else { 3 * u8::from(summary.has_found()) }))
+}
+
+fn save(path: &Path, reduced: &Reduced) -> Result<(), String> {
+    let toml = scenario::write(&for_saving(reduced.small.clone(), &reduced.broken))?;
+    write_whole(path, toml.as_bytes())
+}
+
+/// Shows the progress of a search, ends it on time, and verifies its reports on real servers.
+struct Terminal<'a> {
+    bar: ProgressBar,
+    end: Option<Instant>,
+    /// Real servers to run each script on, `trials` times each.
+    programs: Vec<Program>,
+    trials: u64,
+    stop: &'a AtomicBool,
+    /// The user's language. The search itself runs in English.
+    lang: Lang,
+}
+
+impl Driver for Terminal<'_> {
+    fn has_time(&self) -> bool {
+        self.end.is_none_or(|end| Instant::now() < end)
+    }
+
+    fn seed_finished(&self) {
+        self.bar.inc(1);
+    }
+
+    fn shrink(&self, s: &Scenario, broken: &[&'static Invariant]) -> Scenario {
+        self.bar.suspend(|| self.lang.scope(|| shrink_with_progress(s, broken, self.stop).0))
+    }
+
+    fn write_report(
+        &self,
+        dir: &Path,
+        s: &Scenario,
+        broken: &[&'static Invariant],
+    ) -> Result<bool, String> {
+        folder::write(dir, s, broken, &self.programs, self.trials, self.stop)
+    }
+}
+
+/// Shrinks the run, showing progress on a terminal. Returns the reduced scenario and the number of
+/// runs needed.
+fn shrink_with_progress(
+    found: &Scenario,
+    broken: &[&'static Invariant],
+    stop: &AtomicBool,
+) -> (Scenario, u64) {
+    // It draws nothing unless stderr is a terminal.
+    let spinner = ProgressBar::new_spinner();
+    let result = shrink(found, broken, &|best, _| {
+        let steps = counted(best.plan.scheduled().count(), "step", "个步骤");
+        let nodes = counted(best.plan.nodes.len(), "node", "个节点");
+        spinner
+            .set_message(tr!("Reducing the run: {steps}, {nodes}", "正在精简：{steps}，{nodes}"));
+        spinner.tick();
+        !stop.load(Ordering::Relaxed)
+    });
+    spinner.finish_and_clear();
+    result
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parses_ranges_of_seeds() {
+        assert_eq!("1..20".parse(), Ok(Seeds { first: 1, last: 20 }));
+        assert_eq!("7..7".parse(), Ok(Seeds { first: 7, last: 7 }));
+        for bad in ["", "5", "5..", "9..3", "a..b", "-1..3", "0..99999999"] {
+            assert!(bad.parse::<Seeds>().is_err(), "{bad}");
+        }
+    }
+}

@@ -1,0 +1,381 @@
+//! The reports of `slotscope hunt`.
+
+use std::path::Path;
+
+use super::HuntArgs;
+use crate::base::{Lang, listed, tr};
+use crate::check::invariant::{INVARIANTS, Kind};
+use crate::check::{Invariant, reword};
+use crate::files::shell_quote;
+use crate::lab::hunt::results::Results;
+use crate::lab::hunt::search::{Hit, Search};
+use crate::lab::hunt::{self, Tally, WINDOW, swarm::FAULTS};
+use crate::lab::steps::step_in_words;
+use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
+use crate::scenario::Scenario;
+
+/// The number of invariants, steps or reports that are listed without `-v`.
+const LISTED: usize = 4;
+
+/// The result of a search.
+pub(super) struct Summary<'a> {
+    pub args: &'a HuntArgs,
+    /// The scenario as the user wrote it.
+    pub base: &'a Scenario,
+    pub search: &'a Search,
+    pub results: Results,
+    /// The first seed that the search looks for, unless it has a bug report.
+    pub unreported: Option<Hit>,
+    pub reduced: Option<Reduced>,
+    pub is_saved: bool,
+    pub is_stopped: bool,
+}
+
+/// A run that violates invariants, before and after it was reduced.
+pub(super) struct Reduced {
+    pub found: Scenario,
+    pub small: Scenario,
+    pub broken: Vec<&'static Invariant>,
+    /// The number of runs that the reduction took.
+    pub runs: u64,
+}
+
+impl Summary<'_> {
+    /// Returns whether a seed is what the search looks for.
+    pub fn has_found(&self) -> bool {
+        self.unreported.is_some() || !self.results.defects.is_empty()
+    }
+
+    pub fn write(&self, report: &mut Report) {
+        let mut violated = self.results.tally();
+        violated.retain(|t| t.kind != Kind::Sometimes && t.hits > 0);
+        let is_target = |t: &Tally| self.args.check.iter().any(|name| name == t.invariant);
+        violated.sort_by_key(|t| (!is_target(t), std::cmp::Reverse(t.hits)));
+        self.verdict(report, &violated);
+        self.scope(report);
+        report.blank();
+        self.violations(report, &violated);
+        if report.is_verbose() {
+            self.details(report, &violated);
+        }
+        report.blank();
+        if let Some(reduced) = &self.reduced {
+            reduced.write(report);
+        }
+        if let Some(dir) = &self.args.report {
+            self.bug_reports(report, dir);
+        }
+        report.blank();
+        self.next_step(report);
+    }
+
+    fn is_expected(&self, t: &Tally) -> bool {
+        self.base.script.breaks.iter().any(|i| i.name == t.invariant)
+    }
+
+    fn verdict(&self, report: &mut Report, violated: &[Tally]) {
+        let seeds = counted(self.results.run, "seed", "个种子");
+        let count = violated.len();
+        let text = if self.results.run == 0 {
+            tr!("No seed has finished, so nothing was checked.", "还没有种子运行完，未做任何检查。")
+        } else if !self.has_found() && !self.args.check.is_empty() {
+            let targets = listed(&self.args.check);
+            if self.args.check.len() > 1 {
+                tr!(
+                    "No run was found that violates {targets} together ({seeds}).",
+                    "在 {seeds}中，没有找到同时违反 {targets} 的运行。"
+                )
+            } else if self.results.known > 0 {
+                tr!(
+                    "No new violation of {targets} was found in {seeds}.",
+                    "在 {seeds}中，没有发现对 {targets} 的新违反。"
+                )
+            } else {
+                tr!("{targets} was not violated in {seeds}.", "在 {seeds}中，{targets} 未被违反。")
+            }
+        } else if count == 0 && self.results.known > 0 {
+            tr!("No new violation was found in {seeds}.", "在 {seeds}中，没有发现新的违反。")
+        } else if count == 0 {
+            tr!("No invariant was violated in {seeds}.", "在 {seeds}中，没有不变量被违反。")
+        } else if count == 1 {
+            tr!("1 invariant was violated in {seeds}.", "在 {seeds}中，有 1 个不变量被违反。")
+        } else {
+            tr!(
+                "{count} invariants were violated in {seeds}.",
+                "在 {seeds}中，有 {count} 个不变量被违反。"
+            )
+        };
+        let is_complete = self.results.run > 0 && !self.is_stopped;
+        let clean = if is_complete { Tone::Good } else { Tone::Warning };
+        report.answer(if self.has_found() { Tone::Bad } else { clean }, text);
+    }
+
+    /// Says what was searched. The seeds are those in the results, which may be fewer than were
+    /// asked for, or more if the folder already had them.
+    fn scope(&self, report: &mut Report) {
+        let first = self.search.options.first_seed;
+        let done = self.results.seeds();
+        let seeds = match done {
+            0 => tr!("no seeds", "没有种子"),
+            1 => tr!("seed {first}", "种子 {first}"),
+            _ => tr!("seeds {first} to {}", "种子 {first} 到 {}", first + (done - 1)),
+        };
+        let mut versions: Vec<_> = self.base.plan.nodes.iter().map(|n| n.rules.version).collect();
+        versions.sort();
+        versions.dedup();
+        let versions = listed(&versions.iter().map(|v| v.name()).collect::<Vec<_>>());
+        let title = self.base.title_in(Lang::current());
+        report.aside(tr!("{title} ({versions}, {seeds})", "{title}（{versions}，{seeds}）"));
+        if self.search.options.orders {
+            let orders = counted(self.results.orders, "order", "种顺序");
+            report.aside(if self.results.has_uncounted_orders {
+                tr!("Tried at least {orders} of delivery.", "消息送达至少尝试了 {orders}。")
+            } else {
+                tr!("Tried {orders} of delivery.", "消息送达尝试了 {orders}。")
+            });
+        }
+        if self.results.known > 0 {
+            let known = counted(self.results.known, "seed", "个种子");
+            report.text(tr!(
+                "Left out: {known} with a known violation.",
+                "有 {known}出现了已知的违反，未计入结果。"
+            ));
+        }
+        if let Some(planned) = self.args.planned()
+            && done < planned
+            && !self.is_stopped
+        {
+            let seeds = self.args.progress_text(done);
+            report.text(tr!("The time was up after {seeds}.", "时间已到，运行了 {seeds}。"));
+        }
+        if !self.results.panicked.is_empty() {
+            let count = counted(self.results.panicked.len(), "seed", "个种子");
+            let shown = shown(report, &self.results.panicked);
+            let seeds = listed(&shown.iter().map(u64::to_string).collect::<Vec<_>>());
+            report.warning(tr!(
+                "left out {count} in which the simulator panicked, beginning with {seeds}",
+                "有 {count}使模拟器崩溃，未计入结果，最先是 {seeds}"
+            ));
+        }
+    }
+
+    fn violations(&self, report: &mut Report, violated: &[Tally]) {
+        let mut table = Table::new([
+            Column::left(tr!("invariant", "不变量")),
+            Column::right(tr!("seeds", "种子数")),
+            Column::right(tr!("first", "首个")),
+            Column::left(tr!("example", "例子")),
+        ]);
+        for t in shown(report, violated) {
+            let Some((seed, seen)) = &t.first else { continue };
+            let tone = if self.is_expected(t) { Tone::Warning } else { Tone::Bad };
+            table.row([
+                Cell::new(tone, t.invariant),
+                grouped(t.hits).into(),
+                seed.to_string().into(),
+                reword(seen).into(),
+            ]);
+        }
+        report.table(table);
+        say_how_many_more(report, violated.len());
+        let expected: Vec<&str> =
+            violated.iter().filter(|t| self.is_expected(t)).map(|t| t.invariant).collect();
+        if !expected.is_empty() {
+            report.text(tr!(
+                "The scenario already expects violations of {} (`breaks`).",
+                "场景已经预期会违反 {}（`breaks`）。",
+                listed(&expected)
+            ));
+        }
+    }
+
+    fn details(&self, report: &mut Report, violated: &[Tally]) {
+        let faults: Vec<&str> = self.search.hunt.faults().iter().map(|f| f.name).collect();
+        if !faults.is_empty() {
+            report.blank();
+            report.text(tr!(
+                "Each seed has {} of random faults: {}.",
+                "每个种子有 {} 的随机故障：{}。",
+                WINDOW.rounded(),
+                listed(&faults)
+            ));
+        }
+        let mut invariants = Table::new([
+            Column::left(tr!("invariant", "不变量")),
+            Column::right(tr!("seeds checked", "已检查的种子")),
+            Column::right(tr!("violated", "被违反")),
+        ]);
+        let mut events = Table::new([
+            Column::left(tr!("rare event", "罕见事件")),
+            Column::right(tr!("seeds", "种子数")),
+            Column::right(tr!("first", "首个")),
+        ]);
+        for t in self.results.tally().iter().filter(|t| t.judged > 0) {
+            if t.kind == Kind::Sometimes {
+                let first = t.first.as_ref().map(|(seed, _)| seed.to_string());
+                events.row([t.invariant.into(), grouped(t.hits), first.unwrap_or_default()]);
+            } else {
+                invariants.row([t.invariant.into(), grouped(t.judged), grouped(t.hits)]);
+            }
+        }
+        for table in [invariants, events] {
+            report.blank();
+            report.table(table);
+        }
+        if !violated.is_empty() {
+            report.heading(tr!("Lines for a --known file", "可写入 --known 文件的行"));
+        }
+        for t in violated {
+            let Some((_, seen)) = &t.first else { continue };
+            report.item(format!("`{}: {seen}`", t.invariant));
+        }
+    }
+
+    fn bug_reports(&self, report: &mut Report, dir: &Path) {
+        if !self.results.defects.is_empty() {
+            report.text(tr!("Bug reports:", "缺陷报告："));
+        }
+        for defect in shown(report, &self.results.defects) {
+            let page = dir.join(&defect.name).join("report.md");
+            let path = page.display();
+            let seeds = counted(defect.seeds, "seed", "个种子");
+            report.item(if page.exists() {
+                tr!("{path} ({seeds})", "{path}（{seeds}）")
+            } else {
+                tr!(
+                    "{path} (deleted; search in a new folder to get it back)",
+                    "{path}（已删除；换一个目录重新搜索即可找回）"
+                )
+            });
+        }
+        say_how_many_more(report, self.results.defects.len());
+        if let Some((seed, broken)) = &self.unreported {
+            report.text(tr!(
+                "Seed {seed} violates {}. Run the command again to write its report.",
+                "种子 {seed} 违反了 {}。再运行一次这条命令，即可写出它的报告。",
+                names(broken)
+            ));
+        }
+    }
+
+    fn next_step(&self, report: &mut Report) {
+        let play = |path: &Path| format!("slotscope play {}", shell_quote(&path.to_string_lossy()));
+        if let (Some(dir), Some(defect)) = (&self.args.report, self.results.defects.first()) {
+            report.text(tr!("Watch the first one:", "观看第一个："));
+            report.command(play(&dir.join(&defect.name).join("scenario.toml")));
+        } else if let Some(path) = &self.args.save
+            && self.is_saved
+        {
+            report.text(tr!("Saved as {}. Watch it:", "已保存为 {}。观看它：", path.display()));
+            report.command(play(path));
+        } else if self.reduced.is_some() {
+            report.aside(tr!(
+                "Save it with --save found.toml, or write bug reports with --report DIR.",
+                "用 --save found.toml 保存它，或用 --report DIR 写出缺陷报告。"
+            ));
+        } else if !self.has_found() {
+            report.aside(tr!(
+                "Search further with --seeds or --for 10m. What was checked: -v",
+                "用 --seeds 或 --for 10m 继续搜索。检查了什么：-v"
+            ));
+        }
+    }
+}
+
+impl Reduced {
+    fn write(&self, report: &mut Report) {
+        let seed = self.found.seed;
+        let broken = names(&self.broken);
+        let plan = &self.small.plan;
+        let steps: Vec<_> = plan.scheduled().collect();
+        let before = counted(self.found.plan.scheduled().count(), "step", "个步骤");
+        let after = steps.len();
+        let nodes = counted(plan.nodes.len(), "node", "个节点");
+        report.text(if after == 0 {
+            tr!(
+                "Seed {seed} violates {broken}, even without any fault, on {nodes}:",
+                "种子 {seed} 违反了 {broken}，在 {nodes}上即使没有任何故障也是如此："
+            )
+        } else {
+            tr!(
+                "Seed {seed} violates {broken}. Reduced from {before} to {after}, on {nodes}:",
+                "种子 {seed} 违反了 {broken}。已从 {before}精简到 {after} 个，只用 {nodes}："
+            )
+        });
+        let mut table = Table::new([Column::right(""), Column::left("")]);
+        for (_, step, trigger) in shown(report, &steps) {
+            table.row([step.at.rounded(), step_in_words(plan, &step.action, trigger.as_ref())]);
+        }
+        report.table(table);
+        say_how_many_more(report, steps.len());
+        let mut findings = hunt::run(&self.small).findings;
+        if !report.is_verbose() {
+            findings.retain(|f| self.broken.iter().any(|i| i.name == f.invariant.name));
+        }
+        for finding in findings.iter().filter(|f| f.is_broken()) {
+            report.text(finding.to_string());
+            if report.is_verbose() {
+                report.item(finding.invariant.meaning().to_string());
+            }
+        }
+        if report.is_verbose() {
+            let runs = counted(self.runs, "run", "次运行");
+            let clients = counted(plan.clients.len(), "client", "个客户端");
+            report.aside(tr!(
+                "The reduction took {runs} and left {clients}.",
+                "精简用了 {runs}，保留了 {clients}。"
+            ));
+        }
+    }
+}
+
+/// Lists the invariants, the rare events and the kinds of faults.
+pub(super) fn catalogue(report: &mut Report) {
+    let columns = || [Column::left(""), Column::left("")];
+    let count = INVARIANTS.iter().filter(|i| i.kind != Kind::Sometimes).count();
+    report.answer(
+        Tone::Strong,
+        tr!(
+            "hunt checks {count} invariants and can inject {} kinds of faults.",
+            "hunt 检查 {count} 个不变量，可以注入 {} 种故障。",
+            FAULTS.len()
+        ),
+    );
+    for (kind, heading) in [
+        (Kind::Always, tr!("Invariants at all times (--check)", "始终成立的不变量（--check）")),
+        (
+            Kind::Eventually,
+            tr!("Invariants after the faults (--check)", "故障之后的不变量（--check）"),
+        ),
+        (Kind::Sometimes, tr!("Rare events that are counted", "会被计数的罕见事件")),
+    ] {
+        let mut table = Table::new(columns());
+        for invariant in INVARIANTS.iter().filter(|i| i.kind == kind) {
+            table.row([invariant.name, invariant.meaning().get(Lang::current())]);
+        }
+        report.heading(heading);
+        report.table(table);
+    }
+    let mut table = Table::new(columns());
+    for fault in FAULTS {
+        table.row([fault.name, fault.description()]);
+    }
+    report.heading(tr!("Faults (--faults)", "故障（--faults）"));
+    report.table(table);
+}
+
+fn names(invariants: &[&'static Invariant]) -> String {
+    listed(&invariants.iter().map(|i| i.name).collect::<Vec<_>>())
+}
+
+/// Returns the entries of a list that the report has room for. A single further entry takes no
+/// more room than the line that would replace it.
+fn shown<'a, T>(report: &Report, all: &'a [T]) -> &'a [T] {
+    if report.is_verbose() || all.len() <= LISTED + 1 { all } else { &all[..LISTED] }
+}
+
+fn say_how_many_more(report: &mut Report, count: usize) {
+    if !report.is_verbose() && count > LISTED + 1 {
+        report.item(tr!("and {} more (-v)", "还有 {} 个（-v）", count - LISTED));
+    }
+}
