@@ -6,11 +6,12 @@
 //! until the deployment has recovered, even beyond the scenario's `end`. The deployment is
 //! then run without the scenario's steps, and one master is paused for a random time drawn from
 //! [`Pauses`], to measure how often that causes a failover. Pauses shorter than half the timeout
-//! never cause one, so they count towards the rate but are not simulated.
+//! never cause one, so they count towards the rate but are not simulated. If the scenario has no
+//! fault, its first master is killed.
 //!
 //! Start with [`Pauses`], then [`budget`].
 
-use std::sync::Arc;
+use std::{ops::RangeInclusive, sync::Arc};
 
 use super::bounds::{Sample, Value};
 use super::formed::Formed;
@@ -18,9 +19,10 @@ use super::measure::{Metrics, measure};
 use super::metric::{self, PHASE, PHASES};
 use super::parallel::par_map_while;
 use super::recovery::RunLength;
-use super::stats::wilson;
-use crate::base::{Dur, Quantiles, Rng};
+use super::{stats::wilson, steps::is_fault};
+use crate::base::{Dur, Quantiles, Rng, tr};
 use crate::check::{Run, Script};
+use crate::report::with_help;
 use crate::scenario::vary::{Setting, vary};
 use crate::scenario::{self, Scenario, Source};
 use crate::trace::{Fact, Level, sentinel::Kind};
@@ -43,29 +45,38 @@ impl std::str::FromStr for Pauses {
     /// Parses `100 p50=50ms p90=500ms p99=3s max=20s`: the number of pauses per master per week,
     /// then the quantiles of their duration.
     fn from_str(text: &str) -> Result<Pauses, String> {
-        let help = "write, for example, \"100 p50=50ms p90=500ms p99=3s max=20s\" for 100 pauses \
-                    per master and week, with these quantiles of their length";
+        let wrong = |what: String| {
+            let help = tr!(
+                "write the pauses per master and week, then their length: \
+                 `100 p50=50ms p90=500ms p99=3s max=20s`",
+                "先写每个主节点每周的暂停次数，再写暂停时长：`100 p50=50ms p90=500ms p99=3s max=20s`"
+            );
+            with_help(what, help)
+        };
         let mut words = text.split_whitespace();
-        let wrong = |text: &str, why: &str| format!("`{text}` {why}; {help}");
         let per_week =
             words.next().and_then(|w| w.parse::<f64>().ok()).filter(|n| *n > 0.0 && n.is_finite());
-        let per_week =
-            per_week.ok_or_else(|| wrong(text, "does not start with the number of pauses"))?;
+        let per_week = per_week
+            .ok_or_else(|| wrong(tr!("the number of pauses is missing", "缺少暂停次数")))?;
         let mut q = [None; 5];
         for word in words {
-            let (name, value) =
-                word.split_once('=').ok_or_else(|| wrong(word, "is not a quantile"))?;
+            let unknown =
+                || wrong(tr!("`{word}` is not a known quantile", "`{word}` 不是已知的分位数"));
+            let (name, value) = word.split_once('=').ok_or_else(unknown)?;
             let k = ["min", "p50", "p90", "p99", "max"].iter().position(|n| *n == name);
-            let k = k.ok_or_else(|| wrong(name, "is not a known quantile"))?;
+            let k = k.ok_or_else(unknown)?;
             q[k] = Some(Dur::parse(value)?);
         }
         let [min, p50, p90, p99, max] = q;
-        let p50 = p50.ok_or_else(|| format!("p50 is missing; {help}"))?;
+        let p50 = p50.ok_or_else(|| wrong(tr!("p50 is missing", "缺少 p50")))?;
         let p90 = p90.unwrap_or(p50);
         let p99 = p99.unwrap_or(p90);
         let length = Quantiles::from([min.unwrap_or(Dur::ZERO), p50, p90, p99, max.unwrap_or(p99)]);
         if !length.is_ordered() {
-            return Err(format!("the quantiles must be in ascending order; {help}"));
+            return Err(wrong(tr!(
+                "the quantiles must be in ascending order",
+                "分位数必须从小到大排列"
+            )));
         }
         Ok(Pauses { per_week, length })
     }
@@ -133,6 +144,14 @@ pub(crate) struct Measured {
     pub phases: Vec<(&'static str, Sample)>,
 }
 
+impl Measured {
+    /// Returns whether the p99 of the outage is known to be at most `limit`.
+    pub(crate) fn is_within(&self, limit: Dur) -> bool {
+        let p99 = self.outage.quantile(0.99).and_then(Value::exact);
+        p99.is_some_and(|ms| ms * 1000.0 <= limit.0 as f64)
+    }
+}
+
 /// The number of runs and the first seed. Runs use consecutive seeds.
 #[derive(Clone, Copy, Debug)]
 pub struct Trials {
@@ -156,9 +175,12 @@ impl Detector {
     pub fn of(source: &Source) -> Result<Detector, String> {
         let s =
             scenario::parse(&source.name, &source.text, &source.dir).map_err(|d| d.to_string())?;
-        let needed = "a cluster that exists from the start, or a master with sentinels";
         match masters(&s.plan).len() {
-            0 => Err(format!("{}: this needs {needed}", source.shown)),
+            0 => Err(tr!(
+                "{}: this needs a cluster that exists from the start, or a master with sentinels",
+                "{}：需要一个从一开始就存在的集群，或一个有哨兵监控的主节点",
+                source.shown
+            )),
             _ if s.plan.formation == Formation::Sentinel => Ok(Detector::Sentinels),
             _ => Ok(Detector::Cluster),
         }
@@ -204,11 +226,24 @@ pub(crate) fn measure_timeouts(
     let mut out = Vec::new();
     for &timeout in timeouts {
         let setting = Setting { key: key.clone(), value: timeout.to_string() };
-        let s = vary(&source.name, &source.text, &source.dir, &[setting])?;
+        let mut s = vary(&source.name, &source.text, &source.dir, &[setting])?;
+        add_missing_fault(&mut s);
         let Some(cost) = cost(&s, timeout, pauses, trials, tick) else { break };
         out.push(cost);
     }
     Ok(out)
+}
+
+/// Kills the first master if the scenario has no fault of its own. Returns the name of that master.
+pub(crate) fn add_missing_fault(s: &mut Scenario) -> Option<String> {
+    if s.plan.scheduled().any(|(_, step, _)| is_fault(&step.action)) {
+        return None;
+    }
+    let node = masters(&s.plan).first()?.to_string();
+    let at = s.plan.steps.iter().map(|step| step.at).max().unwrap_or_default() + Dur::secs(5);
+    Arc::make_mut(&mut s.plan).steps.push(Step { at, action: Action::Kill { node: node.clone() } });
+    s.script.end = at;
+    Some(node)
 }
 
 /// Returns the names of the initial masters.
@@ -313,6 +348,39 @@ pub fn recommended(costs: &[Cost], limit: f64) -> Option<&Cost> {
     known.min_by(|a, b| a.1.total_cmp(&b.1)).map(|(cost, _)| cost)
 }
 
+/// The shortest and the longest timeout that can be measured, in ms.
+pub(crate) const TIMEOUTS: RangeInclusive<u64> = 100..=600_000;
+
+/// Returns the longest timeout whose p99 outage is within `limit`.
+pub(crate) fn longest_within(measured: &[Measured], limit: Dur) -> Option<&Measured> {
+    measured.iter().filter(|m| m.is_within(limit)).max_by_key(|m| m.cost.timeout)
+}
+
+/// Returns the round timeout to measure next in a binary search for [`longest_within`], or `None`
+/// if the search is over.
+pub(crate) fn next_timeout(measured: &[Measured], limit: Dur) -> Option<u64> {
+    let good = longest_within(measured, limit).map_or(0, |m| m.cost.timeout);
+    let too_long = measured.iter().map(|m| m.cost.timeout).filter(|&ms| ms > good).min();
+    round_timeout_between(good, too_long, limit)
+}
+
+fn round_timeout_between(good: u64, too_long: Option<u64>, limit: Dur) -> Option<u64> {
+    let is_round = |ms: &u64| match ms {
+        ..2000 => true,
+        2000..10_000 => ms.is_multiple_of(500),
+        10_000..60_000 => ms.is_multiple_of(1000),
+        _ => ms.is_multiple_of(10_000),
+    };
+    let mut open: Vec<u64> = TIMEOUTS.step_by(100).filter(is_round).collect();
+    open.retain(|&ms| good < ms && too_long.is_none_or(|too_long| ms < too_long));
+    if too_long.is_some() {
+        return open.get(open.len() / 2).copied();
+    }
+    // An outage is rarely shorter than its timeout.
+    let guess = limit.as_ms().max(2 * good);
+    open.iter().find(|&&ms| ms >= guess).or(open.last()).copied()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -374,6 +442,26 @@ mod tests {
         let costs = [cost(1000, 2000.0, 10), cost(5000, 8000.0, 0)];
         assert_eq!((costs[0].outage_at(0.5), costs[0].outage_at(0.99)), (Some(2000.0), None));
         assert_eq!(recommended(&costs, 1.0).map(|cost| cost.timeout), Some(5000));
+    }
+
+    #[test]
+    fn the_search_ends_at_the_longest_round_timeout_that_is_good() {
+        for (threshold, expected) in
+            [(50, 0), (170, 100), (6400, 6000), (42_500, 42_000), (u64::MAX, 600_000)]
+        {
+            let mut good = 0;
+            let mut too_long = None;
+            let mut steps = 0;
+            while let Some(ms) = round_timeout_between(good, too_long, Dur::secs(10)) {
+                if ms <= threshold {
+                    good = ms;
+                } else {
+                    too_long = Some(ms);
+                }
+                steps += 1;
+            }
+            assert!(good == expected && steps <= 10, "{threshold}: {good} after {steps}");
+        }
     }
 
     #[test]

@@ -14,15 +14,17 @@ use serde::Serialize;
 use super::bounds::Value;
 use super::formed::Formed;
 use super::measure::measure;
-use super::metric;
 use super::parallel::par_map_while;
 use super::recovery::{Recovery, RunLength, recovery};
 use super::stats::{fisher_exact, wilson};
-use crate::base::Dur;
-use crate::check::invariant::{Held, INVARIANTS, Kind};
-use crate::check::{Outcome, Run};
+use super::{hunt, metric};
+use crate::base::{Dur, Lang, listed, tr};
+use crate::check::invariant::Held;
+use crate::check::{Outcome, Run, reword};
+use crate::report::with_help;
 use crate::scenario::Scenario;
-use crate::trace::{Event, Level, text::headline};
+use crate::trace::text::{headline_in, packet_kind};
+use crate::trace::{Event, Fact, Level};
 use crate::world::World;
 
 /// Minimum change in the outcome's probability, in percentage points, that counts as a jump.
@@ -33,7 +35,7 @@ const CHANCE: f64 = 0.05;
 const LEAPS: usize = 3;
 /// The outcome counts as certain once its probability reaches this value and never falls below it
 /// again.
-const CERTAIN: f64 = 0.95;
+pub(crate) const CERTAIN: f64 = 0.95;
 /// While bisecting an interval, a change counts as gradual if neither half accounts for at least
 /// this fraction of it.
 const STEEP: f64 = 0.6;
@@ -94,19 +96,17 @@ impl FromStr for Ending {
 
     fn from_str(text: &str) -> Result<Ending, String> {
         let bad = || {
-            format!(
-                "`{text}` is not a valid ending; write, for example, `n_writes_lost > 0`, `won \
-                 never` or `breaks one-owner-per-epoch`"
+            with_help(
+                tr!("`{text}` is not a valid outcome", "`{text}` 不是有效的结果"),
+                tr!(
+                    "write, for example, `n_writes_lost > 0`, `won never` or `breaks views-converge`",
+                    "可以这样写：`n_writes_lost > 0`、`won never` 或 `breaks views-converge`"
+                ),
             )
         };
         let text = text.trim();
         if let Some(name) = text.strip_prefix("breaks ") {
-            let known = INVARIANTS.iter().filter(|i| i.kind != Kind::Sometimes).map(|i| i.name);
-            let found = known.clone().find(|known| *known == name.trim());
-            let help = || suggestion(name.trim(), known.clone());
-            let unknown =
-                || format!("there is no check `{}` that a run can break{}", name.trim(), help());
-            return Ok(Ending::Breaks { invariant: found.ok_or_else(unknown)? });
+            return Ok(Ending::Breaks { invariant: hunt::wanted(name.trim())?.name });
         }
         if let Some(name) = text.strip_suffix(" never") {
             return Ok(Ending::Never { name: name.trim().to_string() });
@@ -118,12 +118,6 @@ impl FromStr for Ending {
         let value = value.parse().ok().filter(|v: &f64| v.is_finite()).ok_or_else(bad)?;
         Ok(Ending::Metric { name: name.trim().to_string(), operator, value })
     }
-}
-
-/// Returns an error message suffix that suggests the closest known name, if there is one.
-fn suggestion<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> String {
-    crate::params::nearest(name, known)
-        .map_or_else(String::new, |n| format!("; did you mean `{n}`?"))
 }
 
 impl fmt::Display for Ending {
@@ -141,6 +135,7 @@ impl fmt::Display for Ending {
 impl Ending {
     /// Returns whether the run's outcome meets this condition, along with the metric's value or an
     /// explanation. The answer is `None` if the run has not recovered, and could go either way.
+    /// A violation is described as it is stored, and everything else in the current language.
     fn of(&self, outcome: &Outcome) -> (Option<bool>, String) {
         match self {
             Ending::Metric { name, operator, value } => {
@@ -148,19 +143,24 @@ impl Ending {
                     Some(got) => {
                         (operator.decides(got, *value), format!("{}{}", got.mark(), got.low()))
                     }
-                    None => (Some(false), "it did not happen".to_string()),
+                    None => (Some(false), tr!("it did not happen", "没有发生")),
                 }
             }
             Ending::Never { name } => match metric::get(&measure(outcome), name) {
-                Some(got) => (Some(false), format!("it happened at {got} ms")),
-                None => (Some(true), "it did not happen before the run ended".to_string()),
+                Some(got) => (Some(false), tr!("it happened at {got} ms", "发生在 {got} ms")),
+                None => (
+                    Some(true),
+                    tr!("it did not happen before the run ended", "直到运行结束都没有发生"),
+                ),
             },
             Ending::Breaks { invariant } => {
                 let found = outcome.findings.iter().find(|f| f.invariant.name == *invariant);
                 match found.map(|f| &f.held) {
                     Some(Held::No { seen, .. }) => (Some(true), seen.clone()),
-                    Some(Held::Unjudged(why)) => (Some(false), format!("not checked, {why}")),
-                    _ => (Some(false), "it held".to_string()),
+                    Some(Held::Unjudged(why)) => {
+                        (Some(false), tr!("not checked: {}", "未检查：{}", reword(why)))
+                    }
+                    _ => (Some(false), tr!("it held", "它没有被违反")),
                 }
             }
         }
@@ -220,6 +220,17 @@ pub struct Named {
     pub text: String,
 }
 
+impl Named {
+    /// Returns the description with its subject.
+    pub(crate) fn sentence(&self) -> String {
+        if self.host == "world" {
+            self.text.clone()
+        } else {
+            format!("{} {}", self.host, self.text)
+        }
+    }
+}
+
 /// An interval in which the outcome became much more or much less likely.
 #[derive(Clone, Debug, Serialize)]
 pub struct Leap {
@@ -232,6 +243,13 @@ pub struct Leap {
     /// Up to eight of the run's events in this interval. Falls back to packets and other details if
     /// there are no headline events.
     pub events: Vec<Named>,
+}
+
+impl Leap {
+    /// Returns whether the search has narrowed the change down to a single instant.
+    pub(crate) fn is_sudden(&self) -> bool {
+        self.after.at_us - self.before.at_us <= CLOSE.0
+    }
 }
 
 /// The result of the point-of-no-return search that a [`Question`] describes.
@@ -301,7 +319,10 @@ pub(crate) fn examine_runs_of_length(
     let script = &q.scenario.script;
     let formed = Run::new(&q.scenario.plan, q.seed, q.scenario.explained_at());
     if formed.world.formed_at.is_none() {
-        return Err("the deployment is never formed with this seed".to_string());
+        return Err(tr!(
+            "the deployment is never formed with this seed",
+            "使用这个种子时，部署始终没有组建完成"
+        ));
     }
     let mut whole = formed.clone();
     let end = whole.advance_to_end(script, length);
@@ -311,13 +332,20 @@ pub(crate) fn examine_runs_of_length(
         Some(true) => {}
         Some(false) => return not_so(q, length, &seen, go).map_or(Ok(None), Err),
         None => {
-            return Err(format!(
-                "with seed {}, the run ends at {end}, before it has recovered and before `{}` is \
-                 decided ({seen}); give the scenario a later `end`",
-                q.seed, q.ending
+            let Question { seed, ending, .. } = q;
+            let end = end.rounded();
+            return Err(with_help(
+                tr!(
+                    "with seed {seed}, the run ends at {end}, before it has recovered and before \
+                     `{ending}` is decided ({seen})",
+                    "使用种子 {seed} 时，运行在 {end} 结束，此时尚未恢复，`{ending}` 也还没有定论（{seen}）"
+                ),
+                tr!("give the scenario a later `end`", "请给场景设置更晚的 `end`"),
             ));
         }
     }
+    // The answer is also JSON, so it is in English.
+    let (_, seen) = Lang::En.scope(|| q.ending.of(&whole));
     let events = events(&whole);
     let last = q.moments.max(2) - 1;
     let times: Vec<Dur> = (0..=last).map(|i| Dur(end.0 * u64::from(i) / u64::from(last))).collect();
@@ -399,18 +427,29 @@ fn not_so(
     let others: Vec<u64> =
         (1..).zip(&answers).filter(|(_, so)| **so == Some(true)).map(|(seed, _)| seed).collect();
     let undecided = answers.iter().filter(|so| so.is_none()).count();
-    let shown: Vec<String> = others.iter().take(8).map(u64::to_string).collect();
-    let more = if others.len() > 8 { ", ..." } else { "" };
+    let shown: Vec<String> = others.iter().take(5).map(u64::to_string).collect();
+    let shown = listed(&shown);
     let help = match others.len() {
-        0 if undecided > 0 => {
-            format!("{undecided} of the seeds 1 to {TRIED} end undecided, so try a later `end`")
-        }
-        0 => format!("neither does any seed from 1 to {TRIED}"),
-        n => format!("{n} of the seeds 1 to {TRIED} do: {}{more}", shown.join(", ")),
+        0 if undecided > 0 => tr!(
+            "{undecided} of the seeds 1 to {TRIED} end undecided, so try a later `end`",
+            "种子 1 到 {TRIED} 中有 {undecided} 个到结束时仍无定论，请试试更晚的 `end`"
+        ),
+        0 => tr!("neither does any seed from 1 to {TRIED}", "种子 1 到 {TRIED} 也都没有这个结果"),
+        1 => tr!(
+            "of the seeds 1 to {TRIED}, only one does: try `--seed {shown}`",
+            "种子 1 到 {TRIED} 中只有一个有这个结果：请试试 `--seed {shown}`"
+        ),
+        n => tr!(
+            "{n} of the seeds 1 to {TRIED} do: choose one with --seed, such as {shown}",
+            "种子 1 到 {TRIED} 中有 {n} 个有这个结果：请用 --seed 选一个，例如 {shown}"
+        ),
     };
-    go(0).then(|| {
-        format!("with seed {}, the run does not end with `{}` ({seen}); {help}", q.seed, q.ending)
-    })
+    let Question { seed, ending, .. } = q;
+    let message = tr!(
+        "with seed {seed}, the run does not end with `{ending}` ({seen})",
+        "使用种子 {seed} 时，运行的结果不是 `{ending}`（{seen}）"
+    );
+    go(0).then(|| with_help(message, help))
 }
 
 /// Returns the headline events since the deployment was formed, sorted by time.
@@ -424,19 +463,50 @@ fn named(w: &World, e: &Event) -> Named {
     Named {
         at_us: w.since_formed(e.at),
         host: w.names.host_name(e.host).to_string(),
-        text: headline(&e.fact, &w.names),
+        text: headline_in(&e.fact, &w.names, Lang::En),
     }
 }
 
 /// Reruns the scenario with full tracing and returns up to eight events, including packets, between
 /// the two branch points.
 fn packets(q: &Question<'_>, before: &Moment, after: &Moment) -> Vec<Named> {
+    let (w, events) = traced(q, before, after);
+    events.iter().take(NAMED).map(|e| named(&w, e)).collect()
+}
+
+/// Reruns the scenario with full tracing, and returns the events between two branch points.
+fn traced(q: &Question<'_>, before: &Moment, after: &Moment) -> (World, Vec<Event>) {
     let mut run = Run::new(&q.scenario.plan, q.seed, Level::Packet);
     run.advance(&q.scenario.script, Dur(after.at_us));
-    let w = &run.world;
+    let w = run.world;
     let meanwhile =
         |e: &&Event| (before.at_us as i64 + 1..=after.at_us as i64).contains(&w.since_formed(e.at));
-    w.trace.events.iter().filter(meanwhile).take(NAMED).map(|e| named(w, e)).collect()
+    let events = w.trace.events.iter().filter(meanwhile).cloned().collect();
+    (w, events)
+}
+
+/// Returns the events of a leap for people, in the current language. Only the most important kind
+/// is kept: headlines, or else decisions of nodes, or else packets.
+pub(crate) fn turning_events(q: &Question<'_>, leap: &Leap) -> Vec<Named> {
+    let (w, mut events) = traced(q, &leap.before, &leap.after);
+    let rank = |e: &Event| match e.fact {
+        Fact::PacketSent { .. } | Fact::PacketReceived { .. } => 2,
+        _ => u8::from(e.fact.level() != Level::Headline),
+    };
+    // A gradual change spans too many details for any of them to matter.
+    let best = if leap.is_sudden() { events.iter().map(rank).min() } else { Some(0) };
+    events.retain(|e| Some(rank(e)) == best);
+    let kind = |kind: u16| packet_kind(kind).to_uppercase();
+    let text = |fact: &Fact| match *fact {
+        Fact::PacketSent { to, kind: k, .. } => {
+            tr!("sends {0} to {1}", "向 {1} 发送 {0}", kind(k), w.names.nick(to))
+        }
+        Fact::PacketReceived { from, kind: k, .. } => {
+            tr!("receives {0} from {1}", "收到 {1} 的 {0}", kind(k), w.names.nick(from))
+        }
+        _ => headline_in(fact, &w.names, Lang::current()),
+    };
+    events.iter().take(NAMED).map(|e| Named { text: text(&e.fact), ..named(&w, e) }).collect()
 }
 
 struct Search<'a> {
@@ -538,7 +608,7 @@ mod tests {
             matches!(metric, Ending::Metric { name, operator: Operator::Unequal, .. } if name.ends_with("cut"))
         );
         for bad in ["", "lost", "n > x", "n ~ 3", "n > inf"] {
-            assert!(bad.parse::<Ending>().unwrap_err().contains("is not a valid ending"), "{bad}");
+            assert!(bad.parse::<Ending>().unwrap_err().contains("is not a valid outcome"), "{bad}");
         }
         let near = "breaks one-vote-per-epok".parse::<Ending>().unwrap_err();
         assert!(near.ends_with("did you mean `one-vote-per-epoch`?"), "{near}");

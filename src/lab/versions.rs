@@ -2,21 +2,34 @@
 //! finding the rules that make a difference.
 //!
 //! To isolate a changed rule, the scenario is run under the newer version with only that rule
-//! reverted to its older value.
+//! reverted to its older value. Most rules have no effect on a given scenario. A binary search over
+//! groups of rules, with a few seeds, sorts those out first.
 //!
 //! Start with [`figures`], then [`causes`].
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use super::bounds::{Differences, Sample, Value};
 use super::measure::{down_for, measure};
-use super::metric::{self, NEW_MASTER};
+use super::metric::{self, NEW_MASTER, PHASE};
 use super::recovery::{Recovery, RunLength, recovery};
+use super::stats::Bootstrap;
 use super::{budget::Trials, formed::Formed, parallel::try_par_map};
-use crate::redis::rules::{Rules, Version, all};
+use crate::redis::rules::{Rule, Rules, Version, all};
 use crate::scenario::Scenario;
-use crate::trace::{Fact, Level};
+use crate::trace::{Fact, Level, phase::Phase};
 use crate::world::plan::Action;
+
+/// With fewer pairs of trials, no difference is significant at the 5% level, even if all agree.
+const FEWEST_PAIRS: usize = 6;
+/// The number of seeds that tell whether rules have any effect. A cause must change the outage of
+/// three seeds in four, so the chance that it changes none of these is below 0.4%.
+const PROBES: u64 = 4;
+/// A change by less than this share of the median outage is not explained.
+const NOTICEABLE: f64 = 0.03;
+
+/// A time in each run, in the order of the seeds. `None` if a run doesn't have it.
+type BySeed = Vec<Option<Value>>;
 
 /// Measurements of one version.
 #[derive(Clone, Debug, Default)]
@@ -27,7 +40,9 @@ pub struct Figures {
     pub outage: Vec<f64>,
     /// The outage of each run in the order of the seeds. `None` if a run recovered without a
     /// failover.
-    by_seed: Vec<Option<Value>>,
+    by_seed: BySeed,
+    /// The phases of the first outage.
+    phases: BTreeMap<Phase, BySeed>,
     /// The lost writes of each run.
     pub(crate) losses: Sample,
     pub(crate) not_recovered: usize,
@@ -56,21 +71,59 @@ impl Figures {
     /// between runs with the same seed. Returns `None` if runs that did not recover could change
     /// it, or unless at least three quarters of the pairs agree on the sign.
     pub fn longer_than(&self, other: &Figures) -> Option<f64> {
-        let mut pairs = Differences::default();
-        for pair in self.by_seed.iter().zip(&other.by_seed) {
-            if let (Some(mine), Some(theirs)) = pair {
-                pairs.push(*mine, *theirs);
-            }
-        }
+        let pairs = differences(&self.by_seed, &other.by_seed);
         let median = pairs.median()?;
         let agree = pairs.exact().into_iter().filter(|d| d * median > 0.0).count();
         (agree * 4 >= pairs.len() * 3).then_some(median)
+    }
+    /// Returns how much longer the median outage is than in `other`, in ms, if that is significant.
+    pub(crate) fn change_since(&self, other: &Figures) -> Option<f64> {
+        significant_change(&self.by_seed, &other.by_seed)
+    }
+    /// Returns the smallest change of the outage that is worth an explanation, in ms.
+    pub(crate) fn noticeable(&self) -> f64 {
+        self.outage_at(0.5).unwrap_or_default() * NOTICEABLE
+    }
+    /// Returns the phases whose median is significantly and noticeably different from `other`, with
+    /// the change in ms, in the order of a failover.
+    pub(crate) fn changed_phases(&self, other: &Figures) -> Vec<(Phase, f64)> {
+        let mut changed = Vec::new();
+        for (phase, mine) in &self.phases {
+            if let Some(theirs) = other.phases.get(phase)
+                && let Some(change) = significant_change(mine, theirs)
+                && change.abs() >= self.noticeable()
+            {
+                changed.push((*phase, change));
+            }
+        }
+        changed
     }
     /// Returns the mean number of lost writes per run. `None` without clients, or if a run did not
     /// recover.
     pub fn mean_lost(&self) -> Option<f64> {
         self.losses.mean()?.exact()
     }
+}
+
+fn differences(mine: &BySeed, theirs: &BySeed) -> Differences {
+    let mut pairs = Differences::default();
+    for pair in mine.iter().zip(theirs) {
+        if let (Some(mine), Some(theirs)) = pair {
+            pairs.push(*mine, *theirs);
+        }
+    }
+    pairs
+}
+
+/// Returns the difference of the medians, if the 95% interval of the differences between runs with
+/// the same seed lies on the same side of zero.
+fn significant_change(mine: &BySeed, theirs: &BySeed) -> Option<f64> {
+    let median = |all: &BySeed| all.iter().copied().flatten().collect::<Sample>().quantile(0.5);
+    let change = median(mine)?.exact()? - median(theirs)?.exact()?;
+    let pairs = differences(mine, theirs);
+    let interval = pairs.summary("versions", Bootstrap::default())?.interval;
+    let nearest_to_zero = if change > 0.0 { interval.low } else { interval.high };
+    (pairs.len() >= FEWEST_PAIRS && nearest_to_zero * change > 0.0).then_some(change)
 }
 
 /// A rule that explains the difference between two versions.
@@ -102,6 +155,7 @@ pub fn killing(s: &Scenario, most: usize) -> Option<Scenario> {
 /// Measurements of one run.
 struct RunFigures {
     outage: Option<Value>,
+    phases: BTreeMap<Phase, Value>,
     lost: Option<Value>,
     has_recovered: bool,
     elections: usize,
@@ -131,7 +185,9 @@ pub(crate) fn figures_of_length(
     let mut s = s.clone();
     let rules = Arc::new(rules.clone());
     let plan = Arc::make_mut(&mut s.plan);
-    plan.nodes.iter_mut().for_each(|node| node.rules = rules.clone());
+    for node in &mut plan.nodes {
+        node.rules = rules.clone();
+    }
     s.script.expectations.clear();
     let formed = Formed::default();
     let run = |k: usize| {
@@ -139,13 +195,15 @@ pub(crate) fn figures_of_length(
         tick().then_some(run).ok_or(())
     };
     let all = try_par_map(trials.count as usize, run).ok()?;
-    let by_seed: Vec<Option<Value>> = all.iter().map(|run| run.outage).collect();
+    let by_seed: BySeed = all.iter().map(|run| run.outage).collect();
     let outages: Sample = by_seed.iter().copied().flatten().collect();
+    let by_seed_of = |phase| all.iter().map(|run| run.phases.get(&phase).copied()).collect();
     let replaced: usize = all.iter().map(|run| run.replaced).sum();
     Some(Figures {
         unserved: all.len() - outages.exact().len(),
         outage: outages.exact().to_vec(),
         by_seed,
+        phases: Phase::ALL.into_iter().map(|phase| (phase, by_seed_of(phase))).collect(),
         length,
         losses: all.iter().filter_map(|run| run.lost).collect(),
         not_recovered: all.iter().filter(|run| !run.has_recovered).count(),
@@ -177,8 +235,15 @@ fn run_figures(formed: &Formed, s: &Scenario, seed: u64, length: RunLength) -> R
     };
     let elections =
         w.trace.events.iter().filter(|e| matches!(e.fact, Fact::ElectionStarted { .. })).count();
+    let mut phases = BTreeMap::new();
+    // This outage ends with the promotion.
+    for phase in Phase::ALL.into_iter().filter(|&phase| phase <= Phase::Promotion) {
+        let name = format!("{PHASE}{}", phase.key(w.plan.has_sentinels()));
+        phases.extend(metric::value(&metrics, &name).map(|length| (phase, length)));
+    }
     RunFigures {
         outage,
+        phases,
         lost: metric::value(&metrics, "n_writes_lost"),
         has_recovered: metric::has_recovered(&metrics),
         elections: if w.plan.has_sentinels() { replaced } else { elections },
@@ -198,19 +263,66 @@ pub fn causes(
     trials: Trials,
     tick: &(dyn Fn() -> bool + Sync),
 ) -> Option<Vec<Cause>> {
-    let (before, after) = (Rules::of(older), Rules::of(newer));
-    let mut found = Vec::new();
-    for rule in all().filter(|rule| before.value(rule) != after.value(rule)) {
-        let (from, to) = (before.value(rule), after.value(rule));
-        let mut taken_back = after.clone();
-        taken_back.set(rule.key, &from).unwrap_or_else(|e| unreachable!("{e}"));
-        let without = figures_of_length(s, usual.length, &taken_back, trials, tick)?;
-        if let Some(worth) = without.longer_than(usual).filter(|worth| worth.abs() >= least) {
-            found.push(Cause { key: rule.key, from, to, worth });
+    let upgrade = Upgrade { s, older, newer, usual, trials, tick };
+    Some(upgrade.causes(least)?.into_iter().map(|(cause, _)| cause).collect())
+}
+
+/// A change of versions whose effect on a scenario is to be explained.
+pub(crate) struct Upgrade<'a> {
+    pub s: &'a Scenario,
+    pub older: Version,
+    pub newer: Version,
+    /// The measurement of the newer version.
+    pub usual: &'a Figures,
+    pub trials: Trials,
+    pub tick: &'a (dyn Fn() -> bool + Sync),
+}
+
+impl Upgrade<'_> {
+    /// Like [`causes`], with the measurement of the newer version without each rule.
+    pub(crate) fn causes(&self, least: f64) -> Option<Vec<(Cause, Figures)>> {
+        let older = Rules::of(self.older);
+        let newer = Rules::of(self.newer);
+        let changed: Vec<&Rule> = all().filter(|r| older.value(r) != newer.value(r)).collect();
+        let mut found = Vec::new();
+        for rule in self.with_effect(&changed)? {
+            let without = self.without(&[rule], self.trials.count)?;
+            if let Some(worth) = without.longer_than(self.usual)
+                && worth.abs() >= least
+                && without.change_since(self.usual).is_some()
+            {
+                let cause =
+                    Cause { key: rule.key, from: older.value(rule), to: newer.value(rule), worth };
+                found.push((cause, without));
+            }
         }
+        found.sort_by(|(a, _), (b, _)| b.worth.abs().total_cmp(&a.worth.abs()));
+        Some(found)
     }
-    found.sort_by(|a, b| b.worth.abs().total_cmp(&a.worth.abs()));
-    Some(found)
+
+    /// Returns those of the rules that change the outage of one of the first seeds at all.
+    fn with_effect(&self, rules: &[&'static Rule]) -> Option<Vec<&'static Rule>> {
+        let probe = self.without(rules, self.trials.count.min(PROBES))?;
+        if self.usual.by_seed.starts_with(&probe.by_seed) {
+            return Some(Vec::new());
+        }
+        if rules.len() <= 1 {
+            return Some(rules.to_vec());
+        }
+        let (first, second) = rules.split_at(rules.len() / 2);
+        Some([self.with_effect(first)?, self.with_effect(second)?].concat())
+    }
+
+    /// Measures the newer version with the older values of these rules.
+    fn without(&self, reverted: &[&Rule], count: u64) -> Option<Figures> {
+        let older = Rules::of(self.older);
+        let mut rules = Rules::of(self.newer);
+        for rule in reverted {
+            rules.set(rule.key, &older.value(rule)).unwrap_or_else(|e| unreachable!("{e}"));
+        }
+        let trials = Trials { count, ..self.trials };
+        figures_of_length(self.s, self.usual.length, &rules, trials, self.tick)
+    }
 }
 
 #[cfg(test)]

@@ -1,52 +1,119 @@
 //! `slotscope lab budget`: compares the outage and the number of unnecessary failovers at different
 //! timeouts, and recommends a timeout.
 
-use std::io::{self, Write};
 use std::{path::PathBuf, process::ExitCode};
 
 use serde_json::{Value, json};
 
-use super::{estimate, quantiles_json};
-use crate::cli::output::Out;
-use crate::cli::{Format, Job, explain::no_takeover, finish, output, part};
+use super::{quantiles_json, write_chart};
+use crate::base::{Dur, Lang, tr};
+use crate::cli::{Format, Job, explain::no_takeover, finish, output, overrides::Overrides, part};
+use crate::files::check_writable;
 use crate::lab::bounds::Sample;
-use crate::lab::budget::{Cost, Detector, Measured, Pauses, measure_timeouts, recommended};
-use crate::redis::rules::Version;
-use crate::scenario;
-use crate::scenario::vary::{Setting, varied_text};
+use crate::lab::budget::{Cost, Detector, Measured, Pauses, TIMEOUTS, Trials};
+use crate::lab::budget::{add_missing_fault, longest_within, measure_timeouts};
+use crate::lab::budget::{next_timeout, recommended};
+use crate::lab::report::Scale;
+use crate::lab::report::chart::{Axis, Chart, Estimate, Guide, Line, Lines, Plot};
+use crate::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped};
+use crate::scenario::Source;
+use crate::trace::phase::Phase;
 
-/// Choose a timeout that balances outages and unnecessary failovers
-///
-/// For each value of cluster-node-timeout (or Sentinel's down-after-milliseconds), this measures
-/// the phases of the scenario's failover, the outage, and how many unnecessary failovers per week
-/// are caused by paused masters. It then recommends a timeout.
 #[derive(clap::Args, Debug)]
+#[command(
+    about = tr!(
+        "Choose a timeout that balances outages and unnecessary failovers",
+        "权衡不可用时间与不必要的故障转移，选择超时时间"
+    ),
+    long_about = tr!(
+        "Choose a timeout that balances outages and unnecessary failovers\n\n\
+         For each value of cluster-node-timeout (or Sentinel's down-after-milliseconds), this \
+         measures the outage, and how often a master that only paused is replaced. It recommends \
+         the shortest outage within --limit, or the longest timeout within --max-outage.",
+        "权衡不可用时间与不必要的故障转移，选择超时时间\n\n\
+         对 cluster-node-timeout（或哨兵的 down-after-milliseconds）的每个取值，测量不可用时间，\
+         以及只是暂停的主节点被取代的频率。推荐满足 --limit 且不可用时间最短的取值，\
+         或满足 --max-outage 的最大取值。"
+    )
+)]
 pub struct BudgetArgs {
-    /// Cluster or Sentinel scenario in which a master fails
-    #[arg(value_name = "FILE")]
+    #[arg(value_name = "FILE", help = tr!(
+        "Cluster or Sentinel scenario. If it has no fault, its first master is killed",
+        "集群或哨兵场景。如果其中没有故障，就杀死第一个主节点"
+    ))]
     file: PathBuf,
-    /// Timeouts to try, in milliseconds
-    #[arg(long, value_name = "MS,...", value_delimiter = ',', default_value = "1000,2000,5000,10000,15000,30000",
-          value_parser = clap::value_parser!(u64).range(100..=600_000))]
+    #[arg(long, value_name = "TIME", value_parser = time, help = tr!(
+        "Find the longest timeout whose p99 outage is at most this, such as 10s. Exits with 1 if \
+         there is none",
+        "寻找 p99 不可用时间不超过此值（例如 10s）的最大超时时间。找不到时退出码为 1"
+    ))]
+    max_outage: Option<Dur>,
+    #[arg(long, value_name = "TIME,...", value_delimiter = ',', value_parser = timeout, help = tr!(
+        "Timeouts to try. --max-outage adds more [default: 1s,2s,5s,10s,15s,30s]",
+        "要尝试的超时时间，--max-outage 会再补充一些 [默认：1s,2s,5s,10s,15s,30s]"
+    ))]
     timeouts: Vec<u64>,
-    /// How often a master pauses per week, and quantiles of the pause duration
-    #[arg(long, value_name = "PAUSES", default_value = "100 p50=50ms p90=300ms p99=2s max=12s")]
+    #[arg(
+        long,
+        value_name = "PAUSES",
+        default_value = "100 p50=50ms p90=300ms p99=2s max=12s",
+        help = tr!(
+            "How often each master pauses per week, and for how long",
+            "每个主节点每周暂停多少次、每次多久"
+        )
+    )]
     pauses: Pauses,
-    /// Acceptable number of unnecessary failovers per week
-    #[arg(long, value_name = "N", default_value_t = 0.1)]
+    #[arg(long, value_name = "N", default_value_t = 0.1, help = tr!(
+        "Acceptable number of unnecessary failovers per week",
+        "每周可以接受多少次不必要的故障转移"
+    ))]
     limit: f64,
-    /// Number of failovers and of pauses to simulate for each timeout
-    #[arg(long, value_name = "N", default_value_t = 200, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = 200,
+        value_parser = clap::value_parser!(u64).range(1..=1_000_000),
+        help = tr!("Number of trials for each timeout", "每个超时时间的试验次数")
+    )]
     trials: u64,
-    /// Random seed of the first trial
-    #[arg(long, value_name = "N", default_value_t = 1)]
+    #[arg(long, value_name = "N", default_value_t = 1, help = tr!(
+        "Random seed of the first trial",
+        "第一次试验的随机种子"
+    ))]
     seed: u64,
-    /// Redis or Valkey version to simulate, such as valkey-9.1 [default: the scenario's]
-    #[arg(long, value_name = "VERSION", value_parser = output::read_version)]
-    version: Option<Version>,
-    /// Output format
-    #[arg(long, value_enum, default_value_t = Format::Text)]
+    #[command(flatten)]
+    overrides: Overrides,
+    #[arg(long, value_name = "FILE", help = tr!(
+        "Write a chart of the outage against the timeout",
+        "写出不可用时间随超时时间变化的图表"
+    ))]
+    svg: Option<PathBuf>,
+    #[arg(long, value_enum, default_value_t = Format::Text, help = tr!("Output format", "输出格式"))]
     format: Format,
+}
+
+const DEFAULT_TIMEOUTS: [u64; 6] = [1000, 2000, 5000, 10_000, 15_000, 30_000];
+/// The number of timeouts that are listed without `-v`.
+const LISTED: usize = 10;
+
+/// Parses a time with a unit, or a number of milliseconds.
+fn time(text: &str) -> Result<Dur, String> {
+    match text.parse::<u32>() {
+        Ok(ms) => Ok(Dur::ms(ms.into())),
+        Err(_) => Dur::parse(text),
+    }
+}
+
+fn timeout(text: &str) -> Result<u64, String> {
+    let ms = time(text)?.as_ms();
+    if TIMEOUTS.contains(&ms) {
+        return Ok(ms);
+    }
+    let [least, most] = [TIMEOUTS.start(), TIMEOUTS.end()].map(|&ms| Dur::ms(ms).rounded());
+    Err(tr!(
+        "a timeout must be between {least} and {most}",
+        "超时时间必须在 {least} 到 {most} 之间"
+    ))
 }
 
 pub fn run(args: &BudgetArgs) -> ExitCode {
@@ -54,177 +121,414 @@ pub fn run(args: &BudgetArgs) -> ExitCode {
 }
 
 fn try_run(args: &BudgetArgs) -> Result<ExitCode, String> {
-    let mut source = scenario::source(&args.file).map_err(|d| d.to_string())?;
-    if let Some(version) = args.version {
-        let setting = Setting { key: "version".into(), value: version.name() };
-        source.text = varied_text(&source.name, &source.text, &[setting])?;
-    }
-    let judge = Detector::of(&source)?;
-    crate::cli::note_ignored(&scenario::read(&source).map_err(|d| d.to_string())?);
-    let all = args.trials * args.timeouts.len() as u64;
-    let job = Job::new(all, "trials");
-    let trials = crate::lab::budget::Trials { count: args.trials, first_seed: args.seed };
-    let prices =
-        measure_timeouts(&source, &args.timeouts, args.pauses, trials, &|| job.advance(1))?;
-    job.bar.finish_and_clear();
-    let stopped = job.is_stopped();
-    if !stopped && !prices.iter().any(|p| p.has_failover) {
-        let scenario = scenario::read(&source).map_err(|d| d.to_string())?;
+    let mut scenario = args.overrides.load(&args.file)?;
+    let source = args.overrides.source(&args.file)?;
+    let detector = Detector::of(&source)?;
+    crate::cli::note_ignored(&scenario);
+    args.svg.as_deref().map_or(Ok(()), check_writable)?;
+    let killed = add_missing_fault(&mut scenario);
+    let (measured, stopped) = measure(args, &source)?;
+    if stopped.is_none() && !measured.iter().any(|m| m.has_failover) {
         return Err(no_takeover(&scenario, args.seed));
     }
-    let stopped = stopped.then(|| job.bar.position().min(all));
+    let title = scenario.title_in(Lang::current());
+    let budget = Budget { args, title, detector, killed, measured, stopped };
+    let mut report = output::report();
+    budget.write(&mut report);
+    // The result is printed even if the chart cannot be written.
+    let written = write_chart(&mut report, args.svg.as_deref(), || budget.chart());
     match args.format {
-        Format::Text => output::print(|out| text(out, args, judge, &prices, stopped.is_some()))?,
-        Format::Json => {
-            let mut json = as_json(args, judge, &prices);
-            if let Some(run) = stopped {
-                json["recommended_ms"] = Value::Null;
-                json["stopped"] = json!({"trials_run": run, "trials": all});
-            }
-            output::json(&json)?;
-        }
+        Format::Text => output::show(&report)?,
+        Format::Json => output::json(&budget.json())?,
     }
-    if let Some(run) = stopped {
-        complain!("slotscope lab budget: stopped after {} trials", part(run, all));
+    if let Some(Stopped { done, planned }) = stopped {
+        output::warn(tr!(
+            "stopped after {} trials",
+            "已中止，完成了 {} 次试验",
+            part(done, planned)
+        ));
     }
-    Ok(ExitCode::from(if stopped.is_some() { 130 } else { 0 }))
+    written?;
+    let is_out_of_reach = args.max_outage.is_some() && budget.choice().is_none();
+    Ok(ExitCode::from(if stopped.is_some() { 130 } else { u8::from(is_out_of_reach) }))
 }
 
-/// Maximum length of a bar in characters.
-const BAR: f64 = 30.0;
+/// The trials of an interrupted command.
+#[derive(Clone, Copy)]
+struct Stopped {
+    done: u64,
+    planned: u64,
+}
 
-fn text(
-    out: &mut Out,
-    args: &BudgetArgs,
-    judge: Detector,
-    prices: &[Measured],
-    stopped: bool,
-) -> io::Result<()> {
-    let not_recovered: usize = prices.iter().map(|p| p.not_recovered).sum();
-    if not_recovered > 0 {
-        let runs: usize = prices.iter().map(|p| p.runs).sum();
-        writeln!(
-            out,
-            "warning: {not_recovered} of {runs} runs did not recover within the time limit."
-        )?;
-        writeln!(out, "  Figures that they could raise are lower bounds (≥).")?;
+/// Measures the listed timeouts, and then those that the search for `--max-outage` needs.
+fn measure(args: &BudgetArgs, source: &Source) -> Result<(Vec<Measured>, Option<Stopped>), String> {
+    let mut timeouts = args.timeouts.clone();
+    if timeouts.is_empty() {
+        timeouts.extend(DEFAULT_TIMEOUTS);
+        timeouts.retain(|&ms| args.max_outage.is_none_or(|limit| Dur::ms(ms) < limit));
     }
-    let Pauses { per_week, length: q, .. } = args.pauses;
-    let (p50, p90, p99, max) = (q.p50(), q.p90(), q.p99(), q.max());
-    writeln!(
-        out,
-        "{per_week} pauses of each master per week: median {p50}, p90 {p90}, p99 {p99}, at most \
-         {max}\n"
-    )?;
-    for p in prices {
-        writeln!(out, "{} {} ms", judge.directive(), p.cost.timeout)?;
-        phase_table(out, p)?;
-        if p.not_recovered > 0 {
-            writeln!(out, "  not recovered: {} of {} runs", p.not_recovered, p.runs)?;
+    let mut planned = args.trials * timeouts.len() as u64;
+    let job = Job::new(planned, &tr!("trials", "次试验"));
+    let trials = Trials { count: args.trials, first_seed: args.seed };
+    let run = |all: &[u64]| measure_timeouts(source, all, args.pauses, trials, &|| job.advance(1));
+    let mut measured = run(&timeouts)?;
+    if let Some(limit) = args.max_outage {
+        while !job.is_stopped()
+            && let Some(timeout) = next_timeout(&measured, limit)
+        {
+            planned += args.trials;
+            job.bar.set_length(planned);
+            measured.extend(run(&[timeout])?);
         }
-        if p.outage.len() < p.runs {
-            let quiet = p.runs - p.outage.len();
-            writeln!(out, "  recovered without a failover: {quiet} of {} runs", p.runs)?;
+        measured.sort_by_key(|m| m.cost.timeout);
+    }
+    let done = job.bar.position().min(planned);
+    job.bar.finish_and_clear();
+    Ok((measured, job.is_stopped().then_some(Stopped { done, planned })))
+}
+
+/// The result of the command.
+struct Budget<'a> {
+    args: &'a BudgetArgs,
+    title: &'a str,
+    detector: Detector,
+    /// The master that was killed because the scenario has no fault.
+    killed: Option<String>,
+    measured: Vec<Measured>,
+    stopped: Option<Stopped>,
+}
+
+fn outage(m: &Measured, quantile: f64) -> String {
+    Scale::Time.cell(m.outage.quantile(quantile))
+}
+
+fn timeout_text(m: &Measured) -> String {
+    Dur::ms(m.cost.timeout).rounded()
+}
+
+/// Writes `1.4 unnecessary failovers per week`.
+fn per_week(rate: f64) -> String {
+    let rate = Scale::Number.exact(rate);
+    let noun = if rate == "1" { "failover" } else { "failovers" };
+    match Lang::current() {
+        Lang::En => format!("{rate} unnecessary {noun} per week"),
+        Lang::Zh => format!("每周 {rate} 次不必要的故障转移"),
+    }
+}
+
+impl Budget<'_> {
+    fn choice(&self) -> Option<&Measured> {
+        if self.stopped.is_some() {
+            return None;
         }
-        let Cost { false_per_week, failovers, paused, timeout, .. } = p.cost;
-        writeln!(
-            out,
-            "  unnecessary failovers: {false_per_week:.3} per week ({failovers} of {paused} \
-             pauses of at least {} ms)\n",
-            timeout / 2
-        )?;
+        if let Some(limit) = self.args.max_outage {
+            return longest_within(&self.measured, limit);
+        }
+        let costs: Vec<Cost> = self.measured.iter().map(|m| m.cost.clone()).collect();
+        let timeout = recommended(&costs, self.args.limit)?.timeout;
+        self.measured.iter().find(|m| m.cost.timeout == timeout)
     }
-    if stopped {
-        return writeln!(
-            out,
-            "Stopped: not all timeouts have been compared, so none is recommended."
-        );
+
+    fn sorted(&self) -> Vec<&Measured> {
+        let mut sorted: Vec<&Measured> = self.measured.iter().collect();
+        sorted.sort_by_key(|m| m.cost.timeout);
+        sorted
     }
-    let limit = args.limit;
-    let Some(p) = choice(prices, limit) else {
-        if prices.iter().any(|p| p.cost.false_per_week <= limit) {
-            return writeln!(
-                out,
-                "No timeout is recommended: with those that stay below {limit} unnecessary \
-                 failovers per week, the p99 outage is unknown."
+
+    fn verdict(&self) -> String {
+        let Some(choice) = self.choice() else { return self.why_there_is_none() };
+        let setting = format!("{} {}", self.detector.directive(), choice.cost.timeout);
+        let p99 = outage(choice, 0.99);
+        let trials = counted(choice.runs, "trial", "次试验");
+        if let Some(limit) = self.args.max_outage {
+            let limit = limit.rounded();
+            return tr!(
+                "Use {setting}: the longest timeout tried whose p99 outage is within {limit} \
+                 ({p99} in {trials}).",
+                "请使用 {setting}：在试过的超时时间中，它是 p99 不可用时间不超过 {limit} \
+                 的最大值（{trials}测得 {p99}）。"
             );
         }
-        let advice = "Try longer ones, or avoid the pauses.";
-        return writeln!(
-            out,
-            "No timeout stays below {limit} unnecessary failovers per week. {advice}"
-        );
-    };
-    let outage = estimate(p.outage.quantile(0.99), |ms| format!("{:.1}", ms / 1000.0));
-    let Cost { timeout, false_per_week: rate, .. } = p.cost;
-    write!(out, "Use {} {timeout}: the p99 outage is {outage} s, ", judge.directive())?;
-    writeln!(out, "and pauses cause {rate:.3} unnecessary failovers per week (limit: {limit}).")?;
-    let at_most = p.false_per_week_at_most;
-    if at_most > limit {
-        writeln!(out, "With this many --trials, the rate could be as high as {at_most:.3} (95%).")?;
+        let limit = per_week(self.args.limit);
+        tr!(
+            "Use {setting}: of the timeouts with at most {limit}, it has the shortest outage \
+             (p99 {p99} in {trials}).",
+            "请使用 {setting}：在不超过{limit}的超时时间中，它的不可用时间最短（{trials}的 p99 为 \
+             {p99}）。"
+        )
     }
-    Ok(())
-}
 
-fn choice(prices: &[Measured], limit: f64) -> Option<&Measured> {
-    let costs: Vec<Cost> = prices.iter().map(|p| p.cost.clone()).collect();
-    let timeout = recommended(&costs, limit)?.timeout;
-    prices.iter().find(|p| p.cost.timeout == timeout)
-}
-
-fn phase_table(out: &mut Out, p: &Measured) -> io::Result<()> {
-    let median = |lengths: &Sample| lengths.quantile(0.5).map_or(0.0, |median| median.low());
-    let columns = |lengths: &Sample| {
-        let cells =
-            [0.5, 0.9, 0.99].map(|q| estimate(lengths.quantile(q), |ms| format!("{ms:.1}")));
-        format!("{:>9} {:>9} {:>9}", cells[0], cells[1], cells[2])
-    };
-    writeln!(out, "  {:<15} {:<30} {:>9} {:>9} {:>9}", "phase", "", "median", "p90", "p99")?;
-    let end = median(&p.outage).max(1.0);
-    let mut from = 0.0;
-    for (name, lengths) in &p.phases {
-        let runs = lengths.exact().len();
-        if 2 * runs <= p.cost.outage.len() {
-            // The median failover skips this phase.
-            let remark = format!("in {runs} of {} runs", p.runs);
-            writeln!(out, "  {name:<15} {remark:<30} {}", columns(lengths))?;
-            continue;
+    fn why_there_is_none(&self) -> String {
+        if self.stopped.is_some() {
+            return tr!(
+                "Stopped: not all timeouts have been compared, so none is recommended.",
+                "已中止：还没有比较完所有超时时间，因此不做推荐。"
+            );
         }
-        let lead = (from / end * BAR).min(BAR);
-        let width = (median(lengths) / end * BAR).ceil().clamp(1.0, BAR - lead.floor() + 1.0);
-        let bar = " ".repeat(lead as usize) + &"#".repeat(width as usize);
-        writeln!(out, "  {name:<15} {bar:<30} {}", columns(lengths))?;
-        // These phases run concurrently with the next one.
-        if !["reconfiguration", "switch", "first write"].contains(name) {
-            from += median(lengths);
+        if let Some(limit) = self.args.max_outage {
+            let limit = limit.rounded();
+            let known = |m: &'_ Measured| m.outage.quantile(0.99)?.exact();
+            let all = self.measured.iter().filter_map(|m| Some((known(m)?, timeout_text(m))));
+            let Some((p99, timeout)) = all.min_by(|a, b| a.0.total_cmp(&b.0)) else {
+                return tr!(
+                    "No timeout is known to keep the outage within {limit}: with each one, the \
+                     p99 outage is unknown.",
+                    "无法确认有哪个超时时间能让不可用时间不超过 {limit}：它们的 p99 不可用时间都未知。"
+                );
+            };
+            let p99 = Scale::Time.exact(p99);
+            return tr!(
+                "No timeout that was tried keeps the p99 outage within {limit}. The best is \
+                 {p99}, with a timeout of {timeout}.",
+                "试过的超时时间都不能让 p99 不可用时间保持在 {limit} 以内。\
+                 最好的结果是 {p99}，对应的超时时间为 {timeout}。"
+            );
+        }
+        let limit = per_week(self.args.limit);
+        if self.measured.iter().any(|m| m.cost.false_per_week <= self.args.limit) {
+            return tr!(
+                "No timeout is recommended: for those with at most {limit}, the p99 outage is \
+                 unknown.",
+                "不做推荐：不超过{limit}的那些超时时间，其 p99 不可用时间未知。"
+            );
+        }
+        tr!(
+            "No timeout that was tried has at most {limit}. Try longer --timeouts, or avoid the \
+             pauses.",
+            "试过的超时时间都超过了{limit}。请用 --timeouts 尝试更大的值，或设法避免暂停。"
+        )
+    }
+
+    fn write(&self, report: &mut Report) {
+        let choice = self.choice();
+        report.answer(if choice.is_some() { Tone::Good } else { Tone::Bad }, self.verdict());
+        if let Some(choice) = choice {
+            self.write_cost(report, choice);
+        }
+        let not_recovered: usize = self.measured.iter().map(|m| m.not_recovered).sum();
+        if not_recovered > 0 {
+            let trials: usize = self.measured.iter().map(|m| m.runs).sum();
+            let trials = counted(trials, "trial", "次试验");
+            report.warning(tr!(
+                "{} of {trials} did not recover within the time limit; ≥ marks a lower bound",
+                "{trials}中有 {} 次未在时限内恢复；≥ 表示下限",
+                grouped(not_recovered)
+            ));
+        }
+        report.blank();
+        self.write_table(report, not_recovered > 0);
+        if report.is_verbose() {
+            for measured in self.sorted() {
+                self.write_details(report, measured);
+            }
+        }
+        report.blank();
+        if let Some(node) = &self.killed {
+            report.aside(tr!(
+                "The scenario has no fault, so each trial kills the master {node}.",
+                "场景中没有故障，所以每次试验都杀死主节点 {node}。"
+            ));
+        }
+        if self.detector == Detector::Sentinels {
+            report.aside(tr!(
+                "The outage ends at the promotion. Clients may need longer to follow.",
+                "不可用时间计算到从节点被提升为止，客户端跟上可能还需要一些时间。"
+            ));
+        }
+        report.aside(self.assumption());
+        report.aside(tr!(
+            "Describe your own pauses with --pauses. The phases of each failover: -v",
+            "用 --pauses 描述你自己的暂停情况。故障转移的各个阶段：-v"
+        ));
+    }
+
+    /// Says what the recommended timeout costs in unnecessary failovers, where the verdict doesn't.
+    fn write_cost(&self, report: &mut Report, choice: &Measured) {
+        let limit = self.args.limit;
+        let cost = per_week(choice.cost.false_per_week);
+        if choice.cost.false_per_week > limit {
+            return report.warning(tr!(
+                "this costs {cost}, more than --limit {limit}",
+                "代价是{cost}，超过了 --limit {limit}"
+            ));
+        }
+        if self.args.max_outage.is_some() {
+            report.text(tr!("This costs {cost}.", "代价是{cost}。"));
+        }
+        if choice.false_per_week_at_most > limit {
+            report.note(tr!(
+                "with so few --trials, the rate could be as high as {} per week (95%)",
+                "--trials 太少，实际频率可能高达每周 {} 次（95%）",
+                Scale::Number.exact(choice.false_per_week_at_most)
+            ));
         }
     }
-    writeln!(out, "  {:<15} {:<30} {} ms", "outage", "", columns(&p.outage))
-}
 
-fn as_json(args: &BudgetArgs, judge: Detector, prices: &[Measured]) -> Value {
-    let spread = |sample: &Sample| {
-        quantiles_json(sample, &[("median", 0.5), ("p90", 0.9), ("p99", 0.99), ("max", 1.0)])
-    };
-    let one = |p: &Measured| {
-        let phases: serde_json::Map<_, _> =
-            p.phases.iter().map(|(name, lengths)| (name.to_string(), spread(lengths))).collect();
-        json!({
-            "timeout_ms": p.cost.timeout,
-            "phases_ms": phases,
-            "outage_ms": spread(&p.outage),
-            "unserved": p.cost.unserved,
-            "not_recovered": p.not_recovered,
-            "pauses_run": p.cost.paused,
-            "pauses_that_failed_over": p.cost.failovers,
-            "false_failovers_per_week": p.cost.false_per_week,
-            "false_failovers_per_week_at_most": p.false_per_week_at_most,
-        })
-    };
-    json!({
-        "directive": judge.directive(),
-        "prices": prices.iter().map(one).collect::<Vec<_>>(),
-        "limit_per_week": args.limit,
-        "recommended_ms": choice(prices, args.limit).map(|p| p.cost.timeout),
-    })
+    fn assumption(&self) -> String {
+        let Pauses { per_week, length } = self.args.pauses;
+        let times = Scale::Number.exact(per_week);
+        let [median, p99, max] = [length.p50(), length.p99(), length.max()].map(Dur::rounded);
+        tr!(
+            "Assumed pauses per master and week: {times} (median {median}, p99 {p99}, max {max}).",
+            "假设每个主节点每周暂停 {times} 次（中位数 {median}，p99 {p99}，最长 {max}）。"
+        )
+    }
+
+    fn write_table(&self, report: &mut Report, has_open_trials: bool) {
+        let open_title =
+            if has_open_trials { tr!("not recovered", "未恢复") } else { String::new() };
+        let mut table = Table::new([
+            Column::left(""),
+            Column::right(tr!("timeout", "超时时间")),
+            Column::right(tr!("median outage", "不可用时间中位数")),
+            Column::right("p99"),
+            Column::right(open_title),
+            Column::right(tr!("unnecessary failovers per week", "每周不必要的故障转移")),
+        ]);
+        let sorted = self.sorted();
+        let choice = self.choice().map(|m| m.cost.timeout);
+        let count = if report.is_verbose() { sorted.len() } else { sorted.len().min(LISTED) };
+        let middle = sorted.iter().position(|m| Some(m.cost.timeout) == choice).unwrap_or(0);
+        let first = middle.saturating_sub(count / 2).min(sorted.len() - count);
+        for m in &sorted[first..first + count] {
+            let is_choice = Some(m.cost.timeout) == choice;
+            let cells = [
+                if is_choice { ">".into() } else { String::new() },
+                timeout_text(m),
+                outage(m, 0.5),
+                outage(m, 0.99),
+                if has_open_trials { grouped(m.not_recovered) } else { String::new() },
+                Scale::Number.exact(m.cost.false_per_week),
+            ];
+            let tone = if is_choice { Tone::Good } else { Tone::Plain };
+            table.row(cells.map(|text| Cell::new(tone, text)));
+        }
+        report.table(table);
+        if count < sorted.len() {
+            report.item(tr!("and {} more (-v)", "还有 {} 个（-v）", sorted.len() - count));
+        }
+    }
+
+    fn write_details(&self, report: &mut Report, m: &Measured) {
+        report.heading(format!("{} {}", self.detector.directive(), m.cost.timeout));
+        let mut table = Table::new([
+            Column::left(tr!("phase", "阶段")),
+            Column::right(tr!("median", "中位数")),
+            Column::right("p90"),
+            Column::right("p99"),
+            Column::left(""),
+        ]);
+        let median = |times: &Sample| times.quantile(0.5).map_or(0, |ms| ms.low() as u64);
+        let mut add = |name: String, times: &Sample, remark: String| {
+            let [p50, p90, p99] = [0.5, 0.9, 0.99].map(|q| Scale::Time.cell(times.quantile(q)));
+            table.row([name, p50, p90, p99, remark]);
+        };
+        let trials = counted(m.runs, "trial", "次试验");
+        for (key, times) in &m.phases {
+            let by_sentinels = self.detector == Detector::Sentinels;
+            let Some(phase) = Phase::with_key(key, by_sentinels) else { continue };
+            let count = times.exact().len();
+            let remark = if 2 * count <= m.cost.outage.len() {
+                tr!("in {count} of {trials}", "{trials}中出现 {count} 次")
+            } else if phase.is_part_of_outage() {
+                bar(median(times), median(&m.outage), 24)
+            } else {
+                tr!("after the outage", "不计入不可用时间")
+            };
+            add(phase.name().to_string(), times, remark);
+        }
+        add(tr!("outage", "不可用时间"), &m.outage, String::new());
+        report.table(table);
+        if m.outage.len() < m.runs {
+            let count = m.runs - m.outage.len();
+            report.item(tr!(
+                "{count} of {trials} recovered without a failover.",
+                "{trials}中有 {count} 次未经故障转移就恢复了。"
+            ));
+        }
+        let least = Dur::ms(m.cost.timeout / 2).rounded();
+        let pauses = counted(m.cost.paused, "pause", "次暂停");
+        let failovers = grouped(m.cost.failovers);
+        report.item(if m.cost.paused == 0 {
+            tr!("No pause reaches half of this timeout.", "没有哪次暂停能达到这个超时时间的一半。")
+        } else {
+            tr!(
+                "{failovers} of {pauses} of at least {least} caused a failover.",
+                "不短于 {least} 的 {pauses}中，有 {failovers} 次引发了故障转移。"
+            )
+        });
+    }
+
+    fn chart(&self) -> Chart {
+        let line = |name: String, quantile: f64| {
+            let point = |m: &Measured| {
+                let estimate = Estimate::of(m.outage.quantile(quantile)?);
+                Some((
+                    m.cost.timeout as f64,
+                    Estimate { not_recovered: m.not_recovered, ..estimate },
+                ))
+            };
+            Line { name, points: self.sorted().into_iter().filter_map(point).collect() }
+        };
+        let mut guides = Vec::new();
+        if let Some(limit) = self.args.max_outage {
+            let label = tr!("limit: {}", "上限：{}", limit.rounded());
+            guides.push(Guide::Horizontal(limit.as_ms() as f64, label));
+        }
+        if let Some(choice) = self.choice() {
+            let cost = per_week(choice.cost.false_per_week);
+            let label = tr!("{}: {cost}", "{}：{cost}", timeout_text(choice));
+            guides.push(Guide::Vertical(choice.cost.timeout as f64, label));
+        }
+        let trials = counted(self.args.trials, "trial", "次试验");
+        Chart {
+            title: self.verdict(),
+            subtitle: tr!("{} ({trials} per timeout)", "{}（每个超时时间 {trials}）", self.title),
+            caption: self.assumption(),
+            plot: Plot::Lines(Lines {
+                x: Axis { title: self.detector.directive().into(), scale: Scale::Time },
+                y: Axis { title: tr!("outage", "不可用时间"), scale: Scale::Time },
+                legend_title: String::new(),
+                lines: vec![line(tr!("median", "中位数"), 0.5), line("p99".into(), 0.99)],
+                guides,
+            }),
+        }
+    }
+
+    fn json(&self) -> Value {
+        let spread = |sample: &Sample| {
+            quantiles_json(sample, &[("median", 0.5), ("p90", 0.9), ("p99", 0.99), ("max", 1.0)])
+        };
+        let one = |p: &Measured| {
+            let phases: serde_json::Map<_, _> = p
+                .phases
+                .iter()
+                .map(|(name, lengths)| (name.to_string(), spread(lengths)))
+                .collect();
+            json!({
+                "timeout_ms": p.cost.timeout,
+                "phases_ms": phases,
+                "outage_ms": spread(&p.outage),
+                "unserved": p.cost.unserved,
+                "not_recovered": p.not_recovered,
+                "pauses_run": p.cost.paused,
+                "pauses_that_failed_over": p.cost.failovers,
+                "false_failovers_per_week": p.cost.false_per_week,
+                "false_failovers_per_week_at_most": p.false_per_week_at_most,
+            })
+        };
+        let mut json = json!({
+            "directive": self.detector.directive(),
+            "prices": self.measured.iter().map(one).collect::<Vec<_>>(),
+            "limit_per_week": self.args.limit,
+            "recommended_ms": self.choice().map(|m| m.cost.timeout),
+        });
+        if let Some(limit) = self.args.max_outage {
+            json["max_outage_ms"] = limit.as_ms().into();
+        }
+        if let Some(Stopped { done, planned }) = self.stopped {
+            json["stopped"] = json!({"trials_run": done, "trials": planned});
+        }
+        json
+    }
 }

@@ -102,9 +102,16 @@ fn try_run(args: &LabArgs) -> Result<ExitCode, String> {
     }
 }
 
-/// Formats a statistic, with `≥` before a lower bound. `-` if there is none.
-fn estimate(value: Option<Value>, format: impl Fn(f64) -> String) -> String {
-    value.map_or("-".into(), |value| format!("{}{}", value.mark(), format(value.low())))
+/// Writes a chart if the user asked for one, and says so in the report.
+fn write_chart(
+    report: &mut crate::report::Report,
+    path: Option<&std::path::Path>,
+    chart: impl FnOnce() -> crate::lab::report::chart::Chart,
+) -> Result<(), String> {
+    let Some(path) = path else { return Ok(()) };
+    crate::files::write_whole(path, chart().svg().as_bytes())?;
+    report.aside(crate::base::tr!("Wrote {}.", "已写入 {}。", path.display()));
+    Ok(())
 }
 
 /// Returns these quantiles by name. Those that are not exact are null, and `at_least` has their

@@ -1,54 +1,88 @@
 //! `slotscope lab no-return`: finds the point at which a run's outcome became inevitable.
 
-use std::io::{self, Write};
 use std::{path::PathBuf, process::ExitCode};
 
 use serde::Serialize;
 
-use super::glyphs;
-use crate::cli::{Format, Job, finish, output, part};
-use crate::files::{check_writable, write_whole};
+use super::write_chart;
+use crate::base::{Dur, Lang, tr};
+use crate::check::reword;
+use crate::cli::{Format, Job, finish, output, overrides::Overrides, part};
+use crate::files::check_writable;
 use crate::lab::experiment::run_length;
-use crate::lab::no_return::{Answer, Ending, Moment, Named, Question};
-use crate::lab::no_return::{UnfinishedAt, examine_runs_of_length};
-use crate::lab::report::{charts, spark::bar, verdict::recovery_warning};
-use crate::scenario;
+use crate::lab::no_return::{Answer, CERTAIN, Ending, Leap, Moment, Question};
+use crate::lab::no_return::{UnfinishedAt, examine_runs_of_length, turning_events};
+use crate::lab::report::{Scale, odds, verdict::recovery_warning};
+use crate::lab::steps::{is_fault, step_in_words};
+use crate::report::{Cell, Column, Report, Table, Tone, bar, counted, percent};
 
-/// Find a run's point of no return
-///
-/// Branches the run at many points in time with new random seeds, shows how many branches reach the
-/// same outcome, and names the events that changed the odds.
 #[derive(clap::Args, Debug)]
+#[command(
+    about = tr!("Find the time from which a run's outcome was certain", "找出一次运行的结果从何时起已成定局"),
+    long_about = tr!(
+        "Find the time from which a run's outcome was certain\n\n\
+         Branches the run at many points in time with new random seeds, counts the branches that \
+         reach the same outcome, and names the events that changed the odds.",
+        "找出一次运行的结果从何时起已成定局\n\n\
+         在许多时刻用新的随机种子分出分支，统计有多少分支得到同样的结果，并指出改变概率的事件。"
+    )
+)]
 pub struct NoReturnArgs {
-    /// Scenario file, or name of a built-in scenario
-    #[arg(value_name = "FILE")]
+    #[arg(value_name = "FILE", help = tr!(
+        "Scenario file, or name of a built-in scenario",
+        "场景文件，或内置场景的名字"
+    ))]
     file: PathBuf,
-    /// The outcome to explain
-    ///
-    /// A condition on a `slotscope lab` metric (`n_writes_lost > 0`), an event that never happens
-    /// (`won never`) or a violated check (`breaks views-converge`)
-    #[arg(value_name = "ENDING")]
+    #[arg(value_name = "OUTCOME", help = tr!(
+        "The outcome to explain: a condition on a metric (`n_writes_lost > 0`), an event that \
+         never happens (`won never`) or a violated invariant (`breaks views-converge`)",
+        "要解释的结果：指标上的条件（`n_writes_lost > 0`）、始终没有发生的事件（`won never`），\
+         或被违反的不变量（`breaks views-converge`）"
+    ))]
     ending: Ending,
-    /// Random seed of the run [default: the scenario's]
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help = tr!(
+        "Random seed of the run [default: the scenario's]",
+        "这次运行的随机种子 [默认：场景中的种子]"
+    ))]
     seed: Option<u64>,
-    /// Number of branches to simulate from each point in time
-    #[arg(long, value_name = "N", default_value_t = 40, value_parser = clap::value_parser!(u32).range(2..=100_000))]
-    futures: u32,
-    /// Initial number of branch points, spread evenly over the run
-    #[arg(long, value_name = "N", default_value_t = 31, value_parser = clap::value_parser!(u32).range(2..=10_000))]
-    moments: u32,
-    /// Write a chart of the odds over time
-    #[arg(long, value_name = "FILE")]
+    #[arg(
+        long,
+        alias = "futures",
+        value_name = "N",
+        default_value_t = 40,
+        value_parser = clap::value_parser!(u32).range(2..=100_000),
+        help = tr!("Number of branches from each point in time", "从每个时刻分出的分支数")
+    )]
+    branches: u32,
+    #[arg(
+        long,
+        alias = "moments",
+        value_name = "N",
+        default_value_t = 31,
+        value_parser = clap::value_parser!(u32).range(2..=10_000),
+        help = tr!(
+            "Initial number of points in time, spread evenly over the run",
+            "最初选取的时刻数，均匀分布在整次运行中"
+        )
+    )]
+    points: u32,
+    #[command(flatten)]
+    overrides: Overrides,
+    #[arg(long, value_name = "FILE", help = tr!(
+        "Write a chart of the odds over time",
+        "写出概率随时间变化的图表"
+    ))]
     svg: Option<PathBuf>,
-    /// Output format
-    #[arg(long, value_enum, default_value_t = Format::Text)]
+    #[arg(long, value_enum, default_value_t = Format::Text, help = tr!("Output format", "输出格式"))]
     format: Format,
 }
 
+/// The width of a bar that represents 100%.
+const BAR: usize = 20;
+
 /// The answer, with counts of the branches from all points in time.
 #[derive(Serialize)]
-struct Report<'a> {
+struct Json<'a> {
     #[serde(flatten)]
     answer: &'a Answer,
     futures: u64,
@@ -61,134 +95,282 @@ pub fn run(args: &NoReturnArgs) -> ExitCode {
 }
 
 fn try_run(args: &NoReturnArgs) -> Result<ExitCode, String> {
-    let scenario = scenario::load(&args.file).map_err(|d| d.to_string())?;
-    let length = run_length(&scenario::source(&args.file).map_err(|d| d.to_string())?.text);
+    let scenario = args.overrides.load(&args.file)?;
+    let length = run_length(&args.overrides.source(&args.file)?.text);
     crate::cli::note_ignored(&scenario);
     args.svg.as_deref().map_or(Ok(()), check_writable)?;
-    let seed = args.seed.unwrap_or(scenario.seed);
-    let (futures, moments) = (args.futures, args.moments);
-    let all = u64::from(moments) * u64::from(futures);
-    let job = Job::new(all, "futures");
-    let question =
-        Question { scenario: &scenario, seed, ending: args.ending.clone(), futures, moments };
-    let answer = examine_runs_of_length(&question, length, &|n| job.advance(n))?;
+    let question = Question {
+        scenario: &scenario,
+        seed: args.seed.unwrap_or(scenario.seed),
+        ending: args.ending.clone(),
+        futures: args.branches,
+        moments: args.points,
+    };
+    let planned = u64::from(args.points) * u64::from(args.branches);
+    let job = Job::new(planned, &tr!("branches", "个分支"));
+    let examined = examine_runs_of_length(&question, length, &|n| job.advance(n));
+    let done = part(job.bar.position().min(planned), planned);
     job.bar.finish_and_clear();
-    let done = part(job.bar.position(), all);
-    let Some((answer, unfinished)) = answer else {
-        complain!("slotscope lab no-return: stopped after {done} futures, too early for a result");
+    let Some((answer, unfinished)) = examined? else {
+        output::warn(tr!(
+            "stopped after {done} branches, too early for a result",
+            "已中止，只完成了 {done} 个分支，还得不出结果"
+        ));
         return Ok(ExitCode::from(130));
     };
-    let chart = || charts::chances(&args.ending.to_string(), &answer);
-    // The result is printed even if the chart cannot be written.
-    let written = args.svg.as_ref().map_or(Ok(()), |path| write_whole(path, chart().as_bytes()));
-    let mut report = Report { answer: &answer, futures: 0, not_recovered: 0, undecided: 0 };
+    let mut json = Json { answer: &answer, futures: 0, not_recovered: 0, undecided: 0 };
     for moment in &answer.moments {
-        report.futures += u64::from(moment.of);
-        report.not_recovered += unfinished[&moment.at_us].not_recovered as usize;
-        report.undecided += unfinished[&moment.at_us].undecided as usize;
+        json.futures += u64::from(moment.of);
+        json.not_recovered += unfinished[&moment.at_us].not_recovered as usize;
+        json.undecided += unfinished[&moment.at_us].undecided as usize;
     }
-    let all = format!("{} futures", report.futures);
-    let warning = recovery_warning(report.not_recovered, &all, length);
+    let branches = counted(json.futures, "branch", "个分支");
+    let warning = recovery_warning(json.not_recovered, &branches, length);
+
+    let mut odds = Odds { args, question: &question, answer: answer.clone(), unfinished };
+    for leap in &mut odds.answer.leaps {
+        leap.events = turning_events(&question, leap);
+    }
+    let mut report = output::report();
+    odds.write(&mut report, warning.as_deref());
+    let chart = || odds::chart(odds.verdict(), odds.subject(), &odds.answer);
+    // The result is printed even if the chart cannot be written.
+    let written = write_chart(&mut report, args.svg.as_deref(), chart);
     match args.format {
-        Format::Text => output::print(|out| {
-            writeln!(out, "{}   (seed {seed})", scenario.title)?;
-            writeln!(out, "{}: {}", args.ending, answer.seen)?;
-            if let Some(warning) = &warning {
-                writeln!(out, "{warning}")?;
-            }
-            text(out, args, &answer, &unfinished)
-        })?,
+        Format::Text => output::show(&report)?,
         Format::Json => {
-            output::json(&report)?;
-            if let Some(warning) = &warning {
-                complain!("slotscope lab no-return: {warning}");
+            output::json(&json)?;
+            if let Some(warning) = warning {
+                output::warn(warning);
             }
         }
     }
     if answer.stopped.is_some() {
-        complain!("slotscope lab no-return: stopped after {done} futures");
+        output::warn(tr!("stopped after {done} branches", "已中止，完成了 {done} 个分支"));
     }
     written.map(|()| ExitCode::from(if answer.stopped.is_some() { 130 } else { 0 }))
 }
 
-/// Maximum length of a bar in characters.
-const BAR: usize = 20;
+/// The result of the command.
+struct Odds<'a> {
+    args: &'a NoReturnArgs,
+    question: &'a Question<'a>,
+    /// Its leaps have the [`turning_events`].
+    answer: Answer,
+    unfinished: UnfinishedAt,
+}
 
-fn text(
-    out: &mut impl Write,
-    args: &NoReturnArgs,
-    a: &Answer,
-    unfinished: &UnfinishedAt,
-) -> io::Result<()> {
-    let is_open = |m: &Moment| unfinished[&m.at_us].undecided > 0;
-    let share =
-        |m: &Moment| format!("{}{:.0}%", if is_open(m) { "≥" } else { "" }, m.share() * 100.0);
-    writeln!(out)?;
-    let heading = format!("of {} futures", a.stopped.map_or(args.futures, |s| s.futures_run));
-    writeln!(out, "{:>10}  {heading:<BAR$}  {:>4} {:>10}  latest event", "from", "", "95%")?;
-    // Of consecutive branch points with equal odds, show only the first and the last.
-    let same = |i: usize| {
-        i > 0
-            && a.moments
-                .get(i - 1..=i + 1)
-                .is_some_and(|three| three.iter().all(|m| share(m) == share(&three[0])))
-    };
-    for (i, m) in a.moments.iter().enumerate() {
-        if !same(i) {
-            writeln!(out, "{}", row(m, &share(m), is_open(m)))?;
-        } else if !same(i - 1) {
-            writeln!(out, "{:>10}", "...")?;
+impl Odds<'_> {
+    /// Returns whether undecided branches could raise the share of this point.
+    fn is_open(&self, m: &Moment) -> bool {
+        self.unfinished[&m.at_us].undecided > 0
+    }
+
+    fn share(&self, m: &Moment) -> String {
+        format!("{}{}", if self.is_open(m) { "≥" } else { "" }, percent(m.so.into(), m.of.into()))
+    }
+
+    /// Returns the outcome as the subject of a sentence.
+    fn outcome(&self) -> String {
+        match self.question.ending.to_string().as_str() {
+            "n_failovers > 0" | "n_failovers >= 1" => tr!("A failover", "故障转移"),
+            "n_writes_lost > 0" | "n_writes_lost >= 1" => tr!("A lost write", "写入丢失"),
+            ending => tr!("The outcome `{ending}`", "`{ending}` 这一结果"),
         }
     }
-    for leap in &a.leaps {
-        let from = share(&leap.before);
-        let to = share(&leap.after);
-        let (began, ended) = (seconds(leap.before.at_us as i64), seconds(leap.after.at_us as i64));
-        let how = if leap.gradual { "gradually between" } else { "between" };
-        writeln!(out, "\nFrom {from} to {to}, {how} {began} s and {ended} s:")?;
-        for Named { at_us, host, text } in &leap.events {
-            writeln!(out, "{:>10}s  {host:<6} {text}", seconds(*at_us))?;
+
+    fn verdict(&self) -> String {
+        let outcome = self.outcome();
+        let Some(at) = self.answer.certain_from_us.map(Dur) else {
+            return if self.answer.stopped.is_some() {
+                tr!(
+                    "The search was stopped, so the point of no return is unknown.",
+                    "搜索已中止，无法确定何时成为定局。"
+                )
+            } else if self.answer.moments.iter().any(|m| self.is_open(m)) {
+                tr!(
+                    "Some branches ended undecided, so the point of no return is unknown.",
+                    "有些分支到结束时仍无定论，无法确定何时成为定局。"
+                )
+            } else {
+                tr!("{outcome} was never certain.", "{outcome}始终不是定局。")
+            };
+        };
+        if at == Dur::ZERO {
+            return tr!(
+                "{outcome} was certain from the start: the scenario decides it, not chance.",
+                "{outcome}从一开始就是定局：它由场景决定，而非出于偶然。"
+            );
         }
-        if leap.events.is_empty() {
-            writeln!(out, "{:>10}   nothing new happens; events already under way decide it", "")?;
+        let time = at.rounded();
+        let plan = &self.question.scenario.plan;
+        let first_fault = plan.scheduled().find(|(_, step, _)| is_fault(&step.action));
+        // The time of a step with a trigger is only its earliest.
+        let Some((_, step, None)) = first_fault else {
+            return tr!("{outcome} was certain from {time}.", "{outcome}从 {time} 起已成定局。");
+        };
+        let fault = step_in_words(plan, &step.action, None);
+        let gap = Dur(at.0.abs_diff(step.at.0)).rounded();
+        if at < step.at {
+            tr!(
+                "{outcome} was certain from {time}, {gap} before the first fault ({fault}).",
+                "{outcome}从 {time} 起已成定局，比第一个故障（{fault}）还早 {gap}。"
+            )
+        } else {
+            tr!(
+                "{outcome} was certain from {time}, {gap} after the first fault ({fault}).",
+                "{outcome}从 {time} 起已成定局，即第一个故障（{fault}）之后 {gap}。"
+            )
         }
     }
-    if let Some(s) = a.stopped {
-        let (run, all) = (s.futures_run.into(), s.futures.into());
-        return writeln!(out, "\nStopped after {} futures from each moment.", part(run, all));
+
+    fn subject(&self) -> String {
+        let title = self.question.scenario.title_in(Lang::current());
+        tr!("{title} (seed {})", "{title}（种子 {}）", self.question.seed)
     }
-    if a.moments.iter().any(is_open) {
-        return writeln!(
-            out,
-            "\nSome futures ended undecided, so the point of no return is unknown."
-        );
-    }
-    if a.leaps.is_empty() {
-        writeln!(
-            out,
-            "\nThe odds never jump: the ending is decided gradually, or by the scenario."
-        )?;
-    }
-    match a.certain_from_us {
-        Some(0) => {
-            writeln!(out, "\nIt was certain from the start: the scenario decides it, not chance.")
+
+    fn write(&self, report: &mut Report, warning: Option<&str>) {
+        let is_known = self.answer.certain_from_us.is_some();
+        report.answer(if is_known { Tone::Strong } else { Tone::Warning }, self.verdict());
+        report.aside(self.subject());
+        if let Some(warning) = warning {
+            report.warning(warning);
         }
-        Some(at) => writeln!(out, "\nIt was certain from {} s on.", seconds(at as i64)),
-        None => writeln!(out, "\nIt was never certain."),
+        report.blank();
+        if report.is_verbose() {
+            self.write_all_points(report);
+            self.write_leaps(report);
+        } else {
+            self.write_turning_points(report);
+        }
+        report.blank();
+        let count = self.answer.stopped.map_or(self.args.branches, |s| s.futures_run);
+        report.aside(tr!(
+            "{} from each point; certain means at least {}. All points: -v",
+            "每个时刻 {}；达到 {} 即算定局。全部时刻：-v",
+            counted(count, "branch", "个分支"),
+            Scale::Share.exact(CERTAIN)
+        ));
+        report.text(tr!("Watch the run:", "观看这次运行："));
+        let scenario = self.args.overrides.words(&self.args.file);
+        report.command(format!("slotscope play {scenario} --seed {}", self.question.seed));
+    }
+
+    /// Returns the share of a point, as a number and as a bar.
+    fn share_cells(&self, m: &Moment) -> [Cell; 2] {
+        [self.share(m).into(), Cell::new(Tone::Accent, bar(m.so.into(), m.of.into(), BAR))]
+    }
+
+    /// Lists the start, the leaps and the point of no return.
+    fn write_turning_points(&self, report: &mut Report) {
+        let mut table = Table::new([
+            Column::right(tr!("from", "时刻")),
+            Column::right(tr!("chance", "概率")),
+            Column::left(""),
+            Column::left(tr!("what happened", "发生了什么")),
+        ]);
+        let mut shown = None;
+        for m in &self.answer.moments {
+            let leap = self.answer.leaps.iter().find(|leap| leap.after.at_us == m.at_us);
+            let is_certain = self.answer.certain_from_us == Some(m.at_us);
+            let what = match (leap, shown) {
+                (Some(leap), _) => what_happened(leap),
+                (None, None) => String::new(),
+                (None, Some(so)) if is_certain && so != m.so => {
+                    tr!("no single jump was found", "没有发现明显的跳变")
+                }
+                _ => continue,
+            };
+            let [share, bar] = self.share_cells(m);
+            table.row([Dur(m.at_us).rounded().into(), share, bar, what.into()]);
+            shown = Some(m.so);
+        }
+        report.table(table);
+    }
+
+    fn write_all_points(&self, report: &mut Report) {
+        let Answer { moments, seen, .. } = &self.answer;
+        match &self.question.ending {
+            Ending::Metric { name, .. } => {
+                report.text(tr!(
+                    "In this run, `{name}` is {seen}.",
+                    "这次运行中，`{name}` 为 {seen}。"
+                ));
+            }
+            Ending::Breaks { .. } => {
+                report.text(tr!("In this run, {}.", "这次运行中，{}。", reword(seen)));
+            }
+            Ending::Never { .. } => {}
+        }
+        let mut table = Table::new([
+            Column::right(tr!("from", "时刻")),
+            Column::right(tr!("chance", "概率")),
+            Column::left(""),
+            Column::right(tr!("95% interval", "95% 置信区间")),
+        ]);
+        // Of consecutive points with equal odds, only the first and the last are shown.
+        let is_inner = |i: usize| {
+            let three = i.checked_sub(1).and_then(|first| moments.get(first..=i + 1));
+            three.is_some_and(|three| three.iter().all(|m| self.share(m) == self.share(&three[0])))
+        };
+        for (i, m) in moments.iter().enumerate() {
+            if !is_inner(i) {
+                let (low, high) = m.interval();
+                let high = if self.is_open(m) { "?".into() } else { Scale::Share.exact(high) };
+                let interval = tr!("{} to {high}", "{} 到 {high}", Scale::Share.exact(low));
+                let [share, bar] = self.share_cells(m);
+                table.row([precise(m.at_us as i64).into(), share, bar, interval.into()]);
+            } else if !is_inner(i - 1) {
+                table.row(["..."]);
+            }
+        }
+        report.blank();
+        report.table(table);
+    }
+
+    fn write_leaps(&self, report: &mut Report) {
+        for leap in &self.answer.leaps {
+            let [from, to] = [&leap.before, &leap.after].map(|m| self.share(m));
+            let [began, ended] = [&leap.before, &leap.after].map(|m| precise(m.at_us as i64));
+            report.heading(if !leap.is_sudden() {
+                tr!(
+                    "Between {began} and {ended}, the chance goes from {from} to {to}:",
+                    "在 {began} 到 {ended} 之间，概率从 {from} 变为 {to}："
+                )
+            } else if leap.after.so > leap.before.so {
+                tr!(
+                    "At {ended}, the chance rises from {from} to {to}:",
+                    "在 {ended}，概率从 {from} 升到 {to}："
+                )
+            } else {
+                tr!(
+                    "At {ended}, the chance falls from {from} to {to}:",
+                    "在 {ended}，概率从 {from} 降到 {to}："
+                )
+            });
+            let mut table = Table::new([Column::right(""), Column::left("")]);
+            for event in &leap.events {
+                table.row([precise(event.at_us), event.sentence()]);
+            }
+            report.table(table);
+            if leap.events.is_empty() {
+                report.item(what_happened(leap));
+            }
+        }
     }
 }
 
-/// Formats a branch point. `is_open` says that undecided branches could raise its `share`.
-fn row(m: &Moment, share: &str, is_open: bool) -> String {
-    let (low, high) = m.interval();
-    let event = m.event.as_ref().map_or_else(String::new, |e| format!("{} {}", e.host, e.text));
-    let bar = bar(m.share(), BAR, glyphs());
-    let high = if is_open { "?".into() } else { format!("{:.0}", high * 100.0) };
-    let range = format!("{:.0}-{high}", low * 100.0);
-    let at = seconds(m.at_us as i64);
-    format!("{at:>9}s  {bar:<BAR$}  {share:>4} {range:>10}  {event}").trim_end().to_string()
+fn what_happened(leap: &Leap) -> String {
+    match leap.events.first() {
+        _ if !leap.is_sudden() => {
+            tr!("a gradual change since {}", "从 {} 起逐渐变化", Dur(leap.before.at_us).rounded())
+        }
+        Some(event) => event.sentence(),
+        None => tr!("no event was recorded at this time", "此刻没有记录到事件"),
+    }
 }
 
-fn seconds(us: i64) -> String {
-    format!("{:.3}", us as f64 / 1e6)
+/// Writes a time with its milliseconds, because three digits cannot tell nearby points apart.
+fn precise(us: i64) -> String {
+    format!("{:.3} s", us as f64 / 1e6)
 }

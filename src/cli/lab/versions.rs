@@ -6,56 +6,216 @@ use std::{path::PathBuf, process::ExitCode};
 
 use serde_json::{Value, json};
 
-use super::{estimate, quantiles_json};
-use crate::cli::{Job, explain::no_takeover, finish, output};
+use super::{quantiles_json, write_chart};
+use crate::base::{Lang, listed, tr};
+use crate::cli::{Job, explain::no_takeover, finish, output, overrides::Overrides};
+use crate::files::check_writable;
+use crate::lab::bounds;
 use crate::lab::budget::Trials;
 use crate::lab::experiment::run_length;
 use crate::lab::recovery::RunLength;
-use crate::lab::report::verdict::recovery_warning;
-use crate::lab::versions::{Cause, Figures, causes, figures_of_length, killing};
+use crate::lab::report::chart::{Axis, Bar, Bars, Chart, Estimate, MAX_BARS, Plot};
+use crate::lab::report::{Scale, verdict::recovery_warning};
+use crate::lab::versions::{Cause, Figures, Upgrade, figures_of_length, killing};
 use crate::redis::rules::{Rules, Version, rule};
-use crate::scenario::{self, Scenario};
+use crate::report::{Column, Report, Table, Tone, counted, grouped, with_help};
+use crate::scenario::Scenario;
 
-/// Compare the scenario's failover across versions of Redis and Valkey
-///
-/// All versions run with the same random seeds. For each version, the report lists the changed
-/// rules that make the outage longer or shorter.
 #[derive(clap::Args, Debug)]
+#[command(
+    about = tr!(
+        "Compare a failover across Redis and Valkey versions, and say why",
+        "比较 Redis 与 Valkey 各版本的故障转移，并说明差异的原因"
+    ),
+    long_about = tr!(
+        "Compare a failover across Redis and Valkey versions, and say why\n\n\
+         All versions run with the same random seeds. Where the outage differs, the trials are \
+         repeated with single rules of the previous version, to find those that cause it.",
+        "比较 Redis 与 Valkey 各版本的故障转移，并说明差异的原因\n\n\
+         所有版本使用相同的随机种子。不可用时间不同时，会逐条换回前一个版本的规则重新试验，\
+         找出造成差异的规则。"
+    ),
+    mut_arg("version", |option| option.hide(true))
+)]
 pub struct VersionsArgs {
-    /// Scenario in which a master is lost
-    #[arg(value_name = "FILE", default_value = "chapter-cluster")]
+    #[arg(value_name = "FILE", default_value = "chapter-cluster", help = tr!(
+        "Scenario in which a master fails",
+        "有主节点发生故障的场景"
+    ))]
     file: PathBuf,
-    /// Versions to compare, oldest first, such as redis-7.2,valkey-9.1 [default: all]
-    #[arg(long, value_name = "VERSION,...", value_delimiter = ',', value_parser = output::read_version)]
+    #[arg(
+        long,
+        value_name = "VERSION,...",
+        value_delimiter = ',',
+        value_parser = output::read_version,
+        help = tr!(
+            "Versions to compare, oldest first, such as redis-7.2,valkey-9.1 [default: all]",
+            "要比较的版本，旧的在前，例如 redis-7.2,valkey-9.1 [默认：全部]"
+        )
+    )]
     versions: Vec<Version>,
-    /// Kill only the first N of the nodes that the scenario kills. Prints a table for each N
-    #[arg(long, value_name = "N,...", value_delimiter = ',')]
+    #[arg(long, value_name = "N,...", value_delimiter = ',', help = tr!(
+        "Kill only the first N of the nodes that the scenario kills, for each N in turn",
+        "只杀死场景要杀死的前 N 个节点，对每个 N 分别比较"
+    ))]
     killed: Vec<usize>,
-    /// Number of runs for each version and for each rule
-    #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = 100,
+        value_parser = clap::value_parser!(u64).range(1..=1_000_000),
+        help = tr!("Number of trials for each version and rule", "每个版本、每条规则的试验次数")
+    )]
     trials: u64,
-    /// Random seed of the first run
-    #[arg(long, value_name = "N", default_value_t = 1)]
+    #[arg(long, value_name = "N", default_value_t = 1, help = tr!(
+        "Random seed of the first trial",
+        "第一次试验的随机种子"
+    ))]
     seed: u64,
-    /// Output format
-    #[arg(long, value_enum, default_value_t = Printed::Text)]
+    #[command(flatten)]
+    overrides: Overrides,
+    #[arg(long, value_name = "FILE", help = tr!(
+        "Write a chart of the outage of each version",
+        "写出各版本不可用时间的图表"
+    ))]
+    svg: Option<PathBuf>,
+    #[arg(long, value_enum, default_value_t = Printed::Text, help = tr!("Output format", "输出格式"))]
     format: Printed,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 enum Printed {
     Text,
-    /// Markdown tables
     Markdown,
     Json,
 }
+
+/// The number of versions and of rules that are listed without `-v`.
+const LISTED_VERSIONS: usize = 10;
+const LISTED_RULES: usize = 3;
 
 pub fn run(args: &VersionsArgs) -> ExitCode {
     finish(try_run(args))
 }
 
-/// A version, its results, and the rules that explain how they differ from the previous row.
-type Row = (Version, Figures, Vec<Cause>);
+fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
+    if args.overrides.version.is_some() {
+        return Err(with_help(
+            tr!(
+                "--version does not apply to a comparison of versions",
+                "比较版本时不能使用 --version"
+            ),
+            tr!(
+                "name them with `--versions redis-7.0,valkey-9.1`",
+                "请用 `--versions redis-7.0,valkey-9.1` 指定版本"
+            ),
+        ));
+    }
+    let s = args.overrides.load(&args.file)?;
+    let length = run_length(&args.overrides.source(&args.file)?.text);
+    crate::cli::note_ignored(&s);
+    if s.plan.nodes.iter().any(|node| !node.rules.changed().is_empty()) {
+        output::note(tr!(
+            "each version runs with its own rules, so the scenario's `rules` have no effect",
+            "每个版本都使用自己的规则，场景中的 `rules` 不起作用"
+        ));
+    }
+    args.svg.as_deref().map_or(Ok(()), check_writable)?;
+    let (cases, is_stopped) = measure(args, &s, length)?;
+    let all = || cases.iter().flat_map(|case| &case.rows).map(|row| &row.figures);
+    let not_recovered = all().map(|figures| figures.not_recovered).sum();
+    // A later `end` might help. Otherwise, the scenario has no failover to compare.
+    let is_cut_short = length == RunLength::Fixed && not_recovered > 0;
+    if !is_stopped && !is_cut_short && all().all(|figures| figures.outage.is_empty()) {
+        return Err(no_takeover(&s, args.seed));
+    }
+    let trials = counted(all().count() as u64 * args.trials, "trial", "次试验");
+    let warning = recovery_warning(not_recovered, &trials, length);
+    let comparison = Comparison { args, title: s.title_in(Lang::current()), cases, is_stopped };
+    let mut report = output::report();
+    comparison.write(&mut report, warning.as_deref());
+    // The result is printed even if the chart cannot be written.
+    let written = write_chart(&mut report, args.svg.as_deref(), || comparison.chart());
+    match args.format {
+        Printed::Text => output::show(&report)?,
+        Printed::Markdown => output::print(|out| Lang::En.scope(|| comparison.markdown(out)))?,
+        Printed::Json => output::json(&comparison.json())?,
+    }
+    if let Some(warning) = warning
+        && args.format != Printed::Text
+    {
+        output::warn(warning);
+    }
+    if is_stopped {
+        output::warn(tr!("stopped; the results are incomplete", "已中止，结果不完整"));
+    }
+    written.map(|()| ExitCode::from(if is_stopped { 130 } else { 0 }))
+}
+
+/// Returns the results of each value of `--killed`, and whether the work was interrupted.
+fn measure(
+    args: &VersionsArgs,
+    s: &Scenario,
+    length: RunLength,
+) -> Result<(Vec<Case>, bool), String> {
+    let mut subjects: Vec<(Option<usize>, Scenario)> = Vec::new();
+    for &n in &args.killed {
+        let (1.., Some(s)) = (n, killing(s, n)) else {
+            return Err(tr!(
+                "--killed {n}: must be from 1 to the number of nodes that the scenario kills",
+                "--killed {n}：必须在 1 到场景杀死的节点数之间"
+            ));
+        };
+        subjects.push((Some(n), s));
+    }
+    if subjects.is_empty() {
+        subjects.push((None, s.clone()));
+    }
+    let versions = if args.versions.is_empty() { &Version::ALL[..] } else { &args.versions };
+    let planned = args.trials * (versions.len() * subjects.len()) as u64;
+    let job = Job::new(planned, &tr!("trials", "次试验"));
+    let tick = || job.advance(1);
+    // The number of trials that the search for causes needs is not known in advance.
+    let tick_extra = || {
+        job.bar.inc_length(1);
+        tick()
+    };
+    let trials = Trials { count: args.trials, first_seed: args.seed };
+    let mut cases: Vec<Case> = Vec::new();
+    for (killed, s) in &subjects {
+        let mut rows: Vec<Row> = Vec::new();
+        for &version in versions {
+            let Some(figures) = figures_of_length(s, length, &Rules::of(version), trials, &tick)
+            else {
+                break;
+            };
+            let change = rows.last().and_then(|before| figures.change_since(&before.figures));
+            let mut causes = None;
+            if let Some(before) = rows.last()
+                && change.is_some_and(|change| change.abs() >= figures.noticeable())
+            {
+                let older = before.version;
+                let usual = &figures;
+                let upgrade =
+                    Upgrade { s, older, newer: version, usual, trials, tick: &tick_extra };
+                causes = upgrade.causes(figures.noticeable());
+            }
+            rows.push(Row { version, figures, change, causes });
+        }
+        cases.push(Case { killed: *killed, rows });
+    }
+    job.bar.finish_and_clear();
+    Ok((cases, job.is_stopped()))
+}
+
+/// The result of the command.
+struct Comparison<'a> {
+    args: &'a VersionsArgs,
+    title: &'a str,
+    /// Never empty.
+    cases: Vec<Case>,
+    is_stopped: bool,
+}
 
 /// The results for one value of `--killed`, or for the unmodified scenario.
 struct Case {
@@ -63,197 +223,406 @@ struct Case {
     rows: Vec<Row>,
 }
 
+/// A version, and how it differs from the previous row.
+struct Row {
+    version: Version,
+    figures: Figures,
+    /// The change of the median outage in ms, if it is significant.
+    change: Option<f64>,
+    /// The rules behind it, each with the results without it. `None` if there was no search.
+    causes: Option<Vec<(Cause, Figures)>>,
+}
+
+impl Row {
+    fn outage(&self, quantile: f64) -> Option<bounds::Value> {
+        self.figures.outages().quantile(quantile)
+    }
+
+    fn causes(&self) -> impl Iterator<Item = &Cause> {
+        self.causes.iter().flatten().map(|(cause, _)| cause)
+    }
+
+    /// Returns the mean number of elections, unless runs that did not recover could change it.
+    fn elections(&self) -> Option<f64> {
+        (self.figures.not_recovered == 0).then_some(self.figures.elections)
+    }
+
+    /// Says which phases differ from `before`, and whether a rule is responsible.
+    fn reason(&self, before: &Row) -> Option<String> {
+        let change = self.change?;
+        let version = self.version;
+        let phases = phase_changes(&self.figures, &before.figures);
+        let mut sentences = Vec::new();
+        if !phases.is_empty() {
+            sentences.push(tr!(
+                "Phases that differ with {version}: {phases}.",
+                "{version} 中有变化的阶段：{phases}。"
+            ));
+        }
+        if change.abs() < self.figures.noticeable() {
+            sentences.push(tr!(
+                "The change with {version} is too small to trace to a rule.",
+                "{version} 的变化太小，无法归因到某条规则。"
+            ));
+        } else if self.causes.is_some() && !self.causes().any(|c| -c.worth * change > 0.0) {
+            sentences.push(tr!(
+                "In these trials, no single rule explains the change with {version}.",
+                "在这些试验中，没有哪一条规则能单独解释 {version} 的变化。"
+            ));
+        }
+        (!sentences.is_empty()).then(|| sentences.join(&tr!(" ", "")))
+    }
+}
+
+fn signed(ms: f64) -> String {
+    format!("{}{}", if ms > 0.0 { "+" } else { "" }, Scale::Time.exact(ms))
+}
+
+/// Writes `silence +2.31 s and election delay -750 ms`.
+fn phase_changes(figures: &Figures, before: &Figures) -> String {
+    let changes = figures.changed_phases(before).into_iter();
+    let changes = changes.map(|(phase, ms)| format!("{} {}", phase.name(), signed(ms)));
+    listed(&changes.collect::<Vec<_>>())
+}
+
 impl Case {
-    /// Returns a sentence for each version in which some of the `runs` had no outage to measure.
-    fn without_failover(&self, runs: u64) -> Vec<String> {
+    fn name(&self) -> Option<String> {
+        Some(match self.killed? {
+            1 => tr!("One master dies", "一个主节点宕机"),
+            n => tr!("{n} masters die together", "{n} 个主节点同时宕机"),
+        })
+    }
+
+    fn verdict(&self) -> String {
+        let known = |row: &Row| Some((row.outage(0.5)?.exact()?, row.version));
+        let medians: Option<Vec<(f64, Version)>> = self.rows.iter().map(known).collect();
+        let Some(mut medians) = medians else {
+            return tr!(
+                "The median outage is not known for every version.",
+                "有些版本的不可用时间中位数未知。"
+            );
+        };
+        medians.sort_by(|a, b| a.0.total_cmp(&b.0));
+        let (Some(&(low, fastest)), Some(&(high, slowest))) = (medians.first(), medians.last())
+        else {
+            return tr!("No version was measured.", "还没有测量任何版本。");
+        };
+        let [low, high] = [low, high].map(|ms| Scale::Time.exact(ms));
+        match &self.rows[..] {
+            [_] => tr!(
+                "The median outage is {low} with {fastest}.",
+                "{fastest} 的不可用时间中位数为 {low}。"
+            ),
+            [before, row] => pair_verdict(before.version, row),
+            rows if rows.iter().all(|row| row.change.is_none()) => tr!(
+                "No version differs significantly from the one before it. The median outage is \
+                 between {low} and {high}.",
+                "每个版本与前一个版本都没有显著差异。不可用时间中位数在 {low} 到 {high} 之间。"
+            ),
+            _ => tr!(
+                "The median outage ranges from {low} with {fastest} to {high} with {slowest}.",
+                "不可用时间中位数最短为 {low}（{fastest}），最长为 {high}（{slowest}）。"
+            ),
+        }
+    }
+
+    fn write(&self, report: &mut Report, trials: u64) {
+        self.write_table(report);
+        report.blank();
+        let pairs = self.rows.iter().zip(self.rows.iter().skip(1));
+        let mut pairs: Vec<_> = pairs.filter(|(_, row)| row.change.is_some()).collect();
+        if !report.is_verbose() {
+            let size = |row: &Row| row.change.unwrap_or_default().abs();
+            pairs.sort_by(|(_, a), (_, b)| size(b).total_cmp(&size(a)));
+            pairs.truncate(1);
+        }
+        for (before, row) in pairs {
+            report.text(row.reason(before).unwrap_or_default());
+        }
+        self.write_causes(report);
+        let remarks = self.without_failover(trials);
+        if report.is_verbose() || remarks.len() == 1 {
+            report.text(remarks.join("\n"));
+        } else if !remarks.is_empty() {
+            report.text(tr!(
+                "With {} versions, some trials recovered without a failover (-v).",
+                "在 {} 个版本中，有试验未经故障转移就恢复了（-v）。",
+                remarks.len()
+            ));
+        }
+    }
+
+    fn write_table(&self, report: &mut Report) {
+        let mut columns: Vec<(String, fn(&Row) -> String)> = vec![
+            (tr!("median outage", "不可用时间中位数"), |row| {
+                Scale::Time.cell(row.outage(0.5))
+            }),
+            ("p99".into(), |row| Scale::Time.cell(row.outage(0.99))),
+        ];
+        if self.rows.len() > 2 && self.rows.iter().any(|row| row.change.is_some()) {
+            columns
+                .push((tr!("change", "变化"), |row| row.change.map(signed).unwrap_or_default()));
+        }
+        columns.push((tr!("not recovered", "未恢复"), |row| grouped(row.figures.not_recovered)));
+        if self.rows.iter().any(|row| !row.figures.lost.is_empty()) {
+            columns.push((tr!("lost writes", "丢失的写入"), |row| {
+                Scale::Number.cell(row.figures.losses.mean())
+            }));
+        }
+        if report.is_verbose() {
+            columns.push((tr!("elections", "选举次数"), |row| {
+                Scale::Number.cell(row.elections().map(bounds::Value::Exact))
+            }));
+            columns.push((tr!("messages/s", "每秒消息数"), |row| {
+                Scale::Number.exact(row.figures.messages)
+            }));
+        }
+        let titles = columns.iter().map(|(title, _)| Column::right(title));
+        let mut table =
+            Table::new([Column::left(tr!("version", "版本"))].into_iter().chain(titles));
+        let count = if report.is_verbose() { self.rows.len() } else { LISTED_VERSIONS };
+        for row in self.rows.iter().take(count) {
+            let cells = columns.iter().map(|(_, cell)| cell(row));
+            table.row([row.version.name()].into_iter().chain(cells));
+        }
+        report.table(table);
+        if self.rows.len() > count {
+            report.item(tr!("and {} more (-v)", "还有 {} 个（-v）", self.rows.len() - count));
+        }
+    }
+
+    fn write_causes(&self, report: &mut Report) {
+        let mut table = Table::new([
+            Column::left(if self.rows.len() > 2 {
+                tr!("version", "版本")
+            } else {
+                String::new()
+            }),
+            Column::left(tr!("rule that causes it", "造成差异的规则")),
+            Column::right(tr!("outage", "不可用时间")),
+            Column::left(tr!("mostly in", "主要阶段")),
+        ]);
+        let mut causes = Vec::new();
+        for row in &self.rows {
+            causes
+                .extend(row.causes.iter().flatten().map(|(cause, without)| (row, cause, without)));
+        }
+        causes.sort_by(|a, b| b.1.worth.abs().total_cmp(&a.1.worth.abs()));
+        let count = if report.is_verbose() { causes.len() } else { LISTED_RULES };
+        for (row, cause, without) in causes.iter().take(count) {
+            let mut phases = row.figures.changed_phases(without);
+            phases.retain(|(_, ms)| -cause.worth * ms > 0.0);
+            let largest = phases.into_iter().max_by(|a, b| a.1.abs().total_cmp(&b.1.abs()));
+            table.row([
+                if self.rows.len() > 2 { row.version.name() } else { String::new() },
+                format!("{}={}", cause.key, cause.to),
+                signed(-cause.worth),
+                largest.map(|(phase, _)| phase.name().to_string()).unwrap_or_default(),
+            ]);
+        }
+        report.blank();
+        report.table(table);
+        if causes.len() > count {
+            report.item(tr!("and {} more (-v)", "还有 {} 条（-v）", causes.len() - count));
+        }
+        // The descriptions of rules exist only in English.
+        if report.is_verbose() && Lang::current() == Lang::En {
+            for (_, Cause { key, from, to, .. }, _) in causes {
+                report.blank();
+                report.text(format!("{key} changed from `{from}` to `{to}`. {}", rule_doc(key)));
+            }
+        }
+    }
+
+    /// Returns a sentence for each version in which some trials had no outage to measure.
+    fn without_failover(&self, trials: u64) -> Vec<String> {
         let mut remarks = Vec::new();
-        for (version, found, _) in &self.rows {
-            let quiet = runs - found.outages().len() as u64;
+        for Row { version, figures, .. } in &self.rows {
+            let quiet = trials - figures.outages().len() as u64;
             if quiet > 0 {
-                remarks.push(format!(
-                    "{version}: {quiet} of {runs} runs recovered without a failover."
+                remarks.push(tr!(
+                    "{version}: {quiet} of {} recovered without a failover.",
+                    "{version}：{}中有 {quiet} 次未经故障转移就恢复了。",
+                    counted(trials, "trial", "次试验")
                 ));
             }
         }
         remarks
     }
-
-    /// Returns the rules that changed the outage, each with the name of its version.
-    fn causes(&self) -> impl Iterator<Item = (String, &Cause)> {
-        self.rows.iter().flat_map(|(version, _, causes)| causes.iter().map(|c| (version.name(), c)))
-    }
 }
 
-/// Rules that change the median outage by less than this fraction are not reported.
-const NOTICEABLE: f64 = 0.03;
-
-fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
-    let s = scenario::load(&args.file).map_err(|d| d.to_string())?;
-    let length = run_length(&scenario::source(&args.file).map_err(|d| d.to_string())?.text);
-    crate::cli::note_ignored(&s);
-    let mut subjects: Vec<(Option<usize>, Scenario)> = Vec::new();
-    for &n in &args.killed {
-        let wrong =
-            format!("--killed {n}: must be from 1 to the number of nodes that the scenario kills");
-        subjects.push((Some(n), killing(&s, n).filter(|_| n > 0).ok_or(wrong)?));
-    }
-    if subjects.is_empty() {
-        subjects.push((None, s.clone()));
-    }
-    let versions =
-        if args.versions.is_empty() { Version::ALL.to_vec() } else { args.versions.clone() };
-    let job = Job::new(args.trials * (versions.len() * subjects.len()) as u64, "runs");
-    let tick = || job.advance(1);
-    let trials = Trials { count: args.trials, first_seed: args.seed };
-    let mut cases: Vec<Case> = Vec::new();
-    for (killed, s) in subjects {
-        let mut rows: Vec<Row> = Vec::new();
-        for &version in &versions {
-            let Some(found) = figures_of_length(&s, length, &Rules::of(version), trials, &tick)
-            else {
-                break;
-            };
-            let least = found.outage_at(0.5).unwrap_or_default() * NOTICEABLE;
-            let differs = |before: &Figures| {
-                found.longer_than(before).is_some_and(|change| change.abs() >= least)
-            };
-            let why = match rows.last() {
-                Some((older, before, _)) if differs(before) => {
-                    causes(&s, (*older, version), &found, least, trials, &tick)
-                }
-                _ => Some(Vec::new()),
-            };
-            rows.push((version, found, why.unwrap_or_default()));
-        }
-        cases.push(Case { killed, rows });
-    }
-    job.bar.finish_and_clear();
-    let stopped = job.is_stopped();
-    let all = || cases.iter().flat_map(|c| &c.rows).map(|(_, found, _)| found);
-    let not_recovered = all().map(|found| found.not_recovered).sum();
-    // A later `end` might help. Otherwise, the scenario has no failover to compare.
-    let is_cut_short = length == RunLength::Fixed && not_recovered > 0;
-    if !stopped && !is_cut_short && all().all(|found| found.outage.is_empty()) {
-        return Err(no_takeover(&s, args.seed));
-    }
-    let runs = format!("{} runs", all().count() as u64 * args.trials);
-    let warning = recovery_warning(not_recovered, &runs, length);
-    match args.format {
-        Printed::Text => {
-            output::print(|out| text(out, &s.title, args.trials, warning.as_deref(), &cases))?;
-        }
-        Printed::Markdown => output::print(|out| markdown(out, args, &cases))?,
-        Printed::Json => output::json(&as_json(&cases))?,
-    }
-    if let Some(warning) = warning
-        && args.format != Printed::Text
-    {
-        complain!("slotscope lab versions: {warning}");
-    }
-    if stopped {
-        complain!("slotscope lab versions: stopped; the results are incomplete");
-    }
-    Ok(ExitCode::from(if stopped { 130 } else { 0 }))
+fn rule_doc(key: &str) -> &'static str {
+    rule(key).map_or("", |rule| rule.doc)
 }
 
-const COLUMNS: [&str; 7] =
-    ["version", "outage ms", "p99", "not recovered", "lost writes", "elections", "messages/s"];
-
-fn cells((version, found, _): &Row) -> [String; 7] {
-    let ms = |q| estimate(found.outages().quantile(q), |ms| format!("{ms:.0}"));
-    [
-        version.name(),
-        ms(0.5),
-        ms(0.99),
-        found.not_recovered.to_string(),
-        estimate(found.losses.mean(), |n| format!("{n:.1}")),
-        elections(found).map_or("?".into(), |n| format!("{n:.2}")),
-        format!("{:.0}", found.messages),
-    ]
-}
-
-/// Returns the mean number of elections, unless runs that did not recover could change it.
-fn elections(found: &Figures) -> Option<f64> {
-    (found.not_recovered == 0).then_some(found.elections)
-}
-
-fn masters(n: usize) -> String {
-    if n == 1 { "One master dies".into() } else { format!("{n} masters die together") }
-}
-
-fn text(
-    out: &mut impl Write,
-    title: &str,
-    trials: u64,
-    warning: Option<&str>,
-    cases: &[Case],
-) -> io::Result<()> {
-    writeln!(out, "{title}: {trials} runs of each version, with the same seeds")?;
-    if let Some(warning) = warning {
-        writeln!(out, "{warning}")?;
-    }
-    let line = |cells: &[String; 7]| {
-        let [version, outage, p99, open, lost, elections, messages] = cells;
-        format!(
-            "{version:<11} {outage:>9} {p99:>7} {open:>13} {lost:>11} {elections:>9} {messages:>10}"
+fn pair_verdict(older: Version, row: &Row) -> String {
+    let newer = row.version;
+    let Some(change) = row.change else {
+        return tr!(
+            "The outage does not differ significantly between {older} and {newer}.",
+            "{older} 与 {newer} 的不可用时间没有显著差异。"
+        );
+    };
+    let time = Scale::Time.exact(change.abs());
+    if change > 0.0 {
+        tr!(
+            "The median outage is {time} longer with {newer} than with {older}.",
+            "{newer} 的不可用时间中位数比 {older} 长 {time}。"
         )
-    };
-    for case in cases {
-        writeln!(out, "{}", case.killed.map_or(String::new(), |n| format!("\n{}", masters(n))))?;
-        writeln!(out, "{}", line(&COLUMNS.map(String::from)))?;
-        case.rows.iter().try_for_each(|row| writeln!(out, "{}", line(&cells(row))))?;
-        for remark in case.without_failover(trials) {
-            writeln!(out, "{remark}")?;
-        }
-        if case.causes().next().is_some() {
-            writeln!(out, "\nRules that changed the median outage:")?;
-        }
-        for (version, c) in case.causes() {
-            writeln!(
-                out,
-                "  {version:<11} {} ({} → {}): {:+.0} ms",
-                c.key, c.from, c.to, -c.worth
-            )?;
-        }
+    } else {
+        tr!(
+            "The median outage is {time} shorter with {newer} than with {older}.",
+            "{newer} 的不可用时间中位数比 {older} 短 {time}。"
+        )
     }
-    Ok(())
 }
 
-fn markdown(out: &mut impl Write, args: &VersionsArgs, cases: &[Case]) -> io::Result<()> {
-    writeln!(out, "{} runs of each version.", args.trials)?;
-    for case in cases {
-        writeln!(out)?;
-        if let Some(n) = case.killed {
-            writeln!(out, "**{}**\n", masters(n))?;
+impl Comparison<'_> {
+    /// Returns the case that the verdict and the chart are about.
+    fn last(&self) -> &Case {
+        &self.cases[self.cases.len() - 1]
+    }
+
+    fn verdict(&self) -> String {
+        let verdict = self.last().verdict();
+        match self.last().name() {
+            Some(name) => tr!("{name}. {verdict}", "{name}。{verdict}"),
+            None => verdict,
         }
-        writeln!(out, "| {} |\n|{}", COLUMNS.join(" | "), " --- |".repeat(COLUMNS.len()))?;
-        case.rows.iter().try_for_each(|row| writeln!(out, "| {} |", cells(row).join(" | ")))?;
-        for remark in case.without_failover(args.trials) {
-            writeln!(out, "\n{remark}")?;
+    }
+
+    fn subject(&self) -> String {
+        let trials = counted(self.args.trials, "trial", "次试验");
+        tr!("{} ({trials} each, same seeds)", "{}（各 {trials}，种子相同）", self.title)
+    }
+
+    fn write(&self, report: &mut Report, warning: Option<&str>) {
+        report.answer(if self.is_stopped { Tone::Warning } else { Tone::Strong }, self.verdict());
+        report.aside(self.subject());
+        if let Some(warning) = warning {
+            report.warning(warning);
         }
-        if case.causes().next().is_some() {
+        report.blank();
+        if report.is_verbose() {
+            for case in &self.cases {
+                report.heading(case.name().unwrap_or_default());
+                case.write(report, self.args.trials);
+            }
+            return;
+        }
+        self.last().write(report, self.args.trials);
+        report.blank();
+        report.aside(if self.cases.len() > 1 {
+            tr!(
+                "The other values of --killed, and all details: -v",
+                "--killed 的其他取值和全部细节：-v"
+            )
+        } else if self.last().rows.iter().any(|row| row.causes().next().is_some()) {
+            tr!(
+                "Each rule was switched back on its own, with the same seeds. Details: -v",
+                "每条规则都在相同的种子下单独换回旧值验证过。细节：-v"
+            )
+        } else {
+            tr!(
+                "More --trials can show smaller effects. Details: -v",
+                "增加 --trials 可以发现更小的影响。细节：-v"
+            )
+        });
+    }
+
+    fn chart(&self) -> Chart {
+        let bar = |row: &Row| {
+            let estimate = Estimate::median(&row.figures.outages(), row.figures.not_recovered);
+            Bar::new(row.version.name(), estimate)
+        };
+        Chart {
+            title: self.verdict(),
+            subtitle: self.subject(),
+            caption: tr!(
+                "Bars: median. Whiskers: 5th to 95th percentile.",
+                "条形：中位数。须线：第 5 到第 95 百分位。"
+            ),
+            plot: Plot::Bars(Bars {
+                axis: Axis { title: tr!("outage", "不可用时间"), scale: Scale::Time },
+                labels_title: String::new(),
+                legend_title: String::new(),
+                legend: Vec::new(),
+                bars: self.last().rows.iter().take(MAX_BARS).map(bar).collect(),
+            }),
+        }
+    }
+
+    fn markdown(&self, out: &mut impl Write) -> io::Result<()> {
+        const COLUMNS: [&str; 7] = [
+            "version",
+            "outage ms",
+            "p99",
+            "not recovered",
+            "lost writes",
+            "elections",
+            "messages/s",
+        ];
+        writeln!(out, "{} runs of each version.", self.args.trials)?;
+        for case in &self.cases {
             writeln!(out)?;
+            if let Some(name) = case.name() {
+                writeln!(out, "**{name}**\n")?;
+            }
+            writeln!(out, "| {} |\n|{}", COLUMNS.join(" | "), " --- |".repeat(COLUMNS.len()))?;
+            for row in &case.rows {
+                writeln!(out, "| {} |", markdown_cells(row).join(" | "))?;
+            }
+            for remark in case.without_failover(self.args.trials) {
+                writeln!(out, "\n{remark}")?;
+            }
+            if case.rows.iter().any(|row| row.causes().next().is_some()) {
+                writeln!(out)?;
+            }
+            for row in &case.rows {
+                for Cause { key, from, to, worth } in row.causes() {
+                    let than = if *worth > 0.0 { "shorter" } else { "longer" };
+                    write!(out, "- {}: `{key}` changed from `{from}` to `{to}`. ", row.version)?;
+                    write!(out, "{} ", rule_doc(key))?;
+                    writeln!(out, "This makes an outage {:.0} ms {than}.", worth.abs())?;
+                }
+            }
         }
-        for (version, Cause { key, from, to, worth }) in case.causes() {
-            let doc = rule(key).map_or("", |rule| rule.doc);
-            let than = if *worth > 0.0 { "shorter" } else { "longer" };
-            write!(out, "- {version}: `{key}` changed from `{from}` to `{to}`. {doc} ")?;
-            writeln!(out, "This makes an outage {:.0} ms {than}.", worth.abs())?;
-        }
+        Ok(())
     }
-    Ok(())
+
+    fn json(&self) -> Value {
+        let cause = |c: &Cause| {
+            json!({"rule": c.key, "from": c.from, "to": c.to,
+                   "outage_change_without_it_ms": c.worth})
+        };
+        let version = |row: &Row| {
+            let found = &row.figures;
+            json!({"version": row.version.name(),
+                   "outage_ms": quantiles_json(&found.outages(), &[("median", 0.5), ("p99", 0.99)]),
+                   "unserved": found.unserved, "not_recovered": found.not_recovered,
+                   "lost_writes_mean": found.mean_lost(),
+                   "elections_per_failover": row.elections(), "bus_messages_per_s": found.messages,
+                   "causes": row.causes().map(cause).collect::<Vec<_>>()})
+        };
+        let case = |case: &Case| {
+            let versions: Vec<Value> = case.rows.iter().map(version).collect();
+            json!({"killed": case.killed, "versions": versions})
+        };
+        json!({"cases": self.cases.iter().map(case).collect::<Vec<_>>()})
+    }
 }
 
-fn as_json(cases: &[Case]) -> Value {
-    let cause = |c: &Cause| json!({"rule": c.key, "from": c.from, "to": c.to, "outage_change_without_it_ms": c.worth});
-    let one = |(version, found, causes): &Row| {
-        json!({"version": version.name(),
-               "outage_ms": quantiles_json(&found.outages(), &[("median", 0.5), ("p99", 0.99)]),
-               "unserved": found.unserved, "not_recovered": found.not_recovered,
-               "lost_writes_mean": found.mean_lost(),
-               "elections_per_failover": elections(found), "bus_messages_per_s": found.messages,
-               "causes": causes.iter().map(cause).collect::<Vec<_>>()})
+fn markdown_cells(row: &Row) -> [String; 7] {
+    let cell = |value: Option<bounds::Value>, decimals: usize| {
+        value.map_or("-".into(), |value| format!("{}{:.decimals$}", value.mark(), value.low()))
     };
-    let case = |c: &Case| json!({"killed": c.killed, "versions": c.rows.iter().map(one).collect::<Vec<_>>()});
-    json!({"cases": cases.iter().map(case).collect::<Vec<_>>()})
+    [
+        row.version.name(),
+        cell(row.outage(0.5), 0),
+        cell(row.outage(0.99), 0),
+        row.figures.not_recovered.to_string(),
+        cell(row.figures.losses.mean(), 1),
+        row.elections().map_or("?".into(), |n| format!("{n:.2}")),
+        format!("{:.0}", row.figures.messages),
+    ]
 }

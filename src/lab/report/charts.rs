@@ -10,9 +10,9 @@ use plotters::style::FontStyle;
 use plotters::style::text_anchor::{HPos, Pos, VPos};
 
 use super::experiment::{Results, median_grid};
+pub use super::odds::chances;
 use crate::lab::bounds::{Sample, Value};
 use crate::lab::metric::{PHASE, PHASES};
-use crate::lab::no_return::{Answer, Moment};
 use crate::lab::stats::{Interval, wilson};
 use crate::lab::{report::number, samples::Unit};
 
@@ -135,45 +135,6 @@ pub fn distributions(r: &Results<'_>, metric: &str) -> Option<String> {
         }
         Ok(())
     }))
-}
-
-/// Plots the share of branches that reach `ending` against the time at which they branch off, with
-/// a 95% confidence interval. Marks the events that changed the odds.
-pub fn chances(ending: &str, a: &Answer) -> String {
-    let seconds = |us: u64| us as f64 / 1e6;
-    svg((WIDTH, 380), |page| {
-        let mut chart = ChartBuilder::on(page)
-            .margin(12)
-            .margin_right(28)
-            .x_label_area_size(42)
-            .y_label_area_size(48)
-            .build_cartesian_2d(0.0..seconds(a.end_us), 0.0..1.0)?;
-        let ends = format!("share of branches with {ending}");
-        mesh(&mut chart, "seconds since the deployment was formed").y_desc(ends).draw()?;
-        let at = |m: &Moment| seconds(m.at_us);
-        let low = a.moments.iter().map(|m| (at(m), m.interval().0));
-        let high = a.moments.iter().rev().map(|m| (at(m), m.interval().1));
-        let band: Vec<(f64, f64)> = low.chain(high).collect();
-        chart.draw_series(std::iter::once(Polygon::new(band, COLOURS[0].mix(0.15))))?;
-        let line = a.moments.iter().map(|m| (at(m), m.share()));
-        chart.draw_series(LineSeries::new(line, COLOURS[0].stroke_width(2)))?;
-        for leap in a.leaps.iter().filter(|leap| !leap.gradual) {
-            let x = at(&leap.after);
-            chart.draw_series(LineSeries::new([(x, 0.0), (x, 1.0)], COLOURS[1].stroke_width(1)))?;
-            let Some(event) = leap.events.last() else { continue };
-            let right = x < seconds(a.end_us) * 0.6;
-            let h = if right { HPos::Left } else { HPos::Right };
-            let (px, py) =
-                chart.backend_coord(&(x, f64::midpoint(leap.before.share(), leap.after.share())));
-            let name = cut(&format!("{} {}", event.host, event.text), 56);
-            page.draw_text(
-                &name,
-                &style(12, COLOURS[1], h),
-                (px + if right { 8 } else { -8 }, py),
-            )?;
-        }
-        Ok(())
-    })
 }
 
 /// Draws a box plot per point: median, quartiles, and whiskers at the 1st and 99th percentile.

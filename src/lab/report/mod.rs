@@ -8,6 +8,7 @@ pub mod experiment;
 mod format;
 pub mod html;
 pub(crate) mod json;
+pub(crate) mod odds;
 pub mod rows;
 pub mod spark;
 pub(crate) mod verdict;
