@@ -2,14 +2,13 @@
 
 use std::fmt::Write;
 
-use indicatif::HumanCount;
-
 use super::{export::length, slot};
 use crate::fidelity::{real, recording};
 use crate::files::{size, table};
 use crate::lab::experiment;
 use crate::lab::recovery;
 use crate::production::{ingest, what_if};
+use crate::report::grouped;
 use crate::resp::RequestLimits;
 use crate::tui::{cast, html};
 use crate::world::timeline;
@@ -23,31 +22,31 @@ const REJECTED: &str = "rejected";
 fn input() -> Vec<Limit> {
     vec![
         ("scenario file", size(scenario::MAX_BYTES), REJECTED),
-        ("nodes of a scenario", count(scenario::MAX_NODES as u64), REJECTED),
-        ("clients of a scenario", count(scenario::MAX_CLIENTS as u64), REJECTED),
-        ("workers of all these clients", count(scenario::MAX_WORKERS), REJECTED),
+        ("nodes of a scenario", grouped(scenario::MAX_NODES), REJECTED),
+        ("clients of a scenario", grouped(scenario::MAX_CLIENTS), REJECTED),
+        ("workers of all these clients", grouped(scenario::MAX_WORKERS), REJECTED),
         (
             "data that a scenario writes, estimated from its clients and DEBUG POPULATE",
             size(scenario::MAX_DATA_BYTES),
             REJECTED,
         ),
-        ("steps of a scenario", count(scenario::MAX_STEPS as u64), REJECTED),
+        ("steps of a scenario", grouped(scenario::MAX_STEPS), REJECTED),
         ("redis.conf, sentinel.conf", size(params::MAX_CONF_BYTES as u64), REJECTED),
         (
             "CLUSTER NODES, INFO and other texts of Redis",
             size(text::MAX_TEXT_BYTES as u64),
             REJECTED,
         ),
-        ("lines of such a text", count(text::MAX_TEXT_LINES as u64), REJECTED),
+        ("lines of such a text", grouped(text::MAX_TEXT_LINES), REJECTED),
         (
-            "nodes of a cluster for double losses in `what-if`",
-            count(what_if::survey::MOST_NODES as u64),
-            "only single losses are tried",
+            "nodes of a cluster for double failures in `what-if`",
+            grouped(what_if::survey::MOST_NODES),
+            "only single failures are tried",
         ),
         ("a key in a list of keys", size(slot::MAX_KEY_BYTES as u64), "rejected, as in Redis"),
         ("a group of keys for `slot --groups`", size(slot::MAX_GROUP_BYTES as u64), REJECTED),
         ("a row of a table of keys or hosts", size(table::MAX_ROW_BYTES as u64), REJECTED),
-        ("cells of such a row", count(table::MAX_CELLS as u64), REJECTED),
+        ("cells of such a row", grouped(table::MAX_CELLS), REJECTED),
         ("requests of a recorded session", size(scenario::MAX_SESSION_BYTES), REJECTED),
         ("recording for `verify --compare`", size(recording::MAX_BYTES), REJECTED),
         ("log for `ingest`", size(ingest::MAX_LOG_BYTES), REJECTED),
@@ -63,7 +62,7 @@ fn input() -> Vec<Limit> {
         ),
         (
             "events in the logs of one `ingest`",
-            count(ingest::MAX_EVENTS as u64),
+            grouped(ingest::MAX_EVENTS),
             "rejected; select a time with `--from` and `--to`",
         ),
     ]
@@ -76,15 +75,15 @@ fn output() -> Vec<Limit> {
             format!("{} days", length::MAX_TIME.0 / 86_400_000_000),
             REJECTED,
         ),
-        ("client commands in such a run", count(length::MAX_COMMANDS), REJECTED),
+        ("client commands in such a run", grouped(length::MAX_COMMANDS), REJECTED),
         ("page of `export --html`", size(html::MAX_PAGE as u64), "not written"),
-        ("recording of `export --cast`", format!("{} frames", count(cast::MAX_FRAMES)), REJECTED),
+        ("recording of `export --cast`", format!("{} frames", grouped(cast::MAX_FRAMES)), REJECTED),
         (
             "events of a run that the player lists one by one",
-            count(timeline::MAX_DEBUG_FACTS as u64),
+            grouped(timeline::MAX_DEBUG_FACTS),
             "later events of level debug, such as each write, are left out",
         ),
-        ("connections to a served deployment", count(serve::MAX_CONNECTIONS as u64), REJECTED),
+        ("connections to a served deployment", grouped(serve::MAX_CONNECTIONS), REJECTED),
         (
             "replies that a client of `serve` has not read, unless `client-output-buffer-limit` \
              sets a hard limit",
@@ -101,7 +100,7 @@ fn output() -> Vec<Limit> {
             size(serve::MAX_RECORD),
             "the session can no longer be saved",
         ),
-        ("points of the sweeps of `lab`", count(experiment::MAX_POINTS as u64), REJECTED),
+        ("points of the sweeps of `lab`", grouped(experiment::MAX_POINTS), REJECTED),
         (
             "wait for recovery in a trial of `lab` without `end`",
             format!(
@@ -111,12 +110,8 @@ fn output() -> Vec<Limit> {
             ),
             "the trial [counts as not recovered](../lab.md#trials-that-do-not-recover)",
         ),
-        ("processes of `verify`", count(real::loopback::MAX_PROCESSES as u64), REJECTED),
+        ("processes of `verify`", grouped(real::loopback::MAX_PROCESSES), REJECTED),
     ]
-}
-
-fn count(n: u64) -> String {
-    HumanCount(n).to_string()
 }
 
 /// Renders the book's Limits page.

@@ -5,15 +5,15 @@ use std::sync::{
     Arc, LazyLock,
     atomic::{AtomicBool, Ordering},
 };
-use std::{path::Path, process::ExitCode};
+use std::{ffi::OsString, path::Path, process::ExitCode};
 
-use clap::error::{ContextKind, ContextValue};
+use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Args, CommandFactory as _, FromArgMatches as _, Parser};
 use indicatif::{ProgressBar, ProgressStyle};
 
-use crate::base::tr;
-use crate::files::{acts, decode, printable, read_limited, read_text, shell_quote};
-use crate::report::{Detail, grouped};
+use crate::base::{Localized, localized, tr};
+use crate::files::{decode, read_limited, read_text, shell_quote};
+use crate::report::{Detail, grouped, with_help};
 use crate::scenario::{Scenario, lesson::Lang, library};
 use crate::text::{MAX_TEXT_BYTES, check_limits};
 use crate::trace::MODEL;
@@ -27,6 +27,7 @@ pub use crate::deprecated::cli::*;
 
 pub mod explain;
 pub mod export;
+mod help;
 pub mod hunt;
 pub mod ingest;
 pub mod lab;
@@ -44,8 +45,8 @@ pub mod verify;
 pub mod what_if;
 
 /// Returns all subcommands, grouped and ordered as in `--help`. The line that `--help` shows for a
-/// subcommand is the first paragraph of the doc comment on its options struct.
-fn subcommands() -> [(&'static str, Vec<Subcommand>); 5] {
+/// subcommand is the `about` of its options struct.
+fn subcommands() -> [(Localized, Vec<Subcommand>); 5] {
     let watch = vec![
         Subcommand::new("play", play::run),
         Subcommand::new("lessons", lessons::run),
@@ -73,17 +74,17 @@ fn subcommands() -> [(&'static str, Vec<Subcommand>); 5] {
         Subcommand::new("install-shims", serve::install_shims::run),
     ];
     [
-        ("Watch", watch),
-        ("Experiment", experiment),
-        ("Your cluster", your_cluster),
-        ("Real clients", vec![Subcommand::new("serve", serve::run)]),
+        (localized("Watch", "观看"), watch),
+        (localized("Experiment", "实验"), experiment),
+        (localized("Your cluster", "你的集群"), your_cluster),
+        (localized("Real clients", "真实客户端"), vec![Subcommand::new("serve", serve::run)]),
         (EARLIER_NAMES, earlier),
     ]
 }
 
 /// The group for legacy subcommands that have since become options or nested subcommands. They
 /// still work, but are hidden from `--help`.
-const EARLIER_NAMES: &str = "";
+const EARLIER_NAMES: Localized = localized("", "");
 
 /// A row of [`subcommands`].
 struct Subcommand {
@@ -94,8 +95,9 @@ struct Subcommand {
 
 impl Subcommand {
     fn new<A: Args + 'static>(name: &'static str, run: fn(&A) -> ExitCode) -> Subcommand {
-        let run =
-            move |found: &ArgMatches| run(&A::from_arg_matches(found).unwrap_or_else(|e| exit(&e)));
+        let run = move |found: &ArgMatches| {
+            run(&A::from_arg_matches(found).unwrap_or_else(|e| exit(&e, &[])))
+        };
         Subcommand { name, define: A::augment_args, run: Box::new(run) }
     }
 }
@@ -106,19 +108,33 @@ static VERSION: LazyLock<String> =
 
 /// Options that are accepted before or after any subcommand.
 #[derive(Parser)]
-#[command(name = "slotscope", version, long_version = &**VERSION, about)]
+#[command(name = "slotscope", version, long_version = &**VERSION, long_about = None)]
+#[command(about = tr!(
+    "A deterministic simulator of Redis Cluster, Valkey Cluster and Redis Sentinel",
+    "Redis Cluster、Valkey Cluster 和 Redis Sentinel 的确定性模拟器"
+))]
+#[command(after_help = tr!(
+    "Without a command, the player opens. `slotscope COMMAND --help` describes one.",
+    "不带命令时打开播放器。各命令的说明见 `slotscope COMMAND --help`。"
+))]
 struct GlobalOptions {
-    /// Language: en or zh [default: from the environment]
     #[arg(long, global = true, display_order = 900, value_parser = lessons::lang)]
+    #[arg(help = tr!(
+        "Language: en or zh [default: from the environment]",
+        "语言：en 或 zh [默认：取自环境变量]"
+    ))]
     lang: Option<Lang>,
-    /// Colours: okabe-ito, brightness (greys) or plain (none)
     #[arg(long, value_name = "NAME", global = true, display_order = 900, value_parser = play::palette)]
+    #[arg(help = tr!(
+        "Colours: okabe-ito, brightness (greys) or plain (none)",
+        "配色：okabe-ito、brightness（灰度）或 plain（无色）"
+    ))]
     palette: Option<Palette>,
-    /// Print all details
     #[arg(short, long, global = true, display_order = 900)]
+    #[arg(help = tr!("Print all details", "显示全部细节"))]
     verbose: bool,
-    /// Print only the answer
     #[arg(short, long, global = true, display_order = 900, conflicts_with = "verbose")]
+    #[arg(help = tr!("Print only the answer", "只显示结论"))]
     quiet: bool,
 }
 
@@ -166,8 +182,7 @@ pub fn main() -> ExitCode {
         return serve::shim::run(name);
     }
     let found = arguments();
-    let global = GlobalOptions::from_arg_matches(&found).unwrap_or_else(|e| exit(&e));
-    lessons::language(global.lang).make_current();
+    let global = GlobalOptions::from_arg_matches(&found).unwrap_or_else(|e| exit(&e, &[]));
     output::prefer(output::Preferences { detail: global.detail(), palette: global.palette });
     let Some((name, options)) = found.subcommand() else {
         return play::open(global.lang, global.palette);
@@ -185,80 +200,84 @@ pub fn main() -> ExitCode {
 /// generated.
 pub fn command() -> clap::Command {
     let mut program = GlobalOptions::command();
-    let (heading, literal) =
-        (*program.get_styles().get_header(), *program.get_styles().get_literal());
-    let mut list = String::new();
     for (group, subcommands) in subcommands() {
-        let hidden = group == EARLIER_NAMES;
-        if !hidden {
-            list += &format!("\n{heading}{group}:{heading:#}\n");
-        }
         for Subcommand { name, define, .. } in subcommands {
-            let subcommand = define(clap::Command::new(name)).hide(hidden);
-            if let Some(about) = subcommand.get_about().filter(|_| !hidden) {
-                list += &format!("  {literal}{name:<9}{literal:#}  {}\n", about.ansi());
-            }
-            program = program.subcommand(subcommand);
+            program =
+                program.subcommand(define(clap::Command::new(name)).hide(group == EARLIER_NAMES));
         }
     }
-    program.help_template(format!(
-        "{{about}}\n\n{{usage-heading}} \
-         {{usage}}\n{list}\n{heading}Options:{heading:#}\n{{options}}\n\nWithout a command, the \
-         player opens. `slotscope COMMAND --help` describes one.\n"
-    ))
+    program
 }
 
 /// Parses the arguments. A number without a subcommand is passed to `play`, which opens the file of
 /// that name or, if there is none, the lesson with that number.
 fn arguments() -> ArgMatches {
-    let program = command();
-    let mut words = typed::plain_arguments(&program, std::env::args_os().collect());
-    program.try_get_matches_from(&words).unwrap_or_else(|mut error| {
-        let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidSubcommand).cloned()
-        else {
-            exit(&error)
+    let mut words = typed::plain_arguments(&command(), std::env::args_os().collect());
+    // Help and errors are written while the arguments are parsed, so the language comes first.
+    lessons::language(typed::language(&words)).make_current();
+    command().try_get_matches_from(&words).unwrap_or_else(|error| {
+        let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidSubcommand) else {
+            exit(&error, &words)
         };
         if word.bytes().all(|b| b.is_ascii_digit()) {
-            let at = words.iter().position(|w| *w == *word).unwrap_or(words.len());
+            let at = words.iter().position(|w| *w == **word).unwrap_or(words.len());
             words.insert(at, "play".into());
-            return command().try_get_matches_from(words).unwrap_or_else(|error| exit(&error));
+            return command().try_get_matches_from(&words).unwrap_or_else(|e| exit(&e, &words));
         }
-        let mut tips = Vec::new();
-        if library::find(&word).is_some() || Path::new(&word).is_file() {
-            tips.push(format!("`{word}` is a scenario: slotscope play {}", shell_quote(&word)));
-        } else if error.get(ContextKind::SuggestedSubcommand).is_none() {
-            let tip = |near| format!("did you mean the scenario `{near}`? slotscope play {near}");
-            tips.extend(library::nearest(&word).map(tip));
-            tips.push("`slotscope` opens the player, `slotscope --help` lists the commands".into());
+        let is_scenario = library::find(word).is_some() || Path::new(word).is_file();
+        let is_misspelt = !is_scenario && error.get(ContextKind::SuggestedSubcommand).is_some();
+        if is_misspelt || error.kind() != ErrorKind::InvalidSubcommand {
+            exit(&error, &words);
         }
-        if !tips.is_empty() {
-            let tips = tips.into_iter().map(Into::into).collect();
-            error.insert(ContextKind::Suggested, ContextValue::StyledStrs(tips));
-        }
-        exit(&error)
+        let help = if is_scenario {
+            tr!(
+                "this is a scenario: `slotscope play {}`",
+                "这是一个场景：`slotscope play {}`",
+                shell_quote(word)
+            )
+        } else if let Some(near) = library::nearest(word) {
+            tr!("did you mean `slotscope play {near}`?", "是不是想用 `slotscope play {near}`？")
+        } else {
+            tr!(
+                "`slotscope` opens the player, and `slotscope --help` lists the commands",
+                "`slotscope` 打开播放器，`slotscope --help` 列出全部命令"
+            )
+        };
+        reject(with_help(tr!("unknown command `{word}`", "未知命令 `{word}`"), help))
     })
 }
 
-/// Prints clap's message (help, the version or an error) and exits.
-fn exit(message: &clap::Error) -> ! {
-    // Errors quote the command line, so if it contains control characters, print the error escaped
-    // and without colours.
-    let hostile = std::env::args_os().any(|word| word.to_string_lossy().contains(acts));
-    let written = if hostile && message.use_stderr() {
-        io::stderr().write_all(printable(&message.render().to_string()).as_bytes())
-    } else {
-        message.print().and_then(|()| io::stdout().flush())
-    };
-    if message.use_stderr() {
-        typed::print_hints();
-    }
-    match written {
-        Err(e) if !message.use_stderr() && e.kind() != io::ErrorKind::BrokenPipe => {
-            complain!("slotscope: standard output: {e}");
-            std::process::exit(2)
+/// Prints what clap stopped for (help, the version or an error) and exits.
+fn exit(message: &clap::Error, words: &[OsString]) -> ! {
+    let mut program = command();
+    program.build();
+    let named = typed::named_command(&program, words);
+    let printed = match message.kind() {
+        ErrorKind::DisplayVersion => output::print(|out| write!(out, "{}", message.render())),
+        ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
+            let mut groups = Vec::new();
+            if named.get_name() == program.get_name() {
+                for (title, members) in subcommands() {
+                    let names = members.iter().map(|member| member.name.to_string());
+                    groups.push((title.to_string(), names.collect()));
+                }
+            }
+            let is_long = !words.iter().any(|word| word == "-h");
+            output::show(&help::help(named, &groups, is_long))
         }
-        _ => std::process::exit(message.exit_code()),
+        _ => reject(help::error(message, named)),
+    };
+    if let Err(error) = printed {
+        reject(error);
     }
+    std::process::exit(message.exit_code())
+}
+
+/// Ends the program because of a wrong command line.
+fn reject(message: String) -> ! {
+    output::error(message);
+    typed::print_hints();
+    std::process::exit(2)
 }
 
 /// Returns the exit code of a command. If the command failed, prints the error to stderr and

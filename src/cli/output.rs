@@ -11,7 +11,7 @@ use serde::Serialize;
 use crate::base::tr;
 use crate::files::{acts, printable};
 use crate::redis::rules::Version;
-use crate::report::{DEFAULT_WIDTH, Detail, Report, Screen, Severity, Styles, notice};
+use crate::report::{DEFAULT_WIDTH, Detail, Report, Screen, Severity, Styles, ascii, notice};
 use crate::tui::theme::Palette;
 
 /// Reports are not fitted to fewer columns than this.
@@ -53,7 +53,10 @@ pub(super) fn report() -> Report {
 /// # Errors
 /// Same as [`print`].
 pub(super) fn show(report: &Report) -> Result<(), String> {
-    let text = report.render(screen(&io::stdout()));
+    let mut text = report.render(screen(&io::stdout()));
+    if is_dumb() {
+        text = ascii(&text);
+    }
     // The report has escaped its text, and escaping it again would spoil its colours.
     Out::new(|text| Cow::Borrowed(text)).print(|out| out.write_all(text.as_bytes()))
 }
@@ -79,6 +82,10 @@ fn tell(severity: Severity, message: &str) {
     let _ = io::stderr().write_all(text.as_bytes());
 }
 
+fn is_dumb() -> bool {
+    std::env::var_os("TERM").is_some_and(|term| term == "dumb")
+}
+
 /// Returns the width and styles of an output stream. `COLUMNS` overrides the width.
 fn screen(stream: &impl IsTerminal) -> Screen {
     let var = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
@@ -87,8 +94,7 @@ fn screen(stream: &impl IsTerminal) -> Screen {
         width = crossterm::terminal::size().ok().map(|(columns, _)| usize::from(columns));
     }
     let width = width.filter(|width| *width > 0).unwrap_or(DEFAULT_WIDTH).max(NARROWEST);
-    let is_dumb = var("TERM").is_some_and(|term| term == "dumb");
-    if !stream.is_terminal() || is_dumb || var("NO_COLOR").is_some() {
+    if !stream.is_terminal() || is_dumb() || var("NO_COLOR").is_some() {
         return Screen { width, styles: Styles::None };
     }
     let named = || super::play::palette(&var("SLOTSCOPE_PALETTE")?).ok();

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Arg, Command};
 
+use crate::base::{Lang, tr};
 use crate::files::lookalike::{self, plain};
 use crate::scenario::is_verbatim;
 
@@ -46,6 +47,26 @@ pub(super) fn plain_arguments(program: &Command, mut words: Vec<OsString>) -> Ve
         }
     }
     words
+}
+
+/// Returns the language that the last `--lang` names.
+pub(super) fn language(words: &[OsString]) -> Option<Lang> {
+    let mut lang = None;
+    let mut words = words.iter().filter_map(|word| word.to_str()).take_while(|word| *word != "--");
+    while let Some(word) = words.next() {
+        let name = if word == "--lang" { words.next() } else { word.strip_prefix("--lang=") };
+        lang = name.and_then(Lang::of).or(lang);
+    }
+    lang
+}
+
+/// Returns the innermost subcommand that the arguments name, or the program itself.
+pub(super) fn named_command<'a>(program: &'a Command, words: &[OsString]) -> &'a Command {
+    let mut command = program;
+    for word in words.iter().skip(1).filter(|word| *word != "help") {
+        command = command.find_subcommand(word).unwrap_or(command);
+    }
+    command
 }
 
 fn find_option<'a>(commands: &[&'a Command], word: &str) -> Option<&'a Arg> {
@@ -90,7 +111,11 @@ pub(super) fn print_hints() {
         if let Some(found) = lookalike::first(&word.to_string_lossy())
             && !Path::new(&word).exists()
         {
-            complain!("help: in argument {number}, {}", found.fix());
+            super::output::note(tr!(
+                "in argument {number}, {}",
+                "第 {number} 个参数：{}",
+                found.fix()
+            ));
         }
     }
 }

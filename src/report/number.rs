@@ -2,6 +2,8 @@
 
 use crate::base::Lang;
 
+const EIGHTHS: [&str; 8] = ["", "▏", "▎", "▍", "▌", "▋", "▊", "▉"];
+
 /// Writes a number with a comma between thousands: `16,384`.
 pub(crate) fn grouped(number: impl TryInto<u64>) -> String {
     let digits = number.try_into().unwrap_or(0).to_string();
@@ -48,9 +50,13 @@ pub(crate) fn percent(part: u64, whole: u64) -> String {
 
 /// Draws a bar that is `columns` wide if `part` is `whole`.
 pub(crate) fn bar(part: u64, whole: u64, columns: usize) -> String {
-    const EIGHTHS: [&str; 8] = ["", "▏", "▎", "▍", "▌", "▋", "▊", "▉"];
     let eighths = scaled(part.min(whole), whole, columns as u64 * 8) as usize;
     "█".repeat(eighths / 8) + EIGHTHS[eighths % 8]
+}
+
+/// Replaces bars and the micro sign, for a terminal that has only ASCII.
+pub(crate) fn ascii(text: &str) -> String {
+    text.replace(|c| ('▁'..='▏').contains(&c), "#").replace("µs", "us")
 }
 
 /// Returns `part / whole * scale`, rounded.

@@ -15,17 +15,23 @@ const NARROWEST_TEXT: usize = 24;
 pub(crate) struct Column {
     title: String,
     is_right_aligned: bool,
+    wraps: bool,
 }
 
 impl Column {
     /// A column of text. Its cells may be wrapped.
     pub fn left(title: impl Into<String>) -> Column {
-        Column { title: title.into(), is_right_aligned: false }
+        Column { title: title.into(), is_right_aligned: false, wraps: true }
+    }
+
+    /// A column of names or bars. Its cells are never wrapped.
+    pub fn fixed(title: impl Into<String>) -> Column {
+        Column { title: title.into(), is_right_aligned: false, wraps: false }
     }
 
     /// A column of numbers or times. Its cells are never wrapped.
     pub fn right(title: impl Into<String>) -> Column {
-        Column { title: title.into(), is_right_aligned: true }
+        Column { title: title.into(), is_right_aligned: true, wraps: false }
     }
 }
 
@@ -120,7 +126,7 @@ impl Table {
         let title = &self.header[index].text;
         let widest = self.rows.iter().map(|row| width(&row[index].text)).max().unwrap_or(0);
         let column = &self.columns[index];
-        let least = if column.is_right_aligned { widest } else { widest.min(NARROWEST_TEXT) };
+        let least = if column.wraps { widest.min(NARROWEST_TEXT) } else { widest };
         let room = widest.max(width(title));
         // A title takes about two lines at most.
         let least_for_title = wrap::widest_word(title).max(width(title).div_ceil(2));

@@ -4,6 +4,7 @@
 
 mod files;
 mod ignored;
+mod reports;
 mod stdout;
 
 use std::ffi::OsStr;
@@ -117,7 +118,7 @@ fn suggests_similar_names() {
     let dir = tempfile::tempdir().expect("a folder");
     let file = scenario(dir.path(), "mine", THREE).display().to_string();
     for (words, suggestion) in [
-        (&["exprt", "sandbox"][..], "'export'"),
+        (&["exprt", "sandbox"][..], "did you mean `export`?"),
         (&["chapter-clustr"], "slotscope play chapter-cluster"),
         (&["run", "sandbxo"], "did you mean `sandbox`?"),
         (&["run", &file.replace("mine", "mnie")], &format!("did you mean `{file}`?")),
@@ -140,9 +141,10 @@ fn accepts_the_language_before_and_after_a_command() {
 }
 
 #[test]
-fn help_lists_the_commands_in_lines_of_at_most_80_characters() {
-    let help = slotscope::cli::command().render_help().to_string();
-    assert!(help.lines().all(|line| line.chars().count() <= 80), "{help}");
+fn help_lists_each_command_in_one_line() {
+    let help = output(program(["--help"]).env_remove("COLUMNS")).out;
+    let commands = help.split_once("Options:").expect("options").0;
+    assert!(!commands.contains("\n   "), "a description is wrapped:\n{help}");
     assert!(help.contains("Real clients:\n  serve ") && !help.contains("  shot "), "{help}");
 }
 

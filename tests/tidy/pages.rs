@@ -45,23 +45,19 @@ fn the_page_of_faults_and_checks_is_up_to_date() {
 
 #[test]
 fn the_page_of_commands_is_up_to_date() {
-    let mut program = slotscope::cli::command().disable_help_subcommand(true).term_width(100);
-    program.build();
     let mut text = made_by("src/cli/") + "# Commands\n\nThe output of `--help` for each command.\n";
-    manual(&mut text, &mut program);
+    manual(&mut text, &slotscope::cli::command(), &[]);
     page("book/src/reference/commands.md", &text);
 }
 
-/// Adds the long help of a command and its subcommands.
-fn manual(out: &mut String, command: &mut clap::Command) {
-    let name = command.get_bin_name().unwrap_or_else(|| command.get_name()).to_string();
-    let help = command.render_long_help().to_string();
-    let lines: Vec<&str> = help.lines().map(str::trim_end).collect();
-    out.push_str(&format!("\n## `{name}`\n\n```text\n{}\n```\n", lines.join("\n").trim_end()));
-    command
-        .get_subcommands_mut()
-        .filter(|below| !below.is_hide_set())
-        .for_each(|below| manual(out, below));
+/// Adds the long help of a command and its subcommands. `words` name the command.
+fn manual(out: &mut String, command: &clap::Command, words: &[&str]) {
+    let name = [&["slotscope"], words].concat().join(" ");
+    let help = output(program(words).arg("--help").env("COLUMNS", "100")).out;
+    out.push_str(&format!("\n## `{name}`\n\n```text\n{help}```\n"));
+    for below in command.get_subcommands().filter(|below| !below.is_hide_set()) {
+        manual(out, below, &[words, &[below.get_name()]].concat());
+    }
 }
 
 #[test]

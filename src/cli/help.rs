@@ -1,0 +1,225 @@
+//! `--help` and the errors of the command line. clap parses the arguments, but its own words are
+//! only English, and it cannot wrap Chinese. So both are laid out here, from clap's definitions.
+
+use std::error::Error as _;
+use std::num::{ParseFloatError, ParseIntError};
+
+use clap::builder::PossibleValue;
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::{Arg, ArgAction, Command};
+
+use crate::base::{listed, tr};
+use crate::report::{Cell, Column, Report, Table, Tone, with_help};
+
+/// Subcommands under a heading.
+pub(super) type Group = (String, Vec<String>);
+
+/// Describes a command that has been built. `-h` leaves out the long descriptions. If there are no
+/// `groups`, the subcommands are listed under one heading.
+pub(super) fn help(command: &Command, groups: &[Group], is_long: bool) -> Report {
+    let mut report = Report::default();
+    let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+    report.text(&about);
+    if is_long && let Some(long) = command.get_long_about() {
+        let long = long.to_string();
+        report.blank();
+        report.text(long.strip_prefix(&about).unwrap_or(&long).trim());
+    }
+    report.blank();
+    report.text(tr!("Usage: {}", "用法：{}", usage(command)));
+
+    let names = command.get_subcommands().map(|below| below.get_name().to_string());
+    let all = [(tr!("Commands", "命令"), names.collect())];
+    for (title, names) in if groups.is_empty() { &all } else { groups } {
+        let found = names.iter().filter_map(|name| command.find_subcommand(name));
+        let rows = found.filter(|below| !below.is_hide_set()).map(|below| {
+            let about = below.get_about().map(ToString::to_string).unwrap_or_default();
+            (format!("{:<9}", below.get_name()), about)
+        });
+        section(&mut report, title, rows.collect());
+    }
+
+    let mut arguments = Vec::new();
+    let mut options = Vec::new();
+    let mut general = Vec::new();
+    for arg in command.get_arguments().filter(|arg| !arg.is_hide_set()) {
+        let row = (spelling(arg), description(arg, is_long));
+        if arg.is_positional() {
+            arguments.push(row);
+        } else if arg.is_global_set() || is_built_in(arg) {
+            general.push(row);
+        } else {
+            options.push(row);
+        }
+    }
+    options.append(&mut general);
+    section(&mut report, &tr!("Arguments", "参数"), arguments);
+    section(&mut report, &tr!("Options", "选项"), options);
+    if let Some(after) = command.get_after_help() {
+        report.blank();
+        report.text(after.to_string());
+    }
+    report
+}
+
+fn section(report: &mut Report, title: &str, rows: Vec<(String, String)>) {
+    if rows.is_empty() {
+        return;
+    }
+    report.heading(tr!("{title}:", "{title}："));
+    let mut table = Table::new([Column::fixed(""), Column::left("")]);
+    for (name, text) in rows {
+        let mut paragraphs = text.split("\n\n");
+        table.row([Cell::new(Tone::Accent, name), paragraphs.next().unwrap_or_default().into()]);
+        for paragraph in paragraphs {
+            table.row(["", paragraph]);
+        }
+    }
+    report.table(table);
+}
+
+fn full_name(command: &Command) -> &str {
+    command.get_bin_name().unwrap_or(command.get_name())
+}
+
+fn usage(command: &Command) -> String {
+    let mut words = vec![full_name(command).to_string(), tr!("[OPTIONS]", "[选项]")];
+    for arg in command.get_arguments().filter(|arg| !arg.is_hide_set()) {
+        if arg.is_positional() || arg.is_required_set() {
+            words.push(arg.to_string());
+        }
+    }
+    if command.has_subcommands() {
+        words.push(tr!("[COMMAND]", "[命令]"));
+    }
+    words.join(" ")
+}
+
+fn is_built_in(arg: &Arg) -> bool {
+    matches!(arg.get_action(), ArgAction::Help | ArgAction::Version)
+}
+
+fn spelling(arg: &Arg) -> String {
+    match arg.get_short() {
+        Some(short) if arg.get_long().is_some() => format!("-{short}, {arg}"),
+        _ => arg.to_string(),
+    }
+}
+
+fn description(arg: &Arg, is_long: bool) -> String {
+    match arg.get_action() {
+        ArgAction::Help => return tr!("Print help", "显示帮助"),
+        ArgAction::Version => return tr!("Print the version", "显示版本"),
+        _ => {}
+    }
+    let long = if is_long { arg.get_long_help() } else { None };
+    let mut text = long.or(arg.get_help()).map(ToString::to_string).unwrap_or_default();
+    if !arg.get_action().takes_values() {
+        return text;
+    }
+    let mut values = arg.get_possible_values();
+    values.retain(|value| !value.is_hide_set() && !arg.is_hide_possible_values_set());
+    if !values.is_empty() {
+        let names: Vec<&str> = values.iter().map(PossibleValue::get_name).collect();
+        text += &tr!(" [values: {}]", " [可选值：{}]", names.join(&tr!(", ", "、")));
+    }
+    let defaults: Vec<_> = arg.get_default_values().iter().map(|v| v.to_string_lossy()).collect();
+    if !defaults.is_empty() && !arg.is_hide_default_value_set() {
+        text += &tr!(" [default: {}]", " [默认：{}]", defaults.join(","));
+    }
+    for value in &values {
+        if is_long && let Some(help) = value.get_help() {
+            text += &tr!("\n\n{}: {help}", "\n\n{}：{help}", value.get_name());
+        }
+    }
+    text
+}
+
+/// Words an error of clap. `command` is the subcommand whose arguments were rejected.
+pub(super) fn error(error: &clap::Error, command: &Command) -> String {
+    let message = problem(error);
+    let suggested =
+        [ContextKind::SuggestedValue, ContextKind::SuggestedArg, ContextKind::SuggestedSubcommand];
+    // clap lists the best suggestion last.
+    let nearest = suggested.into_iter().find_map(|kind| quoted(error, kind).pop());
+    let valid = quoted(error, ContextKind::ValidValue);
+    let help = if let Some(nearest) = nearest {
+        tr!("did you mean {nearest}?", "是不是想用 {nearest}？")
+    } else if !valid.is_empty() {
+        tr!("the values are {}", "可选值为 {}", listed(&valid))
+    } else {
+        tr!("see `{} --help`", "请查看 `{} --help`", full_name(command))
+    };
+    with_help(message, help)
+}
+
+fn problem(error: &clap::Error) -> String {
+    let arg = listed(&quoted(error, ContextKind::InvalidArg));
+    let value = quoted(error, ContextKind::InvalidValue).concat();
+    let subcommand = quoted(error, ContextKind::InvalidSubcommand).concat();
+    let others = listed(&quoted(error, ContextKind::PriorArg));
+    match error.kind() {
+        ErrorKind::InvalidValue if value == "``" => tr!("{arg} needs a value", "{arg} 需要一个值"),
+        ErrorKind::InvalidValue => {
+            tr!("invalid value {value} for {arg}", "{arg} 的值 {value} 无效")
+        }
+        ErrorKind::ValueValidation => {
+            let why = why_invalid(error);
+            tr!("invalid value {value} for {arg}: {why}", "{arg} 的值 {value} 无效：{why}")
+        }
+        ErrorKind::UnknownArgument => tr!("unexpected argument {arg}", "无法识别的参数 {arg}"),
+        ErrorKind::InvalidSubcommand => {
+            tr!("unknown command {subcommand}", "未知命令 {subcommand}")
+        }
+        ErrorKind::MissingRequiredArgument => tr!("missing {arg}", "缺少 {arg}"),
+        ErrorKind::MissingSubcommand => tr!("missing a command", "缺少命令"),
+        ErrorKind::ArgumentConflict if arg == others => {
+            tr!("{arg} can be given only once", "{arg} 只能指定一次")
+        }
+        ErrorKind::ArgumentConflict if others.is_empty() => tr!(
+            "{arg}{subcommand} cannot be used with the other arguments",
+            "{arg}{subcommand} 不能与其他参数同时使用"
+        ),
+        ErrorKind::ArgumentConflict => tr!(
+            "{arg}{subcommand} cannot be used with {others}",
+            "{arg}{subcommand} 不能与 {others} 同时使用"
+        ),
+        ErrorKind::TooManyValues => {
+            tr!("unexpected value {value} for {arg}", "{arg} 不接受值 {value}")
+        }
+        ErrorKind::InvalidUtf8 => tr!("an argument is not UTF-8", "有参数不是 UTF-8 编码"),
+        _ => tr!("{arg} has the wrong number of values", "{arg} 的值个数不对"),
+    }
+}
+
+/// Returns the message of a value's parser. Those of clap and the standard library are reworded.
+fn why_invalid(error: &clap::Error) -> String {
+    let Some(source) = error.source() else { return String::new() };
+    if source.is::<ParseIntError>() {
+        return tr!("expected a whole number within its range", "应为范围内的整数");
+    }
+    if source.is::<ParseFloatError>() {
+        return tr!("expected a number", "应为数字");
+    }
+    let text = source.to_string();
+    let range = text.split_once(" is not in ").and_then(|(_, range)| range.split_once(".."));
+    match range {
+        Some((least, most)) if least.parse::<i64>().is_ok() => match most.strip_prefix('=') {
+            Some(most) => {
+                tr!("must be between {least} and {most}", "必须在 {least} 到 {most} 之间")
+            }
+            None => tr!("must be at least {least}", "不能小于 {least}"),
+        },
+        _ => text,
+    }
+}
+
+/// Returns the words that an error names, each in backticks.
+fn quoted(error: &clap::Error, kind: ContextKind) -> Vec<String> {
+    let words = match error.get(kind) {
+        Some(ContextValue::String(word)) => std::slice::from_ref(word),
+        Some(ContextValue::Strings(words)) => words.as_slice(),
+        _ => &[],
+    };
+    words.iter().map(|word| format!("`{word}`")).collect()
+}
