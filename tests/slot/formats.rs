@@ -175,8 +175,8 @@ fn judges_the_keys_per_master_of_cluster_info() {
     assert_eq!(output.code, Some(2));
     output.has(&["this is the output of `redis-cli --cluster info`, not a list of keys"]);
     output.has(&[
-        "10.0.0.1:7000 has 15.4 % more keys than the mean",
-        "about 0.28 % are expected. A few hash tags",
+        "10.0.0.1:7000 has 15.4% more keys than the average",
+        "about 0.28% are expected. A few hash tags",
     ]);
     of(80_100).lacks(&["hash tags"]);
 }
@@ -188,6 +188,6 @@ fn suggests_no_moves_if_one_slot_holds_too_much() {
         .chain((0..300).map(|i| format!("s:{i}\n")))
         .collect();
     let output = of_text(&keys, &[]);
-    output.has(&["alone holds 62 % of the keys", "Use several hash tags instead of {main}"]);
+    output.has(&["alone holds 62% of the load", "Use several hash tags instead of {main}"]);
     output.lacks(&["--cluster reshard"]);
 }

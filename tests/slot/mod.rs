@@ -53,7 +53,7 @@ fn hashes_the_keys_in_the_specification() {
     assert_eq!(out.status.code(), Some(0));
     let slots: Vec<String> = text(&out)
         .lines()
-        .filter(|l| l.starts_with('\''))
+        .filter(|l| l.starts_with("  '"))
         .take(6)
         .map(|l| l.split("'  ").nth(1).unwrap().split_whitespace().next().unwrap().to_owned())
         .collect();
@@ -64,7 +64,7 @@ fn hashes_the_keys_in_the_specification() {
 fn accepts_binary_keys() {
     let out = slot().arg(OsStr::from_bytes(b"\xFF\xFE")).arg("a\nb").output().unwrap();
     assert_eq!(out.status.code(), Some(0));
-    assert!(text(&out).contains(r"'\xff\xfe'   3374"), "{}", text(&out));
+    assert!(text(&out).contains(r"'\xff\xfe'  3374"), "{}", text(&out));
     assert!(text(&out).contains(r"'a\nb'"));
 }
 
@@ -122,7 +122,7 @@ fn accepts_empty_input() {
     ] {
         let out = with_input(args, b"");
         assert_eq!(out.status.code(), Some(0), "{args:?}");
-        assert!(text(&out).starts_with("0 keys"));
+        assert!(text(&out).starts_with("The list has no keys"));
     }
 }
 
@@ -247,7 +247,7 @@ fn reads_lists_saved_by_editors() {
     let groups = with_input(&["--groups", "-"], &utf_16("{a}1 {a}2\r\n{b}1 {b}2\r\n"));
     assert_eq!(
         (groups.status.code(), text(&groups)),
-        (Some(0), "2 groups, 0 of them cross slots\n".into())
+        (Some(0), "None of 2 groups crosses slots.\n".into())
     );
 }
 
@@ -276,7 +276,7 @@ fn streams_groups() {
     const BLOCKS: usize = 8;
     for format in ["text", "json"] {
         let mut child = slot()
-            .args(["--groups", "-", "--format", format])
+            .args(["--groups", "-", "-v", "--format", format])
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
@@ -305,7 +305,7 @@ fn streams_groups() {
         assert_eq!(child.wait().unwrap().code(), Some(1));
         let all = String::from_utf8(all).unwrap();
         if format == "text" {
-            assert!(all.ends_with("\n65536 groups, 65536 of them cross slots\n"), "{all:.100}");
+            assert!(all.ends_with("\n65,536 of 65,536 groups cross slots.\n"), "{all:.100}");
         } else {
             let all: serde_json::Value = serde_json::from_str(&all).unwrap();
             assert_eq!(
@@ -426,7 +426,7 @@ fn accepts_keys_of_up_to_512_megabytes() {
     let name = path.to_str().unwrap();
     let out = run(&["--keys", name]);
     assert_eq!(out.status.code(), Some(0), "{}", String::from_utf8_lossy(&out.stderr));
-    assert!(text(&out).starts_with("1 keys, 536,870,912 bytes"), "{}", text(&out));
+    assert!(text(&out).contains("\n1 key, 536,870,912 bytes\n"), "{}", text(&out));
     file.set_len((512 << 20) + 1).unwrap();
     let out = run(&["--keys", name]);
     assert_eq!(out.status.code(), Some(2));

@@ -1,10 +1,11 @@
 //! Benchmark of slot functions for `slotscope slot --bench`, and for `benches/slot.rs`, which adds
 //! other crates.
 
-use std::fmt::Write as _;
 use std::time::{Duration, Instant};
 use std::{hint::black_box, ops::Range};
 
+use crate::base::tr;
+use crate::report::{Column, Report, Screen, Table};
 use crate::slot::{self, Keys, SLOTS};
 
 /// Keys to hash. `bytes` holds the concatenated keys, and `offsets` marks their boundaries.
@@ -137,9 +138,14 @@ pub fn processor() -> String {
         let names =
             slot::features().into_iter().filter(|&(_, here)| here == wanted).map(|(name, _)| name);
         let names = names.collect::<Vec<_>>().join(" ");
-        if names.is_empty() { "none".to_owned() } else { names }
+        if names.is_empty() { tr!("none", "无") } else { names }
     };
-    format!("processor features: {}; missing: {}\n", named(true), named(false))
+    tr!(
+        "processor features: {}; missing: {}\n",
+        "处理器特性：{}；缺少：{}\n",
+        named(true),
+        named(false)
+    )
 }
 
 type Run<'a> = Box<dyn FnMut(&Keys<'_>, &mut [u16]) + 'a>;
@@ -177,7 +183,7 @@ impl<'a> Contender<'a> {
     }
 }
 
-const BASELINE: &str = "crc16 0.4";
+pub(super) const BASELINE: &str = "crc16 0.4";
 
 /// Computes a slot with the `crc16` crate, like redis-rs.
 pub fn baseline(key: &[u8]) -> u16 {
@@ -223,7 +229,11 @@ pub fn ours() -> Vec<Contender<'static>> {
 pub fn of_kernels(names: &[String]) -> Result<Vec<Contender<'static>>, String> {
     let known: Vec<&str> = slot::kernels().iter().map(|kernel| kernel.name).collect();
     if let Some(wrong) = names.iter().find(|name| !known.contains(&name.as_str())) {
-        return Err(format!("this machine has no kernel `{wrong}`, only {}", known.join(", ")));
+        return Err(tr!(
+            "this machine has no kernel `{wrong}`, only {}",
+            "本机没有内核 `{wrong}`，只有 {}",
+            known.join(", ")
+        ));
     }
     let mut all = ours();
     let wanted = |name: &str| names.iter().any(|n| *n == name.trim_end_matches(" batch"));
@@ -391,25 +401,31 @@ fn typical(samples: &mut [Sample], is_steady: impl Fn(&&Sample) -> bool) -> f64 
 
 /// Formats the results as a table.
 pub fn table(rows: &[Measured]) -> String {
-    let mut text = String::from("keys       mean B  function          ns/key     GB/s    ratio\n");
-    let mut last = "";
-    for r in rows {
-        if r.workload != last && !last.is_empty() {
-            text.push('\n');
-        }
-        last = &r.workload;
-        let _ = writeln!(
-            text,
-            "{:<9} {:>7.1}  {:<16} {:>8.2} {:>8.2} {:>7.1}x",
-            r.workload,
-            r.mean_len,
-            r.contender,
-            r.ns_per_key,
-            r.gb_per_s(),
-            r.ratio
-        );
+    let mut report = Report::default();
+    report.table(all_results(rows));
+    report.render(Screen::PLAIN)
+}
+
+pub(super) fn all_results(rows: &[Measured]) -> Table {
+    let mut table = Table::new([
+        Column::fixed(tr!("keys", "键")),
+        Column::right(tr!("mean length", "平均长度")),
+        Column::fixed(tr!("function", "函数")),
+        Column::right(tr!("ns/key", "ns/键")),
+        Column::right("GB/s"),
+        Column::right(tr!("speed", "速度")),
+    ]);
+    for row in rows {
+        table.row([
+            row.workload.clone(),
+            format!("{:.1}", row.mean_len),
+            row.contender.clone(),
+            format!("{:.2}", row.ns_per_key),
+            format!("{:.2}", row.gb_per_s()),
+            format!("{:.1}x", row.ratio),
+        ]);
     }
-    text
+    table
 }
 
 #[cfg(test)]

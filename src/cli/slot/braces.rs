@@ -1,6 +1,8 @@
 //! Suggests hash tags that put the keys of one command into the same slot.
 
 use super::shown;
+use crate::base::tr;
+use crate::report::Report;
 use crate::slot::key_slot;
 
 /// Keys rewritten with a common hash tag, so that they share a slot.
@@ -54,24 +56,32 @@ impl Proposal {
     }
 }
 
-/// Returns advice on how to handle keys that are in different slots.
-pub fn advice(keys: &[&[u8]]) -> String {
-    let Some(p) = Proposal::of(keys) else {
-        return "Their names have nothing in common. Use a separate command for each, or rename \
-                them with a common hash tag, such as {cart7}:items and {cart7}:total."
-            .into();
+/// Adds advice on how to handle keys that are in different slots.
+pub fn advise(report: &mut Report, keys: &[&[u8]]) {
+    let Some(proposal) = Proposal::of(keys) else {
+        return report.text(tr!(
+            "Their names have nothing in common. Use a separate command for each, or rename them \
+             with a common hash tag, such as {{cart7}}:items and {{cart7}}:total.",
+            "这些键名没有共同的部分。请分别使用单独的命令，或者给它们加上相同的哈希标签，\
+             例如 {{cart7}}:items 和 {{cart7}}:total。"
+        ));
     };
-    let named = p.shown().iter().map(|key| format!("    '{key}'")).collect::<Vec<_>>().join("\n");
-    let price = if p.is_one {
-        String::new()
-    } else {
-        let tag = shown(&p.tag);
-        format!(
-            "\nBut then all keys with {{{tag}}} are in that slot, however many there are. If they \
-             are unrelated, use a separate command for each."
-        )
-    };
-    format!("Braces around their common part put them into one slot:\n{named}{price}")
+    report.text(tr!(
+        "Braces around their common part put them into one slot:",
+        "给共同的部分加上花括号，它们就会落在同一个槽："
+    ));
+    for key in proposal.shown() {
+        report.item(format!("'{key}'"));
+    }
+    if !proposal.is_one {
+        let tag = shown(&proposal.tag);
+        report.text(tr!(
+            "But then all keys with {{{tag}}} are in that slot, however many there are. If they \
+             are unrelated, use a separate command for each.",
+            "但这样一来，所有带 {{{tag}}} 的键不论多少都会挤在这个槽里。如果它们互不相关，\
+             请分别使用单独的命令。"
+        ));
+    }
 }
 
 fn without_braces(key: &[u8]) -> Vec<u8> {

@@ -2,25 +2,38 @@
 //! look the same, so they are hashed as they are, and get a note.
 
 use super::{shown, source::is_fence};
+use crate::base::tr;
 
 /// Returns a note about decoration in the start of a list.
 pub fn note(sample: &[u8]) -> Option<String> {
     let text = String::from_utf8_lossy(sample);
     let has_keys = |line: &&str| !line.is_empty() && !is_fence(line);
     let lines: Vec<&str> = text.lines().map(str::trim).filter(has_keys).collect();
-    let marks: [(&str, Vec<&str>); 3] = [
-        ("line numbers", numbered(&lines)),
-        ("bullets", lines.iter().copied().filter(|line| has_bullet(line)).collect()),
-        ("quotes or brackets", lines.iter().copied().filter(|line| is_wrapped(line)).collect()),
+    let marks: [(String, Vec<&str>); 3] = [
+        (tr!("line numbers", "行号"), numbered(&lines)),
+        (
+            tr!("bullets", "项目符号"),
+            lines.iter().copied().filter(|line| has_bullet(line)).collect(),
+        ),
+        (
+            tr!("quotes or brackets", "引号或括号"),
+            lines.iter().copied().filter(|line| is_wrapped(line)).collect(),
+        ),
     ];
     for (what, marked) in marks {
         if marked.len() * 2 > lines.len() {
             let example = shortened(marked[0]);
-            return Some(format!("{what}, as in `{example}`, count as part of the keys"));
+            return Some(tr!(
+                "{what}, as in `{example}`, count as part of the keys",
+                "{what}（如 `{example}`）算作键的一部分"
+            ));
         }
     }
     let last = number_block(&lines)?;
-    Some(format!("the lines `1` to `{last}` look like line numbers, but count as keys"))
+    Some(tr!(
+        "the lines `1` to `{last}` look like line numbers, but count as keys",
+        "`1` 到 `{last}` 这些行像是行号，但都算作键"
+    ))
 }
 
 /// Returns a note about the first indented line in the start of a list.
@@ -28,7 +41,11 @@ pub fn indent_note(sample: &[u8]) -> Option<String> {
     let text = String::from_utf8_lossy(sample);
     let line =
         text.lines().find(|line| line.starts_with([' ', '\t']) && !line.trim().is_empty())?;
-    Some(format!("a blank at the start, as in `{}`, counts as part of the key", shortened(line)))
+    Some(tr!(
+        "a blank at the start, as in `{}`, counts as part of the key",
+        "行首的空白（如 `{}`）算作键的一部分",
+        shortened(line)
+    ))
 }
 
 fn shortened(line: &str) -> String {

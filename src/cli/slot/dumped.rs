@@ -3,6 +3,7 @@
 use std::io::Read;
 
 use super::input::{Counted, InputError};
+use crate::base::tr;
 use crate::redis::data::files::rdb::{Item, RdbReader};
 use crate::redis::data::files::{FileError, Position};
 use crate::slot::Load;
@@ -46,10 +47,14 @@ pub fn count(mut input: impl Read) -> Result<Counted, InputError> {
             Err(error) => return Err(error.into()),
         }
     }
-    counted.notes.push("read as an RDB file; bytes are the sizes of keys and values in it".into());
+    counted.notes.push(tr!(
+        "read as an RDB file; bytes are the sizes of keys and values in it",
+        "按 RDB 文件读取；字节数是键和值在文件中的大小"
+    ));
     if databases > 1 {
-        let note = format!(
-            "counted the keys of {databases} databases together; a cluster only has database 0"
+        let note = tr!(
+            "counted the keys of {databases} databases together; a cluster only has database 0",
+            "{databases} 个数据库的键已合并计数；集群只有 0 号数据库"
         );
         counted.notes.push(note);
     }

@@ -6,6 +6,7 @@ use std::num::NonZeroUsize;
 use super::input::{Counted, InputError, count_delimited};
 use super::sheet::{count_csv, list_shape};
 use super::{decorated, dumped, quoted, replies, source::List, spread, terminal};
+use crate::base::{listed, tr};
 use crate::text::paste::{Kind, kind};
 
 /// Counts the keys of a list in any format. With `csv`, the list is read as a table unless it is
@@ -24,19 +25,25 @@ pub fn count(mut list: List<'_>, csv: bool, threads: NonZeroUsize) -> Result<Cou
     }
     let (sample, whole) = list.sample();
     if let Some(what) = wrong_file(sample) {
-        return Err(InputError::Other(format!("{what}; --raw treats each line as a key")));
+        return Err(InputError::Other(tr!(
+            "{what}; --raw treats each line as a key",
+            "{what}；--raw 会把每一行当作一个键"
+        )));
     }
     let mut notes = list.notes.clone();
     let counted = if terminal::names_biggest(sample) {
         terminal::count_biggest(list.input())
     } else if is_resp(sample) {
-        notes.push("read as RESP replies; --raw treats each line as a key".into());
+        notes.push(tr!(
+            "read as RESP replies; --raw treats each line as a key",
+            "按 RESP 响应读取；--raw 会把每一行当作一个键"
+        ));
         replies::count(list.input())
     } else if !is_quoted_table(sample) && quoted::is_array(sample, whole) {
-        notes.push(
-            "read as an array of keys, as redis-cli prints it; --raw treats each line as a key"
-                .into(),
-        );
+        notes.push(tr!(
+            "read as an array of keys, as redis-cli prints it; --raw treats each line as a key",
+            "按 redis-cli 输出的键数组读取；--raw 会把每一行当作一个键"
+        ));
         quoted::count_array(list.input())
     } else if let Some(numbers) = terminal::is_shown(sample, whole)
         && (numbers || !csv)
@@ -53,8 +60,9 @@ pub fn count(mut list: List<'_>, csv: bool, threads: NonZeroUsize) -> Result<Cou
         notes.clone_from(&list.notes);
         if let Some(index) = array_line {
             let line = index + 1;
-            notes.push(format!(
-                "line {line} counts as one key; if it is an array of keys, remove the other lines"
+            notes.push(tr!(
+                "line {line} counts as one key; if it is an array of keys, remove the other lines",
+                "第 {line} 行算作一个键；如果它是键的数组，请删去其他行"
             ));
         }
         lines(list, &mut notes, threads)
@@ -71,32 +79,42 @@ fn lines(
     threads: NonZeroUsize,
 ) -> Result<Counted, InputError> {
     if has_header(list.sample().0) {
-        notes.push(
-            "treated as one key per line, but it has a header: use --csv to read a table".into(),
-        );
+        notes.push(tr!(
+            "treated as one key per line, but it has a header: use --csv to read a table",
+            "按每行一个键处理，但文件有表头：读取表格请用 --csv"
+        ));
     }
     let sample = list.sample().0;
     notes.extend(decorated::note(sample).or_else(|| decorated::indent_note(sample)));
     let (end, marked) = (list.end(), list.marked);
     let counted = count_delimited(list.input(), end, threads)?;
     let mut left_out = Vec::new();
-    left_out.extend(marked.then_some("the byte-order mark at the start"));
-    left_out.extend(counted.crlf.then_some("the CR at the end of each line"));
+    if marked {
+        left_out.push(tr!("the byte-order mark at the start", "开头的字节序标记"));
+    }
+    if counted.crlf {
+        left_out.push(tr!("the CR at the end of each line", "每行末尾的回车符"));
+    }
     if !left_out.is_empty() {
-        notes.push(format!("ignored {}; --raw keeps all bytes", left_out.join(" and ")));
+        let what = listed(&left_out);
+        notes.push(tr!(
+            "ignored {what}; --raw keeps all bytes",
+            "已忽略{what}；--raw 会保留全部字节"
+        ));
     }
     let all = counted.tally.total().keys;
     let mut kept = |count: u64, what: &str, command: &str| {
         if count > 0 {
-            let note = format!(
+            let note = tr!(
                 "{count} of {all} keys end with {what}, which counts as part of the key; remove \
-                 it with `{command}`"
+                 it with `{command}`",
+                "{all} 个键中有 {count} 个以{what}结尾，它算作键的一部分；可以用 `{command}` 去掉"
             );
             notes.push(note);
         }
     };
-    kept(if counted.crlf { 0 } else { counted.returns }, "a CR", "tr -d '\\r'");
-    kept(counted.blanks, "a blank", "sed 's/[[:blank:]]*$//'");
+    kept(if counted.crlf { 0 } else { counted.returns }, &tr!("a CR", "回车符"), "tr -d '\\r'");
+    kept(counted.blanks, &tr!("a blank", "空白"), "sed 's/[[:blank:]]*$//'");
     notes.extend(counted.odd.nul_note());
     Ok(counted)
 }
@@ -116,13 +134,17 @@ fn is_quoted_table(sample: &[u8]) -> bool {
 /// how to extract the keys.
 fn wrong_file(sample: &[u8]) -> Option<String> {
     if sample.starts_with(&[0x1f, 0x8b]) {
-        return Some("this file is compressed: use `zcat FILE | slotscope slot --keys -`".into());
+        return Some(tr!(
+            "this file is compressed: use `zcat FILE | slotscope slot --keys -`",
+            "这是压缩文件：请用 `zcat FILE | slotscope slot --keys -`"
+        ));
     }
     if sample.starts_with(b"VALKEY0") {
-        return Some(
-            "this is an RDB file of Valkey, but only the format of Redis 3.2 to 7.2 is supported"
-                .into(),
-        );
+        return Some(tr!(
+            "this is an RDB file of Valkey, but only the format of Redis 3.2 to 7.2 is \
+                 supported",
+            "这是 Valkey 的 RDB 文件，但目前只支持 Redis 3.2 到 7.2 的格式"
+        ));
     }
     let text = String::from_utf8_lossy(sample);
     let lines = || text.lines().take(100).filter(|line| !line.trim().is_empty());
@@ -133,7 +155,10 @@ fn wrong_file(sample: &[u8]) -> Option<String> {
     let is_totals = || lines().any(|line| kind(line) == Some(Kind::ClusterTotals));
     let kind = if most || is_info() || is_totals() { kind(&text)? } else { return None };
     let judgement = spread::judgement(&text).unwrap_or_default();
-    Some(format!("this is {kind}, not a list of keys: `redis-cli --scan` lists them{judgement}"))
+    Some(tr!(
+        "this is {kind}, not a list of keys: `redis-cli --scan` lists them{judgement}",
+        "这是{kind}，不是键的列表：可以用 `redis-cli --scan` 列出键{judgement}"
+    ))
 }
 
 /// Returns whether the sample begins with a RESP array, set, map or string.

@@ -2,18 +2,62 @@
 //! one group is in memory at a time.
 
 use std::cell::{Cell, RefCell};
-use std::io::{self, BufRead, BufReader, Read, Write};
+use std::collections::BTreeSet;
+use std::io::{BufRead, BufReader, Read};
 
 use serde::ser::{Error as _, SerializeMap as _, SerializeSeq as _};
 use serde::{Serialize, Serializer};
 
-use super::{GroupRow, braces::Proposal, key_row, layout::Layout, odd::OddKeys, source::is_fence};
+use super::keys::{self, KeyRow};
+use super::{braces::Proposal, layout::Layout, odd::OddKeys, source::is_fence};
+use crate::base::tr;
+use crate::cli::output;
 use crate::files::decode_lossy;
 use crate::files::lookalike::{Lookalike, ascii};
+use crate::report::{Report, Tone, counted, grouped};
 use crate::slot::key_slot;
 
 /// Maximum length of a group of keys, in bytes.
 pub const MAX_GROUP_BYTES: usize = 4 << 20;
+
+/// The number of groups that the default report shows.
+const MOST_SHOWN: usize = 3;
+/// The number of groups that `-v` prints at a time.
+const BATCH: usize = 100;
+
+/// Keys of one command that are in different slots. The fields are in the order of the JSON output.
+#[derive(Serialize)]
+struct GroupRow {
+    /// The keys in the group.
+    keys: Vec<KeyRow>,
+    /// The line number in the file, starting at 1.
+    line: u64,
+    /// The masters that own the slots.
+    masters: BTreeSet<String>,
+    /// The slots of the keys.
+    slots: BTreeSet<u16>,
+    /// The same keys with braces around a common part, so that they share a slot. Empty if they
+    /// have no common part.
+    with_braces: Vec<String>,
+}
+
+impl GroupRow {
+    fn describe(&self, file: &str, report: &mut Report) {
+        let (line, slots) = (self.line, self.slots.len());
+        report.heading(if self.masters.len() == 1 {
+            tr!(
+                "{file}:{line}: CROSSSLOT: {slots} slots, rejected although one master has them all",
+                "{file}:{line}: CROSSSLOT：涉及 {slots} 个槽，即使同属一个主节点也会被拒绝"
+            )
+        } else {
+            tr!("{file}:{line}: CROSSSLOT: {slots} slots", "{file}:{line}: CROSSSLOT：涉及 {slots} 个槽")
+        });
+        report.table(keys::table(&self.keys));
+        if !self.with_braces.is_empty() {
+            report.item(tr!("In one slot: {}", "改为同一个槽：{}", self.with_braces.join(" ")));
+        }
+    }
+}
 
 /// Groups of keys in a file, one space-separated group per line. The file is streamed as the report
 /// is written.
@@ -81,15 +125,22 @@ impl<'a, R: Read> Groups<'a, R> {
         let doubts = self.doubts.borrow();
         let mut notes = Vec::new();
         if let Some(line) = doubts.fence {
-            notes.push(format!("ignored the fences of code blocks, the first in line {line}"));
+            notes.push(tr!(
+                "ignored the fences of code blocks, the first in line {line}",
+                "已忽略代码块的围栏，第一处在第 {line} 行"
+            ));
         }
         if !doubts.has_two_keys && self.seen.get() > 0 {
-            notes.push("no group has two keys, so none can cross slots".into());
+            notes.push(tr!(
+                "no group has two keys, so none can cross slots",
+                "没有哪一组有两个键，所以不可能跨槽"
+            ));
         }
         if let Some((line, found)) = doubts.separator {
             let name = Lookalike::of(found).map_or(format!("`{found}`"), |l| l.to_string());
-            notes.push(format!(
-                "line {line}: {name} counts as part of a key; only spaces and tabs separate keys"
+            notes.push(tr!(
+                "line {line}: {name} counts as part of a key; only spaces and tabs separate keys",
+                "第 {line} 行：{name} 算作键的一部分；只有空格和制表符才分隔键"
             ));
         }
         notes.extend(doubts.odd.lookalike_note());
@@ -132,7 +183,7 @@ impl<'a, R: Read> Groups<'a, R> {
             }
             self.crossing.set(self.crossing.get() + 1);
             report(GroupRow {
-                keys: keys().map(|key| key_row(key, self.layout)).collect(),
+                keys: keys().map(|key| KeyRow::new(key, self.layout)).collect(),
                 line: number,
                 masters: keys()
                     .filter_map(|k| Some(self.layout.owner(key_slot(k))?.name.clone()))
@@ -155,27 +206,58 @@ impl<'a, R: Read> Groups<'a, R> {
             return Ok(n > 0);
         }
         let limit = MAX_GROUP_BYTES >> 20;
-        Err(format!(
-            "line {number} is longer than {limit} MiB; each line must have the keys of one command"
+        Err(tr!(
+            "line {number} is longer than {limit} MiB; each line must have the keys of one command",
+            "第 {number} 行超过了 {limit} MiB；每一行应当只有一条命令的键"
         ))
     }
 
-    /// Prints each group whose keys are in several slots, then the totals. `name` is the name of
-    /// the file.
-    pub fn text(&self, name: &str, out: &mut impl Write) -> io::Result<()> {
-        self.each_crossing(io::Error::other, |group| {
-            let one = group.masters.len() == 1;
-            let on = if one { "on one master, but still rejected" } else { "on several masters" };
-            writeln!(out, "{name}:{}: CROSSSLOT: {} slots, {on}", group.line, group.slots.len())?;
-            group.keys.iter().try_for_each(|k| {
-                writeln!(out, "    {:>5}  '{}' hashes '{}' ({})", k.slot, k.key, k.hashed, k.rule)
-            })?;
-            match &group.with_braces[..] {
-                [] => Ok(()),
-                keys => writeln!(out, "    in one slot: {}", keys.join(" ")),
+    /// Prints the totals and the first groups whose keys are in several slots. `-v` prints all such
+    /// groups while they are read, so its totals come last.
+    pub fn show(&self, file: &str) -> Result<(), String> {
+        let mut report = output::report();
+        let mut kept = Vec::new();
+        self.each_crossing(String::from, |group| {
+            if report.is_verbose() || kept.len() < MOST_SHOWN {
+                kept.push(group);
             }
+            if kept.len() < BATCH {
+                return Ok(());
+            }
+            let mut batch = output::report();
+            for group in kept.drain(..) {
+                group.describe(file, &mut batch);
+            }
+            output::show(&batch)
         })?;
-        writeln!(out, "{} groups, {} of them cross slots", self.seen.get(), self.crossing.get())
+        if !report.is_verbose() {
+            self.answer(&mut report);
+        }
+        for group in &kept {
+            group.describe(file, &mut report);
+        }
+        report.blank();
+        if report.is_verbose() {
+            self.answer(&mut report);
+        } else if self.crossing.get() > kept.len() as u64 {
+            report.aside(tr!("All groups that cross slots: -v", "所有跨槽的组：-v"));
+        }
+        output::show(&report)
+    }
+
+    fn answer(&self, report: &mut Report) {
+        let groups = counted(self.seen.get(), "group", "组键");
+        let crossing = grouped(self.crossing.get());
+        match self.crossing.get() {
+            0 => report
+                .answer(Tone::Good, tr!("None of {groups} crosses slots.", "{groups}都没有跨槽。")),
+            1 => report
+                .answer(Tone::Bad, tr!("1 of {groups} crosses slots.", "{groups}中有 1 组跨槽。")),
+            _ => report.answer(
+                Tone::Bad,
+                tr!("{crossing} of {groups} cross slots.", "{groups}中有 {crossing} 组跨槽。"),
+            ),
+        }
     }
 }
 

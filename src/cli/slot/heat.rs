@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use plotters::prelude::*;
 
+use crate::base::tr;
 use crate::lab::report::charts;
 use crate::slot::{Measure, Tally};
 
@@ -12,7 +13,7 @@ const SHADES: [char; 10] = [' ', '.', ':', '-', '=', '+', '*', '#', '%', '@'];
 const COLUMNS: usize = 64;
 const SLOTS_PER_CELL: usize = 16;
 
-/// Returns sixteen lines of 64 cells, and a legend. Each cell shows the mean of 16 consecutive
+/// Returns sixteen lines of 64 cells. Each cell shows the mean of 16 consecutive
 /// slots.
 pub fn text(tally: &Tally, measure: Measure) -> String {
     let loads: Vec<u64> = tally.slots().iter().map(|l| l.by(measure)).collect();
@@ -26,12 +27,16 @@ pub fn text(tally: &Tally, measure: Measure) -> String {
         }
         out.push_str("|\n");
     }
-    out.push_str("        each cell is 16 slots, relative to the mean: ' ' 0");
-    for i in [1, 3, 5, 7] {
-        let _ = write!(out, "  {} to {:.1}", SHADES[i], (i + 1) as f64 * 0.2);
-    }
-    let _ = writeln!(out, "  {} above", SHADES[9]);
     out
+}
+
+pub fn legend() -> String {
+    let shades: String = SHADES[1..].iter().collect();
+    tr!(
+        "Each cell is 16 slots. `{shades}` run from 0.2 to 1.8 times the average load and above, \
+         and a blank is no load.",
+        "每格代表 16 个槽。`{shades}` 依次表示平均负载的 0.2 倍到 1.8 倍及以上，空白表示没有负载。"
+    )
 }
 
 /// Returns the index in [`SHADES`]: 0 for no load, about 5 for the mean.
@@ -59,13 +64,17 @@ pub fn svg(tally: &Tally, measure: Measure) -> String {
     const PER_LINE: i32 = 128;
     let loads: Vec<u64> = tally.slots().iter().map(|l| l.by(measure)).collect();
     let max = loads.iter().copied().max().unwrap_or(0);
-    let what = super::report::unit(measure);
+    let what =
+        if measure == Measure::Keys { tr!("keys", "键数") } else { tr!("bytes", "字节数") };
     let (left, top) = (60, 40);
     let size = ((left + PER_LINE * SIDE + 20) as u32, (top + PER_LINE * SIDE + 40) as u32);
     charts::svg(size, |page| {
         let title = ("sans-serif", 16).into_font();
         page.draw(&Text::new(
-            format!("{what} per slot, 0 (dark) to {max} (light)"),
+            tr!(
+                "{what} per slot, 0 (dark) to {max} (light)",
+                "每个槽的{what}，0（深色）到 {max}（浅色）"
+            ),
             (left, 14),
             title,
         ))?;

@@ -7,6 +7,7 @@ use std::{num::NonZeroUsize, sync::Mutex};
 use memchr::{memchr, memchr_iter, memrchr};
 
 use super::{long::LongKey, odd::OddKeys, tags::TopTags};
+use crate::base::{Lang, tr};
 use crate::files::table::TableError;
 use crate::slot::{Keys, Load, Tally, key_slot, key_slots};
 
@@ -70,7 +71,7 @@ impl End {
 pub enum InputError {
     #[error("{0}")]
     Io(#[from] io::Error),
-    #[error("byte {at}: {what}")]
+    #[error("{}", tr!("byte {}: {}", "第 {} 字节：{}", .at, .what))]
     Syntax { at: u64, what: String },
     #[error(transparent)]
     Table(#[from] TableError),
@@ -169,7 +170,10 @@ pub fn check_length(len: usize, at: u64) -> Result<(), InputError> {
     if len <= MAX_KEY_BYTES {
         return Ok(());
     }
-    let what = format!("the key is longer than {MAX_KEY_BYTES} bytes, the limit of Redis");
+    let what = tr!(
+        "the key is longer than {MAX_KEY_BYTES} bytes, the limit of Redis",
+        "键的长度超过了 Redis 的上限 {MAX_KEY_BYTES} 字节"
+    );
     Err(InputError::Syntax { at, what })
 }
 
@@ -198,7 +202,9 @@ pub fn count_delimited(
         }
     };
     let results: Vec<_> = std::thread::scope(|scope| {
-        let handles: Vec<_> = (1..threads.get()).map(|_| scope.spawn(work)).collect();
+        let lang = Lang::current();
+        let spawn = |_| scope.spawn(move || lang.scope(work));
+        let handles: Vec<_> = (1..threads.get()).map(spawn).collect();
         let mine = work();
         let others =
             handles.into_iter().map(|h| h.join().unwrap_or_else(|e| std::panic::resume_unwind(e)));

@@ -3,6 +3,7 @@
 
 use std::path::Path;
 
+use crate::base::tr;
 use crate::cli::read_paste;
 use crate::slot::{SlotSet, even_split};
 use crate::text::{NodeFlags, NodeLine, paste::nodes};
@@ -37,7 +38,8 @@ impl Layout {
 
     /// Splits the slots like `redis-cli --cluster create`.
     pub fn even(masters: u16) -> Layout {
-        let master = |(i, slots)| Master { name: format!("master {i}"), id: None, slots };
+        let master =
+            |(i, slots)| Master { name: tr!("master {i}", "主节点 {i}"), id: None, slots };
         Layout::new((1_usize..).zip(even_split(masters)).map(master).collect())
     }
 
@@ -63,7 +65,11 @@ impl Layout {
         };
         let masters: Vec<Master> = owners.map(master).collect();
         if masters.is_empty() {
-            return Err(format!("{}: no master owns a slot", path.display()));
+            return Err(tr!(
+                "{}: no master owns a slot",
+                "{}: 没有任何主节点拥有槽",
+                path.display()
+            ));
         }
         Ok((Layout::new(masters), note))
     }

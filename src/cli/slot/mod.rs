@@ -1,19 +1,15 @@
 //! `slotscope slot`: the hash slots of keys, and reports on lists of keys.
 //!
 //! For a report, `source` opens the list and `form` detects its format. `input`, `sheet`,
-//! `replies`, `terminal`, `quoted` and `dumped` count the keys of each format. `report` writes the
-//! result, with statistics from `chance` and heat maps from `heat`. `groups` finds commands that
-//! cross slots, `braces` suggests hash tags, and `odd` notes keys that may have been garbled.
+//! `replies`, `terminal`, `quoted` and `dumped` count the keys of each format. `report` computes the
+//! result, with statistics from `chance` and heat maps from `heat`, and `summary` words it. `keys`
+//! shows single keys, `groups` finds commands that cross slots, `braces` suggests hash tags, and
+//! `odd` notes keys that may have been garbled. `speed` reports on the benchmark in `bench`.
 
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::{
-    collections::BTreeSet, ffi::OsString, fmt::Display, num::NonZeroUsize, process::ExitCode,
-    time::Duration,
-};
-
-use serde::Serialize;
+use std::{ffi::OsString, fmt::Display, num::NonZeroUsize, process::ExitCode, time::Duration};
 
 pub mod bench;
 mod braces;
@@ -24,6 +20,7 @@ mod form;
 mod groups;
 mod heat;
 mod input;
+mod keys;
 mod layout;
 mod long;
 mod odd;
@@ -32,85 +29,132 @@ mod replies;
 mod report;
 mod sheet;
 mod source;
+mod speed;
 mod spread;
+mod summary;
 mod tags;
 mod terminal;
 #[cfg(test)]
 mod tests;
 
-use super::{Format, output};
+use super::{Format, finish, output};
+use crate::base::{Lang, tr};
 use crate::files;
-use crate::slot::{Measure, TagRule, hash_tag, key_slot};
-use braces::Proposal;
+use crate::report::with_help;
+use crate::slot::Measure;
 use groups::Groups;
 pub(super) use groups::MAX_GROUP_BYTES;
 pub(super) use input::MAX_KEY_BYTES;
 use input::{Counted, End, InputError};
 use layout::Layout;
-use odd::OddKeys;
 use report::{Options, report};
 use source::{List, Metered};
 
-/// Compute hash slots, and show how keys are distributed across masters
-///
-/// With keys as arguments, this prints the slot, hash tag and owner of each, and whether one
-/// command can use them all. With --keys, it prints a report on a list of any length.
+/// The options of `slotscope slot`.
 #[derive(clap::Args, Debug)]
+#[command(about = tr!(
+    "Compute hash slots, and show how keys spread across masters",
+    "计算哈希槽，查看键在各主节点上的分布"
+))]
+#[command(long_about = tr!(
+    "With keys as arguments, this prints the slot, hash tag and owner of each, and whether one \
+     command can use them all. With --keys, it reports on a list of any length.",
+    "以键为参数时，显示每个键的槽、哈希标签和归属，以及它们能否用在同一条命令中。\
+     使用 --keys 时，分析任意长度的键列表。"
+))]
 pub struct SlotArgs {
-    /// Keys to hash, which may contain arbitrary bytes
     #[arg(value_name = "KEY", conflicts_with_all = ["keys", "bench", "groups"])]
+    #[arg(help = tr!(
+        "Keys to hash, which may contain arbitrary bytes",
+        "要计算的键，可以包含任意字节"
+    ))]
     key: Vec<OsString>,
-    /// Report on the keys in FILE (`-` for standard input): one per line, as `redis-cli --scan`
-    /// prints them, any other output of redis-cli that lists keys, or an RDB file
     #[arg(long, value_name = "FILE", conflicts_with_all = ["bench", "groups"])]
+    #[arg(help = tr!(
+        "Report on the keys in FILE (`-` for standard input): one per line, as `redis-cli --scan` \
+         prints them, any other output of redis-cli that lists keys, or an RDB file",
+        "分析 FILE（`-` 表示标准输入）中的键：可以每行一个（如 `redis-cli --scan` 的输出），\
+         也可以是 redis-cli 列出键的其他输出，或 RDB 文件"
+    ))]
     keys: Option<PathBuf>,
-    /// Keys end with a NUL byte instead of a newline
     #[arg(long, requires = "keys", conflicts_with_all = ["resp", "csv", "raw"])]
+    #[arg(help = tr!(
+        "Keys end with a NUL byte instead of a newline",
+        "键以 NUL 字节而不是换行符结尾"
+    ))]
     null: bool,
-    /// Read each line verbatim, including quotes, prefixes like `1)` and a trailing CR
     #[arg(long, requires = "keys", conflicts_with_all = ["resp", "csv"])]
+    #[arg(help = tr!(
+        "Read each line verbatim, including quotes, prefixes like `1)` and a trailing CR",
+        "原样读取每一行，包括引号、`1)` 之类的前缀和行尾的 CR"
+    ))]
     raw: bool,
-    /// The list consists of RESP replies to KEYS or SCAN
     #[arg(long, requires = "keys", conflicts_with = "csv")]
+    #[arg(help = tr!(
+        "The list consists of RESP replies to KEYS or SCAN",
+        "列表是 KEYS 或 SCAN 的 RESP 响应"
+    ))]
     resp: bool,
-    /// The list is a table from a spreadsheet or rdb-tools. Without a header, the columns are key,
-    /// count and bytes
     #[arg(long, requires = "keys")]
+    #[arg(help = tr!(
+        "The list is a table from a spreadsheet or rdb-tools. Without a header, the columns are \
+         key, count and bytes",
+        "列表是电子表格或 rdb-tools 导出的表格。没有表头时，各列依次为键、数量和字节数"
+    ))]
     csv: bool,
-    /// Check that the keys on each line of FILE share a slot (`-` for standard input)
     #[arg(long, value_name = "FILE", conflicts_with = "bench")]
+    #[arg(help = tr!(
+        "Check that the keys on each line of FILE share a slot (`-` for standard input)",
+        "检查 FILE（`-` 表示标准输入）中每一行的键是否在同一个槽"
+    ))]
     groups: Option<PathBuf>,
-    /// Number of masters. Slots are split as in `redis-cli --cluster create`
     #[arg(long, value_name = "N", default_value_t = 3, conflicts_with = "nodes",
           value_parser = clap::value_parser!(u16).range(1..=16384))]
+    #[arg(help = tr!(
+        "Number of masters. Slots are split as in `redis-cli --cluster create`",
+        "主节点数量。槽的划分与 `redis-cli --cluster create` 相同"
+    ))]
     masters: u16,
-    /// Read the owners of the slots from FILE (`-` for standard input): the output of CLUSTER NODES
-    /// or `redis-cli --cluster check`, or a nodes.conf
     #[arg(long, value_name = "FILE")]
+    #[arg(help = tr!(
+        "Read the owners of the slots from FILE (`-` for standard input): the output of CLUSTER \
+         NODES or `redis-cli --cluster check`, or a nodes.conf",
+        "从 FILE（`-` 表示标准输入）读取槽的归属：CLUSTER NODES 或 `redis-cli --cluster check` \
+         的输出，或 nodes.conf"
+    ))]
     nodes: Option<PathBuf>,
-    /// What to balance between the masters
     #[arg(long, value_enum, default_value_t = By::Keys)]
+    #[arg(help = tr!("What to balance between the masters", "按什么在主节点之间均衡"))]
     by: By,
-    /// Allowed deviation of a master's load from the mean, in percent
     #[arg(long, value_name = "PERCENT", default_value_t = 2.0, value_parser = percent)]
+    #[arg(help = tr!(
+        "Allowed deviation of a master's load from the average, in per cent",
+        "主节点负载允许偏离平均值的百分比"
+    ))]
     threshold: f64,
-    /// Number of hash tags to list
     #[arg(long, value_name = "N", default_value_t = 10)]
+    #[arg(help = tr!(
+        "Number of hash tags to list with -v and in JSON",
+        "-v 和 JSON 中列出的哈希标签个数"
+    ))]
     top: usize,
-    /// Write a heat map of all slots
     #[arg(long, value_name = "FILE", requires = "keys")]
+    #[arg(help = tr!("Write a heat map of all slots", "输出所有槽的热力图"))]
     svg: Option<PathBuf>,
-    /// Number of threads [default: one per core]
     #[arg(long, value_name = "N")]
+    #[arg(help = tr!("Number of threads [default: one per core]", "线程数 [默认：每个核心一个]"))]
     threads: Option<NonZeroUsize>,
-    /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
+    #[arg(help = tr!("Output format", "输出格式"))]
     format: Format,
-    /// Benchmark the slot functions on this machine
     #[arg(long)]
+    #[arg(help = tr!("Benchmark the slot functions on this machine", "在本机测试槽计算函数的性能"))]
     bench: bool,
-    /// Benchmark only these kernels and the crc16 crate
     #[arg(long, value_name = "NAME", requires = "bench", value_delimiter = ',')]
+    #[arg(help = tr!(
+        "Benchmark only these kernels and the crc16 crate",
+        "只测试这些内核和 crc16 库"
+    ))]
     kernel: Vec<String>,
 }
 
@@ -121,38 +165,40 @@ enum By {
 }
 
 fn percent(text: &str) -> Result<f64, String> {
-    let value: f64 =
-        text.parse().map_err(|_| "must be a percentage such as 2 or 0.5".to_owned())?;
-    if (0.0..=1000.0).contains(&value) {
-        Ok(value)
-    } else {
-        Err("must be from 0 to 1000 percent".into())
-    }
+    let value = text.parse().ok().filter(|value| (0.0..=1000.0).contains(value));
+    value.ok_or_else(|| {
+        tr!(
+            "must be a percentage from 0 to 1000, such as 2",
+            "必须是 0 到 1000 之间的百分数，例如 2"
+        )
+    })
 }
-
-const FAILED: u8 = 1;
-const BAD_USE: u8 = 2;
 
 /// Runs the command. The exit code is 1 if a group of keys crosses slots, and 2 for an invalid
 /// option or file.
 pub fn run(args: &SlotArgs) -> ExitCode {
-    ExitCode::from(
-        answer(args).inspect_err(|message| complain!("error: {message}")).unwrap_or(BAD_USE),
-    )
+    finish(try_run(args))
 }
 
-fn answer(args: &SlotArgs) -> Result<u8, String> {
+fn try_run(args: &SlotArgs) -> Result<ExitCode, String> {
     if args.bench {
-        return run_bench(args);
+        speed::run(&args.kernel, args.format)?;
+        return Ok(ExitCode::SUCCESS);
     }
     // clap does not enforce `requires` if another argument conflicts with --keys.
     if args.keys.is_none() && (args.null || args.raw || args.resp || args.csv || args.svg.is_some())
     {
-        return Err("--null, --raw, --resp, --csv and --svg need --keys FILE".into());
+        return Err(tr!(
+            "--null, --raw, --resp, --csv and --svg need --keys FILE",
+            "--null、--raw、--resp、--csv 和 --svg 需要与 --keys FILE 一起使用"
+        ));
     }
     let reads_stdin = |path: &Option<PathBuf>| path.as_deref() == Some(Path::new("-"));
     if reads_stdin(&args.nodes) && (reads_stdin(&args.keys) || reads_stdin(&args.groups)) {
-        return Err("only one file can be read from standard input".into());
+        return Err(tr!(
+            "only one file can be read from standard input",
+            "只能从标准输入读取一个文件"
+        ));
     }
     let layout = match &args.nodes {
         Some(path) => {
@@ -160,21 +206,24 @@ fn answer(args: &SlotArgs) -> Result<u8, String> {
             print_notes(path, note.as_slice());
             layout
         }
-        None => Layout::even(args.masters),
+        None => args.format.lang().scope(|| Layout::even(args.masters)),
     };
     if let Some(path) = &args.groups {
         return check_groups(path, &layout, args.format);
     }
-    match &args.keys {
-        Some(path) => report_on(path, args, &layout),
-        None if args.key.is_empty() => Err("no keys given: pass keys, --keys FILE or --groups \
-                                            FILE; see `slotscope slot --help`"
-            .into()),
-        None => {
-            let keys: Vec<&[u8]> = args.key.iter().map(|k| k.as_encoded_bytes()).collect();
-            show_keys(&keys, &layout, args.format)
-        }
+    if let Some(path) = &args.keys {
+        report_on(path, args, &layout)?;
+    } else if args.key.is_empty() {
+        let help = tr!(
+            "pass keys, --keys FILE or --groups FILE",
+            "请给出键、--keys FILE 或 --groups FILE"
+        );
+        return Err(with_help(tr!("no keys given", "没有给出键"), help));
+    } else {
+        let keys: Vec<&[u8]> = args.key.iter().map(|k| k.as_encoded_bytes()).collect();
+        keys::show(&keys, &layout, args.format)?;
     }
+    Ok(ExitCode::SUCCESS)
 }
 
 /// Formats a key for the terminal. Keys with control characters or invalid UTF-8 are escaped.
@@ -185,114 +234,7 @@ pub(crate) fn shown(bytes: &[u8]) -> String {
     }
 }
 
-/// A key with its slot. The fields are in the order of the JSON output.
-#[derive(Serialize)]
-struct KeyRow {
-    /// The part of the key that is hashed.
-    hashed: String,
-    /// The full key.
-    key: String,
-    /// The master that owns the slot, if any.
-    owner: Option<String>,
-    /// Whether the whole key is hashed or only its hash tag, with the reason.
-    rule: &'static str,
-    /// The hash slot.
-    slot: u16,
-}
-
-/// Keys of one command that are in different slots. The fields are in the order of the JSON output.
-#[derive(Serialize)]
-struct GroupRow {
-    /// The keys in the group.
-    keys: Vec<KeyRow>,
-    /// The line number in the file, starting at 1.
-    line: u64,
-    /// The masters that own the slots.
-    masters: BTreeSet<String>,
-    /// The slots of the keys.
-    slots: BTreeSet<u16>,
-    /// The same keys with braces around a common part, so that they share a slot. Empty if they
-    /// have no common part.
-    with_braces: Vec<String>,
-}
-
-fn key_row(key: &[u8], layout: &Layout) -> KeyRow {
-    let slot = key_slot(key);
-    KeyRow {
-        key: shown(key),
-        slot,
-        hashed: shown(hash_tag(key)),
-        rule: rule_text(key),
-        owner: layout.owner(slot).map(|m| m.name.clone()),
-    }
-}
-
-fn rule_text(key: &[u8]) -> &'static str {
-    match TagRule::of(key) {
-        TagRule::NoOpen => "whole key",
-        TagRule::NoClose => "whole key: no } after the first {",
-        TagRule::Empty => "whole key: nothing between the first { and the } after it",
-        TagRule::Tag { .. } => "hash tag",
-    }
-}
-
-fn show_keys(keys: &[&[u8]], layout: &Layout, format: Format) -> Result<u8, String> {
-    let mut odd = OddKeys::default();
-    for key in keys {
-        odd.add(key);
-    }
-    if let Some(note) = odd.lookalike_note() {
-        complain!("note: {note}");
-    }
-    let rows: Vec<KeyRow> = keys.iter().map(|k| key_row(k, layout)).collect();
-    let slots: BTreeSet<u16> = rows.iter().map(|r| r.slot).collect();
-    match format {
-        Format::Json => {
-            let braces = Proposal::of(keys).map_or(Vec::new(), |p| p.shown());
-            let same = slots.len() == 1;
-            output::json(
-                &serde_json::json!({ "keys": rows, "same_slot": same, "with_braces": braces }),
-            )?;
-        }
-        Format::Text => output::print(|out| keys_text(keys, &rows, slots.len(), out))?,
-    }
-    Ok(0)
-}
-
-fn keys_text(
-    keys: &[&[u8]],
-    rows: &[KeyRow],
-    slots: usize,
-    out: &mut impl Write,
-) -> io::Result<()> {
-    let quoted: Vec<String> = rows.iter().map(|r| format!("'{}'", r.key)).collect();
-    let width = quoted.iter().map(|q| q.chars().count()).max().unwrap_or(0).min(60);
-    writeln!(out, "{:<width$}  {:>5}  {:<12}  hashed", "key", "slot", "owner")?;
-    for (row, key) in rows.iter().zip(&quoted) {
-        let owner = row.owner.as_deref().unwrap_or("none");
-        writeln!(
-            out,
-            "{key:<width$}  {:>5}  {owner:<12}  '{}' ({})",
-            row.slot, row.hashed, row.rule
-        )?;
-    }
-    if keys.len() < 2 {
-        return Ok(());
-    }
-    if slots == 1 {
-        return writeln!(out, "\nAll keys are in one slot, so one command can use them all.");
-    }
-    writeln!(
-        out,
-        "\nThe keys are in {slots} slots. A command with all of them fails with CROSSSLOT."
-    )?;
-    let Some(other) = rows.iter().find(|row| row.slot != rows[0].slot) else { return Ok(()) };
-    let why = |row: &KeyRow| format!("'{}' hashes '{}' ({})", row.key, row.hashed, row.rule);
-    writeln!(out, "{};\n{}.", why(&rows[0]), why(other))?;
-    writeln!(out, "\n{}", braces::advice(keys))
-}
-
-fn check_groups(path: &Path, layout: &Layout, format: Format) -> Result<u8, String> {
+fn check_groups(path: &Path, layout: &Layout, format: Format) -> Result<ExitCode, String> {
     let fail = |e: &dyn Display| format!("{}: {e}", path.display());
     let mut list = List::new(source::open(path)?.0).map_err(|e| fail(&e))?;
     list.end_lines();
@@ -301,20 +243,22 @@ fn check_groups(path: &Path, layout: &Layout, format: Format) -> Result<u8, Stri
     let groups = Groups::new(list.input(), layout);
     let printed = match format {
         Format::Json => output::json(&groups),
-        Format::Text => output::print(|out| groups.text(&path.display().to_string(), out)),
+        Format::Text => groups.show(&path.display().to_string()),
     };
     print_notes(path, &groups.notes());
     let crossing = groups.crossing().map_err(|e| fail(&e))?;
     printed?;
-    Ok(if crossing == 0 { 0 } else { FAILED })
+    Ok(ExitCode::from(u8::from(crossing > 0)))
 }
 
 /// Prints notes to stderr about how a file was interpreted.
 fn print_notes(path: &Path, notes: &[String]) {
-    notes.iter().for_each(|note| complain!("note: {}: {note}", path.display()));
+    for note in notes {
+        output::note(format!("{}: {note}", path.display()));
+    }
 }
 
-fn report_on(path: &Path, args: &SlotArgs, layout: &Layout) -> Result<u8, String> {
+fn report_on(path: &Path, args: &SlotArgs, layout: &Layout) -> Result<(), String> {
     if let Some(svg) = &args.svg {
         files::check_writable(svg)?;
     }
@@ -339,12 +283,13 @@ fn report_on(path: &Path, args: &SlotArgs, layout: &Layout) -> Result<u8, String
         top: args.top,
         address: address.unwrap_or_else(|| "<host:port>".into()),
     };
-    let report = report(&counted, layout, &options);
-    match args.format {
-        Format::Json => output::json(&report)?,
-        Format::Text => output::print(|out| write!(out, "{report}"))?,
+    let distribution = args.format.lang().scope(|| report(&counted, layout, &options));
+    if args.format == Format::Json {
+        return output::json(&distribution);
     }
-    Ok(0)
+    let mut report = output::report();
+    distribution.describe(&mut report);
+    output::show(&report)
 }
 
 fn count(input: Metered<'_>, args: &SlotArgs) -> Result<Counted, InputError> {
@@ -375,7 +320,8 @@ fn with_progress<T: Send>(
         bar.set_style(style);
     }
     let result = std::thread::scope(|scope| {
-        let working = scope.spawn(work);
+        let lang = Lang::current();
+        let working = scope.spawn(move || lang.scope(work));
         while !working.is_finished() {
             bar.set_position(done.load(Ordering::Relaxed));
             std::thread::sleep(Duration::from_millis(20));
@@ -384,23 +330,4 @@ fn with_progress<T: Send>(
     });
     bar.finish_and_clear();
     result
-}
-
-fn run_bench(args: &SlotArgs) -> Result<u8, String> {
-    let mut contenders = bench::of_kernels(&args.kernel)?;
-    let mut rows = Vec::new();
-    for workload in bench::workloads() {
-        if io::stderr().is_terminal() {
-            complain!("{} ...", workload.name);
-        }
-        rows.extend(bench::measure(&workload, &mut contenders, bench::Effort::normal(&workload)));
-    }
-    match args.format {
-        Format::Json => output::json(&rows)?,
-        Format::Text => {
-            let text = bench::processor() + "\n" + &bench::table(&rows);
-            output::print(|out| out.write_all(text.as_bytes()))?;
-        }
-    }
-    Ok(0)
 }

@@ -1,6 +1,7 @@
 //! Keys whose bytes are probably not those that the server holds. They are hashed as they are, and
 //! get a note.
 
+use crate::base::tr;
 use crate::files::lookalike::{self, Lookalike};
 
 /// The number of keys with each oddity.
@@ -43,9 +44,10 @@ impl OddKeys {
 
     pub fn lookalike_note(&self) -> Option<String> {
         let example = self.example?;
-        Some(format!(
+        Some(tr!(
             "{} an invisible or full-width character, which counts as part of the key; if it does \
              not belong there, {}",
+            "{}不可见字符或全角字符，它算作键的一部分；如果不该有，{}",
             keys_contain(self.with_lookalike),
             example.fix()
         ))
@@ -54,10 +56,12 @@ impl OddKeys {
     /// Returns the note for text files, in which a NUL byte is a sign of UTF-16.
     pub fn nul_note(&self) -> Option<String> {
         (self.with_nul > 0).then(|| {
-            format!(
-                "{} a NUL byte, which counts as part of the key. If some of the file is UTF-16, as \
-                 after `>>` in PowerShell, save all of it as UTF-8; if NUL ends each key, use \
+            tr!(
+                "{} a NUL byte, which counts as part of the key. If some of the file is UTF-16, \
+                 as after `>>` in PowerShell, save all of it as UTF-8; if NUL ends each key, use \
                  --null",
+                "{} NUL 字节，它算作键的一部分。如果文件有一部分是 UTF-16（例如在 PowerShell \
+                 中用过 `>>`），请整个另存为 UTF-8；如果每个键以 NUL 结尾，请用 --null",
                 keys_contain(self.with_nul)
             )
         })
@@ -66,9 +70,11 @@ impl OddKeys {
     /// Returns the note for tables, which spreadsheets save in the encoding of the system.
     pub fn encoding_note(&self) -> Option<String> {
         (self.not_utf8 > 0).then(|| {
-            format!(
+            tr!(
                 "the table is not UTF-8, so its slots may differ from the server's: {} bytes in \
                  another encoding, such as GBK. If the server holds UTF-8, save it as CSV UTF-8",
+                "表格不是 UTF-8 编码，算出的槽可能与服务器不同：{}其他编码（如 GBK）的字节。\
+                 如果服务器上存的是 UTF-8，请另存为 CSV UTF-8",
                 keys_contain(self.not_utf8)
             )
         })
@@ -76,5 +82,9 @@ impl OddKeys {
 }
 
 fn keys_contain(count: u64) -> String {
-    if count == 1 { "1 key contains".into() } else { format!("{count} keys contain") }
+    if count == 1 {
+        tr!("1 key contains", "1 个键含有")
+    } else {
+        tr!("{count} keys contain", "{count} 个键含有")
+    }
 }

@@ -6,6 +6,7 @@ use std::io::{BufRead, BufReader, Read};
 use memchr::memchr;
 
 use super::input::{Counted, InputError, check_length};
+use crate::base::tr;
 use crate::resp::escaped;
 
 /// Decodes a quoted string. Returns `None` if the text is not exactly one such string.
@@ -142,8 +143,11 @@ pub fn count_array(input: impl Read) -> Result<Counted, InputError> {
             let blank = first == b',' || first.is_ascii_whitespace();
             opened = first == b'[' || (opened && blank);
             if !blank && first != b'[' && first != b']' {
-                let what = "expected a quoted string, as before; --raw treats each line as a key";
-                return Err(InputError::Syntax { at, what: what.into() });
+                let what = tr!(
+                    "expected a quoted string, as before; --raw treats each line as a key",
+                    "这里应当和前面一样是带引号的字符串；--raw 会把每一行当作一个键"
+                );
+                return Err(InputError::Syntax { at, what });
             }
             input.consume(1);
             at += 1;
@@ -160,7 +164,10 @@ pub fn count_array(input: impl Read) -> Result<Counted, InputError> {
             }
             check_length(text.len().saturating_sub(1), at)?;
             if read == 0 {
-                let what = "unclosed quote; the list may be cut off".into();
+                let what = tr!(
+                    "unclosed quote; the list may be cut off",
+                    "引号没有闭合；列表可能被截断了"
+                );
                 return Err(InputError::Syntax { at, what });
             }
         }

@@ -3,6 +3,7 @@
 use std::io::{BufRead, BufReader, Read};
 
 use super::input::{Counted, InputError, check_length};
+use crate::base::tr;
 
 /// Maximum nesting depth of a reply.
 const MAX_DEPTH: usize = 64;
@@ -36,7 +37,7 @@ pub fn count(input: impl Read) -> Result<Counted, InputError> {
             }
         } else if is_list && number > 0 {
             if open.len() == MAX_DEPTH {
-                let what = "the reply is nested too deeply".into();
+                let what = tr!("the reply is nested too deeply", "响应嵌套得太深");
                 return Err(InputError::Syntax { at: reader.at, what });
             }
             let pairs = matches!(kind, b'%' | b'|');
@@ -50,8 +51,9 @@ pub fn count(input: impl Read) -> Result<Counted, InputError> {
         }
     }
     let Some(&List { left, .. }) = open.last() else { return Ok(counted) };
-    let s = if left == 1 { "" } else { "s" };
-    let what = format!("the reply is cut off: {left} more element{s} should follow");
+    let more = crate::report::counted(left, "more element", "个元素");
+    let what =
+        tr!("the reply is cut off: {more} should follow", "响应被截断了：后面应当还有 {more}");
     Err(InputError::Syntax { at: reader.at, what })
 }
 
@@ -86,25 +88,34 @@ impl<R: Read> Resp<R> {
             return Ok(None);
         }
         let Some(text) = line.strip_suffix(b"\r\n") else {
-            return Err(wrong("expected a line of RESP, which ends with CR LF".into()));
+            return Err(wrong(tr!(
+                "expected a line of RESP, which ends with CR LF",
+                "这里应当是一行以 CR LF 结尾的 RESP"
+            )));
         };
         Err(wrong(match text {
             [kind @ (b'*' | b'$' | b'~' | b'>' | b'%' | b'|' | b'='), number @ ..] => {
                 match std::str::from_utf8(number).ok().and_then(|n| n.parse().ok()) {
                     Some(number) => return Ok(Some((*kind, number))),
                     None => {
-                        format!(
+                        tr!(
                             "expected a number after the first character of '{}'",
+                            "'{}' 的第一个字符之后应当是数字",
                             text.escape_ascii()
                         )
                     }
                 }
             }
             [kind @ (b'+' | b':' | b'_' | b',' | b'#' | b'('), ..] => return Ok(Some((*kind, 0))),
-            [b'-' | b'!', error @ ..] => format!("the reply is an error: {}", error.escape_ascii()),
+            [b'-' | b'!', error @ ..] => {
+                tr!("the reply is an error: {}", "响应是一条错误：{}", error.escape_ascii())
+            }
             _ => {
                 let start = text[..text.len().min(40)].escape_ascii();
-                format!("'{start}' is not RESP: lines start with one of * $ + : -")
+                tr!(
+                    "'{start}' is not RESP: lines start with one of * $ + : -",
+                    "'{start}' 不是 RESP：每行应以 * $ + : - 之一开头"
+                )
             }
         }))
     }
@@ -120,7 +131,10 @@ impl<R: Read> Resp<R> {
         let ended = got == len && self.input.read_exact(&mut end).is_ok() && end == *b"\r\n";
         self.at += got as u64 + 2;
         if !ended {
-            let what = format!("the string of {len} bytes is cut off, or not followed by CR LF");
+            let what = tr!(
+                "the string of {len} bytes is cut off, or not followed by CR LF",
+                "长度为 {len} 字节的字符串被截断了，或者后面没有 CR LF"
+            );
             return Err(InputError::Syntax { at, what });
         }
         Ok(())

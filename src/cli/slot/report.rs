@@ -1,13 +1,11 @@
-//! The key list report, in JSON and text form.
+//! How a list of keys is distributed over slots and masters.
 
-use std::fmt;
-
-use indicatif::HumanCount;
 use serde::Serialize;
 
 use super::chance::{chi_square, expected_max};
 use super::layout::{Layout, Master};
 use super::{heat, input::Counted, shown};
+use crate::base::tr;
 use crate::slot::{Choice, Load, Measure, MovePlan, SLOTS, SlotSet, even_split, plan_moves};
 
 pub struct Options {
@@ -21,7 +19,7 @@ pub struct Options {
 }
 
 #[derive(Serialize)]
-pub struct Report {
+pub struct Distribution {
     /// Number of keys.
     pub keys: u64,
     /// Total length of the keys in bytes, or their total size if the list contains sizes.
@@ -172,11 +170,11 @@ pub struct PlanRow {
     pub load: u64,
 }
 
-pub fn unit(measure: Measure) -> &'static str {
+fn unit(measure: Measure) -> &'static str {
     if matches!(measure, Measure::Keys) { "keys" } else { "bytes" }
 }
 
-pub fn report(counted: &Counted, layout: &Layout, options: &Options) -> Report {
+pub fn report(counted: &Counted, layout: &Layout, options: &Options) -> Distribution {
     let tally = &counted.tally;
     let total = tally.total();
     let measure = options.measure;
@@ -233,7 +231,7 @@ pub fn report(counted: &Counted, layout: &Layout, options: &Options) -> Report {
         plan: rows(&plan, layout),
         redis_cli: rows(&reshard, layout),
     };
-    Report {
+    Distribution {
         keys: total.keys,
         bytes: total.bytes,
         empty_lines_skipped: counted.empty_lines,
@@ -338,7 +336,7 @@ fn commands(plan: &MovePlan, layout: &Layout, address: &str) -> Vec<String> {
     }
     let id = |i: usize| {
         let m = &layout.masters[i];
-        m.id.clone().unwrap_or_else(|| format!("<id of {}>", m.name))
+        m.id.clone().unwrap_or_else(|| tr!("<id of {}>", "<{} 的 ID>", m.name))
     };
     let command = |(from, to, count)| {
         let nodes = format!("--cluster-from {} --cluster-to {}", id(from), id(to));
@@ -347,141 +345,4 @@ fn commands(plan: &MovePlan, layout: &Layout, address: &str) -> Vec<String> {
         )
     };
     out.into_iter().map(command).collect()
-}
-
-impl fmt::Display for Report {
-    fn fmt(&self, t: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(t, "{} keys, {} bytes", grouped(self.keys), grouped(self.bytes))?;
-        if self.empty_lines_skipped > 0 {
-            let n = self.empty_lines_skipped;
-            writeln!(t, "{n} empty lines skipped (with --null, an empty record is the empty key)")?;
-        }
-        if self.keys == 0 {
-            return Ok(());
-        }
-        let s = &self.slots;
-        writeln!(t, "\nSlots: {} of 16384 used, {:.1} keys on average", s.used, s.mean_keys)?;
-        let (slot, keys, expected) = (s.max_slot, grouped(s.max_keys), s.expected_max_keys);
-        writeln!(
-            t,
-            "  fullest: slot {slot} with {keys} keys; with random keys, {expected:.0} are expected"
-        )?;
-        if let (Some(x), Some(p)) = (s.chi_square, s.p_value) {
-            let verdict = if p < 0.001 {
-                "uneven, see the tags below"
-            } else if s.mean_keys < 5.0 {
-                "nothing unusual, but with fewer than 5 keys per slot the test is weak"
-            } else {
-                "nothing unusual"
-            };
-            writeln!(
-                t,
-                "  chi-square {x:.0} with 16383 degrees of freedom, p = {}: {verdict}",
-                p_text(p)
-            )?;
-        }
-        writeln!(
-            t,
-            "\n{} per slot:\n{}",
-            if self.measure == "keys" { "Keys" } else { "Bytes" },
-            self.heat
-        )?;
-
-        let unit = self.measure;
-        writeln!(
-            t,
-            "Master                  slots           keys            bytes  {unit} relative to \
-             its slots"
-        )?;
-        for m in &self.masters {
-            let (k, b) = (grouped(m.keys), grouped(m.bytes));
-            writeln!(t, "{:<22} {:>6} {k:>14} {b:>16}  {:.3}", m.name, m.slots, m.against_share)?;
-        }
-        if self.unowned.keys > 0 {
-            writeln!(t, "{} keys are in slots without an owner", grouped(self.unowned.keys))?;
-        }
-
-        let tags = &self.tags;
-        let (keys, percent) = (grouped(tags.keys_with_tag), tags.share * 100.0);
-        writeln!(t, "\nHash tags: {keys} keys ({percent:.1} %) have one")?;
-        for r in &tags.top {
-            let (keys, percent) = (grouped(r.keys), r.share * 100.0);
-            writeln!(t, "  {keys:>12} keys {percent:>6.2} %  slot {:>5}  {{{}}}", r.slot, r.tag)?;
-        }
-        if tags.count_may_miss > 0 {
-            let most = grouped(tags.count_may_miss);
-            writeln!(t, "  (many different tags: each count may be too low by up to {most})")?;
-        }
-
-        writeln!(t, "\nOther numbers of masters ({}):", self.measure)?;
-        writeln!(t, "  masters   mean per master   on the fullest        to move  slots")?;
-        for r in &self.masters_more_or_less {
-            let (mean, max, moved) = (grouped(r.mean), grouped(r.max), grouped(r.moved));
-            writeln!(
-                t,
-                "  {:>7} {mean:>17} {max:>16} {moved:>14} {:>6}",
-                r.masters, r.moved_slots
-            )?;
-        }
-
-        let b = &self.balance;
-        writeln!(t, "\nTo bring each master within {} % of the mean:", b.threshold_percent)?;
-        if b.plan.reached && b.plan.moves.is_empty() {
-            return writeln!(t, "  nothing to do");
-        }
-        if let Some(heavy) = self.heavy_slot().filter(|_| !b.plan.reached) {
-            return writeln!(t, "  not possible by moving slots: {heavy}");
-        }
-        let line = |t: &mut fmt::Formatter<'_>, name: &str, p: &Plan| {
-            let end =
-                if p.reached { "" } else { "; not enough, because single slots hold too much" };
-            let (moved, least) = (grouped(p.moved), grouped(p.at_least));
-            writeln!(
-                t,
-                "  {name}: {} slots, {moved} {unit} (at least {least} in any plan){end}",
-                p.slots
-            )
-        };
-        line(t, "cheapest, any slots", &b.plan)?;
-        for m in &b.plan.moves {
-            let slots =
-                if m.slots.len() > 60 { format!("{}...", &m.slots[..57]) } else { m.slots.clone() };
-            let load = grouped(m.load);
-            writeln!(t, "    {} -> {}: {} slots, {load} {unit}: {slots}", m.from, m.to, m.count)?;
-        }
-        line(t, "with redis-cli, which moves the lowest slots of a master", &b.redis_cli)?;
-        b.commands.iter().filter(|_| b.redis_cli.reached).try_for_each(|c| writeln!(t, "    {c}"))
-    }
-}
-
-impl Report {
-    /// Describes the fullest slot if its load alone is more than one master is allowed to carry.
-    fn heavy_slot(&self) -> Option<String> {
-        let loads = if self.measure == "keys" { &self.keys_per_slot } else { &self.bytes_per_slot };
-        let (slot, load) = (0_u16..).zip(loads).max_by_key(|(_, load)| **load)?;
-        let share = *load as f64 / loads.iter().sum::<u64>() as f64;
-        let most = (1.0 + self.balance.threshold_percent / 100.0) / self.masters.len() as f64;
-        let cure = match self.tags.top.iter().find(|tag| tag.slot == slot) {
-            Some(tag) => format!("Use several hash tags instead of {{{}}}", tag.tag),
-            None => "Split its keys".into(),
-        };
-        let (percent, of) = (share * 100.0, self.measure);
-        (share > most)
-            .then(|| format!("slot {slot} alone holds {percent:.0} % of the {of}. {cure}."))
-    }
-}
-
-fn p_text(p: f64) -> String {
-    if p < 1e-15 {
-        "below 1e-15".into()
-    } else if p < 0.001 {
-        format!("{p:.1e}")
-    } else {
-        format!("{p:.3}")
-    }
-}
-
-/// Formats a number with thousands separators.
-fn grouped(n: u64) -> String {
-    HumanCount(n).to_string()
 }

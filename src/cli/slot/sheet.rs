@@ -5,6 +5,7 @@ use std::io::{BufReader, Read};
 use super::input::{Counted, InputError};
 use super::source::is_fence;
 use crate::base::listed;
+use crate::base::tr;
 use crate::files::decode_lossy;
 use crate::files::lookalike::{Lookalike, is_wide_separator, normalized};
 use crate::files::table::{Row, Shape, TableError, whole_number};
@@ -51,7 +52,10 @@ pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
     let mut counted = Counted::default();
     if header.is_none() && shape.separator != b',' {
         let by = shape.separator.escape_ascii();
-        counted.notes.push(format!("read as key, count and bytes, separated by '{by}'"));
+        counted.notes.push(tr!(
+            "read as key, count and bytes, separated by '{by}'",
+            "按键、数量和字节数三列读取，分隔符为 '{by}'"
+        ));
     }
     counted.notes.extend(header_notes(&shape.column_names(&start, &COLUMNS), columns));
     let mut short = 0u64;
@@ -83,8 +87,11 @@ pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
         let keys = number(&row, columns[1])?;
         let bytes = number(&row, columns[2].map(|c| c + more))?;
         if is_total(key, keys, bytes, &counted) {
-            let what =
-                format!("line {} is the total of the lines above it, and is not counted", row.line);
+            let what = tr!(
+                "line {} is the total of the lines above it, and is not counted",
+                "第 {} 行是上面各行的合计，不计入",
+                row.line
+            );
             counted.notes.push(what);
             continue;
         }
@@ -100,16 +107,23 @@ pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
         );
     }
     if short > 0 {
-        counted.notes.push(format!("ignored {short} rows that are too short to have a key"));
+        counted.notes.push(tr!(
+            "ignored {short} rows that are too short to have a key",
+            "已忽略 {short} 行：它们太短，没有键"
+        ));
     }
-    counted.notes.extend(
-        unsplit.note(
-            "the whole line counts as one key; only commas, semicolons and tabs separate cells",
-        ),
-    );
-    counted.notes.extend(uneven.note("the cells do not match the header"));
-    counted.notes.extend(unnamed.note("the key is empty"));
-    counted.notes.extend(padded.note("a blank at the start or end counts as part of the key"));
+    counted.notes.extend(unsplit.note(&tr!(
+        "the whole line counts as one key; only commas, semicolons and tabs separate cells",
+        "整行算作一个键；只有逗号、分号和制表符才分隔单元格"
+    )));
+    counted
+        .notes
+        .extend(uneven.note(&tr!("the cells do not match the header", "单元格与表头不对应")));
+    counted.notes.extend(unnamed.note(&tr!("the key is empty", "键为空")));
+    counted.notes.extend(padded.note(&tr!(
+        "a blank at the start or end counts as part of the key",
+        "首尾的空白算作键的一部分"
+    )));
     counted.notes.extend(counted.odd.encoding_note());
     counted.notes.extend(counted.odd.nul_note());
     Ok(counted)
@@ -118,11 +132,16 @@ pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
 /// Returns notes about the columns that are not read as their names suggest.
 fn header_notes(names: &[String], columns: &[Option<usize>]) -> Vec<String> {
     let mut notes = Vec::new();
-    for (column, what) in [(columns[1], "a number of keys"), (columns[2], "bytes")] {
+    for (column, what) in
+        [(columns[1], tr!("a number of keys", "键的数量")), (columns[2], tr!("bytes", "字节数"))]
+    {
         if let Some(name) = column.and_then(|column| names.get(column))
             && has_unit(name)
         {
-            notes.push(format!("column `{name}` is read as {what}, without applying a unit"));
+            notes.push(tr!(
+                "column `{name}` is read as {what}, without applying a unit",
+                "`{name}` 列按{what}读取，没有换算单位"
+            ));
         }
     }
     let mut ignored = Vec::new();
@@ -132,13 +151,22 @@ fn header_notes(names: &[String], columns: &[Option<usize>]) -> Vec<String> {
         }
     }
     let missing = match columns {
-        [_, _, None, ..] => "a column `bytes`, the size of a key is the length of its name",
+        [_, _, None, ..] => tr!(
+            "a column `bytes`, the size of a key is the length of its name",
+            " `bytes` 列时，键的大小按键名的长度计算"
+        ),
         // RDB tools print a type, and one row for each key.
-        [_, None, _, _, None, ..] => "a column `count`, each row is one key",
+        [_, None, _, _, None, ..] => {
+            tr!("a column `count`, each row is one key", " `count` 列时，每行算作一个键")
+        }
         _ => return notes,
     };
     if !ignored.is_empty() {
-        notes.push(format!("ignored {} in the header; without {missing}", listed(&ignored)));
+        notes.push(tr!(
+            "ignored {} in the header; without {missing}",
+            "已忽略表头中的 {}；没有{missing}",
+            listed(&ignored)
+        ));
     }
     notes
 }
@@ -175,8 +203,10 @@ impl Lines {
     fn note(&self, what: &str) -> Option<String> {
         let first = self.first?;
         Some(match self.more {
-            0 => format!("line {first}: {what}"),
-            more => format!("line {first} and {more} more: {what}"),
+            0 => tr!("line {first}: {what}", "第 {first} 行：{what}"),
+            more => {
+                tr!("line {first} and {more} more: {what}", "第 {first} 行及另外 {more} 行：{what}")
+            }
         })
     }
 }
@@ -193,8 +223,9 @@ fn check_separators(row: &Row<'_>, has_header: bool) -> Result<(), TableError> {
                 let found =
                     Lookalike::of(c).map_or(format!("`{}`", c.escape_default()), |w| w.to_string());
                 let wanted = row.separator.escape_ascii();
-                let what = format!(
-                    "too few cells: replace {found} with `{wanted}`, or put the key in quotes"
+                let what = tr!(
+                    "too few cells: replace {found} with `{wanted}`, or put the key in quotes",
+                    "单元格太少：请把 {found} 换成 `{wanted}`，或者给键加上引号"
                 );
                 return Err(TableError::Line { line: row.line, what });
             }

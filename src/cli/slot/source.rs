@@ -7,6 +7,7 @@ use std::{fs::File, path::Path};
 use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
 
 use super::input::End;
+use crate::base::tr;
 use crate::files::{Utf16, table::SAMPLE_BYTES};
 use crate::text::paste::{clean_verbatim, is_around};
 
@@ -20,7 +21,11 @@ pub fn open(path: &Path) -> Result<(Input, Option<u64>), String> {
     let file = File::open(path).map_err(|e| format!("{}: {e}", path.display()))?;
     let meta = file.metadata().map_err(|e| format!("{}: {e}", path.display()))?;
     if meta.is_dir() {
-        return Err(format!("{}: is a directory, not a list of keys", path.display()));
+        return Err(tr!(
+            "{}: is a directory, not a list of keys",
+            "{}: 这是目录，不是键的列表",
+            path.display()
+        ));
     }
     Ok((Box::new(file), meta.is_file().then_some(meta.len())))
 }
@@ -63,8 +68,10 @@ impl<'a> List<'a> {
         };
         let text = Utf16::new(Cursor::new(start).chain(rest), encoding, true);
         let (start, rest) = sampled(text)?;
-        let (whole, notes) =
-            (start.len() < SAMPLE_BYTES, vec![format!("read as {}", encoding.name())]);
+        let (whole, notes) = (
+            start.len() < SAMPLE_BYTES,
+            vec![tr!("read as {}", "按 {} 编码读取", encoding.name())],
+        );
         Ok(List { start, rest: Box::new(rest), whole, marked: false, notes })
     }
 
@@ -88,8 +95,10 @@ impl<'a> List<'a> {
         let alone = self.whole && memchr::memchr(b'\n', &self.start).is_none();
         if alone && memchr::memchr(b'\r', inner).is_some() {
             self.start.iter_mut().filter(|b| **b == b'\r').for_each(|b| *b = b'\n');
-            self.notes
-                .push("its lines end with a CR; --raw treats the CR as part of the key".into());
+            self.notes.push(tr!(
+                "its lines end with a CR; --raw treats the CR as part of the key",
+                "各行以 CR 结尾；--raw 会把 CR 当作键的一部分"
+            ));
         }
     }
 
@@ -115,7 +124,11 @@ impl<'a> List<'a> {
                 text.lines().take_while(|l| l.trim().is_empty() || is_around(l) || is_fence(l));
             let lines = around.collect::<Vec<_>>();
             let Some(first) = lines.iter().find(|l| !l.trim().is_empty()) else { return };
-            self.notes.push(format!("ignored `{}` above the keys; --raw keeps it", first.trim()));
+            self.notes.push(tr!(
+                "ignored `{}` above the keys; --raw keeps it",
+                "已忽略键上方的 `{}`；--raw 会保留它",
+                first.trim()
+            ));
             let len = memchr::memchr_iter(b'\n', &self.start).nth(lines.len() - 1).unwrap_or(0) + 1;
             self.start.drain(..len);
             return;
@@ -126,9 +139,9 @@ impl<'a> List<'a> {
         if pasted.left_out.is_none() && !quoted {
             return;
         }
-        let note = pasted.note().unwrap_or_else(|| "ignored quote marks".into());
+        let note = pasted.note().unwrap_or_else(|| tr!("ignored quote marks", "已忽略引用符号"));
         let keys: String = pasted.lines().map(|(_, line)| format!("{line}\n")).collect();
-        self.notes.push(format!("{note}; --raw keeps all"));
+        self.notes.push(tr!("{note}; --raw keeps all", "{note}；--raw 会全部保留"));
         self.start = keys.into_bytes();
     }
 

@@ -1,6 +1,7 @@
 //! Assesses how evenly keys are spread across the masters, based on the output of
 //! `redis-cli --cluster info`.
 
+use crate::base::tr;
 /// A line such as `10.0.0.1:7000 (a1a1a1a1...) -> 5000 keys | 5461 slots | 1 slaves.`
 struct Master<'a> {
     address: &'a str,
@@ -36,11 +37,20 @@ pub fn judgement(text: &str) -> Option<String> {
     let above = fullest.keys as f64 * count / total - 1.0;
     // The standard deviation of a binomial distribution, relative to its mean.
     let chance = ((count - 1.0) / total).sqrt();
-    let tags = ". A few hash tags with many keys can cause this, and a list of keys shows them";
-    let why = if above <= 3.0 * chance { "" } else { tags };
-    let found = format!("{} has {:.1} % more keys than the mean", fullest.address, above * 100.0);
-    Some(format!(
-        ". {found}, and with random keys, about {:.2} % are expected{why}",
+    let tags = tr!(
+        ". A few hash tags with many keys can cause this, and a list of keys shows them",
+        "。少数带有大量键的哈希标签会造成这种情况，可以通过键的列表找出它们"
+    );
+    let why = if above <= 3.0 * chance { "" } else { tags.as_str() };
+    let found = tr!(
+        "{} has {:.1}% more keys than the average",
+        "{} 的键比平均值多 {:.1}%",
+        fullest.address,
+        above * 100.0
+    );
+    Some(tr!(
+        ". {found}, and with random keys, about {:.2}% are expected{why}",
+        "。{found}，而键随机分布时约为 {:.2}%{why}",
         chance * 100.0
     ))
 }

@@ -6,6 +6,7 @@ use std::{borrow::Cow, collections::BTreeMap, num::NonZeroUsize};
 
 use super::input::{Counted, End, InputError, count_delimited};
 use super::quoted::unquoted;
+use crate::base::tr;
 use crate::slot::Load;
 use crate::text::paste::is_around;
 
@@ -105,9 +106,11 @@ pub fn count_shown(input: impl Read + Send, threads: NonZeroUsize) -> Result<Cou
             Shown::Other => {
                 let rest = Cursor::new(std::mem::take(&mut line)).chain(input);
                 as_is.merge(count_delimited(rest, End::Line, threads)?);
-                as_is.notes.push(format!(
+                as_is.notes.push(tr!(
                     "treated as one key per line: lines 1 to {} look like terminal output of \
                      redis-cli, but line {number} does not",
+                    "按每行一个键处理：第 1 到 {} 行像是 redis-cli 的终端输出，但第 {number} \
+                     行不像",
                     number - 1
                 ));
                 return Ok(as_is);
@@ -120,9 +123,12 @@ pub fn count_shown(input: impl Read + Send, threads: NonZeroUsize) -> Result<Cou
         }
     }
     first.iter().for_each(|key| meant.add_key(key));
-    let note = "read as terminal output of redis-cli, without quotes and numbers; --raw treats \
-                each line as a key";
-    meant.notes.push(note.into());
+    let note = tr!(
+        "read as terminal output of redis-cli, without quotes and numbers; --raw treats each line \
+         as a key",
+        "按 redis-cli 的终端输出读取，去掉了引号和序号；--raw 会把每一行当作一个键"
+    );
+    meant.notes.push(note);
     Ok(meant)
 }
 
@@ -154,10 +160,11 @@ pub fn count_biggest(input: impl Read) -> Result<Counted, InputError> {
         let bytes = bytes.filter(|_| sized).unwrap_or(key.len() as u64);
         counted.add(key, Load { keys: 1, bytes });
     }
-    let of = sampled.map(|n| format!(" of {n}")).unwrap_or_default();
-    counted.notes.push(format!(
+    let of = sampled.map(|n| tr!(" of {n}", "（共 {n} 个）")).unwrap_or_default();
+    counted.notes.push(tr!(
         "this output names only the biggest or hottest keys, {}{of}; `redis-cli --scan` lists all \
          keys",
+        "这份输出只列出了最大或最热的 {} 个键{of}；`redis-cli --scan` 可以列出全部键",
         all.len()
     ));
     Ok(counted)

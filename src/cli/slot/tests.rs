@@ -131,15 +131,19 @@ fn reports_on_empty_and_uneven_lists() {
     let options =
         || Options { measure: Measure::Keys, permille: 20, top: 3, address: "a:1".into() };
     let layout = Layout::even(3);
-    let empty = report(&lines(b""), &layout, &options()).to_string();
-    assert!(empty.starts_with("0 keys"));
+    let text_of = |distribution: &report::Distribution| {
+        let mut text = crate::report::Report::default();
+        distribution.describe(&mut text);
+        text.render(crate::report::Screen::PLAIN)
+    };
+    assert_eq!(text_of(&report(&lines(b""), &layout, &options())), "The list has no keys.\n");
     let mut text = String::new();
     (0..30_000).for_each(|i| text.push_str(&format!("key:{i}\n")));
     (0..20_000).for_each(|i| text.push_str(&format!("{{hot}}:{i}\n")));
     let r = report(&lines(text.as_bytes()), &layout, &options());
     assert_eq!(r.tags.top[0].tag, "hot");
     assert!(r.slots.p_value.unwrap() < 1e-9);
-    assert!(!r.balance.plan.reached && r.to_string().contains("alone holds 40 % of the keys"));
+    assert!(!r.balance.plan.reached && text_of(&r).contains("alone holds 40% of the load"));
     assert!(heat::svg(&lines(text.as_bytes()).tally, Measure::Keys).contains("<svg"));
 }
 

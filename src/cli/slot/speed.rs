@@ -1,0 +1,95 @@
+//! `slotscope slot --bench`: runs the benchmark and reports its results.
+
+use super::bench::{self, BASELINE, Effort, Measured};
+use crate::base::tr;
+use crate::cli::{Format, output, progress};
+use crate::report::{Column, Report, Table, Tone};
+
+/// The functions that programs call, which use the best kernel of the machine.
+const IN_USE: [&str; 3] = [BASELINE, "key_slot", "key_slots"];
+const TYPICAL_WORKLOADS: [&str; 6] = ["9 B", "16 B", "64 B", "1024 B", "tagged", "mixed 1M"];
+
+pub fn run(kernels: &[String], format: Format) -> Result<(), String> {
+    let mut report = output::report();
+    let is_summary = format == Format::Text && kernels.is_empty() && !report.is_verbose();
+    let mut contenders = bench::of_kernels(kernels)?;
+    let mut workloads = bench::workloads();
+    if is_summary {
+        contenders.retain(|contender| IN_USE.contains(&contender.name.as_str()));
+        workloads.retain(|workload| TYPICAL_WORKLOADS.contains(&workload.name.as_str()));
+    }
+    let bar = progress(workloads.len() as u64, &tr!("kinds of keys", "种键"));
+    let mut rows = Vec::new();
+    for workload in &workloads {
+        rows.extend(bench::measure(workload, &mut contenders, Effort::normal(workload)));
+        bar.inc(1);
+    }
+    bar.finish_and_clear();
+    if format == Format::Json {
+        return output::json(&rows);
+    }
+    answer(&mut report, &rows, kernels);
+    if is_summary {
+        summarise(&mut report, &rows);
+    } else {
+        report.aside(bench::processor().trim_end());
+        report.blank();
+        report.table(bench::all_results(&rows));
+    }
+    output::show(&report)
+}
+
+fn answer(report: &mut Report, rows: &[Measured], kernels: &[String]) {
+    let in_use = crate::slot::kernels().last().map_or("", |kernel| kernel.name);
+    let (kernel, single, batch) = match kernels.first() {
+        Some(kernel) => (kernel.as_str(), kernel.clone(), format!("{kernel} batch")),
+        None => (in_use, IN_USE[1].into(), IN_USE[2].into()),
+    };
+    // The last workload has realistic keys.
+    let speed = |name: &str| {
+        let row = rows.iter().rfind(|row| row.contender == name);
+        row.map(ratio).unwrap_or_default()
+    };
+    let text = tr!(
+        "On mixed keys, {kernel} is {} as fast as {BASELINE}, and {} in batches.",
+        "对混合键，{kernel} 内核的速度是 {BASELINE} 的 {}，批量计算时为 {}。",
+        speed(&single),
+        speed(&batch)
+    );
+    report.answer(Tone::Strong, text);
+}
+
+fn ratio(row: &Measured) -> String {
+    format!("{:.1}x", row.ratio)
+}
+
+/// Adds a row for each workload. `rows` has the functions of [`IN_USE`] for each in turn.
+fn summarise(report: &mut Report, rows: &[Measured]) {
+    let mut table = Table::new([
+        Column::left(tr!("keys", "键")),
+        Column::right(BASELINE),
+        Column::right(tr!("one key", "单个键")),
+        Column::right(""),
+        Column::right(tr!("batch", "批量")),
+        Column::right(""),
+    ]);
+    let time = |row: &Measured| {
+        let decimals = usize::from(row.ns_per_key < 100.0) + usize::from(row.ns_per_key < 10.0);
+        format!("{:.decimals$} ns", row.ns_per_key)
+    };
+    for [baseline, single, batch] in rows.as_chunks().0 {
+        let keys = match baseline.workload.as_str() {
+            "tagged" => tr!("tagged", "带标签"),
+            "mixed 1M" => tr!("mixed", "混合"),
+            length => length.into(),
+        };
+        table.row([keys, time(baseline), time(single), ratio(single), time(batch), ratio(batch)]);
+    }
+    report.blank();
+    report.table(table);
+    report.blank();
+    report.aside(tr!(
+        "Times are per key, with the kernel in use. All kernels: -v",
+        "以上为当前所用内核处理每个键的耗时。全部内核：-v"
+    ));
+}

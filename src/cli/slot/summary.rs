@@ -1,0 +1,355 @@
+//! The report on a list of keys, for people.
+
+use super::report::{Distribution, MasterRow, Plan};
+use crate::base::tr;
+use crate::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped, percent};
+
+/// The number of masters, hash tags and commands that the default report lists.
+const MOST_MASTERS: usize = 8;
+const MOST_TAGS: usize = 3;
+const MOST_COMMANDS: usize = 3;
+
+impl Distribution {
+    pub fn describe(&self, report: &mut Report) {
+        self.answer(report);
+        if self.empty_lines_skipped > 0 {
+            let lines = counted(self.empty_lines_skipped, "empty line", "个空行");
+            report.aside(tr!(
+                "Skipped {lines}. With --null, an empty record is the empty key.",
+                "跳过了 {lines}。使用 --null 时，空记录算作空键。"
+            ));
+        }
+        if self.keys == 0 {
+            return;
+        }
+        if self.unowned.keys > 0 {
+            let keys = counted(self.unowned.keys, "key", "个键");
+            report.warning(tr!(
+                "no master owns the slots of {keys}",
+                "{keys}所在的槽不属于任何主节点"
+            ));
+        }
+        self.list_masters(report);
+        self.list_tags(report);
+        if report.is_verbose() {
+            self.list_slots(report);
+            self.list_sizes(report);
+        }
+        self.list_moves(report);
+        if !report.is_verbose() {
+            report.blank();
+            report.aside(tr!(
+                "Heat map: --svg FILE. Statistics and all commands: -v",
+                "热力图：--svg FILE。统计数据和全部命令：-v"
+            ));
+        }
+    }
+
+    fn is_by_keys(&self) -> bool {
+        self.measure == "keys"
+    }
+
+    fn load(&self, master: &MasterRow) -> u64 {
+        if self.is_by_keys() { master.keys } else { master.bytes }
+    }
+
+    fn amount(&self, load: u64) -> String {
+        if self.is_by_keys() {
+            counted(load, "key", "个键")
+        } else {
+            counted(load, "byte", "字节")
+        }
+    }
+
+    /// Returns how far a master's load is above the average, in per cent.
+    fn excess(&self, master: &MasterRow) -> f64 {
+        let total: u64 = self.masters.iter().map(|master| self.load(master)).sum();
+        if total == 0 {
+            return 0.0;
+        }
+        100.0 * (self.load(master) as f64 * self.masters.len() as f64 / total as f64 - 1.0)
+    }
+
+    fn is_balanced(&self) -> bool {
+        self.balance.plan.reached && self.balance.plan.moves.is_empty()
+    }
+
+    /// Returns the masters, the one furthest from the average first.
+    fn by_deviation(&self) -> Vec<&MasterRow> {
+        let mut masters: Vec<&MasterRow> = self.masters.iter().collect();
+        masters.sort_by(|a, b| self.excess(b).abs().total_cmp(&self.excess(a).abs()));
+        masters
+    }
+
+    fn answer(&self, report: &mut Report) {
+        let keys = counted(self.keys, "key", "个键");
+        let list = tr!("{keys}, {}", "{keys}，共 {}", counted(self.bytes, "byte", "字节"));
+        let threshold = self.balance.threshold_percent;
+        if self.keys == 0 {
+            return report.answer(Tone::Strong, tr!("The list has no keys.", "列表中没有键。"));
+        }
+        let furthest = self.by_deviation()[0];
+        let name = &furthest.name;
+        let excess = self.excess(furthest);
+        let off = format!("{:.*}%", usize::from(excess.abs() < 10.0), excess.abs());
+        if self.is_balanced() {
+            let text = tr!(
+                "The load is even: all masters are within {threshold}% of the average.",
+                "负载均衡：所有主节点与平均值相差不超过 {threshold}%。"
+            );
+            report.answer(Tone::Good, text);
+        } else if excess > 0.0 {
+            let text = tr!(
+                "The load is uneven: {name} has {off} more than the average.",
+                "负载不均：{name} 比平均值多 {off}。"
+            );
+            report.answer(Tone::Warning, text);
+        } else {
+            let text = tr!(
+                "The load is uneven: {name} has {off} less than the average.",
+                "负载不均：{name} 比平均值少 {off}。"
+            );
+            report.answer(Tone::Warning, text);
+        }
+        report.aside(list);
+    }
+
+    fn list_masters(&self, report: &mut Report) {
+        let mut columns = vec![Column::left(tr!("master", "主节点"))];
+        if report.is_verbose() {
+            columns.push(Column::right(tr!("slots", "槽")));
+        }
+        columns.push(Column::right(tr!("keys", "键")));
+        columns.push(Column::right(tr!("bytes", "字节")));
+        columns.push(Column::right(tr!("vs. average", "相对平均值")));
+        if report.is_verbose() {
+            columns.push(Column::right(tr!("vs. its slots", "相对其槽数")));
+        } else {
+            columns.push(Column::fixed(""));
+        }
+        let mut listed: Vec<&MasterRow> = self.masters.iter().collect();
+        if !report.is_verbose() && listed.len() > MOST_MASTERS {
+            listed = self.by_deviation();
+            listed.truncate(MOST_MASTERS);
+        }
+        let most = self.masters.iter().map(|master| self.load(master)).max().unwrap_or(0);
+        let mut table = Table::new(columns);
+        for master in &listed {
+            let mut row: Vec<Cell> = vec![master.name.as_str().into()];
+            if report.is_verbose() {
+                row.push(grouped(master.slots).into());
+            }
+            row.push(grouped(master.keys).into());
+            row.push(grouped(master.bytes).into());
+            row.push(format!("{:+.1}%", self.excess(master)).into());
+            if report.is_verbose() {
+                row.push(format!("{:.3}", master.against_share).into());
+            } else {
+                row.push(Cell::new(Tone::Accent, bar(self.load(master), most, 16)));
+            }
+            table.row(row);
+        }
+        report.blank();
+        report.table(table);
+        let more = self.masters.len() - listed.len();
+        if more > 0 {
+            report
+                .item(tr!("and {more} more, closer to the average", "其余 {more} 个更接近平均值"));
+        }
+    }
+
+    fn list_tags(&self, report: &mut Report) {
+        let tags = &self.tags;
+        if tags.keys_with_tag == 0 {
+            return;
+        }
+        report.blank();
+        let share = percent(tags.keys_with_tag, self.keys);
+        report.text(tr!("{share} of the keys have a hash tag.", "{share} 的键带有哈希标签。"));
+        let mut table = Table::new([
+            Column::left(tr!("largest tags", "最大的标签")),
+            Column::right(tr!("keys", "键")),
+            Column::right(tr!("share", "占比")),
+            Column::right(tr!("slot", "槽")),
+        ]);
+        let most = if report.is_verbose() { usize::MAX } else { MOST_TAGS };
+        for row in tags.top.iter().take(most) {
+            let tag = format!("{{{}}}", row.tag);
+            table.row([tag, grouped(row.keys), percent(row.keys, self.keys), row.slot.to_string()]);
+        }
+        report.table(table);
+        if tags.count_may_miss > 0 && !tags.top.is_empty() {
+            let most = grouped(tags.count_may_miss);
+            report.aside(tr!(
+                "There are so many tags that each count may be too low by up to {most}.",
+                "标签种类太多，每项计数最多可能偏小 {most}。"
+            ));
+        }
+    }
+
+    fn list_slots(&self, report: &mut Report) {
+        let slots = &self.slots;
+        report.heading(tr!("Slots", "槽"));
+        report.text(tr!(
+            "{} of 16,384 slots are used, with {:.1} keys per slot on average. The fullest is slot \
+             {} with {}. With random keys, it would have about {:.0}.",
+            "16,384 个槽中用到了 {} 个，平均每槽 {:.1} 个键。最满的是槽 {}，有 {}；\
+             键随机分布时约为 {:.0} 个。",
+            grouped(slots.used),
+            slots.mean_keys,
+            slots.max_slot,
+            counted(slots.max_keys, "key", "个键"),
+            slots.expected_max_keys
+        ));
+        if let (Some(chi_square), Some(p)) = (slots.chi_square, slots.p_value) {
+            let verdict = if p < 0.001 {
+                tr!("The slots are less even than with random keys", "各槽的键数比随机分布更不均匀")
+            } else if slots.mean_keys < 5.0 {
+                tr!(
+                    "Nothing is unusual, but the test is weak with fewer than 5 keys per slot",
+                    "没有异常，但每槽不足 5 个键时检验效力很低"
+                )
+            } else {
+                tr!("The slots are as even as with random keys", "各槽的键数与随机分布一样均匀")
+            };
+            report.text(tr!(
+                "{verdict} (chi-square {chi_square:.0}, 16,383 degrees of freedom, p {}).",
+                "{verdict}（卡方值 {chi_square:.0}，自由度 16,383，p {}）。",
+                p_text(p)
+            ));
+        }
+        report.blank();
+        report.verbatim(&self.heat);
+        report.aside(super::heat::legend());
+    }
+
+    fn list_sizes(&self, report: &mut Report) {
+        report.heading(tr!("Other numbers of masters", "其他主节点数量"));
+        let titles = [
+            tr!("masters", "主节点数"),
+            tr!("average load", "平均负载"),
+            tr!("highest load", "最高负载"),
+            tr!("load to move", "需迁移的负载"),
+            tr!("slots to move", "需迁移的槽"),
+        ];
+        let mut table = Table::new(titles.map(Column::right));
+        for size in &self.masters_more_or_less {
+            let row = [size.masters.into(), size.mean, size.max, size.moved, size.moved_slots];
+            table.row(row.map(grouped));
+        }
+        report.table(table);
+    }
+
+    fn list_moves(&self, report: &mut Report) {
+        if self.is_balanced() {
+            return;
+        }
+        let balance = &self.balance;
+        report.blank();
+        if !balance.plan.reached
+            && let Some(reason) = self.heavy_slot()
+        {
+            return report.text(reason);
+        }
+        if report.is_verbose() || !balance.redis_cli.reached {
+            report.text(self.outcome(&balance.plan));
+        }
+        if report.is_verbose() {
+            self.list_cheapest_moves(report);
+        }
+        if !balance.redis_cli.reached {
+            if balance.plan.reached {
+                report.text(tr!(
+                    "redis-cli cannot do that, because it only moves a master's lowest slots.",
+                    "redis-cli 做不到这一点，因为它只会迁移主节点编号最小的槽。"
+                ));
+            }
+            return;
+        }
+        if report.is_verbose() {
+            report.text(tr!(
+                "redis-cli only moves a master's lowest slots, so it needs another plan.",
+                "redis-cli 只会迁移主节点编号最小的槽，因此需要另一套方案。"
+            ));
+        }
+        report.text(self.outcome(&balance.redis_cli));
+        if report.is_verbose() || balance.commands.len() <= MOST_COMMANDS {
+            for command in &balance.commands {
+                report.command(command);
+            }
+        }
+    }
+
+    fn outcome(&self, plan: &Plan) -> String {
+        let slots = counted(plan.slots, "slot", "个槽");
+        let load = self.amount(plan.moved);
+        let threshold = self.balance.threshold_percent;
+        if plan.reached {
+            tr!(
+                "Moving {slots} ({load}) brings all masters within {threshold}% of the average.",
+                "迁移 {slots}（{load}）后，所有主节点与平均值相差不超过 {threshold}%。"
+            )
+        } else {
+            tr!(
+                "No moves were found that bring all masters within {threshold}% of the average, \
+                 because single slots hold too much.",
+                "单个槽的负载太大，没有找到能让所有主节点与平均值相差不超过 {threshold}% 的迁移方案。"
+            )
+        }
+    }
+
+    fn list_cheapest_moves(&self, report: &mut Report) {
+        let plan = &self.balance.plan;
+        let mut table = Table::new([
+            Column::left(tr!("from", "源")),
+            Column::left(tr!("to", "目标")),
+            Column::right(tr!("load", "负载")),
+            Column::right(tr!("count", "槽数")),
+            Column::left(tr!("slots", "槽")),
+        ]);
+        for row in &plan.moves {
+            let (load, count) = (grouped(row.load), grouped(row.count));
+            table.row([&row.from, &row.to, &load, &count, &row.slots]);
+        }
+        report.table(table);
+        let least = self.amount(plan.at_least);
+        report.aside(tr!("Any plan moves at least {least}.", "任何方案都至少要迁移 {least}。"));
+        report.blank();
+    }
+
+    /// Describes the fullest slot if its load alone is more than one master is allowed to carry.
+    fn heavy_slot(&self) -> Option<String> {
+        let loads = if self.is_by_keys() { &self.keys_per_slot } else { &self.bytes_per_slot };
+        let (slot, &load) = (0_u16..).zip(loads).max_by_key(|(_, load)| **load)?;
+        let total: u64 = loads.iter().sum();
+        let most = (1.0 + self.balance.threshold_percent / 100.0) / self.masters.len() as f64;
+        if load as f64 <= most * total as f64 {
+            return None;
+        }
+        let cure = match self.tags.top.iter().find(|tag| tag.slot == slot) {
+            Some(row) => {
+                tr!(
+                    " Use several hash tags instead of {{{}}}.",
+                    "请把 {{{}}} 拆成多个哈希标签。",
+                    row.tag
+                )
+            }
+            None => String::new(),
+        };
+        let share = percent(load, total);
+        Some(tr!(
+            "Moving slots cannot help: slot {slot} alone holds {share} of the load.{cure}",
+            "迁移槽解决不了问题：仅槽 {slot} 就占了 {share} 的负载。{cure}"
+        ))
+    }
+}
+
+fn p_text(p: f64) -> String {
+    if p < 1e-15 {
+        "< 1e-15".into()
+    } else if p < 0.001 {
+        format!("= {p:.1e}")
+    } else {
+        format!("= {p:.3}")
+    }
+}
