@@ -41,6 +41,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::recording::Recording;
+use crate::base::tr;
 use crate::lab::samples::{Samples, Unit, VariantSamples};
 use crate::lab::stats::{Bootstrap, Interval};
 use crate::lab::{parallel::par_map, stats};
@@ -334,10 +335,18 @@ impl Pair<'_> {
             return noted(Kind::Machine, Verdict::NotCompared, reason);
         }
         if !self.simulated.metrics.contains_key(self.metric) {
-            return noted(Kind::OnlyRecorded, Verdict::Differs, "missing from the simulation");
+            return noted(
+                Kind::OnlyRecorded,
+                Verdict::Differs,
+                &tr!("missing from the simulation", "模拟中没有这项指标"),
+            );
         }
         if !self.recorded.metrics.contains_key(self.metric) {
-            return noted(Kind::OnlySimulated, Verdict::NotCompared, "missing from the recording");
+            return noted(
+                Kind::OnlySimulated,
+                Verdict::NotCompared,
+                &tr!("missing from the recording", "录制中没有这项指标"),
+            );
         }
         let mut rows = Vec::new();
         if !s.is_empty() && !r.is_empty() {
@@ -369,7 +378,7 @@ impl Pair<'_> {
         }
         let whole = |v: &[f64]| v.iter().all(|x| x.fract() == 0.0);
         if row.unit == Unit::Ms && r.len() >= FEW && whole(r) && !whole(s) {
-            row.notes.push("recorded in whole ms".to_owned());
+            row.notes.push(tr!("recorded in whole ms", "录制的精度为整毫秒"));
         }
         row
     }
@@ -412,11 +421,13 @@ fn judge(rows: &mut [Row], options: &Options) {
         let Some(p) = row.p_holm else { continue };
         let mut why = Vec::new();
         if p < options.alpha {
-            why.push(String::from(match row.kind {
-                Kind::Share if row.simulated.share() < row.recorded.share() => "happens too rarely",
-                Kind::Share => "happens too often",
-                _ => "the distributions differ",
-            }));
+            why.push(match row.kind {
+                Kind::Share if row.simulated.share() < row.recorded.share() => {
+                    tr!("happens too rarely", "发生得太少")
+                }
+                Kind::Share => tr!("happens too often", "发生得太多"),
+                _ => tr!("the distributions differ", "分布不同"),
+            });
         }
         if row.kind == Kind::Value {
             why.extend(medians_apart(row, options));
@@ -448,17 +459,22 @@ fn medians_apart(row: &mut Row, options: &Options) -> Option<String> {
     if row.pooled_band.is_some_and(|b| b.low - slack <= difference && difference <= b.high + slack)
     {
         if options.few {
-            row.notes.push(format!("passes by the pooled band, since it has only {few} values"));
+            row.notes.push(tr!(
+                "passes by the pooled band, since it has only {few} values",
+                "只有 {few} 个值，按合并区间判为通过"
+            ));
             return None;
         }
-        row.notes
-            .push(format!("within the pooled band, so with only {few} values this can be chance"));
+        row.notes.push(tr!(
+            "within the pooled band, so with only {few} values this can be chance",
+            "在合并区间之内；只有 {few} 个值，差异可能出于偶然"
+        ));
     }
-    let side = if difference > 0.0 { "above" } else { "below" };
+    let side = if difference > 0.0 { tr!("above", "高于") } else { tr!("below", "低于") };
     Some(if share.is_finite() {
-        format!("median {:.0}% {side}", (share * 100.0).max(1.0))
+        tr!("median {:.0}% {side}", "中位数偏差 {:.0}%，{side}真实值", (share * 100.0).max(1.0))
     } else {
-        format!("median {side}")
+        tr!("median {side}", "中位数{side}真实值")
     })
 }
 

@@ -21,8 +21,10 @@ use serde::de::{self, Deserialize, Deserializer, IgnoredAny, MapAccess, Visitor}
 use serde_json::value::RawValue;
 
 use super::compare::PARAMETER_METRICS;
+use crate::base::{Localized, localized, tr};
 use crate::lab::{samples::Samples, stats};
 use crate::redis::release::Release;
+use crate::report::with_help;
 
 /// Maximum size of a recording.
 pub const MAX_BYTES: u64 = 256 * 1024 * 1024;
@@ -147,18 +149,24 @@ impl Recording {
         let file = path.display().to_string();
         let fail = |what: String, help: &str| RecordingError::new(&file, what, help);
         let io = |e: std::io::Error| {
-            fail(format!("cannot be read: {e}"), "expected the path of a recording")
+            fail(
+                tr!("cannot be read: {e}", "无法读取：{e}"),
+                &tr!("expected the path of a recording", "应当是录制文件的路径"),
+            )
         };
         let found = File::open(path).map_err(io)?;
         let meta = found.metadata().map_err(io)?;
         if meta.is_dir() {
-            return Err(fail("is a directory".into(), "expected the path of a recording"));
+            return Err(fail(
+                tr!("is a directory", "这是目录"),
+                &tr!("expected the path of a recording", "应当是录制文件的路径"),
+            ));
         }
         let too_big = |size: String| {
             let limit = MAX_BYTES >> 20;
             fail(
-                format!("is too big for a recording ({size})"),
-                &format!("the limit is {limit} MiB"),
+                tr!("is too big for a recording ({size})", "太大，不像是录制文件（{size}）"),
+                &tr!("the limit is {limit} MiB", "上限为 {limit} MiB"),
             )
         };
         if meta.len() > MAX_BYTES {
@@ -167,7 +175,7 @@ impl Recording {
         let mut bytes = Vec::new();
         found.take(MAX_BYTES + 1).read_to_end(&mut bytes).map_err(io)?;
         if bytes.len() as u64 > MAX_BYTES {
-            return Err(too_big("endless or growing".into()));
+            return Err(too_big(tr!("endless or growing", "没有尽头或仍在增长")));
         }
         Recording::from_bytes(&file, &bytes)
     }
@@ -178,8 +186,16 @@ impl Recording {
     /// Same as [`Recording::read`].
     pub fn from_bytes(file: &str, bytes: &[u8]) -> Result<Recording, RecordingError> {
         let text = std::str::from_utf8(bytes).map_err(|e| {
-            let what = format!("is not text: byte {} is not UTF-8", e.valid_up_to());
-            RecordingError::new(file, what, "a recording is JSON in UTF-8")
+            let what = tr!(
+                "is not text: byte {} is not UTF-8",
+                "不是文本：第 {} 字节不是 UTF-8",
+                e.valid_up_to()
+            );
+            RecordingError::new(
+                file,
+                what,
+                &tr!("a recording is JSON in UTF-8", "录制文件是 UTF-8 编码的 JSON"),
+            )
         })?;
         Recording::from_text(file, text.strip_prefix('\u{feff}').unwrap_or(text))
     }
@@ -190,16 +206,19 @@ impl Recording {
     /// Same as [`Recording::read`].
     pub fn from_text(file: &str, text: &str) -> Result<Recording, RecordingError> {
         let json = |e: serde_json::Error| RecordingError::json(file, text, &e);
-        let not_one = |what: &str| RecordingError::new(file, what.to_owned(), OUTLINE);
+        let not_one = |what: &str| RecordingError::new(file, what.to_owned(), &outline());
         if text.trim().is_empty() {
-            return Err(not_one("is empty"));
+            return Err(not_one(&tr!("is empty", "文件是空的")));
         }
         if text.trim_start().starts_with('[') {
-            return Err(not_one("is a list, not a recording"));
+            return Err(not_one(&tr!("is a list, not a recording", "这是列表，不是录制文件")));
         }
         let probe: Probe = serde_json::from_str(text).map_err(json)?;
         if probe.trials.is_none() {
-            return Err(not_one("is JSON, but not a recording: it has no `trials`"));
+            return Err(not_one(&tr!(
+                "is JSON, but not a recording: it has no `trials`",
+                "这是 JSON，但不是录制文件：缺少 `trials`"
+            )));
         }
         let (shape, head, params, items) = if probe.header.is_some() {
             let doc: Document<ANY> = serde_json::from_str(text).map_err(json)?;
@@ -210,9 +229,10 @@ impl Recording {
                 Header { scenario: doc.scenario, redis: doc.redis_version, server: doc.server };
             (Shape::Cluster, head, doc.parameters, doc.trials.0)
         } else {
-            return Err(not_one(
+            return Err(not_one(&tr!(
                 "is JSON, but not a recording: it has neither `scenario` nor `header`",
-            ));
+                "这是 JSON，但不是录制文件：既没有 `scenario` 也没有 `header`"
+            )));
         };
         let total = items.len();
         let failed: Vec<String> =
@@ -220,12 +240,18 @@ impl Recording {
         let trials: Vec<Trial> = items.into_iter().flatten().collect();
         if trials.is_empty() {
             let what = match failed.first() {
-                None => "has no trials".to_owned(),
+                None => tr!("has no trials", "没有任何试验"),
                 Some(why) => {
-                    format!("has no finished trial; all {total} failed, the first one with: {why}")
+                    tr!(
+                        "has no finished trial; all {total} failed, the first one with: {why}",
+                        "没有完成的试验；{total} 次全部失败，第一次的原因是：{why}"
+                    )
                 }
             };
-            let help = "a comparison needs at least one trial with metrics";
+            let help = &tr!(
+                "a comparison needs at least one trial with metrics",
+                "比较至少需要一次带有指标的试验"
+            );
             return Err(RecordingError::new(file, what, help));
         }
         let redis_version = head.redis.unwrap_or_default().trim_start_matches("v=").to_owned();
@@ -306,18 +332,24 @@ impl fmt::Display for RecordingError {
         if let Some((line, column)) = self.at {
             write!(f, ":{line}:{column}")?;
         }
-        write!(f, ": {}; {}", self.what, self.help)?;
+        let mut message = format!(": {}", self.what);
         if let Some(near) = &self.near {
-            write!(f, " (near `{near}`)")?;
+            message += &tr!(" (near `{near}`)", "（在 `{near}` 附近）");
         }
-        Ok(())
+        f.write_str(&with_help(message, &self.help))
     }
 }
 
 // ---- helpers ----
 
-const OUTLINE: &str = "a recording is an object with `scenario`, `parameters` and `trials` \
-                       (cluster) or `header` and `trials` (sentinel)";
+fn outline() -> String {
+    tr!(
+        "a recording is an object with `scenario`, `parameters` and `trials` (cluster) or `header` \
+         and `trials` (sentinel)",
+        "录制文件是一个对象，包含 `scenario`、`parameters` 和 `trials`（集群），或者 `header` 和 \
+         `trials`（哨兵）"
+    )
+}
 
 impl RecordingError {
     fn new(file: &str, what: String, help: &str) -> RecordingError {
@@ -336,15 +368,21 @@ impl RecordingError {
             let back = before.len().saturating_sub(w.len());
             place.get(back..).unwrap_or_default().contains(w)
         }) {
-            "JSON has no NaN or Infinity; use null for metrics that did not happen"
+            tr!(
+                "JSON has no NaN or Infinity; use null for metrics that did not happen",
+                "JSON 没有 NaN 和 Infinity；没有发生的指标请写 null"
+            )
         } else if e.is_data() {
-            "a recording has a different type there"
+            tr!("a recording has a different type there", "录制文件在这里应当是另一种类型")
         } else if e.is_eof() {
-            "the file is incomplete; was it still being written?"
+            tr!(
+                "the file is incomplete; was it still being written?",
+                "文件不完整；是不是还没有写完？"
+            )
         } else {
-            "from here on, it isn't valid JSON"
+            tr!("from here on, it isn't valid JSON", "从这里开始不是有效的 JSON")
         };
-        let (what, help) = message.split_once(" || ").unwrap_or((message, help));
+        let (what, help) = message.split_once(" || ").unwrap_or((message, &help));
         let tail = before.chars().skip(before.chars().count().saturating_sub(36));
         let near: String = tail.chain(rest.chars().take(24)).filter(|c| !c.is_control()).collect();
         RecordingError {
@@ -482,9 +520,11 @@ impl<const STRICT: bool> RawTrial<STRICT> {
             return Ok(Err(escape(&plain_text(&why))));
         }
         let Some(metrics) = self.metrics else {
-            let wrong = "has neither `metrics` nor `error`";
-            return Err(E::custom(format!(
-                "trial {index} {wrong} || a trial is an object with `variant` and `metrics`"
+            return Err(E::custom(tr!(
+                "trial {index} has neither `metrics` nor `error` || a trial is an object with \
+                 `variant` and `metrics`",
+                "第 {index} 次试验既没有 `metrics` 也没有 `error` || 每次试验是一个包含 `variant` \
+                 和 `metrics` 的对象"
             )));
         };
         Ok(Ok(Trial {
@@ -532,10 +572,9 @@ impl<'de, const STRICT: bool> Deserialize<'de> for Metrics<STRICT> {
                     let number = match value.get().bytes().next() {
                         Some(b'-' | b'0'..=b'9') => {
                             let number = value.get().parse().ok().filter(|n: &f64| n.is_finite());
-                            Some(
-                                number
-                                    .ok_or_else(|| wrong_metric(&name, "out of range", &value))?,
-                            )
+                            Some(number.ok_or_else(|| {
+                                wrong_metric(&name, localized("out of range", "超出范围"), &value)
+                            })?)
                         }
                         Some(b'n') => None,
                         first if STRICT => return Err(wrong_metric(&name, kind(first), &value)),
@@ -553,21 +592,22 @@ impl<'de, const STRICT: bool> Deserialize<'de> for Metrics<STRICT> {
     }
 }
 
-fn wrong_metric<E: de::Error>(name: &str, what: &str, value: &RawValue) -> E {
+fn wrong_metric<E: de::Error>(name: &str, what: Localized, value: &RawValue) -> E {
     let shown: String = value.get().chars().take(40).collect();
-    E::custom(format!(
+    E::custom(tr!(
         "metric `{}` is {what}: {shown} || a metric is a number, or null if it did not happen",
+        "指标 `{}` {what}：{shown} || 指标应当是数字，没有发生时为 null",
         escape(name)
     ))
 }
 
-fn kind(first: Option<u8>) -> &'static str {
+fn kind(first: Option<u8>) -> Localized {
     match first {
-        Some(b'"') => "a string",
-        Some(b'{') => "an object",
-        Some(b'[') => "a list",
-        Some(b't' | b'f') => "true or false",
-        _ => "not a number",
+        Some(b'"') => localized("a string", "是字符串"),
+        Some(b'{') => localized("an object", "是对象"),
+        Some(b'[') => localized("a list", "是列表"),
+        Some(b't' | b'f') => localized("true or false", "是布尔值"),
+        _ => localized("not a number", "不是数字"),
     }
 }
 

@@ -1,10 +1,10 @@
 //! `slotscope verify`: compares the simulator with real servers or with a recording of them.
 
-use std::io::{self, Write};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::{ops::RangeInclusive, path::PathBuf, process::ExitCode, sync::Mutex};
 
 use super::{Format, finish, lab, output, part, progress, stop_on_ctrl_c};
+use crate::base::{Lang, tr};
 use crate::fidelity::compare::{Options, compare};
 use crate::fidelity::real::{Subject, servers::Ports, servers::Program, trial};
 use crate::fidelity::report::text;
@@ -13,60 +13,101 @@ use crate::lab::{
     parallel::try_par_map, provenance::Provenance, report::rows::TrialRow, store::Store,
 };
 use crate::redis::rules::Version;
-use crate::scenario;
+use crate::report::with_help;
+use crate::scenario::{self, vary::Setting};
 
 pub(super) mod recording;
 
-/// Compare the simulator with real servers or with a recording
-///
-/// Runs a scenario both in the simulator and on real redis-server and redis-sentinel processes on
-/// loopback, then compares the metrics derived from their logs. The exit code is 3 if the two
-/// differ.
+/// The options of `slotscope verify`.
 #[derive(clap::Args, Debug)]
+#[command(about = tr!(
+    "Compare the simulator with real servers or with a recording",
+    "将模拟器与真实服务器或录制结果比较"
+))]
+#[command(long_about = tr!(
+    "Runs a scenario both in the simulator and on real redis-server and redis-sentinel processes \
+     on loopback, then compares the metrics from their logs. The exit code is 3 if the two differ.",
+    "在模拟器中和回环接口上的真实 redis-server、redis-sentinel 进程上分别运行同一个场景，\
+     再比较从日志得出的指标。两者不同时，退出码为 3。"
+))]
 pub struct VerifyArgs {
-    /// Scenario file
-    ///
-    /// Its deployment and `writer` clients run both in the simulator and on real servers on
-    /// 127.0.0.1
     #[arg(value_name = "FILE")]
+    #[arg(help = tr!(
+        "Scenario file, or name of a built-in scenario. Its deployment and `writer` clients run \
+         on both sides",
+        "场景文件或内置场景的名字。其中的部署和 `writer` 客户端会在两侧运行"
+    ))]
     file: PathBuf,
-    /// Number of trials on real servers. Each takes as long as the scenario
-    #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=10_000))]
+    #[arg(long, value_name = "N", default_value_t = 20)]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=10_000))]
+    #[arg(help = tr!(
+        "Number of trials on real servers. Each takes as long as the scenario",
+        "在真实服务器上的试验次数。每次耗时与场景时长相同"
+    ))]
     trials: u64,
-    /// Number of trials in the simulator
-    #[arg(long, value_name = "N", default_value_t = 200, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
+    #[arg(long, value_name = "N", default_value_t = 200)]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
+    #[arg(help = tr!("Number of trials in the simulator", "在模拟器中的试验次数"))]
     simulated: u64,
-    /// Random seed of the first trial
     #[arg(long, value_name = "N", default_value_t = 1)]
+    #[arg(help = tr!("Random seed of the first trial", "第一次试验的随机种子"))]
     seed: u64,
-    /// Number of real trials to run in parallel. Too many will skew the timings
-    #[arg(long, value_name = "N", default_value_t = 2, value_parser = clap::value_parser!(u64).range(1..=64))]
+    #[arg(long, value_name = "N", default_value_t = 2)]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=64))]
+    #[arg(help = tr!(
+        "Number of real trials to run in parallel. Too many will skew the timings",
+        "同时进行的真实试验数。太多会使计时失真"
+    ))]
     jobs: u64,
-    /// Store finished real trials in this folder
     #[arg(long, value_name = "DIR")]
+    #[arg(help = tr!("Store finished real trials in this folder", "把完成的真实试验保存到这个目录"))]
     out: Option<PathBuf>,
-    /// Resume from the trials in the --out folder
     #[arg(long, requires = "out")]
+    #[arg(help = tr!("Resume from the trials in the --out folder", "从 --out 目录中已有的试验继续"))]
     resume: bool,
-    /// Server to run, such as another redis-server or a valkey-server [default: redis-server from
-    /// PATH]
     #[arg(long, value_name = "PATH")]
+    #[arg(help = tr!(
+        "Server to run, such as another redis-server or a valkey-server [default: redis-server \
+         from PATH]",
+        "要运行的服务器程序，例如另一个 redis-server 或 valkey-server [默认：PATH 中的 \
+         redis-server]"
+    ))]
     server: Option<PathBuf>,
-    /// Inclusive port range for the servers. Bus ports are 10000 higher [default: 12000..21999]
     #[arg(long, value_name = "A..B", value_parser = read_ports)]
+    #[arg(help = tr!(
+        "Inclusive port range for the servers. Bus ports are 10000 higher [default: 12000..21999]",
+        "服务器使用的端口范围（含两端）。总线端口比它大 10000 [默认：12000..21999]"
+    ))]
     ports: Option<RangeInclusive<u16>>,
-    /// Version to simulate, such as redis-7.4 or valkey-9.1 [default: the server's]
-    #[arg(long, value_name = "VERSION", value_parser = output::read_version)]
-    redis_version: Option<Version>,
-    /// Compare with this recording instead of real servers. Requires a scenario from
-    /// scenarios/oracle
-    #[arg(long, value_name = "RECORDING", conflicts_with_all = ["trials", "jobs", "out", "server", "ports", "redis_version"])]
+    #[arg(long, value_name = "KEY=VALUE")]
+    #[arg(help = tr!(
+        "Change a setting of the scenario on both sides. Can be repeated",
+        "在两侧同时修改场景中的一项设置。可重复使用"
+    ))]
+    set: Vec<Setting>,
+    #[arg(long, alias = "redis-version", value_name = "VERSION")]
+    #[arg(value_parser = output::read_version)]
+    #[arg(help = tr!(
+        "Version to simulate, such as redis-7.4 or valkey-9.1 [default: the server's]",
+        "要模拟的版本，例如 redis-7.4 或 valkey-9.1 [默认：与服务器相同]"
+    ))]
+    version: Option<Version>,
+    #[arg(long, value_name = "RECORDING")]
+    #[arg(conflicts_with_all = ["trials", "jobs", "out", "server", "ports", "version"])]
+    #[arg(help = tr!(
+        "Compare with this recording instead of real servers. The scenario needs an `[oracle]` \
+         table",
+        "与这份录制结果而不是真实服务器比较。场景中需要有 `[oracle]` 表"
+    ))]
     compare: Option<PathBuf>,
-    /// Write the --compare result as JSON, with a chart of each metric next to it
     #[arg(long, value_name = "FILE", requires = "compare")]
+    #[arg(help = tr!(
+        "Write the --compare result as JSON, with a chart of each metric next to it",
+        "把 --compare 的结果写成 JSON，并在旁边生成各指标的图表"
+    ))]
     report: Option<PathBuf>,
-    /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
+    #[arg(help = tr!("Output format", "输出格式"))]
     format: Format,
 }
 
@@ -74,8 +115,10 @@ fn read_ports(text: &str) -> Result<RangeInclusive<u16>, String> {
     let port = |text: &str| text.parse().ok().filter(|port| (1024..=55_535).contains(port));
     let range = text.split_once("..").and_then(|(first, last)| Some(port(first)?..=port(last)?));
     range.filter(|range| (1..=10_000).contains(&range.len())).ok_or_else(|| {
-        "expected a range of at most 10000 ports between 1024 and 55535, such as 7000..7099"
-            .to_string()
+        tr!(
+            "expected a range of at most 10000 ports between 1024 and 55535, such as 7000..7099",
+            "应当是 1024 到 55535 之间、最多 10000 个端口的范围，例如 7000..7099"
+        )
     })
 }
 
@@ -85,7 +128,7 @@ pub fn run(args: &VerifyArgs) -> ExitCode {
 
 fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
     let source = scenario::source(&args.file).map_err(|d| d.to_string())?;
-    let s = scenario::load(&args.file).map_err(|d| d.to_string())?;
+    let s = scenario::load_with(&args.file, &args.set)?;
     super::note_ignored(&s);
     if args.compare.is_some() {
         let repeat = recording::Repeat {
@@ -98,12 +141,13 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
         return repeat.run(&s);
     }
     let files = scenario::named(&source).map_err(|d| d.to_string())?;
-    let subject = Subject::new(&s).map_err(|wrong| wrong.join("\n"))?;
+    let subject = Subject::new(&s).map_err(|wrong| wrong.join("\n\n"))?;
     if let Some(range) = &args.ports {
         let (nodes, jobs) = (subject.plan.nodes.len() as u64, args.jobs.min(args.trials));
         if (range.len() as u64) < nodes * jobs {
-            return Err(format!(
+            return Err(tr!(
                 "--ports has {} ports, but needs {}: {nodes} nodes times {jobs} for --jobs",
+                "--ports 只有 {} 个端口，但需要 {} 个：{nodes} 个节点乘以 --jobs 的 {jobs}",
                 range.len(),
                 nodes * jobs
             ));
@@ -111,9 +155,10 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
         Ports::restrict(range.clone());
     }
     let program = Program::find(args.server.as_deref())?;
-    let subject = subject.on(&program.path, args.redis_version.unwrap_or(program.version));
+    let subject = subject.on(&program.path, args.version.unwrap_or(program.version));
     let mut settings = vec![program.setting()];
-    settings.extend(args.redis_version.map(|v| format!("version={v}")));
+    settings.extend(args.set.iter().map(Setting::to_string));
+    settings.extend(args.version.map(|v| format!("version={v}")));
     let identity = Identity {
         format: FORMAT,
         scenario: s.name.clone(),
@@ -129,7 +174,9 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
         Some(dir) => {
             let provenance = Provenance::from(identity).with_files(&files);
             let opened = Store::open_with(dir, &provenance, Shard::WHOLE, args.resume)?;
-            opened.notes.iter().for_each(|note| complain!("slotscope verify: {note}"));
+            for note in &opened.notes {
+                output::note(note);
+            }
             (Some(opened.store), opened.rows)
         }
         None => (None, Vec::new()),
@@ -147,24 +194,29 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
     let real = real_trials(args, &subject, done, store.as_ref(), &stop)?;
     if is_stopped() {
         let done = part(real.len() as u64, args.trials);
-        let next = if args.out.is_some() { "; continue with --resume" } else { "" };
-        complain!("slotscope verify: stopped after {done} real trials, without a verdict{next}");
+        let mut message = tr!(
+            "stopped after {done} real trials, without a verdict",
+            "已停止，完成了 {done} 次真实试验，没有结论"
+        );
+        if args.out.is_some() {
+            message = with_help(message, tr!("continue with --resume", "可以用 --resume 继续"));
+        }
+        output::warn(message);
         return Ok(ExitCode::from(130));
     }
-    let c = compare(&samples(&simulated), &samples(&real), Options::default());
-    match args.format {
-        Format::Json => output::json(&c)?,
-        Format::Text => output::print(|out| {
-            head(out, &s.title, &subject, &program)?;
-            write!(out, "{}", text::comparison(&c, lab::glyphs()))
-        })?,
+    let sides = || compare(&samples(&simulated), &samples(&real), Options::default());
+    let comparison = args.format.lang().scope(sides);
+    if args.format == Format::Json {
+        output::json(&comparison)?;
+    } else {
+        let mut report = output::report();
+        text::describe(&comparison, Some(program.to_string()), &mut report);
+        for what in &subject.left_out {
+            report.aside(tr!("Left out on both sides: {what}", "两侧都未包含：{what}"));
+        }
+        output::show(&report)?;
     }
-    Ok(ExitCode::from(if c.passes { 0 } else { 3 }))
-}
-
-fn head(out: &mut impl Write, title: &str, s: &Subject, program: &Program) -> io::Result<()> {
-    writeln!(out, "{title}: the simulator compared with {program} on loopback")?;
-    s.left_out.iter().try_for_each(|what| writeln!(out, "left out on both sides: {what}"))
+    Ok(ExitCode::from(if comparison.passes { 0 } else { 3 }))
 }
 
 /// Runs the remaining trials on real servers, `--jobs` at a time. Failed trials are reported and
@@ -178,7 +230,7 @@ fn real_trials(
     stop: &AtomicBool,
 ) -> Result<Vec<TrialRow>, String> {
     let todo: Vec<u64> = (0..args.trials).filter(|i| rows.iter().all(|r| r.trial != *i)).collect();
-    let bar = progress(args.trials, "real trials");
+    let bar = progress(args.trials, &tr!("real trials", "次真实试验"));
     bar.inc(rows.len() as u64);
     let next = AtomicU64::new(0);
     let results: Mutex<(Vec<TrialRow>, Vec<String>)> = Mutex::default();
@@ -194,7 +246,7 @@ fn real_trials(
             match stored {
                 Ok(row) => results.0.push(row),
                 Err(_) if stop.load(Ordering::Relaxed) => return,
-                Err(e) => results.1.push(format!("trial {i}: {e}")),
+                Err(e) => results.1.push(tr!("trial {i}: {e}", "第 {i} 次试验：{e}")),
             }
             if results.1.len() >= 3 && results.1.len() > results.0.len() {
                 failed.store(true, Ordering::Relaxed);
@@ -202,9 +254,10 @@ fn real_trials(
             bar.inc(1);
         }
     };
+    let lang = Lang::current();
     std::thread::scope(|scope| {
         for _ in 0..args.jobs {
-            scope.spawn(worker);
+            scope.spawn(|| lang.scope(worker));
         }
     });
     bar.finish_and_clear();
@@ -213,8 +266,10 @@ fn real_trials(
     rows.sort_by_key(|r| r.trial);
     let all_failed = rows.is_empty() && !errors.is_empty() && !stop.load(Ordering::Relaxed);
     if failed.load(Ordering::Relaxed) || all_failed {
-        return Err(errors.join("\n"));
+        return Err(errors.join("\n\n"));
     }
-    errors.iter().for_each(|e| complain!("slotscope verify: left out: {e}"));
+    for error in errors {
+        output::warn(tr!("left out {error}", "已舍弃{error}"));
+    }
     Ok(rows)
 }

@@ -4,6 +4,7 @@
 use std::io::Write as _;
 use std::{path::Path, process::ExitCode, sync::Arc};
 
+use crate::base::{Lang, tr};
 use crate::cli::lab::{Format, glyphs};
 use crate::cli::{Job, output, part};
 use crate::fidelity::cluster::{SCENARIOS, Setup, Trial};
@@ -36,9 +37,11 @@ impl Repeat<'_> {
     /// if there is one.
     pub(in crate::cli) fn run(&self, scenario: &Scenario) -> Result<ExitCode, String> {
         let Some(oracle) = &scenario.oracle else {
-            return Err("only scenarios with an [oracle] table repeat recordings: see \
-                        scenarios/oracle"
-                .into());
+            return Err(tr!(
+                "only a scenario with an `[oracle]` table, such as the built-in `S1`, repeats a \
+                 recording",
+                "只有带 `[oracle]` 表的场景才能重现录制结果，例如内置场景 `S1`"
+            ));
         };
         let recording =
             self.recording.map(Recording::read).transpose().map_err(|e| e.to_string())?;
@@ -48,19 +51,22 @@ impl Repeat<'_> {
         if let Some((release, version)) = release.and_then(|r| Some((r, r.version()?)))
             && version != Version::default()
         {
-            complain!(
-                "note: the recording is of {release}, so the simulator follows the rules of \
-                 {version}"
-            );
+            output::note(tr!(
+                "the recording is of {release}, so the simulator follows the rules of {version}",
+                "录制的是 {release}，因此模拟器采用 {version} 的规则"
+            ));
             Arc::make_mut(&mut scenario.plan).follow(version);
         }
-        let job = Job::new(self.trials, "trials");
+        let job = Job::new(self.trials, &tr!("trials", "次试验"));
         let rows = self.trials(&scenario, &oracle.scenario, recording.as_ref(), &job);
         job.bar.finish_and_clear();
         let rows = rows?;
         if job.is_stopped() {
             let done = part(rows.len() as u64, self.trials);
-            complain!("stopped after {done} trials, without a verdict");
+            output::warn(tr!(
+                "stopped after {done} trials, without a verdict",
+                "已停止，完成了 {done} 次试验，没有结论"
+            ));
             return Ok(ExitCode::from(130));
         }
         self.print(&rows, &samples(&rows), recording.as_ref())
@@ -78,11 +84,16 @@ impl Repeat<'_> {
         let (of_sentinel, of_replication) =
             (sentinel::variants(name).is_some(), replication::variants(name).is_some());
         if !of_sentinel && !of_replication && !SCENARIOS.contains(&name) {
-            return Err(format!("cannot repeat `{name}`; known are {}", SCENARIOS.join(", ")));
+            return Err(tr!(
+                "cannot repeat `{name}`; known are {}",
+                "无法重现 `{name}`；已知的有 {}",
+                SCENARIOS.join(", ")
+            ));
         }
         if let Some(r) = recording.filter(|r| r.scenario != name) {
-            return Err(format!(
+            return Err(tr!(
                 "the recording is of {}, but the scenario repeats {name}",
+                "录制的是 {}，但场景重现的是 {name}",
                 r.scenario
             ));
         }
@@ -128,7 +139,10 @@ impl Repeat<'_> {
                 par_map(missing as usize, series).into_iter().flatten().collect();
             next += missing;
             if more.is_empty() && !job.is_stopped() {
-                return Err("no cluster became stable under these parameters".into());
+                return Err(tr!(
+                    "no cluster became stable under these parameters",
+                    "在这些参数下没有集群达到稳定"
+                ));
             }
             trials.extend(more);
         }
@@ -152,7 +166,10 @@ impl Repeat<'_> {
             done
         });
         if trials.is_empty() && !job.is_stopped() {
-            return Err("no deployment came up under these parameters".into());
+            return Err(tr!(
+                "no deployment came up under these parameters",
+                "在这些参数下没有部署启动成功"
+            ));
         }
         Ok(trials.into_iter().map(row).collect())
     }
@@ -166,11 +183,16 @@ impl Repeat<'_> {
         let summary = rows::summarise(samples, Bootstrap::default());
         let comparison: Option<Comparison> = recording.map(|r| {
             let shown = self.recording.map_or(String::new(), |p| p.display().to_string());
-            compare_recording(&shown, samples, r, Options::default())
+            // The notes of a comparison are part of its JSON.
+            let is_for_people = self.format == Format::Text && self.report.is_none();
+            let lang = if is_for_people { Lang::current() } else { Lang::En };
+            lang.scope(|| compare_recording(&shown, samples, r, Options::default()))
         });
         let printed = match (self.format, &comparison) {
             (Format::Text, Some(c)) => {
-                output::print(|out| write!(out, "{}", text::comparison(c, glyphs())))
+                let mut report = output::report();
+                text::describe(c, None, &mut report);
+                output::show(&report)
             }
             (Format::Text, None) => output::print(|out| {
                 write!(out, "{}", rows::summary_text(samples, &summary, glyphs()))
@@ -186,7 +208,9 @@ impl Repeat<'_> {
         if let (Some(path), Some(c), Some(r)) = (self.report, &comparison, recording) {
             let written =
                 write_comparison(path, c, samples, &r.samples()).map_err(|e| e.to_string())?;
-            written.iter().for_each(|file| complain!("wrote {}", file.display()));
+            for file in written {
+                output::note(tr!("wrote {}", "已写入 {}", file.display()));
+            }
         }
         printed?;
         Ok(match &comparison {

@@ -3,6 +3,7 @@
 use std::{net::Ipv4Addr, sync::Arc};
 
 use super::proxy;
+use crate::base::tr;
 use crate::base::{Dur, address};
 use crate::params::{Config, ReplicaOf, SentinelConf};
 use crate::redis::{Addr, tools::clients::ClientSpec};
@@ -72,26 +73,32 @@ pub(super) fn placed_with_writers(plan: &Plan, ports: &[u16]) -> Plan {
 pub fn obstacles(plan: &Plan) -> Vec<String> {
     let mut wrong = Vec::new();
     if plan.nodes.len() > MAX_PROCESSES {
-        wrong.push(format!("{} nodes are more than {MAX_PROCESSES} processes", plan.nodes.len()));
+        wrong.push(tr!(
+            "the scenario has {} nodes, but at most {MAX_PROCESSES} processes can be run",
+            "场景有 {} 个节点，但最多只能运行 {MAX_PROCESSES} 个进程",
+            plan.nodes.len()
+        ));
     }
     if proxy::is_needed(plan) && plan.nodes.len() > proxy::MAX_NODES {
         let (nodes, most) = (plan.nodes.len(), proxy::MAX_NODES);
-        wrong.push(format!(
-            "the scenario has {nodes} nodes, but slow and cut links work with at most {most}"
+        wrong.push(tr!(
+            "the scenario has {nodes} nodes, but slow and cut links work with at most {most}",
+            "场景有 {nodes} 个节点，但链路延迟和中断最多只支持 {most} 个"
         ));
     }
     for n in &plan.nodes {
         if n.clock != ClockSpec::default() {
-            wrong.push(format!("{} has a wrong clock", n.name));
+            wrong.push(tr!("{} has a wrong clock", "{} 的时钟不准", n.name));
         }
         let d = &n.disk;
         if d.rdb.is_some() || d.aof.is_some() || d.conf.is_some() || d.sentinel_conf.is_some() {
-            wrong.push(format!("{} starts with data on its disk", n.name));
+            wrong.push(tr!("{} starts with data on its disk", "{} 启动时磁盘上已有数据", n.name));
         }
         let announced = n.conf.changed();
         for (name, _) in announced.iter().filter(|(name, _)| name.contains("announce-")) {
-            wrong.push(format!(
+            wrong.push(tr!(
                 "{} sets {name}, but on loopback, every address is 127.0.0.1",
+                "{} 设置了 {name}，但在回环接口上所有地址都是 127.0.0.1",
                 n.name
             ));
         }
@@ -117,8 +124,9 @@ pub fn obstacles(plan: &Plan) -> Vec<String> {
         };
         if !can || trigger.is_some() {
             let action = step_text(plan, &step.action, trigger.as_ref());
-            wrong.push(format!(
+            wrong.push(tr!(
                 "at {}: `{action}` cannot be done to processes on loopback",
+                "{} 时：无法对回环接口上的进程执行 `{action}`",
                 step.at
             ));
         }
@@ -131,10 +139,13 @@ pub fn left_out(plan: &Plan) -> Vec<String> {
     let mut out = Vec::new();
     if !plan.clients.is_empty() {
         let names: Vec<&str> = plan.clients.iter().map(|c| c.name.as_str()).collect();
-        out.push(format!("the clients {}", names.join(", ")));
+        out.push(tr!("the clients {}", "客户端 {}", names.join(", ")));
     }
     if plan.network != NetModel::LOOPBACK {
-        out.push("the scenario's network, since both sides run on loopback".to_string());
+        out.push(tr!(
+            "the scenario's network, since both sides run on loopback",
+            "场景中的网络设置，因为两侧都在回环接口上运行"
+        ));
     }
     out
 }

@@ -18,6 +18,7 @@
 //! A restarted node counts as back when it logs its first line. The time for loading the program is
 //! left out, because it depends on the machine.
 
+use crate::base::tr;
 use crate::explain;
 use crate::lab::measure::{Metrics, moments};
 use crate::production::ingest::{Blow, Fault, Ingested, Known, Log, ingest};
@@ -43,7 +44,10 @@ pub fn measure(plan: &Plan, logs: &[Log], actions: &[TimedAction]) -> Result<Met
     let whole =
         |d: &TimedAction| TimedAction { clock: d.clock / 1000 * 1000, action: d.action.clone() };
     let actions: &[TimedAction] = &actions.iter().map(whole).collect::<Vec<_>>();
-    let injected = actions.first().map(|d| d.clock).ok_or("the scenario has no steps")?;
+    let injected = actions
+        .first()
+        .map(|d| d.clock)
+        .ok_or_else(|| tr!("the scenario has no steps", "场景没有任何步骤"))?;
     if plan.has_sentinels() {
         Ok(of_sentinels(plan, logs, actions, injected))
     } else {

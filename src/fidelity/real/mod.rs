@@ -22,6 +22,7 @@ mod writer;
 use std::path::{Path, PathBuf};
 
 use crate::base::Dur;
+use crate::base::tr;
 use crate::redis::rules::Version;
 use crate::scenario::Scenario;
 use crate::world::plan::Plan;
@@ -55,11 +56,17 @@ impl Subject {
     pub fn new(s: &Scenario) -> Result<Subject, Vec<String>> {
         let mut wrong = loopback::obstacles(&s.plan);
         if s.oracle.is_some() {
-            let help =
-                "the scenario repeats a recording; compare it with `slotscope verify --compare`";
-            wrong.push(help.to_string());
+            let help = tr!(
+                "the scenario repeats a recording; compare it with `slotscope verify \
+                     --compare`",
+                "这个场景用于重现录制结果；请用 `slotscope verify --compare` 比较"
+            );
+            wrong.push(help);
         } else if s.plan.steps.iter().all(|step| loopback::is_talk(&step.action)) {
-            wrong.push("the scenario has no steps, so there is nothing to compare".to_string());
+            wrong.push(tr!(
+                "the scenario has no steps, so there is nothing to compare",
+                "场景没有任何步骤，无从比较"
+            ));
         }
         if !wrong.is_empty() {
             return Err(wrong);

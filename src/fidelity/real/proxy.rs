@@ -13,6 +13,7 @@ use std::thread::{JoinHandle, sleep, spawn};
 use std::time::{Duration, Instant};
 
 use super::files::Home;
+use crate::base::tr;
 use crate::world::plan::{Action, Plan};
 
 /// Maximum number of nodes. Each connection between two of them needs two threads and two file
@@ -64,7 +65,10 @@ impl Proxy {
         for (i, (n, home)) in plan.nodes.iter().zip(homes).enumerate() {
             let (ip, conf) = (own_ip(i), &mut home.files[0].1);
             TcpListener::bind((ip, 0)).map_err(|e| {
-                format!("slow and cut links need the loopback address {ip}, as on Linux: {e}")
+                tr!(
+                    "slow and cut links need the loopback address {ip}, as on Linux: {e}",
+                    "链路延迟和中断需要回环地址 {ip}（Linux 默认就有）：{e}"
+                )
             })?;
             *conf += &format!(
                 "bind {ip}\ncluster-announce-ip 127.0.0.1\nreplica-announce-ip 127.0.0.1\n"

@@ -15,6 +15,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use super::files::{self, Home};
 use super::scratch::Scratch;
+use crate::base::tr;
 use crate::files::write_soon;
 use crate::production::ingest::Log;
 use crate::redis::{release::Release, rules::Version};
@@ -48,26 +49,34 @@ impl Program {
         if path.is_none()
             && let Some(why) = missing()
         {
-            return Err(format!("{why}; use --server PATH to run another one"));
+            return Err(tr!(
+                "{why}; use --server PATH to run another one",
+                "{why}；要运行其他程序，请用 --server PATH"
+            ));
         }
         let path = path.unwrap_or(Path::new("redis-server"));
         let shown = path.display();
         let out = Command::new(path).arg("--version").stdin(Stdio::null()).output();
         let out = out.map_err(|e| {
-            format!("{shown}: {e}; expected the path of a redis-server or valkey-server")
+            tr!(
+                "{shown}: {e}; expected the path of a redis-server or valkey-server",
+                "{shown}: {e}；应当是 redis-server 或 valkey-server 的路径"
+            )
         })?;
         let said = String::from_utf8_lossy(&out.stdout);
         let release = Release::of_server(&said).ok_or_else(|| {
             let said = [&out.stdout[..], &out.stderr].concat();
             let said = String::from_utf8_lossy(&said);
-            format!(
+            tr!(
                 "{shown} is not a redis-server or valkey-server; `--version` prints `{}`",
+                "{shown} 不是 redis-server 或 valkey-server；`--version` 的输出是 `{}`",
                 said.trim()
             )
         })?;
         let version = release.version().ok_or_else(|| {
-            format!(
+            tr!(
                 "{shown} is {release}, but versions before {} are not supported",
+                "{shown} 是 {release}，但不支持早于 {} 的版本",
                 Version::ALL[0]
             )
         })?;
@@ -95,14 +104,16 @@ impl std::fmt::Display for Program {
 pub fn missing() -> Option<String> {
     for program in ["redis-server", "redis-cli"] {
         let Ok(out) = Command::new(program).arg("--version").output() else {
-            return Some(format!(
-                "{program} is not installed (not in PATH); on Debian, install redis-server"
+            return Some(tr!(
+                "{program} is not installed (not in PATH); on Debian, install redis-server",
+                "没有安装 {program}（PATH 中找不到）；在 Debian 上请安装 redis-server"
             ));
         };
         let text = String::from_utf8_lossy(&out.stdout);
         if !text.contains(VERSION) {
-            return Some(format!(
+            return Some(tr!(
                 "{program} is not version {VERSION}, which is simulated: {}",
+                "{program} 不是所模拟的 {VERSION} 版本：{}",
                 text.trim()
             ));
         }
@@ -162,7 +173,10 @@ impl Ports {
         let free = |port: &u16| !given.contains(port) && !taken(*port) && !taken(*port + 10_000);
         let found: Vec<u16> = (begin..=last).chain(first..begin).filter(free).take(count).collect();
         if found.len() < count {
-            return Err(format!("there are no {count} free ports between {first} and {last}"));
+            return Err(tr!(
+                "there are no {count} free ports between {first} and {last}",
+                "{first} 到 {last} 之间找不到 {count} 个空闲端口"
+            ));
         }
         given.extend(&found);
         Ok(Ports(found))
@@ -329,7 +343,12 @@ impl Servers {
                 let ended =
                     node.process.as_mut().is_none_or(|p| !matches!(p.0.try_wait(), Ok(None)));
                 if ended || Instant::now() > deadline {
-                    return Err(format!("{} does not reply: {}", node.name, node.last_output()));
+                    return Err(tr!(
+                        "{} does not reply: {}",
+                        "{} 没有响应：{}",
+                        node.name,
+                        node.last_output()
+                    ));
                 }
                 sleep_until(Instant::now() + Duration::from_millis(10), stop)?;
             }
@@ -377,7 +396,11 @@ impl Servers {
     pub fn id(&mut self, i: usize) -> Result<String, String> {
         match self.ask(i, &["CLUSTER", "MYID"])? {
             Value::Bulk(id) => Ok(String::from_utf8_lossy(&id).into_owned()),
-            other => Err(format!("{} replies to CLUSTER MYID with {other}", self.nodes[i].name)),
+            other => Err(tr!(
+                "{} replies to CLUSTER MYID with {other}",
+                "{} 对 CLUSTER MYID 返回了 {other}",
+                self.nodes[i].name
+            )),
         }
     }
 
@@ -405,7 +428,11 @@ impl Servers {
                 };
             }
             if Instant::now() > deadline {
-                return Err(format!("redis-cli {} takes longer than a minute", words.join(" ")));
+                return Err(tr!(
+                    "redis-cli {} takes longer than a minute",
+                    "redis-cli {} 运行超过了一分钟",
+                    words.join(" ")
+                ));
             }
             sleep_until(Instant::now() + Duration::from_millis(10), stop)?;
         }
@@ -488,7 +515,9 @@ impl Conn {
             }
             match self.stream.read(&mut bytes) {
                 Ok(n) if n > 0 => self.reader.feed(&bytes[..n]),
-                Ok(_) => return Err(fail(&"the server closed the connection")),
+                Ok(_) => {
+                    return Err(fail(&tr!("the server closed the connection", "服务器关闭了连接")));
+                }
                 Err(e) => return Err(fail(&e)),
             }
         }

@@ -15,6 +15,7 @@ use super::measure::{TimedAction, measure};
 use super::proxy::{self, Proxy};
 use super::servers::{Ports, Servers, clock, sleep_until};
 use super::writer::{count_lost, writers};
+use crate::base::tr;
 use crate::base::{Dur, Rng};
 use crate::lab::report::rows::TrialRow;
 use crate::production::ingest::Log;
@@ -42,7 +43,7 @@ pub fn simulated(s: &Subject, number: u64, seed: u64) -> Result<TrialRow, String
     let epoch = plan.epoch_us;
     let mut w = World::new(Arc::new(plan), seed, Level::Notice);
     if !w.run_until_formed() {
-        return Err("the simulated deployment is never formed".into());
+        return Err(tr!("the simulated deployment is never formed", "模拟的部署始终没有组建完成"));
     }
     let formed = w.now();
     // On real servers, the time of a command is recorded when it is sent. A simulated command is
@@ -150,8 +151,9 @@ impl Run<'_> {
         let deadline = Instant::now() + FORMATION;
         while self.plan.formation != Formation::None && !self.is_stable(&nodes) {
             if Instant::now() > deadline {
-                return Err(format!(
+                return Err(tr!(
                     "the deployment is not formed after {} s",
+                    "{} 秒后部署仍未组建完成",
                     FORMATION.as_secs()
                 ));
             }
@@ -316,7 +318,7 @@ impl Run<'_> {
             .nodes
             .iter()
             .position(|n| n.name == name)
-            .ok_or_else(|| format!("there is no node {name}"))
+            .ok_or_else(|| tr!("there is no node {name}", "没有节点 {name}"))
     }
 
     fn action(&mut self, action: &Action) -> Result<(), String> {

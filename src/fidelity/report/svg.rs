@@ -8,6 +8,7 @@ use plotters::style::text_anchor::{HPos, Pos, VPos};
 use plotters::{coord::Shift, style::FontStyle};
 
 use super::text::{label, p_value};
+use crate::base::tr;
 use crate::fidelity::compare::{Comparison, Kind, Row, Verdict};
 use crate::lab::report::charts::{Drawn, INK, SOFT, mesh, svg};
 use crate::lab::{samples::Samples, stats};
@@ -72,21 +73,19 @@ type Area<'a> = DrawingArea<SVGBackend<'a>, Shift>;
 
 fn draw_head(page: &Area<'_>, c: &Comparison, variant: &str, width: u32) -> Drawn {
     let title = match &c.source {
-        Some(s) => format!("{} {variant}, simulated and recorded", s.scenario),
-        None => format!("{variant}, simulated and recorded"),
+        Some(s) => {
+            tr!("{} {variant}, simulated and recorded", "{} {variant}：模拟与录制", s.scenario)
+        }
+        None => tr!("{variant}, simulated and recorded", "{variant}：模拟与录制"),
     };
     let trials = c.trials.get(variant).copied().unwrap_or_default();
     let mut about = Vec::new();
     if let Some(s) = &c.source {
         about.push(format!("Redis {}", s.redis_version));
-        about.extend(s.node_timeout.map(|nt| format!("node timeout {nt} ms")));
-        about.extend(s.masters.map(|m| format!("{m} masters")));
-        about.extend(
-            s.replicas.map(|r| format!("{r} replica{} each", if r == 1 { "" } else { "s" })),
-        );
+        about.extend(super::text::settings(s));
         about.push(s.file.clone());
     }
-    about.push("share of trials with at most this value".to_owned());
+    about.push(tr!("share of trials with at most this value", "取值不超过横轴的试验占比"));
     let left = MARGIN as i32 + 8;
     page.draw_text(&title, &text(22, INK, FontStyle::Bold, HPos::Left), (left, 18))?;
     page.draw_text(
@@ -96,8 +95,8 @@ fn draw_head(page: &Area<'_>, c: &Comparison, variant: &str, width: u32) -> Draw
     )?;
     // The legend on the right.
     let sides = [
-        (SIMULATED, format!("simulated, {} trials", trials.simulated)),
-        (RECORDED, format!("recorded, {} trials", trials.recorded)),
+        (SIMULATED, tr!("simulated, {} trials", "模拟，{} 次试验", trials.simulated)),
+        (RECORDED, tr!("recorded, {} trials", "录制，{} 次试验", trials.recorded)),
     ];
     for (i, (colour, words)) in sides.into_iter().enumerate() {
         let y = 26 + 22 * i as i32;

@@ -1,108 +1,261 @@
-//! Formats a comparison as text for a 120-column terminal.
+//! Describes a comparison for people.
 
-use std::fmt::Write as _;
+use crate::base::{Localized, listed, localized, tr};
+use crate::fidelity::compare::{Comparison, Kind, Options, Row, Side, Source, Verdict};
+use crate::lab::report::{Scale, spark::Glyphs};
+use crate::lab::samples::Unit;
+use crate::report::{self, Cell, Column, Detail, Report, Screen, Table, Tone, counted, percent};
 
-use crate::fidelity::compare::{Comparison, Kind, Options, Row, Side, Trials, Verdict};
-use crate::lab::report::{name, number, spark::Glyphs};
+/// The number of metrics that the default report lists.
+const MOST_ROWS: usize = 8;
 
-/// Formats a comparison: the recording, two lines per metric (simulated above recorded), and the
-/// verdict.
+/// The metrics that stand for a failover in the default report.
+const HEADLINES: [(&str, Localized); 7] = [
+    ("pfail_first", localized("first suspicion", "首次怀疑")),
+    ("fail_first", localized("marked FAIL", "标记为 FAIL")),
+    ("slots_served", localized("outage", "不可用时间")),
+    ("sdown_first", localized("first suspicion", "首次怀疑")),
+    ("odown_first", localized("marked ODOWN", "标记为 ODOWN")),
+    ("first_write_new_master", localized("outage", "不可用时间")),
+    ("n_lost_writes", localized("lost writes", "丢失的写入")),
+];
+
+/// Formats a comparison with all its metrics and tests.
 pub fn comparison(c: &Comparison, glyphs: Glyphs) -> String {
-    let mut t = String::new();
-    if let Some(s) = &c.source {
-        let (file, scenario, version) =
-            (name(&s.file, 60), name(&s.scenario, 12), name(&s.redis_version, 12));
-        let _ = write!(t, "{file}: {scenario}, Redis {version}");
-        if let Some(nt) = s.node_timeout {
-            let _ = write!(t, ", node timeout {nt} ms");
-        }
-        if let (Some(m), Some(r)) = (s.masters, s.replicas) {
-            let _ =
-                write!(t, ", {m} masters with {r} replica{} each", if r == 1 { "" } else { "s" });
-        }
-        t += "\n";
-        if let Some([median, worst]) =
-            s.loop_lag_ms.map(|(median, worst)| [median, worst].map(number))
-        {
-            t += &format!(
-                "Scheduling delay of the recorder per trial: median {median} ms, maximum {worst} \
-                 ms\n"
-            );
-        }
-        if s.failed_trials > 0 {
-            let _ = writeln!(
-                t,
-                "Without {} trials that the recorder could not finish",
-                s.failed_trials
-            );
-        }
-    }
-    for (variant, trials) in &c.trials {
-        let (title, Trials { simulated, recorded }) = (name(variant, 60), trials);
-        let _ = writeln!(t, "\n{title}: {simulated} simulated trials, {recorded} recorded");
-        if trials.simulated == 0 && trials.recorded > 0 {
-            let _ = writeln!(t, "{} was not simulated", mark(Verdict::Differs, glyphs));
-            continue;
-        }
-        let delta = if glyphs == Glyphs::Ascii { "diff" } else { "Δmedian" };
-        let level = format!("{}% interval", c.options.level * 100.0);
-        let _ = writeln!(
-            t,
-            "  {:<33}{:<5}{:>5}{:>9}{:>9}{:>9}{:>7}{:>8}{:>7}{:>9}  {}",
-            "metric", "", "n", "p10", "median", "p90", "KS", "p", "Holm", delta, level
-        );
-        let of_variant = || c.rows.iter().filter(|r| r.variant == *variant);
-        for row in of_variant()
-            .filter(|r| matches!(r.kind, Kind::Value | Kind::Share | Kind::OnlyRecorded))
-        {
-            write_row(&mut t, row, glyphs);
-        }
-        let aside = |k: Kind| matches!(k, Kind::Parameter | Kind::Machine | Kind::OnlySimulated);
-        let mut rest = of_variant().filter(|r| aside(r.kind)).peekable();
-        if rest.peek().is_some() {
-            t += "  Not compared:\n";
-        }
-        for row in rest {
-            write_row(&mut t, row, glyphs);
-        }
-    }
-    if !c.never.is_empty() {
-        t += "\n";
-        let mut line = "Never happened on either side:".to_owned();
-        for (i, n) in c.never.iter().enumerate() {
-            let n = format!(" {}{}", name(n, 60), if i + 1 < c.never.len() { "," } else { "" });
-            if line.chars().count() + n.chars().count() > 118 {
-                let _ = writeln!(t, "{line}");
-                line = " ".to_owned();
-            }
-            line += &n;
-        }
-        let _ = writeln!(t, "{line}");
-    }
-    t += "\n";
-    let failures: Vec<&Row> = c.failures().collect();
+    let mut report = Report::new(Detail::Full);
+    describe(c, None, &mut report);
+    let text = report.render(Screen::PLAIN);
+    if glyphs == Glyphs::Ascii { report::ascii(&text) } else { text }
+}
+
+/// Adds the verdict and the metrics. `server` names the real side, unless that is a recording.
+pub(crate) fn describe(c: &Comparison, server: Option<String>, report: &mut Report) {
+    let recorded = c.source.as_ref().map(|source| format!("Redis {}", source.redis_version));
+    let real = server.or(recorded).unwrap_or_else(|| tr!("the recording", "录制结果"));
+    let compared = c.rows.iter().filter(|row| row.verdict != Verdict::NotCompared).count();
+    let metrics = counted(compared, "metric", "项指标");
+    let differing = c.failures().count();
     if c.passes {
-        let Options { alpha, relative, absolute_ms, .. } = c.options;
-        let (mark, tests, percent) = (mark(Verdict::Agrees, glyphs), c.tests, relative * 100.0);
-        t += &format!(
-            "{mark} AGREES: none of {tests} tests has p < {alpha} after Holm's correction. All \
-             medians differ by at most {percent}%\n  or {absolute_ms} ms, or the interval of \
-             their difference contains 0.\n"
+        let text = tr!(
+            "The simulator agrees with {real} on {metrics}.",
+            "模拟器与 {real} 在全部 {metrics}上一致。"
         );
+        report.answer(Tone::Good, text);
     } else {
-        let compared = c.rows.iter().filter(|r| r.verdict != Verdict::NotCompared).count();
-        let (mark, colon) =
-            (mark(Verdict::Differs, glyphs), if failures.is_empty() { "" } else { ":" });
-        let _ = writeln!(t, "{mark} DIFFERS: {} of {compared} rows{colon}", failures.len());
-        let simulated = |r: &&Row| c.trials.get(&r.variant).is_none_or(|t| t.simulated > 0);
-        for (variant, _) in c.trials.iter().filter(|(_, t)| t.simulated == 0 && t.recorded > 0) {
-            let _ = writeln!(t, "  {}: not simulated", name(variant, 60));
-        }
-        for r in failures.into_iter().filter(simulated) {
-            let _ = writeln!(t, "  {} {}: {}", name(&r.variant, 30), label(r), r.notes.join("; "));
+        let text = tr!(
+            "The simulator differs from {real} on {differing} of {metrics}.",
+            "模拟器与 {real} 不一致：{metrics}中有 {differing} 项不同。"
+        );
+        report.answer(Tone::Bad, text);
+    }
+    let simulated: usize = c.trials.values().map(|trials| trials.simulated).sum();
+    report.aside(trials_text(simulated, c.trials.values().map(|trials| trials.recorded).sum()));
+    for (variant, trials) in &c.trials {
+        if trials.simulated == 0 && trials.recorded > 0 {
+            report.warning(tr!(
+                "the variant `{variant}` was not simulated",
+                "没有模拟变体 `{variant}`"
+            ));
         }
     }
-    t
+    if report.is_verbose() {
+        list_all(c, report);
+    } else {
+        list_headlines(c, report);
+    }
+}
+
+fn trials_text(simulated: usize, real: usize) -> String {
+    tr!(
+        "Trials: {simulated} simulated, {real} real",
+        "试验次数：模拟 {simulated} 次，真实 {real} 次"
+    )
+}
+
+fn headline(row: &Row) -> Option<Localized> {
+    let found = HEADLINES.iter().find(|(metric, _)| *metric == row.metric)?;
+    (row.kind == Kind::Value).then_some(found.1)
+}
+
+/// Lists the metrics that differ or, if all agree, the most telling ones.
+fn list_headlines(c: &Comparison, report: &mut Report) {
+    let mut rows: Vec<&Row> = c.failures().collect();
+    let more = rows.len().saturating_sub(MOST_ROWS);
+    if rows.is_empty() {
+        rows.extend(c.rows.iter().filter(|row| headline(row).is_some()));
+    }
+    if rows.is_empty() {
+        rows.extend(c.rows.iter().filter(|row| row.kind == Kind::Value));
+    }
+    let mut table = Table::new([
+        Column::left(tr!("median", "中位数")),
+        Column::right(tr!("simulated", "模拟")),
+        Column::right(tr!("real", "真实")),
+        Column::right(tr!("difference", "差异")),
+        Column::left(""),
+    ]);
+    for row in rows.into_iter().take(MOST_ROWS) {
+        let mut name = headline(row).map_or_else(|| label(row), |name| name.to_string());
+        if c.trials.len() > 1 {
+            name = format!("{}: {name}", row.variant);
+        }
+        let difference = match (row.median_difference, row.recorded.median) {
+            (Some(difference), Some(real)) if real != 0.0 => {
+                format!("{:+.1}%", 100.0 * difference / real.abs())
+            }
+            _ => String::new(),
+        };
+        let why = if c.passes { None } else { row.notes.first().cloned() };
+        let (simulated, real) = (middle(row, &row.simulated), middle(row, &row.recorded));
+        table.row([name, simulated, real, difference, why.unwrap_or_default()]);
+    }
+    report.blank();
+    report.table(table);
+    if more > 0 {
+        report.item(tr!("and {more} more", "另有 {more} 项"));
+    }
+    report.blank();
+    report.aside(tr!("All metrics and tests: -v", "全部指标和检验：-v"));
+}
+
+fn list_all(c: &Comparison, report: &mut Report) {
+    if let Some(source) = &c.source {
+        describe_source(source, report);
+    }
+    for (variant, trials) in c.trials.iter().filter(|(_, trials)| trials.simulated > 0) {
+        report.heading(variant);
+        report.aside(trials_text(trials.simulated, trials.recorded));
+        let rows: Vec<&Row> = c.rows.iter().filter(|row| row.variant == *variant).collect();
+        report.table(values(&rows));
+        report.blank();
+        report.table(tests(&rows, c.options.level));
+        report.blank();
+        for row in rows {
+            let notes = match row.kind {
+                Kind::Parameter => tr!("set by the recorder", "由录制程序设定"),
+                _ => row.notes.join(&tr!("; ", "；")),
+            };
+            if !notes.is_empty() {
+                report.item(tr!("{}: {notes}", "{}：{notes}", label(row)));
+            }
+        }
+    }
+    report.blank();
+    if !c.never.is_empty() {
+        let names: Vec<String> = c.never.iter().map(|name| format!("`{name}`")).collect();
+        report.text(tr!("Never happened on either side: {}", "两侧都没有发生：{}", listed(&names)));
+    }
+    let Options { alpha, relative, absolute_ms, .. } = c.options;
+    let (tests, share) = (counted(c.tests, "test", "项检验"), relative * 100.0);
+    report.aside(tr!(
+        "A metric differs if it has p < {alpha} after Holm's correction for {tests}, or if its \
+         medians are more than {share}% and {absolute_ms} ms apart and the interval of their \
+         difference excludes 0.",
+        "判为不同的条件：对 {tests}做 Holm 校正后 p < {alpha}；或者中位数之差超过 {share}% 和 \
+         {absolute_ms} ms，且其置信区间不含 0。"
+    ));
+}
+
+fn describe_source(source: &Source, report: &mut Report) {
+    let mut facts = vec![source.scenario.clone()];
+    facts.extend(settings(source));
+    report.aside(tr!("{}: {}", "{}：{}", source.file, facts.join(&tr!(", ", "，"))));
+    if let Some((median, worst)) = source.loop_lag_ms {
+        report.aside(tr!(
+            "Scheduling delay of the recorder per trial: median {}, maximum {}",
+            "录制程序每次试验的调度延迟：中位数 {}，最大 {}",
+            time(median),
+            time(worst)
+        ));
+    }
+    if source.failed_trials > 0 {
+        let trials = counted(source.failed_trials, "trial", "次试验");
+        report.aside(tr!(
+            "Without {trials} that the recorder could not finish",
+            "不含录制程序未能完成的 {trials}"
+        ));
+    }
+}
+
+/// Describes the recorded deployment.
+pub(super) fn settings(source: &Source) -> Vec<String> {
+    let mut settings = Vec::new();
+    if let Some(ms) = source.node_timeout {
+        settings.push(format!("cluster-node-timeout {}", time(ms as f64)));
+    }
+    if let (Some(masters), Some(replicas)) = (source.masters, source.replicas) {
+        let masters = counted(masters, "master", "个主节点");
+        let replicas = counted(replicas, "replica", "个从节点");
+        settings.push(tr!("{masters} with {replicas} each", "{masters}，各有 {replicas}"));
+    }
+    settings
+}
+
+/// Returns two lines per metric, the simulated one above the real one.
+fn values(rows: &[&Row]) -> Table {
+    let numbers = ["n".into(), "p10".into(), tr!("median", "中位数"), "p90".into()];
+    let names = [Column::fixed(tr!("metric", "指标")), Column::fixed("")];
+    let mut table = Table::new(names.into_iter().chain(numbers.map(Column::right)));
+    for row in rows {
+        let simulated = (label(row), tr!("sim", "模拟"), &row.simulated);
+        for (name, who, side) in [simulated, (String::new(), tr!("real", "真实"), &row.recorded)]
+        {
+            let end = |value: Option<f64>| match value {
+                Some(value) if row.kind != Kind::Share => quantity(value, row.unit),
+                _ => String::new(),
+            };
+            let n = side.n.to_string();
+            table.row([name, who, n, end(side.p10), middle(row, side), end(side.p90)]);
+        }
+    }
+    table
+}
+
+fn tests(rows: &[&Row], level: f64) -> Table {
+    let mut table = Table::new([
+        Column::fixed(tr!("metric", "指标")),
+        Column::fixed(tr!("result", "结果")),
+        Column::right("KS"),
+        Column::right("p"),
+        Column::right("Holm"),
+        Column::right(tr!("difference", "差异")),
+        Column::fixed(tr!("{}% interval", "{}% 置信区间", level * 100.0)),
+    ]);
+    for row in rows {
+        let result = match row.verdict {
+            Verdict::Agrees => Cell::new(Tone::Good, tr!("agrees", "一致")),
+            Verdict::Differs => Cell::new(Tone::Bad, tr!("DIFFERS", "不同")),
+            Verdict::NotCompared => continue,
+        };
+        let shown = |value| quantity(value, row.unit);
+        let numbers = [
+            row.ks_distance.map(|distance| format!("{distance:.3}")),
+            row.p.map(p_value),
+            row.p_holm.map(p_value),
+            row.median_difference.map(shown),
+            row.interval.map(|i| format!("{} .. {}", shown(i.low), shown(i.high))),
+        ];
+        let numbers = numbers.map(|text| Cell::from(text.unwrap_or_default()));
+        table.row([label(row).into(), result].into_iter().chain(numbers));
+    }
+    table
+}
+
+/// Returns the median of one side, or its share of trials.
+fn middle(row: &Row, side: &Side) -> String {
+    match side.median {
+        _ if row.kind == Kind::Share => percent(side.n as u64, side.trials as u64),
+        Some(median) => quantity(median, row.unit),
+        None => String::new(),
+    }
+}
+
+fn quantity(value: f64, unit: Unit) -> String {
+    if unit == Unit::Ms { time(value) } else { Scale::Number.exact(value) }
+}
+
+fn time(ms: f64) -> String {
+    Scale::Time.exact(ms)
 }
 
 /// Formats a p-value in at most 6 characters.
@@ -117,63 +270,8 @@ pub(crate) fn p_value(p: f64) -> String {
 
 /// Returns the metric's name, prefixed with `has` if the row compares how many trials have a value.
 pub(crate) fn label(row: &Row) -> String {
-    let has = if row.kind == Kind::Share { "has " } else { "" };
-    name(&format!("{has}{}", row.metric), 32)
-}
-
-// ---- helpers ----
-
-/// The column in which notes start.
-const NOTES_AT: usize = 74;
-
-fn write_row(t: &mut String, row: &Row, glyphs: Glyphs) {
-    let optional = |x: Option<f64>, show: fn(f64) -> String| x.map_or_else(String::new, show);
-    let interval = row
-        .interval
-        .map_or_else(String::new, |i| format!("{} .. {}", coarse(i.low), coarse(i.high)));
-    let line = |who: &str, s: &Side| {
-        let middle = match row.kind {
-            Kind::Share => {
-                s.share().map_or_else(String::new, |x| format!("{}%", number(x * 100.0)))
-            }
-            _ => optional(s.median, number),
-        };
-        let values = row.kind != Kind::Share;
-        let end = |x: Option<f64>| if values { optional(x, number) } else { String::new() };
-        format!("{who:<5}{:>5}{:>9}{middle:>9}{:>9}", s.n, end(s.p10), end(s.p90))
-    };
-    let head =
-        format!("{} {:<33}{}", mark(row.verdict, glyphs), label(row), line("sim", &row.simulated));
-    let (ks, delta) =
-        (optional(row.ks_distance, |d| format!("{d:.3}")), optional(row.median_difference, number));
-    let (p, holm) = (optional(row.p, p_value), optional(row.p_holm, p_value));
-    let first = format!("{head}{ks:>7}{p:>8}{holm:>7}{delta:>9}  {interval}");
-    let _ = writeln!(t, "{}", first.trim_end());
-    let mut second = format!("  {:<33}{}", "", line("real", &row.recorded));
-    let notes = if row.kind == Kind::Parameter {
-        "set by the recorder".to_owned()
-    } else {
-        row.notes.join("; ")
-    };
-    if !notes.is_empty() {
-        let lead = if row.verdict == Verdict::Differs { "<- " } else { "" };
-        second = format!("{second:<NOTES_AT$}{lead}{notes}");
-    }
-    let _ = writeln!(t, "{}", second.trim_end());
-}
-
-/// Like [`number`], but drops the decimals from 1000 upwards.
-fn coarse(x: f64) -> String {
-    if x.abs() >= 1000.0 { format!("{x:.0}") } else { number(x) }
-}
-
-fn mark(verdict: Verdict, glyphs: Glyphs) -> char {
-    let (unicode, ascii) = match verdict {
-        Verdict::Agrees => ('✓', '+'),
-        Verdict::Differs => ('✗', 'X'),
-        Verdict::NotCompared => ('·', '.'),
-    };
-    if glyphs == Glyphs::Ascii { ascii } else { unicode }
+    let name = crate::lab::report::name(&row.metric, 32);
+    if row.kind == Kind::Share { tr!("has {name}", "出现 {name}") } else { name }
 }
 
 #[cfg(test)]
@@ -236,7 +334,7 @@ mod tests {
     }
 
     #[test]
-    fn every_recording_fits_120_columns() {
+    fn every_recording_fits_80_columns() {
         for file in [
             "S1_nt2000.json",
             "S4_nt2000.json",
@@ -254,9 +352,9 @@ mod tests {
             );
             let text = comparison(&c, Glyphs::Unicode);
             for line in text.lines() {
-                assert!(line.chars().count() <= 120, "{line}");
+                assert!(line.chars().count() <= 80, "{line}");
             }
-            assert!(text.contains("AGREES") && text.contains("Redis 7.0.15"), "{text}");
+            assert!(text.starts_with("The simulator agrees with Redis 7.0.15"), "{text}");
         }
     }
 }

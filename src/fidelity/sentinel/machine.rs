@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::base::Quantiles;
+use crate::base::tr;
 use crate::fidelity::compare::Exceptions;
 use crate::fidelity::recording::{Recording, Trial};
 use crate::lab::stats;
@@ -114,10 +115,12 @@ fn gaps<'a>(trials: &'a [&'a Trial]) -> impl Iterator<Item = f64> + 'a {
 fn manual(trials: &[&Trial]) -> String {
     let most = gaps(trials).fold(0.0, f64::max);
     let both = |t: &&&Trial| GAPS.iter().all(|m| value(t, m).is_some_and(|gap| gap > STALL));
-    format!(
+    tr!(
         "caused by the recording machine. A manual failover stops these clients only until they \
          reconnect, but in {} of {} recorded trials, both had a gap of more than {STALL} ms, up \
          to {most:.0} ms",
+        "由录制所用的机器造成。手动故障转移只会让这些客户端停到重连为止，但录制的试验中有 {} \
+         次（共 {} 次）两个客户端都中断了 {STALL} ms 以上，最长 {most:.0} ms",
         trials.iter().filter(both).count(),
         trials.len()
     )
@@ -129,9 +132,11 @@ fn manual(trials: &[&Trial]) -> String {
 fn never_stopped(trials: &[&Trial], metric: &str) -> String {
     let gaps = trials.iter().filter_map(|t| value(t, metric));
     let least = gaps.fold(f64::INFINITY, f64::min);
-    format!(
+    tr!(
         "caused by the recording machine. In some of these trials, nothing stops this client, \
-         which writes every 10 ms, but the shortest recorded gap is {least:.0} ms"
+         which writes every 10 ms, but the shortest recorded gap is {least:.0} ms",
+        "由录制所用的机器造成。这个客户端每 10 ms 写入一次，在部分试验中不受任何影响，\
+         但录制到的最短中断也有 {least:.0} ms"
     )
 }
 
@@ -140,9 +145,11 @@ fn never_stopped(trials: &[&Trial], metric: &str) -> String {
 fn before_the_fault(trials: &[&Trial]) -> String {
     let least = gaps(trials).fold(f64::INFINITY, f64::min);
     let most = gaps(trials).fold(0.0, f64::max);
-    format!(
+    tr!(
         "caused by the recording machine. All acknowledgements come before the fault, when \
          nothing stops a client that writes every 10 ms, but the recorded gaps are {least:.0} to \
-         {most:.0} ms"
+         {most:.0} ms",
+        "由录制所用的机器造成。所有确认都在故障之前，那时每 10 ms 写入一次的客户端不受任何影响，\
+         但录制到的中断有 {least:.0} 到 {most:.0} ms"
     )
 }
