@@ -1,9 +1,17 @@
 //! Runs the program as a user does.
 
 use std::ffi::OsStr;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 pub const PROGRAM: &str = env!("CARGO_BIN_EXE_slotscope");
+
+/// Returns the program in `SLOTSCOPE_BIN`, or else the one that the tests were built with.
+pub fn optimised() -> PathBuf {
+    let program = std::env::var_os("SLOTSCOPE_BIN").map_or(PROGRAM.into(), PathBuf::from);
+    let program = Path::new(env!("CARGO_MANIFEST_DIR")).join(program);
+    program.canonicalize().expect("SLOTSCOPE_BIN is a file")
+}
 
 /// What a command printed, and its exit code.
 #[derive(Debug)]
