@@ -5,14 +5,15 @@ use std::{path::PathBuf, process::ExitCode};
 
 use clap::Args;
 
-use super::export::{check_out, write_out};
+use super::export::{Receipt, check_out, write_out};
 use super::play::parse_size;
 use super::{finish, output};
-use crate::base::localized;
-use crate::scenario::lesson::check::{Report, verify, verify_completeness};
+use crate::base::tr;
+use crate::report::{Cell, Column, Report, Table, Tone, counted, with_help};
+use crate::scenario::lesson::check::{Checks, verify, verify_completeness};
 use crate::scenario::lesson::staging::Staging;
 use crate::scenario::lesson::with_section;
-use crate::scenario::lesson::{Answer, Lang, Lesson, page::NOTES, scripts};
+use crate::scenario::lesson::{Answer, Lang, Lesson, Prediction, page::NOTES, scripts};
 use crate::scenario::{self, Scenario, library};
 use crate::tui::lesson::walk::{self, Tour};
 use crate::tui::picture::svg;
@@ -21,32 +22,53 @@ use crate::tui::theme::{Depth, Theme};
 /// The sizes in which `--check` looks at every screen.
 const SIZES: [(u16, u16); 2] = [(80, 24), (120, 36)];
 
-/// List the lessons on Redis Cluster and Sentinel, or print one
 #[derive(Args, Debug)]
+#[command(about = tr!(
+    "List the lessons on Redis Cluster and Sentinel, or print one",
+    "列出关于 Redis Cluster 和哨兵的课程，或输出某一课"
+))]
 pub struct LessonsArgs {
-    /// Lessons to print, by number, name or file
+    #[arg(help = tr!(
+        "Lessons to print, by number, name or file",
+        "要输出的课程：编号、名字或文件"
+    ))]
     names: Vec<PathBuf>,
-    /// Verify the lessons: their answers, dials, bugs and exercises, and that each screen shows
-    /// what its text points at
-    #[arg(long, group = "mode")]
+    #[arg(long, group = "mode", help = tr!(
+        "Verify the lessons: their answers, dials, bugs and exercises, and that each screen \
+         shows what its text points at",
+        "检查课程：答案、旋钮、缺陷和练习是否成立，每个画面是否显示了文字所指的内容"
+    ))]
     check: bool,
-    /// With --check, also require what the built-in lessons have, such as pointers and mistakes
-    #[arg(long, requires = "check")]
+    #[arg(long, requires = "check", help = tr!(
+        "With --check, also require what the built-in lessons have, such as pointers and \
+         mistakes",
+        "与 --check 连用，还要求具备内置课程都有的内容，例如指向和常见错误"
+    ))]
     strict: bool,
-    /// Print every screen of a lesson as text
-    #[arg(long, group = "mode", requires = "names")]
+    #[arg(long, group = "mode", requires = "names", help = tr!(
+        "Print every screen of a lesson as text",
+        "以文本形式输出一课的每个画面"
+    ))]
     screens: bool,
-    /// Write a lesson's key moment as an SVG picture (`-` for standard output)
-    #[arg(long, value_name = "OUT.svg", group = "mode", requires = "names")]
+    #[arg(long, value_name = "OUT.svg", group = "mode", requires = "names", help = tr!(
+        "Write a lesson's key moment as an SVG picture (`-` for standard output)",
+        "把一课的关键时刻保存为 SVG 图片（`-` 表示标准输出）"
+    ))]
     svg: Option<PathBuf>,
-    /// With --svg, write this screen instead, as --screens numbers it
-    #[arg(long, value_name = "N", requires = "svg")]
+    #[arg(long, value_name = "N", requires = "svg", help = tr!(
+        "With --svg, write this screen instead, as --screens numbers it",
+        "与 --svg 连用，改为保存这个画面，编号同 --screens"
+    ))]
     screen: Option<usize>,
-    /// Size of the terminal for --screens and --svg
-    #[arg(long, value_name = "COLUMNSxROWS", default_value = "80x24")]
+    #[arg(long, value_name = "COLUMNSxROWS", default_value = "80x24", help = tr!(
+        "Size of the terminal for --screens and --svg",
+        "--screens 和 --svg 使用的终端大小"
+    ))]
     size: String,
-    /// Print each version of the lessons' scripts as JSON, with the replies that it gets
-    #[arg(long, group = "mode", hide_short_help = true)]
+    #[arg(long, group = "mode", hide_short_help = true, help = tr!(
+        "Print each version of the lessons' scripts as JSON, with the replies that it gets",
+        "以 JSON 输出课程脚本的每个版本及其收到的回复"
+    ))]
     scripts: bool,
     #[arg(from_global)]
     lang: Option<Lang>,
@@ -54,7 +76,12 @@ pub struct LessonsArgs {
 
 /// Parses the value of `--lang`.
 pub(super) fn lang(text: &str) -> Result<Lang, String> {
-    Lang::of(text).ok_or_else(|| format!("unknown language `{text}`; the languages are en and zh"))
+    Lang::of(text).ok_or_else(|| {
+        tr!(
+            "unknown language `{text}`; the languages are en and zh",
+            "没有 `{text}` 这种语言；可用的语言是 en 和 zh"
+        )
+    })
 }
 
 /// Returns the language given by `--lang`, falling back to the locale environment variables.
@@ -80,7 +107,10 @@ impl Loaded {
         let scenario = scenario::load(&file).map_err(|e| e.to_string())?;
         let Some(lesson) = scenario.lesson.clone() else {
             let file = file.display();
-            return Err(format!("{file} is not a lesson; `slotscope lessons` lists them"));
+            return Err(with_help(
+                tr!("{file} is not a lesson", "{file} 不是课程"),
+                tr!("`slotscope lessons` lists them", "`slotscope lessons` 可以列出全部课程"),
+            ));
         };
         Ok(Loaded { file, scenario, lesson })
     }
@@ -99,114 +129,211 @@ fn try_run(args: &LessonsArgs) -> Result<ExitCode, String> {
     let lang = language(args.lang);
     let size = [parse_size(&args.size)?];
     if size[0].0 < SIZES[0].0 || size[0].1 < SIZES[0].1 {
-        return Err(format!("--size `{}`: lessons need at least 80x24", args.size));
+        return Err(tr!(
+            "--size `{}`: lessons need at least 80x24",
+            "--size `{}`：课程至少需要 80x24",
+            args.size
+        ));
     }
     if args.svg.is_some() && args.names.len() > 1 {
-        return Err("--svg takes one lesson".into());
+        return Err(tr!("--svg takes one lesson", "--svg 一次只能处理一课"));
     }
     let mut files = args.names.clone();
     if files.is_empty() {
         files.extend(library::paths().filter(|p| p.starts_with("@/lessons/")).map(PathBuf::from));
     }
     let lessons = files.into_iter().map(Loaded::from).collect::<Result<Vec<_>, _>>()?;
-    let mut ok = true;
+    if args.check {
+        let checks: Vec<Checks> = lessons.iter().map(|l| check(l, args.strict, lang)).collect();
+        output::show(&check_report(&lessons, &checks))?;
+        return Ok(ExitCode::from(if checks.iter().all(Checks::is_ok) { 0 } else { 1 }));
+    }
+    if args.names.is_empty() && !args.scripts {
+        output::show(&list(&lessons))?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    let mut report = output::report();
     for loaded in &lessons {
-        let Loaded { scenario: s, lesson: l, .. } = loaded;
-        if args.check {
-            let report = check(loaded, args.strict, lang);
-            // The exit code covers all checks, even if the output pipe is closed early.
-            ok &= report.is_ok();
-            output::print(|out| print_report(out, loaded, &report, lang))?;
-        } else if args.screens {
+        if args.screens {
             output::print(|out| print_screens(out, loaded.tour(&[lang], &size)))?;
         } else if let Some(out) = &args.svg {
             check_out(out)?;
             write_out(out, &picture(loaded.tour(&[lang], &size), args.screen)?)?;
+            let mut receipt = Receipt::new();
+            receipt.file(out, &tr!("It shows a screen of the lesson.", "内容是这一课的一个画面。"));
+            receipt.show()?;
         } else if args.scripts {
-            for script in scripts::with_replies(s, &loaded.staging()) {
+            let staging = loaded.staging();
+            for script in Lang::En.scope(|| scripts::with_replies(&loaded.scenario, &staging)) {
                 output::print(|out| writeln!(out, "{script}"))?;
             }
-        } else if args.names.is_empty() {
-            let title = with_section(l.title.get(lang), &l.chapter, lang);
-            output::print(|out| writeln!(out, "{:>3}  {:<26} {title}", l.order, s.name))?;
         } else {
-            output::print(|out| print(out, l, s.seed, lang))?;
+            describe(&mut report, loaded);
         }
     }
-    Ok(ExitCode::from(if ok { 0 } else { 1 }))
+    output::show(&report)?;
+    Ok(ExitCode::SUCCESS)
 }
 
-/// Prints the lesson without its answers.
-fn print(out: &mut impl Write, l: &Lesson, seed: u64, lang: Lang) -> io::Result<()> {
-    let title = with_section(l.title.get(lang), &l.chapter, lang);
-    writeln!(out, "{} {title}\n\n{}\n", l.order, l.goal.get(lang))?;
+fn title(lesson: &Lesson) -> String {
+    with_section(lesson.title.get(Lang::current()), &lesson.chapter, Lang::current())
+}
+
+fn list(lessons: &[Loaded]) -> Report {
+    let mut report = output::report();
+    let mut table = Table::new([Column::right(""), Column::left(""), Column::left("")]);
+    for Loaded { scenario, lesson, .. } in lessons {
+        let name = if report.is_verbose() { scenario.name.as_str() } else { "" };
+        table.row([
+            lesson.order.to_string().into(),
+            title(lesson).into(),
+            Cell::new(Tone::Dim, name),
+        ]);
+    }
+    report.table(table);
+    let count = counted(lessons.len(), "lesson", "节课");
+    let start =
+        tr!("{count}. Start one with: slotscope play 1", "共 {count}。开始学习：slotscope play 1");
+    report.answer(Tone::Plain, start);
+    report
+}
+
+/// Adds the text of a lesson, without its answers. Each question comes before the story that
+/// answers it.
+fn describe(report: &mut Report, loaded: &Loaded) {
+    let lang = Lang::current();
+    let l = &loaded.lesson;
+    report.blank();
+    report.answer(Tone::Strong, format!("{} {}", l.order, title(l)));
+    report.text(l.goal.get(lang));
+    report.blank();
+    let mut rows = Vec::new();
     for say in &l.says {
-        writeln!(out, "{:>8}  {}", say.at.to_string(), say.text.get(lang))?;
+        rows.push((say.at, vec![Cell::from(say.text.get(lang))]));
     }
-    for p in &l.predictions {
-        writeln!(out, "\n{:>8}  {}", p.at.to_string(), p.question.get(lang))?;
-        match &p.answer {
-            Answer::Choice(choices) => {
-                for (i, choice) in p.order(seed).into_iter().enumerate() {
-                    writeln!(out, "          {}) {}", i + 1, choices[choice].text.get(lang))?;
-                }
-            }
-            Answer::Number { near: 0, .. } => {}
-            Answer::Number { near, .. } => {
-                let counts = localized("(off by {0} still counts)", "（误差 {0} 以内算对）");
-                writeln!(out, "          {}", counts.with(lang, &[near]))?;
-            }
+    for prediction in &l.predictions {
+        rows.push((prediction.at, question(prediction, loaded.scenario.seed)));
+    }
+    rows.sort_by_key(|(at, _)| *at);
+    let mut story = Table::new([Column::right(""), Column::left("")]);
+    for (at, cells) in rows {
+        for (i, cell) in cells.into_iter().enumerate() {
+            let time = if i == 0 { at.rounded() } else { String::new() };
+            story.row([Cell::new(Tone::Dim, time), cell]);
         }
     }
-    writeln!(out, "\n{}\n\n{}\n", l.exercise.task.get(lang), l.summary.get(lang))?;
-    l.commands.iter().try_for_each(|command| writeln!(out, "  {command}"))?;
-    if !l.notes.is_empty() {
-        writeln!(out, "\n{}\n", NOTES.get(lang))?;
+    report.table(story);
+    report.heading(tr!("Exercise", "练习"));
+    report.text(l.exercise.task.get(lang));
+    report.heading(tr!("Summary", "小结"));
+    report.text(l.summary.get(lang));
+    report.blank();
+    for command in &l.commands {
+        report.command(command);
     }
-    l.notes.iter().try_for_each(|note| writeln!(out, "  {}", note.text.get(lang)))?;
-    writeln!(out)
+    if !l.notes.is_empty() {
+        report.heading(NOTES.get(lang));
+    }
+    for note in &l.notes {
+        report.item(note.text.get(lang));
+    }
+    report.blank();
+    report.aside(tr!("Play this lesson:", "开始这一课："));
+    let file = loaded.file.to_string_lossy();
+    report.command(format!("slotscope play {}", crate::files::shell_quote(&file)));
 }
 
-fn check(loaded: &Loaded, is_strict: bool, lang: Lang) -> Report {
+/// Returns the lines of a question and of its choices.
+fn question(prediction: &Prediction, seed: u64) -> Vec<Cell> {
+    let lang = Lang::current();
+    let mut lines = vec![Cell::new(Tone::Strong, prediction.question.get(lang))];
+    match &prediction.answer {
+        Answer::Choice(choices) => {
+            for (i, choice) in prediction.order(seed).into_iter().enumerate() {
+                lines.push(format!("  {}) {}", i + 1, choices[choice].text.get(lang)).into());
+            }
+        }
+        Answer::Number { near: 0, .. } => {}
+        Answer::Number { near, .. } => {
+            lines.push(tr!("  (off by {near} still counts)", "  （误差 {near} 以内算对）").into());
+        }
+    }
+    lines
+}
+
+fn check(loaded: &Loaded, is_strict: bool, lang: Lang) -> Checks {
     let staging = loaded.staging();
-    let mut report = verify(&loaded.scenario, &loaded.lesson, &staging, lang);
+    let mut checks = verify(&loaded.scenario, &loaded.lesson, &staging, lang);
     if is_strict {
-        verify_completeness(&mut report, &loaded.lesson, &staging);
+        verify_completeness(&mut checks, &loaded.lesson, &staging);
     }
     // A lesson without pointers makes no promise about its screens, and long cards are paged.
     let has_pointers = staging.pointing_says > 0;
     let walk = loaded.tour(&Lang::ALL, &SIZES).walk();
     for (i, shot) in walk.shots.iter().enumerate() {
         for flaw in &shot.flaws {
-            report.add(!has_pointers, format!("screen {}, {}: {flaw}", i + 1, shot.name));
+            checks.add(
+                !has_pointers,
+                tr!("screen {}, {}: {flaw}", "画面 {}（{}）：{flaw}", i + 1, shot.name),
+            );
         }
     }
     for obstacle in &walk.obstacles {
-        report.add(!has_pointers, format!("walk: {obstacle}"));
+        checks.add(!has_pointers, tr!("walk: {obstacle}", "逐屏浏览：{obstacle}"));
     }
     if walk.obstacles.is_empty() {
-        report.add(true, format!("walk: Enter leads through {} screens", walk.shots.len()));
+        checks.add(
+            true,
+            tr!(
+                "walk: Enter leads through {} screens",
+                "逐屏浏览：按 Enter 可以走完 {} 个画面",
+                walk.shots.len()
+            ),
+        );
     }
-    report
+    checks
 }
 
-fn print_report(
-    out: &mut impl Write,
-    loaded: &Loaded,
-    report: &Report,
-    lang: Lang,
-) -> io::Result<()> {
-    writeln!(out, "{}: {}", loaded.scenario.name, loaded.lesson.title.get(lang))?;
-    for (ok, text) in &report.lines {
-        writeln!(out, "{} {text}", if *ok { "ok  " } else { "FAIL" })?;
+/// Describes the failed checks or, with `-v`, all of them.
+fn check_report(lessons: &[Loaded], checks: &[Checks]) -> Report {
+    let mut report = output::report();
+    let lines = || checks.iter().flat_map(|checks| &checks.lines);
+    let all = counted(lines().count(), "check", "项检查");
+    let of = counted(lessons.len(), "lesson", "节课");
+    match lines().filter(|(ok, _)| !ok).count() {
+        0 => {
+            report.answer(Tone::Good, tr!("ok: {of} passed {all}.", "通过：{of}的 {all}全部通过。"))
+        }
+        failed => report.answer(
+            Tone::Bad,
+            tr!("FAILED: {failed} of {all} of {of}.", "未通过：{of}的 {all}中有 {failed} 项失败。"),
+        ),
     }
-    Ok(())
+    for (loaded, checks) in lessons.iter().zip(checks) {
+        if checks.is_ok() && !report.is_verbose() {
+            continue;
+        }
+        let title = loaded.lesson.title.get(Lang::current());
+        report.heading(tr!("{}: {title}", "{}：{title}", loaded.scenario.name));
+        let mut table = Table::new([Column::left(""), Column::left("")]);
+        for (ok, text) in &checks.lines {
+            if !ok || report.is_verbose() {
+                table.row([super::run::mark(*ok), text.into()]);
+            }
+        }
+        report.table(table);
+    }
+    if !report.is_verbose() {
+        report.blank();
+        report.aside(tr!("Each check: -v", "每项检查：-v"));
+    }
+    report
 }
 
 fn print_screens(out: &mut impl Write, tour: Tour<'_>) -> io::Result<()> {
     let walk = tour.walk();
     for (i, shot) in walk.shots.iter().enumerate() {
-        writeln!(out, "==== screen {}: {}", i + 1, shot.name)?;
+        writeln!(out, "==== {}", tr!("screen {}: {}", "画面 {}：{}", i + 1, shot.name))?;
         writeln!(out, "{}", walk::lines(&shot.buffer).join("\n"))?;
         for flaw in &shot.flaws {
             writeln!(out, "FAIL {flaw}")?;
@@ -221,12 +348,19 @@ fn print_screens(out: &mut impl Write, tour: Tour<'_>) -> io::Result<()> {
 /// Returns a screen of the walk as SVG, or the key moment.
 fn picture(tour: Tour<'_>, screen: Option<usize>) -> Result<String, String> {
     let Some(number) = screen else {
-        let none = "the lesson has no [lesson.picture]; choose a screen with --screen";
+        let none = tr!(
+            "the lesson has no [lesson.picture]; choose a screen with --screen",
+            "这一课没有 [lesson.picture]；请用 --screen 选择画面"
+        );
         return Ok(svg(&tour.key_moment().ok_or(none)?.buffer));
     };
     let shots = tour.walk().shots;
     match number.checked_sub(1).and_then(|i| shots.get(i)) {
         Some(shot) => Ok(svg(&shot.buffer)),
-        None => Err(format!("--screen {number}: the lesson has screens 1 to {}", shots.len())),
+        None => Err(tr!(
+            "--screen {number}: the lesson has screens 1 to {}",
+            "--screen {number}：这一课的画面编号是 1 到 {}",
+            shots.len()
+        )),
     }
 }

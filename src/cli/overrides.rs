@@ -5,7 +5,7 @@ use std::path::Path;
 use super::output;
 use crate::base::tr;
 use crate::redis::rules::Version;
-use crate::scenario::{self, Scenario, vary::Setting};
+use crate::scenario::{self, Scenario, Source, vary::Setting, vary::varied_text};
 
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(super) struct Overrides {
@@ -31,12 +31,25 @@ impl Overrides {
         settings
     }
 
-    /// Returns the text of a file or a built-in scenario, with the options written into it.
-    pub fn source(&self, file: &Path) -> Result<scenario::Source, String> {
+    /// Returns the text of a scenario with the options applied, for pages and saved runs.
+    pub fn source(&self, file: &Path) -> Result<Source, String> {
         let mut source = scenario::source(file).map_err(|errors| errors.to_string())?;
-        let settings = self.settings();
-        if !settings.is_empty() {
-            source.text = scenario::vary::varied_text(&source.name, &source.text, &settings)?;
+        let mut settings = self.settings();
+        if settings.is_empty() {
+            return Ok(source);
+        }
+        if let Some(version) = self.version {
+            // Also nodes and sentinels that have a version of their own.
+            let tables: toml::Table = source.text.parse().unwrap_or_default();
+            for name in ["node", "sentinel"].into_iter().filter(|name| tables.contains_key(*name)) {
+                settings
+                    .push(Setting { key: format!("{name}.version"), value: version.to_string() });
+            }
+        }
+        source.text = varied_text(&source.name, &source.text, &settings)?;
+        if scenario::library::has(&source.shown) {
+            // The text is not the built-in one any more.
+            source.shown.clone_from(&source.name);
         }
         Ok(source)
     }

@@ -1,43 +1,59 @@
 //! `slotscope play`: runs the terminal player, or saves one of its screens as a picture.
 
-use std::io::{IsTerminal, Write};
+use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::{process::ExitCode, sync::Arc};
 
 use clap::Args;
 
 use super::export::{check_out, write_out};
-use super::{finish, lessons, output};
-use crate::base::SimTime;
+use super::{finish, lessons, output, overrides::Overrides};
+use crate::base::{SimTime, tr};
+use crate::report::{Cell, Column, Report, Table, Tone, with_help};
 use crate::scenario::{self, Scenario, lesson::Lang};
 use crate::serve::send_command;
 use crate::tui::session::{AnyScreen, Session};
 use crate::tui::theme::{Depth, Palette, Theme};
 use crate::tui::{
     self, Model, cast::settle, layout, lesson::progress, library::Library, live::Live, picture,
-    text, words::localized,
+    text,
 };
 
-/// Play a run in the terminal: pause, rewind and break things
 #[derive(Args, Debug)]
+#[command(about = tr!(
+    "Play a run in the terminal: pause, rewind and break things",
+    "在终端中播放一次运行：可以暂停、回退和制造故障"
+))]
 pub struct PlayArgs {
-    /// Scenario file, name of a built-in scenario, or number of a lesson
-    #[arg(required_unless_present = "live")]
+    #[arg(required_unless_present = "live", help = tr!(
+        "Scenario file, name of a built-in scenario, or number of a lesson",
+        "场景文件、内置场景的名字，或课程编号"
+    ))]
     file: Option<PathBuf>,
-    /// Watch the deployment of a running `slotscope serve` whose control port is PORT
-    #[arg(long, value_name = "PORT", num_args = 0..=1, default_missing_value = "7999", conflicts_with_all = ["file", "picture", "seed"])]
+    #[arg(long, value_name = "PORT", num_args = 0..=1, default_missing_value = "7999",
+        conflicts_with_all = ["file", "picture", "seed", "set", "version"])]
+    #[arg(help = tr!(
+        "Watch the deployment of a running `slotscope serve` whose control port is PORT",
+        "观看正在运行的 `slotscope serve`，PORT 是它的控制端口"
+    ))]
     live: Option<u16>,
-    /// Random seed [default: the scenario's]
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help = tr!(
+        "Random seed [default: the scenario's]",
+        "随机种子 [默认：场景中的种子]"
+    ))]
     seed: Option<u64>,
+    #[command(flatten)]
+    overrides: Overrides,
     #[arg(from_global)]
     lang: Option<Lang>,
     #[arg(from_global)]
     palette: Option<Palette>,
-    /// Write the screen as an SVG picture instead, like `export --svg` (`-` for standard output)
-    #[arg(long, value_name = "OUT.svg", hide_short_help = true)]
+    #[arg(long, value_name = "OUT.svg", hide_short_help = true, help = tr!(
+        "Write the screen as an SVG picture instead, like `export --svg` (`-` for standard \
+         output)",
+        "改为把画面保存为 SVG 图片，同 `export --svg`（`-` 表示标准输出）"
+    ))]
     picture: Option<PathBuf>,
-    /// Time to capture since the deployment formed, in seconds or with a unit (250ms)
     #[arg(
         long,
         value_name = "TIME",
@@ -45,8 +61,11 @@ pub struct PlayArgs {
         allow_hyphen_values = true,
         hide_short_help = true
     )]
+    #[arg(help = tr!(
+        "Time to capture since the deployment formed, in seconds or with a unit (250ms)",
+        "截图的时刻，从部署组建完成算起，以秒为单位或自带单位（250ms）"
+    ))]
     at: Option<String>,
-    /// Size of the picture in cells
     #[arg(
         long,
         value_name = "COLUMNSxROWS",
@@ -54,15 +73,21 @@ pub struct PlayArgs {
         default_value = "120x36",
         hide_short_help = true
     )]
+    #[arg(help = tr!(
+        "Size of the picture in cells",
+        "图片的列数和行数"
+    ))]
     size: String,
-    /// Keys to press before the picture is drawn
-    #[arg(long, requires = "picture", default_value = "", hide_short_help = true)]
+    #[arg(long, requires = "picture", default_value = "", hide_short_help = true, help = tr!(
+        "Keys to press before the picture is drawn",
+        "截图之前按下的键"
+    ))]
     keys: String,
 }
 
 pub fn run(args: &PlayArgs) -> ExitCode {
     let played = match (&args.file, args.live) {
-        (Some(file), _) => load(file).and_then(|s| play(args, file, &s)),
+        (Some(file), _) => play(args, file),
         (None, port) => watch(args, port.unwrap_or_default()),
     };
     finish(played.map(|()| ExitCode::SUCCESS))
@@ -74,10 +99,10 @@ pub fn open(lang: Option<Lang>, palette: Option<Palette>) -> ExitCode {
     let lang = lessons::language(lang);
     let opened = theme(palette).and_then(|theme| {
         if !is_terminal() {
-            return output::print(|out| out.write_all(introduction().as_bytes()));
+            return output::show(&introduction());
         }
         let library = library(lang, theme);
-        show(library.home()?, library, lang)
+        show(library.home()?, library)
     });
     finish(opened.map(|()| ExitCode::SUCCESS))
 }
@@ -89,71 +114,87 @@ fn library(lang: Lang, theme: Theme) -> Library {
 }
 
 /// Runs a terminal session that starts on the screen `first`.
-fn show(first: AnyScreen, library: Library, lang: Lang) -> Result<(), String> {
+fn show(first: AnyScreen, library: Library) -> Result<(), String> {
     let mut session = Session::new(first, Box::new(library));
-    tui::show(&mut session).map_err(|e| format!("the terminal failed: {e}"))?;
+    tui::show(&mut session).map_err(|e| tr!("the terminal failed: {e}", "终端出错：{e}"))?;
     if let Some(why) = &session.unkept {
-        let text = localized("your progress is not saved: {0}", "学习进度没有保存下来：{0}");
-        complain!("{}", text.with(lang, &[why]));
+        output::warn(tr!("your progress is not saved: {why}", "学习进度没有保存下来：{why}"));
     }
     Ok(())
 }
 
-fn introduction() -> String {
-    let mut out = String::from(
-        "Slotscope simulates Redis Cluster and Redis Sentinel.\n\nIn a terminal, `slotscope` \
-             opens the player. This is not a terminal, but these commands work here:\n\n\x20 \
-             slotscope lessons              list the lessons; add a name to print one\n\x20 \
-             slotscope run FILE or NAME     run a scenario and print what happens\n\x20 slotscope \
-             --help               list all commands\n\nBuilt-in scenarios:\n",
+fn introduction() -> Report {
+    let mut report = output::report();
+    report.answer(
+        Tone::Strong,
+        tr!(
+            "Slotscope simulates Redis Cluster, Valkey Cluster and Sentinel.",
+            "Slotscope 模拟 Redis Cluster、Valkey Cluster 和哨兵。"
+        ),
     );
-    let all = scenario::library::scenarios();
-    let width = all.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
-    for (name, s) in &all {
-        out.push_str(&format!("  {name:<width$}  {}\n", s.title));
+    report.text(tr!(
+        "In a terminal, `slotscope` opens the player. These commands work anywhere:",
+        "在终端里，`slotscope` 会打开播放器。下面的命令在哪里都能用："
+    ));
+    report.blank();
+    let mut commands = Table::new([Column::left(""), Column::left("")]);
+    for (command, purpose) in [
+        (
+            "run chapter-cluster",
+            tr!("run a failover and print the outage", "运行一次故障转移，输出不可用时间"),
+        ),
+        ("scenarios", tr!("list the built-in scenarios", "列出内置场景")),
+        ("new", tr!("write a scenario of your own", "生成你自己的场景")),
+        ("lessons", tr!("list the lessons", "列出课程")),
+        ("--help", tr!("list all commands", "列出全部命令")),
+    ] {
+        commands.row([Cell::new(Tone::Accent, format!("slotscope {command}")), purpose.into()]);
     }
-    out
+    report.table(commands);
+    report
 }
 
-/// Loads a scenario file or, if there is no such file, the built-in scenario of that name.
-pub(super) fn load(file: &Path) -> Result<Scenario, String> {
-    scenario::load(file).map_err(|mistakes| mistakes.to_string())
-}
-
-fn play(args: &PlayArgs, file: &Path, s: &Scenario) -> Result<(), String> {
+fn play(args: &PlayArgs, file: &Path) -> Result<(), String> {
+    let s = args.overrides.load(file)?;
     let seed = args.seed.unwrap_or(s.seed);
-    match &args.picture {
-        Some(out) => {
-            check_out(out)?;
-            write_out(out, &make_picture(args, s, seed)?)
-        }
-        None if is_terminal() => {
-            let (lang, theme) = (lessons::language(args.lang), theme(args.palette)?);
-            let library = library(lang, theme);
-            show(library.screen(s, file, seed), library, lang)
-        }
-        None => Err("`play` needs a terminal. `run` prints what happens, `export --svg OUT.svg` \
-                     draws it"
-            .into()),
+    if let Some(out) = &args.picture {
+        check_out(out)?;
+        return write_out(out, &make_picture(args, &s, seed)?);
     }
+    if !is_terminal() {
+        return Err(with_help(
+            tr!("`play` needs a terminal", "`play` 需要终端"),
+            tr!(
+                "`slotscope run` prints what happens, and `slotscope export --svg` draws it",
+                "`slotscope run` 可以输出运行经过，`slotscope export --svg` 可以把它画成图片"
+            ),
+        ));
+    }
+    let library = library(lessons::language(args.lang), theme(args.palette)?);
+    show(library.screen_of(&s, args.overrides.source(file).ok(), seed), library)
 }
 
 /// Shows a live view of a running `slotscope serve` deployment by repeatedly saving its session as
 /// a scenario and replaying it to the end.
 fn watch(args: &PlayArgs, port: u16) -> Result<(), String> {
     if !is_terminal() {
-        return Err(format!(
-            "`play --live` needs a terminal. `redis-cli -p {port} events 20` prints what happened"
+        return Err(with_help(
+            tr!("`play --live` needs a terminal", "`play --live` 需要终端"),
+            tr!(
+                "`redis-cli -p {port} events 20` prints what happened",
+                "`redis-cli -p {port} events 20` 可以输出最近的事件"
+            ),
         ));
     }
     let (lang, theme) = (lessons::language(args.lang), theme(args.palette)?);
-    let dir = tempfile::tempdir().map_err(|e| format!("cannot create a temporary folder: {e}"))?;
+    let dir = tempfile::tempdir()
+        .map_err(|e| tr!("cannot create a temporary folder: {e}", "无法创建临时目录：{e}"))?;
     let mut count = 0;
     let fetch = move || {
         count += 1;
         let file = dir.path().join(format!("live-{count}.toml"));
         send_command(port, &["save", &file.to_string_lossy()])?;
-        let s = load(&file)?;
+        let s = scenario::load(&file).map_err(|errors| errors.to_string())?;
         for saved in [file.with_extension("session"), file] {
             let _ = std::fs::remove_file(saved);
         }
@@ -161,7 +202,7 @@ fn watch(args: &PlayArgs, port: u16) -> Result<(), String> {
         model.lang = lang;
         Ok(model)
     };
-    show(AnyScreen::Live(Box::new(Live::new(Box::new(fetch))?)), library(lang, theme), lang)
+    show(AnyScreen::Live(Box::new(Live::new(Box::new(fetch))?)), library(lang, theme))
 }
 
 fn make_picture(args: &PlayArgs, s: &Scenario, seed: u64) -> Result<String, String> {
@@ -175,7 +216,7 @@ fn make_picture(args: &PlayArgs, s: &Scenario, seed: u64) -> Result<String, Stri
         settle(&mut model);
     }
     press_all(&mut model, &args.keys);
-    Ok(picture::picture(&model))
+    Ok(model.lang.scope(|| picture::picture(&model)))
 }
 
 pub(super) fn press_all(model: &mut Model, keys: &str) {
@@ -199,7 +240,10 @@ pub(super) fn parse_size(text: &str) -> Result<(u16, u16), String> {
     };
     size.filter(fits).ok_or_else(|| {
         let (w, h) = layout::SMALLEST;
-        format!("--size `{text}`: must be columns and rows such as 120x36, from {w}x{h} to 400x200")
+        tr!(
+            "--size `{text}`: must be columns and rows such as 120x36, from {w}x{h} to 400x200",
+            "--size `{text}`：必须是列数和行数，例如 120x36，范围从 {w}x{h} 到 400x200"
+        )
     })
 }
 
@@ -215,7 +259,10 @@ fn is_terminal() -> bool {
 pub(super) fn palette(text: &str) -> Result<Palette, String> {
     Palette::of(text).ok_or_else(|| {
         let names = Palette::ALL.map(Palette::name).join(", ");
-        format!("unknown palette `{text}`; the palettes are {names}")
+        tr!(
+            "unknown palette `{text}`; the palettes are {names}",
+            "没有 `{text}` 这种配色；可用的配色是 {names}"
+        )
     })
 }
 

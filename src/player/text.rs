@@ -2,6 +2,7 @@
 
 use crate::base::{Dur, Lang, Localized, localized};
 pub(crate) use crate::report::wrap::padded;
+use crate::trace::text::write_error;
 use crate::trace::{Event, Fact, HostId, Level, Names, text::headline_in};
 use crate::world::timeline::Timeline;
 
@@ -87,7 +88,7 @@ pub(crate) fn describe(timeline: &Timeline, event: &Event, lang: Lang) -> String
             localized("refuses a write: {0}", "拒绝写入：{0}").with(lang, &[error])
         }
         Fact::WriteRefused { error, .. } => {
-            localized("cannot write: {0}", "写入失败：{0}").with(lang, &[error])
+            localized("cannot write: {0}", "写入失败：{0}").with(lang, &[&write_error(error, lang)])
         }
         Fact::WriteAcked { key, version, .. } => localized(
             "write {0} to its key {1} is acknowledged",

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use crate::base::tr;
 use crate::base::{Dur, SimTime};
 
 /// If simulated time falls further behind real time than this, the machine was probably suspended,
@@ -27,7 +28,10 @@ impl Pace {
     /// Fails if the word is none of these, or the factor is too large.
     pub fn read(word: &str) -> Result<Pace, String> {
         let wrong = || {
-            format!("unknown speed `{word}`: use real, leap, stop, or a factor such as 10 or 0.5")
+            tr!(
+                "unknown speed `{word}`: use real, leap, stop, or a factor such as 10 or 0.5",
+                "没有 `{word}` 这种速度：请用 real、leap、stop，或 10、0.5 这样的倍数"
+            )
         };
         match word {
             "real" => return Ok(Pace::REAL),
@@ -46,7 +50,10 @@ impl Pace {
         let thousandths = format!("{whole}{part:0<3}").parse().map_err(|_| wrong())?;
         match thousandths {
             0..=1_000_000_000 => Ok(Pace::Thousandths(thousandths)),
-            _ => Err(format!("`{word}` is too fast: the largest factor is 1000000")),
+            _ => Err(tr!(
+                "`{word}` is too fast: the largest factor is 1000000",
+                "`{word}` 太快了：最大倍数是 1000000"
+            )),
         }
     }
 

@@ -6,6 +6,7 @@ use std::path::Path;
 use super::{Server, clock::Pace, text};
 use crate::base::{Dur, Id as _, Lang, SimTime};
 use crate::player::checks::{self, NOT_RUNNING, PAUSED};
+use crate::report::{Column, Report, Screen, Table};
 use crate::resp::{Protocol, Value, quote_if_odd};
 use crate::trace::HostId;
 use crate::tui::console::{self, Request, VERBS};
@@ -25,7 +26,11 @@ pub struct Step {
 /// Commands specific to `slotscope serve`, as (name, arguments, description). All other commands
 /// are shared with the player's console.
 const OWN: [(&str, &str, &str); 8] = [
-    ("nodes", "", "list the nodes: name, address, role and state of the process"),
+    (
+        "nodes",
+        "[table]",
+        "list each node's name, address, role and state; `table` puts them on one line",
+    ),
     ("time", "", "simulated seconds since the deployment was formed"),
     ("step", "TIME", "advance simulated time as fast as possible, and reply when done"),
     (
@@ -76,7 +81,13 @@ impl Server {
             ("join", _) if node.is_none() => self.join(connection, rest),
             ("terminate", []) if self.terminate(connection) => return None,
             ("help", _) => Ok(self.help()),
-            ("nodes", []) => Ok(self.nodes()),
+            ("nodes", []) => Ok(Value::Array(
+                self.nodes()
+                    .iter()
+                    .map(|row| Value::bulks(row.each_ref().map(String::as_str)))
+                    .collect(),
+            )),
+            ("nodes", [form]) if form.eq_ignore_ascii_case("table") => Ok(self.node_table()),
             ("digest", []) => Ok(text(&self.world.trace.digest.to_string())),
             ("time", []) => Ok(text(&seconds(self.world.now().since(self.formed)))),
             ("step", [time]) => match duration(time) {
@@ -280,7 +291,20 @@ impl Server {
         Value::Array(own.chain(faults).map(|line| text(&line.replace(" :", ":"))).collect())
     }
 
-    fn nodes(&self) -> Value {
+    /// Returns a line for each node, for people. Programs read the fields from plain `nodes`.
+    fn node_table(&self) -> Value {
+        let mut table = Table::new([""; 4].map(Column::left));
+        for row in self.nodes() {
+            table.row(row);
+        }
+        let mut report = Report::default();
+        report.table(table);
+        let lines = report.render(Screen { width: 1000, ..Screen::PLAIN });
+        Value::bulks(lines.lines().map(str::trim_start))
+    }
+
+    /// Returns the name, address, role and state of each node.
+    fn nodes(&self) -> Vec<[String; 4]> {
         let one = |(i, n): (usize, &crate::world::plan::NodeSpec)| {
             let host = HostId::new(i);
             let role = match (self.world.server(host), self.world.sentinel(host)) {
@@ -289,10 +313,11 @@ impl Server {
                 (_, Some(_)) => "sentinel",
                 _ => "",
             };
-            Value::bulks([&*n.name, &n.addr().to_string(), role, self.world.process(host).word()])
+            [&*n.name, &n.addr().to_string(), role, self.world.process(host).word()]
+                .map(String::from)
         };
         let nodes = self.world.plan.nodes.iter().enumerate();
-        Value::Array(nodes.filter(|(_, n)| !n.name.is_empty()).map(one).collect())
+        nodes.filter(|(_, n)| !n.name.is_empty()).map(one).collect()
     }
 
     fn events(&self, count: usize) -> Value {

@@ -38,13 +38,14 @@ use self::output::Overflow;
 use self::record::{OUTSIDE, Record};
 pub use self::{client::send_command, clock::Pace, record::MAX_RECORD};
 use self::{clock::Clock, control::Step, programs::Programs};
-use crate::base::{Dur, Id as _, SimTime, address};
+use crate::base::{Dur, Id as _, Lang, SimTime, address, tr};
 #[doc(hidden)]
 pub use crate::deprecated::serve::*;
 use crate::files::size;
 use crate::params::{Config, OutputLimit};
 use crate::redis::tools::clients::session::{ClientAction, Received};
 use crate::redis::{access::NOAUTH, server::command, tools::clients::ClientSpec};
+use crate::report::with_help;
 use crate::resp::Value;
 use crate::scenario::{Scenario, Source};
 use crate::trace::{HostId, Level};
@@ -124,6 +125,8 @@ pub struct Server {
     /// The notes that have been shown.
     notes: BTreeSet<String>,
     show_note: fn(&str),
+    /// The language of the notes. Replies and logs are always English.
+    lang: Lang,
 }
 
 impl Server {
@@ -141,14 +144,19 @@ impl Server {
         let mut world = World::new(Arc::new(plan), options.seed, Level::Notice);
         let outside = HostId::new(world.plan.nodes.len() + world.plan.clients.len() - 1);
         if !world.run_until_formed() {
-            return Err("the deployment does not form. `slotscope run` with the same scenario \
-                        shows why"
-                .into());
+            return Err(with_help(
+                tr!("the deployment does not form", "部署无法组建"),
+                tr!(
+                    "`slotscope run` with the same scenario shows why",
+                    "用 `slotscope run` 运行同一个场景，可以看到原因"
+                ),
+            ));
         }
         if let Some(outside) = world.outside(outside) {
             outside.listen();
         }
-        let poll = Poll::new().map_err(|e| format!("cannot poll sockets: {e}"))?;
+        let poll =
+            Poll::new().map_err(|e| tr!("cannot poll sockets: {e}", "无法轮询套接字：{e}"))?;
         let mut listeners = Vec::new();
         for (i, node) in world.plan.nodes.iter().enumerate() {
             let at = SocketAddr::new(node.ip.into(), node.conf.port);
@@ -163,9 +171,9 @@ impl Server {
         let at = SocketAddr::new(Ipv4Addr::LOCALHOST.into(), options.control);
         let control = Listener::open(at, Token(listeners.len()), poll.registry());
         listeners.push(control.map_err(|e| {
-            format!(
-                "{}; choose another one with --control PORT",
-                bind_error("the control port", at, &e)
+            with_help(
+                bind_error(&tr!("the control port", "控制端口"), at, &e),
+                tr!("choose another one with --control PORT", "用 --control PORT 换一个端口"),
             )
         })?);
         let now = world.now();
@@ -193,12 +201,17 @@ impl Server {
             maintenance: None,
             notes: BTreeSet::new(),
             show_note: |_| {},
+            lang: Lang::current(),
             world,
         })
     }
 
     pub fn plan(&self) -> &Plan {
         &self.world.plan
+    }
+    /// Returns whether the nodes are programs that join and leave.
+    pub(crate) fn has_programs(&self) -> bool {
+        self.programs.is_some()
     }
     pub fn control(&self) -> u16 {
         self.listeners.last().map_or(0, |listener| listener.address().port())
@@ -209,10 +222,20 @@ impl Server {
     ///
     /// # Errors
     /// Fails if the sockets cannot be polled.
-    pub fn run(mut self, stop: &AtomicBool) -> Result<Summary, String> {
+    pub fn run(self, stop: &AtomicBool) -> Result<Summary, String> {
+        self.run_watched(stop, |_| {})
+    }
+
+    /// Like [`Server::run`], and calls `watch` after each round.
+    pub(crate) fn run_watched(
+        mut self,
+        stop: &AtomicBool,
+        mut watch: impl FnMut(&World),
+    ) -> Result<Summary, String> {
         let mut events = Events::with_capacity(1024);
         while !stop.load(Ordering::Relaxed) && !self.is_unused() {
-            self.round(&mut events)?;
+            Lang::En.scope(|| self.round(&mut events))?;
+            watch(&self.world);
         }
         Ok(self.summary)
     }
@@ -223,7 +246,7 @@ impl Server {
         let timeout = self.poll_timeout();
         match self.poll.poll(events, Some(timeout)) {
             Err(e) if e.kind() != io::ErrorKind::Interrupted => {
-                return Err(format!("sockets: {e}"));
+                return Err(self.lang.scope(|| tr!("sockets: {e}", "套接字：{e}")));
             }
             _ => {}
         }
@@ -500,14 +523,28 @@ impl Server {
             Some(limits) => ("normal", limits.normal),
             None => ("normal", OutputLimit { hard_bytes: 0, soft_bytes: 0, soft_seconds: 0 }),
         };
-        let reached = match connection.output.overflow(limit, self.world.now().0 / 1_000_000) {
-            None => return,
-            Some(Overflow::Hard) => format!("the hard client-output-buffer-limit for {class}"),
-            Some(Overflow::Soft) => format!("the soft client-output-buffer-limit for {class}"),
-            Some(Overflow::Own) => format!("the simulator's limit of {}", size(MAX_UNSENT)),
-        };
+        let now = self.world.now().0 / 1_000_000;
+        let Some(overflow) = connection.output.overflow(limit, now) else { return };
         self.disconnect(number);
-        self.note(node, &format!("closed a connection whose unread replies reached {reached}"));
+        self.note(node, || {
+            let reached = match overflow {
+                Overflow::Hard => tr!(
+                    "the hard client-output-buffer-limit for {class}",
+                    "client-output-buffer-limit 对 {class} 的硬限制"
+                ),
+                Overflow::Soft => tr!(
+                    "the soft client-output-buffer-limit for {class}",
+                    "client-output-buffer-limit 对 {class} 的软限制"
+                ),
+                Overflow::Own => {
+                    tr!("the simulator's limit of {}", "{} 的模拟器上限", size(MAX_UNSENT))
+                }
+            };
+            Some(tr!(
+                "closed a connection whose unread replies reached {reached}",
+                "已关闭一个连接：它未读取的回复达到了 {reached}"
+            ))
+        });
     }
 
     /// Runs a deferred control command once all earlier requests have been answered.
@@ -615,7 +652,10 @@ fn check_sockets(conf: &Config) -> Result<(), String> {
         ("unixsocket", "", "Unix sockets"),
     ] {
         if conf.value(name).is_some_and(|value| value != without) {
-            return Err(format!("{name}: the simulator does not support {what}"));
+            return Err(tr!(
+                "{name}: the simulator does not support {what}",
+                "{name}：模拟器不支持 {what}"
+            ));
         }
     }
     Ok(())
@@ -627,16 +667,20 @@ fn check_addresses(plan: &Plan) -> Result<(), String> {
     for node in &plan.nodes {
         check_sockets(&node.conf).map_err(|why| format!("{}: {why}", node.name))?;
         if address::name(node.ip).is_some() {
-            return Err(format!(
+            return Err(tr!(
                 "{} has a host name instead of an IP address: set one with `ips`",
+                "{} 用的是主机名而不是 IP 地址：请用 `ips` 设置地址",
                 node.name
             ));
         }
         if !node.ip.is_loopback() && node.conf.requirepass.is_empty() {
-            return Err(format!(
+            return Err(tr!(
                 "{} would be reachable at {} without a password: set one (config = {{ requirepass \
                  = \"...\" }}), or leave out its address",
-                node.name, node.ip
+                "{} 没有密码，却能通过 {} 访问：请设置密码（config = {{ requirepass = \"...\" }}），\
+         或去掉它的地址",
+                node.name,
+                node.ip
             ));
         }
     }
@@ -645,12 +689,16 @@ fn check_addresses(plan: &Plan) -> Result<(), String> {
 
 fn bind_error(who: &str, at: SocketAddr, why: &io::Error) -> String {
     let why = match why.kind() {
-        io::ErrorKind::AddrInUse => "another program uses this port".into(),
-        io::ErrorKind::AddrNotAvailable => "this machine does not have the address".into(),
-        io::ErrorKind::PermissionDenied => "ports below 1024 need root".into(),
+        io::ErrorKind::AddrInUse => tr!("another program uses this port", "端口已被其他程序占用"),
+        io::ErrorKind::AddrNotAvailable => {
+            tr!("this machine does not have the address", "本机没有这个地址")
+        }
+        io::ErrorKind::PermissionDenied => {
+            tr!("ports below 1024 need root", "1024 以下的端口需要 root 权限")
+        }
         _ => why.to_string(),
     };
-    format!("{who} cannot listen on {at}: {why}")
+    tr!("{who} cannot listen on {at}: {why}", "{who} 无法监听 {at}：{why}")
 }
 
 fn count(names: &mut BTreeMap<String, u64>, name: &[u8]) {

@@ -11,13 +11,15 @@ impl Server {
     }
 
     /// Shows a note, and writes it to the log of the node's program if there is one. Each text
-    /// appears once, so it must not contain anything that a client can vary at will.
-    pub(super) fn note(&mut self, node: Option<usize>, text: &str) {
-        if self.notes.insert(text.to_string()) {
-            (self.show_note)(text);
+    /// appears once, so it must not contain anything that a client can vary at will. `write`
+    /// returns the text in the current language, because the terminal and the log may differ.
+    pub(super) fn note(&mut self, node: Option<usize>, write: impl Fn() -> Option<String>) {
+        let Some(text) = write() else { return };
+        if self.notes.insert(text.clone()) {
+            self.lang.scope(|| (self.show_note)(&write().unwrap_or_default()));
         }
         if let Some(node) = node {
-            self.log_note(node, text);
+            self.log_note(node, &text);
         }
     }
 
@@ -25,9 +27,9 @@ impl Server {
     pub(super) fn note_ignored(&mut self, node: Option<usize>, request: &[impl AsRef<[u8]>]) {
         let Some((command, ignored)) = ignored_in_command(request) else { return };
         for directive in ignored {
-            if let Some(text) = without_effect(command, &[directive], &mut Vec::new()) {
-                self.note(node, &text);
-            }
+            self.note(node, || {
+                without_effect(command, std::slice::from_ref(&directive), &mut Vec::new())
+            });
         }
     }
 }

@@ -6,6 +6,7 @@ use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use crate::base::tr;
 use crate::files::lock_within;
 
 /// The file that holds the control port and the secret. The deployment keeps it locked while
@@ -46,7 +47,11 @@ impl Claim {
         make_private(dir).map_err(fail)?;
         let file = private(&dir.join(ADDRESS)).map_err(fail)?;
         if !lock_within(&file, Duration::from_secs(1)) {
-            return Err(format!("{}: another deployment uses this folder", dir.display()));
+            return Err(tr!(
+                "{}: another deployment uses this folder",
+                "{}：另一个部署正在使用这个目录",
+                dir.display()
+            ));
         }
         file.set_len(0).map_err(fail)?;
         Ok(Claim { file })
@@ -58,7 +63,7 @@ impl Claim {
     /// The file cannot be written.
     pub fn publish(&mut self, address: &Address) -> Result<(), String> {
         writeln!(self.file, "{} {}", address.port, address.word)
-            .map_err(|e| format!("cannot write the address: {e}"))
+            .map_err(|e| tr!("cannot write the address: {e}", "无法写入地址：{e}"))
     }
 }
 

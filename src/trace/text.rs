@@ -248,7 +248,7 @@ pub(super) fn brief(text: &str) -> String {
 
 /// Describes why a write failed. The reasons that simulated clients record are translated, and a
 /// server's reply is only shortened.
-pub(super) fn write_error(error: &str, lang: Lang) -> String {
+pub(crate) fn write_error(error: &str, lang: Lang) -> String {
     let text = match error {
         "no node told the slots" => localized("no node returned a slot map", "没有节点返回槽表"),
         "no node to ask for the slots" => {

@@ -102,6 +102,10 @@ impl Session {
     /// Returns a user-facing error message.
     pub fn ask(&mut self, request: &Value) -> Reply {
         self.lang = request["lang"].as_str().and_then(Lang::of).unwrap_or(self.lang);
+        self.lang.scope(|| self.handle(request))
+    }
+
+    fn handle(&mut self, request: &Value) -> Reply {
         let lang = self.lang;
         let number = |key: &str| request[key].as_u64();
         let index = |key: &str| number(key).unwrap_or(0) as usize;

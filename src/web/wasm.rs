@@ -42,6 +42,7 @@ pub extern "C" fn ask() -> u64 {
 
 fn reply(request: &Value) -> Result<Value, String> {
     let lang = request["lang"].as_str().and_then(Lang::of).unwrap_or_default();
+    lang.make_current();
     match request["do"].as_str() {
         Some("open") => {
             let session = Session::open(source(request)?, request["seed"].as_u64(), lang)?;

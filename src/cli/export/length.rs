@@ -1,8 +1,9 @@
 //! Limits on runs exported as a page, a picture or a recording. The limits are checked before the
 //! run starts.
 
-use crate::base::Dur;
+use crate::base::{Dur, tr};
 use crate::redis::tools::clients::{ClientSpec, workload::Load};
+use crate::report::{grouped, with_help};
 use crate::world::plan::Plan;
 
 /// Maximum length of a run in a page, a picture or a recording.
@@ -15,13 +16,23 @@ pub const MAX_COMMANDS: u64 = 100_000_000;
 pub(super) fn check(plan: &Plan, to: Dur, advice: &str) -> Result<(), String> {
     if to > MAX_TIME {
         let days = MAX_TIME.0 / Dur::secs(86_400).0;
-        return Err(format!("the run would last {to}, but the limit is {days} days: {advice}"));
+        let message = tr!(
+            "the run would last {to}, but the limit is {days} days",
+            "运行时长将达到 {to}，而上限是 {days} 天"
+        );
+        return Err(with_help(message, advice));
     }
     let commands = plan.clients.iter().fold(0, |n: u64, c| n.saturating_add(commands(&c.spec, to)));
     if commands > MAX_COMMANDS {
-        return Err(format!(
-            "the clients would send {commands} commands, but the limit is {MAX_COMMANDS}: \
-             {advice}, or lower their `rate`"
+        let message = tr!(
+            "the clients would send {} commands, but the limit is {}",
+            "客户端将发送 {} 条命令，而上限是 {} 条",
+            grouped(commands),
+            grouped(MAX_COMMANDS)
+        );
+        return Err(with_help(
+            message,
+            tr!("{advice}, or lower their `rate`", "{advice}，或降低客户端的 `rate`"),
         ));
     }
     Ok(())

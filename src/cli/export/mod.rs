@@ -8,11 +8,13 @@ use std::{fs, process::ExitCode};
 
 use clap::{ArgGroup, Args};
 
-use super::{finish, output};
+use super::{finish, output, overrides::Overrides};
+use crate::base::tr;
 use crate::fidelity::real::files::{SCRIPT, are_secret, homes, script, starts_once};
 use crate::fidelity::real::loopback::{left_out, own_ports, placed};
 use crate::fidelity::real::servers::write_home;
 use crate::files::{check_writable, shell_quote, write_whole};
+use crate::report::{Report, Tone, counted, grouped, with_help};
 use crate::scenario::{self, Scenario, Source, lesson::Lang};
 use crate::tui::html;
 use crate::web::{Session, page};
@@ -20,33 +22,57 @@ use crate::web::{Session, page};
 pub mod length;
 pub mod picture;
 
-/// Save a run as a web page, a picture or files for real servers
-///
-/// A page or picture covers at most 7 days of the run and 100 million client commands. A page is
-/// limited to 256 MiB, and a recording to 20,000 frames.
 #[derive(Args, Debug)]
+#[command(about = tr!(
+    "Save a run as a web page, a picture or files for real servers",
+    "把一次运行保存为网页、图片，或部署真实服务器所需的文件"
+), long_about = tr!(
+    "Save a run as a web page, a picture or files for real servers\n\nA page or picture \
+     covers at most 7 days of the run and 100 million client commands. A page is limited \
+     to 256 MiB, and a recording to 20,000 frames.",
+    "把一次运行保存为网页、图片，或部署真实服务器所需的文件\n\n网页或图片最多涵盖 7 \
+     天的运行和 1 亿条客户端命令。网页不超过 256 MiB，录像不超过 20,000 帧。"
+))]
 #[command(group(ArgGroup::new("output").required(true).multiple(true).args(["html", "site", "deploy", "svg", "cast", "animation"])))]
 pub struct ExportArgs {
-    /// Scenario file, or name of a built-in scenario
+    #[arg(help = tr!(
+        "Scenario file, or name of a built-in scenario",
+        "场景文件，或内置场景的名字"
+    ))]
     file: PathBuf,
-    /// Random seed [default: the scenario's]
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help = tr!(
+        "Random seed [default: the scenario's]",
+        "随机种子 [默认：场景中的种子]"
+    ))]
     seed: Option<u64>,
-    /// Write a web page that replays the run offline (`-` for standard output)
-    #[arg(long, value_name = "OUT.html")]
+    #[arg(long, value_name = "OUT.html", help = tr!(
+        "Write a web page that replays the run offline (`-` for standard output)",
+        "生成可离线回放这次运行的网页（`-` 表示标准输出）"
+    ))]
     html: Option<PathBuf>,
-    /// Write a static web site with all built-in scenarios, opening on FILE
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help = tr!(
+        "Write a static web site with all built-in scenarios, opening on FILE",
+        "生成包含全部内置场景的静态网站，首页打开 FILE"
+    ))]
     site: Option<PathBuf>,
-    /// Write configuration files and a script for running real servers
-    ///
-    /// Each node gets a folder with its redis.conf or sentinel.conf. The script starts the servers
-    /// on loopback, forms the cluster and stops them
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help = tr!(
+        "Write configuration files and a script for running real servers",
+        "生成配置文件和脚本，用来运行真实的服务器"
+    ), long_help = tr!(
+        "Write configuration files and a script for running real servers\n\nEach node gets a \
+         folder with its redis.conf or sentinel.conf. The script starts the servers on \
+         loopback, forms the cluster and stops them",
+        "生成配置文件和脚本，用来运行真实的服务器\n\n每个节点一个目录，里面是它的 redis.conf \
+         或 sentinel.conf。脚本可以在回环地址上启动服务器、组建集群和停止服务器"
+    ))]
     deploy: Option<PathBuf>,
-    /// Language of the page or picture: en or zh
-    #[arg(long, value_parser = super::lessons::lang, default_value = "en")]
-    lang: Lang,
+    #[arg(long, value_parser = super::lessons::lang, help = tr!(
+        "Language of the page or picture: en or zh [default: en]",
+        "网页或图片的语言：en 或 zh [默认：en]"
+    ))]
+    lang: Option<Lang>,
+    #[command(flatten)]
+    overrides: Overrides,
     #[command(flatten)]
     picture: picture::PictureArgs,
 }
@@ -57,18 +83,66 @@ pub fn run(args: &ExportArgs) -> ExitCode {
 
 fn export(args: &ExportArgs) -> Result<(), String> {
     // The file may be a pipe, which can be read only once.
-    let source = scenario::source(&args.file).map_err(|e| e.to_string())?;
+    let source = args.overrides.source(&args.file)?;
     let s = scenario::read(&source).map_err(|e| e.to_string())?;
     super::note_ignored(&s);
     let seed = args.seed.unwrap_or(s.seed);
-    args.picture.draw(&s, seed, args.lang)?;
+    let lang = args.lang.unwrap_or_default();
+    let mut receipt = Receipt::new();
+    args.picture.draw(&s, seed, lang, &mut receipt)?;
     if let Some(path) = &args.html {
         check_out(path)?;
-        length::check(&s.plan, s.script.end, "give the scenario an earlier `end`")?;
-        write_out(path, &web_page(source.clone(), &s, seed, args.lang)?)?;
+        length::check(&s.plan, s.script.end, &earlier_end())?;
+        write_out(path, &web_page(source.clone(), &s, seed, lang)?)?;
+        receipt.file(path, &tr!("It replays the run offline.", "它可以离线回放这次运行。"));
+        explain_missing_engine(&source);
     }
-    args.site.as_deref().map_or(Ok(()), |dir| site(dir, source, &s, seed))?;
-    args.deploy.as_deref().map_or(Ok(()), |dir| deploy(dir, &s, seed))
+    if let Some(dir) = &args.site {
+        site(dir, source, &s, seed, &mut receipt.report)?;
+    }
+    if let Some(dir) = &args.deploy {
+        deploy(dir, &s, seed, &mut receipt.report)?;
+    }
+    receipt.show()
+}
+
+/// The report that says which files were written.
+pub(super) struct Receipt {
+    report: Report,
+    is_stdout_used: bool,
+}
+
+impl Receipt {
+    pub fn new() -> Receipt {
+        Receipt { report: output::report(), is_stdout_used: false }
+    }
+
+    /// Records a file that has been written. `purpose` is a sentence about it.
+    pub fn file(&mut self, path: &Path, purpose: &str) {
+        if path == Path::new("-") {
+            self.is_stdout_used = true;
+            return;
+        }
+        // A device or a pipe may be standard output under another name.
+        let Some(file) = fs::metadata(path).ok().filter(fs::Metadata::is_file) else {
+            self.is_stdout_used = true;
+            return;
+        };
+        let size = grouped(file.len().div_ceil(1000));
+        let path = path.display();
+        let text =
+            tr!("Wrote {path} ({size} kB). {purpose}", "已写入 {path}（{size} kB）。{purpose}");
+        self.report.answer(Tone::Plain, text);
+    }
+
+    /// Prints the report, unless it would end up inside a file that went to standard output.
+    pub fn show(&self) -> Result<(), String> {
+        if self.is_stdout_used { Ok(()) } else { output::show(&self.report) }
+    }
+}
+
+fn earlier_end() -> String {
+    tr!("give the scenario an earlier `end`", "把场景的 `end` 改早一些")
 }
 
 /// Returns whether the scenario can run in a browser, where only built-in files are available.
@@ -77,47 +151,74 @@ fn can_run(source: &Source) -> bool {
         || scenario::named(source).is_ok_and(|files| files.is_empty())
 }
 
-fn site(dir: &Path, source: Source, s: &Scenario, seed: u64) -> Result<(), String> {
+fn site(
+    dir: &Path,
+    source: Source,
+    s: &Scenario,
+    seed: u64,
+    report: &mut Report,
+) -> Result<(), String> {
     if !can_run(&source) {
-        let file = source.shown;
-        return Err(format!(
-            "{file}: a web site cannot open a scenario that refers to other files"
+        return Err(tr!(
+            "{}: a web site cannot open a scenario that refers to other files",
+            "{}：网站无法打开引用了其他文件的场景",
+            source.shown
         ));
     }
-    let files = page::site(&mut Session::of(s.clone(), source, Some(seed), Lang::En))?;
-    let files = files.ok_or(
-        "this program was built without the engine of the page: run book/engine.sh, then build it \
-         again",
-    )?;
+    let Some(files) = page::site(&mut Session::of(s.clone(), source, Some(seed), Lang::En))? else {
+        return Err(with_help(
+            tr!(
+                "this program was built without the engine of the page",
+                "这个程序在构建时没有包含网页引擎"
+            ),
+            tr!("run book/engine.sh and reinstall", "运行 book/engine.sh，然后重新安装"),
+        ));
+    };
     fs::create_dir_all(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
-    files.iter().try_for_each(|(name, text)| write_whole(&dir.join(name), text.as_bytes()))?;
-    output::print(|out| {
-        writeln!(out, "Wrote {}. Copy the folder to any static host.", dir.display())
-    })
+    for (name, text) in &files {
+        write_whole(&dir.join(name), text.as_bytes())?;
+    }
+    let text = tr!(
+        "Wrote {}. Copy the folder to any static host.",
+        "已写入 {}。把这个目录复制到任意静态网站托管服务即可。",
+        dir.display()
+    );
+    report.answer(Tone::Plain, text);
+    Ok(())
 }
 
 fn web_page(source: Source, s: &Scenario, seed: u64, lang: Lang) -> Result<String, String> {
     let can_run = can_run(&source);
-    let note = "note: readers can replay the run but not change it, because";
-    if !can_run {
-        complain!("{note} the scenario refers to other files");
-    } else if page::ENGINE.is_none() {
-        complain!("{note} this program was built without the engine of the page");
-    }
     let session = Session::of(s.clone(), source, Some(seed), lang);
+    let most = html::MAX_PAGE >> 20;
     page::page(session, can_run, html::MAX_PAGE)?.ok_or_else(|| {
-        format!(
-            "the page would exceed {} MiB: give the scenario an earlier `end`",
-            html::MAX_PAGE >> 20
-        )
+        with_help(tr!("the page would exceed {most} MiB", "网页会超过 {most} MiB"), earlier_end())
     })
 }
 
-fn deploy(dir: &Path, s: &Scenario, seed: u64) -> Result<(), String> {
+/// Says why readers cannot change the run in the page, if they cannot.
+fn explain_missing_engine(source: &Source) {
+    if !can_run(source) {
+        output::note(tr!(
+            "Readers cannot change the run, because the scenario refers to other files.",
+            "场景引用了其他文件，所以读者无法修改这次运行。"
+        ));
+    } else if page::ENGINE.is_none() {
+        output::note(tr!(
+            "To let readers change the run, run book/engine.sh and reinstall.",
+            "要让读者能修改这次运行，请运行 book/engine.sh 并重新安装。"
+        ));
+    }
+}
+
+fn deploy(dir: &Path, s: &Scenario, seed: u64, report: &mut Report) -> Result<(), String> {
     let fail = |path: &Path, e: std::io::Error| format!("{}: {e}", path.display());
     let script_path = dir.join(SCRIPT);
     if script_path.exists() {
-        return Err(format!("{} already exists: choose another folder", script_path.display()));
+        return Err(with_help(
+            tr!("{} already exists", "{} 已经存在", script_path.display()),
+            tr!("choose another folder", "请换一个目录"),
+        ));
     }
     let plan = placed(&s.plan, &own_ports(&s.plan));
     let permit = |path: &Path, mode: u32| {
@@ -133,19 +234,24 @@ fn deploy(dir: &Path, s: &Scenario, seed: u64) -> Result<(), String> {
         write_home(&home_path, &home)?;
     }
     // Write the script last, so that it exists only if all other files were written.
-    write_whole(&script_path, script(&s.title, &plan).as_bytes())?;
+    write_whole(&script_path, Lang::En.scope(|| script(&s.title, &plan)).as_bytes())?;
     permit(&script_path, if is_secret { 0o700 } else { 0o755 })?;
-    let start = shell_quote(&script_path.to_string_lossy()).into_owned();
-    output::print(|out| {
-        let (nodes, dir) = (plan.nodes.len(), dir.display());
-        writeln!(out, "Wrote {nodes} nodes to {dir}. Start them with: {start} start")?;
-        left_out(&s.plan).iter().try_for_each(|what| writeln!(out, "not written: {what}"))?;
-        let why =
-            "it rewrites its configuration without the quotes that its master's password needs";
-        starts_once(&plan)
-            .iter()
-            .try_for_each(|node| writeln!(out, "{node} starts only once: {why}"))
-    })
+    let nodes = counted(plan.nodes.len(), "node", "个节点");
+    let dir = dir.display();
+    report.answer(Tone::Plain, tr!("Wrote {nodes} to {dir}.", "已把 {nodes}写入 {dir}。"));
+    for what in left_out(&s.plan) {
+        report.note(tr!("Left out: {what}.", "未包含：{what}。"));
+    }
+    for node in starts_once(&plan) {
+        report.warning(tr!(
+            "{node} starts only once: it rewrites its configuration without the quotes that its \
+             master's password needs",
+            "{node} 只能启动一次：它重写配置文件时，会丢掉主节点密码所需的引号"
+        ));
+    }
+    report.text(tr!("Start the servers with:", "启动服务器："));
+    report.command(format!("{} start", shell_quote(&script_path.to_string_lossy())));
+    Ok(())
 }
 
 /// Checks that an output file is writable, so that errors surface before a long computation. `-`

@@ -6,11 +6,12 @@ use std::process::ExitCode;
 
 use clap::{ArgGroup, Args};
 
-use super::{check_out, length, write_out};
-use crate::base::{Dur, Id, SimTime};
-use crate::cli::play::{load, model, moment, palette, parse_size, press_all};
-use crate::cli::{finish, lessons, output};
+use super::{Receipt, check_out, length, write_out};
+use crate::base::{Dur, Id, SimTime, localized, tr};
+use crate::cli::play::{model, moment, palette, parse_size, press_all};
+use crate::cli::{finish, lessons, output, overrides::Overrides};
 use crate::files;
+use crate::report::{grouped, with_help};
 use crate::scenario::{Scenario, lesson::Lang};
 use crate::trace::HostId;
 use crate::tui::cast::{self, Recording, settle};
@@ -20,100 +21,174 @@ use crate::tui::{Model, Msg, panel::Panel, picture, text, update};
 use crate::tui::{home::Offers, library::Library, session::Catalog};
 use crate::world::probe::view::Observer;
 
-/// Capture or record the player's screen (same as `export --svg` and `--cast`)
 #[derive(Args, Debug)]
+#[command(about = tr!(
+    "Capture the player's screen (same as `export --svg` and `--cast`)",
+    "截取或录制播放器画面（同 `export --svg` 和 `--cast`）"
+))]
 #[command(group(ArgGroup::new("output").required(true).multiple(true).args(["svg", "cast", "animation"])))]
 pub struct ShotArgs {
-    /// Scenario file, or name of a built-in scenario
+    #[arg(help = tr!(
+        "Scenario file, or name of a built-in scenario",
+        "场景文件，或内置场景的名字"
+    ))]
     file: PathBuf,
-    /// Random seed [default: the scenario's]
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help = tr!(
+        "Random seed [default: the scenario's]",
+        "随机种子 [默认：场景中的种子]"
+    ))]
     seed: Option<u64>,
-    /// Language of the screen: en or zh
-    #[arg(long, value_parser = lessons::lang, default_value = "en")]
-    lang: Lang,
+    #[arg(long, value_parser = lessons::lang, help = tr!(
+        "Language of the screen: en or zh [default: en]",
+        "画面的语言：en 或 zh [默认：en]"
+    ))]
+    lang: Option<Lang>,
+    #[command(flatten)]
+    overrides: Overrides,
     #[command(flatten)]
     picture: PictureArgs,
 }
 
 #[derive(Args, Debug)]
-#[command(next_help_heading = "Pictures and recordings")]
+#[command(next_help_heading = localized("Pictures and recordings", "图片和录像").get(Lang::current()))]
 #[command(group(ArgGroup::new("moving").multiple(true).args(["cast", "animation"])))]
 pub(super) struct PictureArgs {
-    /// Write an SVG picture of the player's screen (`-` for standard output)
-    #[arg(long, value_name = "OUT.svg")]
+    #[arg(long, value_name = "OUT.svg", help = tr!(
+        "Write an SVG picture of the player's screen (`-` for standard output)",
+        "把播放器画面保存为 SVG 图片（`-` 表示标准输出）"
+    ))]
     svg: Option<PathBuf>,
-    /// Write a recording for asciinema (`-` for standard output)
-    #[arg(long, value_name = "OUT.cast")]
+    #[arg(long, value_name = "OUT.cast", help = tr!(
+        "Write a recording for asciinema (`-` for standard output)",
+        "生成 asciinema 录像（`-` 表示标准输出）"
+    ))]
     cast: Option<PathBuf>,
-    /// Write an animated SVG picture at the player's own speed (`-` for standard output)
-    ///
-    /// It begins at time zero, and the options that change the view or the run apply at --at
-    #[arg(long, value_name = "OUT.svg")]
+    #[arg(long, value_name = "OUT.svg", help = tr!(
+        "Write an animated SVG picture at the player's own speed (`-` for standard output)",
+        "按播放器的速度生成 SVG 动画（`-` 表示标准输出）"
+    ), long_help = tr!(
+        "Write an animated SVG picture at the player's own speed (`-` for standard \
+         output)\n\nIt begins at time zero, and the options that change the view or the run \
+         apply at --at",
+        "按播放器的速度生成 SVG 动画（`-` 表示标准输出）\n\n动画从零时刻开始，\
+         改变视图或运行的选项在 --at 指定的时刻生效"
+    ))]
     animation: Option<PathBuf>,
-    /// Time of the picture, or start of the recording
-    ///
-    /// In seconds since the deployment was formed, or with a unit, such as 250ms
     #[arg(long, value_name = "TIME", default_value = "0", allow_hyphen_values = true)]
+    #[arg(help = tr!(
+        "Time of the picture, or start of the recording",
+        "图片的时刻，或录像的起点"
+    ), long_help = tr!(
+        "Time of the picture, or start of the recording\n\nIn seconds since the deployment \
+         was formed, or with a unit, such as 250ms",
+        "图片的时刻，或录像的起点\n\n从部署组建完成算起的秒数，也可以带单位，例如 250ms"
+    ))]
     at: String,
-    /// Show the details with this panel, such as events or votes. An unknown name lists all panels
-    #[arg(long, value_name = "PANEL")]
+    #[arg(long, value_name = "PANEL", help = tr!(
+        "Show the details with this panel, such as events or votes. An unknown name lists \
+         all panels",
+        "显示详情中的这个面板，例如 events 或 votes。名字不存在时会列出全部面板"
+    ))]
     view: Option<String>,
-    /// Show everything as this node sees it
-    #[arg(long = "as", value_name = "NODE")]
+    #[arg(long = "as", value_name = "NODE", help = tr!(
+        "Show everything as this node sees it",
+        "以这个节点的视角显示"
+    ))]
     observer: Option<String>,
-    /// Select this node
-    #[arg(long, value_name = "NODE")]
+    #[arg(long, value_name = "NODE", help = tr!(
+        "Select this node",
+        "选中这个节点"
+    ))]
     node: Option<String>,
-    /// Show the panel full-screen
-    #[arg(long)]
+    #[arg(long, help = tr!(
+        "Show the panel full-screen",
+        "全屏显示面板"
+    ))]
     zoom: bool,
-    /// Console command to run at the time given by --at. Can be repeated
-    #[arg(long = "do", value_name = "LINE")]
+    #[arg(long = "do", value_name = "LINE", help = tr!(
+        "Console command to run at the time given by --at. Can be repeated",
+        "在 --at 指定的时刻执行的控制台命令。可重复使用"
+    ))]
     lines: Vec<String>,
-    /// Time between the console commands and the picture
-    #[arg(long, value_name = "TIME", default_value = "0")]
+    #[arg(long, value_name = "TIME", default_value = "0", help = tr!(
+        "Time between the console commands and the picture",
+        "从执行控制台命令到截图之间的时间"
+    ))]
     then: String,
-    /// Keys to press just before the picture or recording
-    #[arg(long, default_value = "")]
+    #[arg(long, default_value = "", help = tr!(
+        "Keys to press just before the picture or recording",
+        "截图或录像之前按下的键"
+    ))]
     keys: String,
-    /// Size of the screen in cells
-    #[arg(long, value_name = "COLUMNSxROWS", default_value = "120x36")]
+    #[arg(long, value_name = "COLUMNSxROWS", default_value = "120x36", help = tr!(
+        "Size of the screen in cells",
+        "画面的列数和行数"
+    ))]
     size: String,
-    /// Colours: okabe-ito, brightness (greys) or plain (none)
-    #[arg(long, value_parser = palette, default_value = "okabe-ito")]
-    palette: Palette,
-    /// End of the recording [default: the scenario's end]
-    #[arg(long, value_name = "TIME", requires = "moving")]
+    #[arg(long, value_parser = palette, help = tr!(
+        "Colours: okabe-ito, brightness (greys) or plain (none) [default: okabe-ito]",
+        "配色：okabe-ito、brightness（灰度）或 plain（无颜色）[默认：okabe-ito]"
+    ))]
+    palette: Option<Palette>,
+    #[arg(long, value_name = "TIME", requires = "moving", help = tr!(
+        "End of the recording [default: the scenario's end]",
+        "录像的终点 [默认：场景结束时]"
+    ))]
     until: Option<String>,
-    /// Playback speed of the recording, as a multiple of real time
-    #[arg(long, value_name = "N", default_value_t = 1.0, requires = "cast")]
+    #[arg(long, value_name = "N", default_value_t = 1.0, requires = "cast", help = tr!(
+        "Playback speed of the recording, as a multiple of real time",
+        "录像的播放速度，即真实时间的倍数"
+    ))]
     speed: f64,
-    /// Frames per second of the recording
-    #[arg(long, value_name = "N", default_value_t = 10, requires = "moving", value_parser = clap::value_parser!(u32).range(1..=60))]
+    #[arg(long, value_name = "N", default_value_t = 10, requires = "moving", value_parser =
+        clap::value_parser!(u32).range(1..=60))]
+    #[arg(help = tr!(
+        "Frames per second of the recording",
+        "录像每秒的帧数"
+    ))]
     frames: u32,
 }
 
 pub fn run(args: &ShotArgs) -> ExitCode {
-    let drawn = load(&args.file)
-        .and_then(|s| args.picture.draw(&s, args.seed.unwrap_or(s.seed), args.lang));
-    finish(drawn.map(|()| ExitCode::SUCCESS))
+    finish(shoot(args).map(|()| ExitCode::SUCCESS))
+}
+
+fn shoot(args: &ShotArgs) -> Result<(), String> {
+    let s = args.overrides.load(&args.file)?;
+    let seed = args.seed.unwrap_or(s.seed);
+    let mut receipt = Receipt::new();
+    args.picture.draw(&s, seed, args.lang.unwrap_or_default(), &mut receipt)?;
+    receipt.show()
 }
 
 impl PictureArgs {
     /// Writes the picture and the recording, if requested.
-    pub(super) fn draw(&self, s: &Scenario, seed: u64, lang: Lang) -> Result<(), String> {
+    pub(super) fn draw(
+        &self,
+        s: &Scenario,
+        seed: u64,
+        lang: Lang,
+        receipt: &mut Receipt,
+    ) -> Result<(), String> {
         let outputs = || self.svg.iter().chain(&self.cast).chain(&self.animation);
         if outputs().next().is_none() {
             return Ok(());
         }
         let size = parse_size(&self.size)?;
         if !(self.speed.is_finite() && (0.001..=100_000.0).contains(&self.speed)) {
-            return Err(format!("--speed {}: must be from 0.001 to 100000", self.speed));
+            return Err(tr!(
+                "--speed {}: must be from 0.001 to 100000",
+                "--speed {}：必须在 0.001 到 100000 之间",
+                self.speed
+            ));
         }
         outputs().try_for_each(|out| check_out(out))?;
-        length::check(&s.plan, self.last_moment(s)?, "choose an earlier moment")?;
-        let theme = Theme::new(Depth::True).with(self.palette);
+        length::check(
+            &s.plan,
+            self.last_moment(s)?,
+            &tr!("choose an earlier moment", "选一个更早的时刻"),
+        )?;
+        let theme = Theme::new(Depth::True).with(self.palette.unwrap_or_default());
         let player = || {
             let mut m = model(s, seed, theme, size);
             m.lang = lang;
@@ -123,14 +198,23 @@ impl PictureArgs {
         if let Some(out) = &self.animation {
             let mut m = player();
             m.offers = Offers::new(&Library::new(lang, theme, None).entries());
-            write_out(out, &self.animate(m)?)?;
+            write_out(out, &lang.scope(|| self.animate(m))?)?;
+            receipt.file(out, &tr!("It plays in any browser.", "可以在任意浏览器中播放。"));
         }
         let mut m = player();
         self.prepare(&mut m)?;
         if let Some(out) = &self.svg {
-            write_out(out, &picture::picture(&m))?;
+            write_out(out, &lang.scope(|| picture::picture(&m)))?;
+            receipt.file(out, &tr!("It shows the player's screen.", "内容是播放器的画面。"));
         }
-        self.cast.as_deref().map_or(Ok(()), |out| self.record(&mut m, out))
+        if let Some(out) = &self.cast {
+            self.record(&mut m, out)?;
+            receipt.file(
+                out,
+                &tr!("Watch it with `asciinema play`.", "可以用 `asciinema play` 观看。"),
+            );
+        }
+        Ok(())
     }
 
     /// Returns how long the run must last, counted from the formation of the deployment.
@@ -170,15 +254,21 @@ impl PictureArgs {
         let recording = Recording { from: m.now(), to, per_second, frames: self.frames };
         let (frames, most) = (recording.pictures(), cast::MAX_FRAMES);
         if frames > most {
-            return Err(format!(
-                "the recording would have {frames} frames, but the limit is {most}: raise --speed \
-                 or choose a shorter time"
+            return Err(with_help(
+                tr!(
+                    "the recording would have {} frames, but the limit is {}",
+                    "录像将有 {} 帧，而上限是 {} 帧",
+                    grouped(frames),
+                    grouped(most)
+                ),
+                tr!("raise --speed or choose a shorter time", "提高 --speed，或缩短录制时间"),
             ));
         }
+        let lang = m.lang;
         if out == Path::new("-") {
-            return output::print(|out| cast::record(m, recording, out));
+            return output::print(|out| lang.scope(|| cast::record(m, recording, out)));
         }
-        files::write_by(out, |out| cast::record(m, recording, out))
+        files::write_by(out, |out| lang.scope(|| cast::record(m, recording, out)))
     }
 
     /// Seeks the player to the requested time and sets up the requested view.
@@ -212,7 +302,11 @@ impl PictureArgs {
             m.show_picture(false);
             m.show_panel(Panel::named(view).ok_or_else(|| {
                 let names: Vec<_> = Panel::ALL.iter().map(|p| p.name().to_lowercase()).collect();
-                format!("--view {view}: must be one of {}", names.join(", "))
+                tr!(
+                    "--view {view}: must be one of {}",
+                    "--view {view}：必须是以下之一：{}",
+                    names.join(", ")
+                )
             })?);
         } else {
             m.show_panel(Panel::Events);
@@ -228,6 +322,10 @@ impl PictureArgs {
 fn find(m: &Model, name: &str) -> Result<usize, String> {
     (0..m.nodes()).find(|&i| m.node_name(i) == name).ok_or_else(|| {
         let names: Vec<&str> = (0..m.nodes().min(12)).map(|i| m.node_name(i)).collect();
-        format!("no node is named `{name}`; the names are {}", names.join(", "))
+        tr!(
+            "no node is named `{name}`; the names are {}",
+            "没有名为 `{name}` 的节点；现有的节点是 {}",
+            names.join(", ")
+        )
     })
 }

@@ -1,11 +1,11 @@
-//! The timeline that `slotscope run` prints: a line per event, with repetitive events combined.
+//! The timeline of `slotscope run -v`: a line per event, with repetitive events combined.
 
-use std::io::{self, Write};
 use std::{collections::BTreeMap, mem::discriminant};
 
-use super::seconds;
-use crate::base::{Dur, SimTime};
-use crate::trace::text::{Topic, headline};
+use crate::base::{Dur, Lang, SimTime, tr};
+use crate::player::words;
+use crate::report::{Cell, Column, Report, Table, Tone, counted};
+use crate::trace::text::{Topic, headline_in};
 use crate::trace::{Event, Fact, HostId, Level, NodeId};
 use crate::world::World;
 
@@ -14,32 +14,65 @@ const TOGETHER: Dur = Dur::secs(1);
 /// A timeline with more lines than this is printed in short form.
 const MOST_LINES: usize = 5_000;
 
-pub(super) fn write(out: &mut impl Write, w: &World) -> io::Result<()> {
+pub(super) fn add(report: &mut Report, w: &World) {
     // Events from before the deployment was formed appear only in the --trace and --log output.
     let is_shown =
         |e: &&Event| w.formed_at.is_none_or(|t| e.at >= t) && e.fact.level() == Level::Headline;
     let shown: Vec<&Event> = w.trace.events.iter().filter(is_shown).collect();
     let moves = moves(&shown);
+    let mut table = Table::new([Column::right(""), Column::left(""), Column::left("")]);
     if shown.iter().filter(|e| move_of(&moves, e).is_none()).count() > MOST_LINES {
-        return write_in_short(out, w, &shown);
+        add_in_short(&mut table, w, &shown);
+    } else {
+        let mut printed = vec![false; moves.len()];
+        for e in shown {
+            match move_of(&moves, e) {
+                Some(i) if std::mem::replace(&mut printed[i], true) => {}
+                Some(i) => table.row(row(w, e, &tr!("nodes", "各节点"), moves[i].text(w))),
+                None => table.row(row(w, e, &source(w, e), text(w, e))),
+            }
+        }
     }
-    let mut printed = vec![false; moves.len()];
-    for e in shown {
-        let mark = Topic::of(&e.fact).mark();
-        let (host, text) = match (move_of(&moves, e), &e.fact) {
-            (Some(i), _) if std::mem::replace(&mut printed[i], true) => continue,
-            (Some(i), _) => ("nodes", moves[i].text(w)),
-            // Tool output is never abbreviated.
-            (_, Fact::Printed { text, .. }) => (w.names.host_name(e.host), format!("| {text}")),
-            (_, fact) => (w.names.host_name(e.host), headline(fact, &w.names)),
-        };
-        writeln!(out, "{:>10}s {mark} {host:<6} {text}", seconds(w, e.at))?;
+    report.table(table);
+    report.blank();
+    let marks = Topic::ALL.map(|topic| format!("{} {}", topic.mark(), words::topic(topic)));
+    for line in marks.chunks(4) {
+        report.aside(line.join("  "));
     }
-    Ok(())
 }
 
-/// Prints events, collapsing similar events within one second into a single line with a count.
-fn write_in_short(out: &mut impl Write, w: &World, events: &[&Event]) -> io::Result<()> {
+fn row(w: &World, e: &Event, source: &str, text: String) -> [Cell; 3] {
+    let source = format!("{} {source}", Topic::of(&e.fact).mark());
+    [Cell::new(Tone::Dim, seconds(w, e.at)), source.into(), text.into()]
+}
+
+fn source(w: &World, e: &Event) -> String {
+    if w.hosts.get(e.host).is_some() {
+        w.names.host_name(e.host).into()
+    } else {
+        tr!("world", "全局")
+    }
+}
+
+fn text(w: &World, e: &Event) -> String {
+    match &e.fact {
+        // Tool output is never abbreviated.
+        Fact::Printed { text, .. } => format!("| {text}"),
+        Fact::Say { text } => w.plan.text_in(text, Lang::current()).into(),
+        fact => headline_in(fact, &w.names, Lang::current()),
+    }
+}
+
+/// Formats a time as seconds since the formation of the deployment. Milliseconds tell the events of
+/// an election apart. Earlier times are negative.
+fn seconds(w: &World, at: SimTime) -> String {
+    let us = w.since_formed(at);
+    let sign = if us < 0 { "-" } else { "" };
+    format!("{sign}{}.{:03} s", us.unsigned_abs() / 1_000_000, us.unsigned_abs() / 1000 % 1000)
+}
+
+/// Adds events, collapsing similar events within one second into a single line with a count.
+fn add_in_short(table: &mut Table, w: &World, events: &[&Event]) {
     let mut groups: Vec<(&Event, usize, SimTime)> = Vec::new();
     let mut latest: Vec<usize> = Vec::new();
     for &e in events {
@@ -55,16 +88,16 @@ fn write_in_short(out: &mut impl Write, w: &World, events: &[&Event]) -> io::Res
         }
     }
     for (e, more, last) in groups {
-        let (mark, host) = (Topic::of(&e.fact).mark(), w.names.host_name(e.host));
-        let text = headline(&e.fact, &w.names);
-        let more = if more > 0 {
-            &format!("   and {more} more like this until {}s", seconds(w, last))
-        } else {
-            ""
-        };
-        writeln!(out, "{:>10}s {mark} {host:<6} {text}{more}", seconds(w, e.at))?;
+        let mut text = text(w, e);
+        if more > 0 {
+            let last = seconds(w, last);
+            text += &tr!(
+                " (and {more} more like this until {last})",
+                "（到 {last} 为止还有 {more} 条类似事件）"
+            );
+        }
+        table.row(row(w, e, &source(w, e), text));
     }
-    Ok(())
 }
 
 /// Slots that are migrated one at a time between two nodes.
@@ -83,13 +116,15 @@ impl Move {
         let name = |node| {
             w.names
                 .owner(node)
-                .map_or_else(|| "a node".into(), |h| w.names.host_name(h).to_string())
+                .map_or_else(|| tr!("a node", "某个节点"), |h| w.names.host_name(h).to_string())
         };
         let slots = self.seen.values().map(|seen| seen.0).max().unwrap_or(0);
+        let slots = counted(slots, "slot", "个槽");
         let (from, to) = (name(self.pair.0), name(self.pair.1));
         let last = seconds(w, self.last);
-        format!(
-            "move {slots} slots from {from} to {to} in their slot tables, one by one until {last}s"
+        tr!(
+            "move {slots} from {from} to {to} in their slot tables, one by one until {last}",
+            "在各自的槽表里把 {slots}逐个从 {from} 改到 {to} 名下，直到 {last}"
         )
     }
 }

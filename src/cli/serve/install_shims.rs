@@ -1,25 +1,38 @@
 //! `slotscope serve --install-shims`: creates links named `redis-server` and `redis-sentinel` that
 //! point to this program.
 
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::{fs, process::ExitCode};
 
 use super::shim::NAMES;
+use crate::base::{listed, tr};
 use crate::cli::{finish, output};
 use crate::files::shell_quote;
+use crate::report::{Tone, with_help};
 
-/// Install simulated `redis-server` and `redis-sentinel` programs
-///
-/// Same as `slotscope serve --install-shims`. The programs accept the same configuration files and
-/// options as Redis, write the same files and handle the same signals. With their folder first in
-/// PATH, scripts that start servers work unchanged. All of a user's programs join one simulated
-/// deployment. Set SLOTSCOPE_UNIVERSE to another folder to start a separate one, and
-/// SLOTSCOPE_VERSION to simulate another version of Redis or Valkey.
 #[derive(clap::Args, Debug)]
+#[command(about = tr!(
+    "Install simulated `redis-server` and `redis-sentinel` programs",
+    "安装模拟的 `redis-server` 和 `redis-sentinel` 程序"
+), long_about = tr!(
+    "Install simulated `redis-server` and `redis-sentinel` programs\n\nSame as \
+     `slotscope serve --install-shims`. The programs accept the same configuration files \
+     and options as Redis, write the same files and handle the same signals. With their \
+     folder first in PATH, scripts that start servers work unchanged. All of a user's \
+     programs join one simulated deployment. Set SLOTSCOPE_UNIVERSE to another folder to \
+     start a separate one, and SLOTSCOPE_VERSION to simulate another version of Redis or \
+     Valkey.",
+    "安装模拟的 `redis-server` 和 `redis-sentinel` 程序\n\n同 `slotscope serve \
+     --install-shims`。这些程序与 Redis 接受相同的配置文件和选项，写出相同的文件，\
+     处理相同的信号。把它们的目录放在 PATH 最前面，启动服务器的脚本无需修改就能运行。\
+     同一个用户的所有程序加入同一个模拟部署。把 SLOTSCOPE_UNIVERSE 设为另一个目录，\
+     可以启动独立的部署；设置 SLOTSCOPE_VERSION，可以模拟其他版本的 Redis 或 Valkey。"
+))]
 pub struct InstallShimsArgs {
-    /// Folder to install the programs in, created if necessary
-    #[arg(value_name = "DIR")]
+    #[arg(value_name = "DIR", help = tr!(
+        "Folder to install the programs in, created if necessary",
+        "安装程序的目录，不存在时会自动创建"
+    ))]
     dir: PathBuf,
 }
 
@@ -28,7 +41,8 @@ pub fn run(args: &InstallShimsArgs) -> ExitCode {
 }
 
 pub(super) fn install(dir: &Path) -> Result<(), String> {
-    let own = std::env::current_exe().map_err(|e| format!("cannot locate this program: {e}"))?;
+    let own = std::env::current_exe()
+        .map_err(|e| tr!("cannot locate this program: {e}", "找不到本程序的位置：{e}"))?;
     fs::create_dir_all(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
     for name in NAMES {
         let path = dir.join(name);
@@ -36,9 +50,12 @@ pub(super) fn install(dir: &Path) -> Result<(), String> {
         match fs::read_link(&path) {
             Ok(to) if to.file_name() == own.file_name() => fs::remove_file(&path).map_err(fail)?,
             _ if fs::symlink_metadata(&path).is_ok() => {
-                return Err(format!(
-                    "{} already exists; choose a folder without Redis's own programs",
-                    path.display()
+                return Err(with_help(
+                    tr!("{} already exists", "{} 已经存在", path.display()),
+                    tr!(
+                        "choose a folder without Redis's own programs",
+                        "请选一个没有 Redis 程序的目录"
+                    ),
                 ));
             }
             _ => {}
@@ -47,8 +64,10 @@ pub(super) fn install(dir: &Path) -> Result<(), String> {
     }
     let dir = fs::canonicalize(dir).unwrap_or_else(|_| dir.to_path_buf());
     let dir = dir.to_string_lossy();
-    let (names, path) = (NAMES.join(" and "), shell_quote(&dir));
-    output::print(|out| {
-        writeln!(out, "Installed {names} in {dir}. To use them:\n\n    export PATH={path}:$PATH")
-    })
+    let names = listed(&NAMES);
+    let mut report = output::report();
+    report.answer(Tone::Plain, tr!("Installed {names} in {dir}.", "已把 {names} 安装到 {dir}。"));
+    report.text(tr!("To use them:", "使用方法："));
+    report.command(format!("export PATH={}:$PATH", shell_quote(&dir)));
+    output::show(&report)
 }

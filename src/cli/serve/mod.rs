@@ -3,77 +3,119 @@
 
 use std::fmt::Write as _;
 use std::hash::{BuildHasher as _, RandomState};
-use std::io::{self, Write as _};
 use std::time::{SystemTime, UNIX_EPOCH};
 use std::{collections::BTreeMap, path::PathBuf, process::ExitCode};
 
-use super::{finish, output, stop_on_ctrl_c};
+use super::{finish, output, overrides::Overrides, stop_on_ctrl_c};
+use crate::base::tr;
 use crate::fidelity::real::servers::Ports;
-use crate::files::shell_quote;
-use crate::redis::rules::Version;
-use crate::scenario::{self, Scenario, Source};
-use crate::serve::{Options, Pace, Server, Summary, universe};
+use crate::report::with_help;
+use crate::scenario::{self, Scenario, Source, vary::varied_text};
+use crate::serve::{Options, Pace, Server, universe};
 use crate::trace::Level;
 use crate::tui::lesson::progress;
-use crate::world::{World, plan::Plan};
+use crate::world::World;
 
 pub mod install_shims;
+mod live;
 pub(super) mod shim;
 
-/// Simulate a cluster for redis-cli, your application and your scripts
-///
-/// You control failures and time through a control port. Without a scenario, the options describe
-/// the deployment: by default, a cluster of three masters with a replica each.
+/// The options that describe a deployment.
+const DEPLOYMENT: [&str; 9] =
+    ["file", "masters", "replicas", "sentinels", "port", "password", "set", "version", "config"];
+
 #[derive(clap::Args, Debug)]
+#[command(about = tr!(
+    "Simulate a cluster for redis-cli, applications and scripts",
+    "模拟一个集群，供 redis-cli、应用程序和脚本连接"
+), long_about = tr!(
+    "Simulate a cluster for redis-cli, applications and scripts\n\nYou control failures \
+     and time through a control port. Without a scenario, the options describe the \
+     deployment: by default, a cluster of three masters with a replica each.",
+    "模拟一个集群，供 redis-cli、应用程序和脚本连接\n\n通过控制端口制造故障、控制时间。\
+     不指定场景时，由选项描述部署：默认是三个主节点、各带一个从节点的集群。"
+))]
 pub struct ServeArgs {
-    /// Scenario file, or name of a built-in scenario
-    #[arg(value_name = "FILE")]
+    #[arg(value_name = "FILE", help = tr!(
+        "Scenario file, or name of a built-in scenario",
+        "场景文件，或内置场景的名字"
+    ))]
     file: Option<PathBuf>,
-    /// Number of masters. One gives a standalone server, three or more a cluster [default: 3, or 1
-    /// with --sentinels]
-    #[arg(long, value_name = "N", conflicts_with = "file")]
+    #[arg(long, value_name = "N", conflicts_with = "file", help = tr!(
+        "Number of masters. One gives a standalone server, three or more a cluster [default: \
+         3, or 1 with --sentinels]",
+        "主节点数。1 个是单机服务器，3 个及以上是集群 [默认：3；有 --sentinels 时为 1]"
+    ))]
     masters: Option<u32>,
-    /// Number of replicas per master [default: 1 in a cluster, 2 with --sentinels, else 0]
-    #[arg(long, value_name = "N", conflicts_with = "file")]
+    #[arg(long, value_name = "N", conflicts_with = "file", help = tr!(
+        "Number of replicas per master [default: 1 in a cluster, 2 with --sentinels, else 0]",
+        "每个主节点的从节点数 [默认：集群为 1，有 --sentinels 时为 2，否则为 0]"
+    ))]
     replicas: Option<u32>,
-    /// Number of sentinels, all monitoring one master
-    #[arg(long, value_name = "N", conflicts_with = "file")]
+    #[arg(long, value_name = "N", conflicts_with = "file", help = tr!(
+        "Number of sentinels, all monitoring one master",
+        "哨兵数，它们都监控同一个主节点"
+    ))]
     sentinels: Option<u32>,
-    /// Port of the first node. The other nodes and then the sentinels use the ports after it; 0
-    /// finds free ports [default: 7000 for a cluster, else 6379, and 26379 for sentinels]
-    #[arg(long, value_name = "PORT", conflicts_with = "file")]
+    #[arg(long, value_name = "PORT", conflicts_with = "file", help = tr!(
+        "Port of the first node. The other nodes and then the sentinels use the ports after \
+         it; 0 finds free ports [default: 7000 for a cluster, else 6379, and 26379 for \
+         sentinels]",
+        "第一个节点的端口。其余节点和哨兵依次使用后面的端口；0 表示自动寻找空闲端口 [默认：\
+         集群为 7000，否则为 6379，哨兵为 26379]"
+    ))]
     port: Option<u16>,
-    /// Redis or Valkey version to simulate, such as redis-7.2.5 or valkey-9.1 [default: redis-7.0]
-    #[arg(long, value_name = "VERSION", value_parser = output::read_version, conflicts_with = "file")]
-    version: Option<Version>,
-    /// redis.conf directive for all nodes, such as appendonly=yes. Can be repeated
+    #[command(flatten)]
+    overrides: Overrides,
     #[arg(long, value_name = "NAME=VALUE", value_parser = directive, conflicts_with = "file")]
+    #[arg(help = tr!(
+        "redis.conf directive for all nodes, such as appendonly=yes. Can be repeated",
+        "用于所有节点的 redis.conf 配置项，例如 appendonly=yes。可重复使用"
+    ))]
     config: Vec<(String, String)>,
-    /// Password for all nodes
-    #[arg(long, value_name = "PASSWORD", conflicts_with = "file")]
+    #[arg(long, value_name = "PASSWORD", conflicts_with = "file", help = tr!(
+        "Password for all nodes",
+        "所有节点的密码"
+    ))]
     password: Option<String>,
-    /// Clock: real (real time), leap (real time, but skips ahead while all clients wait), stop, or
-    /// a multiple of real time
     #[arg(long, value_name = "SPEED", default_value = "real", value_parser = Pace::read)]
+    #[arg(help = tr!(
+        "Clock: real (real time), leap (real time, but skips ahead while all clients wait), \
+         stop, or a multiple of real time",
+        "时钟：real（真实时间）、leap（真实时间，但所有客户端都在等待时快进）、stop，\
+         或真实时间的倍数"
+    ))]
     speed: Pace,
-    /// Port for simulator commands such as `kill n1`; 0 picks a free port
-    #[arg(long, value_name = "PORT", default_value_t = 7999)]
+    #[arg(long, value_name = "PORT", default_value_t = 7999, help = tr!(
+        "Port for simulator commands such as `kill n1`; 0 picks a free port",
+        "接收 `kill n1` 等模拟器命令的端口；0 表示自动选择空闲端口"
+    ))]
     control: u16,
-    /// Let clients opt in to Redis Cloud maintenance notifications such as MOVING
-    #[arg(long)]
+    #[arg(long, help = tr!(
+        "Let clients opt in to Redis Cloud maintenance notifications such as MOVING",
+        "允许客户端订阅 MOVING 等 Redis Cloud 维护通知"
+    ))]
     maintenance: bool,
-    /// Random seed [default: the scenario's]
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help = tr!(
+        "Random seed [default: the scenario's]",
+        "随机种子 [默认：场景中的种子]"
+    ))]
     seed: Option<u64>,
-    /// Put simulated `redis-server` and `redis-sentinel` programs into DIR, for scripts that start
-    /// servers themselves
-    #[arg(long, value_name = "DIR", conflicts_with_all = ["file", "masters", "replicas", "sentinels", "port", "password", "version", "config"])]
+    #[arg(long, value_name = "DIR", conflicts_with_all = DEPLOYMENT, help = tr!(
+        "Put simulated `redis-server` and `redis-sentinel` programs into DIR, for scripts \
+         that start servers themselves",
+        "把模拟的 `redis-server` 和 `redis-sentinel` 程序放进 DIR，供自行启动服务器的脚本使用"
+    ))]
     install_shims: Option<PathBuf>,
-    /// Start with no nodes, and let the programs from --install-shims join
-    #[arg(long, conflicts_with_all = ["maintenance", "file", "masters", "replicas", "sentinels", "port", "password", "version", "config"])]
+    #[arg(long, conflicts_with = "maintenance", conflicts_with_all = DEPLOYMENT, help = tr!(
+        "Start with no nodes, and let the programs from --install-shims join",
+        "启动时没有节点，等待 --install-shims 安装的程序加入"
+    ))]
     programs: bool,
-    /// Exit when the last program has exited
-    #[arg(long, requires = "programs", hide = true)]
+    #[arg(long, requires = "programs", hide = true, help = tr!(
+        "Exit when the last program has exited",
+        "最后一个程序退出后随之退出"
+    ))]
     while_used: bool,
 }
 
@@ -90,7 +132,7 @@ fn serve(args: &ServeArgs) -> Result<(), String> {
     }
     let (scenario, source) = deployment(args)?;
     for note in &scenario.notes {
-        show_note(note);
+        output::note(note);
     }
     let options = Options {
         seed: args.seed.unwrap_or(scenario.seed),
@@ -99,17 +141,10 @@ fn serve(args: &ServeArgs) -> Result<(), String> {
     };
     let stop = stop_on_ctrl_c();
     let mut server = Server::open(&scenario, source, options)?;
-    server.show_notes(show_note);
     if args.maintenance {
         server.announce_maintenance();
     }
-    output::print(|out| out.write_all(greeting(server.plan(), server.control()).as_bytes()))?;
-    let summary = server.run(&stop)?;
-    output::print(|out| print_summary(out, &summary))
-}
-
-fn show_note(note: &str) {
-    complain!("slotscope serve: {note}");
+    live::run(server, &stop)
 }
 
 /// Serves a deployment that has no nodes until simulated programs such as `redis-server` join it.
@@ -121,18 +156,7 @@ fn serve_programs(args: &ServeArgs) -> Result<(), String> {
     let seed = args.seed.unwrap_or_else(|| RandomState::new().hash_one(std::process::id()));
     let options = Options { seed, pace: args.speed, control: args.control };
     let stop = stop_on_ctrl_c();
-    let mut server = Server::for_programs(&universe()?, args.while_used, options)?;
-    server.show_notes(show_note);
-    let control = server.control();
-    output::print(|out| {
-        writeln!(out, "Ready for the programs of `slotscope serve --install-shims`.")?;
-        writeln!(
-            out,
-            "Faults and clock: redis-cli -p {control} nodes   (`slotscope` lists all \
-             commands)\nPress Ctrl-C to stop."
-        )
-    })?;
-    server.run(&stop).map(drop)
+    live::run(Server::for_programs(&universe()?, args.while_used, options)?, &stop)
 }
 
 /// Returns the folder in which simulated programs look up the address of the user's deployment.
@@ -141,21 +165,28 @@ pub(super) fn universe() -> Result<PathBuf, String> {
     let named = std::env::var_os("SLOTSCOPE_UNIVERSE").map(PathBuf::from);
     let found = universe::folder(named, progress::path(var("XDG_STATE_HOME"), var("HOME")));
     found.ok_or_else(|| {
-        "cannot find the simulated deployment: set HOME, or set SLOTSCOPE_UNIVERSE to its folder"
-            .into()
+        with_help(
+            tr!("cannot find the simulated deployment", "找不到模拟部署"),
+            tr!(
+                "set HOME, or set SLOTSCOPE_UNIVERSE to its folder",
+                "请设置 HOME，或把 SLOTSCOPE_UNIVERSE 设为它的目录"
+            ),
+        )
     })
 }
 
 /// Parses `NAME=VALUE`.
 fn directive(text: &str) -> Result<(String, String), String> {
     let parts = text.split_once('=').filter(|(name, _)| !name.is_empty());
-    parts.map(|(name, value)| (name.into(), value.into())).ok_or_else(|| "write NAME=VALUE".into())
+    parts
+        .map(|(name, value)| (name.into(), value.into()))
+        .ok_or_else(|| tr!("write NAME=VALUE", "请写成 NAME=VALUE"))
 }
 
 /// Returns the scenario to serve, and its source, which is needed to save the session.
 fn deployment(args: &ServeArgs) -> Result<(Scenario, Source), String> {
     let source = match &args.file {
-        Some(file) => scenario::source(file).map_err(|e| e.to_string())?,
+        Some(file) => args.overrides.source(file)?,
         None => from_options(args)?,
     };
     let scenario = scenario::read(&source).map_err(|e| e.to_string())?;
@@ -182,12 +213,17 @@ fn with_current_time(scenario: &Scenario, mut source: Source) -> Source {
 fn from_options(args: &ServeArgs) -> Result<Source, String> {
     let masters = args.masters.unwrap_or(if args.sentinels.is_some() { 1 } else { 3 });
     if args.sentinels.is_some() && masters != 1 {
-        return Err("--sentinels works with one master; for more, write a scenario file".into());
+        return Err(tr!(
+            "--sentinels works with one master; for more, write a scenario file",
+            "--sentinels 只支持一个主节点；需要多个时，请编写场景文件"
+        ));
     }
     if masters == 2 {
-        return Err("--masters 2: a cluster needs at least three masters, a standalone server is \
-                    one"
-        .into());
+        return Err(tr!(
+            "--masters 2: a cluster needs at least three masters, a standalone server is \
+                    one",
+            "--masters 2：集群至少需要三个主节点，单机服务器则是一个"
+        ));
     }
     let replicas = match (args.replicas, args.sentinels, masters) {
         (Some(n), ..) => n,
@@ -203,7 +239,7 @@ fn from_options(args: &ServeArgs) -> Result<Source, String> {
         None => 7000,
     };
     let mut config = BTreeMap::from([("save".to_string(), String::new())]);
-    if args.version.is_none_or(|version| version.release().has("Redis 7.0")) {
+    if args.overrides.version.is_none_or(|version| version.release().has("Redis 7.0")) {
         // Client library test suites rely on DEBUG.
         config.insert("enable-debug-command".into(), "yes".into());
     }
@@ -217,7 +253,7 @@ fn from_options(args: &ServeArgs) -> Result<Source, String> {
         .map(|(name, value)| format!("{} = {}", quoted(name), quoted(value)))
         .collect();
     let mut config = format!("config = {{ {} }}", config.join(", "));
-    if let Some(version) = args.version {
+    if let Some(version) = args.overrides.version {
         let _ = write!(config, "\nversion = \"{version}\"");
     }
     let title = match (masters, args.sentinels) {
@@ -239,7 +275,15 @@ fn from_options(args: &ServeArgs) -> Result<Source, String> {
         let _ = writeln!(text, "\n[sentinel]\nsentinels = {sentinels}\nbase-port = {port}");
     }
     text.push_str("\n[network]\npreset = \"loopback\"\n");
-    Ok(Source { name: "served".into(), shown: "the options".into(), text, dir: PathBuf::new() })
+    if !args.overrides.set.is_empty() {
+        text = varied_text("served", &text, &args.overrides.set)?;
+    }
+    Ok(Source {
+        name: "served".into(),
+        shown: tr!("the options", "命令行选项"),
+        text,
+        dir: PathBuf::new(),
+    })
 }
 
 /// Returns the first of `count` consecutive free ports.
@@ -247,49 +291,7 @@ fn free_ports(count: u32) -> Result<u16, String> {
     let count = count.clamp(1, 1000) as usize;
     let ports = Ports::free(2 * count + 100)?;
     let row = ports.0.windows(count).find(|w| usize::from(w[count - 1] - w[0]) == count - 1);
-    row.map(|row| row[0]).ok_or_else(|| format!("cannot find {count} consecutive free ports"))
-}
-
-/// Describes the deployment and how to connect to it.
-fn greeting(plan: &Plan, control: u16) -> String {
-    let of = |sentinels: bool| plan.nodes.iter().filter(move |n| n.sentinel.is_some() == sentinels);
-    let ports = |sentinels: bool| {
-        let all: Vec<String> = of(sentinels).map(|n| n.addr().to_string()).collect();
-        match all.len() {
-            0..4 => all.join(" "),
-            n => format!("{} ... {}", all[0], all[n - 1]),
-        }
-    };
-    let auth = plan.password().map_or(String::new(), |word| format!(" -a {}", shell_quote(&word)));
-    let is_cluster = plan.nodes.iter().any(|n| n.conf.cluster_enabled);
-    let port = of(false).next().map_or(0, |n| n.conf.port);
-    let mut out = format!(
-        "Ready: redis-cli{}{auth} -p {port}   ({} {}: {})\n",
-        if is_cluster { " -c" } else { "" },
-        of(false).count(),
-        if of(false).count() == 1 { "server" } else { "servers" },
-        ports(false)
-    );
-    if plan.has_sentinels() {
-        let group =
-            plan.nodes.iter().filter_map(|n| n.sentinel.as_ref()).flat_map(|s| &s.masters).next();
-        let name = group.map_or("", |m| m.name.as_str());
-        let _ = writeln!(out, "Sentinels of {name}: {}", ports(true));
-    }
-    let _ = writeln!(
-        out,
-        "Faults and clock: redis-cli -p {control} kill n1   (`slotscope` instead of `kill n1` \
-         lists all commands)\nPress Ctrl-C to stop."
-    );
-    out
-}
-
-fn print_summary(out: &mut output::Out, summary: &Summary) -> io::Result<()> {
-    writeln!(out, "{} connections, {} requests", summary.connections, summary.requests)?;
-    if !summary.unknown.is_empty() {
-        let all: Vec<String> =
-            summary.unknown.iter().map(|(name, n)| format!("{name} ({n})")).collect();
-        writeln!(out, "Commands that are not simulated: {}", all.join(", "))?;
-    }
-    Ok(())
+    row.map(|row| row[0]).ok_or_else(|| {
+        tr!("cannot find {count} consecutive free ports", "找不到 {count} 个连续的空闲端口")
+    })
 }

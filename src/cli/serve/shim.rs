@@ -16,7 +16,7 @@ use signal_hook::iterator::Signals;
 
 use super::universe;
 use crate::cli::output;
-use crate::files::{Text, decode, read_limited, read_text};
+use crate::files::{Text, decode, printable, read_limited, read_text};
 use crate::params::{Config, MAX_CONF_BYTES, follow_includes, without_effect};
 use crate::redis::rules::Version;
 use crate::resp::{ReplyReader, Value, encode_command, quote, split_args};
@@ -77,10 +77,16 @@ pub fn run(name: &'static str) -> ExitCode {
     match done {
         Ok(()) => ExitCode::SUCCESS,
         Err(wrong) => {
-            complain!("{}", wrong.trim_end());
+            print_like_redis(wrong.trim_end());
             ExitCode::FAILURE
         }
     }
+}
+
+/// Writes to standard error in English and without a label, because scripts read it as they read
+/// the output of Redis.
+fn print_like_redis(message: &str) {
+    let _ = writeln!(io::stderr(), "{}", printable(message));
 }
 
 const USAGE: &str = "Usage: redis-server [/path/to/redis.conf] [options] [-]
@@ -229,7 +235,7 @@ fn start(name: &str, words: &[String], titled: bool) -> Result<(), String> {
     if let Some(note) = &settings.note
         && settings.conf.logfile.is_empty()
     {
-        complain!("{note}");
+        print_like_redis(note);
     }
     again.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     again.spawn().map(drop).map_err(|e| format!("{}: {e}", own.to_string_lossy()))

@@ -5,16 +5,19 @@ use super::goal::{Met, are_met};
 use super::page::answer;
 use super::staging::{Dial, Staging};
 use super::{Lang, Lesson};
+use crate::base::tr;
+use crate::check::run_for_people;
+use crate::report::counted;
 use crate::scenario::Scenario;
 use crate::trace::Level;
 
-/// The lines of a report, each with whether it is good.
+/// The results of checks, each with whether it passed.
 #[derive(Default)]
-pub(crate) struct Report {
+pub(crate) struct Checks {
     pub lines: Vec<(bool, String)>,
 }
 
-impl Report {
+impl Checks {
     pub fn add(&mut self, ok: bool, text: String) {
         self.lines.push((ok, text));
     }
@@ -25,88 +28,140 @@ impl Report {
 }
 
 /// Runs the lesson, each value of its dial, each version of its scripts, and its exercise.
-pub(crate) fn verify(s: &Scenario, l: &Lesson, staging: &Staging, lang: Lang) -> Report {
-    let mut report = Report::default();
-    let outcome = s.run(s.seed, Level::Headline);
+pub(crate) fn verify(s: &Scenario, l: &Lesson, staging: &Staging, lang: Lang) -> Checks {
+    let mut checks = Checks::default();
+    let outcome = run_for_people(&s.plan, &s.script, s.seed, Level::Headline);
     for v in outcome.verdicts.iter().filter(|v| !v.ok) {
-        report.add(false, v.to_string());
+        checks.add(false, v.to_string());
     }
-    report.add(outcome.ok(), format!("run: {} expectations", outcome.verdicts.len()));
+    for finding in outcome.findings.iter().filter(|finding| !finding.is_ok()) {
+        checks.add(false, finding.to_string());
+    }
+    let expectations = counted(outcome.verdicts.len(), "expectation", "项预期");
+    checks.add(outcome.ok(), tr!("run: {expectations}", "运行：{expectations}"));
     for (p, truth) in l.predictions.iter().zip(l.truths(&s.plan, s.seed)) {
         let text = format!("{} -> {}", p.question.get(lang), answer(p, truth, lang));
-        report.add(truth.is_some(), text);
+        checks.add(truth.is_some(), text);
     }
     if let Some(dial) = &staging.dial {
-        verify_dial(&mut report, s, staging, dial);
+        verify_dial(&mut checks, s, staging, dial);
     }
     for (i, bug) in staging.bugs.iter().enumerate() {
         let results: Vec<_> =
             (0..bug.variants.len()).map(|v| bug.run(v, &s.plan, s.seed)).collect();
-        report.add(!are_met(&results[0]), format!("bug {}: {}", i + 1, failures(&results[0])));
+        checks.add(
+            !are_met(&results[0]),
+            tr!("bug {}: {}", "缺陷 {}：{}", i + 1, failures(&results[0])),
+        );
         let passing: Vec<usize> = (1..results.len()).filter(|v| are_met(&results[*v])).collect();
-        let text = format!("bug {}: exactly one fix must pass, and these do: {passing:?}", i + 1);
-        report.add(passing.len() == 1, text);
+        let text = tr!(
+            "bug {}: exactly one fix must pass, and these do: {passing:?}",
+            "缺陷 {}：应当恰好有一种修复能通过，实际通过的是 {passing:?}",
+            i + 1
+        );
+        checks.add(passing.len() == 1, text);
     }
     let task = &staging.exercise;
     let unsolved = task.run(&l.exercise, &[], &s.plan, s.seed);
-    report.add(!are_met(&unsolved), format!("exercise unsolved: {}", failures(&unsolved)));
+    checks.add(
+        !are_met(&unsolved),
+        tr!("exercise unsolved: {}", "不做练习时：{}", failures(&unsolved)),
+    );
     for (i, mistake) in task.mistakes.iter().enumerate() {
         let results = task.run(&l.exercise, &mistake.steps, &s.plan, s.seed);
-        report
-            .add(!are_met(&results), format!("exercise mistake {}: {}", i + 1, failures(&results)));
+        checks.add(
+            !are_met(&results),
+            tr!("exercise mistake {}: {}", "练习的错误做法 {}：{}", i + 1, failures(&results)),
+        );
     }
     for met in task.run(&l.exercise, &l.exercise.solution, &s.plan, s.seed) {
-        report.add(met.ok, format!("exercise solved: {}", met.verdict(lang)));
+        checks
+            .add(met.ok, tr!("exercise solved: {}", "按参考答案完成练习：{}", met.text.get(lang)));
     }
-    report
+    checks
 }
 
 fn failures(results: &[Met]) -> String {
-    format!("{} of {} fail", results.iter().filter(|met| !met.ok).count(), results.len())
+    let failed = results.iter().filter(|met| !met.ok).count();
+    tr!(
+        "{failed} of {} not met",
+        "{}中有 {failed} 个未达成",
+        counted(results.len(), "goal", "个目标")
+    )
 }
 
-fn verify_dial(report: &mut Report, s: &Scenario, staging: &Staging, dial: &Dial) {
+fn verify_dial(checks: &mut Checks, s: &Scenario, staging: &Staging, dial: &Dial) {
     let mut runs = Vec::new();
     for notch in 0..dial.notches.len() {
         match staging.turned(notch, &s.plan, s.seed) {
             Ok(turned) => runs.push(turned.numbers),
-            Err(why) => return report.add(false, format!("dial: {why}")),
+            Err(why) => return checks.add(false, tr!("dial: {why}", "旋钮：{why}")),
         }
     }
     for (i, reading) in dial.readings.iter().enumerate() {
         let mut all = Vec::new();
         for (notch, run) in dial.notches.iter().zip(&runs) {
-            let number = run[i].map_or("none".into(), |n| n.to_string());
-            all.push(format!("{} -> {number}", notch.label.en));
+            let number = run[i].map_or(tr!("none", "无"), |n| n.to_string());
+            all.push(format!("{} -> {number}", notch.label.get(Lang::current())));
         }
         let changes = runs.iter().any(|run| run[i] != runs[dial.start][i]);
-        let verb = if changes { "changes" } else { "does not change" };
-        report.add(changes, format!("dial {verb} {}: {}", reading.label.en, all.join(", ")));
+        let label = reading.label.get(Lang::current());
+        let all = all.join(", ");
+        let text = if changes {
+            tr!("dial changes {label}: {all}", "旋钮会改变“{label}”：{all}")
+        } else {
+            tr!("dial does not change {label}: {all}", "旋钮不会改变“{label}”：{all}")
+        };
+        checks.add(changes, text);
     }
     // A start such as "off" is no valid setting, and one with `also` describes another run.
     let start = &dial.notches[dial.start];
     if let ([setting], Ok(plan)) = (&start.settings[..], staging.varied(start)) {
         let (w, book) = replay(&plan, s.seed, &[], dial.until);
         if dial.readings.iter().map(|r| r.measure.value(&w, &book)).ne(runs[dial.start].clone()) {
-            report.add(false, format!("dial: the lesson does not run with its start, {setting}"));
+            checks.add(
+                false,
+                tr!(
+                    "dial: the lesson does not run with its start, {setting}",
+                    "旋钮：课程没有按旋钮的初始值 {setting} 运行"
+                ),
+            );
         }
     }
 }
 
 /// Adds what built-in lessons must have, although other lessons play without it.
-pub(crate) fn verify_completeness(report: &mut Report, l: &Lesson, staging: &Staging) {
-    let mut need = |ok: bool, what: &str| {
+pub(crate) fn verify_completeness(checks: &mut Checks, l: &Lesson, staging: &Staging) {
+    let mut need = |ok: bool, what: String| {
         if !ok {
-            report.add(false, format!("incomplete: {what}"));
+            checks.add(false, tr!("incomplete: {what}", "不完整：{what}"));
         }
     };
-    need(staging.pointing_says == l.says.len(), "every text needs `points`");
-    need(!staging.picture.is_empty(), "the lesson needs a picture with `points`");
+    need(
+        staging.pointing_says == l.says.len(),
+        tr!("every text needs `points`", "每段文字都需要 `points`"),
+    );
+    need(
+        !staging.picture.is_empty(),
+        tr!("the lesson needs a picture with `points`", "课程需要一张带 `points` 的图"),
+    );
     let goals = staging.exercise.goals.iter().chain(staging.bugs.iter().flat_map(|bug| &bug.goals));
-    need(goals.clone().all(|goal| goal.text.is_some()), "every check needs a `goal`");
-    need(!staging.exercise.mistakes.is_empty(), "the exercise needs a mistake");
+    need(
+        goals.clone().all(|goal| goal.text.is_some()),
+        tr!("every check needs a `goal`", "每项检查都需要 `goal`"),
+    );
+    need(
+        !staging.exercise.mistakes.is_empty(),
+        tr!("the exercise needs a mistake", "练习需要至少一种错误做法"),
+    );
     let mut questions: Vec<_> = l.predictions.iter().map(|p| (p.at, p.until)).collect();
     questions.sort();
     let overlap = questions.windows(2).any(|pair| pair[1].0 < pair[0].1);
-    need(!overlap, "each question must be answered before the next one is asked");
+    need(
+        !overlap,
+        tr!(
+            "each question must be answered before the next one is asked",
+            "每个问题都必须在下一个问题提出之前揭晓"
+        ),
+    );
 }

@@ -8,6 +8,7 @@ use ratatui::{Frame, Terminal, backend::TestBackend};
 
 use super::wrap::width;
 use super::{LessonPlayer, Stage};
+use crate::base::tr;
 use crate::base::{Dur, Lang};
 use crate::player::path::{Block, Input, Stop, solution_lines};
 use crate::scenario::Scenario;
@@ -23,7 +24,7 @@ const MAX_PRESSES: usize = 1000;
 
 /// A screen of the walk.
 pub(crate) struct Shot {
-    /// What the screen shows, such as "text 3 at 5s".
+    /// What the screen shows, such as "question 2".
     pub name: String,
     /// The screen in the first language and size.
     pub buffer: Buffer,
@@ -125,12 +126,14 @@ impl Tour<'_> {
         let mut area = buffer.area;
         area.height = lines(&buffer).iter().rposition(|line| !line.is_empty())? as u16 + 1;
         buffer.resize(area);
-        Some(Shot { name: "the key moment".into(), buffer, flaws })
+        Some(Shot { name: tr!("the key moment", "关键时刻"), buffer, flaws })
     }
 }
 
 fn missing(model: &Model, screen: &Buffer) -> impl Iterator<Item = String> {
-    stage::missing(model, screen).into_iter().map(|what| format!("missing or cut off: {what}"))
+    stage::missing(model, screen)
+        .into_iter()
+        .map(|what| tr!("missing or cut off: {what}", "缺失或被截断：{what}"))
 }
 
 fn located(flaw: &str, lang: Lang, (w, h): (u16, u16)) -> String {
@@ -190,20 +193,28 @@ impl Walker<'_> {
             match self.session.lesson().map(|player| player.lesson.order) {
                 Some(current) if current == order => {}
                 next if next == has_next.then_some(order + 1) => return,
-                _ => return self.walk.obstacles.push("Enter leads to the wrong screen".into()),
+                _ => {
+                    return self
+                        .walk
+                        .obstacles
+                        .push(tr!("Enter leads to the wrong screen", "按 Enter 进入了错误的画面"));
+                }
             }
             self.look("");
             if self.player().path.shows_solution() && self.player().card.has_console {
                 let solution = self.player().lesson.exercise.solution.clone();
-                self.try_steps(&solution, "the solution");
+                self.try_steps(&solution, &tr!("the solution", "参考答案"));
                 if !self.player().passed {
-                    let why = "the solution fails when it is typed into the console";
-                    return self.walk.obstacles.push(why.into());
+                    let why = tr!(
+                        "the solution fails when it is typed into the console",
+                        "在控制台输入参考答案后没有通过"
+                    );
+                    return self.walk.obstacles.push(why);
                 }
             }
             self.enter();
         }
-        self.walk.obstacles.push("Enter does not lead to the end".into());
+        self.walk.obstacles.push(tr!("Enter does not lead to the end", "按 Enter 无法走到结尾"));
     }
 
     /// Types steps into the console, and checks the exercise.
@@ -220,11 +231,11 @@ impl Walker<'_> {
                 self.settle();
             }
         }
-        self.look(&format!(", after typing {what}"));
+        self.look(&tr!(", after typing {what}", "，输入{what}之后"));
         while self.player().card.has_console {
             self.enter();
         }
-        self.look(&format!(", the result of {what}"));
+        self.look(&tr!(", the result of {what}", "，{what}的结果"));
     }
 
     fn skip_to(&mut self, stop: Stop) {
@@ -250,7 +261,7 @@ impl Walker<'_> {
             self.skip_to(Stop::Dial);
             for notch in (0..dial.notches.len()).filter(|notch| *notch != dial.start) {
                 self.choose(Input::Turn(notch));
-                self.look(&format!(", value {}", notch + 1));
+                self.look(&tr!(", value {}", "，第 {} 个值", notch + 1));
             }
         }
         for (i, bug) in staging.bugs.iter().enumerate() {
@@ -263,20 +274,24 @@ impl Walker<'_> {
                 }
                 if !are_met(&bug.run(version, &s.plan, s.seed)) {
                     self.choose(Input::Choose(position));
-                    self.look(&format!(", fix {version} of the file"));
+                    self.look(&tr!(", fix {version} of the file", "，文件的第 {version} 种修复"));
                 }
             }
         }
         for (i, mistake) in staging.exercise.mistakes.iter().enumerate() {
-            let what = format!("mistake {}", i + 1);
+            let what = tr!("mistake {}", "第 {} 种错误做法", i + 1);
             self.choose(Input::Exercise);
             self.try_steps(&mistake.steps, &what);
             if self.player().stage != Stage::Advice {
-                self.walk
-                    .obstacles
-                    .push(format!("{what} passes when it is typed into the console"));
+                self.walk.obstacles.push(tr!(
+                    "{what} passes when it is typed into the console",
+                    "在控制台输入{what}后竟然通过了"
+                ));
             } else if self.player().path.mistake().is_none() {
-                self.walk.obstacles.push(format!("{what} is not recognised when it is typed"));
+                self.walk.obstacles.push(tr!(
+                    "{what} is not recognised when it is typed",
+                    "输入的{what}没有被识别出来"
+                ));
             }
         }
     }
@@ -294,26 +309,28 @@ impl Walker<'_> {
             let player = self.player();
             let mut found: Vec<String> = missing(&player.model, &buffer).collect();
             if player.layout.pages.len() > 1 && player.stage != Stage::Summary {
-                found.push("the card is too long for the panel".into());
+                found.push(tr!("the card is too long for the panel", "卡片太长，面板放不下"));
             }
             if player.layout.has_folded_code {
-                found.push("a line of the script is too long".into());
+                found.push(tr!("a line of the script is too long", "脚本中有一行太长"));
             }
             flaws.extend(found.iter().map(|flaw| located(flaw, lang, (w, h))));
         }
         let player = self.player();
         let name = match player.path.stop() {
-            Stop::Goal => "the goal".into(),
-            Stop::Say(i) => format!("text {} at {}", i + 1, player.lesson.says[i].at),
-            Stop::Ask(i) => format!("question {}", i + 1),
-            Stop::Answer(i) => format!("answer {}", i + 1),
-            Stop::Keys => "the keys".into(),
-            Stop::Dial => "the dial".into(),
-            Stop::Bug(i) => format!("bug {}", i + 1),
-            Stop::Exercise => "the exercise".into(),
-            Stop::Summary => "the summary".into(),
-            Stop::Notes => "the notes".into(),
-            Stop::Commands => "the commands".into(),
+            Stop::Goal => tr!("the goal", "目标"),
+            Stop::Say(i) => {
+                tr!("text {} at {}", "第 {} 段文字，{}", i + 1, player.lesson.says[i].at.rounded())
+            }
+            Stop::Ask(i) => tr!("question {}", "问题 {}", i + 1),
+            Stop::Answer(i) => tr!("answer {}", "答案 {}", i + 1),
+            Stop::Keys => tr!("the keys", "按键"),
+            Stop::Dial => tr!("the dial", "旋钮"),
+            Stop::Bug(i) => tr!("bug {}", "缺陷 {}", i + 1),
+            Stop::Exercise => tr!("the exercise", "练习"),
+            Stop::Summary => tr!("the summary", "小结"),
+            Stop::Notes => tr!("the notes", "附注"),
+            Stop::Commands => tr!("the commands", "命令"),
         };
         self.walk.shots.push(Shot { name: name + detail, buffer, flaws });
     }

@@ -1,0 +1,113 @@
+//! The results of expectations and invariants in the report of a run.
+
+use crate::base::{Lang, localized, tr};
+use crate::check::invariant::{Finding, Held, Kind};
+use crate::check::{Outcome, reword};
+use crate::report::{Cell, Column, Report, Table, Tone, counted};
+
+/// The number of failures that are described without `-v`.
+const MOST_FAILURES: usize = 3;
+
+/// Returns the word that marks the result of a check in a table.
+pub(in crate::cli) fn mark(ok: bool) -> Cell {
+    if ok {
+        Cell::new(Tone::Good, tr!("ok", "通过"))
+    } else {
+        Cell::new(Tone::Bad, tr!("FAILED", "失败"))
+    }
+}
+
+/// Says why the exit code is 1. `None` if the run has passed.
+pub(super) fn failure(outcome: &Outcome) -> Option<String> {
+    let wrong = || outcome.findings.iter().filter(|finding| !finding.is_ok());
+    let violated = wrong().filter(|finding| finding.is_broken()).count();
+    // The others were expected to be violated.
+    let unmet = outcome.verdicts.iter().filter(|v| !v.ok).count() + wrong().count() - violated;
+    let expectations = counted(unmet, "expectation", "项预期");
+    let invariants = counted(violated, "invariant", "个不变量");
+    Some(match (unmet, violated) {
+        (0, 0) => return None,
+        (_, 0) => tr!("FAILED: {expectations} not met.", "失败：{expectations}没有满足。"),
+        (0, _) => tr!("FAILED: {invariants} violated.", "失败：违反了 {invariants}。"),
+        _ => tr!(
+            "FAILED: {expectations} not met, {invariants} violated.",
+            "失败：{expectations}没有满足，违反了 {invariants}。"
+        ),
+    })
+}
+
+/// Adds the failed checks, or a line that says that all have passed.
+pub(super) fn add_result(report: &mut Report, outcome: &Outcome) {
+    let mut failures: Vec<String> = Vec::new();
+    failures.extend(
+        outcome.findings.iter().filter(|f| !f.is_ok()).map(|f| tr!("FAILED: {f}", "失败：{f}")),
+    );
+    failures.extend(outcome.verdicts.iter().filter(|v| !v.ok).map(ToString::to_string));
+    let most = if report.is_verbose() { failures.len() } else { MOST_FAILURES };
+    for failure in failures.iter().take(most) {
+        report.paragraph(Tone::Bad, failure);
+    }
+    if failures.len() > most {
+        let others = counted(failures.len() - most, "other check", "项检查");
+        report.paragraph(Tone::Bad, tr!("{others} failed too.", "另有 {others}失败。"));
+    }
+    if !failures.is_empty() {
+        return;
+    }
+    let known: Vec<&Finding> = outcome.findings.iter().filter(|f| f.is_broken()).collect();
+    for finding in known.iter().take(MOST_FAILURES) {
+        report.text(finding.to_string());
+    }
+    let invariants = match known.len() {
+        0 => tr!("no invariant violated", "没有违反不变量"),
+        n => tr!("{} violated as expected", "按预期违反了 {}", counted(n, "invariant", "个不变量")),
+    };
+    let text = match outcome.verdicts.len() {
+        0 => tr!("ok: {invariants}", "通过：{invariants}"),
+        n => tr!(
+            "ok: {} met, {invariants}",
+            "通过：满足 {}，{invariants}",
+            counted(n, "expectation", "项预期")
+        ),
+    };
+    report.paragraph(Tone::Good, text);
+}
+
+/// Adds every expectation and invariant with its result.
+pub(super) fn add_all(report: &mut Report, outcome: &Outcome) {
+    if !outcome.verdicts.is_empty() {
+        report.heading(tr!("Expectations", "预期"));
+    }
+    let mut table = Table::new([Column::left(""), Column::right(""), Column::left("")]);
+    for verdict in &outcome.verdicts {
+        table.row([mark(verdict.ok), verdict.at.rounded().into(), (&verdict.text).into()]);
+    }
+    report.table(table);
+
+    report.heading(tr!("Invariants", "不变量"));
+    let mut held = Vec::new();
+    let mut skipped: Vec<(&str, Vec<&str>)> = Vec::new();
+    for finding in outcome.findings.iter().filter(|f| f.invariant.kind != Kind::Sometimes) {
+        let name = finding.invariant.name;
+        match finding.held {
+            Held::Yes => held.push(name),
+            Held::No { .. } => report.item(finding.to_string()),
+            Held::Unjudged(why) => match skipped.iter_mut().find(|(known, _)| *known == why) {
+                Some((_, names)) => names.push(name),
+                None => skipped.push((why, vec![name])),
+            },
+        }
+    }
+    let list = |names: &[&str]| names.join(localized(", ", "、").get(Lang::current()));
+    report.item(tr!("{} held: {}", "{} 个成立：{}", held.len(), list(&held)));
+    for (why, names) in skipped {
+        report.item(tr!(
+            "{} skipped, because {}: {}",
+            "跳过 {} 个（{}）：{}",
+            names.len(),
+            reword(why),
+            list(&names)
+        ));
+    }
+    report.blank();
+}

@@ -1,0 +1,203 @@
+//! The report of a run: its verdict, its story, its writes and its checks.
+
+use std::collections::BTreeMap;
+
+use super::{checks, story::Story, timeline, writes::Writes};
+use crate::base::{Lang, tr};
+use crate::check::Outcome;
+use crate::cli::output;
+use crate::explain::summary::{Summary, some_names};
+use crate::report::{DEFAULT_WIDTH, Report, Screen, Tone, counted, wrap};
+use crate::scenario::Scenario;
+use crate::trace::MODEL;
+use crate::world::{World, plan::Plan, probe::health::Overall};
+
+/// The number of lines that a report should not exceed without `-v`.
+const SCREEN: usize = 24;
+/// The verdict ends within this many lines.
+const FIRST_LINES: usize = 3;
+/// The number of moments in the longest and in the shortest story.
+const MOST_MOMENTS: usize = 12;
+const LEAST_MOMENTS: usize = 2;
+/// The number of notes, or of reasons why a deployment does not form, without `-v`.
+const MOST_REMARKS: usize = 3;
+/// The number of failovers whose phases `-v` shows. The slowest ones are chosen.
+const MOST_FAILOVERS: usize = 20;
+
+struct Described<'a> {
+    scenario: &'a Scenario,
+    outcome: &'a Outcome,
+    /// The arguments with which another command repeats the run.
+    arguments: &'a str,
+    summary: Summary,
+    writes: Writes,
+}
+
+/// Describes a run whose verdicts are worded for people.
+pub(super) fn describe(scenario: &Scenario, outcome: &Outcome, arguments: &str) -> Report {
+    let summary = Summary::of(&outcome.world);
+    let run = Described { scenario, outcome, arguments, summary, writes: Writes::of(outcome) };
+    if output::report().is_verbose() {
+        return run.in_full();
+    }
+    let story = Story::of(&outcome.world, &run.summary);
+    let mut moments = MOST_MOMENTS;
+    loop {
+        let report = run.in_short(&story, moments);
+        if moments == LEAST_MOMENTS || report.render(Screen::PLAIN).lines().count() <= SCREEN {
+            return report;
+        }
+        moments -= 1;
+    }
+}
+
+/// Names the versions of the nodes, such as "Redis 7.0".
+pub(in crate::cli) fn versions(plan: &Plan) -> String {
+    let mut names = Vec::new();
+    for version in plan.nodes.iter().map(|node| node.rules.version) {
+        let name = version.name();
+        let number = name.split_once('-').map_or("", |(_, number)| number);
+        let name = format!("{} {number}", version.release().title());
+        if !names.contains(&name) {
+            names.push(name);
+        }
+    }
+    some_names(&names)
+}
+
+impl Described<'_> {
+    fn in_short(&self, story: &Story, moments: usize) -> Report {
+        let mut report = self.opening();
+        if let Some(conditions) = &self.summary.unformed {
+            report.text(tr!("It is waiting for:", "它还在等待："));
+            for condition in conditions.iter().take(MOST_REMARKS) {
+                report.item(condition);
+            }
+        }
+        report.table(story.table(moments));
+        self.writes.add_clients(&mut report);
+        self.writes.add_losses(&mut report);
+        checks::add_result(&mut report, self.outcome);
+        self.add_next_command(&mut report);
+        report
+    }
+
+    fn in_full(&self) -> Report {
+        let w = &self.outcome.world;
+        let mut report = self.opening();
+        timeline::add(&mut report, w);
+        self.add_failovers(&mut report);
+        self.summary.add_obstacles(&mut report);
+        self.writes.add_clients(&mut report);
+        self.writes.add_losses(&mut report);
+        add_health(&mut report, w);
+        checks::add_all(&mut report, self.outcome);
+        let digest = w.trace.digest.value();
+        let events = counted(w.dispatched(), "event", "个事件");
+        let time = w.now().since(w.formed_at.unwrap_or_default()).rounded();
+        report.aside(tr!(
+            "digest {digest:016x}, {events} in {time}, model {MODEL}",
+            "摘要 {digest:016x}，{time} 内共 {events}，模型 {MODEL}"
+        ));
+        checks::add_result(&mut report, self.outcome);
+        report
+    }
+
+    /// Starts a report with the title, the verdict and the scenario's notes.
+    fn opening(&self) -> Report {
+        let mut report = output::report();
+        let title = tr!(
+            "{} ({}, seed {})",
+            "{}（{}，种子 {}）",
+            self.scenario.title_in(Lang::current()),
+            versions(&self.scenario.plan),
+            self.outcome.world.seed
+        );
+        let failure = checks::failure(self.outcome);
+        let writes = self.writes.sentence().unwrap_or_default();
+        let verdict = tr!("{} {writes}", "{}{writes}", self.summary.verdict());
+        let height = |text: &str| wrap::wrap(text, DEFAULT_WIDTH).len();
+        let lines = height(&title) + failure.iter().len() + height(&verdict);
+        if lines <= FIRST_LINES {
+            report.aside(&title);
+        }
+        if lines < FIRST_LINES {
+            report.blank();
+        }
+        if let Some(failure) = failure {
+            report.answer(Tone::Bad, failure);
+        }
+        let tone = if self.writes.has_losses() { Tone::Warning } else { self.summary.tone() };
+        report.answer(tone, verdict);
+        if lines > FIRST_LINES {
+            report.aside(&title);
+        }
+        let notes = &self.scenario.notes;
+        let most = if report.is_verbose() { notes.len() } else { MOST_REMARKS };
+        for note in notes.iter().take(most) {
+            report.note(note);
+        }
+        if notes.len() > most {
+            let others = counted(notes.len() - most, "other note", "条提示");
+            report.aside(tr!("{others}: -v", "其余 {others}：-v"));
+        }
+        report.blank();
+        report
+    }
+
+    fn add_failovers(&self, report: &mut Report) {
+        let mut recaps: Vec<_> =
+            self.summary.failovers.iter().chain(&self.summary.attempts).collect();
+        if recaps.len() > MOST_FAILOVERS {
+            recaps.sort_by_key(|recap| std::cmp::Reverse(recap.outage()));
+            report.heading(tr!(
+                "The {MOST_FAILOVERS} slowest of {} failovers:",
+                "{} 次故障转移中最慢的 {MOST_FAILOVERS} 次：",
+                recaps.len()
+            ));
+            recaps.truncate(MOST_FAILOVERS);
+        }
+        for recap in recaps {
+            report.heading(recap.sentence());
+            recap.add_phases(report);
+        }
+    }
+
+    fn add_next_command(&self, report: &mut Report) {
+        let Summary { unformed, failovers, attempts, lost, remarks, .. } = &self.summary;
+        let is_calm = unformed.is_none()
+            && failovers.is_empty()
+            && attempts.is_empty()
+            && lost.is_empty()
+            && remarks.is_empty();
+        let (lead, command) = if is_calm {
+            (tr!("All events: -v. Watch the run: ", "全部事件：-v。观看这次运行："), "play")
+        } else {
+            (tr!("All events: -v. Causes: ", "全部事件：-v。原因分析："), "explain")
+        };
+        let command = format!("slotscope {command} {}", self.arguments);
+        if wrap::width(&lead) + wrap::width(&command) <= DEFAULT_WIDTH {
+            report.aside(lead + &command);
+        } else {
+            report.aside(lead);
+            report.command(command);
+        }
+    }
+}
+
+/// Adds the health that each node reports at the end, unless it sees a healthy cluster.
+fn add_health(report: &mut Report, w: &World) {
+    let mut nodes: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+    for host in w.node_hosts() {
+        let Some(health) = w.health_in(host, Lang::current()) else { continue };
+        if health.overall != Overall::Healthy {
+            nodes.entry(health.text(Lang::current())).or_default().push(w.names.host_name(host));
+        }
+    }
+    if !nodes.is_empty() {
+        report.heading(tr!("Health at the end", "运行结束时的健康状况"));
+    }
+    for (health, names) in nodes {
+        report.item(tr!("{}: {health}", "{}：{health}", some_names(&names)));
+    }
+}

@@ -1,0 +1,245 @@
+//! The short story of a run: its faults, its commands and the key moments of its failovers.
+
+use std::collections::BTreeSet;
+use std::mem::discriminant;
+
+use crate::base::{Dur, Lang, Localized, localized, tr};
+use crate::explain::recap::{KeyMoment, Recap};
+use crate::explain::summary::{Summary, some_names};
+use crate::report::{Cell, Column, Table, Tone, counted};
+use crate::trace::text::{Topic, headline_in};
+use crate::trace::{Event, Fact, HostId};
+use crate::world::{World, plan::Action};
+
+/// Longer lines, such as commands with many arguments, are cut to this many characters.
+const LONGEST_LINE: usize = 120;
+
+/// The order in which moments get a place in a story that is too long.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    /// The slowest failover, and what caused it.
+    Main,
+    Fault,
+    Command,
+    Narration,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Story {
+    /// In chronological order, each with its time as text.
+    lines: Vec<(Rank, String, String)>,
+}
+
+impl Story {
+    pub fn of(w: &World, summary: &Summary) -> Story {
+        let Some(formed) = w.formed_at else { return Story { lines: Vec::new() } };
+        let events = &w.trace.events[w.trace.events.partition_point(|e| e.at < formed)..];
+        let main = summary.slowest().or(summary.attempts.first());
+        let causes = main.map(|recap| [recap.down_since, recap.milestones.began]);
+        let mut moments = Vec::new();
+        let mut faults = faults(w, events);
+        faults.extend(delays(w));
+        for (rank, all) in [(Rank::Fault, faults), (Rank::Command, commands(w, events))] {
+            for moment in all {
+                let is_cause = causes.is_some_and(|causes| causes.contains(&Some(moment.at)));
+                moments.push((if is_cause { Rank::Main } else { rank }, moment));
+            }
+        }
+        for recap in summary.failovers.iter().chain(&summary.attempts) {
+            if main.is_some_and(|main| std::ptr::eq(main, recap)) {
+                // The faults and commands above include its causes.
+                let effects = Recap { trigger: None, down_since: None, ..recap.clone() };
+                moments.extend(effects.key_moments().into_iter().map(|m| (Rank::Main, m)));
+            } else if let Some(moment) = takeover(recap) {
+                moments.push((Rank::Fault, moment));
+            }
+        }
+        if main.is_none() {
+            moments.extend(narration(w, events).into_iter().map(|m| (Rank::Narration, m)));
+        }
+        moments.sort_by_key(|(_, moment)| moment.at);
+        let line = |(rank, m): (Rank, KeyMoment)| (rank, m.at.since(formed).rounded(), m.text);
+        Story { lines: moments.into_iter().map(line).collect() }
+    }
+
+    /// Returns a table with at most `most` moments. Narration is told whole or not at all.
+    pub fn table(&self, most: usize) -> Table {
+        let mut chosen: Vec<usize> = (0..self.lines.len()).collect();
+        if chosen.len() > most {
+            chosen.retain(|i| self.lines[*i].0 != Rank::Narration);
+        }
+        let all = chosen.len();
+        if all > most {
+            chosen.sort_by_key(|i| self.lines[*i].0);
+            chosen.truncate(most.saturating_sub(1));
+            chosen.sort_unstable();
+        }
+        let mut table = Table::new([Column::right(""), Column::left("")]);
+        for &i in &chosen {
+            let (_, time, text) = &self.lines[i];
+            table.row([Cell::new(Tone::Dim, time), text.into()]);
+        }
+        if all > chosen.len() && !chosen.is_empty() {
+            let others = counted(all - chosen.len(), "other event", "个事件");
+            table.row(["".into(), Cell::new(Tone::Dim, tr!("and {others}", "另有 {others}"))]);
+        }
+        table
+    }
+}
+
+/// Returns the end of a failover in one line, if a replica was promoted.
+pub(in crate::cli) fn takeover(recap: &Recap) -> Option<KeyMoment> {
+    let at = recap.milestones.outage_end().or(recap.milestones.promoted)?;
+    let old = &recap.master;
+    let new = recap.successor.as_ref()?;
+    let is_planned = recap.milestones.is_manual && recap.down_since.is_none();
+    let text = match recap.outage().map(Dur::rounded) {
+        Some(outage) if !is_planned => {
+            tr!(
+                "{new} replaced {old} (outage: {outage})",
+                "{new} 接替了 {old}（不可用时间 {outage}）"
+            )
+        }
+        _ => tr!("{new} replaced {old}", "{new} 接替了 {old}"),
+    };
+    Some(KeyMoment { at, text })
+}
+
+/// Describes the faults and repairs among the events. Similar ones at one time share a line.
+pub(in crate::cli) fn faults(w: &World, events: &[Event]) -> Vec<KeyMoment> {
+    let is_fault = |e: &&Event| match e.fact {
+        Fact::Formed | Fact::Begun | Fact::Say { .. } => false,
+        Fact::Command { .. } | Fact::ToolStarted { .. } | Fact::FileCopied { .. } => false,
+        Fact::Started { .. } | Fact::Exited { .. } => e.host.0 < w.plan.nodes.len() as u32,
+        _ => Topic::of(&e.fact) == Topic::Action,
+    };
+    let faults: Vec<&Event> = events.iter().filter(is_fault).collect();
+    let is_alike =
+        |a: &&Event, b: &&Event| a.at == b.at && discriminant(&a.fact) == discriminant(&b.fact);
+    let describe = |group: &[&Event]| KeyMoment { at: group[0].at, text: fault(w, group) };
+    faults.chunk_by(is_alike).map(describe).collect()
+}
+
+fn fault(w: &World, group: &[&Event]) -> String {
+    let first = group[0];
+    let hosts = || names(w, group.iter().map(|e| e.host));
+    let one_or_many = |one: &'static str, many: &'static str, zh: &'static str| {
+        localized(if group.len() == 1 { one } else { many }, zh).with(Lang::current(), &[&hosts()])
+    };
+    match first.fact {
+        Fact::Killed => one_or_many("{0} is killed", "{0} are killed", "{0} 被杀死"),
+        Fact::Crashed => one_or_many("{0} loses power", "{0} lose power", "{0} 断电"),
+        Fact::Paused => one_or_many("{0} is paused", "{0} are paused", "{0} 被暂停"),
+        Fact::Resumed => one_or_many("{0} resumes", "{0} resume", "{0} 继续运行"),
+        Fact::Started { .. } => one_or_many("{0} starts", "{0} start", "{0} 启动"),
+        Fact::LinkCut { .. } | Fact::LinkHealed { .. } => links(w, group),
+        _ if group.len() == 1 => sentence(w, first),
+        _ => {
+            let others = names(w, group[1..].iter().map(|e| e.host));
+            tr!("{}; likewise {others}", "{}；{others} 也类似", sentence(w, first))
+        }
+    }
+}
+
+/// Describes links that were cut or healed together.
+fn links(w: &World, group: &[&Event]) -> String {
+    let ends = |e: &&Event| match e.fact {
+        Fact::LinkCut { from, to } | Fact::LinkHealed { from, to } => Some((from, to)),
+        _ => None,
+    };
+    let links: BTreeSet<(HostId, HostId)> = group.iter().filter_map(ends).collect();
+    let Some(&(from, to)) = links.first() else { return String::new() };
+    let senders: BTreeSet<HostId> = links.iter().filter(|l| l.1 == to).map(|l| l.0).collect();
+    let receivers: BTreeSet<HostId> = links.iter().filter(|l| l.0 == from).map(|l| l.1).collect();
+    let has_all = |a: &BTreeSet<HostId>, b: &BTreeSet<HostId>| {
+        a.iter().all(|a| b.iter().all(|b| links.contains(&(*a, *b))))
+    };
+    let pairs = senders.len() * receivers.len();
+    let is_one_way = links.len() == pairs && has_all(&senders, &receivers);
+    let is_both_ways =
+        links.len() == 2 * pairs && has_all(&senders, &receivers) && has_all(&receivers, &senders);
+    let is_cut = matches!(group[0].fact, Fact::LinkCut { .. });
+    let text: Localized = if is_cut && is_one_way {
+        localized("packets from {0} to {1} are dropped", "{0} 发给 {1} 的报文开始丢失")
+    } else if is_cut && is_both_ways {
+        localized("a partition separates {0} from {1}", "网络分区把 {0} 与 {1} 隔开")
+    } else if is_cut {
+        localized("the network is cut in several places", "网络在多处被切断")
+    } else if is_one_way || is_both_ways {
+        localized("{0} can reach {1} again", "{0} 与 {1} 之间的网络恢复")
+    } else {
+        localized("several network links are restored", "多处网络恢复")
+    };
+    text.with(Lang::current(), &[&names(w, senders), &names(w, receivers)])
+}
+
+/// Describes the delays that have been set so far. The trace has no events for them.
+pub(in crate::cli) fn delays(w: &World) -> Vec<KeyMoment> {
+    let mut moments = Vec::new();
+    for (at, step) in w.step_times().filter(|(at, _)| *at <= w.now()) {
+        let Action::Slow { from, extra, .. } = &step.action else { continue };
+        let text = if *extra == Dur::ZERO {
+            localized("a delay on links of {0} ends", "{0} 的链路延迟结束")
+        } else {
+            localized("links of {0} get a delay of {1}", "{0} 的链路增加 {1} 的延迟")
+        };
+        let text = text.with(Lang::current(), &[&some_names(from), &extra.rounded()]);
+        moments.push(KeyMoment { at, text });
+    }
+    moments
+}
+
+/// Describes what the operator types, and how redis-cli ends.
+fn commands(w: &World, events: &[Event]) -> Vec<KeyMoment> {
+    let mut moments = Vec::new();
+    for e in events {
+        let name = w.names.host_name(e.host);
+        let text = match &e.fact {
+            Fact::Command { text, .. } => {
+                tr!("{name} receives `{}`", "{name} 收到命令 `{}`", shortened(w, text))
+            }
+            Fact::ToolStarted { line } => format!("`redis-cli {}`", shortened(w, line)),
+            Fact::ToolEnded { code } => {
+                tr!("redis-cli ends with exit code {code}", "redis-cli 结束，退出码 {code}")
+            }
+            Fact::FileCopied { .. } => sentence(w, e),
+            _ => continue,
+        };
+        moments.push(KeyMoment { at: e.at, text });
+    }
+    moments
+}
+
+/// Replaces node ids with names, and cuts a command that is too long.
+fn shortened(w: &World, command: &str) -> String {
+    use crate::trace::Names as _;
+
+    let named = |word: &str| w.names.called_by(word).unwrap_or_else(|| word.into());
+    let command = command.split(' ').map(named).collect::<Vec<_>>().join(" ");
+    match command.char_indices().nth(LONGEST_LINE) {
+        Some((end, _)) => format!("{}...", &command[..end]),
+        None => command,
+    }
+}
+
+/// Returns the narration, unless a part of it is missing in the current language.
+fn narration(w: &World, events: &[Event]) -> Vec<KeyMoment> {
+    let mut moments = Vec::new();
+    for e in events {
+        let Fact::Say { text } = &e.fact else { continue };
+        let shown = w.plan.text_in(text, Lang::current());
+        if Lang::current() == Lang::Zh && shown.is_ascii() {
+            return Vec::new();
+        }
+        moments.push(KeyMoment { at: e.at, text: shown.into() });
+    }
+    moments
+}
+
+fn sentence(w: &World, e: &Event) -> String {
+    format!("{} {}", w.names.host_name(e.host), headline_in(&e.fact, &w.names, Lang::current()))
+}
+
+fn names(w: &World, hosts: impl IntoIterator<Item = HostId>) -> String {
+    some_names(&hosts.into_iter().map(|host| w.names.host_name(host)).collect::<Vec<_>>())
+}

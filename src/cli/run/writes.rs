@@ -1,0 +1,164 @@
+//! The clients' writes in the report of a run.
+
+use std::cmp::Reverse;
+
+use crate::base::{Dur, Lang, Localized, localized, tr};
+use crate::check::{self, Cause, Ledger, Outcome};
+use crate::report::{Cell, Column, Report, Table, counted, grouped};
+
+/// The number of clients that get a row without `-v`.
+const MOST_CLIENTS: usize = 3;
+
+/// When a column of counts is shown without `-v`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Shown {
+    Always,
+    UnlessZero,
+    Never,
+}
+
+type Count = fn(&Ledger) -> u64;
+
+const COLUMNS: [(Localized, Shown, Count); 9] = [
+    (localized("sent", "发送"), Shown::Always, |l| l.sent),
+    (localized("acknowledged", "已确认"), Shown::Always, |l| l.acked),
+    (localized("kept", "保留"), Shown::Never, |l| l.kept),
+    (localized("lost", "丢失"), Shown::Always, |l| l.lost),
+    (localized("unserved", "无法访问"), Shown::UnlessZero, |l| l.unserved),
+    (localized("refused", "被拒绝"), Shown::Always, |l| l.refused),
+    (localized("unknown", "结果不明"), Shown::UnlessZero, |l| l.unknown),
+    (localized("reads", "读取"), Shown::Never, |l| l.reads),
+    (localized("stale reads", "读到旧值"), Shown::UnlessZero, |l| l.stale_reads),
+];
+
+struct Client {
+    name: String,
+    ledger: Ledger,
+    /// `None` if no write has succeeded.
+    longest_gap: Option<Dur>,
+}
+
+/// Lost writes with one cause.
+struct Loss {
+    writes: u64,
+    cause: Localized,
+    prevention: Localized,
+}
+
+pub(super) struct Writes {
+    all: Ledger,
+    clients: Vec<Client>,
+    /// The largest comes first.
+    losses: Vec<Loss>,
+}
+
+impl Writes {
+    pub fn of(outcome: &Outcome) -> Writes {
+        let w = &outcome.world;
+        let all = check::ledger(w, &outcome.book, None);
+        let mut clients = Vec::new();
+        for (host, longest_gap) in check::ledger::longest_gaps(w) {
+            let name = w.names.host_name(host);
+            let ledger = check::ledger(w, &outcome.book, Some(name));
+            if ledger.sent > 0 || ledger.reads > 0 {
+                clients.push(Client { name: name.into(), ledger, longest_gap });
+            }
+        }
+        let mut losses = Vec::new();
+        for (&cause, &writes) in &all.lost_by_cause {
+            let prevention = outcome.book.prevention(w, cause);
+            let passed_over =
+                if cause == Cause::DiedFirst { outcome.book.on_other_replica } else { 0 };
+            losses.push(Loss { writes: writes - passed_over, cause: cause.text(), prevention });
+            let cause = localized(
+                "a replica had it, but another one was promoted",
+                "有从节点收到了，但被提升的是另一个",
+            );
+            losses.push(Loss { writes: passed_over, cause, prevention });
+        }
+        losses.retain(|loss| loss.writes > 0);
+        losses.sort_by_key(|loss| Reverse(loss.writes));
+        Writes { all, clients, losses }
+    }
+
+    pub fn has_losses(&self) -> bool {
+        self.all.lost > 0
+    }
+
+    /// Says whether acknowledged writes were lost. `None` if no client writes.
+    pub fn sentence(&self) -> Option<String> {
+        let Ledger { sent, acked, lost, unserved, .. } = self.all;
+        let writes = |n: u64| counted(n, "acknowledged write", "次已确认的写入");
+        Some(if sent == 0 {
+            return None;
+        } else if acked == 0 {
+            tr!("No write was acknowledged.", "没有写入得到确认。")
+        } else if lost > 0 {
+            let were = if lost == 1 { "was" } else { "were" };
+            tr!("{} {were} lost.", "丢失了 {}。", writes(lost))
+        } else if unserved > 0 {
+            tr!("No node serves {}.", "有 {}无法访问。", writes(unserved))
+        } else {
+            tr!("No acknowledged write was lost.", "已确认的写入没有丢失。")
+        })
+    }
+
+    /// Adds a row for each client or, if there are many, for those that suffered most.
+    pub fn add_clients(&self, report: &mut Report) {
+        let mut clients: Vec<&Client> = self.clients.iter().collect();
+        let is_capped = !report.is_verbose() && clients.len() > MOST_CLIENTS + 1;
+        if is_capped {
+            clients
+                .sort_by_key(|c| Reverse((c.ledger.lost, c.longest_gap.is_none(), c.longest_gap)));
+            clients.truncate(MOST_CLIENTS);
+        }
+        let mut counts = COLUMNS.to_vec();
+        counts.retain(|(_, shown, count)| match shown {
+            Shown::Always => true,
+            Shown::UnlessZero => report.is_verbose() || count(&self.all) > 0,
+            Shown::Never => report.is_verbose(),
+        });
+        let mut columns = vec![Column::left(tr!("client", "客户端"))];
+        columns.extend(counts.iter().map(|(title, ..)| Column::right(title.to_string())));
+        columns.push(Column::right(tr!("longest gap", "最长中断")));
+        let mut table = Table::new(columns);
+        let mut add = |name: &str, ledger: &Ledger, gap: String| {
+            let mut row = vec![Cell::from(name)];
+            row.extend(counts.iter().map(|(.., count)| Cell::from(grouped(count(ledger)))));
+            row.push(gap.into());
+            table.row(row);
+        };
+        for Client { name, ledger, longest_gap } in clients {
+            let gap = match longest_gap {
+                Some(gap) => gap.rounded(),
+                None if ledger.sent > 0 => tr!("whole run", "全程"),
+                None => String::new(),
+            };
+            add(name, ledger, gap);
+        }
+        if is_capped || report.is_verbose() && self.clients.len() > 1 {
+            add(
+                &tr!("all {}", "全部 {} 个", grouped(self.clients.len())),
+                &self.all,
+                String::new(),
+            );
+        }
+        report.blank();
+        report.table(table);
+        report.blank();
+    }
+
+    /// Adds why writes were lost, and what would have prevented it. Without `-v`, only for the most
+    /// frequent cause.
+    pub fn add_losses(&self, report: &mut Report) {
+        let most = if report.is_verbose() { self.losses.len() } else { 1 };
+        for Loss { writes, cause, prevention } in self.losses.iter().take(most) {
+            let writes = counted(*writes, "lost write", "次写入丢失");
+            report.text(tr!("Cause of {writes}: {cause}.", "{writes}的原因：{cause}。"));
+            if !prevention.get(Lang::En).is_empty() {
+                report.text(tr!("To prevent this, {prevention}.", "预防办法：{prevention}。"));
+            }
+        }
+        report.blank();
+    }
+}

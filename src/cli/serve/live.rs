@@ -1,0 +1,218 @@
+//! What `slotscope serve` prints: how to connect, each fault and failover, and a summary.
+
+use std::io::{self, IsTerminal as _};
+use std::sync::atomic::AtomicBool;
+use std::sync::mpsc::{self, Receiver, SyncSender};
+use std::time::Duration;
+
+use crate::base::{Lang, SimTime, tr};
+use crate::cli::output;
+use crate::cli::run::{story, versions};
+use crate::explain::{self, recap::KeyMoment};
+use crate::files::shell_quote;
+use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
+use crate::serve::{Server, Summary};
+use crate::trace::{Fact, sentinel::Kind};
+use crate::world::{World, plan::NodeSpec, plan::Plan};
+
+/// The number of reports that may wait for a slow reader. Further ones are dropped.
+const BACKLOG: usize = 1000;
+/// How long the program waits at its end for a reader who has stopped reading.
+const PATIENCE: Duration = Duration::from_secs(1);
+/// The times of all lines are aligned to this many columns.
+const TIME_WIDTH: usize = 7;
+
+/// Serves until `stop` is set.
+pub(super) fn run(mut server: Server, stop: &AtomicBool) -> Result<(), String> {
+    server.show_notes(|note| output::note(note));
+    // Test packages wait for the English lines, whatever the locale.
+    let lang = if io::stdout().is_terminal() { Lang::current() } else { Lang::En };
+    let mut start = Report::default();
+    start.verbatim(lang.scope(|| greeting(&server)));
+    output::show(&start)?;
+
+    let printer = Printer::start();
+    let mut news = News { explains: !server.has_programs(), ..News::default() };
+    let summary = server.run_watched(stop, |world| {
+        if let Some(report) = news.since_last_call(world) {
+            printer.show(report);
+        }
+    })?;
+    printer.show(summarise(&summary));
+    printer.finish()
+}
+
+/// Describes the deployment and how to connect to it.
+fn greeting(server: &Server) -> String {
+    let control = format!("redis-cli -p {}", server.control());
+    let plan = server.plan();
+    let mut lines = Vec::new();
+    let example = if server.has_programs() {
+        lines.push(tr!(
+            "Ready for the programs of `slotscope serve --install-shims`.",
+            "已就绪，等待 `slotscope serve --install-shims` 安装的程序加入。"
+        ));
+        "nodes table".into()
+    } else {
+        lines.extend(addresses(plan));
+        format!("kill {}", shell_quote(plan.nodes.first().map_or("n1", |node| &node.name)))
+    };
+    lines.push(tr!("Faults and clock: {control} {example}", "故障和时钟：{control} {example}"));
+    lines.push(tr!("All commands:     {control} slotscope", "全部命令：  {control} slotscope"));
+    lines.push(tr!("Press Ctrl-C to stop.", "按 Ctrl-C 停止。"));
+    lines.join("\n")
+}
+
+fn addresses(plan: &Plan) -> Vec<String> {
+    let (sentinels, servers): (Vec<&NodeSpec>, Vec<&NodeSpec>) =
+        plan.nodes.iter().partition(|node| node.sentinel.is_some());
+    let mut command = String::from("redis-cli");
+    if servers.iter().any(|node| node.conf.cluster_enabled) {
+        command += " -c";
+    }
+    if let Some(word) = plan.password() {
+        command += &format!(" -a {}", shell_quote(&word));
+    }
+    let port = servers.first().map_or(0, |node| node.conf.port);
+    let ports = || servers.iter().map(|node| node.conf.port);
+    let mut about = vec![versions(plan), counted(servers.len(), "server", "个服务器")];
+    if let Some((low, high)) = ports().min().zip(ports().max())
+        && low < high
+    {
+        about.push(tr!("ports {low}-{high}", "端口 {low}-{high}"));
+    }
+    let about = about.join(&tr!(", ", "，"));
+    let mut lines = vec![tr!(
+        "Ready: {command} -p {port}   ({about})",
+        "已就绪：{command} -p {port}  （{about}）"
+    )];
+    let mut groups = sentinels.iter().flat_map(|node| &node.sentinel).flat_map(|s| &s.masters);
+    if let Some(group) = groups.next() {
+        let all: Vec<String> = sentinels.iter().map(|node| node.addr().to_string()).collect();
+        let all = match &all[..] {
+            [first, _, _, .., last] => format!("{first} ... {last}"),
+            few => few.join(" "),
+        };
+        lines.push(tr!("Sentinels of {}: {all}", "{} 的哨兵：{all}", group.name));
+    }
+    lines
+}
+
+/// Finds the faults and failovers that have not been printed yet.
+#[derive(Default)]
+struct News {
+    /// Whether failovers are analysed. Programs that come and go share hosts, which defeats that.
+    explains: bool,
+    /// The number of events, steps and delays that have been seen.
+    events: usize,
+    steps: usize,
+    delays: usize,
+    /// The promotions that have been printed, each with the master that was replaced.
+    told: Vec<(Option<SimTime>, String)>,
+    /// Whether a replica has been promoted that does not serve yet.
+    is_waiting: bool,
+}
+
+impl News {
+    fn since_last_call(&mut self, w: &World) -> Option<Report> {
+        let formed = w.formed_at?;
+        let events = &w.trace.events[self.events..];
+        let events = &events[events.partition_point(|e| e.at < formed)..];
+        self.events = w.trace.events.len();
+        let mut moments = story::faults(w, events);
+        if self.steps != w.plan.steps.len() || !events.is_empty() {
+            self.steps = w.plan.steps.len();
+            let delays = story::delays(w);
+            let known = std::mem::replace(&mut self.delays, delays.len());
+            moments.extend(delays.into_iter().skip(known));
+        }
+        // The analysis reads the whole trace, so it runs only when an outage may have ended.
+        let may_end_outage = |fact: &Fact| match fact {
+            Fact::Promoted { .. } => true,
+            Fact::Sentinel(event) => event.event == Kind::Promoted,
+            Fact::StateChanged { ok: true } | Fact::WriteAccepted { .. } => self.is_waiting,
+            _ => false,
+        };
+        if self.explains && events.iter().any(|e| may_end_outage(&e.fact)) {
+            moments.extend(self.failovers(w));
+        }
+        if moments.is_empty() {
+            return None;
+        }
+        moments.sort_by_key(|moment| moment.at);
+        let mut table = Table::new([Column::right(""), Column::left("")]);
+        for KeyMoment { at, text } in moments {
+            let time = format!("{:>TIME_WIDTH$}", at.since(formed).rounded());
+            table.row([Cell::new(Tone::Dim, time), text.into()]);
+        }
+        let mut report = output::report();
+        report.table(table);
+        Some(report)
+    }
+
+    fn failovers(&mut self, w: &World) -> Vec<KeyMoment> {
+        let mut moments = Vec::new();
+        self.is_waiting = false;
+        for recap in explain::summary::Summary::of(w).failovers {
+            let promotion = (recap.milestones.promoted, recap.master.clone());
+            if recap.outage().is_none() {
+                self.is_waiting = true;
+            } else if !self.told.contains(&promotion) {
+                self.told.push(promotion);
+                moments.extend(story::takeover(&recap));
+            }
+        }
+        moments
+    }
+}
+
+fn summarise(summary: &Summary) -> Report {
+    let mut report = output::report();
+    let requests = counted(summary.requests, "request", "个请求");
+    let connections = counted(summary.connections, "connection", "个连接");
+    let served =
+        tr!("Served {requests} on {connections}.", "共处理了 {connections}上的 {requests}。");
+    report.answer(Tone::Plain, served);
+    let mut unknown = Vec::new();
+    for (name, count) in &summary.unknown {
+        unknown.push(format!("{name} ({})", grouped(*count)));
+    }
+    if !unknown.is_empty() {
+        let all = unknown.join(", ");
+        report.warning(tr!("commands that are not simulated: {all}", "没有模拟的命令：{all}"));
+    }
+    report
+}
+
+/// Prints on a thread of its own. Test packages stop reading after the greeting, and a full pipe
+/// must not stop the deployment.
+struct Printer {
+    reports: SyncSender<Report>,
+    result: Receiver<Result<(), String>>,
+}
+
+impl Printer {
+    fn start() -> Printer {
+        let (reports, queue) = mpsc::sync_channel::<Report>(BACKLOG);
+        let (done, result) = mpsc::channel();
+        let lang = Lang::current();
+        std::thread::spawn(move || {
+            lang.make_current();
+            let mut result = Ok(());
+            for report in queue {
+                result = result.and(output::show(&report));
+            }
+            let _ = done.send(result);
+        });
+        Printer { reports, result }
+    }
+
+    fn show(&self, report: Report) {
+        let _ = self.reports.try_send(report);
+    }
+
+    fn finish(self) -> Result<(), String> {
+        drop(self.reports);
+        self.result.recv_timeout(PATIENCE).unwrap_or(Ok(()))
+    }
+}
