@@ -108,6 +108,20 @@ pub(crate) struct Advice {
 }
 
 impl Advice {
+    /// Adds the warning and the steps to a report, with each command on a line of its own.
+    pub fn add_to(&self, report: &mut crate::report::Report) {
+        if let Some(files) = self.warning {
+            report.warning(files.warning());
+        }
+        for line in (Advice { warning: None, ..self.clone() }).sentences() {
+            if line.starts_with(' ') {
+                report.command(line);
+            } else {
+                report.item(line);
+            }
+        }
+    }
+
     /// Returns advice that involves no start of a master.
     pub fn of(step: String) -> Advice {
         Advice { warning: None, steps: vec![step.into()] }

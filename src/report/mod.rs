@@ -163,6 +163,20 @@ impl Report {
         self.add(Block::Notice(Severity::Note, text.into()));
     }
 
+    /// Adds notes. Without `-v`, a long list is cut short.
+    pub fn notes(&mut self, notes: &[String]) {
+        const MOST: usize = 5;
+        let is_cut = !self.is_verbose() && notes.len() > MOST;
+        let shown = if is_cut { MOST - 1 } else { notes.len() };
+        for note in &notes[..shown] {
+            self.note(note);
+        }
+        if is_cut {
+            let more = notes.len() - shown;
+            self.aside(crate::base::tr!("{more} more notes: -v", "另有 {more} 条注意事项：-v"));
+        }
+    }
+
     pub fn table(&mut self, table: Table) {
         self.add(Block::Table(table));
     }

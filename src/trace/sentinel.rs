@@ -294,7 +294,7 @@ impl SentinelEvent {
         self.localized(names, Lang::En)
     }
 
-    pub(super) fn localized(&self, names: &dyn Names, lang: Lang) -> String {
+    pub(crate) fn localized(&self, names: &dyn Names, lang: Lang) -> String {
         let group = self.group().unwrap_or("?");
         let about = self.about.as_ref().map_or_else(String::new, |s| match s.kind {
             Watched::Sentinel => {

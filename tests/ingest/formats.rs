@@ -5,9 +5,10 @@ use std::fs;
 use std::path::Path;
 use std::process::Stdio;
 
+use super::phases;
 use crate::support::program::{Output, in_inputs, output, program};
 
-/// Runs `slotscope ingest` on a folder with these files.
+/// Runs `slotscope ingest -v` on a folder with these files.
 pub(super) fn ingest(files: &[(&str, &str)], args: &[&str]) -> Output {
     let dir = tempfile::tempdir().expect("a folder");
     for (name, text) in files {
@@ -16,7 +17,7 @@ pub(super) fn ingest(files: &[(&str, &str)], args: &[&str]) -> Output {
         fs::write(path, text).expect("written");
     }
     let folder = dir.path().to_str().expect("a path").to_string();
-    let mut all = vec!["ingest", folder.as_str()];
+    let mut all = vec!["ingest", "-v", folder.as_str()];
     all.extend(args);
     in_inputs("ingest", &all)
 }
@@ -43,23 +44,17 @@ fn texts(files: &[(String, String)]) -> Vec<(&str, &str)> {
 
 #[test]
 fn reads_the_logs_of_every_version() {
-    let of = |folder: &str| in_inputs("ingest", &["ingest", folder]);
+    let of = |folder: &str| in_inputs("ingest", &["ingest", "-v", folder]);
     let output = of("failover-70");
     assert_eq!(output.out, of("failover-72").out);
     // The phases cover the time from the last sign of life to the election, and unknown times are
     // marked as such.
-    output.has(&["m1 was replaced by r1", "10:00:00.000 to 10:05:20.910: at most 320910.0 ms"]);
-    output.has(&[
-        "until FAIL",
-        "320000.0 ms",
-        "850.0 ms",
-        "60.0 ms",
-        "it may have been lost later",
-    ]);
+    output.has(&["r1 replaced m1 after at most 5 min 21 s.", "10:00:00.000 to 10:05:20.910"]);
+    output.has(&["detection", "5 min 20 s", "850 ms", "60 ms", "If it failed later"]);
     let output =
         in_inputs("ingest", &["ingest", "failover-72", "--fault", "m1=05 Mar 2024 10:05:03.000"]);
-    output.has(&["10:05:03.000 to 10:05:20.910: 17910.0 ms", "17000.0 ms"]);
-    output.lacks(&["not known", "at most"]);
+    output.has(&["10:05:03.000 to 10:05:20.910 (17.9 s)", " 17 s "]);
+    output.lacks(&["do not show", "at most"]);
     let valkey: Vec<(String, String)> = cluster(|_| String::new())
         .into_iter()
         .map(|(name, text)| {
@@ -69,7 +64,9 @@ fn reads_the_logs_of_every_version() {
             (name, text.replace("for epoch 9.", "for epoch 9, node config epoch is 1"))
         })
         .collect();
-    assert_eq!(ingest(&texts(&valkey), &[]).out, of("failover-72").out);
+    // Valkey may compose the election delay differently.
+    let wanted = of("failover-72").out.replace(" (500 fixed + 200 random)", "");
+    assert_eq!(ingest(&texts(&valkey), &[]).out, wanted);
 }
 
 #[test]
@@ -82,25 +79,21 @@ fn works_without_the_log_of_the_old_or_new_master() {
         (output, ingest(&texts(&files), &["--brief", "--fault", &fault]))
     };
     let (output, with_fault) = without("m1.log", "a");
-    output.has(&[
-        "aaaaaaaa~ was replaced by r1",
-        "unknown",
-        "the logs do not show when it was lost",
-    ]);
-    with_fault.has(&["aaaaaaaa was replaced by r1", "17910.0 ms"]);
+    output.has(&["r1 replaced aaaaaaaa~.", "The logs do not show when the master failed"]);
+    with_fault.has(&["r1 replaced aaaaaaaa after 17.9 s."]);
     let (output, _) = without("r1.log", "d");
-    output.has(&["m1 was replaced by dddddddd~", "left no log"]);
+    output.has(&["dddddddd~ replaced m1", "left no log"]);
 }
 
 #[test]
 fn skips_line_prefixes_and_uses_them_as_node_names() {
     for file in ["prefix-compose.log", "prefix-kubectl.log"] {
-        let output = in_inputs("ingest", &["ingest", file]);
+        let output = in_inputs("ingest", &["ingest", "-v", file]);
         assert_eq!(output.code, Some(0), "{}", output.err);
         output.has(&["11:18:28.548", "says cluster_state:ok"]);
     }
     let wanted = ingest(&texts(&cluster(|_| String::new())), &[]).out;
-    assert!(wanted.contains("m1 was replaced by r1"), "{wanted}");
+    assert!(wanted.contains("r1 replaced m1"), "{wanted}");
     type Prefix = fn(&str) -> String;
     let named: [Prefix; 6] = [
         |name| format!("{name}  | "),
@@ -188,7 +181,7 @@ fn notes_a_fault_time_without_a_failover() {
         in_inputs("ingest", &["ingest", "failover-72", "--brief", "--fault", &fault])
     };
     output("11:05:03.000")
-        .has(&["note: no failover starts with the loss of m1 at 05 Mar 2024 11:05:03.000"]);
+        .has(&["note: no outage starts with the failure of m1 at 05 Mar 2024 11:05:03.000"]);
     output("10:05:03.000").lacks(&["note:"]);
 }
 
@@ -223,7 +216,7 @@ fn reads_every_time_format() {
 
 #[test]
 fn primary_means_master() {
-    let output = in_inputs("ingest", &["ingest", "valkey9-replication.log"]);
+    let output = in_inputs("ingest", &["ingest", "-v", "valkey9-replication.log"]);
     output.has(&[
         "10:00:05.000",
         "loses the connection to its master",
@@ -235,31 +228,30 @@ fn primary_means_master() {
 #[test]
 fn separates_several_failovers() {
     let output = in_inputs("ingest", &["ingest", "two-failovers.log", "--brief"]);
-    output.has(&["cache (10.0.0.1:6379) was replaced by 10.0.0.2:6379, led by two-failovers"]);
+    assert!(output.out.starts_with("These logs show 2 failovers."), "{}", output.out);
     output.has(&[
-        "cache (10.0.0.2:6379) was replaced by 10.0.0.1:6379",
-        "10:00:00.000 to 10:00:02.000",
-        "10:30:00.000",
+        "10:00:00.000  10.0.0.2:6379 replaced cache (10.0.0.1:6379)",
+        "10:30:00.000  10.0.0.1:6379 replaced cache (10.0.0.2:6379)",
+        "two-failovers selects",
     ]);
-    assert_eq!(output.out.matches("was replaced by").count(), 2);
 }
 
-/// Returns the length of a phase in milliseconds.
-fn phase(output: &Output, name: &str) -> String {
-    let line = output
-        .out
-        .lines()
-        .find(|l| l.trim_start().starts_with(name))
-        .unwrap_or_else(|| panic!("{}", output.out));
-    let before = line.split(" ms ").next().unwrap_or("");
-    before.split_whitespace().last().unwrap_or("").to_string()
+#[test]
+fn many_failovers_fit_one_screen() {
+    let day = |day: u32| fixture("two-failovers.log").replace("01 Mar", &format!("{day} Mar"));
+    let folder = tempfile::tempdir().expect("a folder");
+    fs::write(folder.path().join("s1.log"), (10..30).map(day).collect::<String>())
+        .expect("written");
+    let text = output(program(["ingest", "s1.log"]).current_dir(folder.path())).out;
+    assert!(text.starts_with("These logs show 40 failovers."), "{text}");
+    assert!(text.lines().count() <= 26, "{text}");
 }
 
 #[test]
 fn ignores_a_withdrawn_suspicion() {
     let output = in_inputs("ingest", &["ingest", "flap-before-failover.log", "--brief"]);
-    assert_eq!(phase(&output, "agreement"), "100.0");
-    output.has(&["01 Mar 2026 10:00:00.000 to 10:00:02.000: 2000.0 ms"]);
+    assert_eq!(phases(&output.out)["agreement"], 100);
+    output.has(&["01 Mar 2026 10:00:00.000 to 10:00:02.000"]);
 }
 
 #[test]
@@ -267,21 +259,21 @@ fn explains_a_failed_failover_and_the_next_attempt() {
     let output = in_inputs("ingest", &["ingest", "not-elected.log"]);
     output.has(&[
         "cache (10.0.0.1:6379) was not replaced",
-        "not elected: 1 vote of 3 known sentinels, 2 needed",
+        "was not elected: 1 vote from 3 known sentinels, 2 needed",
     ]);
-    output.has(&["next attempt at 10:07:00", "unknown"]);
-    assert_eq!(phase(&output, "votes"), "10100.0");
+    output.has(&["next attempt at 10:07:00", "do not show when"]);
+    assert_eq!(phases(&output.out)["votes"], 10_100);
     // The failed machine left no log.
     let fault = "10.0.0.1:6379=01 Mar 2026 10:00:55.000";
     let output = in_inputs("ingest", &["ingest", "not-elected.log", "--brief", "--fault", fault]);
-    assert_eq!((phase(&output, "silence").as_str(), output.code), ("5000.0", Some(0)));
-    output.lacks(&["unknown"]);
+    assert_eq!((phases(&output.out)["silence"], output.code), (5000, Some(0)));
+    output.lacks(&["do not show when"]);
 }
 
 #[test]
 fn counts_unreadable_lines() {
-    let output = in_inputs("ingest", &["ingest", "lines-dropped.log"]);
-    output.has(&["note: lines-dropped: 1 line is not read, line 3: ", "#quorum 1/1,"]);
+    let output = in_inputs("ingest", &["ingest", "-v", "lines-dropped.log"]);
+    output.has(&["note: lines-dropped: skipped line 3: ", "#quorum 1/1,"]);
     // The JSON log is read. The master is down, and no failover was started.
     output.has(&[
         "sees master cache at 10.0.0.1:6379 as down (SDOWN)",
@@ -297,7 +289,7 @@ fn reads_sentinel_logs_with_host_names_and_ipv6() {
         let output = ingest(&[("s1.log", &text)], &[]);
         output.has(&[&format!("sees master cache at {one}:6379 as down (SDOWN)")]);
         output.has(&[&format!("switches the master of cache from {one}:6379 to {two}:6379")]);
-        output.has(&[&format!("cache ({one}:6379) was replaced by {two}:6379, led by s1")]);
+        output.has(&[&format!("{two}:6379 replaced cache ({one}:6379)")]);
     }
 }
 
@@ -321,13 +313,10 @@ fn combines_logs_of_sentinels_and_data_nodes() {
     let folder =
         Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/oracle/example_T1_2000");
     let output = in_inputs("ingest", &["ingest", folder.to_str().expect("a path"), "--brief"]);
-    output.has(&["mymaster (127.0.2.1:24000) was replaced by 127.0.2.2:24001 (r1), led by s2"]);
-    output.has(&["time counts from when a replica lost its connection to it"]);
+    output.has(&["127.0.2.2:24001 (r1) replaced mymaster (127.0.2.1:24000) after", "s2 selects"]);
+    output.has(&["Measured from the moment a replica lost its connection"]);
     // The new master accepts writes long before the failover ends.
-    output.has(&[
-        "127.0.2.2:24001 takes writes from ",
-        "sentinels tell clients its address only from ",
-        ", after ",
-    ]);
-    assert_eq!(output.out.matches("was replaced by").count(), 1);
+    output
+        .has(&["127.0.2.2:24001 accepts writes from ", "clients can learn its address only from "]);
+    assert_eq!(output.out.matches(" replaced ").count(), 1);
 }

@@ -57,7 +57,7 @@ fn sentinels_in_tilt_do_not_notice_that_the_master_is_gone() {
     // Without a sentinel, too.
     let output = ingest(&[("n2.log", &replica)], &["--brief"]);
     output.has(&[
-        "a master was not replaced",
+        "A master was not replaced",
         "n2 does not reach its master, and no log of a sentinel says why",
     ]);
     let found =
@@ -100,7 +100,7 @@ fn a_log_that_begins_in_the_middle_shows_no_start() {
     ) + &log("8:C", &[("09.000", "# oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo")])
         + &log("8:M", &[("09.100", "* Ready to accept connections")]);
     let output = ingest(&[("n1.log", &text)], &[]);
-    output.has(&["n1     was already running (pid 7)", "is asked to shut down", "starts (pid 8)"]);
+    output.has(&["n1 was already running (pid 7)", "is asked to shut down", "starts (pid 8)"]);
     output.lacks(&["starts (pid 7)"]);
     // Some warnings come before the banner.
     let warned = log(
@@ -124,7 +124,7 @@ fn says_what_log_lines_lack() {
         ("7:M 03 Feb 2026 * Ready to accept connections", "the time"),
     ] {
         let output = ingest(&[("n1.log", line)], &[]);
-        assert!(output.err.contains(&format!("without {lacks};")), "{}", output.err);
+        assert!(output.err.contains(&format!("without {lacks}\n")), "{}", output.err);
     }
 }
 
@@ -157,7 +157,8 @@ fn a_replica_with_old_data_makes_no_further_attempt() {
     };
     let output = of(&[("06.000", asks), ("16.000", asks), ("30.000", old)], &other);
     output.has(&[
-        "n2 asked for votes 2 times, last in epoch 9",
+        "n2 held 2 elections without winning",
+        "in epoch 9",
         "n3 refused: slot 0 is served under configEpoch 7",
     ]);
     output.has(&["its data is too old", "CLUSTER FAILOVER TAKEOVER on n2"]);
@@ -191,7 +192,7 @@ fn a_cluster_that_stays_down_is_an_outage() {
     output.has(&[
         "The cluster is down",
         "10:00:13.000 to 10:00:40.000",
-        "n1, n2 say cluster_state:fail",
+        "n1 and n2 say cluster_state:fail",
     ]);
     output.has(&["CLUSTER MEET with the new address of each other node"]);
     of("* Cluster state changed: ok").has(&["No failover in these logs."]);
@@ -203,11 +204,7 @@ fn an_election_without_other_logs_is_an_outage() {
     let counted = "* Needed quorum: 2. Number of votes received so far: 1";
     let text = log("7:S", &[("00.000", asks), ("01.000", counted)]);
     let output = ingest(&[("n4.log", &text)], &["--brief"]);
-    output.has(&[
-        "a master was not replaced",
-        "last in epoch 21",
-        "no majority: 1 vote in these logs",
-    ]);
+    output.has(&["A master was not replaced", "in epoch 21", "with 1 vote in these logs"]);
     let back =
         text + &log("7:S", &[("09.000", "* MASTER <-> REPLICA sync: Finished with success")]);
     ingest(&[("n4.log", &back)], &["--brief"]).has(&["No failover in these logs."]);
@@ -226,10 +223,7 @@ fn a_master_was_replaced_if_all_slots_are_served_again() {
         ("50.000", "* Background saving terminated with success"),
     ];
     let output = ingest(&[("n2.log", &log("2:S", &lines))], &["--brief"]);
-    output.has(&[
-        "aaaaaaaa~ was replaced by a node whose log is missing",
-        "10:00:01.000 to 10:00:02.100",
-    ]);
+    output.has(&["A node whose log is missing replaced aaaaaaaa~", "10:00:01.000 to 10:00:02.100"]);
     let output = ingest(
         &[("n2.log", &log("2:S", &lines[..2])), ("n3.log", &log("3:M", &lines[3..]))],
         &["--brief"],
@@ -248,5 +242,5 @@ fn a_sentinel_log_may_begin_in_the_middle_of_a_failover() {
     ];
     let lines: Vec<(&str, &str)> = lines.iter().map(|(time, text)| (*time, &**text)).collect();
     let output = ingest(&[("s1.log", &log("1:X", &lines))], &["--brief"]);
-    output.has(&["cache (10.0.0.1:6379) was replaced by 10.0.0.2:6379", "10:00:02.100"]);
+    output.has(&["10.0.0.2:6379 replaced cache (10.0.0.1:6379)", "10:00:02.000"]);
 }

@@ -7,9 +7,11 @@ mod lasting;
 mod lines;
 mod simulated;
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
+use slotscope::base::Dur;
 use slotscope::explain::failovers;
 use slotscope::production::ingest::{
     ALWAYS, Blow, Fault, Ingested, Known, Log, LogFile, MAX_EVENTS, ingest, ingest_files, sentinel,
@@ -34,6 +36,15 @@ fn logs(folder: &Path, names: &[&str]) -> Vec<Log> {
         text: std::fs::read_to_string(folder.join(format!("{name}.log"))).expect("a log"),
     };
     names.iter().map(read).collect()
+}
+
+/// Returns the table of phases in a report: each name, and its length in milliseconds.
+fn phases(report: &str) -> BTreeMap<String, u64> {
+    let row = |line: &str| {
+        let mut cells = line.strip_prefix("  ")?.split("  ").filter(|cell| !cell.is_empty());
+        Some((cells.next()?.to_string(), Dur::parse(cells.next()?).ok()?.0 / 1000))
+    };
+    report.lines().filter_map(row).collect()
 }
 
 fn json(path: &Path) -> Value {
@@ -157,7 +168,9 @@ fn phases_of_a_sentinel_failover_match_the_recording() {
     let end = trial["metrics"]["leader_failover_end"].as_f64().expect("a number");
     // The leader's own suspicion comes after the first one, and no time is counted twice.
     assert!((sum - end).abs() <= CLOSE_MS, "{sum} {end}");
-    assert_eq!(story.phases.len(), 8);
+    let names: Vec<&str> = story.phases.iter().map(|p| p.name).collect();
+    let released = "silence agreement start votes choice order promotion re-pointing";
+    assert_eq!(names.join(" "), released);
 }
 
 #[test]
@@ -173,9 +186,16 @@ fn prints_the_phases_and_rejects_other_files() {
         slotscope(&all)
     };
     let (code, text) =
-        with(&["--brief", "--fault", "n1=23 Nov 2026 09:48:33.119", "--node-timeout", "2000"]);
-    assert!(code == Some(0) && text.contains("n1 was replaced by n5"), "{text}");
-    assert!(text.contains("silence") && text.contains("2229.0 ms"), "{text}");
+        with(&["--brief", "--fault", "n1=23 Nov 2026 09:48:33.119", "--node-timeout", "2s"]);
+    assert!(code == Some(0) && text.contains("n5 replaced n1 after 3.92 s."), "{text}");
+    assert!(text.contains("silence") && text.contains("2.23 s"), "{text}");
+    assert!(text.lines().count() <= 24 && !text.contains("Timeline"), "{text}");
+    let (_, text) = with(&["-v"]);
+    for part in ["n5 waits 833 ms before asking for votes (500 fixed + 333 random)", "Timeline"] {
+        assert!(text.contains(part), "{text}");
+    }
+    assert!(!with(&["-v", "--brief"]).1.contains("Timeline"));
+    assert_eq!(with(&["--format", "json"]), with(&["--format", "json", "--lang", "zh"]));
     let toml = Path::new(env!("CARGO_MANIFEST_DIR")).join("Cargo.toml").display().to_string();
     for (more, says) in [
         (&["--fault", "n9=23 Nov 2026 09:48:33.119"][..], "n9"),
@@ -187,7 +207,7 @@ fn prints_the_phases_and_rejects_other_files() {
         assert!(code == Some(2) && text.contains(says), "{more:?}: {text}");
     }
     let (code, text) = slotscope(["ingest", &toml]);
-    assert!(code == Some(2) && text.contains("no line of a redis log"), "{text}");
+    assert!(code == Some(2) && text.contains("this is not a Redis log"), "{text}");
 }
 
 fn trace(all: &Ingested) -> String {
@@ -249,7 +269,7 @@ fn memory_does_not_grow_with_the_length_of_the_log() {
     long_log(&path, LOG);
     let ingest = |more: &[&str]| memory::run(program(["ingest"]).arg(&path).args(more));
     let output = ingest(&["--brief"]);
-    assert!(output.code == Some(0) && output.text.contains("was replaced by"), "{}", output.text);
+    assert!(output.code == Some(0) && output.text.contains(" replaced "), "{}", output.text);
     assert!(output.peak < LOG as u64, "{} MiB for {} MiB of log", output.peak >> 20, LOG >> 20);
     // Time ranges can be selected.
     let output = ingest(&["--to", "23 Nov 2026 09:40:00"]);

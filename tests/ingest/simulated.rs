@@ -6,6 +6,7 @@ use std::path::Path;
 use flate2::{Compression, write::GzEncoder};
 use serde_json::Value;
 
+use super::phases;
 use crate::support::program::{Output, output, program};
 
 fn in_folder(folder: &Path, args: &[&str]) -> Output {
@@ -33,11 +34,55 @@ fn counts_the_votes_of_the_run() {
         let votes: Vec<Value> = events.map(|e| serde_json::from_str(e).expect("JSON")).collect();
         let last = votes.last().expect("an election");
         let count = votes.iter().filter(|vote| vote["epoch"] == last["epoch"]).count();
-        let wanted = format!("{count} votes for {}", last["to"].as_str().expect("a name"));
-        in_folder(folder, &["ingest", "--brief", &logs]).has(&[&wanted]);
-        let mut args = vec!["ingest".to_string(), "--brief".into()];
-        args.extend((1..=2 * masters).rev().map(|n| format!("{logs}/n{n}.log")));
-        output(program(args).current_dir(folder)).has(&[&wanted]);
+        let reversed = (1..=2 * masters).rev().map(|n| format!("{logs}/n{n}.log")).collect();
+        for files in [vec![logs.clone()], reversed] {
+            let read =
+                output(program(["ingest", "--format", "json"]).args(files).current_dir(folder));
+            let all: Value = serde_json::from_str(&read.out).expect("JSON");
+            let outage = &all["outages"][0];
+            assert_eq!((&outage["winner"], &outage["votes"]), (&last["to"], &count.into()));
+        }
+    }
+}
+
+#[test]
+fn logs_have_the_same_phases_as_their_run() {
+    // Logs have whole milliseconds, and reports have three digits.
+    const CLOSE_MS: u64 = 12;
+    let config = "config = { cluster-node-timeout = 1000, repl-diskless-sync-delay = 0, \
+                  loglevel = \"debug\" }";
+    // On a slow network, every phase is long enough to be compared.
+    let cluster = format!("[cluster]\nform = \"nodes.conf\"\n{config}");
+    let sentinel = "[sentinel]\ndown-after-milliseconds = 1000\nfailover-timeout = 3000\n\
+                    [replication]\nreplicas = 2\nconfig = { repl-diskless-sync-delay = 0 }";
+    let kill = "do.kill = \"n1\"";
+    let command = "do.command = { node = \"n4\", run = \"CLUSTER FAILOVER\" }";
+    for (deployment, action, expected) in [
+        (&*cluster, kill, &["silence", "agreement", "election delay", "votes"][..]),
+        (&*cluster, command, &["request", "offset", "votes"]),
+        (sentinel, kill, &["silence", "agreement", "votes", "selection", "promotion"]),
+    ] {
+        let folder = tempfile::tempdir().expect("a folder");
+        let folder = folder.path();
+        let scenario = format!(
+            "title = \"t\"\nend = \"12s\"\n{deployment}\n[network]\nlatency = \"20ms\"\n\
+             [[step]]\nat = \"2s\"\n{action}\n"
+        );
+        std::fs::write(folder.join("s.toml"), scenario).expect("written");
+        in_folder(folder, &["run", "s.toml", "--log", "logs"]);
+        let explained = in_folder(folder, &["explain", "s.toml"]).text();
+        let ingested = in_folder(folder, &["ingest", "logs", "--node-timeout", "1s"]).text();
+        let both = format!("{explained}\n{ingested}");
+        let [of_run, of_logs] = [&explained, &ingested].map(|report| phases(report));
+        for name in expected {
+            assert!(of_run.contains_key(*name) && of_logs.contains_key(*name), "{name}:\n{both}");
+        }
+        for name in of_run.keys().chain(of_logs.keys()) {
+            let [run, logs] = [&of_run, &of_logs].map(|all| all.get(name).copied().unwrap_or(0));
+            // A replica notices that its master was killed only when the reset arrives.
+            let late = if name == "silence" { 40 } else { 0 };
+            assert!(run.abs_diff(logs) <= CLOSE_MS + late, "{name}:\n{both}");
+        }
     }
 }
 
@@ -54,7 +99,7 @@ fn gzip(text: &str, level: Compression) -> Vec<u8> {
 fn ingest_gzip(bytes: &[u8]) -> Output {
     let folder = tempfile::tempdir().expect("a folder");
     std::fs::write(folder.path().join("n1.log.gz"), bytes).expect("written");
-    in_folder(folder.path(), &["ingest", "n1.log.gz"])
+    in_folder(folder.path(), &["ingest", "-v", "n1.log.gz"])
 }
 
 #[test]

@@ -179,7 +179,7 @@ fn no_output_has_an_invented_address() {
             &["run", &scenario, "--format", "json"],
             &["explain", &scenario],
             &["explain", &scenario, "--format", "json"],
-            &["ingest", &logs, "--trace", &read],
+            &["ingest", "-v", &logs, "--trace", &read],
         ] {
             let output = in_inputs("addresses", args);
             assert_eq!(output.code, Some(0), "{args:?}: {}", output.err);

@@ -55,6 +55,13 @@ pub fn program<A: AsRef<OsStr>>(args: impl IntoIterator<Item = A>) -> Command {
     command
 }
 
+/// Reduces each run of spaces to one, so that a test does not depend on the widths of columns.
+pub fn single_spaced(text: &str) -> String {
+    let mut chars: Vec<char> = text.chars().collect();
+    chars.dedup_by(|a, b| *a == ' ' && *b == ' ');
+    String::from_iter(chars)
+}
+
 /// Runs a command to its end.
 pub fn output(command: &mut Command) -> Output {
     let out = command.output().expect("the command starts");

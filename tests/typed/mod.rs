@@ -55,7 +55,7 @@ fn a_host_with_an_invisible_character_is_the_same_host() {
         in_inputs("typed", &words)
     };
     let clean = gated("hosts.txt");
-    clean.has(&["FATAL  host h1"]);
+    clean.has(&["not survive the failure of host h1."]);
     for map in [
         "hosts-no-break-space.txt",
         "hosts-wide-space.txt",
@@ -89,10 +89,10 @@ fn reads_host_maps_from_chinese_and_western_keyboards() {
 #[test]
 fn chinese_names_keep_their_punctuation() {
     for name in ["主机（一）", "1＃主机", "1#主机"] {
-        accepted(with_hosts(HOSTS.replace("h1", name)), &[&format!("FATAL  host {name} ")]);
+        accepted(with_hosts(HOSTS.replace("h1", name)), &[&format!("the failure of host {name}.")]);
     }
     let table = format!("node,host\n{}", HOSTS.replace(' ', ",").replace("h1", "一楼，东"));
-    accepted(with_hosts(table), &["FATAL  host 一楼，东 "]);
+    accepted(with_hosts(table), &["the failure of host 一楼，东."]);
     rejected(with_hosts(HOSTS.replace("h1", "一楼，东")), &["one name or several", "U+FF0C"]);
     let scenario = SCENARIO.replace("\"t\"", "\"测试：\u{3000}“一”\"");
     let scenario = format!("{scenario}hosts = [\"主机（一）\", \"主机（二）\"]\n");

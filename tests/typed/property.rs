@@ -224,7 +224,7 @@ fn reads_or_names_lookalikes_in_logs() {
         for (second, event) in events.iter().enumerate() {
             log += &format!("{before}1:X 20 Dec 2026 10:00:0{second}.000 {event}{after}\n");
         }
-        Sample::new("ingest s.log", &[("s.log", &log)]).check();
+        Sample::new("ingest -v s.log", &[("s.log", &log)]).check();
     }
 }
 
@@ -244,7 +244,7 @@ fn reads_or_names_lookalikes_in_options() {
     for command in [
         "lab s.toml --trials 1 --format csv --set «node».«n2».host=«h1» --sweep «hz»=«10»,20",
         "«what-if» nodes «--single» --trials «1» --node-timeout 200 --gate «fatal»~=~«0»",
-        "ingest «n1.log» --fault «n1»=20~Dec~2026~«10:00:00.000»",
+        "ingest -v «n1.log» --fault «n1»=20~Dec~2026~«10:00:00.000»",
         "shot s.toml --svg out.svg --at 1s --as «n2» --do «kill»~«n4»",
     ] {
         Sample::new(command, &files).check();

@@ -124,7 +124,7 @@ fn line_numbers_are_not_hosts() {
         let time = format!("20 Dec 2026 10:00:{second:02}.000");
         log += &format!("71:M {time} # Cluster state changed: {state}\n");
     }
-    let ingest = |text: &str| run_with(&["ingest", "n1.log"], &[("n1.log", text)]);
+    let ingest = |text: &str| run_with(&["ingest", "-v", "n1.log"], &[("n1.log", text)]);
     let clean = ingest(&log);
     assert_eq!(clean.code, Some(0), "{}", clean.text());
     for form in ["N | ", "LN: ", "  N | "] {

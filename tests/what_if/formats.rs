@@ -2,13 +2,15 @@
 
 use serde_json::Value;
 
-use crate::support::program::{Output, in_inputs};
+use super::SURVIVES;
+use crate::support::program::{Output, in_inputs, single_spaced};
 
 const FAST: [&str; 5] = ["what-if", "--node-timeout", "1000", "--trials", "1"];
 
 #[track_caller]
 fn what_if(args: &[&str]) -> Output {
-    let output = in_inputs("what-if", &[&FAST, args].concat());
+    let mut output = in_inputs("what-if", &[&FAST, args].concat());
+    output.out = single_spaced(&output.out);
     assert_eq!(output.code, Some(0), "{}{}", output.out, output.err);
     output
 }
@@ -31,11 +33,7 @@ fn skips_text_around_cluster_nodes() {
         ["nodes-with-prompt.txt", "nodes-in-fence.txt", "nodes-quoted.txt", "nodes-of-session.txt"]
     {
         let output = what_if(&[file]);
-        output.has(&[
-            "6 nodes on 6 hosts: 3 masters with slots",
-            "left out",
-            "No single loss is fatal.",
-        ]);
+        output.has(&["6 nodes on 6 hosts", "left out", SURVIVES]);
     }
 }
 
@@ -43,24 +41,25 @@ fn skips_text_around_cluster_nodes() {
 fn assumes_the_worst_host_for_a_loopback_address() {
     let output = what_if(&["--single", "check-by-loopback.txt"]);
     output.has(&[
-        "127.0.0.1:7000 is where the cluster was asked",
+        "The cluster might not survive the failure of host 10.0.0.1.",
+        "The host of 127.0.0.1:7000 is unknown",
         "--hosts",
-        "FATAL  host 10.0.0.1 ",
+        "FATAL host 10.0.0.1 ",
     ]);
-    output.lacks(&["No single loss is fatal", "FATAL  host 10.0.0.2", "FATAL  host 10.0.0.3"]);
+    output.lacks(&[SURVIVES, "FATAL host 10.0.0.2", "FATAL host 10.0.0.3"]);
     let placed =
         what_if(&["--single", "check-by-loopback.txt", "--hosts", "check-by-loopback.hosts"]);
-    placed.has(&["No single loss is fatal."]);
-    placed.lacks(&["is where the cluster was asked"]);
+    placed.has(&[SURVIVES]);
+    placed.lacks(&["is unknown"]);
 }
 
 #[test]
 fn lists_failed_nodes_first() {
     let output = what_if(&["--single", "one-master-down.nodes"]);
-    output.has(&["already failing, and treated as lost: 10.0.0.1:7000", "First end the outage"]);
-    output.lacks(&["No single loss is fatal"]);
-    let (first, losses) = (output.out.find("already failing"), output.out.find("single losses:"));
-    assert!(first < losses, "{}", output.out);
+    output.has(&["down 10.0.0.1:7000", "First end the outage"]);
+    output.lacks(&[SURVIVES]);
+    assert!(output.out.starts_with("No master can be reached for 5,461 slots"), "{}", output.out);
+    what_if(&["--single", "-v", "one-master-down.nodes"]).has(&["5 single failures: 3 fatal"]);
     let all = json(&["--single", "one-master-down.nodes"]);
     assert_eq!(all["already_failing"], serde_json::json!(["10.0.0.1:7000"]));
     // The two remaining masters, and the replica of the failed one.
@@ -75,8 +74,8 @@ fn recommends_a_third_master() {
         "redis-cli -h 10.0.0.3 -p 7000 cluster reset",
         "redis-cli -h 10.0.0.3 -p 7000 cluster meet 10.0.0.1 7000",
         "--cluster rebalance 10.0.0.1:7000 --cluster-use-empty-masters",
-        "reduce the fatal single losses from 2 to 0",
-        "all slots are served again after 2 of 2 losses",
+        "remove every single point of failure",
+        "the cluster survives each of these failures",
     ]);
     // An existing master without slots is used.
     let output = what_if(&["--single", "idle-master.nodes"]);
@@ -87,7 +86,7 @@ fn recommends_a_third_master() {
 #[test]
 fn supports_nodes_with_only_a_tls_port() {
     let output = what_if(&["--single", "tls-only.nodes"]);
-    output.has(&["FATAL  host 10.0.0.1", "redis-cli --tls -h 10.0.0.1 -p 7001 cluster replicate"]);
+    output.has(&["FATAL host 10.0.0.1", "redis-cli --tls -h 10.0.0.1 -p 7001 cluster replicate"]);
 }
 
 #[test]
@@ -100,15 +99,15 @@ fn notes_open_slots_and_leftover_nodes() {
         "CLUSTER FORGET 9999",
         "is in handshake",
     ]);
-    output.has(&["No single loss is fatal."]);
+    output.has(&[SURVIVES]);
 }
 
 #[test]
 fn accepts_a_single_node() {
     let output = what_if(&["--single", "alone.nodes"]);
     output.has(&[
-        "1 node on one host",
-        "FATAL  127.0.0.1:7000",
+        "1 node on 1 host",
+        "FATAL master 127.0.0.1:7000",
         "no majority",
         "The cluster needs three masters with slots",
     ]);
@@ -131,32 +130,31 @@ fn assumes_the_worst_host_for_the_sentinel_that_was_asked() {
     ] {
         let output = what_if(&["--single", file]);
         output.has(&[
-            "cache: 1 replicas, 2 sentinels; quorum 1",
-            "the place of the sentinel that was asked is unknown",
+            "cache: 1 replica, 2 sentinels, quorum 1",
+            "The host of the queried sentinel is unknown",
             "--hosts",
-            "FATAL  host 10.0.0.1 ",
+            "FATAL host 10.0.0.1 ",
             // Three sentinels need three machines.
-            "on another host: start a sentinel with `sentinel monitor cache 10.0.0.1 6379 1`",
-            "This also holds after a first failover",
+            "on another host: start a sentinel with\n sentinel monitor cache 10.0.0.1 6379 1\n",
+            "No new single point of failure appears after a failover",
         ]);
-        output.lacks(&["No single loss is fatal"]);
+        output.lacks(&[SURVIVES]);
     }
     let output = what_if(&["--single", "two-machines.txt", "--hosts", "two-machines.hosts"]);
-    output.has(&["FATAL  host A ", "on another host: start a sentinel"]);
+    output.has(&["FATAL host A ", "on another host: start a sentinel"]);
     output.lacks(&["is unknown"]);
     // The prompt shows which sentinel was asked.
     let output = what_if(&["--single", "three-machines.txt"]);
-    output.has(&["3 sentinels; quorum 2", "No single loss is fatal."]);
+    output.has(&["3 sentinels, quorum 2", SURVIVES]);
     output.lacks(&["is unknown", "After a failover"]);
 }
 
 #[test]
 fn accepts_empty_replies_and_values() {
     what_if(&["--single", "no-replicas.txt"])
-        .has(&["cache: 0 replicas, 2 sentinels", "no replica may be promoted"]);
-    what_if(&["--single", "empty-runid.raw"])
-        .has(&["already down, and treated as lost: 10.0.0.1:6379"]);
-    what_if(&["--single", "masters.json"]).has(&["cache: 0 replicas, 1 sentinels; quorum 1"]);
+        .has(&["cache: 0 replicas, 2 sentinels", "no replica can be promoted"]);
+    what_if(&["--single", "empty-runid.raw"]).has(&["down 10.0.0.1:6379"]);
+    what_if(&["--single", "masters.json"]).has(&["cache: 0 replicas, 1 sentinel, quorum 1"]);
 }
 
 #[test]
@@ -170,7 +168,7 @@ fn detects_a_sentinel_that_others_cannot_reach() {
 #[test]
 fn names_the_version_whose_rules_apply() {
     for file in ["nodes-with-prompt.txt", "two-machines.txt"] {
-        what_if(&["--single", file]).has(&["outages are simulated with redis-7.0"]);
+        what_if(&["--single", file]).has(&["Assumed: redis-7.0"]);
         assert_eq!(json(&["--single", file])["rules"], "7.0");
     }
 }
@@ -180,4 +178,42 @@ fn names_other_output_and_the_right_command() {
     let output = in_inputs("what-if", &["what-if", "info.txt"]);
     assert_eq!(output.code, Some(2));
     output.has(&["this is the output of INFO; expected the output of CLUSTER NODES: redis-cli"]);
+}
+
+#[test]
+fn rejects_an_unknown_text_with_one_error() {
+    let compose = "services:\n  db:\n    image: redis:7.4\n    command: redis-server\n";
+    let (code, text) = super::what_if(&["-"], compose);
+    assert_eq!((code, text.lines().count()), (Some(2), 2), "{text}");
+    assert!(text.starts_with("error: -: this is not the output of CLUSTER NODES"), "{text}");
+}
+
+#[test]
+fn json_is_the_same_in_both_languages() {
+    for file in [
+        "check-by-loopback.txt",
+        "one-master-down.nodes",
+        "open-slot.nodes",
+        "alone.nodes",
+        "two-machines.txt",
+        "empty-runid.raw",
+        "shut-out.raw",
+    ] {
+        let of = |lang| what_if(&[file, "--format", "json", "--lang", lang]).out;
+        assert_eq!(of("en"), of("zh"), "{file}");
+    }
+    let error = in_inputs(
+        "what-if",
+        &[
+            "what-if",
+            "alone.nodes",
+            "--hosts",
+            "hostnames.hosts",
+            "--format",
+            "json",
+            "--lang",
+            "zh",
+        ],
+    );
+    error.has(&["错误：", "没有节点"]);
 }

@@ -11,7 +11,9 @@ use std::process::{Child, Stdio};
 
 use serde_json::Value;
 
-use crate::support::program::program;
+use crate::support::program::{program, single_spaced};
+
+const SURVIVES: &str = "would survive any single failure.";
 
 /// Returns CLUSTER NODES and a map of hosts. The first two masters share a host with their
 /// replicas.
@@ -55,7 +57,7 @@ fn wait(child: Child) -> (Option<i32>, String) {
     let out = child.wait_with_output().expect("slotscope ends");
     let text =
         String::from_utf8_lossy(&out.stdout).into_owned() + &String::from_utf8_lossy(&out.stderr);
-    (out.status.code(), text)
+    (out.status.code(), single_spaced(&text))
 }
 
 const FAST: [&str; 4] = ["--node-timeout", "1000", "--trials", "1"];
@@ -90,10 +92,45 @@ fn proposed_moves_remove_the_fatal_losses() {
     assert_eq!(all["proof"], serde_json::json!({"losses": 2, "served_again": 2}));
     let (code, text) =
         what_if(&quick(&["-", "--single", "--hosts", &hosts, "--gate", "fatal = 0"]), &nodes);
-    assert!(code == Some(1) && text.contains("gate: 2 single losses are fatal"), "{text}");
+    assert!(
+        code == Some(1) && text.contains("gate `fatal = 0` failed: 2 single failures are"),
+        "{text}"
+    );
     let (code, text) = what_if(&quick(&["-", "--single", "--gate", "p99 outage < 1s"]), &nodes);
-    assert!(code == Some(1) && text.contains("`p99 outage < 1s` does not hold"), "{text}");
+    assert!(code == Some(1) && text.contains("`p99 outage < 1s` failed: the outage"), "{text}");
     assert_eq!(what_if(&quick(&["-", "--single", "--gate", "p99 outage < 8s"]), &nodes).0, Some(0));
+}
+
+#[test]
+fn the_report_of_a_large_cluster_fits_one_screen() {
+    let (nodes, _) = cluster(40, 0, 40);
+    let words = ["-", "--node-timeout", "1s", "--trials", "1"];
+    let (_, text) = what_if(&words, &nodes);
+    assert!(text.starts_with("The cluster has 40 single points of failure"), "{text}");
+    assert!(text.contains("cluster-node-timeout 1 s") && text.lines().count() <= 24, "{text}");
+    assert_eq!(text.matches("FATAL").count(), 1, "{text}");
+    assert!(text.contains("FATAL any one master"), "{text}");
+    let (_, text) = what_if(&[&words[..], &["-v", "--single", "--show", "40"]].concat(), &nodes);
+    assert_eq!(text.matches("FATAL master").count(), 40, "{text}");
+    let (_, text) = what_if(&[&words[..], &["-q"]].concat(), &nodes);
+    assert_eq!(text.lines().count(), 1, "{text}");
+}
+
+#[test]
+fn says_any_host_only_if_that_is_true_of_all() {
+    let (nodes, _) = cluster(3, 1, 3);
+    let with_hosts = |hosts: [&str; 6]| {
+        let mut file = tempfile::NamedTempFile::new().expect("a file");
+        for (i, host) in hosts.iter().enumerate() {
+            writeln!(file, "10.0.0.{} {host}", i + 1).expect("a file");
+        }
+        what_if(&quick(&["-", "--hosts", &file.path().display().to_string()]), &nodes).1
+    };
+    let text = with_hosts(["a", "b", "c", "b", "c", "a"]);
+    assert!(text.contains("outage any one host"), "{text}");
+    // A host with one node is examined as that node.
+    let text = with_hosts(["a", "b", "c", "b", "a", "d"]);
+    assert!(text.contains("outage host a or b"), "{text}");
 }
 
 #[test]
@@ -141,11 +178,11 @@ fn sentinels() -> String {
 fn judges_replies_of_a_sentinel() {
     let (code, text) = what_if(&quick(&["-"]), &sentinels());
     assert!(
-        code == Some(0) && text.contains("mymaster: 1 replicas, 3 sentinels; quorum 2"),
+        code == Some(0) && text.contains("mymaster: 1 replica, 3 sentinels, quorum 2"),
         "{text}"
     );
     assert!(
-        text.contains("outage 10.0.0.1:6379") && text.contains("outage host 10.0.0.1"),
+        text.contains("outage master 10.0.0.1:6379") && text.contains("outage host 10.0.0.1"),
         "{text}"
     );
     // The master and two sentinels share a host, so its loss also costs the majority.
@@ -154,16 +191,16 @@ fn judges_replies_of_a_sentinel() {
     let hosts = file.path().display().to_string();
     let (code, text) =
         what_if(&quick(&["-", "--single", "--hosts", &hosts, "--gate", "fatal = 0"]), &sentinels());
-    assert!(code == Some(1) && text.contains("FATAL  host a"), "{text}");
-    assert!(text.contains("1 sentinels left, the quorum is 2"), "{text}");
+    assert!(code == Some(1) && text.contains("FATAL host a"), "{text}");
+    assert!(text.contains("leaves 1 of 3 sentinels, and the quorum is 2"), "{text}");
     // The advice moves a sentinel. A failover would not help, because the next one could bring the
     // master back.
-    assert!(text.contains("1 change leaves no fatal single loss of 1:"), "{text}");
+    assert!(text.contains("This change removes the only single point of failure:"), "{text}");
     assert!(
-        text.contains("on b: start a sentinel with `sentinel monitor mymaster 10.0.0.1 6379 2`"),
+        text.contains("on b: start a sentinel with\n sentinel monitor mymaster 10.0.0.1 6379 2"),
         "{text}"
     );
-    assert!(text.contains("a master accepts writes again after 1 of 1 losses"), "{text}");
+    assert!(text.contains("the deployment survives the failure of host a."), "{text}");
 }
 
 #[test]
@@ -171,9 +208,9 @@ fn rejects_wrong_input_with_line_and_reason() {
     let (nodes, _) = cluster(3, 1, 3);
     let lines: Vec<&str> = nodes.lines().collect();
     let cases = [
-        ("hello\n".to_string(), "line 1"),
+        ("hello\n".to_string(), "not the output of CLUSTER NODES"),
         (nodes.clone() + lines[0] + "\n", "is there twice"),
-        (nodes.replace(" 0-5460", ""), "5461 slots have no owner, the first is 0"),
+        (nodes.replace(" 0-5460", ""), "no node owns 5,461 slots, starting with slot 0"),
         (nodes.replacen("master -", "master,bogus -", 1), "line 1, column 69: not a flag"),
         (sentinels().replace("slave\n", "bogus\n"), "flags `bogus`"),
         (sentinels().replace("\"2\"\n", ""), "-:"),
@@ -197,9 +234,9 @@ fn rejects_wrong_input_with_line_and_reason() {
 fn an_interrupted_run_prints_partial_results() {
     let (nodes, _) = cluster(6, 1, 6);
     for (words, input, reason) in [
-        (["-", "--trials", "10000", "--format", "text"], &nodes, "stopped: 27 of 78 losses tried"),
+        (["-", "--trials", "10000", "--format", "text"], &nodes, "stopped after 27 of 78 failures"),
         (["-", "--trials", "10000", "--format", "json"], &nodes, "\"losses_tried\": 27"),
-        (["-", "--trials", "10000", "--format", "text"], &sentinels(), "losses tried"),
+        (["-", "--trials", "10000", "--format", "text"], &sentinels(), "stopped after"),
     ] {
         let mut child = spawn(&words, input);
         crate::support::program::interrupt(&mut child);

@@ -1,7 +1,7 @@
 //! `what-if` with texts from clusters in trouble: incomplete tables, nodes that disagree, and
 //! leftovers.
 
-use super::{quick, what_if};
+use super::{SURVIVES, quick, what_if};
 
 /// Three masters and their replicas, each on its own host.
 const NODES: &str = "\
@@ -39,7 +39,7 @@ fn never_recommends_fix_while_a_master_is_missing() {
     let orphan = "S: 0505050505050505050505050505050505050505 10.0.0.5:6379\n   slots: (0 slots) \
                   slave\n   replicates 0202020202020202020202020202020202020202\n";
     let missing = [
-        "10923 slots have no owner",
+        "no node owns 10,923 slots",
         "its replicas copy what it loaded",
         "-h 10.0.0.1 -p 6379 cluster nodes",
         "Do not run `redis-cli --cluster fix`",
@@ -52,7 +52,7 @@ fn never_recommends_fix_while_a_master_is_missing() {
         &[],
     );
     let cut: String = (1..4).filter(|&n| n != 2).map(line).collect();
-    says(&cut, 2, &["5462 slots have no owner", "cluster_known_nodes above 2", "Do not run"], &[]);
+    says(&cut, 2, &["no node owns 5,462 slots", "cluster_known_nodes above 2", "Do not run"], &[]);
 }
 
 /// The table after the second master stopped to answer `seconds` ago. It has these flags.
@@ -69,12 +69,14 @@ fn begins_with_the_present_outage() {
         "-h 10.0.0.5 -p 6379 cluster failover force",
     ];
     for (flags, seconds, has) in [
-        ("master", 1, &["10.0.0.2:6379 does not answer the node that was asked"][..]),
+        ("master", 1, &["10.0.0.2:6379 does not answer the queried node"][..]),
         (
             "master,fail",
             2,
             &[
-                "silent since 21 Sep 2026 14:13:18 UTC (2 s): 10.0.0.5:6379 takes over",
+                "5,462 slots, but a failover should follow.",
+                "21 Sep 2026 14:13:18 UTC from 10.0.0.2:6379, 2 s ago",
+                "10.0.0.5:6379 takes over",
                 "Next: wait",
             ],
         ),
@@ -109,13 +111,13 @@ fn begins_with_the_present_outage_of_a_watched_master() {
     says(
         &down("s_down,o_down,master", "2000"),
         0,
-        &["master down for 2 s: a failover", "Next: wait"],
+        &["but a failover should follow", "down for 2 s", "Next: wait"],
         &["sentinel failover"],
     );
     says(
         &down("s_down,o_down,master", "60000"),
         0,
-        &["should have followed", "Warning: A master that", "sentinel failover mymaster"],
+        &["should have followed", "warning: A master that", "sentinel failover mymaster"],
         &[" again\n", "Next: start", "shutdown\n"],
     );
     says(
@@ -129,7 +131,7 @@ fn begins_with_the_present_outage_of_a_watched_master() {
     says(
         &alone,
         0,
-        &["FATAL  master down for 60 s: not objectively down", "sentinel failover mymaster"],
+        &["are not replacing it", "down for 60 s", "cause no quorum", "sentinel failover mymaster"],
         &[],
     );
 }
@@ -144,7 +146,7 @@ fn compares_the_tables_of_several_nodes() {
         "Believe 10.0.0.6:6379",
         "10.0.0.1:6379 cannot reach 10.0.0.2:6379, but 10.0.0.6:6379 can",
     ];
-    says(&format!("--- a\n{cut}--- b\n{other}"), 0, &differ, &["already failing"]);
+    says(&format!("--- a\n{cut}--- b\n{other}"), 0, &differ, &["No master can be reached"]);
     says(&[&*cut, &*other].concat(), 0, &differ, &[]);
     let hosts: String =
         cut.lines().zip(other.lines()).map(|(a, b)| format!("a: {a}\nb: {b}\n")).collect();
@@ -161,8 +163,8 @@ fn compares_the_tables_of_several_nodes() {
     says(
         &format!("{cut}\nlater:\n{NODES}"),
         0,
-        &["No single loss is fatal"],
-        &["disagree", "already failing"],
+        &[SURVIVES],
+        &["disagree", "No master can be reached"],
     );
 }
 
@@ -170,7 +172,7 @@ fn compares_the_tables_of_several_nodes() {
 fn reads_rows_after_other_words() {
     let prefixed: String = NODES.lines().map(|l| format!("db1: {l}\n")).collect();
     for text in [format!("$ redis-cli cluster nodes{NODES}"), prefixed] {
-        says(&text, 0, &["6 nodes on 6 hosts", "No single loss is fatal."], &[]);
+        says(&text, 0, &["6 nodes on 6 hosts", SURVIVES], &[]);
     }
 }
 
@@ -178,12 +180,7 @@ fn reads_rows_after_other_words() {
 fn names_leftovers_at_the_address_of_another_node() {
     let old = "0707070707070707070707070707070707070707 10.0.0.2:6379@16379 master,fail - 1 1 7 \
                disconnected\n";
-    says(
-        &[NODES, old].concat(),
-        0,
-        &["6 nodes", "CLUSTER FORGET 07070707", "No single loss is fatal."],
-        &[],
-    );
+    says(&[NODES, old].concat(), 0, &["6 nodes", "CLUSTER FORGET 07070707", SURVIVES], &[]);
 }
 
 #[test]
@@ -235,10 +232,10 @@ fn recommends_a_third_host() {
         text = text.replace(&format!("10.0.0.{i}:6379"), &format!("10.0.0.{host}:{}", 7000 + i));
     }
     let has = [
-        "Of two hosts, one always has the majority",
+        "The cluster needs a third host",
         "on a third host",
-        "from 1 to 0",
-        "after 1 of 1 losses",
+        "remove the only single point of failure",
+        "survives the failure of host",
     ];
     says(&text, 0, &has, &["cluster replicate"]);
 }

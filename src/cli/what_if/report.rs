@@ -9,8 +9,6 @@ use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 /// The default of `--show`, without and with `-v`.
 const ROWS: usize = 4;
 const VERBOSE_ROWS: usize = 10;
-/// Maximum number of notes without `-v`.
-const NOTES: usize = 4;
 
 pub(super) struct Summary<'a> {
     /// What sentences call the deployment, without an article.
@@ -95,7 +93,7 @@ impl Summary<'_> {
                 report.text(doubles);
             }
         }
-        self.add_notes(&mut report);
+        report.notes(&self.notes);
         report.blank();
         if self.is_outage {
             report.aside(tr!(
@@ -182,18 +180,6 @@ impl Summary<'_> {
             report.table(detailed(rows, counts, most));
         }
         report.blank();
-    }
-
-    fn add_notes(&self, report: &mut Report) {
-        let is_cut = !report.is_verbose() && self.notes.len() > NOTES + 1;
-        let shown = if is_cut { NOTES } else { self.notes.len() };
-        for note in &self.notes[..shown] {
-            report.note(note);
-        }
-        if is_cut {
-            let more = self.notes.len() - shown;
-            report.aside(tr!("{more} more notes: -v", "另有 {more} 条注意事项：-v"));
-        }
     }
 
     fn add_repair(&self, report: &mut Report) {
@@ -298,12 +284,7 @@ fn add_present(report: &mut Report, present: &Present, is_outage: bool) {
     if is_outage {
         report.blank();
     }
-    for line in present.advice.sentences() {
-        match line.strip_prefix("  ") {
-            Some(command) => report.command(command),
-            None => report.text(line),
-        }
-    }
+    present.advice.add_to(report);
 }
 
 /// Adds a command, an instruction, or an instruction that ends with something to copy. The part to

@@ -1,14 +1,17 @@
 //! Finds cluster failovers in `notice`-level logs.
 
 use super::causes::node_of;
-use super::outage::{Outage, Sign, Signs, UNKNOWN, time_of_day};
-use crate::base::Id;
+use super::incident::Incident;
+use super::outage::{Sign, Signs, time_of_day};
+use crate::base::{Dur, Id, Lang, SimTime, listed, tr};
 use crate::explain::failed_node;
 use crate::explain::obstacle::{Cure, LostMaster, MEET, MasterState, Obstacle, Replica};
 use crate::explain::restart::{Advice, Condition, Files, Promotion};
 use crate::redis::registry::Registry;
 use crate::redis::rules::{Rules, Version};
-use crate::trace::text::{denied, headline};
+use crate::report::counted;
+use crate::trace::phase::Phase;
+use crate::trace::text::{denied_in, headline_in};
 use crate::trace::{
     CantFailover, DenyReason, Event, Fact, FactId, FailClearReason, HostId, NodeId, Trace,
 };
@@ -45,8 +48,18 @@ struct Said {
     timed_out: Option<u64>,
     /// When the node was told to take over by a command.
     asked: Option<u64>,
+    /// In a manual failover, when the master paused writes, when its offset arrived, and when the
+    /// node had caught up.
+    paused: Option<u64>,
+    offset_known: Option<u64>,
+    caught_up: Option<u64>,
     /// When the node last scheduled an election, and the election delay in milliseconds.
     planned: Option<(u64, i64)>,
+    /// The number of replicas that were ahead of the node then.
+    rank: u32,
+    /// Whether the node logs its configEpoch in elections, as those Valkey versions do that scale
+    /// the election delay.
+    may_scale_delay: bool,
     elections: Vec<u64>,
     /// The epoch of the last election.
     epoch: u64,
@@ -86,7 +99,7 @@ struct Reader<'a> {
     /// Nodes that won an election but do not serve the slots yet, with the index of the outage in
     /// `out`.
     waiting: BTreeMap<HostId, usize>,
-    out: Vec<Outage>,
+    out: Vec<Incident>,
 }
 
 /// The masters that voted for a candidate in an epoch.
@@ -113,7 +126,7 @@ pub(super) fn outages(
     signs: &Signs,
     timeout: u64,
     end: u64,
-) -> Vec<Outage> {
+) -> Vec<Incident> {
     let mut reader = Reader {
         trace,
         names,
@@ -140,6 +153,28 @@ pub(super) fn outages(
     reader.unfinished(end);
     reader.down(end);
     reader.out
+}
+
+impl Said {
+    /// Describes the delay that the node announced for its election.
+    fn delay(&self, name: &str) -> Option<String> {
+        let (_, ms) = self.planned.filter(|(_, ms)| *ms > 0)?;
+        // redis: cluster.c clusterHandleSlaveFailover @7.0.15
+        let behind = 1000 * i64::from(self.rank);
+        let random = ms - 500 - behind;
+        let parts = match behind {
+            _ if self.may_scale_delay || !(0..500).contains(&random) => String::new(),
+            0 => tr!(" (500 fixed + {random} random)", "（固定 500 + 随机 {random}）"),
+            _ => tr!(
+                " (500 fixed + {random} random + {behind} for replicas with newer data)",
+                "（固定 500 + 随机 {random} + 让数据更新的从节点先选 {behind}）"
+            ),
+        };
+        Some(tr!(
+            "{name} waits {ms} ms before asking for votes{parts}",
+            "{name} 等待 {ms} ms 后才请求投票{parts}"
+        ))
+    }
 }
 
 impl Reader<'_> {
@@ -182,7 +217,23 @@ impl Reader<'_> {
             }
             Fact::ManualAccepted { .. } | Fact::TakingOver => {
                 said.asked = Some(now);
+                said.offset_known = None;
+                said.caught_up = None;
                 said.elections.clear();
+            }
+            Fact::ManualRequested { by } => {
+                if let Some(replica) = self.names.owner(*by) {
+                    self.hosts.entry(replica).or_default().paused = Some(now);
+                }
+            }
+            Fact::ManualOffset { .. } => said.offset_known = said.offset_known.or(Some(now)),
+            Fact::ManualReady => said.caught_up = Some(now),
+            Fact::Reconfigured { .. } => {
+                let name = self.names.host_name(host);
+                let last = self.out.iter_mut().rfind(|incident| incident.recap.master == name);
+                if let Some(replaced) = last.filter(|last| last.recap.successor.is_some()) {
+                    replaced.recap.rejoined.get_or_insert(SimTime(now));
+                }
             }
             Fact::ManualTimedOut => said.asked = None,
             Fact::Pfail { node } => {
@@ -206,7 +257,8 @@ impl Reader<'_> {
                     self.state(host, now, false);
                 }
             }
-            Fact::ElectionScheduled { delay_ms, .. } => {
+            Fact::ElectionScheduled { delay_ms, rank, .. } => {
+                said.rank = *rank;
                 said.planned = Some((now, *delay_ms));
                 self.tries(id, host);
             }
@@ -214,7 +266,8 @@ impl Reader<'_> {
                 said.hindered = Some(*why);
                 self.tries(id, host);
             }
-            Fact::ElectionStarted { epoch, .. } => {
+            Fact::ElectionStarted { epoch, config_epoch } => {
+                said.may_scale_delay = *config_epoch > 0;
                 said.elections.push(now);
                 said.epoch = *epoch;
                 said.votes = self.voters.get(&(host, *epoch)).map_or(0, |all| all.len() as u32);
@@ -266,8 +319,7 @@ impl Reader<'_> {
         self.failing.remove(&host);
         if let Some(outage) = self.waiting.remove(&host).and_then(|i| self.out.get_mut(i)) {
             outage.ended = Some(now);
-            let what = format!("{} serves the slots", self.names.host_name(host));
-            outage.phase("first write", Some(now), what);
+            outage.recap.milestones.writable = Some(SimTime(now));
         } else {
             // All slots are served again. Assume that a node with no log replaced the failed master
             // in two cases: some log records a vote for such a node, or no log shows a candidate
@@ -312,9 +364,9 @@ impl Reader<'_> {
         down().or_else(loose).or_else(lost).or_else(last)
     }
 
-    /// Adds the failure detection phases, up to the point where the node is marked FAIL.
-    fn detection(&self, out: &mut Outage, suspected: &[(u64, HostId)], failed: (u64, HostId)) {
-        let name = |host: HostId| self.names.host_name(host);
+    /// Adds the milestones up to the point where the node is marked FAIL.
+    fn detection(&self, out: &mut Incident, suspected: &[(u64, HostId)], failed: (u64, HostId)) {
+        let name = |host: HostId| self.names.host_name(host).to_string();
         let mut first: Option<(u64, HostId)> = None;
         // Failure reports expire after two node timeouts, so a PFAIL followed by a longer gap is
         // unrelated to this failure.
@@ -324,21 +376,10 @@ impl Reader<'_> {
                 first = Some((at, by));
             }
         }
-        let by = name(failed.1);
-        if let Some((at, first)) = first {
-            let first = name(first);
-            let what = format!(
-                "until {first}, as the first node, has waited cluster-node-timeout for an answer"
-            );
-            out.phase("silence", Some(at), what);
-            let what = format!("until {by} has heard by gossip that a majority suspects it");
-            out.phase("agreement", Some(failed.0), what);
-        } else {
-            let what = format!(
-                "silence and agreement: until {by} knows that a majority has waited in vain"
-            );
-            out.phase("until FAIL", Some(failed.0), what);
-        }
+        out.recap.milestones.suspected = first.map(|(at, _)| SimTime(at));
+        out.recap.first_to_suspect = first.map(|(_, by)| name(by));
+        out.recap.milestones.failed = Some(SimTime(failed.0));
+        out.recap.first_to_confirm = Some(name(failed.1));
     }
 
     fn promoted(&mut self, host: HostId, now: u64, from: Option<NodeId>) {
@@ -348,42 +389,27 @@ impl Reader<'_> {
             from.zip(watched.failed).and_then(|(node, (at, _))| self.began(node, at, Some(host)));
         let said = std::mem::take(self.hosts.entry(host).or_default());
         let began = said.asked.map(|asked| (asked, Sign::Command)).or(began);
-        let mut out =
-            Outage::of(from.map_or_else(|| UNKNOWN.into(), |node| self.name(node)), began);
-        if said.asked.is_some() {
-            let what = format!("until {winner} has all of its master's data and asks for votes");
-            out.phase("hand-over", said.elections.last().copied(), what);
+        let mut out = Incident::new(from.map(|node| self.name(node)), began);
+        let milestones = &mut out.recap.milestones;
+        milestones.asked = said.elections.last().copied().map(SimTime);
+        milestones.promoted = Some(SimTime(now));
+        if let Some(command) = said.asked {
+            milestones.is_manual = true;
+            milestones.paused = said.paused.filter(|at| *at >= command).map(SimTime);
+            milestones.offset_known = said.offset_known.map(SimTime);
+            milestones.caught_up = said.caught_up.map(SimTime);
         } else {
+            if let ([_, .., _], Some((planned, _))) = (&said.elections[..], said.planned) {
+                milestones.retried = Some(SimTime(planned));
+            }
             if let Some(failed) = watched.failed {
                 self.detection(&mut out, &watched.suspected, failed);
             }
-            if let ([_, .., _], Some((planned, _))) = (&said.elections[..], said.planned) {
-                let what = "elections without a majority, and the wait before the next";
-                out.phase("failed attempt", Some(planned), what);
-            }
-            let what = match said.planned {
-                Some((_, 0)) => format!("{winner} asks for votes at once"),
-                // Redis always waits at least 500 ms, so this is Valkey 9.0 or later.
-                Some((_, ms)) if ms < 500 => format!(
-                    "{winner} waits {ms} ms: a thirtieth of the node timeout, a random part, and \
-                     a fifteenth for each replica with newer data"
-                ),
-                Some((_, ms)) => {
-                    format!("{winner} waits {ms} ms: 500, chance, and 1000 for each better sibling")
-                }
-                None => format!("until {winner} asks for votes"),
-            };
-            out.phase("election delay", said.elections.last().copied(), what);
+            out.recap.reasons.extend(said.delay(&winner).map(|why| (Phase::ElectionDelay, why)));
         }
-        let votes = match said.votes {
-            0 => format!("until a majority has voted for {winner}"),
-            1 => format!("1 vote for {winner}"),
-            votes => format!("{votes} votes for {winner}"),
-        };
-        if !said.elections.is_empty() {
-            out.phase("votes", Some(now), votes);
-        }
-        out.winner = Some(winner);
+        // One vote wins no election, so the logs of other voters are missing.
+        out.recap.votes = (said.votes > 1).then_some(said.votes);
+        out.recap.successor = Some(winner);
         out.ended = Some(now);
         if self.states.get(&host) != Some(&true) {
             self.waiting.insert(host, self.out.len());
@@ -403,32 +429,36 @@ impl Reader<'_> {
         let name = self.name(node);
         let first =
             self.hosts.iter().find(|(_, said)| said.victim == Some(node)).map(|(&host, _)| host);
-        let mut out = Outage::of(name.clone(), self.began(node, failed.0, first));
+        let mut out = Incident::new(Some(name), self.began(node, failed.0, first));
         self.detection(&mut out, &watched.suspected, failed);
         out.ended = (end != End::Unknown).then_some(now);
-        let served = "until others know that all slots are served";
         if let Some((at, winner)) = elected {
             let winner = self.name(winner);
-            out.phase("election", Some(at), format!("until the last vote for {winner}"));
-            out.phase("first write", out.ended, served);
-            let remark =
-                format!("{winner} left no log: what is known of its election is what others say");
-            (out.winner, out.remarks, self.granted) = (Some(winner), vec![remark], None);
+            out.recap.milestones.promoted = Some(SimTime(at));
+            out.recap.milestones.writable = out.ended.map(SimTime);
+            out.remarks.push(tr!(
+                "{winner} left no log, so its election is known only from the voters",
+                "{winner} 没有留下日志，它的选举情况只能从投票者那里得知"
+            ));
+            out.recap.successor = Some(winner);
+            self.granted = None;
             return self.out.push(out);
         }
-        let what = match end {
-            End::Back => &format!("until {name} is back"),
-            End::Replaced => served,
-            End::Unknown => "until the logs end",
-        };
-        out.phase("no master", Some(now), what);
+        out.lasted_until = Some(now);
         if end == End::Replaced && first.is_none() {
-            out.winner = Some("a node whose log is missing".into());
+            out.recap.successor = Some(tr!("A node whose log is missing", "一个没有日志的节点"));
             return self.out.push(out);
         }
-        let nobody =
-            "no replica tried to take over: there was none that ran, or its log is missing";
-        out.remarks.extend(first.is_none().then(|| nobody.into()));
+        if end == End::Back {
+            let at = time_of_day(now);
+            out.remarks.push(tr!("it was back at {at}", "它在 {at} 恢复"));
+        }
+        if first.is_none() {
+            out.remarks.push(tr!(
+                "no replica tried to take over: none was running, or its log is missing",
+                "没有从节点尝试接替：要么没有从节点在运行，要么缺少它的日志"
+            ));
+        }
         let tried = self.hosts.iter_mut().filter(|(_, said)| said.victim == Some(node));
         let tried: Vec<(HostId, Said)> =
             tried.map(|(&host, said)| (host, std::mem::take(said))).collect();
@@ -443,9 +473,9 @@ impl Reader<'_> {
         let tried: Vec<(HostId, Said)> = self.hosts.extract_if(.., asks).collect();
         let firsts = tried.iter().filter_map(|(_, said)| said.elections.first());
         let Some(&first) = firsts.min() else { return };
-        let mut out = Outage::of(UNKNOWN.into(), None);
-        out.phase("until votes", Some(first), "until a replica asks for votes");
-        out.phase("no master", Some(end), "until the logs end");
+        let mut out = Incident::new(None, None);
+        out.recap.milestones.asked = Some(SimTime(first));
+        out.lasted_until = Some(end);
         self.explain(&mut out, &tried, false);
         self.out.push(out);
     }
@@ -456,18 +486,18 @@ impl Reader<'_> {
         /// If a node reports cluster_state:fail within this many node timeouts after its restart,
         /// the restart is the probable cause.
         const SOON: u64 = 5;
-        let is_open = self.out.iter().any(|o| o.winner.is_none() && o.ended.is_none());
+        let is_open = self.out.iter().any(|o| o.recap.successor.is_none() && o.ended.is_none());
         let since = self.failing.values().copied().min();
         let Some(since) = since.filter(|since| !is_open && since + SECOND <= end) else { return };
-        let mut out = Outage::of(UNKNOWN.into(), Some((since, Sign::Command)));
-        out.title = Some("The cluster is down".into());
-        out.phase("down", Some(end), "until the logs end");
-        let names = |hosts: &[HostId]| {
-            hosts.iter().map(|&host| self.names.host_name(host)).collect::<Vec<&str>>().join(", ")
-        };
+        let mut out = Incident::new(None, Some((since, Sign::Command)));
+        out.title = Some(tr!("The cluster is down", "集群不可用"));
+        out.lasted_until = Some(end);
         let failing: Vec<HostId> = self.failing.keys().copied().collect();
+        let names: Vec<&str> = failing.iter().map(|&host| self.names.host_name(host)).collect();
         let say = if failing.len() == 1 { "says" } else { "say" };
-        out.remarks.push(format!("{} {say} cluster_state:fail", names(&failing)));
+        let names = listed(&names);
+        out.remarks
+            .push(tr!("{names} {say} cluster_state:fail", "{names} 报告 cluster_state:fail"));
         let is_master =
             |host: &HostId| self.states.contains_key(host) && !self.signs.is_replica(*host);
         let masters: Vec<HostId> = self.hosts.keys().copied().filter(is_master).collect();
@@ -481,24 +511,31 @@ impl Reader<'_> {
             let votes = masters.len() - gone.len();
             out.remarks.push(Obstacle::TooFewVotes { votes, voters: masters.len() }.cause());
             let gone: Vec<&str> = gone.iter().map(|&host| self.names.host_name(host)).collect();
-            let replicas = if gone.len() == 1 { "its replica" } else { "one replica of each" };
-            let promotion = Cure::Takeover.failover_on(replicas).map(Promotion::of);
-            let advice = Advice::for_masters(&gone, Condition::Down(Files::Unknown), promotion);
-            out.remarks.extend(advice.notes());
+            let replicas = match gone.len() {
+                1 => tr!("its replica", "它的从节点"),
+                _ => tr!("one replica of each", "各自的一个从节点"),
+            };
+            let promotion = Cure::Takeover.failover_on(&replicas).map(Promotion::of);
+            out.advice = Advice::for_masters(&gone, Condition::Down(Files::Unknown), promotion);
         } else if failing.iter().filter(is_restarted).count() * 2 > failing.len() {
-            out.remarks.push(
-                "most of them had just been restarted, and they do not reach each other".into(),
-            );
-            out.remarks.push(format!("if their addresses have changed: {MEET}"));
+            out.remarks.push(tr!(
+                "most of them had just been restarted, and they do not reach each other",
+                "其中多数节点刚刚重启，而且互相连不上"
+            ));
+            out.remarks
+                .push(tr!("if their addresses have changed: {MEET}", "如果它们的地址变了：{MEET}"));
         } else {
-            out.remarks.push("`redis-cli --cluster check` shows which slots have no master".into());
+            out.remarks.push(tr!(
+                "`redis-cli --cluster check` shows which slots have no master",
+                "`redis-cli --cluster check` 可以显示哪些槽没有主节点"
+            ));
         }
         self.out.push(out);
     }
 
     /// Explains why these replicas did not take over. If the outage is not over, adds advice or the
     /// time of the next attempt.
-    fn explain(&self, out: &mut Outage, tried: &[(HostId, Said)], is_over: bool) {
+    fn explain(&self, out: &mut Incident, tried: &[(HostId, Said)], is_over: bool) {
         for (host, said) in tried {
             out.remarks.extend(self.why_not(*host, said));
         }
@@ -517,7 +554,11 @@ impl Reader<'_> {
         };
         let rules = Rules::of(Version::default()).cluster;
         let lost = LostMaster {
-            name: if out.master == UNKNOWN { "the master".into() } else { out.master.clone() },
+            name: if out.is_master_known {
+                out.recap.master.clone()
+            } else {
+                tr!("the master", "主节点")
+            },
             state: MasterState::Down,
             condition: Condition::Down(Files::Unknown),
             // Dummy counts that only encode whether there are enough votes. Marking this master
@@ -535,34 +576,39 @@ impl Reader<'_> {
         };
         out.remarks.extend(lost.obstacles().iter().filter_map(|o| match o {
             Obstacle::NoReplica { .. } => None,
-            Obstacle::TooFewVotes { .. } => {
-                Some("too few masters are running to elect a replica".into())
-            }
+            Obstacle::TooFewVotes { .. } => Some(tr!(
+                "too few masters are running to elect a replica",
+                "运行中的主节点太少，无法选出从节点"
+            )),
             obstacle => Some(obstacle.cause()),
         }));
-        out.remarks.extend(advice.notes());
+        out.advice = advice;
     }
 
     /// Explains why a replica did not take over.
     fn why_not(&self, host: HostId, said: &Said) -> Vec<String> {
         let name = self.names.host_name(host);
         let Some(&last) = said.elections.last() else {
-            let why = said.hindered.map(|why| headline(&Fact::CantFailover { why }, self.names));
+            let why = said
+                .hindered
+                .map(|why| headline_in(&Fact::CantFailover { why }, self.names, Lang::current()));
             return why.into_iter().map(|why| format!("{name} {why}")).collect();
         };
-        let times = if said.elections.len() == 1 {
-            "once"
-        } else {
-            &format!("{} times", said.elections.len())
-        };
-        let (votes, epoch, at) = (said.votes, said.epoch, time_of_day(last));
-        let s = if votes == 1 { "" } else { "s" };
-        let mut out = vec![format!(
-            "{name} asked for votes {times}, last in epoch {epoch} at {at}, and got no majority: \
-             {votes} vote{s} in these logs"
+        let mut out = vec![tr!(
+            "{name} held {} without winning; the last was at {}, in epoch {}, with {} in these logs",
+            "{name} 发起了 {}，都没有获胜；最后一次在 {}，纪元 {}，这些日志中有 {}",
+            counted(said.elections.len(), "election", "次选举"),
+            time_of_day(last),
+            said.epoch,
+            counted(said.votes, "vote", "票")
         )];
         for (voter, (_, why)) in &said.denied {
-            out.push(format!("{} refused: {}", self.names.host_name(*voter), denied(why)));
+            let voter = self.names.host_name(*voter);
+            out.push(tr!(
+                "{voter} refused: {}",
+                "{voter} 拒绝投票：{}",
+                denied_in(why, Lang::current())
+            ));
         }
         out
     }
@@ -573,13 +619,17 @@ impl Reader<'_> {
         let planned = said.planned.map(|(at, ms)| at.saturating_add_signed(ms * 1000));
         match (planned, said.elections.last()) {
             (Some(due), last) if last.is_none_or(|last| *last < due) => {
-                Some(format!("next attempt at {}", time_of_day(due)))
+                Some(tr!("next attempt at {}", "下一次尝试在 {}", time_of_day(due)))
             }
             (_, Some(last)) => {
                 // redis: cluster.c clusterHandleSlaveFailover, auth_retry_time @7.0.15
                 let wait = (2 * self.node_timeout).max(2 * SECOND) * 2;
-                let (at, ms) = (time_of_day(last + wait), self.node_timeout / 1000);
-                Some(format!("next attempt soon after {at}, if cluster-node-timeout is {ms}"))
+                let at = time_of_day(last + wait);
+                let timeout = Dur(self.node_timeout).rounded();
+                Some(tr!(
+                    "next attempt soon after {at}, if cluster-node-timeout is {timeout}",
+                    "如果 cluster-node-timeout 是 {timeout}，下一次尝试在 {at} 之后不久"
+                ))
             }
             _ => None,
         }

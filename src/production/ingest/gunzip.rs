@@ -4,6 +4,8 @@ use std::io::{self, BufRead, ErrorKind, Read};
 
 use flate2::bufread::GzDecoder;
 
+use crate::base::tr;
+
 /// Decompresses a gzip file and verifies its checksums. The file may have several members, and zero
 /// bytes after each. `MultiGzDecoder` rejects such padding, although gzip accepts it.
 pub(super) struct Gunzip<R> {
@@ -50,12 +52,13 @@ impl<R: BufRead> Read for Gunzip<R> {
 /// Rewords an error of the decoder for users. Errors of the file system pass through.
 fn explained(error: io::Error) -> io::Error {
     let what = match error.kind() {
-        ErrorKind::UnexpectedEof => "truncated".to_string(),
-        ErrorKind::InvalidInput | ErrorKind::InvalidData => format!("corrupt ({error})"),
+        ErrorKind::UnexpectedEof => tr!("truncated", "不完整"),
+        ErrorKind::InvalidInput | ErrorKind::InvalidData => tr!("corrupt ({error})", "已损坏"),
         _ => return error,
     };
-    let text = format!(
-        "the gzip file is {what}. Copy it again, or unpack what is left of it with `gzip -dc`"
+    let text = tr!(
+        "the gzip file is {what}. Copy it again, or unpack what is left of it with `gzip -dc`",
+        "gzip 文件{what}。请重新复制，或用 `gzip -dc` 解压出残留的部分"
     );
     io::Error::new(ErrorKind::InvalidData, text)
 }

@@ -2,6 +2,7 @@
 
 use super::Known;
 use super::look::{Look, MAX_IDS};
+use crate::base::tr;
 use crate::files::shell_quote;
 use crate::redis::registry::NodeName;
 use std::collections::BTreeSet;
@@ -23,9 +24,15 @@ pub(super) fn find(
     for (name, id) in &known.ids {
         match logs.iter().position(|log| *log == name.as_str()) {
             _ if NodeName::from_hex(id).is_none() => {
-                wrong.push(format!("`{id}` is no id: wanted are 40 lower-case hex digits"));
+                wrong.push(tr!(
+                    "`{id}` is not a node id: expected 40 lower-case hex digits",
+                    "`{id}` 不是节点 ID：应为 40 位小写十六进制数"
+                ));
             }
-            None => wrong.push(format!("{name} has an id, but there is no log of that name")),
+            None => wrong.push(tr!(
+                "--node names {name}, but no log has that name",
+                "--node 指定了 {name}，但没有这个名字的日志"
+            )),
             Some(k) => own[k] = Some(id.clone()),
         }
     }
@@ -51,8 +58,9 @@ pub(super) fn find(
     }
     let cluster = |k: usize| looks[k].is_server && !all.is_empty();
     for log in (0..logs.len()).filter(|&k| own[k].is_none() && cluster(k)).map(|k| logs[k]) {
-        notes.push(format!(
-            "which node wrote {log} is not clear: say --node {}=ID",
+        notes.push(tr!(
+            "it is not clear which node wrote {log}: add `--node {}=ID`",
+            "无法确定 {log} 是哪个节点的日志：请加上 `--node {}=ID`",
             shell_quote(log)
         ));
     }

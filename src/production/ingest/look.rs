@@ -4,7 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Source, numbered::has_line_numbers};
-use crate::base::listed;
+use crate::base::{listed, tr};
+use crate::report::with_help;
 use crate::text::paste::{line_number, log::Unwrapper};
 use crate::trace::read::{self, Line, is_broken, is_id, line};
 
@@ -107,9 +108,13 @@ impl Looked {
             wrong.push(e);
         } else if looked.looks.is_empty() {
             let (number, text) = looked.first_unread.clone().unwrap_or((1, String::new()));
-            let what = missing(&text).unwrap_or_else(|| "no line of a redis log".into());
+            let what = missing(&text)
+                .unwrap_or_else(|| tr!("this is not a Redis log", "这不是 Redis 的日志"));
             let example = "1234:M 23 Nov 2026 09:48:33.119 * Ready";
-            wrong.push(format!("{}:{number}: {what}; wanted for example: {example}", log.name()));
+            wrong.push(with_help(
+                format!("{}:{number}: {what}", log.name()),
+                tr!("a log line looks like `{example}`", "日志行应该形如 `{example}`"),
+            ));
         }
         looked
     }
@@ -169,8 +174,14 @@ impl Looked {
         let cut: String = text.chars().take(120).collect();
         let dots = if cut.len() < text.len() { "..." } else { "" };
         Some(match self.unread {
-            1 => format!("{log}: 1 line is not read, line {number}: {cut}{dots}"),
-            n => format!("{log}: {n} lines are not read, the first is line {number}: {cut}{dots}"),
+            1 => tr!(
+                "{log}: skipped line {number}: `{cut}{dots}`",
+                "{log}: 跳过了第 {number} 行：`{cut}{dots}`"
+            ),
+            n => tr!(
+                "{log}: skipped {n} lines, first line {number}: `{cut}{dots}`",
+                "{log}: 跳过了 {n} 行，最早的是第 {number} 行：`{cut}{dots}`"
+            ),
         })
     }
 }
@@ -195,15 +206,21 @@ fn missing(text: &str) -> Option<String> {
         return None;
     }
     let parts = [
-        ("the process and its role", has_process),
-        ("the date", has_date),
-        ("the time", has_time),
-        ("the mark of the log level", words().any(|word| matches!(word, "." | "-" | "*" | "#"))),
+        (tr!("the process and its role", "进程号及角色"), has_process),
+        (tr!("the date", "日期"), has_date),
+        (tr!("the time", "时间"), has_time),
+        (
+            tr!("the mark of the log level", "日志级别标记"),
+            words().any(|word| matches!(word, "." | "-" | "*" | "#")),
+        ),
     ];
     let gone: Vec<&str> =
-        parts.iter().filter(|(_, is_there)| !is_there).map(|(name, _)| *name).collect();
-    let gone = if gone.is_empty() { "a part".into() } else { listed(&gone) };
-    Some(format!("this is a line of a redis log without {gone}"))
+        parts.iter().filter(|(_, is_there)| !is_there).map(|(name, _)| name.as_str()).collect();
+    let gone = if gone.is_empty() { tr!("a part", "某一部分") } else { listed(&gone) };
+    Some(tr!(
+        "this is a line of a Redis log without {gone}",
+        "这一行像是 Redis 的日志，但缺少{gone}"
+    ))
 }
 
 impl Look {

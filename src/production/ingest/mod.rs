@@ -7,14 +7,15 @@
 //! as a [`Fault`]. Otherwise, the start of an outage is inferred.
 //!
 //! Start with [`Log`], then [`ingest`], or [`ingest_files`] for logs of any length. `source` reads
-//! lines, `look` identifies their writers, and [`outage`] analyses failovers (`cluster` for
-//! clusters, `watched` for sentinels). [`sentinel`] calculates the same failover metrics as the
-//! recordings have.
+//! lines, `look` identifies their writers, and `cluster` and `watched` (for sentinels) find the
+//! milestones of each `incident`, which the library returns as an [`outage::Outage`]. [`sentinel`]
+//! calculates the same failover metrics as the recordings have.
 
 mod causes;
 mod cluster;
 mod gunzip;
 mod ids;
+pub(crate) mod incident;
 mod look;
 mod numbered;
 pub mod outage;
@@ -25,7 +26,7 @@ mod watched;
 
 use std::{collections::VecDeque, net::Ipv4Addr, ops::RangeInclusive};
 
-use crate::base::{Id, SimTime};
+use crate::base::{Id, SimTime, tr};
 use crate::params::Config;
 use crate::redis::registry::{NodeName, Registry};
 use crate::text::paste::log::Unwrapper;
@@ -34,6 +35,7 @@ use crate::trace::{Digest, Event, Fact, FactId, HostId, Level, Trace};
 use crate::world::net::NetModel;
 use crate::world::plan::{NodeSpec, Plan};
 use causes::Causes;
+use incident::Incident;
 use look::{Look, Looked, is_start, is_start_up};
 use outage::{Outage, Signs};
 
@@ -95,6 +97,17 @@ pub struct Ingested {
     pub findings: Vec<String>,
 }
 
+/// The merged logs, and what the report needs beyond them.
+pub(crate) struct Analysis {
+    pub all: Ingested,
+    /// The outages in chronological order.
+    pub incidents: Vec<Incident>,
+    /// Number of processes that wrote the logs.
+    pub logs: usize,
+    /// The times of the first and the last line that were read.
+    pub span: Option<(u64, u64)>,
+}
+
 /// Maximum number of events, since they are all held in memory.
 pub const MAX_EVENTS: usize = 2_000_000;
 
@@ -104,7 +117,7 @@ pub const MAX_EVENTS: usize = 2_000_000;
 /// Fails if a text is not a log, two logs have the same name, an id is invalid, a fault refers to
 /// an unknown node, or there are more than [`MAX_EVENTS`] events.
 pub fn ingest(logs: &[Log], known: &Known) -> Result<Ingested, Vec<String>> {
-    join(logs, known, &ALWAYS, &mut |_, _| {})
+    Ok(join(logs, known, &ALWAYS, &mut |_, _| {})?.all)
 }
 
 /// An unlimited time range.
@@ -120,6 +133,15 @@ pub fn ingest_streams(
     known: &Known,
     within: &RangeInclusive<u64>,
 ) -> Result<Ingested, Vec<String>> {
+    Ok(analyse(files, known, within)?.all)
+}
+
+/// Like [`ingest_streams`], with the milestones of each outage.
+pub(crate) fn analyse(
+    files: &[LogFile],
+    known: &Known,
+    within: &RangeInclusive<u64>,
+) -> Result<Analysis, Vec<String>> {
     join(files, known, within, &mut |_, _| {})
 }
 
@@ -133,7 +155,7 @@ pub fn ingest_files(
     within: &RangeInclusive<u64>,
 ) -> Result<(Ingested, Option<sentinel::Story>), Vec<String>> {
     let mut heard = sentinel::Heard::default();
-    let all = join(files, known, within, &mut |name, line| heard.hear(name, line))?;
+    let all = join(files, known, within, &mut |name, line| heard.hear(name, line))?.all;
     let injected = known.faults.iter().map(|f| f.clock).min();
     Ok((all, heard.story(injected)))
 }
@@ -179,11 +201,11 @@ fn join<S: Source>(
     known: &Known,
     within: &RangeInclusive<u64>,
     hear: &mut dyn FnMut(&str, &Line<'_>),
-) -> Result<Ingested, Vec<String>> {
+) -> Result<Analysis, Vec<String>> {
     let mut wrong = Vec::new();
     for (i, log) in logs.iter().enumerate() {
         if logs[..i].iter().any(|o| o.name() == log.name()) {
-            wrong.push(format!("there are two logs of the name {}", log.name()));
+            wrong.push(tr!("two logs have the name {}", "有两份日志都叫 {}", log.name()));
         }
     }
     let looked: Vec<Looked> = logs.iter().map(|log| Looked::at(log, &mut wrong)).collect();
@@ -247,6 +269,7 @@ fn join<S: Source>(
     events.extend(faults);
     events.sort_by_key(|e| e.clock);
     name_the_lost(&events, &looks, &mut names);
+    let span = (zero <= signs.end()).then(|| (zero, signs.end()));
     let zero = events.first().map_or(0, |e| e.clock.min(zero));
     let trace = Trace {
         level: Level::Debug,
@@ -254,13 +277,18 @@ fn join<S: Source>(
         digest: Digest::default(),
     };
     let plan = plan(&called, known);
-    let outages = outage::find(&trace, &names, &signs, known.node_timeout);
+    let incidents = outage::find(&trace, &names, &signs, known.node_timeout);
+    let outages = incidents.iter().map(Incident::outage).collect();
     let findings = watched::shared_ids(&trace);
-    Ok(Ingested { trace, names, plan, zero, notes, outages, findings })
+    let all = Ingested { trace, names, plan, zero, notes, outages, findings };
+    Ok(Analysis { all, incidents, logs: writers.len(), span })
 }
 
 fn too_many() -> String {
-    format!("more than {MAX_EVENTS} events: say with --from and --to which time is of interest")
+    tr!(
+        "more than {MAX_EVENTS} events: select a time range with --from and --to",
+        "事件超过了 {MAX_EVENTS} 个：请用 --from 和 --to 选择时间段"
+    )
 }
 
 /// For nodes without a log of their own, adopts the names that other logs use for them.
@@ -318,9 +346,8 @@ fn faults(
                 host
             }
             _ => {
-                wrong.push(format!(
-                    "{} was hit by a fault, but there is no log of that name: say the address or \
-                     the id of a node that left no log",
+                wrong.push(tr!("--fault names {}, but no log has that name. For a node without a log, give \
+                     its address or id", "--fault 指定了 {}，但没有这个名字的日志。没有留下日志的节点，请用地址或 ID 指定",
                     f.node
                 ));
                 continue;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::Source;
+use crate::base::tr;
 use crate::text::paste::{are_line_numbers, log::Unwrapper};
 use crate::trace::read::line;
 
@@ -27,8 +28,9 @@ pub(super) fn has_line_numbers(log: &impl Source) -> Result<bool, String> {
         if pids.len() < SAMPLE_LINES { Ok(()) } else { Err(String::new()) }
     });
     if labels.iter().all(String::is_empty) && begin_with_line_numbers(&pids) {
-        return Err(format!(
+        return Err(tr!(
             "{}: line numbers seem to be joined to the pids ({}, ...): copy the log without them",
+            "{}: 行号似乎和进程号连在了一起（{}……）：请复制不带行号的日志",
             log.name(),
             pids[..3].join(", ")
         ));

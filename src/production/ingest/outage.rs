@@ -1,7 +1,7 @@
 //! Failovers as reconstructed from logs: the lost node, its replacement, and the phases.
 //! `notice`-level logs have fewer events than a simulated run, so some values remain unknown.
 
-use super::{cluster, watched};
+use super::{cluster, incident::Incident, watched};
 use crate::redis::registry::Registry;
 use crate::trace::{HostId, Trace, log::Date};
 use std::collections::BTreeMap;
@@ -60,20 +60,6 @@ pub struct Stretch {
 }
 
 impl Outage {
-    pub(super) fn of(master: String, began: Option<(u64, Sign)>) -> Outage {
-        Outage { master, began, ..Outage::default() }
-    }
-
-    /// Appends a phase that runs from the end of the previous one until `to`. If `to` is unknown or
-    /// too early, the phase is skipped and the next one absorbs its time.
-    pub(super) fn phase(&mut self, name: &'static str, to: Option<u64>, what: impl Into<String>) {
-        let Some(to) = to else { return };
-        let from = self.phases.last().map(|p| p.to).or(self.began.map(|(at, _)| at));
-        if from.is_none_or(|from| from <= to) {
-            self.phases.push(Stretch { name, from, to, what: what.into() });
-        }
-    }
-
     /// Returns when the outage began or, failing that, its earliest known time. This is the sort
     /// key for outages.
     pub fn first(&self) -> u64 {
@@ -159,10 +145,10 @@ pub(super) fn find(
     names: &Registry,
     signs: &Signs,
     node_timeout: u64,
-) -> Vec<Outage> {
+) -> Vec<Incident> {
     let end = signs.end().max(trace.events.last().map_or(0, |e| e.clock));
     let mut all = cluster::outages(trace, names, signs, node_timeout, end);
     all.extend(watched::outages(trace, names, end));
-    all.sort_by_key(Outage::first);
+    all.sort_by_key(|incident| incident.span().0);
     all
 }

@@ -1,9 +1,11 @@
 //! Determines the phases of a Sentinel failover from log files, and calculates the same metrics as
 //! for recorded failovers.
 
-use super::Log;
 use super::sentinel_metrics::{self, Extract, Line, Marks};
+use super::{Log, incident::library_words};
+use crate::base::SimTime;
 use crate::lab::measure::Metrics;
+use crate::trace::phase::{Milestones, PhaseTime};
 use crate::trace::{LogLevel, read};
 
 /// A phase of a failover. Its times are in ms since the fault.
@@ -24,24 +26,6 @@ pub struct Story {
     /// The name of the leading sentinel's log.
     pub leader: Option<String>,
     pub phases: Vec<Phase>,
-}
-
-/// The phases in order: name, metric at the end of the phase, description. Each phase starts where
-/// the previous one ends.
-const PHASES: [(&str, &str, &str); 8] = [
-    ("silence", "sdown_first", "until the first sentinel has waited down-after-milliseconds"),
-    ("agreement", "leader_odown", "until the leader knows that a quorum agrees"),
-    ("start", "leader_try", "until it starts a failover"),
-    ("votes", "leader_elected", "until a majority has voted for it"),
-    ("choice", "leader_selected", "until it has selected a replica"),
-    ("order", "leader_noone_sent", "until it has told the replica to become a master"),
-    ("promotion", "leader_promoted", "until the replica's INFO shows that it is a master"),
-    ("re-pointing", "leader_failover_end", "until the other replicas follow it"),
-];
-
-/// Describes a phase, and what determines its length.
-pub(super) fn what(phase: &str) -> &'static str {
-    PHASES.iter().find(|(name, ..)| *name == phase).map_or("", |(.., what)| what)
 }
 
 /// Analyses the failover. `injected` is the time of the fault in microseconds. If it is `None`,
@@ -117,17 +101,29 @@ impl Heard {
 
     pub(super) fn story(self, injected: Option<u64>) -> Option<Story> {
         let x = self.measured(injected, "", &Marks::new())?;
-        let at = |name: &str| x.metrics.get(name).copied().flatten();
-        let (mut phases, mut begin) = (Vec::new(), Some(0.0));
-        for (name, end, what) in PHASES {
-            let end = at(end);
-            if let (Some(from), Some(to)) = (begin, end)
-                && from <= to
-            {
-                phases.push(Phase { name, from, to, what });
-            }
-            begin = end;
-        }
+        let at = |name: &str| {
+            let ms = x.metrics.get(name).copied().flatten()?;
+            Some(SimTime((ms * 1000.0).round() as u64))
+        };
+        let milestones = Milestones {
+            by_sentinels: true,
+            began: Some(SimTime::ZERO),
+            suspected: at("sdown_first"),
+            failed: at("leader_odown"),
+            asked: at("leader_try"),
+            elected: at("leader_elected"),
+            selected: at("leader_selected"),
+            instructed: at("leader_noone_sent"),
+            promoted: at("leader_promoted"),
+            reconfigured: at("leader_failover_end"),
+            ..Milestones::default()
+        };
+        let phase = |time: PhaseTime| {
+            let (name, what) = library_words(time.phase, true)?;
+            let [from, to] = [time.from, time.to].map(|at| at.0 as f64 / 1000.0);
+            Some(Phase { name, from, to, what })
+        };
+        let phases = milestones.phases().into_iter().filter_map(phase).collect();
         let leader =
             x.attempts.iter().find(|a| a.steps.contains_key("switch-master")).map(|a| a.by.clone());
         Some(Story { metrics: x.metrics, promoted: x.promoted, leader, phases })

@@ -7,6 +7,7 @@ use std::{fs::File, sync::Arc};
 use encoding_rs::{UTF_16BE, UTF_16LE};
 
 use super::{Log, gunzip::Gunzip};
+use crate::base::tr;
 use crate::files::{Utf16, lookalike::plain};
 use crate::text::paste::log::Unwrapper;
 use crate::trace::read::line;
@@ -46,7 +47,11 @@ pub trait Source {
             bytes += line.len();
             lines.push((number, line.to_string()));
             let says = || {
-                format!("{}: the newest line comes first: turn it round with `tac`", self.name())
+                tr!(
+                    "{}: the newest line comes first: reverse the log with `tac`",
+                    "{}: 最新的一行在最前面：请用 `tac` 倒转顺序",
+                    self.name()
+                )
             };
             if bytes <= MAX_TURNED_BYTES { Ok(()) } else { Err(says()) }
         })?;
@@ -90,7 +95,8 @@ impl LogFile {
     pub fn open(path: &Path) -> Result<LogFile, String> {
         let shown = path.display();
         if path == Path::new("-") {
-            return LogFile::keep("stdin", io::stdin()).map_err(|e| format!("standard input: {e}"));
+            return LogFile::keep("stdin", io::stdin())
+                .map_err(|e| tr!("standard input: {e}", "标准输入：{e}"));
         }
         let meta = std::fs::metadata(path).map_err(|e| format!("{shown}: {e}"))?;
         if !meta.is_file() {
@@ -197,8 +203,12 @@ impl Part {
         };
         let file = open().map_err(|e| format!("{shown}: {e}"))?;
         let mut input = BufReader::with_capacity(64 << 10, file.take(self.len));
-        let packed =
-            |with: &str| Err(format!("{shown}: packed with {with}: unpack it first ({with} -d)"));
+        let packed = |with: &str| {
+            Err(tr!(
+                "{shown}: packed with {with}: unpack it first with `{with} -d`",
+                "{shown}: 这是 {with} 压缩文件：请先用 `{with} -d` 解压"
+            ))
+        };
         let text: Box<dyn Read> = match input.fill_buf().map_err(|e| format!("{shown}: {e}"))? {
             [0x1f, 0x8b, ..] => Box::new(Gunzip::new(input)),
             [0x28, 0xb5, 0x2f, 0xfd, ..] => return packed("zstd"),
@@ -272,11 +282,19 @@ fn split(mut input: impl BufRead, hear: &mut Hearer<'_>) -> Result<(), String> {
 }
 
 fn too_large() -> String {
-    format!("larger than {} GiB: cut out the time of interest", MAX_LOG_BYTES >> 30)
+    tr!(
+        "larger than {} GiB: cut out the time of interest",
+        "超过了 {} GiB：请截取需要的时间段",
+        MAX_LOG_BYTES >> 30
+    )
 }
 
 fn too_long() -> String {
-    format!("its first line is longer than {} KiB: this is no log of Redis", MAX_LOG_LINE >> 10)
+    tr!(
+        "its first line is longer than {} KiB: this is not a Redis log",
+        "第一行超过了 {} KiB：这不是 Redis 的日志",
+        MAX_LOG_LINE >> 10
+    )
 }
 
 #[cfg(test)]

@@ -3,14 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::outage::{Outage, Sign, UNKNOWN, time_of_day};
-use super::{causes::node_of, sentinel::what};
-use crate::base::{Id, address::shown, listed};
+use super::outage::{Sign, time_of_day};
+use super::{causes::node_of, incident::Incident};
+use crate::base::{Id, Lang, SimTime, address::shown, listed, tr};
 use crate::explain::restart::{Advice, Condition, Files};
 use crate::explain::watch::{
     KEEP_NAMES, in_tilt, monitor_again, promote_by_hand, slow_lookups, votes_needed,
 };
 use crate::redis::registry::Registry;
+use crate::report::counted;
+use crate::trace::phase::Milestones;
 use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote, Subject, Watched};
 use crate::trace::{Fact, HostId, Trace};
 
@@ -27,33 +29,27 @@ struct View {
 struct Attempt {
     by: HostId,
     master: String,
-    /// When any sentinel first considered the master down.
-    down: Option<u64>,
-    /// When the sentinel that made this attempt learned that a quorum considered the master down.
-    agreed: Option<u64>,
-    /// When the failover was requested by a command. `None` for an automatic failover.
-    asked: Option<u64>,
     began: u64,
+    /// The milestones that the sentinels logged. Of the beginning, they only know a command.
+    milestones: Milestones,
+    /// The sentinel that first considered the master down.
+    first_to_suspect: Option<HostId>,
     /// The first vote that the sentinel cast in this attempt, normally for itself: the id of the
     /// candidate, and the epoch.
     vote: Option<(Arc<str>, u64)>,
-    /// The steps since the sentinel was elected: the name of each phase, and when it ended.
-    steps: Vec<(&'static str, u64)>,
 }
 
 impl Attempt {
-    /// Creates an attempt for which the logs show neither votes nor steps.
-    fn unknown(by: HostId, master: String, down: Option<u64>, began: u64) -> Attempt {
-        Attempt {
-            by,
-            master,
-            down,
-            agreed: None,
-            asked: None,
-            began,
-            vote: None,
-            steps: Vec::new(),
-        }
+    /// Creates an attempt of which only the first suspicion is known, if there is one.
+    fn new(by: HostId, master: String, down: Option<(u64, HostId)>, began: u64) -> Attempt {
+        let suspected = down.map(|(at, _)| SimTime(at));
+        let milestones = Milestones { by_sentinels: true, suspected, ..Milestones::default() };
+        let first_to_suspect = down.map(|(_, by)| by);
+        Attempt { by, master, began, milestones, first_to_suspect, vote: None }
+    }
+
+    fn is_elected(&self) -> bool {
+        self.milestones.elected.is_some()
     }
 }
 
@@ -70,6 +66,13 @@ struct Group {
     over: u64,
     /// The last REPLICAOF that a sentinel sent to each data node, keyed by the node's address.
     orders: BTreeMap<String, Order>,
+}
+
+impl Group {
+    /// Returns when the master was first considered down, and by which sentinel.
+    fn first_down(&self) -> Option<(u64, HostId)> {
+        self.views.iter().filter_map(|(&by, view)| Some((view.down?, by))).min()
+    }
 }
 
 /// A REPLICAOF command from a sentinel that tells a data node to become a master or a replica.
@@ -110,11 +113,11 @@ struct Reader<'a> {
     unresolved: BTreeSet<Arc<str>>,
     /// When the logs end.
     last: u64,
-    out: Vec<Outage>,
+    out: Vec<Incident>,
 }
 
 /// Returns the outages in the logs. `end` is the time at which the logs end.
-pub(super) fn outages(trace: &Trace, names: &Registry, end: u64) -> Vec<Outage> {
+pub(super) fn outages(trace: &Trace, names: &Registry, end: u64) -> Vec<Incident> {
     let mut reader = Reader {
         names,
         groups: BTreeMap::new(),
@@ -174,12 +177,15 @@ pub(super) fn shared_ids(trace: &Trace) -> Vec<String> {
     let finding = |id: &str| {
         let (places, id) = (listed(&places[id]), &id[..id.len().min(8)]);
         [
-            format!(
-                "The sentinels at {places} share the id {id}, so the others know only one of them."
+            tr!(
+                "The sentinels at {places} share the id {id}, so the others know only one of them.",
+                "位于 {places} 的哨兵使用了同一个 ID {id}，因此其他哨兵只认识其中一个。"
             ),
-            "To repair it, stop one, delete the line `sentinel myid` from its sentinel.conf, and \
-             start it again."
-                .into(),
+            tr!(
+                "To repair it, stop one, delete the line `sentinel myid` from its sentinel.conf, and \
+             start it again.",
+                "修复方法：停掉其中一个，删除它的 sentinel.conf 中的 `sentinel myid` 一行，再重新启动。"
+            ),
         ]
     };
     shared.into_iter().flat_map(finding).collect()
@@ -200,7 +206,8 @@ impl Reader<'_> {
                 self.votes.entry((leader.clone(), *epoch)).or_default().insert(by.clone());
             }
             SentinelNote::Delay { until, .. } => {
-                let next = format!("next attempt at {}", &time_of_day(until * 1_000_000)[..8]);
+                let at = &time_of_day(until * 1_000_000)[..8];
+                let next = tr!("next attempt at {at}", "下一次尝试在 {at}");
                 let last =
                     self.failed.iter().rfind(|f| f.by == host).and_then(|f| self.out.get_mut(f.at));
                 if let Some(out) = last.filter(|out| !out.remarks.contains(&next)) {
@@ -260,9 +267,13 @@ impl Reader<'_> {
             Kind::OdownCleared => view.agreed = None,
             Kind::TryFailover => {
                 let agreed = view.agreed;
-                let down = group.views.values().filter_map(|v| v.down).min();
-                let attempt = Attempt::unknown(host, called(about), down, now);
-                group.attempts.push(Attempt { agreed, asked: group.asked.take(), ..attempt });
+                let mut attempt = Attempt::new(host, called(about), group.first_down(), now);
+                let milestones = &mut attempt.milestones;
+                milestones.began = group.asked.take().map(SimTime);
+                milestones.is_manual = milestones.began.is_some();
+                milestones.failed = agreed.map(SimTime);
+                milestones.asked = Some(SimTime(now));
+                group.attempts.push(attempt);
             }
             Kind::AbortNotElected
             | Kind::AbortNoGoodSlave
@@ -271,22 +282,22 @@ impl Reader<'_> {
             Kind::Switch => return self.switched(host, now, about, &e.detail),
             _ => {}
         }
-        let step = match e.event {
-            Kind::Elected => "votes",
-            Kind::Selected => "choice",
-            Kind::WaitPromotion => "order",
-            Kind::Promoted => "promotion",
-            Kind::End | Kind::EndForTimeout => "re-pointing",
-            _ => return,
-        };
         let is_open = group.attempts.iter().any(|a| a.by == host);
         if e.event == Kind::Elected && !is_open {
             // The log begins in the middle of a failover.
-            group.attempts.push(Attempt::unknown(host, called(about), None, now));
+            group.attempts.push(Attempt::new(host, called(about), None, now));
         }
-        if let Some(attempt) = group.attempts.iter_mut().find(|a| a.by == host) {
-            attempt.steps.push((step, now));
-        }
+        let Some(attempt) = group.attempts.iter_mut().find(|a| a.by == host) else { return };
+        let milestones = &mut attempt.milestones;
+        let reached = match e.event {
+            Kind::Elected => &mut milestones.elected,
+            Kind::Selected => &mut milestones.selected,
+            Kind::WaitPromotion => &mut milestones.instructed,
+            Kind::Promoted => &mut milestones.promoted,
+            Kind::End | Kind::EndForTimeout => &mut milestones.reconfigured,
+            _ => return,
+        };
+        *reached = Some(SimTime(now));
     }
 
     /// Returns when the master was lost, and the evidence: a known fault or, failing that, the
@@ -294,7 +305,7 @@ impl Reader<'_> {
     fn began(&self, name: &str, group: &Group, attempt: &Attempt) -> Option<(u64, Sign)> {
         /// Maximum plausible `down-after-milliseconds`, in microseconds.
         const LONG: u64 = 600_000_000;
-        let until = attempt.down.unwrap_or(attempt.began);
+        let until = attempt.milestones.suspected.map_or(attempt.began, |at| at.0);
         let is_near = |at: u64| at > group.over && at <= until && until - at < LONG;
         let is_named = |host: HostId| {
             let called = self.names.host_name(host);
@@ -310,23 +321,25 @@ impl Reader<'_> {
         fault.or_else(|| lost().map(|at| (at, Sign::Link)))
     }
 
-    /// Builds the outage record for a failover attempt from the phases that the sentinel logged.
-    fn outage(&self, name: &str, group: &Group, attempt: &Attempt) -> Outage {
-        let began = attempt
-            .asked
-            .map(|at| (at, Sign::Command))
-            .or_else(|| self.began(name, group, attempt));
-        let mut out = Outage::of(attempt.master.clone(), began);
-        out.leader = Some(self.names.host_name(attempt.by).into());
-        if attempt.asked.is_none() {
-            out.phase("silence", attempt.down, what("silence"));
-            out.phase("agreement", attempt.agreed, what("agreement"));
+    fn incident(&self, name: &str, group: &Group, attempt: &Attempt) -> Incident {
+        let command = attempt.milestones.began.map(|at| (at.0, Sign::Command));
+        let began = command.or_else(|| self.began(name, group, attempt));
+        let mut out = Incident::new(Some(attempt.master.clone()), began);
+        let recap = &mut out.recap;
+        recap.milestones = Milestones { began: recap.milestones.began, ..attempt.milestones };
+        let name = |host: HostId| self.names.host_name(host).to_string();
+        recap.first_to_suspect = attempt.first_to_suspect.map(name);
+        if attempt.milestones.asked.is_some() || attempt.is_elected() {
+            recap.leader = Some(name(attempt.by));
         }
-        out.phase("start", Some(attempt.began), what("start"));
-        for &(step, at) in &attempt.steps {
-            out.phase(step, Some(at), what(step));
+        if attempt.is_elected() {
+            recap.votes = self.votes_for(attempt).map(|votes| votes as u32);
         }
         out
+    }
+
+    fn votes_for(&self, attempt: &Attempt) -> Option<usize> {
+        Some(self.votes.get(attempt.vote.as_ref()?)?.len())
     }
 
     fn given_up(&mut self, host: HostId, now: u64, name: &Arc<str>, e: &SentinelEvent) {
@@ -338,30 +351,33 @@ impl Reader<'_> {
             return;
         }
         let group = &self.groups[name];
-        let mut out = self.outage(name, group, &attempt);
+        let mut out = self.incident(name, group, &attempt);
+        out.lasted_until = Some(now);
+        let milestones = &mut out.recap.milestones;
+        // Giving up ends the phase under way, which is only known if no earlier line is missing.
+        if milestones.is_manual || milestones.suspected.and(milestones.failed).is_some() {
+            milestones.given_up = Some(SimTime(now));
+        }
+        let by = self.names.host_name(host);
         let why = if e.event == Kind::AbortNotElected {
             let known = group.views.get(&host).map_or(0, |v| v.others.len()) + 1;
             let needed = votes_needed(known, usize::try_from(group.quorum).unwrap_or(0));
-            let votes = attempt
-                .vote
-                .as_ref()
-                .and_then(|vote| self.votes.get(vote))
-                .map_or(0, BTreeSet::len);
-            let s = if votes == 1 { "" } else { "s" };
-            out.phase("votes", Some(now), "until it gives up: no majority has voted for it");
-            format!("not elected: {votes} vote{s} of {known} known sentinels, {needed} needed")
+            tr!(
+                "{by} was not elected: {} from {}, {needed} needed",
+                "{by} 没有当选：得到 {}，需要 {needed} 票（它知道 {}）",
+                counted(self.votes_for(&attempt).unwrap_or(0), "vote", "票"),
+                counted(known, "known sentinel", "个哨兵")
+            )
         } else {
-            out.phase("given up", Some(now), "until it gives up");
-            e.headline(self.names)
+            format!("{by} {}", e.localized(self.names, Lang::current()))
         };
-        let by = self.names.host_name(host);
         // Several sentinels may attempt a failover at the same time and all fail. Report this as
         // one outage.
         let other = self.failed.iter().rfind(|f| f.group == *name && f.given_up >= attempt.began);
         let at = other.map_or(self.out.len(), |f| f.at);
         match self.out.get_mut(at) {
-            Some(other) => other.remarks.push(format!("{by}: {why}")),
-            None => self.out.push(Outage { remarks: vec![why], ..out }),
+            Some(other) => other.remarks.push(why),
+            None => self.out.push(Incident { remarks: vec![why], ..out }),
         }
         self.failed.push(Failed { group: name.clone(), by: host, at, given_up: now });
     }
@@ -377,51 +393,41 @@ impl Reader<'_> {
         let name = &about.group;
         let Some(group) = self.groups.get_mut(name) else { return };
         let own = group.attempts.iter().position(|a| a.by == host);
-        let is_elected = |a: &Attempt| a.steps.iter().any(|(step, _)| *step == "votes");
-        let led = own.map(|i| group.attempts.remove(i)).filter(is_elected);
+        let led = own.map(|i| group.attempts.remove(i)).filter(Attempt::is_elected);
         let has_led = led.is_some();
         let is_recent = group.over > 0 && now.saturating_sub(group.over) < LATE;
-        if !has_led && (is_recent || group.attempts.iter().any(is_elected)) {
+        if !has_led && (is_recent || group.attempts.iter().any(Attempt::is_elected)) {
             return;
         }
         // The log of the sentinel that led the failover may be missing.
-        let down = group.views.values().filter_map(|v| v.down).min();
-        let attempt = led.unwrap_or_else(|| Attempt::unknown(host, called(about), down, now));
-        let group = &self.groups[name];
-        let mut out = if has_led {
-            self.outage(name, group, &attempt)
-        } else {
-            let mut out = Outage::of(attempt.master.clone(), self.began(name, group, &attempt));
-            out.phase("silence", attempt.down, what("silence"));
-            out.phase("failover", Some(now), "by a sentinel whose log is missing");
-            out
-        };
-        out.phase("re-pointing", Some(now), what("re-pointing"));
-        if let [.., before, last] = &mut out.phases[..]
-            && before.name == last.name
-        {
-            before.to = last.to;
-            out.phases.pop();
+        let attempt =
+            led.unwrap_or_else(|| Attempt::new(host, called(about), group.first_down(), now));
+        let mut out = self.incident(name, &self.groups[name], &attempt);
+        // If no log shows the promotion, it was no later than the switch.
+        out.recap.milestones.promoted.get_or_insert(SimTime(now));
+        if !has_led {
+            out.remarks.push(tr!(
+                "the log of the sentinel that led the failover is missing",
+                "缺少领头哨兵的日志"
+            ));
         }
         // The new master is the server whose log says that it became a master during this attempt.
         let is_it = |(at, _): &&(u64, HostId)| (attempt.began..=now).contains(at);
         let new = self.masters.iter().rfind(is_it).filter(|_| has_led);
         let log =
             new.map_or_else(String::new, |(_, host)| format!(" ({})", self.names.host_name(*host)));
-        let end_of = |name: &str| out.phases.iter().find(|p| p.name == name).map(|p| p.to);
-        let promoted = new.map(|(at, _)| *at).or_else(|| end_of("order"));
-        if let Some((at, named)) =
-            promoted.zip(end_of("promotion")).filter(|_| attempt.asked.is_none())
-        {
-            let after = out.began.map(|(began, _)| (named.saturating_sub(began)) as f64 / 1000.0);
-            let after = after.map_or_else(String::new, |ms| format!(", after {ms:.1} ms"));
-            let (at, named) = (time_of_day(at), time_of_day(named));
-            out.remarks.push(format!(
-                "{to} takes writes from {at} on, but sentinels tell clients its address only from \
-                 {named} on{after}"
+        let Milestones { instructed, promoted, is_manual, .. } = attempt.milestones;
+        let writable = new.map(|(at, _)| *at).or(instructed.map(|at| at.0));
+        if !is_manual && let Some((at, named)) = writable.zip(promoted) {
+            out.remarks.push(tr!(
+                "{to} accepts writes from {}, but clients can learn its address only from {}",
+                "{to} 从 {} 起就接受写入，但客户端要到 {} 才能得知它的地址",
+                time_of_day(at),
+                time_of_day(named.0)
             ));
         }
-        (out.winner, out.ended) = (Some(format!("{to}{log}")), Some(now));
+        out.recap.successor = Some(format!("{to}{log}"));
+        out.ended = Some(now);
         self.out.push(out);
         if let Some(group) = self.groups.get_mut(name) {
             group.over = now;
@@ -435,38 +441,39 @@ impl Reader<'_> {
         let mut open = Vec::new();
         for (name, group) in self.groups.iter() {
             for attempt in group.attempts.iter().filter(|a| group.over < a.began) {
-                let mut out = self.outage(name, group, attempt);
-                out.remarks.push("the logs end before it is over".into());
+                let mut out = self.incident(name, group, attempt);
+                out.remarks.push(tr!(
+                    "the logs end before the failover does",
+                    "日志结束时，故障转移还没有完成"
+                ));
                 open.push(out);
             }
             let down = group.views.values().filter_map(|v| Some((v.down?, v.agreed))).min();
             let is_tried =
                 !group.attempts.is_empty() || self.failed.iter().any(|f| f.group == *name);
             open.extend(self.nobody_is_master(name, group));
-            let Some((down, agreed)) = down.filter(|_| !is_tried) else { continue };
+            let (Some((_, agreed)), false) = (down, is_tried) else { continue };
             let attempt =
-                Attempt::unknown(HostId::new(0), group.master.clone(), Some(down), self.last);
-            let mut out = Outage::of(group.master.clone(), self.began(name, group, &attempt));
-            out.phase("silence", Some(down), what("silence"));
-            out.phase("no master", Some(self.last), "until the logs end");
+                Attempt::new(HostId::new(0), group.master.clone(), group.first_down(), self.last);
+            let mut out = self.incident(name, group, &attempt);
+            out.lasted_until = Some(self.last);
             let count = group.views.values().filter(|v| v.down.is_some()).count();
-            out.remarks.push(match agreed {
-                Some(_) => "enough sentinels say that it is down, and none whose log is here \
-                            began a failover"
-                    .into(),
-                None if group.quorum == 0 => format!(
-                    "no failover was begun: {} that it is down, and the quorum is not in these \
-                     logs",
-                    if count == 1 {
-                        "1 sentinel says".into()
-                    } else {
-                        format!("{count} sentinels say")
-                    }
+            let sentinels = counted(count, "sentinel", "个哨兵");
+            let say = if count == 1 { "says" } else { "say" };
+            out.remarks.push(match (agreed, group.quorum) {
+                (Some(_), _) => tr!(
+                    "enough sentinels say that it is down, but none in these logs began a failover",
+                    "认为它下线的哨兵已经够多，但这些日志中没有哨兵发起故障转移"
                 ),
-                None => format!(
-                    "no failover was begun: {count} of {} needed sentinels say here that it is \
-                     down",
-                    group.quorum
+                (None, 0) => tr!(
+                    "no failover began: {sentinels} {say} that it is down, and the quorum is not \
+                     in these logs",
+                    "没有发起故障转移：{sentinels}认为它已下线，而日志中没有 quorum 的值"
+                ),
+                (None, quorum) => tr!(
+                    "no failover began: in these logs, {sentinels} {say} that it is down, and the \
+                     quorum is {quorum}",
+                    "没有发起故障转移：这些日志中有 {sentinels}认为它已下线，而 quorum 是 {quorum}"
                 ),
             });
             out.remarks.extend(self.idle_sentinels());
@@ -480,17 +487,20 @@ impl Reader<'_> {
 
     /// Returns an outage if every data node was last told to replicate from another, leaving no
     /// master.
-    fn nobody_is_master(&self, name: &str, group: &Group) -> Option<Outage> {
+    fn nobody_is_master(&self, name: &str, group: &Group) -> Option<Incident> {
         let followed =
             |order: &Order| group.orders.contains_key(order.follow.as_deref()?).then_some(());
         let last = group.orders.values().max_by_key(|order| order.at)?;
         group.orders.values().try_for_each(followed)?;
-        let mut out = Outage::of(name.into(), Some((last.at, Sign::Command)));
-        out.title = Some(format!("{name} has no master"));
-        out.phase("no master", Some(self.last), "until the logs end");
+        let mut out = Incident::new(Some(name.into()), Some((last.at, Sign::Command)));
+        out.title = Some(tr!("{name} has no master", "{name} 没有主节点"));
+        out.lasted_until = Some(self.last);
         for (at, order) in &group.orders {
             let (master, by) = (order.follow.as_ref()?, self.names.host_name(order.by));
-            out.remarks.push(format!("{at} follows {master}, which {by} considers the master"));
+            out.remarks.push(tr!(
+                "{at} follows {master}, which {by} considers the master",
+                "{at} 在复制 {master}，因为 {by} 认为后者是主节点"
+            ));
         }
         // The last REPLICAOF demoted the legitimate master, because the sentinel that sent it had
         // missed the promotion. That sentinel must be fixed first, or it will demote the node
@@ -503,14 +513,14 @@ impl Reader<'_> {
         let [monitor, restore] = monitor_again(name, &words, "QUORUM", wrong);
         let mut advice = Advice::of(monitor);
         advice.then(restore);
-        advice.then(format!("run REPLICAOF NO ONE on {master}"));
-        out.remarks.extend(advice.notes());
+        advice.then(tr!("run REPLICAOF NO ONE on {master}", "在 {master} 上执行 REPLICAOF NO ONE"));
+        out.advice = advice;
         Some(out)
     }
 
     /// Returns an outage if a replica lost its master and was still without one at the end of the
     /// logs, yet no sentinel reported the master as down.
-    fn unnoticed(&self) -> Option<Outage> {
+    fn unnoticed(&self) -> Option<Incident> {
         /// Minimum time between losing the master and the end of the logs, in microseconds.
         /// Replicas try to reconnect every second, so a shorter interruption may be harmless.
         const SOON: u64 = 2_000_000;
@@ -523,26 +533,32 @@ impl Reader<'_> {
         if self.groups.values().any(|group| group.over > at) {
             return None;
         }
-        let master = group.map_or_else(|| UNKNOWN.into(), |(_, group)| group.master.clone());
-        let mut out = Outage::of(master, Some((at, Sign::Link)));
-        out.phase("no master", Some(self.last), "until the logs end");
+        let master = group.map(|(_, group)| group.master.clone());
+        let mut out = Incident::new(master, Some((at, Sign::Link)));
+        out.lasted_until = Some(self.last);
         let replica = self.names.host_name(host);
         out.remarks.push(match group {
             None => {
-                format!("{replica} does not reach its master, and no log of a sentinel says why")
+                tr!(
+                    "{replica} does not reach its master, and no log of a sentinel says why",
+                    "{replica} 连不上它的主节点，也没有哨兵的日志能说明原因"
+                )
             }
             Some(_) => {
-                format!("{replica} does not reach its master, but no sentinel says that it is down")
+                tr!(
+                    "{replica} does not reach its master, but no sentinel says that it is down",
+                    "{replica} 连不上它的主节点，但没有哨兵认为主节点已下线"
+                )
             }
         });
         let idle = self.idle_sentinels();
         if let (Some((name, _)), false) = (group, idle.is_empty()) {
             out.remarks.extend(idle);
-            let others = ["any other replicas".into()];
+            let others = [tr!("any other replicas", "其他从节点")];
             let promotion = promote_by_hand(name, (replica, "ITS-IP PORT"), &others, "QUORUM");
             let condition = Condition::Down(Files::Unknown);
-            let advice = Advice::for_masters(&["the master"], condition, Some(promotion));
-            out.remarks.extend(advice.notes());
+            out.advice =
+                Advice::for_masters(&[tr!("the master", "主节点")], condition, Some(promotion));
         }
         Some(out)
     }
@@ -552,7 +568,10 @@ impl Reader<'_> {
         let names: Vec<&str> = self.tilts.keys().map(|&host| self.names.host_name(host)).collect();
         let tilt = (!names.is_empty()).then(|| in_tilt(&names));
         let lookups = self.unresolved.iter().map(|name| slow_lookups(name, None));
-        let advice = self.unresolved.first().map(|_| format!("to prevent this, {KEEP_NAMES}"));
+        let advice = self
+            .unresolved
+            .first()
+            .map(|_| tr!("to prevent this, {KEEP_NAMES}", "预防办法：{KEEP_NAMES}"));
         tilt.into_iter().chain(lookups).chain(advice).collect()
     }
 }

@@ -1,0 +1,283 @@
+//! The report of `slotscope ingest`.
+
+use super::{IngestArgs, output};
+use crate::base::{Dur, Lang, localized, tr};
+use crate::files::shell_quote;
+use crate::production::ingest::outage::{Sign, time_of_day};
+use crate::production::ingest::{Analysis, Fault, Ingested, incident::Incident};
+use crate::report::{Cell, Column, Report, Table, Tone, counted};
+use crate::trace::read::is_without_year;
+use crate::trace::text::{Topic, headline_in};
+use crate::trace::{Event, Fact, Level, log::Date};
+
+/// Without `-v`, the maximum number of incidents to list, and to describe in full.
+const LISTED: usize = 6;
+const DESCRIBED: usize = 2;
+/// Without `-v`, the number of remarks to keep at each end of a long list.
+const REMARKS: usize = 3;
+/// The timeline is laid out in parts of this many rows, because it can have millions.
+const TIMELINE_ROWS: usize = 10_000;
+
+pub(super) fn show(args: &IngestArgs, analysis: &Analysis) -> Result<(), String> {
+    let mut report = output::report();
+    let incidents = &analysis.incidents;
+    let unresolved = unresolved(incidents);
+    let tone = if unresolved.is_empty() { Tone::Strong } else { Tone::Bad };
+    report.answer(tone, verdict(incidents, &unresolved));
+    let logs = counted(analysis.logs, "log", "份日志");
+    report.aside(match analysis.span {
+        Some(times) => tr!("{logs}, {}", "{logs}，{}", span(times)),
+        None => tr!("{logs}, with no line in this time range", "{logs}，这段时间内没有任何记录"),
+    });
+    if let [only] = &incidents[..] {
+        add_incident(&mut report, only);
+    } else {
+        add_several(&mut report, incidents, &unresolved);
+    }
+    report.blank();
+    for finding in &analysis.all.findings {
+        report.text(finding);
+    }
+    let unused = args.fault.iter().filter(|fault| is_unused(fault, incidents));
+    let notes = unused.map(unused_note).chain(analysis.all.notes.iter().cloned());
+    report.notes(&notes.collect::<Vec<_>>());
+    report.blank();
+    if !report.is_verbose() {
+        report.aside(match incidents.len() {
+            0 | 1 => tr!("Merged timeline: -v", "合并后的时间线：-v"),
+            _ => {
+                tr!("Each outage, and the merged timeline: -v", "每一次的详情和合并后的时间线：-v")
+            }
+        });
+    }
+    let events: Vec<&Event> = if report.is_verbose() && !args.brief {
+        analysis.all.trace.events.iter().filter(|e| is_shown(&e.fact)).collect()
+    } else {
+        Vec::new()
+    };
+    let zero = args.fault.iter().map(|fault| fault.clock).min().unwrap_or(analysis.all.zero);
+    for day in events.chunk_by(|a, b| date(a.clock) == date(b.clock)) {
+        report.heading(tr!("Timeline of {}", "{} 的时间线", date(day[0].clock)));
+        for part in day.chunks(TIMELINE_ROWS) {
+            report.table(timeline(part, &analysis.all, zero));
+            if part.len() == TIMELINE_ROWS {
+                output::show(&std::mem::replace(&mut report, output::report()))?;
+            }
+        }
+    }
+    output::show(&report)
+}
+
+/// Returns the last incident of each master, if the logs show no end to it.
+fn unresolved(incidents: &[Incident]) -> Vec<&Incident> {
+    let mut last: Vec<&Incident> = Vec::new();
+    for incident in incidents {
+        let is_same = |other: &Incident| {
+            other.recap.master == incident.recap.master && other.title == incident.title
+        };
+        last.retain(|earlier| !is_same(earlier));
+        if incident.recap.successor.is_none() && incident.ended.is_none() {
+            last.push(incident);
+        }
+    }
+    last
+}
+
+fn verdict(incidents: &[Incident], unresolved: &[&Incident]) -> String {
+    if let Some(last) = unresolved.last() {
+        return match unresolved.len() - 1 {
+            0 => sentence(last),
+            more => tr!(
+                "{} The logs show no end to {} either.",
+                "{}另有 {}在日志中也没有恢复。",
+                sentence(last),
+                counted(more, "other outage", "次不可用")
+            ),
+        };
+    }
+    let replaced = incidents.iter().filter(|incident| incident.recap.successor.is_some());
+    let failovers = counted(replaced.clone().count(), "failover", "次故障转移");
+    match (incidents, replaced.collect::<Vec<_>>().as_slice()) {
+        ([], _) => tr!("No failover in these logs.", "这些日志中没有故障转移。"),
+        ([only], _) => sentence(only),
+        (_, [only]) => sentence(only),
+        (_, []) => tr!(
+            "{} ended without a failover.",
+            "有 {}，都没有经过故障转移就结束了。",
+            counted(incidents.len(), "outage", "次不可用")
+        ),
+        _ => tr!("These logs show {failovers}.", "这些日志中有 {failovers}。"),
+    }
+}
+
+/// Says who replaced whom, and how long that took.
+fn sentence(incident: &Incident) -> String {
+    if let Some(title) = &incident.title {
+        return tr!("{title} when the logs end.", "日志结束时，{title}。");
+    }
+    let recap = &incident.recap;
+    let text = match (&recap.successor, incident.length()) {
+        (None, _) if !incident.is_master_known => {
+            localized("A master was not replaced.", "有主节点没有被接替。")
+        }
+        (None, _) => localized("{1} was not replaced.", "{1} 没有被接替。"),
+        (Some(_), None) => localized("{0} replaced {1}.", "{0} 接替了 {1}。"),
+        _ if recap.milestones.is_manual => localized(
+            "{0} took over from {1} by command in {2}.",
+            "{0} 按命令接替了 {1}，用时 {2}。",
+        ),
+        _ if incident.sign == Some(Sign::LastLine) => {
+            localized("{0} replaced {1} after at most {2}.", "{0} 接替了 {1}，最多用时 {2}。")
+        }
+        _ => localized("{0} replaced {1} after {2}.", "{0} 接替了 {1}，用时 {2}。"),
+    };
+    let new = recap.successor.as_deref().unwrap_or_default();
+    let length = incident.length().map(Dur::rounded).unwrap_or_default();
+    text.with(Lang::current(), &[&new, &recap.master, &length])
+}
+
+/// Lists the latest incidents, and describes those that matter most. `-v` describes all.
+fn add_several(report: &mut Report, incidents: &[Incident], unresolved: &[&Incident]) {
+    let mut described: Vec<&Incident> = incidents.iter().collect();
+    if !report.is_verbose() {
+        let mut list = Table::new(["", ""].map(Column::left));
+        let earlier = incidents.len().saturating_sub(LISTED);
+        if earlier > 0 {
+            list.row([Cell::new(Tone::Dim, tr!("{earlier} earlier", "更早还有 {earlier} 次"))]);
+        }
+        for incident in &incidents[earlier..] {
+            list.row([moment(incident.span().0), sentence(incident)]);
+        }
+        report.blank();
+        report.table(list);
+        let longest = incidents.iter().max_by_key(|incident| incident.length());
+        described = match unresolved {
+            [] => Vec::from_iter(longest),
+            _ => unresolved[unresolved.len().saturating_sub(DESCRIBED)..].to_vec(),
+        };
+    }
+    for incident in described {
+        report.heading(sentence(incident));
+        add_incident(report, incident);
+    }
+}
+
+fn add_incident(report: &mut Report, incident: &Incident) {
+    let recap = &incident.recap;
+    report.blank();
+    recap.add_phases(report);
+    report.blank();
+    let (first, last) = incident.span();
+    let mut when = tr!("{} ({}).", "{}（{}）。", span((first, last)), Dur(last - first).rounded());
+    if first == last {
+        when = tr!("{}.", "{}。", moment(first));
+    }
+    report.text(when);
+    if let Some(evidence) = evidence(incident) {
+        report.text(evidence);
+    }
+    if let Some(at) = recap.rejoined {
+        let at = time_of_day(at.0);
+        report.text(tr!("{} became a replica at {at}.", "{} 在 {at} 成为从节点。", recap.master));
+    }
+    let mut remarks = incident.remarks.clone();
+    if report.is_verbose() {
+        remarks.splice(..0, recap.reasons.values().cloned());
+    } else if remarks.len() > 2 * REMARKS + 1 {
+        let end = remarks.len() - REMARKS;
+        remarks.splice(REMARKS..end, [tr!("{} more: -v", "另有 {} 条：-v", end - REMARKS)]);
+    }
+    report.blank();
+    for remark in remarks {
+        report.item(remark);
+    }
+    report.blank();
+    incident.advice.add_to(report);
+}
+
+/// Says what the beginning of the outage is based on. `None` if it is certain.
+fn evidence(incident: &Incident) -> Option<String> {
+    let master = incident.recap.master.as_str();
+    // With sentinels, the name is that of the group, followed by the master's address.
+    let node = master.split_once('(').map_or(master, |(_, at)| at.trim_end_matches(')'));
+    let fault = format!("--fault {}=TIME", shell_quote(node));
+    Some(match incident.sign {
+        None if !incident.is_master_known => tr!(
+            "The logs do not show which master failed, or when.",
+            "日志中看不出是哪个主节点故障，也看不出故障的时间。"
+        ),
+        None => tr!(
+            "The logs do not show when the master failed. If you know, add `{fault}`.",
+            "日志中看不出主节点故障的时间。如果你知道，请加上 `{fault}`。"
+        ),
+        Some(Sign::LastLine) => tr!(
+            "Measured from the last line that {master} logged. If it failed later, add `{fault}`.",
+            "从 {master} 的最后一行日志算起。如果故障发生得更晚，请加上 `{fault}`。"
+        ),
+        Some(Sign::Link) => tr!(
+            "Measured from the moment a replica lost its connection; --fault sets the start.",
+            "以从节点断开连接的时刻为起点；可以用 --fault 另行指定。"
+        ),
+        Some(Sign::Exit) => {
+            tr!("Measured from the shutdown of {master}.", "从 {master} 关闭的时刻算起。")
+        }
+        Some(Sign::Fault | Sign::Command) => return None,
+    })
+}
+
+/// Returns whether the logs contain outages, none of which starts with this fault. Always false if
+/// the fault's timestamp has no year.
+fn is_unused(fault: &Fault, incidents: &[Incident]) -> bool {
+    let is_it = |incident: &Incident| incident.began() == Some((fault.clock, Sign::Fault));
+    !incidents.is_empty() && !is_without_year(fault.clock) && !incidents.iter().any(is_it)
+}
+
+fn unused_note(fault: &Fault) -> String {
+    tr!(
+        "no outage starts with the failure of {} at {}. Give the time by the clock of the logs \
+         (usually UTC in containers)",
+        "没有哪次不可用是从 {} 在 {} 的故障开始的。请按日志的时钟给出时间（容器中通常是 UTC）",
+        fault.node,
+        Date(fault.clock)
+    )
+}
+
+/// Returns whether the timeline shows an event. Besides headlines, it shows shutdown requests and
+/// role changes, which help to explain an outage if other logs are missing.
+fn is_shown(fact: &Fact) -> bool {
+    fact.level() == Level::Headline
+        || matches!(fact, Fact::ShutdownRequested | Fact::RoleSeen { .. })
+}
+
+/// Lists events with their logged time of day and their distance from `zero`.
+fn timeline(events: &[&Event], all: &Ingested, zero: u64) -> Table {
+    let mut table =
+        Table::new([Column::right(""), Column::right(""), Column::left(""), Column::left("")]);
+    for e in events {
+        let sign = if e.clock < zero { '-' } else { '+' };
+        let text = headline_in(&e.fact, &all.names, Lang::current());
+        table.row([
+            Cell::from(time_of_day(e.clock)),
+            Cell::new(Tone::Dim, format!("{sign}{}", Dur(e.clock.abs_diff(zero)).rounded())),
+            Cell::from(Topic::of(&e.fact).mark().to_string()),
+            Cell::from(format!("{} {text}", all.names.host_name(e.host))),
+        ]);
+    }
+    table
+}
+
+/// Formats the date part of a timestamp, including the year if the logs have one.
+fn date(clock: u64) -> String {
+    let date = Date(clock).to_string();
+    if is_without_year(clock) { date[..6].to_string() } else { date[..11].to_string() }
+}
+
+/// Formats a timestamp as Redis does, and as `--from` accepts it.
+pub(super) fn moment(clock: u64) -> String {
+    format!("{} {}", date(clock), time_of_day(clock))
+}
+
+fn span((first, last): (u64, u64)) -> String {
+    let end = if date(first) == date(last) { time_of_day(last) } else { moment(last) };
+    tr!("{} to {end}", "{} 至 {end}", moment(first))
+}

@@ -1,0 +1,124 @@
+//! What the logs say about one outage: the milestones that runs have too, and what is uncertain.
+
+use super::outage::{Outage, Sign, Stretch, UNKNOWN};
+use crate::base::{Dur, SimTime, tr};
+use crate::explain::{recap::Recap, restart::Advice};
+use crate::trace::phase::{Phase, PhaseTime};
+
+/// A failover, a failed attempt, or another outage. All times, including those of the milestones,
+/// are log timestamps in microseconds.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Incident {
+    pub recap: Recap,
+    /// Whether the logs show which master failed.
+    pub is_master_known: bool,
+    /// A heading for an outage that is not the failure of one master.
+    pub title: Option<String>,
+    /// The evidence for the beginning.
+    pub sign: Option<Sign>,
+    /// See [`Outage::ended`].
+    pub ended: Option<u64>,
+    /// If the outage went on after the last milestone, the last time at which it was seen.
+    pub lasted_until: Option<u64>,
+    pub remarks: Vec<String>,
+    pub advice: Advice,
+}
+
+impl Incident {
+    pub(super) fn new(master: Option<String>, began: Option<(u64, Sign)>) -> Incident {
+        let mut incident = Incident { is_master_known: master.is_some(), ..Incident::default() };
+        incident.recap.master = master.unwrap_or_else(|| tr!("{UNKNOWN}", "某个主节点"));
+        incident.recap.milestones.began = began.map(|(at, _)| SimTime(at));
+        incident.sign = began.map(|(_, sign)| sign);
+        incident
+    }
+
+    pub fn began(&self) -> Option<(u64, Sign)> {
+        self.recap.milestones.began.map(|at| at.0).zip(self.sign)
+    }
+
+    /// Returns the first and the last known time of the outage.
+    pub fn span(&self) -> (u64, u64) {
+        let m = &self.recap.milestones;
+        let milestones = [
+            m.began,
+            m.suspected,
+            m.failed,
+            m.asked,
+            m.elected,
+            m.selected,
+            m.instructed,
+            m.promoted,
+            m.writable,
+        ];
+        let known = milestones.into_iter().flatten().map(|at| at.0).chain(self.lasted_until);
+        let first = m.began.map(|at| at.0).or(known.clone().min());
+        (first.unwrap_or(0), known.max().unwrap_or(0))
+    }
+
+    /// Returns how long the outage was. `None` if the logs lack its beginning or its end.
+    pub fn length(&self) -> Option<Dur> {
+        let is_over = self.recap.successor.is_some() || self.ended.is_some();
+        let (first, last) = self.span();
+        (is_over && self.sign.is_some()).then(|| Dur(last - first))
+    }
+
+    /// Returns the incident in the form that the library has.
+    pub(super) fn outage(&self) -> Outage {
+        let recap = &self.recap;
+        let stretch = |time: PhaseTime| {
+            let (name, what) = library_words(time.phase, recap.milestones.by_sentinels)?;
+            let what = recap.reasons.get(&time.phase).map_or(what, String::as_str).into();
+            Some(Stretch { name, from: Some(time.from.0), to: time.to.0, what })
+        };
+        // With an early beginning, the first phase is there even if its length is unknown.
+        let mut milestones = recap.milestones;
+        milestones.began.get_or_insert(SimTime::ZERO);
+        let mut phases: Vec<Stretch> =
+            milestones.phases().into_iter().filter_map(stretch).collect();
+        let reached = phases.last().map(|last| last.to).or(self.began().map(|(at, _)| at));
+        if let Some(to) = self.lasted_until.filter(|to| reached < Some(*to)) {
+            let what = "until the slots are served again, or the logs end".into();
+            phases.push(Stretch { name: "no master", from: reached, to, what });
+        }
+        if let (None, Some(first)) = (self.sign, phases.first_mut()) {
+            first.from = None;
+        }
+        Outage {
+            master: recap.master.clone(),
+            title: self.title.clone(),
+            winner: recap.successor.clone(),
+            leader: recap.leader.clone(),
+            began: self.began(),
+            ended: self.ended,
+            phases,
+            remarks: [self.remarks.clone(), self.advice.notes()].concat(),
+        }
+    }
+}
+
+/// Returns the name and description that a phase has in the library's results. `None` if they
+/// leave it out.
+pub(super) fn library_words(
+    phase: Phase,
+    by_sentinels: bool,
+) -> Option<(&'static str, &'static str)> {
+    let name = phase.name().en;
+    Some(match (phase, by_sentinels) {
+        (Phase::Silence, true) => {
+            (name, "until the first sentinel has waited down-after-milliseconds")
+        }
+        (Phase::Silence, false) => (name, "until the first node has waited cluster-node-timeout"),
+        (Phase::Agreement, true) => (name, "until the leader knows that a quorum agrees"),
+        (Phase::Agreement, false) => (name, "until a node knows that a majority agrees"),
+        (Phase::Detection, _) => ("until FAIL", "silence and agreement"),
+        (Phase::ElectionDelay | Phase::Start, true) => ("start", "until it starts a failover"),
+        (Phase::Votes, _) => (name, "until a majority has voted for it"),
+        (Phase::Selection, _) => ("choice", "until it has selected a replica"),
+        (Phase::Instruction, _) => ("order", "until it has told the replica to become a master"),
+        (Phase::Promotion, _) => (name, "until the replica's INFO shows that it is a master"),
+        (Phase::Reconfiguration, _) => ("re-pointing", "until the other replicas follow it"),
+        (Phase::Propagation, _) => return None,
+        _ => (name, ""),
+    })
+}
