@@ -7,7 +7,7 @@ use crate::fidelity::{real, recording};
 use crate::files::{size, table};
 use crate::lab::experiment;
 use crate::lab::recovery;
-use crate::production::{ingest, what_if};
+use crate::production::{compose, ingest, what_if};
 use crate::report::grouped;
 use crate::resp::RequestLimits;
 use crate::tui::{cast, html};
@@ -42,6 +42,14 @@ fn input() -> Vec<Limit> {
             "nodes of a cluster for double failures in `what-if`",
             grouped(what_if::survey::MOST_NODES),
             "only single failures are tried",
+        ),
+        ("compose file for `new --from`", size(compose::MAX_BYTES), REJECTED),
+        ("a file that it refers to", size(compose::MAX_BYTES), "counts as not found"),
+        ("nesting of its YAML", format!("{} levels", compose::MAX_DEPTH), REJECTED),
+        (
+            "text that its aliases, variables and scripts expand to",
+            size(compose::MAX_EXPANDED_BYTES),
+            REJECTED,
         ),
         ("a key in a list of keys", size(slot::MAX_KEY_BYTES as u64), "rejected, as in Redis"),
         ("a group of keys for `slot --groups`", size(slot::MAX_GROUP_BYTES as u64), REJECTED),

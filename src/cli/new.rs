@@ -1,19 +1,24 @@
 //! `slotscope new`: writes a first scenario.
 
+use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::builder::RangedU64ValueParser;
 
-use super::{finish, output};
+use super::{finish, output, read_paste};
 use crate::base::{Dur, tr};
 use crate::files::{shell_quote, write_new, write_whole};
+use crate::production::what_if::{Layout, sentinels::is_sentinel};
+use crate::production::{cluster_nodes, compose};
 use crate::redis::rules::Version;
-use crate::report::{Report, Tone, counted, with_help};
+use crate::report::{Column, Report, Screen, Table, Tone, counted, with_help};
 use crate::scenario::MAX_NODES;
-use crate::scenario::draft::{Draft, Sentinels};
+use crate::scenario::draft::{Draft, Remarks, Sentinels, some_of};
 
+/// The lines of a screen, without those of the next commands.
+const LINES_BEFORE_COMMANDS: usize = 20;
 const MAX_SENTINELS: usize = 99;
 const LONGEST_TIMEOUT: Dur = Dur::secs(3600);
 
@@ -28,6 +33,19 @@ pub(super) struct NewArgs {
         "要写入的文件，例如 mine.toml [默认：打印场景]"
     ))]
     out: Option<PathBuf>,
+    #[arg(long, value_name = "SOURCE", conflicts_with_all = [
+        "masters", "replicas", "sentinel", "sentinels", "quorum", "hosts", "zones"
+    ], help = tr!(
+        "Translate a compose file, or the output of CLUSTER NODES. `-` reads standard input",
+        "转换一个 compose 文件，或 CLUSTER NODES 的输出。`-` 表示从标准输入读取"
+    ))]
+    from: Option<PathBuf>,
+    #[arg(long, value_name = "NAME", requires = "from", help = tr!(
+        "If the compose file has several deployments, a service of the one to translate \
+         [default: the largest]",
+        "compose 文件中有多个部署时，指定要转换的部署中的任一服务 [默认：最大的部署]"
+    ))]
+    service: Option<String>,
     #[arg(long, value_name = "N", value_parser = between(1, MAX_NODES),
         conflicts_with_all = ["sentinel", "sentinels", "quorum"], help = tr!(
         "Number of masters of the cluster [default: 3]",
@@ -76,8 +94,9 @@ pub(super) struct NewArgs {
     ))]
     wait: Option<usize>,
     #[arg(long, value_name = "VERSION", value_parser = output::read_version, help = tr!(
-        "Redis or Valkey version to simulate, such as valkey-9.1 [default: redis-7.0]",
-        "要模拟的 Redis 或 Valkey 版本，例如 valkey-9.1 [默认：redis-7.0]"
+        "Redis or Valkey version to simulate, such as valkey-9.1 [default: that of the images, \
+         or redis-7.0]",
+        "要模拟的 Redis 或 Valkey 版本，例如 valkey-9.1 [默认：镜像的版本，或 redis-7.0]"
     ))]
     version: Option<Version>,
     #[arg(long, requires = "out", help = tr!(
@@ -108,10 +127,10 @@ pub(super) fn run(args: &NewArgs) -> ExitCode {
 }
 
 fn write(args: &NewArgs) -> Result<(), String> {
-    let mut draft = from_options(args)?;
-    if let Some(version) = args.version {
-        draft.version = version;
-    }
+    let mut draft = match &args.from {
+        Some(source) => from_file(args, source)?,
+        None => from_options(args)?,
+    };
     if let Some(timeout) = args.timeout {
         draft.set_timeout(timeout);
     }
@@ -121,16 +140,26 @@ fn write(args: &NewArgs) -> Result<(), String> {
     {
         let replicas = counted(draft.replicas, "replica", "个从节点");
         return Err(tr!(
-            "--wait {wait} would never be confirmed, because each master has {replicas}",
-            "--wait {wait} 永远得不到确认，因为每个主节点只有 {replicas}"
+            "--wait {wait} would never be confirmed by a master with {replicas}",
+            "只有 {replicas}的主节点永远无法确认 --wait {wait}"
         ));
     }
     let Some(path) = args.out.as_deref().filter(|path| *path != Path::new("-")) else {
         let text = draft.text("new")?;
-        return output::print(|out| out.write_all(text.as_bytes()));
+        output::print(|out| out.write_all(text.as_bytes()))?;
+        if let Some(obstacle) = draft.obstacle() {
+            output::warn(obstacle);
+        }
+        return Ok(());
     };
     let name = path.display().to_string();
     let text = draft.text(&name)?;
+    if args.from.as_deref().is_some_and(|source| is_same_file(source, path)) {
+        return Err(tr!(
+            "{name} is the source, so it is not replaced",
+            "{name} 是输入文件，不能覆盖"
+        ));
+    }
     if args.force {
         write_whole(path, text.as_bytes())?;
     } else if !write_new(path, text.as_bytes())? {
@@ -145,23 +174,79 @@ fn write(args: &NewArgs) -> Result<(), String> {
     output::show(&report(&draft, &name))
 }
 
+fn is_same_file(a: &Path, b: &Path) -> bool {
+    a.canonicalize().is_ok_and(|a| b.canonicalize().is_ok_and(|b| a == b))
+}
+
 fn from_options(args: &NewArgs) -> Result<Draft, String> {
-    let mut draft = Draft::default();
+    let mut draft = Draft::regular(Some(args.masters.unwrap_or(3)), args.replicas.unwrap_or(1));
     if args.sentinel || args.sentinels.is_some() || args.quorum.is_some() {
         let mut sentinels = Sentinels::new(args.sentinels.unwrap_or(3));
         if let Some(quorum) = args.quorum {
             sentinels.monitor.quorum = quorum as i64;
         }
+        draft = Draft::regular(None, args.replicas.unwrap_or(2));
         draft.sentinels = Some(sentinels);
-        draft.replicas = args.replicas.unwrap_or(2);
-    } else {
-        draft.masters = Some(args.masters.unwrap_or(3));
-        draft.replicas = args.replicas.unwrap_or(1);
     }
+    draft.version = args.version.unwrap_or_default();
     draft.check_size()?;
     let hosts: Vec<String> = (1..=args.hosts.unwrap_or(0)).map(|n| format!("h{n}")).collect();
     let zones: Vec<String> = ('a'..='z').take(args.zones.unwrap_or(0)).map(String::from).collect();
     draft.spread(&hosts, &zones);
+    Ok(draft)
+}
+
+/// Translates a compose file or a table of nodes, whichever the file is.
+fn from_file(args: &NewArgs, source: &Path) -> Result<Draft, String> {
+    let text = read_paste(source)?;
+    let name = source.display().to_string();
+    if compose::is_compose(&text) {
+        let variables = std::env::vars_os().filter_map(|(name, value)| {
+            Some((name.into_string().ok()?, value.into_string().ok()?))
+        });
+        return compose::read(&compose::Input {
+            name: &name,
+            text: &text,
+            dir: source.parent().unwrap_or(Path::new("")),
+            environment: variables.collect(),
+            service: args.service.as_deref(),
+            version: args.version,
+        });
+    }
+    let is_node_id = |word: &str| word.len() >= 40;
+    if !text.split(|c: char| !c.is_ascii_hexdigit()).any(is_node_id) || is_sentinel(&text) {
+        return Err(with_help(
+            tr!(
+                "{name} is neither a compose file nor the output of CLUSTER NODES",
+                "{name} 既不是 compose 文件，也不是 CLUSTER NODES 的输出"
+            ),
+            tr!(
+                "without --from, describe the deployment with options such as --sentinel",
+                "也可以不用 --from，改用 --sentinel 等选项描述部署"
+            ),
+        ));
+    }
+    if args.service.is_some() {
+        return Err(tr!("--service needs a compose file", "--service 只能用于 compose 文件"));
+    }
+    let mut layout = Layout::read(&name, text.as_bytes()).map_err(|errors| errors.join("\n\n"))?;
+    layout.version = args.version.unwrap_or_default();
+    let mut draft = cluster_nodes::draft(&layout);
+    if args.timeout.is_none() {
+        let timeout = draft.timeout().rounded();
+        draft.remarks.assume(tr!(
+            "cluster-node-timeout is {timeout}. --timeout changes it.",
+            "cluster-node-timeout 为 {timeout}，可用 --timeout 修改。"
+        ));
+    }
+    if args.version.is_none() {
+        let version = draft.version;
+        draft.remarks.assume(tr!(
+            "The version is {version}. --version changes it.",
+            "版本为 {version}，可用 --version 修改。"
+        ));
+    }
+    draft.remarks.assume(tr!("Other settings have their defaults.", "其他设置均为默认值。"));
     Ok(draft)
 }
 
@@ -177,10 +262,50 @@ fn report(draft: &Draft, name: &str) -> Report {
         "In this scenario, a client writes and the master n1 is killed.",
         "在这个场景中，一个客户端持续写入，主节点 n1 被杀死。"
     ));
+    if let Some(obstacle) = draft.obstacle() {
+        report.warning(obstacle);
+    }
+    report.blank();
+    let mut table = Table::new(["", "", ""].map(Column::left));
+    for (names, role, hosts) in draft.groups() {
+        let mut seen = BTreeSet::new();
+        let hosts: Vec<&String> = hosts.iter().filter(|host| seen.insert(*host)).collect();
+        table.row([names, role, some_of(&hosts)]);
+    }
+    report.table(table);
+    add_remarks(&mut report, &draft.remarks);
     report.blank();
     report.text(tr!("Run it once, or many times:", "运行一次，或运行多次："));
     let file = shell_quote(name);
     report.command(format!("slotscope run {file}"));
     report.command(format!("slotscope lab {file}"));
     report
+}
+
+/// Adds the first remarks of each kind, as many as leave the report on one screen.
+fn add_remarks(report: &mut Report, remarks: &Remarks) {
+    let sections = remarks.sections();
+    let total: usize = sections.iter().map(|(_, remarks)| remarks.len()).sum();
+    for most in (0..=total).rev() {
+        let mut longer = report.clone();
+        let mut hidden = total;
+        for (heading, remarks) in &sections {
+            longer.heading(heading);
+            for remark in remarks.iter().take(most.max(1)) {
+                longer.item(remark);
+                hidden -= 1;
+            }
+        }
+        if hidden > 0 {
+            longer.aside(tr!(
+                "{hidden} more: see the top of the file.",
+                "另有 {hidden} 条，见文件开头。"
+            ));
+        }
+        let fits = longer.render(Screen::PLAIN).lines().count() <= LINES_BEFORE_COMMANDS;
+        if fits || most == 0 || report.is_verbose() {
+            *report = longer;
+            return;
+        }
+    }
 }

@@ -1,5 +1,8 @@
 //! L5: tools for production deployments. `ingest` analyses failovers in logs, and `what_if`
-//! determines which failures of nodes and hosts a deployment survives.
+//! determines which failures of nodes and hosts a deployment survives. `compose` and
+//! `cluster_nodes` translate a deployment to a scenario.
 
+pub(crate) mod cluster_nodes;
+pub(crate) mod compose;
 pub mod ingest;
 pub mod what_if;

@@ -1,6 +1,7 @@
 //! The first scenario for a deployment, as `slotscope new` writes it: a client writes, and a master
 //! is killed. A [`Draft`] describes the deployment, and `text` writes it with comments.
 
+mod remarks;
 mod text;
 
 use std::collections::BTreeMap;
@@ -11,6 +12,7 @@ use crate::base::{Dur, tr};
 use crate::params::{Config, MonitorConf};
 use crate::redis::rules::Version;
 use crate::report::{counted, grouped};
+pub(crate) use remarks::{Remarks, some_of};
 
 const NODE_TIMEOUT: &str = "cluster-node-timeout";
 
@@ -23,15 +25,30 @@ pub(crate) type Directives = BTreeMap<String, String>;
 pub(crate) struct Draft {
     /// The number of masters of a cluster. Without a cluster, there is one master.
     pub masters: Option<usize>,
-    /// The number of replicas per master.
+    /// The number of replicas that every master has.
     pub replicas: usize,
+    /// The master of each further replica. These come last, and join the cluster in steps.
+    extra: Vec<usize>,
     pub sentinels: Option<Sentinels>,
     pub version: Version,
     /// The directives of all nodes.
     pub config: Directives,
+    /// The versions and directives of the nodes that have their own, by index.
+    own_versions: BTreeMap<usize, Version>,
+    own_configs: BTreeMap<usize, Directives>,
     pub places: Places,
     /// The number of replicas that must confirm each write.
     pub wait: Option<usize>,
+    pub remarks: Remarks,
+}
+
+/// A node of a real deployment.
+pub(crate) struct Node {
+    pub host: String,
+    /// The index of its master.
+    pub master: Option<usize>,
+    pub version: Version,
+    pub config: Directives,
 }
 
 /// The host and the zone of each node or sentinel. Either list may be empty.
@@ -45,6 +62,7 @@ pub(crate) struct Places {
 pub(crate) struct Sentinels {
     pub count: usize,
     pub monitor: MonitorConf,
+    pub version: Option<Version>,
     pub places: Places,
 }
 
@@ -52,17 +70,63 @@ impl Sentinels {
     /// Returns sentinels with the default settings, whose quorum is a majority.
     pub fn new(count: usize) -> Sentinels {
         let monitor = MonitorConf::new("mymaster", String::new(), 0, count as i64 / 2 + 1);
-        Sentinels { count, monitor, places: Places::default() }
+        Sentinels { count, monitor, version: None, places: Places::default() }
     }
 }
 
 impl Draft {
+    /// Returns a cluster of masters that all have the same number of replicas or, without `masters`,
+    /// a single master with replicas.
+    pub fn regular(masters: Option<usize>, replicas: usize) -> Draft {
+        Draft { masters, replicas, ..Draft::default() }
+    }
+
+    /// Returns a deployment with these nodes. The masters must come first.
+    pub fn of_nodes(mut nodes: Vec<Node>, is_cluster: bool) -> Draft {
+        let masters = nodes.iter().filter(|node| node.master.is_none()).count();
+        // Replicas are sorted by their rank among those of their master.
+        let mut counts = vec![0; masters];
+        let mut ranked = Vec::new();
+        for node in nodes {
+            let rank = node.master.map(|master| {
+                counts[master] += 1;
+                (counts[master], master)
+            });
+            ranked.push((rank, node));
+        }
+        ranked.sort_by_key(|(rank, _)| *rank);
+        nodes = ranked.into_iter().map(|(_, node)| node).collect();
+
+        let replicas = counts.into_iter().min().unwrap_or(0);
+        let mut draft = Draft::regular(is_cluster.then_some(masters), replicas);
+        draft.extra = nodes.iter().skip(draft.node_count()).filter_map(|n| n.master).collect();
+        if let Some(first) = nodes.first() {
+            draft.version = first.version;
+            draft.config = first.config.clone();
+        }
+        draft.config.retain(|name, value| nodes.iter().all(|n| n.config.get(name) == Some(value)));
+        for (index, mut node) in nodes.into_iter().enumerate() {
+            if node.version != draft.version {
+                draft.own_versions.insert(index, node.version);
+            }
+            node.config.retain(|name, _| !draft.config.contains_key(name));
+            draft.own_configs.insert(index, node.config);
+            draft.places.hosts.push(node.host);
+        }
+        draft
+    }
+
     fn master_count(&self) -> usize {
         self.masters.unwrap_or(1)
     }
 
-    fn node_count(&self) -> usize {
+    /// Returns the number of nodes without the extra replicas.
+    fn regular_count(&self) -> usize {
         self.master_count() * (self.replicas + 1)
+    }
+
+    fn node_count(&self) -> usize {
+        self.regular_count() + self.extra.len()
     }
 
     /// Checks that a scenario may have this many nodes.
@@ -78,7 +142,8 @@ impl Draft {
         ))
     }
 
-    /// Returns how long a master may be silent before it is suspected.
+    /// Returns how long a master may be silent before it is suspected, unless a node has a timeout of
+    /// its own.
     pub fn timeout(&self) -> Dur {
         if let Some(sentinels) = &self.sentinels {
             return Dur::ms(sentinels.monitor.down_after_ms.unsigned_abs());
@@ -92,6 +157,9 @@ impl Draft {
             sentinels.monitor.down_after_ms = timeout.as_ms() as i64;
         } else if self.masters.is_some() {
             self.config.insert(NODE_TIMEOUT.into(), timeout.as_ms().to_string());
+            for config in self.own_configs.values_mut() {
+                config.remove(NODE_TIMEOUT);
+            }
         }
     }
 
@@ -118,11 +186,61 @@ impl Draft {
         parts.join(&tr!(", ", "、"))
     }
 
+    /// Returns the names and the hosts of the masters, the replicas and the sentinels, each with a
+    /// word for them. Groups without hosts are left out.
+    pub fn groups(&self) -> Vec<(String, String, &[String])> {
+        let hosts = &self.places.hosts;
+        let (masters, replicas) = hosts.split_at(self.master_count().min(hosts.len()));
+        let sentinels = self.sentinels.as_ref().map_or(&[][..], |s| &s.places.hosts);
+        let mut groups = Vec::new();
+        for (letter, before, hosts, one, several) in [
+            ('n', 0, masters, tr!("master", "主节点"), tr!("masters", "主节点")),
+            ('n', masters.len(), replicas, tr!("replica", "从节点"), tr!("replicas", "从节点")),
+            ('s', 0, sentinels, tr!("sentinel", "哨兵"), tr!("sentinels", "哨兵")),
+        ] {
+            if !hosts.is_empty() {
+                let names = text::range(letter, before + 1, before + hosts.len());
+                groups.push((names, if hosts.len() == 1 { one } else { several }, hosts));
+            }
+        }
+        groups
+    }
+
+    /// Says why n1 will not be replaced, if its deployment is the reason.
+    pub fn obstacle(&self) -> Option<String> {
+        if self.replicas == 0 && !self.extra.contains(&0) {
+            return Some(tr!(
+                "n1 has no replica, so nothing can replace it",
+                "n1 没有从节点，无法被接替"
+            ));
+        }
+        match (self.masters, &self.sentinels) {
+            (Some(..3), _) => Some(tr!(
+                "a failover needs a majority of the masters, so a cluster needs at least 3",
+                "故障转移需要过半数的主节点同意，所以集群至少要有 3 个主节点"
+            )),
+            (None, None) => Some(tr!(
+                "there are no sentinels, so no replica will replace n1",
+                "没有哨兵，所以不会有从节点接替 n1"
+            )),
+            (_, Some(sentinels)) if sentinels.monitor.quorum > sentinels.count as i64 => {
+                let quorum = sentinels.monitor.quorum;
+                let all = counted(sentinels.count, "sentinel", "个哨兵");
+                Some(tr!(
+                    "{all} cannot reach a quorum of {quorum}, so n1 will not be replaced",
+                    "{all}达不到 quorum {quorum}，所以 n1 不会被接替"
+                ))
+            }
+            _ => None,
+        }
+    }
+
     /// Returns the text of the scenario, with comments in the current language.
     ///
     /// # Errors
     /// If the text is not a valid scenario. The message calls it `name`.
     pub fn text(&self, name: &str) -> Result<String, String> {
+        self.check_size()?;
         let text = text::write(self);
         super::parse(name, &text, Path::new("")).map_err(|errors| errors.to_string())?;
         Ok(text)

@@ -5,6 +5,8 @@ use std::fmt::Display;
 use super::{Directives, Draft, NODE_TIMEOUT, Places, Sentinels};
 use crate::base::{Dur, tr};
 use crate::files::printable;
+use crate::params::Config;
+use crate::redis::rules::Version;
 use crate::report::DEFAULT_WIDTH;
 use crate::report::wrap::{padded, width, wrap};
 use crate::scenario::write::{list, quoted, time};
@@ -12,11 +14,20 @@ use crate::scenario::write::{list, quoted, time};
 /// The column of comments that follow a key.
 const COMMENT_COLUMN: usize = 34;
 const FAULT_AT: Dur = Dur::secs(5);
+/// The time that extra replicas get to become known, and to copy their masters.
+const TIME_TO_JOIN: Dur = Dur::secs(25);
 /// The shortest time between the fault and the last step.
 const SHORTEST_WATCH: Dur = Dur::secs(30);
 
 pub(super) fn write(draft: &Draft) -> String {
     let mut out = Toml::default();
+    for (heading, remarks) in draft.remarks.sections() {
+        out.comment(&tr!("{heading}:", "{heading}："), "");
+        for remark in remarks {
+            out.comment(remark, "- ");
+        }
+        out.text.push('\n');
+    }
     let summary = draft.summary();
     out.key("title", quoted(&tr!("{summary}: n1 is killed", "{summary}：n1 被杀死")), "");
     match draft.masters {
@@ -24,7 +35,10 @@ pub(super) fn write(draft: &Draft) -> String {
         None => replication(&mut out, draft),
     }
     if let Some(sentinels) = &draft.sentinels {
-        sentinel(&mut out, sentinels);
+        sentinel(&mut out, sentinels, draft.version);
+    }
+    for index in 0..draft.node_count() {
+        node(&mut out, draft, index);
     }
     if !draft.places.zones.is_empty() {
         out.table("[network]", "");
@@ -39,14 +53,14 @@ fn cluster(out: &mut Toml, draft: &Draft, masters: usize) {
     out.table("[cluster]", "");
     out.key("version", quoted(&draft.version.name()), "");
     out.key("masters", masters, &range('n', 1, masters));
-    out.key("replicas-per-master", draft.replicas, &range('n', masters + 1, draft.node_count()));
+    out.key("replicas-per-master", draft.replicas, &range('n', masters + 1, draft.regular_count()));
     let first = masters + 1;
     let form = match draft.replicas {
         0 => tr!("starts as an existing cluster", "以已建好的集群启动"),
         _ => tr!("n{first} is always a replica of n1", "n{first} 总是 n1 的从节点"),
     };
     out.key("form", quoted("nodes.conf"), &form);
-    places(out, &draft.places);
+    places(out, &draft.places, draft.regular_count());
     let mut config = draft.config.clone();
     config.entry(NODE_TIMEOUT.into()).or_insert(draft.timeout().as_ms().to_string());
     directives(out, "[cluster.config]", &config);
@@ -56,29 +70,62 @@ fn replication(out: &mut Toml, draft: &Draft) {
     out.table("[replication]", &tr!("n1 is the master", "n1 是主节点"));
     out.key("version", quoted(&draft.version.name()), "");
     out.key("replicas", draft.replicas, &range('n', 2, draft.node_count()));
-    places(out, &draft.places);
+    places(out, &draft.places, draft.regular_count());
     directives(out, "[replication.config]", &draft.config);
 }
 
-fn sentinel(out: &mut Toml, sentinels: &Sentinels) {
+fn sentinel(out: &mut Toml, sentinels: &Sentinels, of_nodes: Version) {
     let monitor = &sentinels.monitor;
     out.table("[sentinel]", "");
+    if let Some(version) = sentinels.version.filter(|version| *version != of_nodes) {
+        out.key("version", quoted(&version.name()), "");
+    }
     out.key("sentinels", sentinels.count, &range('s', 1, sentinels.count));
     let quorum = tr!("how many must see the master down", "需要几个哨兵认为主节点下线");
     out.key("quorum", monitor.quorum, &quorum);
     out.key("down-after-milliseconds", monitor.down_after_ms, &about_timeout());
     out.key("failover-timeout", monitor.failover_timeout_ms, &tr!("milliseconds", "毫秒"));
-    places(out, &sentinels.places);
+    if monitor.parallel_syncs != 1 {
+        out.key("parallel-syncs", monitor.parallel_syncs, "");
+    }
+    places(out, &sentinels.places, sentinels.count);
+}
+
+/// Writes the table of a node, if it needs one.
+fn node(out: &mut Toml, draft: &Draft, index: usize) {
+    let is_extra = index >= draft.regular_count();
+    let version = draft.own_versions.get(&index);
+    let mut config = draft.own_configs.get(&index).cloned().unwrap_or_default();
+    if !is_extra && version.is_none() && config.is_empty() {
+        return;
+    }
+    out.table("[[node]]", "");
+    out.key("name", quoted(&format!("n{}", index + 1)), "");
+    if is_extra {
+        out.key("extra", true, &tr!("joins in the first steps", "在开头几步中加入集群"));
+        out.key("host", quoted(&draft.places.hosts[index]), "");
+        // It starts with the configuration of n1.
+        for name in draft.own_configs[&0].keys() {
+            let usual = Config::default().value(name);
+            config.entry(name.clone()).or_insert(usual.unwrap_or_default());
+        }
+    }
+    if let Some(version) = version {
+        out.key("version", quoted(&version.name()), "");
+    }
+    for (name, value) in &config {
+        out.key(&format!("config.{name}"), setting(value), "");
+    }
 }
 
 fn about_timeout() -> String {
     tr!("silence until a master is suspected, in ms", "沉默多少毫秒后怀疑主节点")
 }
 
-fn places(out: &mut Toml, places: &Places) {
+fn places(out: &mut Toml, places: &Places, count: usize) {
     for (key, names) in [("hosts", &places.hosts), ("zones", &places.zones)] {
         if !names.is_empty() {
-            out.names(key, names);
+            out.names(key, &names[..count]);
         }
     }
 }
@@ -110,9 +157,31 @@ fn client(out: &mut Toml, draft: &Draft) {
     }
 }
 
-fn steps(out: &mut Toml, draft: &Draft) {
+/// Makes the extra replicas follow their masters.
+fn join_extra(out: &mut Toml, draft: &Draft) {
+    let first = draft.regular_count() + 1;
+    let names: Vec<String> = (first..=draft.node_count()).map(|n| format!("n{n}")).collect();
     out.table("[[step]]", "");
-    out.key("at", time(FAULT_AT), "");
+    out.key("at", time(Dur::ZERO), "");
+    out.names("do.start", &names);
+    for (at, command) in [(1, "CLUSTER MEET {nM.ip} {nM.port}"), (3, "CLUSTER REPLICATE {nM.id}")] {
+        for (name, master) in names.iter().zip(&draft.extra) {
+            let run = quoted(&command.replace("nM", &format!("n{}", master + 1)));
+            out.table("[[step]]", "");
+            out.key("at", time(Dur::secs(at)), "");
+            out.key("do.command", format!("{{ node = {}, run = {run} }}", quoted(name)), "");
+        }
+    }
+}
+
+fn steps(out: &mut Toml, draft: &Draft) {
+    let mut fault_at = FAULT_AT;
+    if !draft.extra.is_empty() {
+        join_extra(out, draft);
+        fault_at = fault_at + TIME_TO_JOIN;
+    }
+    out.table("[[step]]", "");
+    out.key("at", time(fault_at), "");
     let others = tr!("or do.crash, do.pause, do.stop", "也可以是 do.crash、do.pause、do.stop");
     out.key("do.kill", quoted("n1"), &others);
 
@@ -122,14 +191,14 @@ fn steps(out: &mut Toml, draft: &Draft) {
         "[[step]]",
         &tr!("a run ends 10 s after its last step", "运行在最后一步的 10 s 后结束"),
     );
-    out.key("at", time(FAULT_AT + watch), "");
+    out.key("at", time(fault_at + watch), "");
     out.key("expect.writes.client", quoted("app"), "");
     let comment = tr!("otherwise, the exit code is 1", "不满足时退出码为 1");
     out.key("expect.writes.acked", quoted("> 0"), &comment);
 }
 
 /// Names the nodes or sentinels with these numbers: `n4 to n6`.
-fn range(letter: char, first: usize, last: usize) -> String {
+pub(super) fn range(letter: char, first: usize, last: usize) -> String {
     match last.checked_sub(first) {
         None => String::new(),
         Some(0) => format!("{letter}{first}"),
@@ -183,16 +252,19 @@ impl Toml {
         } else if width(&beside) <= DEFAULT_WIDTH {
             self.text += &printable(&beside).replace('\n', " ");
         } else {
-            self.comment(comment);
+            self.comment(comment, "");
             self.text += code;
         }
         self.text.push('\n');
     }
 
-    fn comment(&mut self, comment: &str) {
-        for line in wrap(&printable(comment), DEFAULT_WIDTH - 2) {
-            self.text += format!("# {line}").trim_end();
+    /// Writes a comment of any length, with `bullet` before its first line.
+    fn comment(&mut self, comment: &str, bullet: &str) {
+        let mut prefix = bullet.to_string();
+        for line in wrap(&printable(comment), DEFAULT_WIDTH - 2 - bullet.len()) {
+            self.text += format!("# {prefix}{line}").trim_end();
             self.text.push('\n');
+            prefix = " ".repeat(bullet.len());
         }
     }
 }

@@ -1,0 +1,261 @@
+//! What the well-known images start, and which version they have.
+
+use super::container::{Container, file_name};
+use super::server::{Address, Creation};
+use super::shell;
+use super::variables::is_unknown;
+use crate::redis::rules::Version;
+use crate::scenario::MAX_NODES;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Kind {
+    /// Starts one server, and passes options on to it.
+    Server,
+    /// Like `Server`, with options from `REDIS_ARGS`.
+    Stack,
+    BitnamiServer,
+    BitnamiSentinel,
+    BitnamiCluster,
+    /// `grokzen/redis-cluster`, a whole cluster in one container.
+    Grokzen,
+    /// `redislabs/client-libs-test`, any number of servers in one container.
+    ClientLibsTest,
+    Other,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Image {
+    /// The name as it is written, with its tag.
+    pub name: String,
+    kind: Kind,
+}
+
+impl Image {
+    pub fn named(name: &str) -> Image {
+        let is_bitnami = name.contains("bitnami");
+        let kind = match repository(name).replace("valkey", "redis").as_str() {
+            "redis" if is_bitnami => Kind::BitnamiServer,
+            "redis-sentinel" if is_bitnami => Kind::BitnamiSentinel,
+            "redis-cluster" if is_bitnami => Kind::BitnamiCluster,
+            "redis-cluster" if name.contains("grokzen") => Kind::Grokzen,
+            "redis" | "redis-bundle" => Kind::Server,
+            "redis-stack" | "redis-stack-server" => Kind::Stack,
+            "client-libs-test" => Kind::ClientLibsTest,
+            _ => Kind::Other,
+        };
+        Image { name: name.into(), kind }
+    }
+
+    /// Returns the version to simulate, and whether the tag names it.
+    pub fn version(&self) -> (Version, bool) {
+        let is_valkey = repository(&self.name).contains("valkey");
+        let server = if is_valkey { "valkey" } else { "redis" };
+        let tag = file_name(self.name.split('@').next().unwrap_or_default()).split_once(':');
+        let tag = tag.map_or("", |(_, tag)| tag.trim_start_matches('v'));
+        let number = tag.split(|c: char| !c.is_ascii_digit() && c != '.').next().unwrap_or("");
+        let major: Option<u32> = number.split('.').next().and_then(|major| major.parse().ok());
+        let known = Version::ALL.into_iter().filter(|known| known.release().valkey == is_valkey);
+        let known: Vec<Version> = known.collect();
+        let newest = known[known.len() - 1];
+        // The tag of any other image is the version of that image.
+        let Some(major) = major.filter(|major| self.kind != Kind::Other || *major >= 5) else {
+            return (newest, false);
+        };
+        if let Ok(version) = Version::read(&format!("{server}-{number}")) {
+            return (version, self.kind != Kind::Other);
+        }
+        let fitting = known.iter().rfind(|known| known.release().number[0] <= major);
+        (*fitting.unwrap_or(&known[0]), false)
+    }
+
+    pub fn is_known(&self) -> bool {
+        self.kind != Kind::Other
+    }
+}
+
+/// Returns `redis` for `docker.io/library/redis:7`.
+fn repository(image: &str) -> &str {
+    file_name(image).split([':', '@']).next().unwrap_or_default()
+}
+
+fn owned(words: &[&str]) -> Vec<String> {
+    words.iter().map(|word| word.to_string()).collect()
+}
+
+impl Container<'_> {
+    /// Starts the container's program. Without one, or with options only, the image decides.
+    pub fn enter(&mut self, words: &[String]) {
+        match words.first() {
+            Some(first) if !is_for_the_image(first) => shell::run(self, words),
+            _ => self.start_image(words),
+        }
+    }
+
+    /// Starts the image's own program with these options.
+    pub fn start_image(&mut self, options: &[String]) {
+        match self.image.kind {
+            Kind::Server => self.start_server(options),
+            Kind::Stack => {
+                let file = self.existing("/redis-stack.conf");
+                self.start_server(&[file, options.to_vec(), self.words_of("ARGS")].concat());
+            }
+            Kind::BitnamiServer | Kind::BitnamiCluster => self.start_bitnami_server(options),
+            Kind::BitnamiSentinel => self.start_bitnami_sentinel(options),
+            Kind::Grokzen => self.start_grokzen(),
+            Kind::ClientLibsTest => self.start_client_libs_test(options),
+            Kind::Other => {
+                let name = &self.image.name;
+                let may_be_redis = name.contains("redis") || name.contains("valkey");
+                let is_server_option = |word: &String| {
+                    let option = word.trim_start_matches('-');
+                    word.ends_with(".conf")
+                        || ["cluster-enabled", "replicaof", "slaveof"].contains(&option)
+                };
+                if (may_be_redis || is_unknown(name)) && options.iter().any(is_server_option) {
+                    self.start_server(options);
+                }
+            }
+        }
+    }
+
+    /// Returns the first of the variables that is set, with the prefix `REDIS_` or `VALKEY_`.
+    fn setting(&self, names: &[&str]) -> Option<String> {
+        let all = names.iter().flat_map(|name| [format!("REDIS_{name}"), format!("VALKEY_{name}")]);
+        all.filter_map(|name| self.variables.get(&name).map(String::from)).next()
+    }
+
+    fn setting_or(&self, names: &[&str], default: &str) -> String {
+        self.setting(names).unwrap_or_else(|| default.into())
+    }
+
+    fn is_on(&self, name: &str, default: &str) -> bool {
+        matches!(&*self.setting_or(&[name], default).to_lowercase(), "yes" | "true" | "1")
+    }
+
+    fn words_of(&self, name: &str) -> Vec<String> {
+        shlex::split(&self.setting_or(&[name], "")).unwrap_or_default()
+    }
+
+    fn number(&self, name: &str, default: usize) -> usize {
+        let number = self.variables.get(name).and_then(|value| value.parse().ok());
+        number.unwrap_or(default).min(usize::from(u16::MAX))
+    }
+
+    /// Returns the path as a list of one word if there is such a file, and otherwise no word.
+    fn existing(&self, path: &str) -> Vec<String> {
+        self.read(path).map(|_| path.to_string()).into_iter().collect()
+    }
+
+    /// Returns the path of a file that replaces or extends the configuration of a Bitnami image.
+    fn bitnami_file(&mut self, names: &[&str]) -> Option<String> {
+        let mounts = &self.service.mounts;
+        let mut paths = mounts.iter().map(|(target, _)| target.trim_end_matches('/'));
+        let exact = paths.clone().find(|p| p.contains("bitnami") && names.contains(&file_name(p)));
+        let folder = paths.find(|path| path.ends_with("/mounted-etc"));
+        let inside = names.iter().filter_map(|name| Some(format!("{}/{name}", folder?)));
+        exact.map(String::from).or(inside.flat_map(|path| self.existing(&path)).next())
+    }
+
+    fn bitnami_master(&self, default: &str) -> [String; 2] {
+        [
+            self.setting_or(&["MASTER_HOST", "PRIMARY_HOST"], default),
+            self.setting_or(&["MASTER_PORT_NUMBER", "PRIMARY_PORT_NUMBER"], "6379"),
+        ]
+    }
+
+    fn start_bitnami_server(&mut self, options: &[String]) {
+        let is_cluster = self.image.kind == Kind::BitnamiCluster;
+        let mut words = Vec::new();
+        if let Some(file) = self.bitnami_file(&["redis.conf", "valkey.conf"]) {
+            words.push(file);
+        } else {
+            let appendonly = if self.is_on("AOF_ENABLED", "yes") { "yes" } else { "no" };
+            words.extend(owned(&["--appendonly", appendonly]));
+            let save = self.setting_or(&["RDB_POLICY"], "").replace('#', " ");
+            if !save.is_empty() || self.is_on("RDB_POLICY_DISABLED", "no") {
+                words.extend(["--save".into(), save]);
+            }
+        }
+        if let Some(port) = self.setting(&["PORT_NUMBER"]) {
+            words.extend(["--port".into(), port]);
+        }
+        if is_cluster {
+            words.extend(owned(&["--cluster-enabled", "yes"]));
+        } else if matches!(&*self.setting_or(&["REPLICATION_MODE"], ""), "slave" | "replica") {
+            words.push("--replicaof".into());
+            words.extend(self.bitnami_master(""));
+        }
+        if let Some(file) = self.bitnami_file(&["overrides.conf"]) {
+            words.extend(["--include".into(), file]);
+        }
+        self.start_server(&[words, self.words_of("EXTRA_FLAGS"), options.to_vec()].concat());
+        if is_cluster && self.is_on("CLUSTER_CREATOR", "no") {
+            let nodes = self.setting_or(&["NODES"], "");
+            let nodes = nodes.split([' ', ',', ';']).filter(|node| !node.is_empty());
+            self.creations.push(Creation {
+                nodes: nodes.map(Address::read).collect(),
+                replicas: self.setting_or(&["CLUSTER_REPLICAS"], "1").parse().ok(),
+            });
+        }
+    }
+
+    fn start_bitnami_sentinel(&mut self, options: &[String]) {
+        let mut words = Vec::new();
+        if let Some(file) = self.bitnami_file(&["sentinel.conf"]) {
+            words.extend([file, "--sentinel".into()]);
+        } else {
+            let name = self.setting_or(&["MASTER_SET", "PRIMARY_SET"], "mymaster");
+            let [host, port] = self.bitnami_master("redis");
+            let quorum = self.setting_or(&["SENTINEL_QUORUM"], "2");
+            words.extend(owned(&["--sentinel", "monitor", &name, &host, &port, &quorum]));
+            for (option, variable, default) in [
+                ("down-after-milliseconds", "SENTINEL_DOWN_AFTER_MILLISECONDS", "60000"),
+                ("failover-timeout", "SENTINEL_FAILOVER_TIMEOUT", "180000"),
+            ] {
+                let value = self.setting_or(&[variable], default);
+                words.extend(owned(&["--sentinel", option, &name, &value]));
+            }
+        }
+        self.start_server(&[words, options.to_vec()].concat());
+    }
+
+    fn start_grokzen(&mut self) {
+        let replicas = self.number("SLAVES_PER_MASTER", 1);
+        let nodes = self.number("MASTERS", 3) * (replicas + 1);
+        let options =
+            ["--cluster-enabled", "yes", "--cluster-node-timeout", "5000", "--appendonly", "yes"];
+        let first = self.number("INITIAL_PORT", 7000);
+        let nodes = self.start_many(first, nodes, &owned(&options));
+        self.creations.push(Creation { nodes, replicas: Some(replicas) });
+    }
+
+    fn start_client_libs_test(&mut self, options: &[String]) {
+        let is_cluster = self.is_on("CLUSTER", "no");
+        let mut words = self.existing("/redis/config-default/redis.conf");
+        words.extend_from_slice(options);
+        if is_cluster {
+            words.extend(owned(&["--cluster-enabled", "yes"]));
+        }
+        let count = self.number("NODES", if is_cluster { 3 } else { 1 });
+        let nodes = self.start_many(self.number("PORT", 3000), count, &words);
+        if is_cluster {
+            self.creations.push(Creation { nodes, replicas: Some(self.number("REPLICAS", 0)) });
+        }
+    }
+
+    /// Starts servers on consecutive ports, and returns their addresses.
+    fn start_many(&mut self, first_port: usize, count: usize, words: &[String]) -> Vec<Address> {
+        let mut addresses = Vec::new();
+        // One too many is enough for the error.
+        for port in (first_port..).take(count.min(MAX_NODES + 1)) {
+            self.start_server(&[words, &["--port".into(), port.to_string()]].concat());
+            addresses.push(Address::read(&format!("localhost:{port}")));
+        }
+        addresses
+    }
+}
+
+/// Returns whether the first word of a command is an argument for the image's own program.
+pub(super) fn is_for_the_image(word: &str) -> bool {
+    word.starts_with('-') || word.ends_with(".conf")
+}

@@ -1,0 +1,152 @@
+//! Translates a compose file that runs Redis or Valkey to the draft of a scenario. Nothing in the
+//! file is ever executed.
+//!
+//! `yaml` and `variables` read the file, and `service` its services. For each of them, `container`
+//! works out which servers it would start, from its Dockerfile, its image (`images`) and its
+//! scripts (`shell`). `deployment` finds out which servers belong together, and `translate` makes
+//! the draft. Start with [`read`].
+
+mod container;
+mod deployment;
+mod dockerfile;
+mod images;
+mod server;
+mod service;
+mod shell;
+mod translate;
+mod variables;
+mod yaml;
+
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use self::variables::Variables;
+use self::yaml::Yaml;
+use crate::base::tr;
+use crate::files::{self, lookalike, size};
+use crate::redis::rules::Version;
+use crate::report::with_help;
+use crate::scenario::draft::{Draft, Remarks};
+
+/// Maximum size of a compose file, and of each file that it refers to.
+pub(crate) const MAX_BYTES: u64 = 1 << 20;
+/// Maximum amount of text that aliases, variables, loops and files may add up to.
+pub(crate) const MAX_EXPANDED_BYTES: u64 = 64 << 20;
+/// Maximum nesting of YAML, and of scripts.
+pub(crate) const MAX_DEPTH: usize = 32;
+
+/// A compose file with its surroundings.
+pub(crate) struct Input<'a> {
+    /// The file's name in messages.
+    pub name: &'a str,
+    pub text: &'a str,
+    /// The folder against which relative paths are resolved.
+    pub dir: &'a Path,
+    /// Environment variables. They override those of `.env`.
+    pub environment: BTreeMap<String, String>,
+    /// A service of the deployment to translate. By default, it is the largest one.
+    pub service: Option<&'a str>,
+    /// The version to simulate instead of those of the images.
+    pub version: Option<Version>,
+}
+
+/// Returns whether the text is meant to be a compose file, even if it has errors.
+pub(crate) fn is_compose(text: &str) -> bool {
+    lookalike::plain(text).lines().any(|line| {
+        let key = line.split_once(':').map_or("", |(key, _)| key);
+        matches!(key.trim_matches([' ', '"', '\'', '{']), "services" | "image" | "build")
+    })
+}
+
+/// Translates a compose file.
+///
+/// # Errors
+/// If it is not valid, exceeds a limit, or has neither a cluster nor a master with replicas.
+pub(crate) fn read(input: &Input<'_>) -> Result<Draft, String> {
+    let mut project = Project {
+        dir: input.dir.to_path_buf(),
+        variables: Variables::default(),
+        budget: Budget(Cell::new(MAX_EXPANDED_BYTES as usize)),
+    };
+    let result = project.translate(input);
+    if project.budget.is_spent() {
+        let name = input.name;
+        let most = size(MAX_EXPANDED_BYTES);
+        return Err(tr!(
+            "{name} expands to more than {most} with its aliases, variables and scripts",
+            "{name} 中的别名、变量和脚本展开后超过了 {most}"
+        ));
+    }
+    result.map_err(|error| match lookalike::first(input.text) {
+        Some(lookalike) => with_help(error, lookalike.fix()),
+        None => error,
+    })
+}
+
+/// What all services of a file share.
+struct Project {
+    dir: PathBuf,
+    variables: Variables,
+    budget: Budget,
+}
+
+impl Project {
+    fn translate(&mut self, input: &Input<'_>) -> Result<Draft, String> {
+        let mut variables = Variables::from(input.environment.clone());
+        if let Some(text) = self.read(&self.dir.join(".env")) {
+            variables.add_file(&text, &self.budget);
+            variables.extend(input.environment.clone());
+        }
+        self.variables = variables;
+        let file = self.parse(input.name, input.text)?;
+        let mut remarks = Remarks::default();
+        let services = service::read_all(self, input.name, &file, &mut remarks)?;
+        let containers: Vec<_> =
+            services.iter().map(|service| container::start(self, service)).collect();
+        let deployment = deployment::choose(&containers, input, &mut remarks)?;
+        Ok(translate::draft(&deployment, input.version, remarks))
+    }
+
+    /// Parses a compose file, and replaces the variables in its values.
+    fn parse(&self, name: &str, text: &str) -> Result<Yaml, String> {
+        if text.len() as u64 > MAX_BYTES {
+            let most = size(MAX_BYTES);
+            return Err(tr!("{name} is larger than {most}", "{name} 超过了 {most}"));
+        }
+        let interpolate = |value: &str| self.variables.interpolate(value, &self.budget);
+        yaml::parse(&lookalike::plain(text), &self.budget, &interpolate)
+            .map_err(|error| format!("{name}:{error}"))
+    }
+
+    /// Returns the text of a file, unless it is missing or is not an ordinary text file. Lookalikes
+    /// become ASCII, which is safe because neither passwords nor keys are translated.
+    fn read(&self, path: &Path) -> Option<String> {
+        if !path.is_file() || self.budget.is_spent() {
+            return None;
+        }
+        let bytes = files::read_bytes(path, MAX_BYTES).ok()?;
+        self.budget.spend(bytes.len());
+        let text = files::decode(bytes).ok()?.text;
+        Some(lookalike::plain(&text).replace("\r\n", "\n"))
+    }
+}
+
+/// The number of bytes that may still be read or produced. When they are spent, all work stops
+/// early, and [`read`] discards the result.
+struct Budget(Cell<usize>);
+
+impl Budget {
+    /// What a value or a command costs, apart from its text.
+    const STEP: usize = 64;
+
+    /// Pays for one step with a text of this length. Returns whether work may go on.
+    fn spend(&self, bytes: usize) -> bool {
+        self.0.set(self.0.get().saturating_sub(bytes.saturating_add(Budget::STEP)));
+        !self.is_spent()
+    }
+
+    fn is_spent(&self) -> bool {
+        self.0.get() == 0
+    }
+}

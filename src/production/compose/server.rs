@@ -1,0 +1,154 @@
+//! A server or sentinel that a container starts, with the lines of its configuration.
+
+use super::container::Container;
+use super::variables::{is_empty, is_unknown, shown};
+use super::{Budget, MAX_DEPTH};
+use crate::params::{Config, SENTINEL_PORT, directive};
+use crate::resp::split_args;
+
+/// The words of a line of redis.conf. The first one is in lower case.
+pub(super) type Line = Vec<String>;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Server {
+    /// The lines of its files, followed by its options.
+    pub lines: Vec<Line>,
+    pub is_sentinel: bool,
+    /// Whether one of its configuration files is missing.
+    pub is_incomplete: bool,
+}
+
+/// A host with a port. Either may be unknown.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Address {
+    pub host: String,
+    pub port: Option<u16>,
+}
+
+/// A call of `redis-cli --cluster create`.
+#[derive(Clone, Debug)]
+pub(super) struct Creation {
+    pub nodes: Vec<Address>,
+    /// The number of replicas per master, if it is known.
+    pub replicas: Option<usize>,
+}
+
+impl Address {
+    /// Reads `host:port` or `host`.
+    pub fn read(word: &str) -> Address {
+        let (host, port) = word.rsplit_once(':').unwrap_or((word, ""));
+        Address::new(host.trim_matches(['[', ']']), port)
+    }
+
+    pub fn new(host: &str, port: &str) -> Address {
+        Address { host: host.into(), port: port.parse().ok() }
+    }
+
+    pub fn shown(&self) -> String {
+        let host = shown(&self.host);
+        self.port.map_or(host.clone(), |port| format!("{host}:{port}"))
+    }
+}
+
+impl Server {
+    /// Returns the arguments of the last line with this directive, or with its alias.
+    pub fn value(&self, name: &str) -> Option<&[String]> {
+        let alias = directive(name).and_then(|directive| directive.alias);
+        let line = self.lines.iter().rfind(|line| line[0] == name || Some(&*line[0]) == alias)?;
+        Some(&line[1..])
+    }
+
+    /// Returns the port for clients, if it is known.
+    pub fn port(&self) -> Option<u16> {
+        let number = |name| self.value(name).map(|words| words.first()?.parse().ok());
+        match number("port") {
+            Some(Some(0)) => number("tls-port")?,
+            Some(port) => port,
+            None if self.is_incomplete => None,
+            None if self.is_sentinel => Some(SENTINEL_PORT),
+            None => Some(Config::default().port),
+        }
+    }
+
+    pub fn is_cluster_node(&self) -> bool {
+        matches!(self.value("cluster-enabled"), Some([yes]) if yes.eq_ignore_ascii_case("yes"))
+    }
+
+    /// Returns the address of its master.
+    pub fn master(&self) -> Option<Address> {
+        match self.value("replicaof")? {
+            [no, _] if no.eq_ignore_ascii_case("no") => None,
+            [host, port, ..] => Some(Address::new(host, port)),
+            [address] => Some(Address::read(address)),
+            [] => None,
+        }
+    }
+
+    /// Returns the arguments of its lines `sentinel OPTION ...`.
+    pub fn sentinel_lines<'a>(&'a self, option: &'a str) -> impl Iterator<Item = &'a [String]> {
+        self.lines.iter().filter_map(move |line| match line.as_slice() {
+            [first, second, rest @ ..] if first == "sentinel" => {
+                second.eq_ignore_ascii_case(option).then_some(rest)
+            }
+            _ => None,
+        })
+    }
+}
+
+impl Container<'_> {
+    /// Starts `redis-server` with these arguments. A port that is taken starts nothing.
+    pub fn start_server(&mut self, arguments: &[String]) {
+        let mut server = Server::default();
+        let mut options: Vec<Line> = Vec::new();
+        let mut file = None;
+        for word in arguments {
+            self.project.budget.spend(word.len());
+            let follows_sentinel = options.last().is_some_and(|line| *line == ["sentinel"]);
+            if let Some(option) = word.strip_prefix("--") {
+                // In a list, an option and its value are often one item.
+                options.extend(line(option));
+            } else if follows_sentinel && word.contains(['/', '.']) {
+                file = Some(word);
+            } else if let Some(line) = options.last_mut() {
+                line.push(word.clone());
+            } else if file.is_none() && !is_empty(word) {
+                file = Some(word);
+            }
+        }
+        if options.iter().any(|line| matches!(&*line[0], "version" | "help" | "test-memory")) {
+            return;
+        }
+        server.is_sentinel = options.iter().any(|line| line[0] == "sentinel");
+        let mut pending = options;
+        pending.splice(0..0, file.map(|path| vec!["include".into(), path.clone()]));
+        pending.reverse();
+        let mut files = 0;
+        while let Some(next) = pending.pop() {
+            match next.as_slice() {
+                [include, path] if include == "include" && files < MAX_DEPTH => {
+                    files += 1;
+                    let text = self.need(path);
+                    server.is_incomplete |= text.is_none();
+                    pending.extend(text.unwrap_or_default().lines().rev().filter_map(line));
+                }
+                [first, ..] if is_unknown(first) => server.is_incomplete |= !is_empty(first),
+                _ => server.lines.push(next),
+            }
+        }
+        self.project.budget.spend(server.lines.len() * Budget::STEP);
+        if server.port().is_none_or(|port| self.ports.insert(port)) {
+            self.servers.push(server);
+        }
+    }
+}
+
+/// Splits a line of a configuration file. Returns `None` for comments and empty lines.
+fn line(text: &str) -> Option<Line> {
+    if text.trim_start().starts_with('#') {
+        return None;
+    }
+    let words = split_args(text).ok()?;
+    let mut words: Line = words.iter().map(|word| String::from_utf8_lossy(word).into()).collect();
+    words.first_mut()?.make_ascii_lowercase();
+    Some(words)
+}

@@ -1,0 +1,280 @@
+//! The services of a compose file, as far as they decide which servers run and how they are found.
+
+use std::path::{Path, PathBuf};
+
+use super::variables::Variables;
+use super::yaml::Yaml;
+use super::{MAX_DEPTH, Project};
+use crate::base::tr;
+use crate::report::{grouped, with_help};
+use crate::scenario::{MAX_NODES, draft::Remarks};
+
+/// The files that Compose merges into the main one without being asked.
+const OVERRIDES: [&str; 4] = [
+    "compose.override.yaml",
+    "compose.override.yml",
+    "docker-compose.override.yaml",
+    "docker-compose.override.yml",
+];
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Service {
+    pub name: String,
+    pub image: String,
+    pub build: Option<Build>,
+    pub entrypoint: Option<Vec<String>>,
+    pub command: Option<Vec<String>>,
+    pub environment: Vec<(String, String)>,
+    pub working_dir: Option<String>,
+    /// The paths in the container, each with what is there.
+    pub mounts: Vec<(String, Source)>,
+    /// The host names and addresses by which other containers reach it.
+    pub addresses: Vec<String>,
+    /// Ports of the host, each with the container's port behind it.
+    pub published: Vec<(u16, u16)>,
+    /// The number of containers, if it is given.
+    pub copies: Option<usize>,
+    pub has_profile: bool,
+    pub restarts: bool,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Build {
+    pub context: PathBuf,
+    pub dockerfile: Source,
+    pub arguments: Vec<(String, String)>,
+}
+
+/// The origin of a file or folder in a container.
+#[derive(Clone, Debug)]
+pub(super) enum Source {
+    Path(PathBuf),
+    Text(String),
+}
+
+/// Reads the services, in the order of the file.
+pub(super) fn read_all(
+    project: &Project,
+    name: &str,
+    file: &Yaml,
+    remarks: &mut Remarks,
+) -> Result<Vec<Service>, String> {
+    let definitions = definitions(file).entries();
+    if definitions.len() > MAX_NODES {
+        let most = grouped(MAX_NODES);
+        return Err(tr!("{name} has more than {most} services", "{name} 中的服务超过了 {most} 个"));
+    }
+    let mut services = Vec::new();
+    for (name, definition) in definitions {
+        if !name.starts_with("x-") && !definition.entries().is_empty() {
+            let mut service = Service { name: name.clone(), ..Service::default() };
+            service.addresses.push(name.clone());
+            Reader { project, file, dir: &project.dir }.inherit(&mut service, definition, 0)?;
+            services.push(service);
+        }
+    }
+    for (_, definition) in definitions {
+        for (target, alias) in definition.get("links").texts().filter_map(|l| l.split_once(':')) {
+            if let Some(service) = services.iter_mut().find(|service| service.name == target) {
+                service.addresses.push(alias.into());
+            }
+        }
+    }
+    share_builds(&mut services);
+    let includes = (*file.get("include") != Yaml::Null).then_some("`include`");
+    let overrides = OVERRIDES.into_iter().find(|name| project.dir.join(name).is_file());
+    if let Some(other) = includes.or(overrides) {
+        remarks.leave_out(tr!(
+            "{other}. To merge all files, pipe `docker compose config` into `--from -`.",
+            "{other}。要合并所有文件，请把 `docker compose config` 的输出交给 `--from -`。"
+        ));
+    }
+    Ok(services)
+}
+
+/// Returns the mapping of services. In the first format of Compose, that is the whole file.
+fn definitions(file: &Yaml) -> &Yaml {
+    match file.get("services") {
+        Yaml::Null => file,
+        services => services,
+    }
+}
+
+/// Gives services whose image is built by another service that service's build.
+fn share_builds(services: &mut [Service]) {
+    for i in 0..services.len() {
+        if services[i].build.is_none() && !services[i].image.is_empty() {
+            let same = services.iter().filter(|other| other.image == services[i].image);
+            let build = same.filter_map(|other| other.build.clone()).next();
+            services[i].build = build;
+        }
+    }
+}
+
+/// Reads definitions of services from one file.
+struct Reader<'a> {
+    project: &'a Project,
+    file: &'a Yaml,
+    dir: &'a Path,
+}
+
+impl Reader<'_> {
+    /// Applies a definition, after those that it extends.
+    fn inherit(&self, service: &mut Service, own: &Yaml, depth: usize) -> Result<(), String> {
+        let extends = own.get("extends");
+        if let Some(base) = extends.text().or(extends.get("service").text()) {
+            let name = &service.name;
+            if depth == MAX_DEPTH {
+                return Err(tr!(
+                    "the service `{name}` extends itself",
+                    "服务 `{name}` 循环继承了自身"
+                ));
+            }
+            let path = extends.get("file").text().map(|file| self.dir.join(file));
+            let other = path.as_deref().map(|path| self.other_file(name, path)).transpose()?;
+            let reader = Reader {
+                project: self.project,
+                file: other.as_ref().unwrap_or(self.file),
+                dir: path.as_deref().and_then(Path::parent).unwrap_or(self.dir),
+            };
+            reader.inherit(service, definitions(reader.file).get(base), depth + 1)?;
+        }
+        self.program(service, own);
+        self.files(service, own);
+        network(service, own);
+        let cost = format!("{own:?}").len();
+        self.project.budget.spend(cost);
+        Ok(())
+    }
+
+    fn other_file(&self, service: &str, path: &Path) -> Result<Yaml, String> {
+        let name = path.display().to_string();
+        let Some(text) = self.project.read(path) else {
+            return Err(with_help(
+                tr!(
+                    "the service `{service}` extends one in {name}, which cannot be read",
+                    "服务 `{service}` 继承自 {name} 中的服务，但无法读取该文件"
+                ),
+                tr!(
+                    "keep the compose file in its project's folder",
+                    "请把 compose 文件放在它的项目目录中"
+                ),
+            ));
+        };
+        self.project.parse(&name, &text)
+    }
+
+    fn program(&self, service: &mut Service, own: &Yaml) {
+        if let Some(image) = own.get("image").text() {
+            service.image = image.into();
+        }
+        let build = own.get("build");
+        if *build != Yaml::Null {
+            let context = self.path(build.text().or(build.get("context").text()).unwrap_or(""));
+            let name = build.get("dockerfile").text().unwrap_or("Dockerfile");
+            let dockerfile = match build.get("dockerfile_inline").text() {
+                Some(text) => Source::Text(text.into()),
+                None => Source::Path(context.join(name)),
+            };
+            let arguments = pairs(build.get("args"), &self.project.variables);
+            service.build = Some(Build { context, dockerfile, arguments });
+        }
+        service.entrypoint = words(own.get("entrypoint")).or(service.entrypoint.take());
+        service.command = words(own.get("command")).or(service.command.take());
+        for entry in own.get("env_file").items() {
+            let name = entry.text().or(entry.get("path").text()).unwrap_or_default();
+            if let Some(text) = self.project.read(&self.path(name)) {
+                let mut variables = self.project.variables.clone();
+                service.environment.extend(variables.add_file(&text, &self.project.budget));
+            }
+        }
+        service.environment.extend(pairs(own.get("environment"), &self.project.variables));
+        let copies = own.get("deploy").get("replicas").text().or(own.get("scale").text());
+        service.copies = copies.and_then(|copies| copies.parse().ok()).or(service.copies);
+        service.has_profile |= own.get("profiles").texts().next().is_some();
+        if let Some(policy) = own.get("restart").text() {
+            service.restarts = !matches!(policy, "no" | "false");
+        }
+    }
+
+    fn files(&self, service: &mut Service, own: &Yaml) {
+        if let Some(dir) = own.get("working_dir").text() {
+            service.working_dir = Some(dir.into());
+        }
+        for volume in own.get("volumes").items() {
+            let mut parts = volume.text().unwrap_or_default().split(':').map(str::trim);
+            let source = volume.get("source").text().or(parts.next());
+            let target = volume.get("target").text().or(parts.next());
+            let Some((source, target)) = source.zip(target) else { continue };
+            // A named volume is a folder of the host only if it is bound to one.
+            let source = match self.file.get("volumes").get(source).get("driver_opts") {
+                Yaml::Null if !source.contains(['/', '.']) => None,
+                Yaml::Null => Some(source),
+                options => options.get("device").text(),
+            };
+            service
+                .mounts
+                .extend(source.map(|path| (target.into(), Source::Path(self.path(path)))));
+        }
+        for (kind, folder) in [("configs", "/"), ("secrets", "/run/secrets/")] {
+            for entry in own.get(kind).items() {
+                let Some(name) = entry.text().or(entry.get("source").text()) else { continue };
+                let target = Path::new(folder).join(entry.get("target").text().unwrap_or(name));
+                let definition = self.file.get(kind).get(name);
+                let file = definition.get("file").text().map(|file| Source::Path(self.path(file)));
+                let content = definition.get("content").text();
+                let source = content.map(|text| Source::Text(format!("{text}\n"))).or(file);
+                service.mounts.extend(source.map(|source| (target.display().to_string(), source)));
+            }
+        }
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        match (name.strip_prefix("~/"), self.project.variables.get("HOME")) {
+            (Some(rest), Some(home)) => Path::new(home).join(rest),
+            _ => self.dir.join(name.trim_start_matches("./")),
+        }
+    }
+}
+
+fn network(service: &mut Service, own: &Yaml) {
+    let mut addresses = vec![own.get("container_name"), own.get("hostname")];
+    for (_, network) in own.get("networks").entries() {
+        addresses.extend(["aliases", "ipv4_address", "ipv6_address"].map(|key| network.get(key)));
+    }
+    service.addresses.extend(addresses.into_iter().flat_map(Yaml::texts).map(String::from));
+    for port in own.get("ports").items() {
+        let mut parts = port.text().unwrap_or_default().trim_end_matches("/tcp").rsplit(':');
+        let inner = port.get("target").text().or(parts.next()).and_then(|p| p.parse().ok());
+        let outer = port.get("published").text().or(parts.next()).and_then(|p| p.parse().ok());
+        service.published.extend(outer.zip(inner));
+    }
+}
+
+/// Reads a command, which is a list of words or a text. Compose splits a text as a shell would, and
+/// drops everything from the first operator on.
+fn words(command: &Yaml) -> Option<Vec<String>> {
+    if let Yaml::List(_) = command {
+        return Some(command.texts().map(String::from).collect());
+    }
+    let text = command.text()?;
+    let mut words =
+        shlex::split(text).unwrap_or_else(|| text.split_whitespace().map(String::from).collect());
+    if let Some(end) = words.iter().position(|word| matches!(&**word, "&&" | "||" | "&" | ";")) {
+        words.truncate(end);
+    }
+    Some(words)
+}
+
+/// Reads a mapping, or a list of `NAME=value`. A name without a value is looked up in `outer`.
+fn pairs(values: &Yaml, outer: &Variables) -> Vec<(String, String)> {
+    let mapped = values.entries().iter().map(|(name, value)| (name.as_str(), value.text()));
+    let listed = values.texts().map(|entry| match entry.split_once('=') {
+        Some((name, value)) => (name.trim(), Some(value.trim())),
+        None => (entry, None),
+    });
+    let known = mapped.chain(listed).filter_map(|(name, value)| {
+        Some((name.to_string(), value.or(outer.get(name))?.to_string()))
+    });
+    known.collect()
+}

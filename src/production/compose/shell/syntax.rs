@@ -1,0 +1,222 @@
+//! Splits a shell script into commands. Words keep their quotes and variables.
+//!
+//! Blocks are not nested. Each keyword is a command of its own, and parentheses become braces.
+
+use super::super::variables::enclosed;
+
+/// The first word of the command that a pattern of `case` becomes.
+pub(super) const PATTERN: &str = ")";
+/// The first word of the command that begins a function. Its name is the second.
+pub(super) const FUNCTION: &str = "()";
+/// The keywords that are directly followed by a command.
+const INTRODUCERS: [&str; 8] = ["if", "then", "elif", "else", "while", "until", "do", "{"];
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Command {
+    pub link: Link,
+    pub words: Vec<String>,
+    pub input: Option<Input>,
+    pub output: Option<Output>,
+}
+
+/// How a command depends on the one before it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Link {
+    #[default]
+    None,
+    And,
+    Or,
+    Pipe,
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum Input {
+    File(String),
+    Word(String),
+    /// A here-document, whose variables are replaced unless its delimiter has quotes.
+    Document {
+        text: String,
+        is_literal: bool,
+    },
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Output {
+    pub path: String,
+    pub appends: bool,
+}
+
+impl Command {
+    pub fn keyword(&self) -> &str {
+        self.words.first().map_or("", String::as_str)
+    }
+
+    /// Returns 1 if the command opens a block, -1 if it closes one, and otherwise 0.
+    pub fn nesting(&self) -> i32 {
+        match self.keyword() {
+            "if" | "for" | "while" | "until" | "case" | "{" => 1,
+            "fi" | "done" | "esac" | "}" => -1,
+            _ => 0,
+        }
+    }
+}
+
+#[derive(Default)]
+struct Lexer<'a> {
+    rest: &'a str,
+    commands: Vec<Command>,
+    current: Command,
+    open_parentheses: usize,
+    /// The here-documents that begin on the next line: the index of the command, and the delimiter.
+    documents: Vec<(usize, &'a str)>,
+}
+
+pub(super) fn commands(script: &str) -> Vec<Command> {
+    let mut lexer = Lexer { rest: script, ..Lexer::default() };
+    while !lexer.rest.is_empty() {
+        lexer.advance();
+    }
+    lexer.finish(Link::None);
+    lexer.commands
+}
+
+impl<'a> Lexer<'a> {
+    fn take(&mut self, prefix: &str) -> bool {
+        let rest = self.rest.strip_prefix(prefix);
+        self.rest = rest.unwrap_or(self.rest);
+        rest.is_some()
+    }
+
+    fn take_line(&mut self) -> &'a str {
+        let (line, rest) = self.rest.split_at(self.rest.find('\n').unwrap_or(self.rest.len()));
+        self.rest = rest;
+        line
+    }
+
+    fn advance(&mut self) {
+        if self.take(" ") || self.take("\t") || self.take("\r") || self.take("\\\n") {
+            return;
+        }
+        if self.take("#") {
+            self.take_line();
+        } else if self.take("\n") {
+            self.finish(Link::None);
+            self.read_documents();
+        } else if self.take("&&") {
+            self.finish(Link::And);
+        } else if self.take("||") {
+            self.finish(Link::Or);
+        } else if self.take("|") {
+            self.finish(Link::Pipe);
+        } else if self.take("2>") || self.take("&>") || self.take(">&") {
+            self.rest = self.rest.trim_start_matches(['>', '&']);
+            self.word();
+        } else if self.take(";") || self.take("&") {
+            self.finish(Link::None);
+        } else if self.take("()") {
+            self.current.words.retain(|word| word != "function");
+            self.current.words.insert(0, FUNCTION.into());
+            self.finish(Link::None);
+        } else if self.take("(") {
+            self.open_parentheses += 1;
+            self.finish(Link::None);
+            self.add_word("{");
+        } else if self.take(")") {
+            self.close_parenthesis();
+        } else if self.take(">") {
+            let appends = self.take(">");
+            self.current.output = Some(Output { path: self.word().into(), appends });
+        } else if self.take("<<<") {
+            self.current.input = Some(Input::Word(self.word().into()));
+        } else if self.take("<<-") || self.take("<<") {
+            let delimiter = self.word();
+            self.documents.push((self.commands.len(), delimiter));
+        } else if self.take("<") {
+            self.current.input = Some(Input::File(self.word().into()));
+        } else {
+            let word = self.word();
+            self.add_word(word);
+        }
+    }
+
+    fn add_word(&mut self, word: &str) {
+        self.current.words.push(word.into());
+        let is_complete = match self.current.words.as_slice() {
+            [only] => INTRODUCERS.contains(&only.as_str()),
+            [case, _, _] => case == "case",
+            _ => false,
+        };
+        if is_complete {
+            self.finish(Link::None);
+        }
+    }
+
+    /// Ends a subshell or, outside of one, the pattern of a `case`.
+    fn close_parenthesis(&mut self) {
+        if self.open_parentheses > 0 {
+            self.open_parentheses -= 1;
+            self.finish(Link::None);
+            return self.add_word("}");
+        }
+        // The alternatives in `a|b)` were read as a pipe.
+        while self.current.link == Link::Pipe
+            && let Some(previous) = self.commands.pop()
+        {
+            self.current.link = previous.link;
+            self.current.words.extend(previous.words);
+        }
+        self.current.words.insert(0, PATTERN.into());
+        self.finish(Link::None);
+    }
+
+    /// Ends the current command, and links the next one to it. An operator may end a line.
+    fn finish(&mut self, link: Link) {
+        if !self.current.words.is_empty() || self.current.output.is_some() {
+            self.commands.push(std::mem::take(&mut self.current));
+        }
+        if link != Link::None {
+            self.current.link = link;
+        }
+    }
+
+    fn read_documents(&mut self) {
+        for (index, delimiter) in std::mem::take(&mut self.documents) {
+            let end = delimiter.trim_matches(['"', '\'', '\\']);
+            let mut text = String::new();
+            while !self.rest.is_empty() {
+                let line = self.take_line();
+                self.take("\n");
+                if line.trim() == end {
+                    break;
+                }
+                text += line;
+                text.push('\n');
+            }
+            if let Some(command) = self.commands.get_mut(index) {
+                command.input = Some(Input::Document { text, is_literal: end != delimiter });
+            }
+        }
+    }
+
+    fn word(&mut self) -> &'a str {
+        let text = self.rest.trim_start_matches([' ', '\t']);
+        let mut at = 0;
+        let mut is_quoted = false;
+        while let Some(c) = text[at..].chars().next() {
+            let rest = &text[at..];
+            at += match c {
+                '\\' => rest.chars().take(2).map(char::len_utf8).sum(),
+                '$' if rest.starts_with("$(") => 1 + enclosed(&rest[1..], '(', ')'),
+                '$' if rest.starts_with("${") => 1 + enclosed(&rest[1..], '{', '}'),
+                '`' => enclosed(rest, c, c),
+                '\'' if !is_quoted => enclosed(rest, c, c),
+                c if !is_quoted && " \t\r\n;&|()<>".contains(c) => break,
+                c => c.len_utf8(),
+            };
+            is_quoted ^= c == '"';
+        }
+        let (word, rest) = text.split_at(at);
+        self.rest = rest;
+        word
+    }
+}

@@ -1,0 +1,233 @@
+//! Turns the servers of a deployment into a draft, with their settings and versions.
+
+use std::collections::BTreeSet;
+
+use super::deployment::{Deployment, Process, missing_files};
+use super::server::Server;
+use super::variables::{is_unknown, shown};
+use crate::base::{address, tr};
+use crate::params::{
+    Config, DIRECTIVES, Directive, Kind, MonitorConf, Source, directive, ignored, later, nearest,
+};
+use crate::redis::rules::Version;
+use crate::scenario::draft::{Directives, Draft, Node, Remarks, Sentinels, some_of};
+
+/// Parts of the names of directives that only say where a server runs and who may connect.
+const ABOUT_ACCESS: [&str; 9] =
+    ["port", "bind", "announce-", "protected", "enable", "replicaof", "endpoint", "log", "tls-"];
+const DAY_MS: i64 = 86_400_000;
+
+/// `wanted` replaces the versions of all images.
+pub(super) fn draft(
+    deployment: &Deployment<'_>,
+    wanted: Option<Version>,
+    of_file: Remarks,
+) -> Draft {
+    let mut remarks = deployment.remarks.clone();
+    let containers = || {
+        let own = deployment.processes().map(|process| process.container);
+        own.chain(deployment.helpers.iter().copied())
+    };
+    let missing = missing_files(containers());
+    if !missing.is_empty() {
+        let missing = some_of(&missing);
+        remarks.leave_out(tr!("Not found: {missing}.", "未找到：{missing}。"));
+    }
+    let mut uncertain: Vec<&str> =
+        containers().filter(|c| c.is_uncertain).map(|c| c.service.name.as_str()).collect();
+    uncertain.dedup();
+    if !uncertain.is_empty() {
+        let services = some_of(&uncertain);
+        remarks.leave_out(tr!(
+            "Parts of the scripts of {services}, which may change roles or settings.",
+            "{services} 的脚本中的部分内容，它们可能会改变角色或设置。"
+        ));
+    }
+    remarks.append(of_file);
+
+    let mut without_effect = BTreeSet::new();
+    let mut configs = Vec::new();
+    for node in &deployment.nodes {
+        configs.push(directives(node.server, &mut without_effect, &mut remarks));
+    }
+    let sentinels = sentinels(deployment, wanted, &mut remarks);
+    let masters = deployment.masters.unwrap_or(1);
+    let mut nodes = Vec::new();
+    for (i, (process, config)) in deployment.nodes.iter().zip(configs).enumerate() {
+        let master = (i >= masters).then_some(i % masters);
+        let version = wanted.unwrap_or_else(|| version(process, &mut remarks));
+        nodes.push(Node { host: process.host.clone(), master, version, config });
+    }
+    let mut draft = Draft::of_nodes(nodes, deployment.masters.is_some());
+    draft.sentinels = sentinels;
+
+    if !without_effect.is_empty() {
+        let names: Vec<String> = without_effect.iter().map(|name| format!("`{name}`")).collect();
+        let names = some_of(&names);
+        remarks.leave_out(tr!(
+            "No effect in the simulator: {names}.",
+            "在模拟器中不起作用：{names}。"
+        ));
+    }
+    let first = &deployment.nodes[0];
+    if first.container.service.restarts {
+        let host = &first.host;
+        remarks.leave_out(tr!(
+            "Docker restarts {host} after a crash. In the scenario, it stays down.",
+            "{host} 崩溃后 Docker 会重启它，而在场景中它不会恢复。"
+        ));
+    }
+    if deployment.masters.is_some() && deployment.nodes.len() > masters {
+        remarks.assume(tr!(
+            "Replicas are assigned to masters in order. redis-cli may pair them differently.",
+            "从节点按顺序分配给主节点，redis-cli 的分配可能不同。"
+        ));
+    }
+    remarks.assume(tr!(
+        "All servers can reach each other, so addresses and passwords are left out.",
+        "所有服务器都能互相访问，因此省略了地址和密码。"
+    ));
+    draft.remarks = remarks;
+    draft
+}
+
+fn version(process: &Process<'_>, remarks: &mut Remarks) -> Version {
+    let (version, is_named) = process.container.image.version();
+    let image = shown(&process.container.image.name);
+    if image.is_empty() {
+        remarks.assume(tr!(
+            "Unknown images behave like {version}.",
+            "未知镜像的行为与 {version} 相同。"
+        ));
+    } else if !is_named {
+        remarks.assume(tr!(
+            "`{image}` behaves like {version}.",
+            "`{image}` 的行为与 {version} 相同。"
+        ));
+    }
+    version
+}
+
+/// Returns the directives of a server that have an effect and differ from their defaults.
+fn directives(
+    server: &Server,
+    without_effect: &mut BTreeSet<String>,
+    remarks: &mut Remarks,
+) -> Directives {
+    let mut config = Config::default();
+    for line in &server.lines {
+        let name = line[0].as_str();
+        let words: Vec<&str> = line[1..].iter().map(String::as_str).collect();
+        let Some(known) = directive(name).or(later(name).map(|later| &**later)) else {
+            // Any other word may be part of a password.
+            if let Some(near) = nearest(name, DIRECTIVES.iter().map(|known| known.name)) {
+                remarks.leave_out(tr!(
+                    "`{name}` is not a known directive. Did you mean `{near}`?",
+                    "`{name}` 不是已知的配置项。你是想写 `{near}` 吗？"
+                ));
+            } else if ["loadmodule", "rename-command"].contains(&name) {
+                without_effect.insert(name.into());
+            }
+            continue;
+        };
+        if is_about_access(known) {
+            continue;
+        }
+        let value = words.join(" ");
+        match config.set(name, &words, Source::File) {
+            Ok(true) if ignored(name, &value).is_some() => _ = without_effect.insert(name.into()),
+            Err(_) if ignored(name, &value).is_none() => remarks.leave_out(unusable(name, &value)),
+            _ => {}
+        }
+    }
+    let mut directives = Directives::new();
+    for (name, value) in [config.changed(), config.of_versions()].concat() {
+        if ignored(name, &value).is_none() && name != "maxmemory" {
+            directives.insert(name.into(), value);
+        }
+    }
+    directives
+}
+
+/// Returns whether a directive has an address, a path or a password. These are never copied.
+fn is_about_access(directive: &Directive) -> bool {
+    matches!(directive.kind, Kind::Text(_))
+        || directive.is_sensitive()
+        || ABOUT_ACCESS.iter().any(|part| directive.name.replace("backlog", "").contains(part))
+}
+
+/// Says why the value of a setting cannot be used.
+fn unusable(name: &str, value: &str) -> String {
+    // Words after the first one may belong to something else.
+    let first = shown(value.split(' ').next().unwrap_or_default());
+    if is_unknown(value) {
+        tr!(
+            "`{name}`, because the value of `{first}` is not known.",
+            "`{name}`，因为不知道 `{first}` 的值。"
+        )
+    } else {
+        tr!(
+            "`{name}`, because its value `{first}` is not valid.",
+            "`{name}`，因为它的值 `{first}` 无效。"
+        )
+    }
+}
+
+fn sentinels(
+    deployment: &Deployment<'_>,
+    wanted: Option<Version>,
+    remarks: &mut Remarks,
+) -> Option<Sentinels> {
+    let (first, first_name) = deployment.sentinels.first()?;
+    let mut sentinels = Sentinels::new(deployment.sentinels.len());
+    let defaults = sentinels.monitor.clone();
+    sentinels.monitor = monitor(first.server, *first_name, &defaults, remarks);
+    sentinels.version = wanted.or_else(|| Some(version(first, remarks)));
+    for (process, name) in &deployment.sentinels {
+        sentinels.places.hosts.push(process.host.clone());
+        if monitor(process.server, *name, &defaults, remarks) != sentinels.monitor {
+            let host = &first.host;
+            remarks.assume(tr!(
+                "All sentinels have the settings of {host}, although theirs differ.",
+                "所有哨兵都使用 {host} 的设置，尽管它们的设置并不相同。"
+            ));
+        }
+    }
+    let mut hosts = first.server.sentinel_lines("monitor").filter_map(|line| line.get(1));
+    if hosts.any(|host| {
+        address::read(host).is_none() && deployment.nodes[0].names.contains(&host.as_str())
+    }) {
+        remarks.assume(tr!(
+            "Names always resolve. In Docker, that of a stopped container does not, which can \
+             stall sentinels.",
+            "主机名总能解析。在 Docker 中，已停止的容器的名字无法解析，这可能让哨兵卡住。"
+        ));
+    }
+    Some(sentinels)
+}
+
+/// Returns a sentinel's settings for the master of this name.
+fn monitor(
+    server: &Server,
+    master: Option<&str>,
+    defaults: &MonitorConf,
+    remarks: &mut Remarks,
+) -> MonitorConf {
+    let mut monitor = defaults.clone();
+    for (option, position, most, field) in [
+        ("monitor", 3, 99, &mut monitor.quorum),
+        ("down-after-milliseconds", 1, DAY_MS, &mut monitor.down_after_ms),
+        ("failover-timeout", 1, DAY_MS, &mut monitor.failover_timeout_ms),
+        ("parallel-syncs", 1, DAY_MS, &mut monitor.parallel_syncs),
+    ] {
+        let lines = server.sentinel_lines(option);
+        let own = lines.filter(|line| line.first().map(String::as_str) == master).last();
+        let Some(value) = own.and_then(|line| line.get(position)) else { continue };
+        match value.parse() {
+            Ok(number) if (1..=most).contains(&number) => *field = number,
+            _ => remarks
+                .leave_out(unusable(if option == "monitor" { "quorum" } else { option }, value)),
+        }
+    }
+    monitor
+}

@@ -1,0 +1,160 @@
+//! A YAML document as a tree, with aliases and merge keys resolved. All scalars are text, because
+//! `yes` and `0777` must reach Redis as they are written.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use granit_parser::{Event, Marker, Parser, ScalarStyle};
+
+use super::{Budget, MAX_DEPTH};
+use crate::base::tr;
+
+const MERGE_KEY: &str = "<<";
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Yaml {
+    Null,
+    Text(String),
+    List(Vec<Yaml>),
+    Map(Vec<(String, Yaml)>),
+}
+
+impl Yaml {
+    /// Returns the value of a key, or null.
+    pub fn get(&self, key: &str) -> &Yaml {
+        let entry = self.entries().iter().find(|(name, _)| name == key);
+        entry.map_or(&Yaml::Null, |(_, value)| value)
+    }
+
+    pub fn entries(&self) -> &[(String, Yaml)] {
+        if let Yaml::Map(entries) = self { entries } else { &[] }
+    }
+
+    /// Returns the items of a list. Any other value is a list of one.
+    pub fn items(&self) -> &[Yaml] {
+        match self {
+            Yaml::Null => &[],
+            Yaml::List(items) => items,
+            one => std::slice::from_ref(one),
+        }
+    }
+
+    pub fn text(&self) -> Option<&str> {
+        if let Yaml::Text(text) = self { Some(text.trim()) } else { None }
+    }
+
+    pub fn texts(&self) -> impl Iterator<Item = &str> {
+        self.items().iter().filter_map(Yaml::text)
+    }
+}
+
+/// A value with the size and depth that it has when its aliases are expanded.
+#[derive(Clone)]
+struct Measured {
+    value: Yaml,
+    bytes: usize,
+    depth: usize,
+}
+
+/// A list or mapping whose end has not been read yet.
+struct Open {
+    is_map: bool,
+    anchor: usize,
+    /// In a mapping, keys and values alternate.
+    items: Vec<Measured>,
+}
+
+/// Parses the first document that is not empty, and passes each value through `interpolate`. An
+/// error begins with its line and column.
+pub(super) fn parse(
+    text: &str,
+    budget: &Budget,
+    interpolate: &dyn Fn(&str) -> String,
+) -> Result<Yaml, String> {
+    let mut open: Vec<Open> = Vec::new();
+    let mut anchors: BTreeMap<usize, Measured> = BTreeMap::new();
+    for event in Parser::new_from_str(text) {
+        let (event, span) = event.map_err(|error| {
+            let why = error.info();
+            at(error.marker(), &tr!("invalid YAML: {why}", "YAML 语法有误（`{why}`）"))
+        })?;
+        let (found, anchor) = match event {
+            Event::SequenceStart { anchor_id, .. } | Event::MappingStart { anchor_id, .. } => {
+                let is_map = matches!(event, Event::MappingStart { .. });
+                open.push(Open { is_map, anchor: anchor_id, items: Vec::new() });
+                continue;
+            }
+            Event::SequenceEnd { .. } | Event::MappingEnd { .. } => {
+                let Some(closed) = open.pop() else { continue };
+                let anchor = closed.anchor;
+                (closed.finish(), anchor)
+            }
+            Event::Scalar { value, style, anchor_id, .. } => {
+                let is_plain = matches!(style, ScalarStyle::Plain { .. });
+                let is_null = is_plain && matches!(&*value, "" | "~" | "null");
+                let text = interpolate(&value);
+                let bytes = text.len() + Budget::STEP;
+                let value = if is_null { Yaml::Null } else { Yaml::Text(text) };
+                (Measured { value, bytes, depth: 0 }, anchor_id)
+            }
+            Event::Alias { anchor_id, .. } => {
+                let Some(known) = anchors.get(&anchor_id) else {
+                    return Err(at(
+                        &span.start,
+                        &tr!("an alias refers to itself", "别名引用了自身"),
+                    ));
+                };
+                budget.spend(known.bytes);
+                (known.clone(), 0)
+            }
+            _ => continue,
+        };
+        if open.len() + found.depth > MAX_DEPTH {
+            let message = tr!("nested deeper than {MAX_DEPTH} levels", "嵌套超过了 {MAX_DEPTH} 层");
+            return Err(at(&span.start, &message));
+        }
+        if anchor != 0 {
+            budget.spend(found.bytes);
+            anchors.insert(anchor, found.clone());
+        }
+        match open.last_mut() {
+            _ if budget.is_spent() => break,
+            Some(parent) => parent.items.push(found),
+            None if found.value == Yaml::Null => {}
+            None => return Ok(found.value),
+        }
+    }
+    Ok(Yaml::Null)
+}
+
+fn at(place: &Marker, message: &str) -> String {
+    format!("{}:{}: {message}", place.line(), place.col() + 1)
+}
+
+impl Open {
+    fn finish(self) -> Measured {
+        let bytes = Budget::STEP + self.items.iter().map(|item| item.bytes).sum::<usize>();
+        let depth = 1 + self.items.iter().map(|item| item.depth).max().unwrap_or(0);
+        let items = self.items.into_iter().map(|item| item.value);
+        let value = if self.is_map { mapping(items) } else { Yaml::List(items.collect()) };
+        Measured { value, bytes, depth }
+    }
+}
+
+/// Pairs keys with values. A mapping's own keys win over merged ones, and earlier ones over later.
+fn mapping(mut items: impl Iterator<Item = Yaml>) -> Yaml {
+    let mut entries = Vec::new();
+    let mut merged = Vec::new();
+    while let Some(key) = items.next()
+        && let Some(value) = items.next()
+    {
+        match key.text() {
+            Some(MERGE_KEY) => merged.extend(value.items().iter().flat_map(Yaml::entries).cloned()),
+            Some(key) => entries.push((key.to_string(), value)),
+            None => {}
+        }
+    }
+    entries.append(&mut merged);
+    let mut seen = BTreeSet::new();
+    entries.retain(|(key, _)| seen.insert(key.clone()));
+    Yaml::Map(entries)
+}

@@ -1,0 +1,60 @@
+//! What a draft does not take from its source.
+
+use crate::base::{listed, tr};
+use crate::report::grouped;
+
+/// The number of names that a remark lists.
+const NAMES_SHOWN: usize = 3;
+
+/// Sentences in the current language, the most important ones first.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Remarks {
+    left_out: Vec<String>,
+    assumed: Vec<String>,
+}
+
+impl Remarks {
+    /// Names something that could not be translated.
+    pub fn leave_out(&mut self, remark: String) {
+        add(&mut self.left_out, remark);
+    }
+
+    /// States something that the source does not say, or says differently.
+    pub fn assume(&mut self, remark: String) {
+        add(&mut self.assumed, remark);
+    }
+
+    pub fn append(&mut self, mut other: Remarks) {
+        self.left_out.append(&mut other.left_out);
+        self.assumed.append(&mut other.assumed);
+    }
+
+    /// Returns each kind of remark that there is, with its heading.
+    pub fn sections(&self) -> Vec<(String, &[String])> {
+        let mut sections = vec![
+            (tr!("Not translated", "未能转换"), self.left_out.as_slice()),
+            (tr!("Assumed", "假设"), self.assumed.as_slice()),
+        ];
+        sections.retain(|(_, remarks)| !remarks.is_empty());
+        sections
+    }
+}
+
+fn add(remarks: &mut Vec<String>, remark: String) {
+    /// Nobody reads more than these, and they all go into the scenario.
+    const MOST: usize = 100;
+    if remarks.len() < MOST && !remarks.contains(&remark) {
+        remarks.push(remark);
+    }
+}
+
+/// Lists a few names for a sentence, and counts the others.
+pub(crate) fn some_of(names: &[impl AsRef<str>]) -> String {
+    if names.len() <= NAMES_SHOWN + 1 {
+        return listed(names);
+    }
+    let shown: Vec<&str> = names[..NAMES_SHOWN].iter().map(AsRef::as_ref).collect();
+    let shown = shown.join(&tr!(", ", "、"));
+    let more = grouped(names.len() - NAMES_SHOWN);
+    tr!("{shown} and {more} more", "{shown} 和另外 {more} 个")
+}
