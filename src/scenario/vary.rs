@@ -6,14 +6,22 @@
 //! next path segment selects one table by `name` or index; if it is omitted, all of them are
 //! changed. A path such as `node.n4.version` works even if the scenario has no `[[node]]` table for
 //! n4.
+//!
+//! The value `off` removes a key of the scenario, and gives a directive or a rule the value that
+//! turns it off. Directives that count milliseconds or seconds also accept times such as `5s`.
 
 use std::{path::Path, str::FromStr};
 
 use toml::{Table, Value};
 
-use super::{Scenario, parse, schema::TABLES};
-use crate::params::{DIRECTIVES, directive, later, nearest};
-use crate::redis::rules::{Rule, all, rule};
+use super::{Diagnostics, Scenario, parse, schema::TABLES};
+use crate::base::{Dur, tr};
+use crate::params::{DIRECTIVES, Directive, Kind, LATER, Number, Unit, directive, later, nearest};
+use crate::redis::rules::{Rule, Rules, all, rule};
+use crate::report::with_help;
+
+/// The value that turns a setting off.
+pub(crate) const OFF: &str = "off";
 
 /// A key with its new value, written as `KEY=VALUE` on the command line.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,8 +38,9 @@ impl FromStr for Setting {
             Some((key, value)) if !key.trim().is_empty() => {
                 Ok(Setting { key: key.trim().into(), value: value.trim().into() })
             }
-            _ => Err(format!(
-                "`{text}` is not KEY=VALUE; write for example cluster-node-timeout=5000"
+            _ => Err(tr!(
+                "`{text}` is not KEY=VALUE; write for example cluster-node-timeout=5s",
+                "`{text}` 不是 KEY=VALUE 的形式，应写成 cluster-node-timeout=5s 这样"
             )),
         }
     }
@@ -43,6 +52,22 @@ impl std::fmt::Display for Setting {
     }
 }
 
+impl Setting {
+    /// Returns the value as a duration, if the setting is one.
+    pub(crate) fn duration(&self) -> Option<Dur> {
+        let mut path: Vec<&str> = self.key.split('.').collect();
+        if let [name] = path[..] {
+            path.insert(0, if find_directive(name).is_some() { "config" } else { "sentinel" });
+        }
+        match (time_unit(&path), self.value.parse::<u64>()) {
+            (Some(unit), Ok(count)) => count.checked_mul(unit.0).map(Dur),
+            // To a directive that counts bytes, `1m` is a size.
+            (None, _) if directive_at(&path).is_some() => None,
+            _ => Dur::parse(&self.value).ok(),
+        }
+    }
+}
+
 /// Parses a scenario with `settings` applied. `name` and `dir` are as in [`parse`].
 ///
 /// # Errors
@@ -51,9 +76,19 @@ pub fn vary(name: &str, text: &str, dir: &Path, settings: &[Setting]) -> Result<
     if settings.is_empty() {
         return parse(name, text, dir).map_err(|d| d.to_string());
     }
-    let shown: Vec<String> = settings.iter().map(Setting::to_string).collect();
     let changed = varied_text(name, text, settings)?;
-    parse(name, &changed, dir).map_err(|d| format!("with {}:\n{d}", shown.join(" ")))
+    parse(name, &changed, dir).map_err(|errors| {
+        let shown: Vec<String> = settings.iter().map(Setting::to_string).collect();
+        let shown = shown.join(" ");
+        match parse(name, text, dir) {
+            // The file's own errors have the line numbers that its author sees.
+            Err(own) if messages(&own) == messages(&errors) => own.to_string(),
+            _ => {
+                let intro = tr!("the scenario is not valid with {shown}", "设置 {shown} 后，场景无效");
+                format!("{intro}\n\n{errors}")
+            }
+        }
+    })
 }
 
 /// Returns the text of a scenario with `settings` applied.
@@ -65,11 +100,8 @@ pub fn varied_text(name: &str, text: &str, settings: &[Setting]) -> Result<Strin
         Err(diagnostics) => diagnostics.to_string(),
         Ok(_) => format!("{name}: {e}"),
     })?;
-    for s in settings {
-        let mut path = path_of(&s.key, &file).map_err(|why| format!("--set {s}: {why}"))?;
-        let last = path.pop().ok_or_else(|| format!("`{s}` has no key"))?;
-        set(&mut file, &path, last, &value_of(&s.value))
-            .map_err(|why| format!("--set {s}: {why}"))?;
+    for setting in settings {
+        apply(&mut file, setting)?;
     }
     toml::to_string(&file).map_err(|e| format!("{name}: {e}"))
 }
@@ -91,6 +123,44 @@ pub(super) fn check_key(key: &str, is_standalone: bool, has_sentinels: bool) -> 
 const TOP: &[&str] = &["seed", "end", "title"];
 const LISTS: &[&str] = &["client", "node", "step"];
 
+fn messages(errors: &Diagnostics) -> Vec<&str> {
+    errors.problems.iter().map(|problem| problem.message.as_str()).collect()
+}
+
+fn apply(file: &mut Table, setting: &Setting) -> Result<(), String> {
+    let explain = |why: String| tr!("cannot set {setting}: {why}", "无法设置 {setting}：{why}");
+    let mut path = path_of(&setting.key, file)?;
+    // `client.wait=1` is short for `client.wait.replicas=1`, and WAIT is nothing without it.
+    if path.ends_with(&["wait", "replicas"]) {
+        path.pop();
+    }
+    if matches!(path[..], ["client", .., "wait"]) && setting.value != OFF {
+        path.push("replicas");
+    }
+    let value = value_at(&path, &setting.value).map_err(explain)?;
+    let Some((last, tables)) = path.split_last() else { return Ok(()) };
+    let was_there = set(file, tables, last, value.as_ref()).map_err(explain)?;
+    // The parser rejects other unknown keys, but it never sees one that is removed.
+    let siblings = siblings(tables);
+    if value.is_none() && !was_there && !siblings.contains(last) {
+        let parent = setting.key.strip_suffix(last).unwrap_or_default();
+        let known: Vec<String> = siblings.iter().map(|key| format!("{parent}{key}")).collect();
+        return Err(unknown(&setting.key, &known));
+    }
+    Ok(())
+}
+
+/// Returns the keys that are allowed in the table at this path.
+fn siblings(tables: &[&str]) -> Vec<&'static str> {
+    let name = match *tables {
+        [] => return TOP.to_vec(),
+        [list, item] if LISTS.contains(&list) && keys_of(list).all(|key| key != item) => list,
+        [.., name] => name,
+    };
+    let nested = TABLES.iter().find(|table| table.name.rsplit('.').next() == Some(name));
+    keys_of(nested.map_or(name, |table| table.name)).collect()
+}
+
 /// Resolves `key` to its full path in the TOML file. The key does not have to be present yet.
 fn path_of<'a>(key: &'a str, file: &Table) -> Result<Vec<&'a str>, String> {
     let deployment = if file.contains_key("replication") { "replication" } else { "cluster" };
@@ -106,7 +176,7 @@ fn path_of<'a>(key: &'a str, file: &Table) -> Result<Vec<&'a str>, String> {
     let parts: Vec<&str> = key.split('.').collect();
     let [one] = parts[..] else {
         let known = keys_of(parts[0]).next().is_some() || file.contains_key(parts[0]);
-        return if known { Ok(parts) } else { Err(unknown_rule(key)) };
+        return if known { Ok(parts) } else { Err(unknown(key, &known_keys(&[deployment]))) };
     };
     if TOP.contains(&one) {
         return Ok(parts);
@@ -115,7 +185,7 @@ fn path_of<'a>(key: &'a str, file: &Table) -> Result<Vec<&'a str>, String> {
         // Set `version` on the deployment, since it applies to the sentinels too.
         return Ok(vec![deployment, one]);
     }
-    if directive(one).is_some() || later(one).is_some() {
+    if find_directive(one).is_some() {
         return Ok(vec![deployment, "config", one]);
     }
     let tables = ["sentinel", deployment, "network"].into_iter();
@@ -123,22 +193,106 @@ fn path_of<'a>(key: &'a str, file: &Table) -> Result<Vec<&'a str>, String> {
     if let Some(table) = tables.iter().find(|t| keys_of(t).any(|k| k == one)) {
         return Ok(vec![*table, one]);
     }
-    let known = tables.iter().flat_map(|t| keys_of(t)).chain(DIRECTIVES.iter().map(|d| d.name));
-    let help = nearest(one, known).map_or_else(String::new, |n| format!("; did you mean `{n}`?"));
-    Err(format!("`{one}` is neither a key of the scenario nor a directive of redis.conf{help}"))
+    Err(unknown(key, &known_keys(&tables)))
 }
 
-/// Returns the error for a dotted key that does not start with a table name.
-fn unknown_rule(key: &str) -> String {
-    let near = nearest(key, all().map(|rule| rule.key));
-    let help = near.map_or_else(String::new, |near| format!("; did you mean `{near}`?"));
-    format!("`{key}` is neither a rule of versions nor in a table of the scenario{help}")
+/// Returns the names of settings, the most common first.
+fn known_keys(tables: &[&str]) -> Vec<String> {
+    let in_tables = tables.iter().flat_map(|table| keys_of(table));
+    let mut known: Vec<String> = in_tables.chain(TOP.iter().copied()).map(String::from).collect();
+    known.extend(keys_of("client").map(|key| format!("client.{key}")));
+    known.extend(DIRECTIVES.iter().map(|directive| directive.name.to_string()));
+    known.extend(LATER.iter().map(|directive| directive.name.to_string()));
+    known.extend(all().map(|rule| rule.key.to_string()));
+    known
+}
+
+fn unknown(key: &str, known: &[String]) -> String {
+    let names = || known.iter().map(String::as_str);
+    // People shorten long names more often than they mistype them.
+    let is_end = |name: &&str| name.strip_suffix(key).is_some_and(|s| s.ends_with(['-', '.']));
+    let is_start = |name: &&str| name.strip_prefix(key).is_some_and(|s| s.starts_with('-'));
+    let meant = names().find(is_start).or(names().find(is_end)).or_else(|| nearest(key, names()));
+    let help = match meant {
+        Some(name) => tr!("did you mean `{name}`?", "是不是想写 `{name}`？"),
+        None => tr!(
+            "a setting is a directive of redis.conf, a key of the scenario such as `masters` or \
+             `client.rate`, or a version rule",
+            "设置可以是 redis.conf 的配置项、场景中的键（如 `masters`、`client.rate`）或版本规则"
+        ),
+    };
+    with_help(tr!("unknown setting `{key}`", "未知的设置 `{key}`"), help)
 }
 
 /// Returns the keys allowed in `table`.
 fn keys_of(table: &str) -> impl Iterator<Item = &'static str> {
     let of = TABLES.iter().find(|t| t.name.trim_matches(['[', ']']) == table);
     of.into_iter().flat_map(|t| t.keys.iter().map(|k| k.name.as_str()))
+}
+
+fn find_directive(name: &str) -> Option<&'static Directive> {
+    directive(name).or_else(|| later(name).map(|later| &**later))
+}
+
+fn directive_at(path: &[&str]) -> Option<&'static Directive> {
+    if let [.., "config", name] = path { find_directive(name) } else { None }
+}
+
+/// Returns the unit of the key at this path, if it is a time that is written as a plain number.
+fn time_unit(path: &[&str]) -> Option<Dur> {
+    if matches!(path, ["sentinel", "down-after-milliseconds" | "failover-timeout"]) {
+        return Some(Dur::ms(1));
+    }
+    match directive_at(path)?.kind {
+        Kind::Number(Number { unit: Unit::Milliseconds, .. }) => Some(Dur::ms(1)),
+        Kind::Number(Number { unit: Unit::Seconds, .. }) => Some(Dur::secs(1)),
+        _ => None,
+    }
+}
+
+/// Returns the value for the key at this path, or `None` if the key is to be removed.
+fn value_at(path: &[&str], text: &str) -> Result<Option<Value>, String> {
+    if text == OFF {
+        return Ok(off_at(path)?.map(value_of));
+    }
+    if let Some(unit) = time_unit(path)
+        && text.parse::<i64>().is_err()
+        && let Ok(time) = Dur::parse(text)
+    {
+        if !time.0.is_multiple_of(unit.0) {
+            let unit = unit.rounded();
+            return Err(tr!("it must be a multiple of {unit}", "它必须是 {unit} 的整数倍"));
+        }
+        return Ok(Some(value_of(&(time.0 / unit.0).to_string())));
+    }
+    Ok(Some(value_of(text)))
+}
+
+/// Returns the value that turns the key at this path off, or `None` if its absence does.
+fn off_at(path: &[&str]) -> Result<Option<&'static str>, String> {
+    if let [.., "rules", name] = path {
+        let takes_no = Rules::default().set(name, "no").is_ok();
+        return Ok(Some(if takes_no { "no" } else { OFF }));
+    }
+    let Some(directive) = directive_at(path) else {
+        return Ok(matches!(path, ["title"]).then_some(OFF));
+    };
+    // The absence of a directive is its default, which is often far from off.
+    let default = directive.default;
+    match directive.kind {
+        Kind::YesNo => Ok(Some("no")),
+        Kind::Save => Ok(Some("")),
+        Kind::Choice { names, .. } => {
+            let word = [OFF, "no", "disabled"].into_iter().find(|word| names.contains(word));
+            Ok(word.or(Some(OFF)))
+        }
+        _ if default.is_empty() || default == "0" => Ok(Some(default)),
+        Kind::Number(_) => Err(with_help(
+            tr!("this directive cannot be turned off", "这个配置项不能关闭"),
+            tr!("give it a number; its default is {default}", "请给它一个数值，默认值是 {default}"),
+        )),
+        _ => Ok(Some(OFF)),
+    }
 }
 
 /// Converts a string to an integer or boolean if possible.
@@ -151,22 +305,34 @@ fn value_of(text: &str) -> Value {
     }
 }
 
-fn set(table: &mut Table, path: &[&str], last: &str, value: &Value) -> Result<(), String> {
+/// Sets the key `last` in the table at `path`, or removes it if there is no value. Returns whether
+/// it was there before.
+fn set(table: &mut Table, path: &[&str], last: &str, value: Option<&Value>) -> Result<bool, String> {
     let Some((first, rest)) = path.split_first() else {
-        table.insert(last.into(), value.clone());
-        return Ok(());
+        let before = match value {
+            Some(value) => table.insert(last.into(), value.clone()),
+            None => table.remove(last),
+        };
+        return Ok(before.is_some());
     };
     if let ("node", Some(name)) = (*first, rest.first()) {
         describe(table, name);
     }
     if LISTS.contains(first) && !table.contains_key(*first) {
-        return Err(format!("the scenario has no [[{first}]]"));
+        return Err(no_list(first));
+    }
+    if value.is_none() && !table.contains_key(*first) {
+        return Ok(false);
     }
     match table.entry(*first).or_insert_with(|| Value::Table(Table::new())) {
         Value::Table(inner) => set(inner, rest, last, value),
         Value::Array(items) => set_in_list(items, first, rest, last, value),
-        _ => Err(format!("`{first}` is a value, not a table")),
+        _ => Err(tr!("`{first}` is a value, not a table", "`{first}` 是一个值，不是表")),
     }
+}
+
+fn no_list(list: &str) -> String {
+    tr!("the scenario has no [[{list}]]", "场景中没有 [[{list}]]")
 }
 
 /// Adds a `[[node]]` table if the file has none for this node.
@@ -185,36 +351,44 @@ fn describe(file: &mut Table, name: &str) {
 }
 
 fn set_in_list(
-    items: &mut [Value],
+    items: &mut Vec<Value>,
     list: &str,
     path: &[&str],
     last: &str,
-    value: &Value,
-) -> Result<(), String> {
-    let named = |item: &Value, i: usize, word: &str| {
-        item.get("name").and_then(Value::as_str) == Some(word) || word.parse() == Ok(i)
+    value: Option<&Value>,
+) -> Result<bool, String> {
+    let find = |word: &str| {
+        let named = items.iter().position(|item| item.get("name") == Some(&word.into()));
+        named.or(word.parse().ok().filter(|&index| index < items.len()))
     };
-    let one =
-        path.first().filter(|word| items.iter().enumerate().any(|(i, item)| named(item, i, word)));
-    let rest = if one.is_some() { &path[1..] } else { path };
-    let mut done = false;
-    for (i, item) in items.iter_mut().enumerate() {
-        if one.is_some_and(|word| !named(item, i, word)) {
-            continue;
-        }
-        let Value::Table(inner) = item else {
-            return Err(format!("`{list}` is not a list of tables"));
-        };
-        set(inner, rest, last, value)?;
-        done = true;
+    if let ([], None, Some(index)) = (path, value, find(last)) {
+        items.remove(index);
+        return Ok(true);
     }
-    if done { Ok(()) } else { Err(format!("the scenario has no [[{list}]]")) }
+    let (chosen, rest) = match path.split_first() {
+        Some((word, rest)) if let Some(index) = find(word) => (index..index + 1, rest),
+        Some((word, _)) if LISTS.contains(&list) && keys_of(list).all(|key| key != *word) => {
+            return Err(tr!("the scenario has no {list} `{word}`", "场景中没有 {list} `{word}`"));
+        }
+        _ => (0..items.len(), path),
+    };
+    if chosen.is_empty() {
+        return Err(no_list(list));
+    }
+    let mut was_there = false;
+    for item in &mut items[chosen] {
+        let Value::Table(inner) = item else {
+            return Err(tr!("`{list}` is not a list of tables", "`{list}` 不是由表组成的列表"));
+        };
+        was_there |= set(inner, rest, last, value)?;
+    }
+    Ok(was_there)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::redis::rules::{Rules, Version};
+    use crate::redis::rules::Version;
 
     const TEXT: &str = r#"
 title = "x"
@@ -289,6 +463,44 @@ rate = 10
     }
 
     #[test]
+    fn directives_take_times() {
+        let s = varied(&["cluster-node-timeout=1.5s", "node.n1.config.repl-timeout=2m"]).unwrap();
+        let conf = &s.plan.nodes[0].conf;
+        assert_eq!((conf.cluster_node_timeout, conf.repl_timeout), (1500, 120));
+        let duration = |text: &str| text.parse::<Setting>().unwrap().duration();
+        for five_seconds in ["failover-timeout=5000", "repl-timeout=5", "client.timeout=5s"] {
+            assert_eq!(duration(five_seconds), Some(Dur::secs(5)), "{five_seconds}");
+        }
+        assert_eq!([duration("maxmemory=1m"), duration("masters=5")], [None, None]);
+    }
+
+    #[test]
+    fn off_removes_a_key_and_turns_a_directive_off() {
+        let clients = |settings: &[&str]| {
+            let settings = [&["client.kind=app"], settings].concat();
+            format!("{:?}", varied(&settings).unwrap().plan.clients)
+        };
+        assert_ne!(clients(&["client.wait=1"]), clients(&[]));
+        assert_eq!(clients(&["client.wait=1"]), clients(&["client.wait.replicas=1"]));
+        assert_eq!(clients(&["client.wait=1", "client.wait=off"]), clients(&[]));
+        assert_eq!(clients(&["client.b.wait=off"]), clients(&[]));
+        assert_eq!(varied(&["client.a=off"]).unwrap().plan.clients.len(), 1);
+        for (key, value) in [
+            ("cluster-require-full-coverage", "\"no\""),
+            ("save", "\"\""),
+            ("min-replicas-to-write", "0"),
+            ("tls-auth-clients-user", "\"off\""),
+            ("repl-diskless-load", "\"disabled\""),
+        ] {
+            let off = Setting { key: key.into(), value: OFF.into() };
+            let text = varied_text("x", TEXT, &[off]).unwrap();
+            assert!(text.contains(&format!("{key} = {value}\n")), "{text}");
+        }
+        let rules = varied(&["vote.once-per-2nt=off"]).unwrap().plan.nodes[0].rules.clone();
+        assert!(!rules.cluster.vote_once_per_two_timeouts);
+    }
+
+    #[test]
     fn explains_errors() {
         for (bad, says) in [
             ("masters=0", "masters=0"),
@@ -297,6 +509,12 @@ rate = 10
             ("cluster-node-timeuot=5", "did you mean `cluster-node-timeout`?"),
             ("election.dealy=scaled", "did you mean `election.delay`?"),
             ("versoin=valkey-9.1", "did you mean `version`?"),
+            ("node-timeout=5000", "did you mean `cluster-node-timeout`?"),
+            ("wait=1", "did you mean `client.wait`?"),
+            ("client.rat=off", "did you mean `client.rate`?"),
+            ("client.c.rate=off", "no client `c`"),
+            ("cluster-node-timeout=off", "its default is 15000"),
+            ("repl-timeout=1500ms", "a multiple of 1 s"),
             ("title.x=1", "not a table"),
             ("step.0.at=1s", "no [[step]]"),
         ] {
