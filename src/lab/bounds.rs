@@ -36,6 +36,14 @@ impl Value {
         self.exact().unwrap_or(UNBOUNDED)
     }
 
+    /// Returns the larger value, which is only exact if both are.
+    pub(crate) fn max(self, other: Value) -> Value {
+        match (self, other) {
+            (Value::Exact(a), Value::Exact(b)) => Value::Exact(a.max(b)),
+            _ => Value::AtLeast(self.low().max(other.low())),
+        }
+    }
+
     /// Returns the sign that precedes the number.
     pub(crate) fn mark(self) -> &'static str {
         if self.exact().is_some() { "" } else { "≥" }
@@ -156,6 +164,22 @@ impl Differences {
         self.low.len()
     }
 
+    /// Returns the two-sided p-value of a sign test for positive differences, or 1 if most are
+    /// not positive. Pairs that could go either way count as negative.
+    pub(crate) fn sign_test(&self) -> f64 {
+        let above = self.low.iter().filter(|&&low| low > 0.0).count();
+        let below = self.low.iter().filter(|&&low| low < 0.0).count();
+        // The terms of the binomial distribution are too small for a float, so use logarithms.
+        let pairs = above + below;
+        let mut ln_term = -(pairs as f64) * 2f64.ln();
+        let mut tail = 0.0;
+        for k in 0..=below {
+            tail += ln_term.exp();
+            ln_term += ((pairs - k) as f64 / (k + 1) as f64).ln();
+        }
+        (2.0 * tail).min(1.0)
+    }
+
     /// Returns the median, if it is exact.
     pub(crate) fn median(&self) -> Option<f64> {
         let low = quantile(&sorted(&self.low), 0.5)?;
@@ -203,6 +227,24 @@ mod tests {
         let summary = one_open.summary("x", 3, Bootstrap::default()).expect("values");
         assert_eq!((summary.n, summary.median), (2, 2.0));
         assert!(summary.max.is_nan() && summary.median_interval.high.is_nan());
+    }
+
+    #[test]
+    fn the_sign_test_ignores_ties_and_counts_open_pairs_against_a_difference() {
+        let p = |pairs: &[(usize, Value, Value)]| {
+            let mut differences = Differences::default();
+            for &(count, a, b) in pairs {
+                for _ in 0..count {
+                    differences.push(a, b);
+                }
+            }
+            differences.sign_test()
+        };
+        let above = (9, AtLeast(2.0), Exact(1.0));
+        assert!((p(&[above, (50, Exact(1.0), Exact(1.0))]) - 2.0 / 512.0).abs() < 1e-12);
+        assert!((p(&[above, (1, Exact(9.0), AtLeast(1.0))]) - 22.0 / 1024.0).abs() < 1e-12);
+        assert_eq!(p(&[(9, Exact(1.0), Exact(2.0))]), 1.0);
+        assert_eq!(p(&[]), 1.0);
     }
 
     proptest! {

@@ -7,16 +7,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::metric::{self, RECOVERED};
+use super::metric::{self, FAILED, RECOVERED};
 use super::recovery::RunLength;
 use super::{
     formed::Formed, measure::measure, provenance::Provenance, report::rows::TrialRow,
     samples::Samples,
 };
-use crate::scenario::vary::{Setting, vary};
+use crate::base::{Lang, tr};
+use crate::redis::rules::Version;
+use crate::report::{grouped, with_help};
+use crate::scenario::vary::{OFF, Setting, vary};
 use crate::scenario::{Named, Scenario, Source, named};
 
 #[doc(hidden)]
@@ -31,6 +35,13 @@ pub struct Sweep {
     pub values: Vec<String>,
 }
 
+impl Sweep {
+    pub(crate) fn settings(&self) -> Vec<Setting> {
+        let setting = |value: &String| Setting { key: self.key.clone(), value: value.clone() };
+        self.values.iter().map(setting).collect()
+    }
+}
+
 impl std::str::FromStr for Sweep {
     type Err = String;
 
@@ -38,13 +49,15 @@ impl std::str::FromStr for Sweep {
         let s: Setting = text.parse()?;
         let values: Vec<String> = s.value.split(',').map(|v| v.trim().to_string()).collect();
         if values.iter().any(String::is_empty) {
-            return Err(format!(
-                "`{text}` has an empty value; write, for example, {}=1000,2000",
+            return Err(tr!(
+                "`{text}` has an empty value; write, for example, {0}=1000,2000",
+                "`{text}` 中有空值，应写成 {0}=1000,2000 这样",
                 s.key
             ));
         }
-        if let Some(twice) = values.iter().enumerate().find(|(i, v)| values[..*i].contains(v)) {
-            return Err(format!("`{text}` lists {} twice", twice.1));
+        if let Some((_, twice)) = values.iter().enumerate().find(|(i, v)| values[..*i].contains(v))
+        {
+            return Err(tr!("`{text}` lists {twice} twice", "`{text}` 中 {twice} 出现了两次"));
         }
         Ok(Sweep { key: s.key, values })
     }
@@ -75,12 +88,33 @@ pub struct Identity {
     pub precision: Option<(String, String)>,
 }
 
-impl Identity {
-    /// Returns when the trials end.
-    pub(crate) fn run_length(&self) -> RunLength {
-        let is_set = self.settings.iter().any(|setting| setting.starts_with("end="));
-        let is_swept = self.sweeps.iter().any(|sweep| sweep.key == "end");
-        if is_set || is_swept { RunLength::Fixed } else { run_length(&self.text) }
+/// The key of the first sweep if an experiment compares scenarios. Its values are their names.
+pub(crate) const SCENARIO: &str = "scenario";
+/// The key under which `--version` is stored. Unlike the setting `version`, it also applies to
+/// nodes that have a version of their own.
+pub(crate) const VERSION_OPTION: &str = "--version";
+
+/// Parses a scenario with the settings of one point.
+pub(super) fn load(source: &Source, settings: &[Setting]) -> Result<Scenario, String> {
+    let mut settings = settings.to_vec();
+    let mut version = None;
+    if let Some(setting) = settings.iter_mut().find(|setting| setting.key == VERSION_OPTION) {
+        version = Some(Version::read(&setting.value)?);
+        setting.key = "version".into();
+    }
+    let mut scenario = vary(&source.shown, &source.text, &source.dir, &settings)?;
+    if let Some(version) = version {
+        Arc::make_mut(&mut scenario.plan).follow(version);
+    }
+    Ok(scenario)
+}
+
+/// Like [`run_length`], after these settings.
+pub(super) fn run_length_with(scenario: &str, settings: &[Setting]) -> RunLength {
+    match settings.iter().rfind(|setting| setting.key == "end") {
+        Some(end) if end.value == OFF => RunLength::UntilRecovered,
+        Some(_) => RunLength::Fixed,
+        None => run_length(scenario),
     }
 }
 
@@ -116,10 +150,13 @@ pub struct Experiment {
     pub grid: Grid,
     /// The scenario of each point.
     scenarios: Vec<Scenario>,
-    /// The configuration files that the scenario refers to.
+    /// When the trials of each point end.
+    lengths: Vec<RunLength>,
+    /// The scenario files.
+    sources: Vec<Source>,
+    /// The configuration files that they refer to.
     files: Vec<Named>,
     formed: Formed,
-    length: RunLength,
 }
 
 impl Grid {
@@ -129,14 +166,23 @@ impl Grid {
     /// If there are too many points or a key is set twice.
     pub fn new(identity: Identity) -> Result<Grid, String> {
         let sweeps = &identity.sweeps;
-        let fixed = |key: &str| identity.settings.iter().any(|s| s.starts_with(&format!("{key}=")));
+        let fixed = |key: &str| {
+            identity
+                .settings
+                .iter()
+                .any(|s| s.trim_start_matches('-').starts_with(&format!("{key}=")))
+        };
         let is_repeated = |i: usize| sweeps[..i].iter().any(|s| s.key == sweeps[i].key);
         if let Some(i) = (0..sweeps.len()).find(|&i| is_repeated(i) || fixed(&sweeps[i].key)) {
-            return Err(format!("{} is set twice", sweeps[i].key));
+            return Err(tr!("`{}` is set twice", "`{}` 被设置了两次", sweeps[i].key));
         }
         let size = sweeps.iter().try_fold(1usize, |n, s| n.checked_mul(s.values.len()));
         let size = size.filter(|&n| n <= MAX_POINTS).ok_or_else(|| {
-            format!("the sweeps have more than {MAX_POINTS} combinations; use fewer values")
+            let most = grouped(MAX_POINTS);
+            with_help(
+                tr!("the sweeps have more than {most} combinations", "取值组合超过了 {most} 种"),
+                tr!("use fewer values", "请减少取值"),
+            )
         })?;
         let point = |mut rest: usize| {
             let mut at = vec![0; sweeps.len()];
@@ -157,9 +203,26 @@ impl Grid {
     }
 
     /// Returns the settings that the sweeps vary, with their values at this point of the grid.
-    fn swept(&self, point: usize) -> impl Iterator<Item = Setting> + '_ {
+    pub(crate) fn swept(&self, point: usize) -> impl Iterator<Item = Setting> + '_ {
         let sweeps = self.identity.sweeps.iter().zip(&self.points[point].at);
         sweeps.map(|(s, &v)| Setting { key: s.key.clone(), value: s.values[v].clone() })
+    }
+
+    /// Returns the number of scenarios that the experiment compares, or 1.
+    pub(crate) fn scenarios(&self) -> usize {
+        let names = self.identity.sweeps.first().filter(|sweep| sweep.key == SCENARIO);
+        names.map_or(1, |sweep| sweep.values.len())
+    }
+
+    /// Returns the index of a point's scenario.
+    pub(crate) fn scenario_of(&self, point: usize) -> usize {
+        if self.scenarios() > 1 { self.points[point].at[0] } else { 0 }
+    }
+
+    /// Returns all settings that change the scenario at a point.
+    pub(crate) fn settings(&self, point: usize) -> Vec<Setting> {
+        let fixed = self.identity.settings.iter().filter_map(|setting| setting.parse().ok());
+        fixed.chain(self.swept(point).skip(usize::from(self.scenarios() > 1))).collect()
     }
 
     /// Returns the index of the point with this label.
@@ -186,21 +249,48 @@ impl Experiment {
     /// # Errors
     /// If the scenario, a setting or the grid is invalid.
     pub fn new(dir: &Path, identity: Identity) -> Result<Experiment, String> {
-        let fixed: Vec<Setting> =
-            identity.settings.iter().map(|s| s.parse()).collect::<Result<_, _>>()?;
+        let name = identity.scenario.clone();
+        let text = identity.text.clone();
+        let source = Source { shown: name.clone(), name, text, dir: dir.into() };
+        Experiment::of(vec![source], identity)
+    }
+
+    /// Like [`Experiment::new`], with one source for each value of the sweep [`SCENARIO`]. The
+    /// identity has the name and the text of the first.
+    pub(crate) fn of(sources: Vec<Source>, identity: Identity) -> Result<Experiment, String> {
+        for setting in &identity.settings {
+            setting.parse::<Setting>()?;
+        }
         let mut grid = Grid::new(identity)?;
-        let read = |p: usize| {
-            let all: Vec<Setting> = fixed.iter().cloned().chain(grid.swept(p)).collect();
-            vary(&grid.identity.scenario, &grid.identity.text, dir, &all)
-        };
-        let scenarios = (0..grid.points.len()).map(read).collect::<Result<Vec<_>, _>>()?;
+        if grid.scenarios() != sources.len() {
+            return Err(with_help(
+                tr!("`{SCENARIO}` is not a setting", "`{SCENARIO}` 不是一项设置"),
+                tr!(
+                    "to compare scenarios, name them: `slotscope lab a.toml b.toml`",
+                    "要比较多个场景，直接列出它们：`slotscope lab a.toml b.toml`"
+                ),
+            ));
+        }
+        let mut scenarios = Vec::new();
+        let mut lengths = Vec::new();
+        for point in 0..grid.points.len() {
+            let source = &sources[grid.scenario_of(point)];
+            let settings = grid.settings(point);
+            scenarios.push(load(source, &settings)?);
+            lengths.push(run_length_with(&source.text, &settings));
+        }
         grid.identity.title = scenarios.first().map_or_else(String::new, |s| s.title.clone());
-        let Identity { scenario: name, text, .. } = &grid.identity;
-        let source =
-            Source { name: name.clone(), shown: name.clone(), text: text.clone(), dir: dir.into() };
-        let files = named(&source).map_err(|d| d.to_string())?;
-        let length = grid.identity.run_length();
-        Ok(Experiment { grid, scenarios, files, formed: Formed::default(), length })
+        let mut files = Vec::new();
+        for (i, source) in sources.iter().enumerate() {
+            for mut file in named(source).map_err(|errors| errors.to_string())? {
+                // Two scenarios may have different files of the same name.
+                if i > 0 {
+                    file.name = format!("{}: {}", grid.identity.sweeps[0].values[i], file.name);
+                }
+                files.push(file);
+            }
+        }
+        Ok(Experiment { grid, scenarios, lengths, sources, files, formed: Formed::default() })
     }
 
     /// Returns the deduplicated notes produced while parsing the scenarios.
@@ -214,7 +304,12 @@ impl Experiment {
     pub fn provenance(&self) -> Provenance {
         let provenance =
             Provenance::from(self.grid.identity.clone()).with_files(&self.files).simulated();
-        Provenance { formations: self.formations(), ..provenance }
+        Provenance {
+            formations: self.formations(),
+            paths: self.sources.iter().map(|source| source.shown.clone()).collect(),
+            other_texts: self.sources[1..].iter().map(|source| source.text.clone()).collect(),
+            ..provenance
+        }
     }
 
     /// Returns the number of formed clusters that trials share. `None` if each trial forms its own.
@@ -222,39 +317,47 @@ impl Experiment {
         self.scenarios.iter().map(|s| s.plan.formations).max().filter(|&n| n > 0)
     }
 
-    /// Checks that the trials can have a metric with this name.
+    /// Returns the metric that a name on the command line means.
     ///
     /// # Errors
-    /// If they cannot. The message lists the valid names.
-    pub(crate) fn check_metric(&self, name: &str) -> Result<(), String> {
-        metric::check(name, &self.scenarios)
+    /// If no trial can have it.
+    pub(crate) fn metric(&self, name: &str) -> Result<String, String> {
+        let has_sentinels = self.scenarios.iter().all(|s| s.plan.has_sentinels());
+        let name = metric::canonical(name, has_sentinels);
+        if name != FAILED {
+            metric::check(&name, &self.scenarios)?;
+        }
+        Ok(name)
     }
 
     /// Runs trial `i` of a point. Its seed is the same at every point. If the scenario has no
     /// `end`, the trial goes on until the deployment has recovered, up to a limit.
     pub fn trial(&self, point: usize, i: u64) -> TrialRow {
-        self.trial_of_length(point, i, self.length)
+        self.trial_of_length(point, i, self.lengths[point])
     }
 
     fn trial_of_length(&self, point: usize, i: u64, length: RunLength) -> TrialRow {
         let seed = self.grid.identity.first_seed.wrapping_add(i);
         let s = &self.scenarios[point];
-        let outcome = self.formed.run(s, seed, s.explained_at(), length);
-        TrialRow {
-            trial: i,
-            seed,
-            variant: self.grid.points[point].label.clone(),
-            ok: outcome.ok(),
-            digest: outcome.world.trace.digest.to_string(),
-            metrics: measure(&outcome),
-        }
+        // The names of some metrics contain sentences.
+        Lang::En.scope(|| {
+            let outcome = self.formed.run(s, seed, s.explained_at(), length);
+            TrialRow {
+                trial: i,
+                seed,
+                variant: self.grid.points[point].label.clone(),
+                ok: outcome.ok(),
+                digest: outcome.world.trace.digest.to_string(),
+                metrics: measure(&outcome),
+            }
+        })
     }
 
     /// Runs the trial of this row again and returns whether the result is the same.
     pub(super) fn reproduces(&self, row: &TrialRow) -> bool {
         let Some(point) = self.grid.find(&row.variant) else { return false };
         if row.metrics.contains_key(RECOVERED) {
-            return self.trial(point, row.trial) == *row;
+            return self.trial(point, row.trial).agrees_with(row);
         }
         // Older versions did not wait for recovery, and also recorded times that were not final.
         let again = self.trial_of_length(point, row.trial, RunLength::Fixed);
@@ -299,21 +402,24 @@ impl Shard {
     pub fn parse(text: &str, env: impl Fn(&str) -> Option<String>) -> Result<Shard, String> {
         let (index, of) =
             text.split_once('/').map_or((text, None), |(index, of)| (index, Some(of)));
-        let number = |what: &str, t: &str| {
-            t.trim().parse::<u64>().map_err(|_| format!("{what} `{t}` is not a whole number"))
+        let not_a_shard = || {
+            with_help(
+                tr!("`{text}` is not a shard", "`{text}` 不是有效的 --shard 值"),
+                tr!("write I/N, such as 0/4, or `auto`", "应写成 I/N（如 0/4）或 `auto`"),
+            )
         };
-        let of = of.map(|n| number("the number of shards", n)).transpose()?;
+        let number = |digits: &str| digits.trim().parse::<u64>().map_err(|_| not_a_shard());
+        let of = of.map(number).transpose()?;
         let shard = if index == "auto" {
             Shard::of_environment(of, &env)?
         } else {
-            let of =
-                of.ok_or_else(|| format!("`{text}` is not a shard; write I/N, for example 0/4"))?;
-            Shard { index: number("the shard", index)?, of }
+            Shard { index: number(index)?, of: of.ok_or_else(not_a_shard)? }
         };
-        if shard.of == 0 || shard.index >= shard.of {
-            return Err(format!(
-                "there is no shard {} of {}; the first one is 0",
-                shard.index, shard.of
+        if shard.index >= shard.of {
+            let Shard { index, of } = shard;
+            return Err(with_help(
+                tr!("there is no shard {index} of {of}", "共 {of} 份，没有第 {index} 份"),
+                tr!("shards are numbered from 0", "编号从 0 开始"),
             ));
         }
         Ok(shard)
@@ -325,26 +431,35 @@ impl Shard {
     ) -> Result<Shard, String> {
         let number = |name: &str| -> Result<Option<u64>, String> {
             let Some(text) = env(name) else { return Ok(None) };
-            text.trim()
-                .parse()
-                .map(Some)
-                .map_err(|_| format!("{name}=`{text}` is not a whole number"))
+            text.trim().parse().map(Some).map_err(|_| {
+                tr!("{name}=`{text}` is not a whole number", "{name}=`{text}` 不是整数")
+            })
+        };
+        let unknown_count = || {
+            with_help(
+                tr!("the number of shards is unknown", "不知道一共有多少份"),
+                tr!("write `--shard auto/N`", "请写成 `--shard auto/N`"),
+            )
         };
         // Slurm's task ids can start at any number. https://slurm.schedmd.com/job_array.html
         if let Some(id) = number("SLURM_ARRAY_TASK_ID")? {
             let first = number("SLURM_ARRAY_TASK_MIN")?.unwrap_or(0);
             let of = of.or(number("SLURM_ARRAY_TASK_COUNT")?);
-            let of = of.ok_or("SLURM_ARRAY_TASK_COUNT is not set; write auto/N")?;
+            let of = of.ok_or_else(unknown_count)?;
             return Ok(Shard { index: id.saturating_sub(first), of });
         }
         // Kubernetes doesn't put the number of completions into the environment.
         if let Some(index) = number("JOB_COMPLETION_INDEX")? {
-            let of = of.ok_or("the number of shards is unknown; write auto/N")?;
+            let of = of.ok_or_else(unknown_count)?;
             return Ok(Shard { index, of });
         }
-        Err("neither SLURM_ARRAY_TASK_ID nor JOB_COMPLETION_INDEX is set; write I/N, for example \
-             0/4"
-        .into())
+        Err(with_help(
+            tr!(
+                "neither SLURM_ARRAY_TASK_ID nor JOB_COMPLETION_INDEX is set",
+                "SLURM_ARRAY_TASK_ID 和 JOB_COMPLETION_INDEX 都没有设置"
+            ),
+            tr!("write I/N, such as `--shard 0/4`", "请写成 I/N，例如 `--shard 0/4`"),
+        ))
     }
 }
 
@@ -398,7 +513,7 @@ mod tests {
     #[test]
     fn rejects_invalid_grids() {
         for (sweeps, says) in
-            [(vec!["loss=0%", "loss=1%"], "twice"), (vec!["loss=never"], "not a loss")]
+            [(vec!["loss=0%", "loss=1%"], "twice"), (vec!["loss=never"], "loss=never")]
         {
             let e = Experiment::new(Path::new(""), identity(&sweeps)).unwrap_err();
             assert!(e.contains(says), "{e}");
@@ -408,7 +523,7 @@ mod tests {
         let many: Vec<String> = (1..=101).map(|i| i.to_string()).collect();
         let many = [format!("masters={}", many.join(",")), format!("base-port={}", many.join(","))];
         let e = Experiment::new(Path::new(""), identity(&[&many[0], &many[1]])).unwrap_err();
-        assert!(e.contains("more than 10000"), "{e}");
+        assert!(e.contains("more than 10,000"), "{e}");
     }
 
     #[test]

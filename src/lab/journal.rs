@@ -12,6 +12,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use serde::{Serialize, de::DeserializeOwned};
 
 use super::lock::Lock;
+use crate::base::tr;
+use crate::files::os_error;
+use crate::report::{counted, with_help};
 
 /// A journal that this process has locked.
 #[derive(Debug)]
@@ -39,10 +42,10 @@ impl Journal {
     /// If the file can't be written, or if another process has locked it. In that case, the message
     /// names the process and ends with `advice`.
     pub fn open(path: &Path, advice: &str) -> Result<(Journal, Lines), String> {
-        let fail = |e: io::Error| format!("{}: {e}", path.display());
+        let fail = |e: io::Error| failure(path, &e);
         let mut file =
             File::options().read(true).append(true).create(true).open(path).map_err(fail)?;
-        let lock = Lock::take(&file, path).map_err(|refusal| format!("{refusal}. {advice}"))?;
+        let lock = Lock::take(&file, path).map_err(|refusal| with_help(refusal, advice))?;
         let mut bytes = Vec::new();
         file.read_to_end(&mut bytes).map_err(fail)?;
         let length = bytes.len() as u64;
@@ -68,7 +71,7 @@ impl Journal {
             return Err(why.clone());
         }
         if let Err(e) = writer.file.write_all(&line) {
-            let why = format!("{}: {e}", self.path.display());
+            let why = failure(&self.path, &e);
             // Remove the incomplete line. Otherwise, the next row would be appended to it once disk
             // space is freed.
             if writer.file.set_len(writer.whole).is_err() {
@@ -86,7 +89,7 @@ impl Journal {
     /// If the file can't be truncated.
     pub fn clear(&self) -> Result<(), String> {
         let mut writer = self.writer();
-        writer.file.set_len(0).map_err(|e| format!("{}: {e}", self.path.display()))?;
+        writer.file.set_len(0).map_err(|e| failure(&self.path, &e))?;
         writer.whole = 0;
         Ok(())
     }
@@ -94,6 +97,11 @@ impl Journal {
     fn writer(&self) -> MutexGuard<'_, Writer> {
         self.writer.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Describes an error of the operating system, with the path that caused it.
+pub(super) fn failure(path: &Path, error: &io::Error) -> String {
+    format!("{}: {}", path.display(), os_error(error))
 }
 
 /// The complete lines of a journal.
@@ -114,7 +122,7 @@ impl Lines {
     /// # Errors
     /// If the file can't be read.
     pub fn read(path: &Path) -> Result<Lines, String> {
-        let bytes = fs::read(path).map_err(|e| format!("{}: {e}", path.display()))?;
+        let bytes = fs::read(path).map_err(|e| failure(path, &e))?;
         Ok(Lines::new(path, bytes))
     }
 
@@ -142,17 +150,18 @@ impl Lines {
                 Err(_) if line.is_empty() => {}
                 Err(e) => {
                     damaged += 1;
-                    first_error
-                        .get_or_insert_with(|| format!("{}:{}: {e}", self.path.display(), i + 1));
+                    first_error.get_or_insert_with(|| {
+                        tr!("{}:{}: {e}", "{}:{}：`{e}`", self.path.display(), i + 1)
+                    });
                     let last = line.windows(start.len()).rposition(|w| w == start);
                     rows.extend(last.and_then(|at| serde_json::from_slice(&line[at..]).ok()));
                 }
             }
         }
-        let lines = if damaged == 1 { "line" } else { "lines" };
+        let lines = counted(damaged, "damaged line", "行损坏的记录");
         match first_error {
             Some(e) if rows.is_empty() => Err(e),
-            Some(e) => Ok((rows, Some(format!("skipped {damaged} damaged {lines}: {e}")))),
+            Some(e) => Ok((rows, Some(tr!("skipped {lines}: {e}", "跳过了 {lines}：{e}")))),
             None => Ok((rows, None)),
         }
     }

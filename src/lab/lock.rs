@@ -5,6 +5,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use crate::base::tr;
 use crate::files::lock_within;
 
 /// How long to wait for the lock, since a process that was just killed may still hold it.
@@ -42,12 +43,17 @@ impl Drop for Lock {
 
 fn refusal(path: &Path, note: &Path) -> String {
     let noted = fs::read_to_string(note).unwrap_or_default();
-    let who = match noted.split_once(' ') {
-        Some((pid, at)) if at == host() => format!("process {pid}"),
-        Some((pid, at)) => format!("process {pid} on {at}"),
-        None => "another process".into(),
-    };
-    format!("{}: {who} is writing it", path.display())
+    let path = path.display();
+    match noted.split_once(' ') {
+        Some((pid, at)) if at == host() => {
+            tr!("{path}: process {pid} is writing it", "{path}：进程 {pid} 正在写这个文件")
+        }
+        Some((pid, at)) => tr!(
+            "{path}: process {pid} on {at} is writing it",
+            "{path}：{at} 上的进程 {pid} 正在写这个文件"
+        ),
+        None => tr!("{path}: another process is writing it", "{path}：另一个进程正在写这个文件"),
+    }
 }
 
 /// Returns this machine's host name. The `.pid` file includes it, because the folder may be on a

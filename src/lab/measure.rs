@@ -1,40 +1,18 @@
-//! The metrics of one run of a scenario.
-//!
-//! | metric | meaning |
-//! | --- | --- |
-//! | `recovered` | 1 if the deployment had recovered when the run ended, otherwise 0 |
-//! | `outage_at_least` | a lower bound for an outage whose end was not seen, ms |
-//! | `pfail_first` ... `state_ok_last` | times of a cluster's first failover, ms since the fault |
-//! | `slots_served` | of these, the outage: when the new master serves its slots |
-//! | `announced_delay` | election delay that the winner announced, ms |
-//! | `#2 won`, ... | the same times for the second and later failovers |
-//! | `new_master` | the outage with sentinels: when the leader sees the first promotion, ms |
-//! | `phase: NAME` | length of a phase of the first failover, ms |
-//! | `n_failovers` | failovers that ended with a new master |
-//! | `n_elections_without_winner` | failovers that failed |
-//! | `mechanism: NAME` | 1 if this mechanism played a part in a failover |
-//! | `n_writes_sent`, `_acked`, `_kept`, `_lost`, `_refused`, `_unknown` | writes by outcome |
-//! | `n_writes_lost: CAUSE` | writes lost for this reason |
-//! | `n_stale_reads` | reads that missed a write acknowledged before them |
-//! | `bytes_bus_per_s`, `bus_messages_per_s` | bus traffic of all nodes, per simulated second |
-//! | `n_events` | simulated events |
-//! | `held: TEXT` | 1 if the expectation was met every time, otherwise 0 |
-//! | `violated: CHECK` | 1 if an invariant was violated that is not in `breaks` |
-//! | `not violated: CHECK` | 1 if an invariant in `breaks` held |
-//!
-//! If the deployment has not recovered, times that could still change have no value.
+//! Measures one run of a scenario. `lab/metric/definitions.rs` says what each metric means.
 
 use std::collections::BTreeMap;
 
 use super::metric::{self, HELD, LOST_BY, MECHANISM, NEW_MASTER, NOT_VIOLATED, PHASE};
+use super::metric::{GAP_AT_LEAST, GAP_OF, LOST_OF};
 use super::metric::{OUTAGE_AT_LEAST, RECOVERED, SLOTS_SERVED, VIOLATED};
 use super::recovery::{Recovery, recovery};
 use crate::base::{Dur, SimTime};
-use crate::check;
+use crate::check::{self, ledger};
 use crate::explain::sentinel::{Outcome, attempts};
 use crate::explain::{self, Failover, Phase, is_trouble};
-use crate::trace::{Fact, sentinel};
-use crate::world::{World, plan::Action};
+use crate::trace::{Fact, HostId, sentinel};
+use crate::world::World;
+use crate::world::plan::{Action, Plan};
 
 /// A trial's metrics, keyed by name. A value is `None` if the event that it measures did not occur.
 pub type Metrics = BTreeMap<String, Option<f64>>;
@@ -77,6 +55,7 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
         m.insert("bytes_bus_per_s".into(), rate(w.net.bus_bytes.iter().sum()));
         m.insert("bus_messages_per_s".into(), rate(w.net.bus_messages.iter().sum()));
     }
+    clients(&mut m, outcome);
     for verdict in &outcome.verdicts {
         // The same expectation can be checked at several times.
         let held = m.entry(format!("{HELD}{}", verdict.text)).or_insert(Some(1.0));
@@ -89,6 +68,53 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
         m.insert(format!("{prefix}{}", finding.invariant.name), Some(1.0));
     }
     m
+}
+
+/// Returns the names under which clients are reported, each with its clients. Those that `count`
+/// makes of one `[[client]]` are reported together.
+pub(super) fn client_groups(plan: &Plan) -> BTreeMap<&str, Vec<&str>> {
+    let specs: BTreeMap<&str, _> =
+        plan.clients.iter().map(|client| (client.name.as_str(), &client.spec)).collect();
+    let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for &name in specs.keys() {
+        let numbered = name.rsplit_once('-').filter(|(_, number)| number.parse::<u32>().is_ok());
+        groups.entry(numbered.map_or(name, |(stem, _)| stem)).or_default().push(name);
+    }
+    let mut reported = BTreeMap::new();
+    for (stem, names) in groups {
+        if names.len() > 1 && names.iter().all(|name| specs[name] == specs[names[0]]) {
+            reported.insert(stem, names);
+        } else {
+            reported.extend(names.into_iter().map(|name| (name, vec![name])));
+        }
+    }
+    reported
+}
+
+/// Adds the lost writes and the longest gap of each client that writes.
+fn clients(m: &mut Metrics, outcome: &check::Outcome) {
+    let w = &outcome.world;
+    let Some(formed) = w.formed_at else { return };
+    for (group, names) in client_groups(&w.plan) {
+        let hosts: Vec<HostId> = names.iter().filter_map(|name| w.host(name)).collect();
+        let writes = ledger::ledger_of(w, &outcome.book, &|host| hosts.contains(&host));
+        if writes.sent == 0 {
+            continue;
+        }
+        m.insert(format!("{LOST_OF}{group}"), Some(writes.lost as f64));
+        let longest_after = |wait: Dur| {
+            let gaps = ledger::longest_gaps_after(w, wait).filter(|(host, _)| hosts.contains(host));
+            gaps.map(|(_, gap)| gap.unwrap_or((w.now() + wait).since(formed))).max()
+        };
+        let gap = longest_after(Dur::ZERO);
+        let is_growing = longest_after(Dur(10)) != gap;
+        if is_growing || !metric::has_recovered(m) {
+            m.insert(format!("{GAP_OF}{group}"), None);
+            m.insert(format!("{GAP_AT_LEAST}{group}"), gap.map(ms));
+        } else {
+            m.insert(format!("{GAP_OF}{group}"), gap.map(ms));
+        }
+    }
 }
 
 /// Returns how long the masters that are down have been down at least, in ms. `None` unless only a

@@ -10,10 +10,12 @@ use std::{fmt::Display, path::Path};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use super::experiment::{FORMAT, Identity, Sweep};
-use crate::base::rng::hash_name;
+use super::journal::failure;
+use crate::base::{Lang, localized, rng::hash_name, tr};
 use crate::files;
 use crate::params::{Directive, Setting, parse_conf, parse_sentinel_conf};
-use crate::scenario::Named;
+use crate::report::with_help;
+use crate::scenario::{Named, Source};
 pub use crate::trace::MODEL;
 
 /// The settings in each configuration file, keyed by the file's name in the scenario. Passwords are
@@ -36,11 +38,25 @@ pub struct Provenance {
     /// The number of formed clusters that the trials share. Absent if each trial formed its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub formations: Option<u64>,
+    /// The scenarios as they were named on the command line, for the commands in reports. They are
+    /// not compared.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) paths: Vec<String>,
+    /// Texts of the second and later scenarios, if the experiment compares several.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) other_texts: Vec<String>,
 }
 
 impl From<Identity> for Provenance {
     fn from(identity: Identity) -> Provenance {
-        Provenance { identity, model: None, files: None, formations: None }
+        Provenance {
+            identity,
+            model: None,
+            files: None,
+            formations: None,
+            paths: Vec::new(),
+            other_texts: Vec::new(),
+        }
     }
 }
 
@@ -57,6 +73,15 @@ impl Provenance {
     pub fn simulated(mut self) -> Provenance {
         self.model = Some(MODEL);
         self
+    }
+
+    /// Returns one of the experiment's scenarios.
+    pub(crate) fn source(&self, index: usize) -> Source {
+        let name = self.identity.scenario.clone();
+        let shown = self.paths.get(index).unwrap_or(&name).clone();
+        let other = index.checked_sub(1).and_then(|i| self.other_texts.get(i));
+        let dir = Path::new(&shown).parent().unwrap_or(Path::new("")).into();
+        Source { name, shown, text: other.unwrap_or(&self.identity.text).clone(), dir }
     }
 
     /// Returns whether the scenario's configuration files are included. Format 1 folders record
@@ -76,13 +101,16 @@ impl Provenance {
         Ok(provenance)
     }
 
-    /// Lists the differences from another provenance, one sentence each. `here` and `there`
-    /// describe where the values of `self` and `other` come from. Fields that one side lacks are
-    /// not compared.
-    pub(super) fn differences(&self, other: &Provenance, here: &str, there: &str) -> Vec<String> {
-        let (a, b) = (&self.identity, &other.identity);
-        let mut found = Differences::new(here, there);
-        found.values("the name of the scenario", &a.scenario, &b.scenario);
+    /// Lists the differences from another provenance, one sentence each. Fields that one side lacks
+    /// are not compared.
+    pub(super) fn differences(
+        &self,
+        other: &Provenance,
+        mut found: Differences<'_>,
+    ) -> Vec<String> {
+        let a = &self.identity;
+        let b = &other.identity;
+        found.values(&tr!("the name of the scenario", "场景的名称"), &a.scenario, &b.scenario);
         found.words("--set", &a.settings, &b.settings);
         found.words("--sweep", &sweeps(&a.sweeps), &sweeps(&b.sweeps));
         found.values("--seed", a.first_seed, b.first_seed);
@@ -92,6 +120,9 @@ impl Provenance {
             found.model(x, y);
         }
         found.scenario(&a.text, &b.text);
+        for (x, y) in self.other_texts.iter().zip(&other.other_texts) {
+            found.scenario(x, y);
+        }
         if let (Some(x), Some(y)) = (&self.files, &other.files) {
             found.files(x, y);
         }
@@ -114,13 +145,19 @@ impl<'a> Differences<'a> {
         Differences { here, there, sentences: Vec::new() }
     }
 
+    /// Compares a saved provenance with the present one.
+    pub fn then_and_now() -> Differences<'static> {
+        let lang = Lang::current();
+        Differences::new(localized("then", "原先").get(lang), localized("now", "现在").get(lang))
+    }
+
     fn add(&mut self, sentence: &str) {
         self.sentences.push(files::printable(sentence).into_owned());
     }
 
     pub fn values<T: PartialEq + Display>(&mut self, what: &str, x: T, y: T) {
         if x != y {
-            self.add(&format!("{what}: {x} {}, {y} {}", self.here, self.there));
+            self.add(&both(what, (&x, self.here), (&y, self.there)));
         }
     }
 
@@ -135,7 +172,7 @@ impl<'a> Differences<'a> {
     }
 
     pub fn model(&mut self, x: u32, y: u32) {
-        self.values("the version of the model", x, y);
+        self.values(&tr!("the version of the model", "模型的版本"), x, y);
     }
 
     /// Compares the texts of two scenarios. Titles, comment lines and blank lines are ignored,
@@ -148,7 +185,7 @@ impl<'a> Differences<'a> {
         let lines = |text: &str| -> Vec<String> {
             text.lines().map(str::trim_end).filter(matters).map(String::from).collect()
         };
-        self.lines("the scenario", &lines(x), &lines(y));
+        self.lines(&tr!("the scenario", "场景"), &lines(x), &lines(y));
     }
 
     pub fn files(&mut self, x: &Files, y: &Files) {
@@ -156,15 +193,17 @@ impl<'a> Differences<'a> {
         for name in names {
             match (x.get(name), y.get(name)) {
                 (Some(x), Some(y)) => self.lines(name, x, y),
-                (Some(_), None) => self.add(&format!("{name}: only {}", self.here)),
-                _ => self.add(&format!("{name}: only {}", self.there)),
+                (Some(_), None) => {
+                    self.add(&tr!("{name}: only {}", "{name}：只有{}才有", self.here))
+                }
+                _ => self.add(&tr!("{name}: only {}", "{name}：只有{}才有", self.there)),
             }
         }
     }
 }
 
 /// Refuses to add results to a folder whose provenance differs. `job` says what the folder is for,
-/// such as "experiment".
+/// such as "experiment", in the current language.
 ///
 /// # Errors
 /// If there are any differences. The message lists them.
@@ -176,11 +215,13 @@ pub(super) fn refuse_if_different(
     if differences.is_empty() {
         return Ok(());
     }
-    Err(format!(
-        "{} belongs to another {job}:\n  {}\nUse a new folder for --out.",
-        dir.display(),
-        differences.join("\n  ")
-    ))
+    let dir = dir.display();
+    let message = tr!("{dir} belongs to another {job}", "{dir} 属于另一个{job}");
+    Err(with_help(format!("{message}\n{}", differences.join("\n")), use_a_new_folder()))
+}
+
+pub(super) fn use_a_new_folder() -> String {
+    tr!("use a new folder for --out", "请给 --out 换一个新目录")
 }
 
 /// Reads a JSON file whose field `format` is at most `newest_format`.
@@ -196,13 +237,17 @@ pub(super) fn read_saved<T: DeserializeOwned>(
         #[serde(default)]
         format: u32,
     }
-    let text = std::fs::read_to_string(path).map_err(|e| format!("{}: {e}", path.display()))?;
-    let damaged = |e| format!("{} is damaged: {e}", path.display());
+    let text = std::fs::read_to_string(path).map_err(|e| failure(path, &e))?;
+    let damaged = |e| tr!("{} is damaged: {e}", "{} 已损坏：`{e}`", path.display());
     let header: Header = serde_json::from_str(&text).map_err(damaged)?;
     if header.format > newest_format {
-        return Err(format!(
-            "{} was written by a newer version of slotscope; use that version or another folder",
-            path.display()
+        let path = path.display();
+        return Err(with_help(
+            tr!(
+                "{path} was written by a newer version of slotscope",
+                "{path} 由更新版本的 slotscope 写入"
+            ),
+            tr!("use that version or another folder", "请使用那个版本，或换一个目录"),
         ));
     }
     serde_json::from_str(&text).map_err(damaged)
@@ -242,11 +287,20 @@ fn sweeps(all: &[Sweep]) -> Vec<String> {
 }
 
 fn precision(id: &Identity) -> String {
-    id.precision.as_ref().map_or("none".into(), |(metric, share)| format!("{share} of {metric}"))
+    match &id.precision {
+        Some((metric, share)) => tr!("{share} of {metric}", "{metric} 的 {share}"),
+        None => or_none(&[]),
+    }
 }
 
 fn or_none(words: &[String]) -> String {
-    if words.is_empty() { "none".into() } else { words.join(" ") }
+    if words.is_empty() { tr!("none", "未设置") } else { words.join(" ") }
+}
+
+/// Describes two values, each with where it comes from.
+fn both(what: &str, (x, here): (&dyn Display, &str), (y, there): (&dyn Display, &str)) -> String {
+    let text = localized("{0}: {1} {2}, {3} {4}", "{0}：{2}为 {1}，{4}为 {3}");
+    text.with(Lang::current(), &[&what, x, &here, y, &there])
 }
 
 /// Describes the lines that occur in only one of the two files, showing at most three per file.
@@ -261,15 +315,17 @@ fn lines_differ(what: &str, x: &[String], y: &[String], here: &str, there: &str)
         let rest = mine.len().saturating_sub(3);
         let mut shown: Vec<String> =
             mine.iter().take(3).map(|line| format!("`{}`", short(line))).collect();
-        shown.extend((rest > 0).then(|| format!("{rest} more")));
+        shown.extend((rest > 0).then(|| tr!("{rest} more", "另外 {rest} 行")));
         shown.join(", ")
     };
     let (mine, others) = (only(x, y), only(y, x));
     Some(match (mine.as_str(), others.as_str()) {
-        ("", "") => format!("{what}: the same lines in a different order"),
-        (mine, "") => format!("{what}: {mine} only {here}"),
-        ("", others) => format!("{what}: {others} only {there}"),
-        (mine, others) => format!("{what}: {mine} {here}, {others} {there}"),
+        ("", "") => {
+            tr!("{what}: the same lines in a different order", "{what}：各行相同，但顺序不同")
+        }
+        (mine, "") => tr!("{what}: {mine} only {here}", "{what}：只有{here}才有 {mine}"),
+        ("", others) => tr!("{what}: {others} only {there}", "{what}：只有{there}才有 {others}"),
+        (mine, others) => both(what, (&mine, here), (&others, there)),
     })
 }
 
@@ -284,8 +340,9 @@ fn short(line: &str) -> String {
 /// forms its own.
 pub(crate) fn shared_clusters(formations: Option<u64>) -> Option<String> {
     let n = formations?;
-    Some(format!(
-        "each trial begins with one of {n} formed clusters: its seed modulo {n} selects it"
+    Some(tr!(
+        "each trial begins with one of {n} formed clusters: its seed modulo {n} selects it",
+        "每次试验都从 {n} 个已组建好的集群之一开始，由种子除以 {n} 的余数决定是哪一个"
     ))
 }
 
@@ -310,7 +367,7 @@ mod tests {
     }
 
     fn differ(x: &Provenance, y: &Provenance) -> String {
-        x.differences(y, "then", "now").join("\n")
+        x.differences(y, Differences::then_and_now()).join("\n")
     }
 
     #[test]

@@ -2,7 +2,6 @@
 //! finishes early once its median is precise enough. This depends only on finished trials, so a
 //! resumed run stops at the same trial as an uninterrupted one.
 
-use indicatif::HumanCount;
 use std::collections::BTreeSet;
 
 use super::bounds::{Sample, Value};
@@ -10,6 +9,8 @@ use super::experiment::{Grid, Shard};
 use super::metric;
 use super::report::rows::TrialRow;
 use super::stats::{Bootstrap, Summary};
+use crate::base::tr;
+use crate::report::{grouped, with_help};
 
 /// Number of trials after which a point's precision is first checked. The count doubles for each
 /// further check. Fixed checkpoints make the result independent of the number of threads.
@@ -75,6 +76,8 @@ impl<'a> Remaining<'a> {
 
     /// Returns the metric's values for each point as `(trial number, value)`, sorted by trial.
     fn values(&self, rows: &[TrialRow], name: &str) -> Vec<Vec<(u64, Value)>> {
+        // The default is stored as `slots_served`, also with sentinels.
+        let name = if name == metric::SLOTS_SERVED { metric::OUTAGE } else { name };
         let numbers = self.grid.numbers();
         let mut values = vec![Vec::new(); self.checks.len()];
         for r in rows {
@@ -112,8 +115,13 @@ impl Progress {
 
 impl std::fmt::Display for Progress {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let most = if self.at_most { "at most " } else { "" };
-        write!(f, "{} of {most}{} trials", HumanCount(self.finished), HumanCount(self.planned))
+        let finished = grouped(self.finished);
+        let planned = grouped(self.planned);
+        f.write_str(&if self.at_most {
+            tr!("{finished} of at most {planned} trials", "至多 {planned} 次试验中的 {finished} 次")
+        } else {
+            tr!("{finished} of {planned} trials", "{planned} 次试验中的 {finished} 次")
+        })
     }
 }
 
@@ -122,7 +130,12 @@ impl std::fmt::Display for Progress {
 /// # Errors
 /// If the text isn't such a percentage.
 pub fn share(text: &str) -> Result<f64, String> {
-    let bad = || format!("`{text}` is not a precision; write a percentage such as 2%");
+    let bad = || {
+        with_help(
+            tr!("`{text}` is not a precision", "`{text}` 不是有效的精度"),
+            tr!("write a percentage such as 2%", "请写百分数，例如 2%"),
+        )
+    };
     let percent: f64 =
         text.trim().strip_suffix('%').ok_or_else(bad)?.trim().parse().map_err(|_| bad())?;
     if percent > 0.0 && percent <= 100.0 { Ok(percent / 100.0) } else { Err(bad()) }

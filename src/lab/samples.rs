@@ -79,8 +79,10 @@ impl Unit {
         let has = |part: &str| metric.contains(part);
         let starts = |part: &str| metric.starts_with(part);
         let ends = |part: &str| metric.ends_with(part);
-        if TIMES.contains(&metric) {
+        if TIMES.contains(&metric) || starts("longest_gap") {
             Unit::Ms
+        } else if starts("lost_writes: ") {
+            Unit::Count
         } else if has("_per_s_") || ends("_per_s") {
             Unit::PerSecond
         } else if starts("bytes_")

@@ -9,12 +9,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::experiment::{Experiment, Identity, Shard};
-use super::journal::{Journal, Lines};
-use super::provenance::{Provenance, refuse_if_different};
+use super::journal::{Journal, Lines, failure};
+use super::provenance::{Differences, Provenance, refuse_if_different, use_a_new_folder};
 use super::remaining::Progress;
 use super::report::{pretty, rows::TrialRow};
-use crate::base::listed;
+use crate::base::{Lang, listed, tr};
 use crate::files;
+use crate::report::with_help;
 
 pub use super::remaining::missing;
 #[doc(hidden)]
@@ -40,6 +41,8 @@ pub struct Opened {
     /// A warning that the folder mixes trials from an older version with trials whose results
     /// differ. Any report on these trials must include this warning.
     pub mixed: Option<String>,
+    /// The same warning for stored reports, which do not depend on the language.
+    pub(crate) mixed_in_english: Option<String>,
 }
 
 impl Store {
@@ -69,24 +72,36 @@ impl Store {
         shard: Shard,
         resume: bool,
     ) -> Result<Opened, String> {
-        fs::create_dir_all(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
+        fs::create_dir_all(dir).map_err(|e| failure(dir, &e))?;
         // If two processes race here, both read back whichever provenance was saved first.
         files::write_new(&dir.join(PROVENANCE), text(provenance)?.as_bytes())?;
-        let differ =
-            Provenance::read(&dir.join(PROVENANCE))?.differences(provenance, "then", "now");
-        refuse_if_different(dir, "experiment", &differ)?;
+        let saved = Provenance::read(&dir.join(PROVENANCE))?;
+        let differ = saved.differences(provenance, Differences::then_and_now());
+        refuse_if_different(dir, &tr!("experiment", "实验"), &differ)?;
         let path = dir.join(format!("trials-{}-of-{}.jsonl", shard.index, shard.of));
-        let (journal, lines) = Journal::open(&path, "Use --resume once it has ended")?;
+        let advice = tr!("use --resume once it has ended", "等它结束后再用 --resume");
+        let (journal, lines) = Journal::open(&path, &advice)?;
         if !lines.is_empty() && !resume {
-            let help = "add --resume to continue, or use a new folder for --out";
-            return Err(format!("{} already has trials; {help}", path.display()));
+            return Err(with_help(
+                tr!("{} already has trials", "{} 中已经有试验", path.display()),
+                tr!(
+                    "add --resume to continue, or use a new folder for --out",
+                    "加上 --resume 可以继续，或者给 --out 换一个新目录"
+                ),
+            ));
         }
         let (rows, damaged) = lines.parse("trial")?;
         // If a simulated trial was saved twice, both results must be equal. Trials on real servers
         // are not reproducible.
         let rows = deduplicate(rows, provenance.model.is_some())?;
         let store = Store { journal };
-        Ok(Opened { store, rows, notes: damaged.into_iter().collect(), mixed: None })
+        Ok(Opened {
+            store,
+            rows,
+            notes: damaged.into_iter().collect(),
+            mixed: None,
+            mixed_in_english: None,
+        })
     }
 
     /// Like [`Store::open`], for simulated trials. If the folder's trials come from an older model,
@@ -117,16 +132,15 @@ impl Store {
         let rows = &opened.rows;
         let ends: Vec<&TrialRow> =
             rows.first().into_iter().chain(rows.last().filter(|_| rows.len() > 1)).collect();
-        let changed = ends.iter().filter(|r| !e.reproduces(r));
-        let changed: Vec<String> =
-            changed.map(|r| format!("trial {} of `{}`", r.trial, r.variant)).collect();
+        let changed: Vec<&TrialRow> = ends.iter().copied().filter(|r| !e.reproduces(r)).collect();
         if is_complete && !changed.is_empty() {
-            return Err(format!(
-                "{} was simulated by an older version. Run again, {} gave a different result. Use \
-                 a new folder for --out.",
+            let message = tr!(
+                "{} was simulated by an older version. Run again, {} gave a different result",
+                "{} 由旧版本模拟。重新运行后，{}得到了不同的结果",
                 dir.display(),
-                listed(&changed)
-            ));
+                trial_names(&changed)
+            );
+            return Err(with_help(message, use_a_new_folder()));
         }
         // If the folder contains other shards, keep the old provenance, because their trials were
         // not checked.
@@ -136,21 +150,15 @@ impl Store {
         // The results are mixed if only the first or only the last trial changed, or if new trials
         // will be added to the old ones.
         let is_mixed = changed.len() < ends.len() || Progress::of(&e.grid, rows, shard).is_some();
-        let result = match &changed[..] {
-            [] if rows.is_empty() => return Ok(opened),
-            [] => "The first and last trial gave the same results again. The others were not \
-                   checked."
-                .into(),
-            changed => format!(
-                "Run again, {} gave a different result{}. Use a new folder for --out.",
-                listed(changed),
-                if is_mixed { ", so the folder now mixes two experiments" } else { "" }
-            ),
-        };
-        let lacks = if is_complete { "" } else { ", which did not save the configuration files" };
-        let note = format!("{} was written by an older version{lacks}. {result}", dir.display());
-        opened.mixed = (is_mixed && !changed.is_empty()).then(|| note.clone());
-        opened.notes.push(note);
+        if rows.is_empty() {
+            return Ok(opened);
+        }
+        let note = || older_folder(dir, is_complete, &changed, is_mixed);
+        if is_mixed && !changed.is_empty() {
+            opened.mixed = Some(note());
+            opened.mixed_in_english = Some(Lang::En.scope(note));
+        }
+        opened.notes.push(note());
         Ok(opened)
     }
 
@@ -181,8 +189,7 @@ pub struct Merged {
     pub rows: Vec<TrialRow>,
     /// Warnings about the folders.
     pub notes: Vec<String>,
-    /// The number of formed clusters that the trials share. `None` if each trial formed its own.
-    pub(crate) formations: Option<u64>,
+    pub(crate) provenance: Provenance,
 }
 
 /// Like [`merge`], but also returns warnings.
@@ -195,11 +202,12 @@ pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
     for dir in dirs {
         let provenance = Provenance::read(&dir.join(PROVENANCE))?;
         for (other, found) in &provenances {
-            let (here, there) =
-                (format!("in {}", dir.display()), format!("in {}", other.display()));
-            let differ = provenance.differences(found, &here, &there);
+            let here = tr!("in {}", " {} 中", dir.display());
+            let there = tr!("in {}", " {} 中", other.display());
+            let differ = provenance.differences(found, Differences::new(&here, &there));
             if !differ.is_empty() {
-                return Err(format!("these are different experiments:\n  {}", differ.join("\n  ")));
+                let message = tr!("these are different experiments", "这些目录属于不同的实验");
+                return Err(format!("{message}\n{}", differ.join("\n")));
             }
         }
         // Compare later folders with the first one and, if its provenance is incomplete, also with
@@ -216,19 +224,63 @@ pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
         }
     }
     if older > 0 {
-        notes.push(format!(
+        notes.push(tr!(
             "{older} of {} folders: written by an older version, which did not save the \
              configuration files. They were not compared.",
+            "{} 个目录中有 {older} 个由旧版本写入，其中没有保存配置文件，所以未作比较。",
             dirs.len()
         ));
     }
-    let (_, provenance) = provenances.into_iter().next().ok_or("no folder to merge")?;
+    let Some((_, provenance)) = provenances.into_iter().next() else {
+        return Err(tr!("no folder to merge", "没有要合并的目录"));
+    };
     let mut rows = deduplicate(rows, true)?;
     rows.sort_by(|a, b| (&a.variant, a.trial).cmp(&(&b.variant, b.trial)));
-    Ok(Merged { identity: provenance.identity, rows, notes, formations: provenance.formations })
+    Ok(Merged { identity: provenance.identity.clone(), rows, notes, provenance })
 }
 
 // ---- helpers ----
+
+fn trial_names(rows: &[&TrialRow]) -> String {
+    let name = |row: &&TrialRow| {
+        let TrialRow { trial, variant, .. } = row;
+        tr!("trial {trial} of `{variant}`", "`{variant}` 的第 {trial} 次试验")
+    };
+    listed(&rows.iter().map(name).collect::<Vec<_>>())
+}
+
+/// Says that an older version wrote a folder, and which of its trials have `changed` since.
+fn older_folder(dir: &Path, is_complete: bool, changed: &[&TrialRow], is_mixed: bool) -> String {
+    let dir = dir.display();
+    let origin = if is_complete {
+        tr!("{dir} was written by an older version.", "{dir} 由旧版本写入。")
+    } else {
+        tr!(
+            "{dir} was written by an older version, which did not save the configuration files.",
+            "{dir} 由旧版本写入，其中没有保存配置文件。"
+        )
+    };
+    let trials = trial_names(changed);
+    let result = if changed.is_empty() {
+        tr!(
+            "The first and last trial gave the same results again. The others were not checked.",
+            "重新运行第一次和最后一次试验，结果不变。其余试验没有核对。"
+        )
+    } else if is_mixed {
+        tr!(
+            "Run again, {trials} gave a different result, so the folder now mixes two \
+             experiments. Use a new folder for --out.",
+            "重新运行后，{trials}得到了不同的结果，所以目录中现在混有两个实验。\
+             请给 --out 换一个新目录。"
+        )
+    } else {
+        tr!(
+            "Run again, {trials} gave a different result. Use a new folder for --out.",
+            "重新运行后，{trials}得到了不同的结果。请给 --out 换一个新目录。"
+        )
+    };
+    tr!("{origin} {result}", "{origin}{result}")
+}
 
 fn text(provenance: &Provenance) -> Result<String, String> {
     pretty(provenance).map_err(|e| e.to_string())
@@ -236,7 +288,7 @@ fn text(provenance: &Provenance) -> Result<String, String> {
 
 /// Lists the trial files in the folder.
 fn parts(dir: &Path) -> Result<Vec<PathBuf>, String> {
-    let listing = fs::read_dir(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
+    let listing = fs::read_dir(dir).map_err(|e| failure(dir, &e))?;
     let mut files: Vec<PathBuf> = listing.filter_map(|f| f.ok().map(|f| f.path())).collect();
     files.retain(|f| f.extension().is_some_and(|e| e == "jsonl"));
     files.sort();
@@ -250,9 +302,12 @@ fn deduplicate(rows: Vec<TrialRow>, must_agree: bool) -> Result<Vec<TrialRow>, S
     order.sort_by_key(|&i| trial(i));
     let mut again = vec![false; rows.len()];
     for pair in order.windows(2).filter(|pair| trial(pair[0]) == trial(pair[1])) {
-        if must_agree && rows[pair[0]] != rows[pair[1]] {
-            let (v, t) = trial(pair[0]);
-            return Err(format!("trial {t} of `{v}` exists twice with different results"));
+        if must_agree && !rows[pair[0]].agrees_with(&rows[pair[1]]) {
+            let trial = trial_names(&[&rows[pair[0]]]);
+            return Err(tr!(
+                "{trial} exists twice with different results",
+                "{trial}有两份不同的结果"
+            ));
         }
         again[pair[1]] = true;
     }

@@ -8,7 +8,7 @@
 //! n4.
 //!
 //! The value `off` removes a key of the scenario, and gives a directive or a rule the value that
-//! turns it off. Directives that count milliseconds or seconds also accept times such as `5s`.
+//! turns it off.
 
 use std::{path::Path, str::FromStr};
 
@@ -16,7 +16,9 @@ use toml::{Table, Value};
 
 use super::{Diagnostics, Scenario, parse, schema::TABLES};
 use crate::base::{Dur, tr};
-use crate::params::{DIRECTIVES, Directive, Kind, LATER, Number, Unit, directive, later, nearest};
+use crate::params::{
+    DIRECTIVES, Directive, Kind, LATER, Number, Unit, did_you_mean, directive, later, nearest,
+};
 use crate::redis::rules::{Rule, Rules, all, rule};
 use crate::report::with_help;
 
@@ -84,7 +86,8 @@ pub fn vary(name: &str, text: &str, dir: &Path, settings: &[Setting]) -> Result<
             // The file's own errors have the line numbers that its author sees.
             Err(own) if messages(&own) == messages(&errors) => own.to_string(),
             _ => {
-                let intro = tr!("the scenario is not valid with {shown}", "设置 {shown} 后，场景无效");
+                let intro =
+                    tr!("the scenario is not valid with {shown}", "设置 {shown} 后，场景无效");
                 format!("{intro}\n\n{errors}")
             }
         }
@@ -137,7 +140,9 @@ fn apply(file: &mut Table, setting: &Setting) -> Result<(), String> {
     if matches!(path[..], ["client", .., "wait"]) && setting.value != OFF {
         path.push("replicas");
     }
-    let value = value_at(&path, &setting.value).map_err(explain)?;
+    let text =
+        if setting.value == OFF { off_at(&path).map_err(explain)? } else { Some(&*setting.value) };
+    let value = text.map(value_of);
     let Some((last, tables)) = path.split_last() else { return Ok(()) };
     let was_there = set(file, tables, last, value.as_ref()).map_err(explain)?;
     // The parser rejects other unknown keys, but it never sees one that is removed.
@@ -214,7 +219,7 @@ fn unknown(key: &str, known: &[String]) -> String {
     let is_start = |name: &&str| name.strip_prefix(key).is_some_and(|s| s.starts_with('-'));
     let meant = names().find(is_start).or(names().find(is_end)).or_else(|| nearest(key, names()));
     let help = match meant {
-        Some(name) => tr!("did you mean `{name}`?", "是不是想写 `{name}`？"),
+        Some(name) => did_you_mean(name),
         None => tr!(
             "a setting is a directive of redis.conf, a key of the scenario such as `masters` or \
              `client.rate`, or a version rule",
@@ -248,24 +253,6 @@ fn time_unit(path: &[&str]) -> Option<Dur> {
         Kind::Number(Number { unit: Unit::Seconds, .. }) => Some(Dur::secs(1)),
         _ => None,
     }
-}
-
-/// Returns the value for the key at this path, or `None` if the key is to be removed.
-fn value_at(path: &[&str], text: &str) -> Result<Option<Value>, String> {
-    if text == OFF {
-        return Ok(off_at(path)?.map(value_of));
-    }
-    if let Some(unit) = time_unit(path)
-        && text.parse::<i64>().is_err()
-        && let Ok(time) = Dur::parse(text)
-    {
-        if !time.0.is_multiple_of(unit.0) {
-            let unit = unit.rounded();
-            return Err(tr!("it must be a multiple of {unit}", "它必须是 {unit} 的整数倍"));
-        }
-        return Ok(Some(value_of(&(time.0 / unit.0).to_string())));
-    }
-    Ok(Some(value_of(text)))
 }
 
 /// Returns the value that turns the key at this path off, or `None` if its absence does.
@@ -307,7 +294,12 @@ fn value_of(text: &str) -> Value {
 
 /// Sets the key `last` in the table at `path`, or removes it if there is no value. Returns whether
 /// it was there before.
-fn set(table: &mut Table, path: &[&str], last: &str, value: Option<&Value>) -> Result<bool, String> {
+fn set(
+    table: &mut Table,
+    path: &[&str],
+    last: &str,
+    value: Option<&Value>,
+) -> Result<bool, String> {
     let Some((first, rest)) = path.split_first() else {
         let before = match value {
             Some(value) => table.insert(last.into(), value.clone()),
@@ -514,7 +506,6 @@ rate = 10
             ("client.rat=off", "did you mean `client.rate`?"),
             ("client.c.rate=off", "no client `c`"),
             ("cluster-node-timeout=off", "its default is 15000"),
-            ("repl-timeout=1500ms", "a multiple of 1 s"),
             ("title.x=1", "not a table"),
             ("step.0.at=1s", "no [[step]]"),
         ] {

@@ -234,12 +234,16 @@ impl Ledger {
 /// Returns the ledger of a client or of a group of clients, or of all clients if `client` is
 /// `None`. [`Book::watch`] must have been called throughout the run.
 pub fn ledger(w: &World, book: &Book, client: Option<&str>) -> Ledger {
+    ledger_of(w, book, &|host| client.is_none_or(|name| is_called(w.names.host_name(host), name)))
+}
+
+/// Returns the ledger of the clients on some hosts.
+pub(crate) fn ledger_of(w: &World, book: &Book, is_meant: &dyn Fn(HostId) -> bool) -> Ledger {
     let mut out = Ledger::default();
     let mut book = Cow::Borrowed(book);
     if !book.is_closed(w) {
         book.to_mut().close(w);
     }
-    let is_meant = |host| client.is_none_or(|name| is_called(w.names.host_name(host), name));
     for (host, c) in clients(w).filter(|(host, _)| is_meant(*host)) {
         book.count(w, host, c, &mut out);
     }
@@ -274,8 +278,16 @@ pub fn clients(w: &World) -> impl Iterator<Item = (HostId, &Client)> {
 /// Returns each client and its longest gap between successful writes so far. An application tracks
 /// gaps per shard and reports the longest. If no write has ever succeeded, the gap is `None`.
 pub fn longest_gaps(w: &World) -> impl Iterator<Item = (HostId, Option<Dur>)> {
-    w.hosts.enumerate().filter_map(|(host, h)| {
-        let now = h.clock.read(w.now());
+    longest_gaps_after(w, Dur::ZERO)
+}
+
+/// Returns what [`longest_gaps`] would after `wait`, if no write succeeded until then.
+pub(crate) fn longest_gaps_after(
+    w: &World,
+    wait: Dur,
+) -> impl Iterator<Item = (HostId, Option<Dur>)> {
+    w.hosts.enumerate().filter_map(move |(host, h)| {
+        let now = h.clock.read(w.now() + wait);
         match &h.program {
             Some(Program::Client(c)) => Some((host, c.longest_gap(now))),
             Some(Program::SentinelClient(c)) => Some((host, c.longest_gap(now))),

@@ -1,197 +1,265 @@
 //! Experiments of `slotscope lab`: trials, sweeps, shards and reports.
 
-use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::{process::ExitCode, sync::OnceLock};
 
-use super::{Format, LabArgs, glyphs};
-use crate::cli::{Job, output};
-use crate::files;
-use crate::lab::experiment::{Experiment, FORMAT, Grid, Identity, Shard, Sweep};
+use super::LabArgs;
+use super::outputs::{Finished, Outputs};
+use crate::base::tr;
+use crate::cli::{Job, output, overrides::Overrides};
+use crate::lab::experiment::{
+    Experiment, FORMAT, Grid, Identity, SCENARIO, Shard, Sweep, VERSION_OPTION,
+};
+use crate::lab::metric::{self, FAILED, GAP, GAP_OF, NEW_MASTER, OUTAGE, SLOTS_SERVED};
 use crate::lab::parallel::par_filter_map;
-use crate::lab::provenance::shared_clusters;
-use crate::lab::remaining::{Progress, RESAMPLES, Remaining, missing, share};
-use crate::lab::report::experiment::{Results, text};
-use crate::lab::report::rows::{self, TrialRow};
-use crate::lab::report::{html, json, spark::Glyphs, verdict};
+use crate::lab::remaining::{Progress, Remaining, missing, share};
+use crate::lab::report::{rows::TrialRow, verdict};
 use crate::lab::store::{self, Store};
+use crate::report::with_help;
 use crate::scenario::{Source, vary::Setting};
 
 #[derive(clap::Args, Debug)]
 pub struct ExperimentArgs {
-    /// Override a scenario setting. Can be repeated
-    ///
-    /// KEY is a redis.conf directive, a key of [cluster] or [network], a path such as client.rate,
-    /// the version of all servers (version=valkey-9.1) or of one (node.n4.version=valkey-9.1), or a
-    /// rule that differs between versions (election.delay=scaled)
-    #[arg(long, value_name = "KEY=VALUE")]
-    set: Vec<Setting>,
-    /// Run the trials at each of these values, with the same seeds. Several sweeps form a grid
-    #[arg(long, value_name = "KEY=A,B,...")]
+    #[arg(long, value_name = "KEY=A,B,...", help = tr!(
+        "Compare these values of a setting, such as client.wait=off,1. Can be repeated",
+        "比较一项设置的几个取值，例如 client.wait=off,1。可重复使用"
+    ), long_help = tr!(
+        "Compare these values of a setting, with the same seeds. Several sweeps form a grid\n\n\
+         KEY is a directive of redis.conf, a key of the scenario such as masters or client.rate, \
+         the version of all servers (version) or of one (node.n4.version), or a rule that differs \
+         between versions (election.delay). The value `off` turns a setting off",
+        "用相同的种子比较一项设置的几个取值。重复使用时，运行所有组合\n\n\
+         KEY 可以是 redis.conf 的配置项、场景中的键（如 masters、client.rate）、\
+         所有服务器的版本（version）、单个节点的版本（node.n4.version），\
+         或版本规则（election.delay）。取值 `off` 表示关闭这项设置"
+    ))]
     sweep: Vec<Sweep>,
-    /// Show this metric instead of the main ones. Can be repeated
-    #[arg(long, value_name = "NAME")]
-    metric: Vec<String>,
-    /// Stop a sweep point early once its median is this precise, such as 2%
-    ///
-    /// Compares the 95% confidence interval with the median of the first --metric, or of
-    /// slots_served. --trials is the maximum
-    #[arg(long, value_name = "SHARE", conflicts_with = "shard")]
+    #[command(flatten)]
+    overrides: Overrides,
+    #[command(flatten)]
+    pub(super) outputs: Outputs,
+    #[arg(long, value_name = "SHARE", conflicts_with = "shard", help = tr!(
+        "Stop a variant early once its median is this precise, such as 2%",
+        "中位数达到这个精度（如 2%）后，提前结束该取值的试验"
+    ), long_help = tr!(
+        "Stop a variant early once its median is this precise, such as 2%\n\n\
+         Compares the 95% confidence interval with the median of the first --metric, or of the \
+         outage. --trials is the maximum",
+        "中位数达到这个精度（如 2%）后，提前结束该取值的试验\n\n\
+         精度是 95% 置信区间相对于中位数的宽度，针对第一个 --metric，默认针对不可用时间。\
+         --trials 是试验次数的上限"
+    ))]
     precision: Option<String>,
-    /// Run part I of N of the trials. `auto` or `auto/N` reads the part from a Slurm array or a
-    /// Kubernetes indexed job. `slotscope lab merge` joins the parts
-    #[arg(long, value_name = "I/N", requires = "out")]
-    shard: Option<String>,
-    /// Store finished trials and the reports in this folder
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help = tr!(
+        "Store finished trials and the reports in this folder",
+        "把完成的试验和报告保存到这个目录"
+    ))]
     out: Option<PathBuf>,
-    /// Resume the experiment in the --out folder
-    #[arg(long, requires = "out")]
+    #[arg(long, requires = "out", help = tr!(
+        "Resume the experiment in the --out folder",
+        "继续 --out 目录中的实验"
+    ))]
     resume: bool,
-    /// Write the report as a web page
-    #[arg(long, value_name = "FILE")]
-    html: Option<PathBuf>,
+    #[arg(long, value_name = "I/N", requires = "out", help = tr!(
+        "Run part I of N of the trials. `slotscope lab merge` joins the parts",
+        "把试验分成 N 份，只运行第 I 份。用 `slotscope lab merge` 合并"
+    ), long_help = tr!(
+        "Run part I of N of the trials. `slotscope lab merge` joins the parts\n\n\
+         `auto` or `auto/N` reads the part from a Slurm array or a Kubernetes indexed job",
+        "把试验分成 N 份，只运行第 I 份。用 `slotscope lab merge` 合并\n\n\
+         `auto` 或 `auto/N` 表示从 Slurm 的作业数组或 Kubernetes 的带索引作业中读取编号"
+    ))]
+    shard: Option<String>,
 }
 
 impl ExperimentArgs {
     /// Returns whether the scenario runs unmodified.
     pub(super) fn changes_nothing(&self) -> bool {
-        self.set.is_empty() && self.sweep.is_empty()
+        self.overrides.settings().is_empty() && self.sweep.is_empty()
     }
 
     /// Returns the first given option, if any, that cannot be used with a scenario that reproduces
     /// a recording.
     pub(super) fn given(&self) -> Option<&'static str> {
         [
-            (!self.set.is_empty(), "--set"),
+            (!self.overrides.set.is_empty(), "--set"),
+            (self.overrides.version.is_some(), "--version"),
             (!self.sweep.is_empty(), "--sweep"),
-            (!self.metric.is_empty(), "--metric"),
+            (!self.outputs.metric.is_empty(), "--metric"),
             (self.precision.is_some(), "--precision"),
             (self.shard.is_some(), "--shard"),
             (self.out.is_some(), "--out"),
-            (self.html.is_some(), "--html"),
+            (self.outputs.html.is_some(), "--html"),
+            (self.outputs.svg.is_some(), "--svg"),
         ]
         .into_iter()
         .find_map(|(given, name)| given.then_some(name))
     }
 }
 
-/// Merge the parts of an experiment that ran on several machines
 #[derive(clap::Args, Debug)]
+#[command(about = tr!(
+    "Merge the parts of an experiment, or report on a stored one",
+    "合并实验的各个部分，或为已保存的实验生成报告"
+))]
 pub struct MergeArgs {
-    /// Folders written by `slotscope lab --shard ... --out DIR`
-    #[arg(value_name = "DIR", required = true)]
+    #[arg(value_name = "DIR", required = true, help = tr!(
+        "Folders written by `slotscope lab --out`",
+        "`slotscope lab --out` 写入的目录"
+    ))]
     dirs: Vec<PathBuf>,
-    /// Output format
-    #[arg(long, value_enum, default_value_t = Format::Text)]
-    format: Format,
-    /// Show this metric instead of the main ones. Can be repeated
-    #[arg(long, value_name = "NAME")]
-    metric: Vec<String>,
-    /// Write the report as a web page
-    #[arg(long, value_name = "FILE")]
-    html: Option<PathBuf>,
+    #[command(flatten)]
+    outputs: Outputs,
 }
 
 pub(super) fn merge(args: &MergeArgs) -> Result<ExitCode, String> {
-    let html = args.html.as_deref();
-    html.map_or(Ok(()), files::check_writable)?;
+    args.outputs.check(None)?;
     let merged = store::merge_with_notes(&args.dirs)?;
-    merged.notes.iter().for_each(|note| complain!("slotscope lab merge: {note}"));
-    let (e, rows) = (Grid::new(merged.identity)?, merged.rows);
-    let points = e.numbers();
-    if let Some(r) = rows.iter().find(|r| !points.contains_key(r.variant.as_str())) {
-        return Err(format!("the experiment has no point `{}`", r.variant));
+    for note in &merged.notes {
+        output::note(note);
     }
-    let left = missing(&e, &rows, Shard::WHOLE).len();
-    if left > 0 && e.identity.precision.is_none() {
-        return Err(format!(
-            "{left} trials are missing: run the other shards, or --resume those that stopped"
+    let grid = Grid::new(merged.identity)?;
+    let rows = merged.rows;
+    let points = grid.numbers();
+    if let Some(row) = rows.iter().find(|row| !points.contains_key(row.variant.as_str())) {
+        return Err(tr!("the experiment has no variant `{}`", "实验中没有 `{}`", row.variant));
+    }
+    let left = missing(&grid, &rows, Shard::WHOLE).len();
+    if left > 0 && grid.identity.precision.is_none() {
+        return Err(with_help(
+            tr!("the folders lack {}", "这些目录中还缺 {}", verdict::trials(left)),
+            tr!(
+                "run the other shards, or --resume those that stopped",
+                "请运行其余的部分，或用 --resume 继续中断的部分"
+            ),
         ));
     }
-    let mut r = Results::new(&e, rows, RESAMPLES);
-    let known = r.known();
-    if let Some(name) = args.metric.iter().find(|name| !known.contains(&name.as_str())) {
-        let near = crate::params::nearest(name, known);
-        let help = near.map_or_else(String::new, |near| format!("; did you mean `{near}`?"));
-        return Err(format!("no trial has the metric `{name}`{help}"));
-    }
-    r.notes.extend(shared_clusters(merged.formations));
-    report(&r, args.format, &args.metric, html, None)
+    let metrics = stored_metrics(&args.outputs.metric, &rows)?;
+    let finished =
+        Finished { grid: &grid, provenance: &merged.provenance, rows, metrics, mixed: None };
+    args.outputs.write(finished, None)
 }
 
-/// Returns the experiment and the shard to run, or the first error in the options.
-fn prepare(args: &LabArgs, source: Source) -> Result<(Experiment, Shard), String> {
+/// Returns the metrics that these names mean, if the trials have them.
+fn stored_metrics(names: &[String], rows: &[TrialRow]) -> Result<Vec<String>, String> {
+    let stored: BTreeSet<&String> = rows.iter().flat_map(|row| row.metrics.keys()).collect();
+    let mut known: Vec<String> = stored.into_iter().cloned().collect();
+    let has_sentinels = known.iter().any(|metric| metric == NEW_MASTER);
+    if known.iter().any(|metric| metric.starts_with(GAP_OF)) {
+        known.push(GAP.into());
+    }
+    known.extend([OUTAGE, FAILED].map(String::from));
+    let mut metrics = Vec::new();
+    for name in names {
+        let name = metric::canonical(name, has_sentinels);
+        if !known.contains(&name) {
+            return Err(metric::unknown(&name, &known));
+        }
+        metrics.push(name);
+    }
+    Ok(metrics)
+}
+
+/// Returns the sweep that compares several scenarios. It uses their names if those differ.
+fn scenario_sweep(sources: &[Source]) -> Result<Sweep, String> {
+    let names = sources.iter().map(|source| source.name.clone()).collect();
+    let paths = sources.iter().map(|source| source.shown.clone()).collect();
+    let are_distinct = |all: &Vec<String>| all.iter().collect::<BTreeSet<_>>().len() == all.len();
+    let values = [names, paths].into_iter().find(are_distinct);
+    let values = values.ok_or_else(|| tr!("a scenario is named twice", "同一个场景出现了两次"))?;
+    Ok(Sweep { key: SCENARIO.into(), values })
+}
+
+/// Returns the experiment and the metrics to report, or the first error in the options.
+fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<String>), String> {
     let a = &args.experiment;
-    let metric = a.metric.first().cloned().unwrap_or_else(|| "slots_served".into());
-    let precision =
-        a.precision.as_ref().map(|p| share(p).map(|_| (metric, p.clone()))).transpose()?;
+    let mut settings: Vec<String> = a.overrides.set.iter().map(Setting::to_string).collect();
+    settings.extend(a.overrides.version.map(|version| format!("{VERSION_OPTION}={version}")));
+    let mut sweeps = a.sweep.clone();
+    if sources.len() > 1 {
+        sweeps.insert(0, scenario_sweep(&sources)?);
+    }
     let identity = Identity {
         format: FORMAT,
-        scenario: source.name,
+        scenario: sources[0].name.clone(),
         title: String::new(),
-        text: source.text,
-        settings: a.set.iter().map(Setting::to_string).collect(),
-        sweeps: a.sweep.clone(),
+        text: sources[0].text.clone(),
+        settings,
+        sweeps,
         first_seed: args.seed,
         trials: args.trials,
-        precision,
+        precision: None,
     };
-    let e = Experiment::new(&source.dir, identity)?;
-    for name in &a.metric {
-        e.check_metric(name)?;
+    let mut e = Experiment::of(sources, identity)?;
+    let names = &a.outputs.metric;
+    let metrics = names.iter().map(|name| e.metric(name)).collect::<Result<Vec<_>, _>>()?;
+    if let Some(precision) = &a.precision {
+        share(precision)?;
+        // Folders of earlier releases have these names for the outage.
+        let metric = match metrics.first().map(String::as_str) {
+            Some(OUTAGE) if names[0] == NEW_MASTER => NEW_MASTER,
+            Some(OUTAGE) | None => SLOTS_SERVED,
+            Some(metric) => metric,
+        };
+        e.grid.identity.precision = Some((metric.into(), precision.clone()));
     }
-    e.notes().into_iter().for_each(|note| complain!("slotscope lab: {note}"));
-    let shard = a.shard.as_ref().map(|text| Shard::parse(text, |name| std::env::var(name).ok()));
-    Ok((e, shard.unwrap_or(Ok(Shard::WHOLE))?))
+    for note in e.notes() {
+        output::note(note);
+    }
+    Ok((e, metrics))
 }
 
-/// File names of the reports in an experiment's folder.
-const REPORTS: [&str; 4] = ["report.json", "trials.csv", "report.txt", "report.html"];
-
-/// Checks that all outputs are writable before any trial runs.
-fn check_outputs(a: &ExperimentArgs, shard: Shard) -> Result<(), String> {
-    a.html.as_deref().map_or(Ok(()), files::check_writable)?;
-    let reports =
-        a.out.iter().filter(|_| shard.of == 1).flat_map(|dir| REPORTS.map(|name| dir.join(name)));
-    reports.into_iter().try_for_each(|path| {
-        // This process has locked the folder, so nobody else is writing these files.
-        files::remove_leftovers(&path);
-        files::check_writable(&path)
-    })
-}
-
-pub(super) fn run(args: &LabArgs, source: Source) -> Result<ExitCode, String> {
-    let (e, shard) = prepare(args, source)?;
+pub(super) fn run(args: &LabArgs, sources: Vec<Source>) -> Result<ExitCode, String> {
+    let (e, metrics) = prepare(args, sources)?;
     let a = &args.experiment;
+    let shard = match &a.shard {
+        Some(text) => Shard::parse(text, |name| std::env::var(name).ok())?,
+        None => Shard::WHOLE,
+    };
     let (store, rows, mixed) = match &a.out {
         Some(dir) => {
             let opened = Store::open_for(dir, &e, shard, a.resume)?;
-            opened.notes.iter().for_each(|note| complain!("slotscope lab: {note}"));
-            (Some(opened.store), opened.rows, opened.mixed)
+            for note in &opened.notes {
+                output::note(note);
+            }
+            (Some(opened.store), opened.rows, opened.mixed_in_english.zip(opened.mixed))
         }
         None => (None, Vec::new(), None),
     };
-    check_outputs(a, shard)?;
+    // A shard has no reports.
+    let folder = if shard.of == 1 { a.out.as_deref() } else { None };
+    a.outputs.check(folder)?;
     let rows = trials(&e, shard, rows, store.as_ref())?;
-    let far = Progress::of(&e.grid, &rows, shard);
-    if let Some(far) = far {
-        let kept = if a.out.is_some() { "; continue with --resume" } else { "" };
-        complain!("slotscope lab: stopped after {far}{kept}");
+    let stopped = Progress::of(&e.grid, &rows, shard);
+    if let Some(progress) = stopped {
+        let message = tr!("stopped after {progress}", "已中止，完成了 {progress}");
+        output::warn(if a.out.is_some() { with_help(message, resume_help()) } else { message });
     }
-    let code = far.map_or(ExitCode::SUCCESS, |_| ExitCode::from(130));
-    if shard.of > 1 {
-        let dir = a.out.as_ref().map_or_else(String::new, |dir| dir.display().to_string());
-        complain!("shard {}/{}: {} trials in {dir}", shard.index, shard.of, rows.len());
-        return Ok(code);
+    let mut code = ExitCode::SUCCESS;
+    if let Some(dir) = &a.out
+        && shard.of > 1
+    {
+        let Shard { index, of } = shard;
+        output::note(tr!(
+            "shard {index}/{of} has {} in {}",
+            "第 {index}/{of} 份的 {}已保存到 {}",
+            verdict::trials(rows.len()),
+            dir.display()
+        ));
+    } else if !rows.is_empty() {
+        let finished =
+            Finished { grid: &e.grid, provenance: &e.provenance(), rows, metrics, mixed };
+        code = a.outputs.write(finished, folder)?;
     }
-    if rows.is_empty() {
-        return Ok(code);
-    }
-    let mut r = Results::new(&e.grid, rows, RESAMPLES);
-    r.notes.extend(shared_clusters(e.formations()).into_iter().chain(mixed));
-    let held = report(&r, args.format, &a.metric, a.html.as_deref(), a.out.as_deref())?;
-    Ok(if far.is_some() { code } else { held })
+    Ok(if stopped.is_some() { ExitCode::from(130) } else { code })
+}
+
+fn resume_help() -> String {
+    tr!(
+        "finished trials are kept; continue with --resume",
+        "已完成的试验都已保存，可用 --resume 继续"
+    )
 }
 
 /// Runs the remaining trials. Stops early if the user interrupts or a result cannot be stored.
@@ -201,7 +269,7 @@ fn trials(
     mut rows: Vec<TrialRow>,
     store: Option<&Store>,
 ) -> Result<Vec<TrialRow>, String> {
-    let job = Job::new(missing(&e.grid, &[], shard).len() as u64, "trials");
+    let job = Job::new(missing(&e.grid, &[], shard).len() as u64, &tr!("trials", "次试验"));
     job.advance(rows.len() as u64);
     let broken = OnceLock::new();
     let goes_on = || !job.is_stopped() && broken.get().is_none();
@@ -219,60 +287,7 @@ fn trials(
     }
     job.bar.finish_and_clear();
     match broken.into_inner() {
-        Some(message) => {
-            Err(format!("{message}; finished trials are kept, continue with --resume"))
-        }
+        Some(message) => Err(with_help(message, resume_help())),
         None => Ok(rows),
     }
-}
-
-/// Prints the report and writes it to `page` and `dir`, if given. Each output is tried even if
-/// another one fails. Returns exit code 1 if an expectation or an invariant failed in any trial.
-fn report(
-    r: &Results<'_>,
-    format: Format,
-    metrics: &[String],
-    page: Option<&Path>,
-    dir: Option<&Path>,
-) -> Result<ExitCode, String> {
-    let mut wrong = Vec::new();
-    let html = page.map(|path| (path.to_path_buf(), render(r, "report.html", metrics)));
-    let all = dir
-        .into_iter()
-        .flat_map(|dir| REPORTS.map(|name| (dir.join(name), render(r, name, metrics))));
-    for (path, bytes) in html.into_iter().chain(all) {
-        wrong.extend(bytes.and_then(|bytes| files::write_whole(&path, &bytes)).err());
-    }
-    let printed = match format {
-        Format::Text => {
-            output::print(|out| write!(out, "{}", text(r, metrics, RESAMPLES, glyphs())))
-        }
-        Format::Json => output::json_by(|out| json::write(r, out)),
-        Format::Jsonl => output::json_by(|out| rows::write_json_lines(out, &r.rows)),
-        Format::Csv => output::print(|out| rows::write_csv(out, &r.rows)),
-    };
-    wrong.extend(printed.err());
-    if format != Format::Text {
-        for paragraph in verdict::paragraphs(r) {
-            complain!("slotscope lab: {paragraph}");
-        }
-    }
-    match wrong.is_empty() {
-        false => Err(wrong.join("\n")),
-        true => Ok(ExitCode::from(u8::from(r.rows.iter().any(|row| !row.ok)))),
-    }
-}
-
-/// Returns the contents of one of the [`REPORTS`].
-fn render(r: &Results<'_>, name: &str, metrics: &[String]) -> Result<Vec<u8>, String> {
-    let mut bytes = Vec::new();
-    let done = match name {
-        "report.json" => json::write(r, &mut bytes),
-        "trials.csv" => rows::write_csv(&mut bytes, &r.rows),
-        "report.txt" => {
-            write!(bytes, "{}", files::printable(&text(r, metrics, RESAMPLES, Glyphs::Unicode)))
-        }
-        _ => write!(bytes, "{}", html::page(r, metrics, RESAMPLES)),
-    };
-    done.map(|()| bytes).map_err(|e| e.to_string())
 }

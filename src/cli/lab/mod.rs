@@ -1,45 +1,64 @@
 //! `slotscope lab`: statistics over many runs of a scenario.
 
-use std::{path::PathBuf, process::ExitCode};
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
 
 use super::{finish, verify::recording::Repeat};
+use crate::base::tr;
+use crate::files;
 use crate::lab::bounds::{Sample, Value};
-use crate::lab::{parallel::set_threads, report::spark::Glyphs};
-use crate::scenario;
+use crate::lab::parallel::set_threads;
+use crate::lab::report::{chart::Chart, spark::Glyphs};
+use crate::report::Report;
+use crate::scenario::{self, Scenario};
 
 pub mod budget;
 mod experiment;
 pub mod no_return;
+mod outputs;
 pub mod versions;
 
-/// Run a scenario many times and compare settings or versions
 #[derive(clap::Args, Debug)]
-#[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
+#[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true, about = tr!(
+    "Run a scenario many times, and compare settings or scenarios",
+    "多次运行一个场景，比较不同的设置或场景"
+))]
 pub struct LabArgs {
     #[command(subcommand)]
     command: Option<LabCommand>,
-    /// Scenario file, or name of a built-in scenario
-    #[arg(value_name = "FILE", required = true)]
-    file: Option<PathBuf>,
-    /// Number of trials per sweep point
-    #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
+    #[arg(value_name = "FILE", required = true, help = tr!(
+        "Scenario file, or name of a built-in scenario. Several are compared",
+        "场景文件或内置场景的名称。给出多个时，比较它们"
+    ))]
+    files: Vec<PathBuf>,
+    #[arg(long, value_name = "N", default_value_t = 100, help = tr!(
+        "Number of trials for each variant",
+        "每种取值的试验次数"
+    ))]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     trials: u64,
-    /// Random seed of the first trial
-    #[arg(long, value_name = "N", default_value_t = 1)]
+    #[arg(long, value_name = "N", default_value_t = 1, help = tr!(
+        "Random seed of the first trial",
+        "第一次试验的随机种子"
+    ))]
     seed: u64,
     #[command(flatten)]
     experiment: experiment::ExperimentArgs,
-    /// Output format
-    #[arg(long, value_enum, default_value_t = Format::Text)]
-    format: Format,
-    /// Number of worker threads. Does not change the results [default: one per core]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
+    #[arg(help = tr!(
+        "Number of worker threads. Does not change the results [default: one per core]",
+        "工作线程数，不影响结果 [默认：每个核心一个]"
+    ))]
     threads: Option<u16>,
-    /// Same as `slotscope verify --compare`
-    #[arg(long, value_name = "RECORDING", hide_short_help = true)]
+    #[arg(long, value_name = "RECORDING", hide_short_help = true, help = tr!(
+        "Same as `slotscope verify --compare`",
+        "同 `slotscope verify --compare`"
+    ))]
     compare: Option<PathBuf>,
-    /// Same as `slotscope verify --report`
-    #[arg(long, value_name = "FILE", requires = "compare", hide_short_help = true)]
+    #[arg(long, value_name = "FILE", requires = "compare", hide_short_help = true, help = tr!(
+        "Same as `slotscope verify --report`",
+        "同 `slotscope verify --report`"
+    ))]
     report: Option<PathBuf>,
 }
 
@@ -51,7 +70,7 @@ enum LabCommand {
     Merge(experiment::MergeArgs),
 }
 
-/// Output format for trial results.
+// The output format for the results of trials.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub(super) enum Format {
     Text,
@@ -71,47 +90,68 @@ pub fn run(args: &LabArgs) -> ExitCode {
 }
 
 fn try_run(args: &LabArgs) -> Result<ExitCode, String> {
-    let file = args.file.as_deref().ok_or("no scenario given")?;
     if let Some(n) = args.threads {
         set_threads(n);
     }
-    let source = scenario::source(file).map_err(|e| e.to_string())?;
-    match scenario::load(file) {
-        Ok(s) if s.oracle.is_some() => {
-            if let Some(option) = args.experiment.given() {
-                return Err(format!(
-                    "{option} does not work with scenarios that repeat recordings"
-                ));
-            }
-            let repeat = Repeat {
-                trials: args.trials,
-                seed: args.seed,
-                recording: args.compare.as_deref(),
-                report: args.report.as_deref(),
-                format: args.format,
-            };
-            repeat.run(&s)
+    let mut sources = Vec::new();
+    for file in &args.files {
+        let mut source = scenario::source(file).map_err(|e| e.to_string())?;
+        source.shown = file.display().to_string();
+        sources.push(source);
+        match scenario::load(file) {
+            Ok(scenario) if scenario.oracle.is_some() => return repeat_recording(args, &scenario),
+            // Settings may make the scenario valid.
+            Err(e) if args.experiment.changes_nothing() => return Err(e.to_string()),
+            _ => {}
         }
-        // If options modify the scenario, ignore its errors for now, because the modified scenario
-        // may be valid.
-        Err(e) if args.experiment.changes_nothing() => Err(e.to_string()),
-        _ if args.compare.is_some() => Err("only scenarios with an [oracle] table repeat \
-                                            recordings: see scenarios/oracle"
-            .into()),
-        _ => experiment::run(args, source),
     }
+    if args.compare.is_some() {
+        return Err(tr!(
+            "--compare needs a scenario that repeats a recording, which has an [oracle] table",
+            "--compare 需要一个重现录制的场景，即带有 [oracle] 表的场景"
+        ));
+    }
+    experiment::run(args, sources)
+}
+
+fn repeat_recording(args: &LabArgs, scenario: &Scenario) -> Result<ExitCode, String> {
+    if args.files.len() > 1 {
+        return Err(tr!(
+            "{} repeats a recording, and cannot be compared with other scenarios",
+            "{} 是重现录制的场景，不能与其他场景比较",
+            scenario.name
+        ));
+    }
+    if let Some(option) = args.experiment.given() {
+        return Err(tr!(
+            "{option} does not work with scenarios that repeat recordings",
+            "重现录制的场景不支持 {option}"
+        ));
+    }
+    let repeat = Repeat {
+        trials: args.trials,
+        seed: args.seed,
+        recording: args.compare.as_deref(),
+        report: args.report.as_deref(),
+        format: args.experiment.outputs.format,
+    };
+    repeat.run(scenario)
 }
 
 /// Writes a chart if the user asked for one, and says so in the report.
 fn write_chart(
-    report: &mut crate::report::Report,
-    path: Option<&std::path::Path>,
-    chart: impl FnOnce() -> crate::lab::report::chart::Chart,
+    report: &mut Report,
+    path: Option<&Path>,
+    chart: impl FnOnce() -> Chart,
 ) -> Result<(), String> {
     let Some(path) = path else { return Ok(()) };
-    crate::files::write_whole(path, chart().svg().as_bytes())?;
-    report.aside(crate::base::tr!("Wrote {}.", "已写入 {}。", path.display()));
+    files::write_whole(path, chart().svg().as_bytes())?;
+    report.aside(wrote(path));
     Ok(())
+}
+
+fn wrote(path: &Path) -> String {
+    tr!("Wrote {}.", "已写入 {}。", path.display())
 }
 
 /// Returns these quantiles by name. Those that are not exact are null, and `at_least` has their

@@ -1,20 +1,20 @@
-//! The report of an experiment as text: one table per metric with a row for each point of the grid,
-//! and a heat map of the medians if there are two sweeps. For a grid with a single point, one table
-//! lists all metrics.
+//! The results of an experiment: its trials and their statistics.
 
 use std::collections::BTreeSet;
 
-use super::columns::Table;
-use super::rows::{SummaryTable, TrialRow, metric_heads, metric_row};
-use super::spark::{Glyphs, spark};
-use super::verdict;
-use crate::lab::bounds::{Differences, Sample, Value};
+use super::rows::{SummaryTable, TrialRow};
+use super::spark::Glyphs;
+use super::study::{Study, paired};
+use super::{terminal, verdict};
+use crate::base::{Lang, tr};
+use crate::lab::bounds::{Differences, Sample};
 use crate::lab::experiment::{Grid, Point, Shard, samples};
-use crate::lab::metric::{self, Kind, NEW_MASTER, OUTAGE_AT_LEAST, RECOVERED, SLOTS_SERVED};
-use crate::lab::report::{name, number};
-use crate::lab::samples::{Samples, Unit};
-use crate::lab::stats::{Bootstrap, Summary, sorted};
+use crate::lab::metric::{self, Kind, NEW_MASTER, RECOVERED, SLOTS_SERVED};
+use crate::lab::provenance::Provenance;
+use crate::lab::samples::Samples;
+use crate::lab::stats::{Bootstrap, Summary};
 use crate::lab::{parallel::par_filter_map, remaining::Progress};
+use crate::report::{Detail, Report, Screen};
 
 /// The results of an experiment.
 #[derive(Debug)]
@@ -30,7 +30,7 @@ pub struct Results<'a> {
     pub notes: Vec<String>,
 }
 
-/// The metrics that get their own table by default, if they have any values. Bus traffic is only
+/// The metrics that get their own table in a detailed report, if they have any values. Bus traffic is only
 /// shown if there is no outage, because it depends on how long the run goes on after one.
 pub const MAIN: &[&str] = &[
     "slots_served",
@@ -47,7 +47,8 @@ impl<'a> Results<'a> {
     /// Summarises the rows, which may be in any order.
     pub fn new(grid: &'a Grid, mut rows: Vec<TrialRow>, bootstrap: Bootstrap) -> Results<'a> {
         grid.in_order(&mut rows);
-        let notes = mark_older_trials(&mut rows).into_iter().collect();
+        let marked = mark_older_trials(&mut rows);
+        let notes = Lang::En.scope(|| older_trials_note(marked)).into_iter().collect();
         let samples = samples(&rows);
         let mut results = Results { grid, rows, samples, summary: SummaryTable::new(), notes };
         results.summary = results.summarise(bootstrap);
@@ -95,25 +96,9 @@ impl<'a> Results<'a> {
         verdict::not_recovered(self.trials(point))
     }
 
-    /// Returns a metric's median at a point, if anything is known about it.
-    pub(super) fn median(&self, point: usize, metric: &str) -> Option<Value> {
-        self.summary_of(point, metric)?;
-        self.sample(point, metric).quantile(0.5)
-    }
-
     /// Returns the differences in a metric between a point and the first point, seed by seed.
     fn paired(&self, point: usize, name: &str) -> Differences {
-        let first = self.trials(0);
-        let mut differences = Differences::default();
-        for row in self.trials(point) {
-            if let Ok(pair) = first.binary_search_by_key(&row.trial, |r| r.trial)
-                && let Some(here) = metric::value(&row.metrics, name)
-                && let Some(there) = metric::value(&first[pair].metrics, name)
-            {
-                differences.push(here, there);
-            }
-        }
-        differences
+        paired(self.trials(point), self.trials(0), |row| metric::value(&row.metrics, name))
     }
 
     /// Returns the progress of the experiment, or `None` if it is finished.
@@ -177,9 +162,9 @@ impl<'a> Results<'a> {
 }
 
 /// Older versions did not record whether a trial recovered. Marks their trials as not recovered if
-/// a failover was left unfinished, or is missing although other trials have one. Returns a note if
-/// there are such trials.
-fn mark_older_trials(rows: &mut [TrialRow]) -> Option<String> {
+/// a failover was left unfinished, or is missing although other trials have one. Returns the number
+/// of such trials.
+pub(crate) fn mark_older_trials(rows: &mut [TrialRow]) -> usize {
     let has_outage = |row: &TrialRow| {
         [SLOTS_SERVED, NEW_MASTER].iter().any(|name| metric::get(&row.metrics, name).is_some())
     };
@@ -192,144 +177,32 @@ fn mark_older_trials(rows: &mut [TrialRow]) -> Option<String> {
             marked += 1;
         }
     }
+    marked
+}
+
+/// Says that [`mark_older_trials`] has marked this many. `None` if it has marked none.
+pub(crate) fn older_trials_note(marked: usize) -> Option<String> {
+    let trials = verdict::trials(marked);
     (marked > 0).then(|| {
-        format!(
-            "an older version stored {} without a finished failover, which count as not \
+        tr!(
+            "an older version stored {trials} without a finished failover, which count as not \
              recovered. Repeat the experiment in a new folder to measure them",
-            verdict::trials(marked)
+            "旧版本保存的 {trials}没有完成故障转移，按未恢复计算。要测量它们，请换一个新目录重做实验"
         )
     })
 }
 
-/// Formats the report. The bootstrap argument is unused, because `r` already contains all
-/// confidence intervals.
+/// Formats the report with all details. The bootstrap argument is unused, because `r` already
+/// contains all confidence intervals.
 pub fn text(r: &Results<'_>, asked: &[String], _: Bootstrap, glyphs: Glyphs) -> String {
-    let stopped = r.stopped_at();
-    let mut out: String = r.notes.iter().map(|note| format!("note: {note}\n")).collect();
-    let name = &r.grid.identity.scenario;
-    let points = r.grid.points.len();
-    let recovered = if verdict::not_recovered(&r.rows) == 0 { ", all recovered" } else { "" };
-    let mut trials = verdict::trials(r.rows.len());
-    if points == 1 {
-        if let Some(progress) = stopped {
-            out += &format!("{progress}; stopped early\n");
-        }
-        out += &format!("{}: {trials}{recovered}, times in ms\n", r.grid.points[0].label);
-    } else {
-        if let Some(progress) = stopped {
-            trials = progress.to_string();
-        }
-        let seed = r.grid.identity.first_seed;
-        out += &format!("{name}: {points} points, {trials}{recovered}, first seed {seed}\n");
-    }
-    for paragraph in verdict::paragraphs(r) {
-        out += &format!("{paragraph}\n");
-    }
-    if points == 1 {
-        return out + &metrics_table(r, asked, glyphs);
-    }
-    for metric in r.metrics(asked) {
-        out += &format!("\n{}\n", table(r, &metric, glyphs).trim_end());
-        out.extend(heat_map(r, &metric, glyphs));
-    }
-    let failed: String = (0..points)
-        .filter(|&p| r.ok(p) < 1.0 && !r.trials(p).is_empty())
-        .map(|p| format!("  {} {:.1}%\n", r.grid.points[p].label, r.ok(p) * 100.0))
-        .collect();
-    if !failed.is_empty() {
-        out += "\nTrials that met all expectations and invariants:\n";
-    }
-    out + failed.as_str()
+    let provenance = Provenance::from(r.grid.identity.clone());
+    full_text(&Study::new(r, &provenance, asked), glyphs)
 }
 
-/// Formats the only point of a grid, with one row per metric.
-fn metrics_table(r: &Results<'_>, asked: &[String], glyphs: Glyphs) -> String {
-    let mut metrics: Vec<&str> = asked.iter().map(String::as_str).collect();
-    if asked.is_empty() {
-        // The first lines of the report say what these metrics would.
-        let is_told = |metric: &str| {
-            metric == OUTAGE_AT_LEAST
-                || Kind::of(metric) == Kind::Flag && !metric.starts_with(metric::MECHANISM)
-        };
-        metrics = r.known();
-        metrics.retain(|metric| !is_told(metric) && r.summary_of(0, metric).is_some());
-    }
-    let mut results = String::new();
-    let mut totals = String::new();
-    let mut flags = String::new();
-    for metric in metrics {
-        let sample = r.sample(0, metric);
-        let row = match r.summary_of(0, metric) {
-            Some(summary) => metric_row(metric, summary, &sample, glyphs),
-            None => format!("  {:<33} {:>6}\n", name(metric, 33), 0),
-        };
-        match Kind::of(metric) {
-            Kind::Time | Kind::Count => results += &row,
-            Kind::Total => totals += &row,
-            Kind::Flag => flags += &format!("  {metric}: {}\n", share(r, 0, metric)),
-        }
-    }
-    let mut out = String::new();
-    if !results.is_empty() || !totals.is_empty() {
-        out += &metric_heads();
-    }
-    out += &results;
-    if !totals.is_empty() {
-        out += &format!("These depend on the length of the run:\n{totals}");
-    }
-    out + &flags
-}
-
-/// Says in how many of a point's trials a flag is set.
-pub(super) fn share(r: &Results<'_>, point: usize, flag: &str) -> String {
-    let set = r.values(point, flag).iter().filter(|&&value| value == 1.0).count();
-    format!("{set} of {}", verdict::trials(r.trials(point).len()))
-}
-
-/// Returns the unit of a metric as the heading of its table shows it.
-pub(super) fn unit(metric: &str) -> String {
-    let remark = if Kind::of(metric) == Kind::Total { ", over the whole run" } else { "" };
-    format!("{}{remark}", Unit::of(metric).label())
-}
-
-fn table(r: &Results<'_>, metric: &str, glyphs: Glyphs) -> String {
-    let n = r.grid.points.len();
-    let keys: Vec<&str> = r.grid.identity.sweeps.iter().map(|s| s.key.as_str()).collect();
-    let head = keys.join(" x ");
-    let wide = (0..n)
-        .map(|p| r.short(p).chars().count())
-        .max()
-        .unwrap_or(0)
-        .max(head.chars().count())
-        .min(48);
-    if Kind::of(metric) == Kind::Flag {
-        let row = |p| format!("  {:<wide$} {}\n", name(&r.short(p), wide), share(r, p, metric));
-        return format!("{metric}\n{}", (0..n).map(row).collect::<String>());
-    }
-    let all: Vec<f64> = (0..n).flat_map(|p| r.values(p, metric)).copied().collect();
-    let all = sorted(&all);
-    let (low, high) = (all.first().copied().unwrap_or(0.0), all.last().copied().unwrap_or(0.0));
-    let has_open_trials = verdict::not_recovered(&r.rows) > 0;
-    let open_column =
-        |cell: &str| if has_open_trials { format!(" {cell:>14}") } else { String::new() };
-    let mut out = format!("{metric}, {}\n", unit(metric));
-    let (head, heads) = (name(&head, wide), Table::Points.heads());
-    let open = open_column("not recovered");
-    out += &format!("  {head:<wide$}{open}{heads}  {} to {}\n", number(low), number(high));
-    for p in 0..n {
-        let shown = name(&r.short(p), wide);
-        let open = open_column(&r.not_recovered(p).to_string());
-        let Some(summary) = r.summary_of(p, metric) else {
-            out += &format!("  {shown:<wide$}{open} {:>6}\n", 0);
-            continue;
-        };
-        let sample = r.sample(p, metric);
-        let cells = Table::Points.row(summary, &sample);
-        let sparkline = spark(sample.exact(), low, high, 16, glyphs);
-        out += format!("  {shown:<wide$}{open}{cells}  {sparkline}").trim_end();
-        out += "\n";
-    }
-    out
+pub(crate) fn full_text(study: &Study<'_>, glyphs: Glyphs) -> String {
+    let mut report = Report::new(Detail::Full);
+    terminal::describe(&mut report, study, glyphs);
+    report.render(Screen::PLAIN)
 }
 
 /// The medians of a metric over two sweeps.
@@ -347,55 +220,16 @@ pub struct Medians<'a> {
 /// Returns the medians of a metric as a grid, or `None` if there are not exactly two sweeps.
 pub fn medians<'r>(r: &'r Results<'_>, metric: &str) -> Option<Medians<'r>> {
     let [down, across] = &r.grid.identity.sweeps[..] else { return None };
-    let cells = (0..r.grid.points.len()).map(|p| r.median(p, metric)?.exact()).collect();
+    let cells =
+        (0..r.grid.points.len()).map(|p| r.sample(p, metric).quantile(0.5)?.exact()).collect();
     Some(Medians { down: &down.values, across: &across.values, cells })
-}
-
-/// Returns the medians of a metric at all points, and their range. `None` if there are not exactly
-/// two sweeps, or if there is no median to show.
-pub(super) fn median_grid(r: &Results<'_>, metric: &str) -> Option<(Vec<Option<Value>>, f64, f64)> {
-    if r.grid.identity.sweeps.len() != 2 || Kind::of(metric) == Kind::Flag {
-        return None;
-    }
-    let cells: Vec<_> = (0..r.grid.points.len()).map(|p| r.median(p, metric)).collect();
-    let low = cells.iter().flatten().map(|median| median.low()).reduce(f64::min)?;
-    let high = cells.iter().flatten().map(|median| median.low()).reduce(f64::max)?;
-    Some((cells, low, high))
-}
-
-fn heat_map(r: &Results<'_>, metric: &str, glyphs: Glyphs) -> Option<String> {
-    let (cells, low, high) = median_grid(r, metric)?;
-    let shades: &[char] = match glyphs {
-        Glyphs::Unicode => &[' ', '░', '▒', '▓', '█'],
-        Glyphs::Ascii => &[' ', '.', ':', '+', '#'],
-    };
-    let [a, b] = &r.grid.identity.sweeps[..] else { return None };
-    let down = &a.values;
-    let across = &b.values;
-    let wide = down.iter().map(|v| v.chars().count()).max().unwrap_or(0).max(4);
-    let mut out = format!("  medians: {} down, {} across\n  {:<wide$}", a.key, b.key, "");
-    out.extend(across.iter().map(|v| format!(" {:>11}", name(v, 11))));
-    out += "\n";
-    for (i, v) in down.iter().enumerate() {
-        out += &format!("  {v:<wide$}");
-        for cell in &cells[i * across.len()..(i + 1) * across.len()] {
-            let text = cell.map_or("-".into(), |x| {
-                let share = if high > low { (x.low() - low) / (high - low) } else { 0.0 };
-                let shade = shades[((share * shades.len() as f64) as usize).min(shades.len() - 1)];
-                format!("{shade}{shade} {x:>8}")
-            });
-            out += &format!(" {text:>11}");
-        }
-        out += "\n";
-    }
-    Some(out)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::lab::experiment::{FORMAT, Identity};
-    use crate::lab::report::html;
+    use crate::lab::report::{charts, html};
 
     fn grid(sweeps: &[&str]) -> Grid {
         let identity = Identity {
@@ -436,12 +270,18 @@ mod tests {
             (summary(0).difference, summary(2).difference.map(|d| d.median)),
             (None, Some(2000.0))
         );
-        let t = text(&r, &[], b, Glyphs::Ascii);
-        assert!(t.contains("+2000 (2000 .. 2000)") && t.contains("95.0%"), "{t}");
-        assert!(t.lines().all(|l| l.chars().count() <= 140), "{t}");
+        let won = ["won".to_string()];
+        let t = text(&r, &won, b, Glyphs::Ascii);
+        assert!(t.contains("+2 s") && t.contains("FAILED: 1 of 60 trials"), "{t}");
+        assert!(t.lines().all(|l| l.chars().count() <= 80 || l.contains("slotscope play")), "{t}");
         assert_eq!(
             t,
-            text(&Results::new(&e, rows(&e).into_iter().rev().collect(), b), &[], b, Glyphs::Ascii)
+            text(
+                &Results::new(&e, rows(&e).into_iter().rev().collect(), b),
+                &won,
+                b,
+                Glyphs::Ascii
+            )
         );
     }
 
@@ -454,8 +294,8 @@ mod tests {
             let e = grid(&sweeps);
             let r = Results::new(&e, rows(&e).into_iter().take(7).collect(), b);
             let (text, page) = (text(&r, &[], b, Glyphs::Ascii), html::page(&r, &[], b));
-            assert!(text.lines().next().is_some_and(|head| head.contains(progress)), "{text}");
-            assert!(page.contains(progress) && page.contains("stopped early"));
+            assert!(text.contains(progress), "{text}");
+            assert!(page.contains(progress));
             assert_eq!(Results::new(&e, rows(&e), b).stopped_at(), None);
         }
     }
@@ -465,10 +305,9 @@ mod tests {
         let e = grid(&["cluster-node-timeout=1000,2000", "loss=0%,1%"]);
         let b = Bootstrap { seed: 1, resamples: 50 };
         let r = Results::new(&e, rows(&e), b);
-        let t = text(&r, &["won".into()], b, Glyphs::Ascii);
-        assert!(
-            t.contains("cluster-node-timeout down, loss across") && t.contains("##   3009.5"),
-            "{t}"
-        );
+        let map = charts::map(&r, "won").expect("two sweeps");
+        assert!(map.contains("cluster-node-timeout") && map.contains("3.01 s"), "{map}");
+        assert_eq!(medians(&r, "won").expect("two sweeps").cells[3], Some(3009.5));
+        assert_eq!(charts::map(&r, "n_writes_lost"), None);
     }
 }

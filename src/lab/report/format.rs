@@ -56,6 +56,11 @@ pub(crate) fn number(x: f64) -> String {
     }
 }
 
+pub(super) fn capitalised(text: &str) -> String {
+    let mut letters = text.chars();
+    letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()
+}
+
 /// Shortens a text to this many columns, and ends it with `…` if it was longer.
 pub(crate) fn cut(text: &str, columns: usize) -> String {
     if width(text) <= columns {

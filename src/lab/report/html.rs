@@ -1,128 +1,197 @@
-//! The report of an experiment as one self-contained HTML file with tables and charts.
+//! The report of an experiment as one self-contained web page.
 
-use super::experiment::{Results, share, unit};
-use super::{charts, columns::Table, verdict};
-use crate::lab::metric::{Kind, OUTAGE_AT_LEAST};
+use std::fmt::Write as _;
+
+use super::chart::Chart;
+use super::conclusion::{Conclusion, finding};
+use super::experiment::Results;
+use super::sheets::{self, Sheet};
+use super::study::Study;
+use super::terminal::{VARIANTS, all_metrics_heading, worst_trial};
+use super::verdict::{self, Failures};
+use super::{format::capitalised, plots};
+use crate::base::{Lang, tr};
+use crate::files::printable;
+use crate::lab::metric::{self, FAILOVERS, GAP, Kind, LOST, OUTAGE};
+use crate::lab::provenance::Provenance;
 use crate::lab::stats::Bootstrap;
 
-const STYLE: &str = "body{font:15px/1.5 system-ui,sans-serif;color:#222a35;max-width:80rem;margin:2rem auto;padding:0 1rem}\
-h1{font-size:1.5rem}h2{font-size:1.15rem;margin-top:2.2rem;border-top:1px solid #dde1e6;padding-top:1rem}\
-table{border-collapse:collapse;font-variant-numeric:tabular-nums;font-size:14px;margin:.6rem 0}\
-th,td{padding:.2rem .7rem;text-align:right;border-bottom:1px solid #edf0f2;white-space:nowrap}\
-th:first-child,td:first-child{text-align:left}th{color:#6b7480;font-weight:600}\
-.wide{overflow-x:auto}svg{max-width:100%;height:auto}pre{background:#f6f7f9;padding:.8rem;overflow-x:auto}\
-small{color:#6b7480}\
-.verdict{white-space:pre-wrap;background:#fff4e5;border-left:4px solid #e69f00;padding:.6rem .9rem}";
+const STYLE: &str = include_str!("report.css");
 
 /// Renders the page. The bootstrap argument is unused, because `r` already contains all confidence
 /// intervals.
 pub fn page(r: &Results<'_>, asked: &[String], _: Bootstrap) -> String {
-    let id = &r.grid.identity;
-    let title = escape(&id.title);
-    let stopped = r.stopped_at();
-    let trials =
-        stopped.map_or_else(|| format!("{} trials", r.rows.len()), |progress| progress.to_string());
-    let mut out = format!(
-        "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\
-         <meta name=\"viewport\" content=\"width=device-width\"><title>{title}</title><style>{STYLE}</style></head>\n\
-         <body><h1>{title}</h1>\n<p>{trials} of <code>{}</code> at {} points, first seed {}. \
-         Intervals are from a bootstrap.",
-        escape(&id.scenario),
-        r.grid.points.len(),
-        id.first_seed
-    );
-    if stopped.is_some() {
-        out += " <strong>The run was stopped early.</strong>";
-    }
-    if verdict::not_recovered(&r.rows) == 0 {
-        out += " All trials recovered.";
-    }
-    if !id.settings.is_empty() {
-        out += &format!(" Set: <code>{}</code>.", escape(&id.settings.join(" ")));
-    }
-    out += "</p>\n";
-    out.extend(
-        r.notes.iter().map(|note| format!("<p><strong>Note:</strong> {}</p>\n", escape(note))),
-    );
-    for paragraph in verdict::paragraphs(r) {
-        out += &format!("<p class=\"verdict\">{}</p>\n", escape(&paragraph));
-    }
-    out += &chart(charts::shares(r));
-    out += &chart(charts::phases(r));
-    for metric in r.metrics(asked) {
-        out += &format!("<h2>{} <small>{}</small></h2>\n", escape(&metric), unit(&metric));
-        out += &table(r, &metric);
-        if Kind::of(&metric) == Kind::Flag {
-            continue;
-        }
-        for svg in
-            [charts::map(r, &metric), charts::distributions(r, &metric), charts::boxes(r, &metric)]
-        {
-            out += &chart(svg);
-        }
-    }
-    out += &all_metrics(r);
-    out += &format!("<h2>The scenario</h2>\n<pre>{}</pre>\n</body></html>\n", escape(&id.text));
-    out
+    render(&Study::new(r, &Provenance::from(r.grid.identity.clone()), asked))
 }
 
-fn chart(svg: Option<String>) -> String {
-    svg.map_or_else(String::new, |svg| format!("<div class=\"wide\">{}</div>\n", svg.trim()))
-}
-
-fn table(r: &Results<'_>, metric: &str) -> String {
-    let keys: Vec<&str> = r.grid.identity.sweeps.iter().map(|s| s.key.as_str()).collect();
-    let mut heads: String = Table::Html.columns().map(|c| format!("<th>{}</th>", c.head)).collect();
-    let is_flag = Kind::of(metric) == Kind::Flag;
-    if is_flag {
-        heads = "<th>true in</th>".into();
+pub(crate) fn render(study: &Study<'_>) -> String {
+    let conclusion = Conclusion::of(study);
+    let main = &conclusion.main;
+    let mut page = Page::default();
+    page.element("h1", "", &main.sentence);
+    if let Some(second) = &conclusion.second {
+        page.element("p", "second", &second.sentence);
     }
-    let mut out = format!(
-        "<div class=\"wide\"><table><tr><th>{}</th><th>not recovered</th>{heads}</tr>\n",
-        escape(&keys.join(" x "))
-    );
-    for p in 0..r.grid.points.len() {
-        let mut cells = vec![escape(&r.short(p)), r.not_recovered(p).to_string()];
-        match r.summary_of(p, metric) {
-            _ if is_flag => cells.push(share(r, p, metric)),
-            Some(summary) => {
-                let sample = r.sample(p, metric);
-                cells.extend(Table::Html.columns().map(|c| (c.cell)(summary, &sample)));
-            }
-            None => cells.push("0".into()),
+    page.element("p", "aside", &study.subject());
+    let failures = Failures::of(study);
+    if let Some(failures) = &failures {
+        page.element("p", "failed", &failures.summary);
+    }
+    for warning in verdict::warning(study).iter().chain(&study.notes) {
+        page.element("p", "warning", warning);
+    }
+    page.figure(&plots::chart(study, &main.metric, main.sentence.clone()), &main.metric);
+    page.sheet(&sheets::overview(study, usize::MAX, None));
+    if let Some(remark) = verdict::waiting_clients(study) {
+        page.element("p", "aside", &remark);
+    }
+    if let Some((intro, command)) = worst_trial(study, &main.metric) {
+        page.element("p", "", &intro);
+        page.element("pre", "", &command);
+    }
+    if let Some(failures) = &failures {
+        page.element("h2", "", &tr!("Why trials failed", "未通过的原因"));
+        for reason in failures.reasons(usize::MAX) {
+            page.element("p", "", &capitalised(&reason));
         }
-        out += &format!("<tr><td>{}</td></tr>\n", cells.join("</td><td>"));
     }
-    out + "</table></div>\n"
+    sections(&mut page, study, &main.metric);
+    appendix(&mut page, study);
+    format!(
+        "<!doctype html>\n<html lang=\"{}\"><head><meta charset=\"utf-8\">\
+         <meta name=\"viewport\" content=\"width=device-width\">\n<title>{}</title>\n\
+         <style>\n{STYLE}</style></head>\n<body>\n{}</body></html>\n",
+        Lang::current().name(),
+        escape(&study.subject()),
+        page.0
+    )
 }
 
-/// Renders a table with the medians of all metrics for the first 12 points of the grid.
-fn all_metrics(r: &Results<'_>) -> String {
-    let points = r.grid.points.len().min(12);
-    let mut out =
-        "<h2>All metrics <small>medians, and the share of trials if not all were measured</small></h2>\n\
-         <div class=\"wide\"><table><tr><th>metric</th>"
-            .to_string();
-    out.extend((0..points).map(|p| format!("<th>{}</th>", escape(&r.short(p)))));
-    out += "</tr>\n";
-    for metric in r.known().into_iter().filter(|metric| *metric != OUTAGE_AT_LEAST) {
-        out += &format!("<tr><td>{}</td>", escape(metric));
-        for p in 0..points {
-            let cell = match r.summary_of(p, metric).zip(r.median(p, metric)) {
-                _ if Kind::of(metric) == Kind::Flag => share(r, p, metric),
-                Some((s, median)) if s.n < s.trials => {
-                    format!("{median} ({:.0}%)", s.share * 100.0)
+/// Adds a section for each metric that matters, beginning with the main one.
+fn sections(page: &mut Page, study: &Study<'_>, main: &str) {
+    let mut metrics = study.asked.clone();
+    if metrics.is_empty() {
+        metrics.push(main.into());
+        let is_telling = |metric: &&str| {
+            let measured = study.measured(metric);
+            let is_varied = measured.windows(2).any(|pair| pair[0].value != pair[1].value);
+            measured.iter().any(|at| at.value.low() > 0.0) && (*metric != FAILOVERS || is_varied)
+        };
+        let others = [OUTAGE, LOST, GAP, FAILOVERS].into_iter().filter(|metric| *metric != main);
+        metrics.extend(others.filter(is_telling).map(String::from));
+    }
+    for metric in &metrics {
+        page.element("h2", "", &capitalised(&study.label(metric)));
+        page.element("p", "aside", &metric::meaning(metric));
+        if metric != main {
+            let sentence = finding(study, metric).sentence;
+            page.element("p", "", &sentence);
+            page.figure(&plots::chart(study, metric, sentence), metric);
+        }
+        page.sheet(&sheets::details(study, metric));
+        page.sheet(&sheets::differences(study, metric));
+        if metric == OUTAGE {
+            let cumulative = study.is_comparison().then(|| plots::cumulative(study, metric));
+            for (chart, name) in
+                [(plots::phases(study), "phases"), (cumulative.flatten(), "distribution")]
+            {
+                if let Some(chart) = chart {
+                    page.element("h3", "", &chart.title);
+                    page.figure(&chart, name);
                 }
-                Some((_, median)) => median.to_string(),
-                None => String::new(),
-            };
-            out += &format!("<td>{cell}</td>");
+            }
         }
-        out += "</tr>\n";
     }
-    out + "</table></div>\n"
+}
+
+fn appendix(page: &mut Page, study: &Study<'_>) {
+    if study.is_comparison() {
+        page.element("h2", "", &all_metrics_heading());
+        page.sheet(&sheets::typical_values(study, VARIANTS));
+    } else {
+        page.element("h2", "", &tr!("All metrics", "全部指标"));
+        let (flags, numbers): (Vec<String>, Vec<String>) =
+            study.metrics().into_iter().partition(|metric| Kind::of(metric) == Kind::Flag);
+        let mut sheet = sheets::metrics(study, &numbers);
+        for (row, metric) in sheet.rows.iter_mut().zip(&numbers) {
+            row[0] = study.label(metric);
+        }
+        page.sheet(&sheet);
+        page.sheet(&sheets::flags(study, &flags));
+    }
+    for index in 0..study.results.grid.scenarios() {
+        let source = study.provenance.source(index);
+        page.element("h2", "", &tr!("Scenario {}", "场景 {}", source.shown));
+        page.element("pre", "", &source.text);
+    }
+    let seed = study.results.grid.identity.first_seed;
+    let footer = tr!(
+        "Simulated by Slotscope, from seed {seed} on. Intervals are from a bootstrap.",
+        "由 Slotscope 模拟，种子从 {seed} 开始。区间用自助法估计。"
+    );
+    page.element("p", "aside", &footer);
+}
+
+#[derive(Default)]
+struct Page(String);
+
+impl Page {
+    /// Adds an element with text. Words in backticks become code.
+    fn element(&mut self, tag: &str, class: &str, text: &str) {
+        let mut html = escape(text);
+        if tag != "pre" && html.matches('`').count() % 2 == 0 {
+            while html.contains('`') {
+                html = html.replacen('`', "<code>", 1).replacen('`', "</code>", 1);
+            }
+        }
+        let class = if class.is_empty() { String::new() } else { format!(" class=\"{class}\"") };
+        let _ = writeln!(self.0, "<{tag}{class}>{html}</{tag}>");
+    }
+
+    /// Adds a chart, and a link that saves it with its title.
+    fn figure(&mut self, chart: &Chart, name: &str) {
+        let name = name.replace(|c: char| !c.is_alphanumeric(), "-");
+        let _ = writeln!(
+            self.0,
+            "<figure>{}<figcaption><a download=\"{name}.svg\" href=\"{}\">{}</a></figcaption></figure>",
+            chart.svg_without_title().trim(),
+            data_url(&chart.svg()),
+            tr!("Save for a slide (SVG)", "保存为幻灯片用图（SVG）")
+        );
+    }
+
+    fn sheet(&mut self, sheet: &Sheet) {
+        if sheet.rows.is_empty() {
+            return;
+        }
+        self.0 += "<div class=\"wide\"><table>\n";
+        let has_titles = sheet.titles.iter().any(|title| !title.is_empty());
+        let titles = has_titles.then_some(("th", &sheet.titles));
+        for (tag, row) in titles.into_iter().chain(sheet.rows.iter().map(|row| ("td", row))) {
+            self.0 += "<tr>";
+            for (i, cell) in row.iter().enumerate() {
+                let class = if i < sheet.labels { " class=\"label\"" } else { "" };
+                let _ = write!(self.0, "<{tag}{class}>{}</{tag}>", escape(cell));
+            }
+            self.0 += "</tr>\n";
+        }
+        self.0 += "</table></div>\n";
+    }
+}
+
+fn data_url(svg: &str) -> String {
+    let mut url = "data:image/svg+xml,".to_string();
+    for byte in svg.bytes() {
+        if byte.is_ascii_alphanumeric() || b" ,.-=/:".contains(&byte) {
+            url.push(byte.into());
+        } else {
+            let _ = write!(url, "%{byte:02X}");
+        }
+    }
+    url
 }
 
 fn escape(text: &str) -> String {
+    let text = printable(text);
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }

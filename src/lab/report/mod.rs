@@ -1,16 +1,23 @@
 //! Reports of an experiment as text, HTML, JSON and CSV. All numbers come from
 //! [`stats`](super::stats).
+//!
+//! For people, `study` names the variants and metrics, `conclusion` says what they show, and
+//! `sheets` and `plots` make the tables and charts that `terminal` and [`html`] put together.
 
 pub(crate) mod chart;
 pub mod charts;
-mod columns;
+mod conclusion;
 pub mod experiment;
 mod format;
 pub mod html;
 pub(crate) mod json;
 pub(crate) mod odds;
+pub(crate) mod plots;
 pub mod rows;
+mod sheets;
 pub mod spark;
+pub(crate) mod study;
+pub(crate) mod terminal;
 pub(crate) mod verdict;
 
 use std::io::Write;

@@ -1,27 +1,30 @@
 //! One row per trial as JSON, JSON lines or CSV, and a summary over all trials.
 //!
 //! The CSV has a column for each field of a [`TrialRow`]. Instead of `metrics` there is one column
-//! per metric, sorted by name.
+//! per metric, sorted by name. The metrics of single clients come last.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 
 use serde::{Deserialize, Serialize};
 
-use super::spark::{Glyphs, spark};
-use super::{columns::Table, name};
-use crate::lab::bounds::{Sample, Value};
-use crate::lab::samples::{Samples, VariantSamples};
+use super::sheets::{all_statistics, statistics_sheet};
+use super::{Scale, spark::Glyphs, verdict::trials};
+use crate::base::tr;
+use crate::lab::bounds::Value;
+use crate::lab::metric::is_of_client;
+use crate::lab::samples::{Samples, Unit, VariantSamples};
 use crate::lab::stats::{Bootstrap, Summary};
 use crate::lab::{parallel::par_filter_map, remaining::Progress};
+use crate::report::{Report, Screen, Tone};
 
 /// The result of one trial.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct TrialRow {
     /// Zero-based index of the trial.
     pub trial: u64,
-    /// Seed of the trial. Without `--set` and `--sweep`, `slotscope run FILE --seed SEED` repeats
-    /// the trial, but does not wait for recovery.
+    /// Seed of the trial. `slotscope run FILE --seed SEED` with the same settings repeats the
+    /// trial, but does not wait for recovery.
     pub seed: u64,
     /// The label of the grid point, such as `key=value key=value`. Without a sweep, this is the
     /// scenario's name. For a recording, it is the variant.
@@ -31,9 +34,23 @@ pub struct TrialRow {
     pub ok: bool,
     /// Digest of the trace. Two runs with the same digest are identical, event for event.
     pub digest: String,
-    /// Metric values, keyed by name. [`measure`](mod@crate::lab::measure) lists the simulation's
-    /// metrics and their units. A value is null (empty in CSV) if the measured event did not occur.
+    /// Metric values, keyed by name. Times are in milliseconds.
+    /// A value is null (empty in CSV) if the measured event did not occur.
     pub metrics: BTreeMap<String, Option<f64>>,
+}
+
+impl TrialRow {
+    /// Returns whether two rows have the same results. Earlier releases did not measure single
+    /// clients, so one row may lack those metrics.
+    pub(crate) fn agrees_with(&self, other: &TrialRow) -> bool {
+        let is_in = |row: &TrialRow, (name, value): (&String, &Option<f64>)| {
+            row.metrics.get(name).map_or(is_of_client(name), |theirs| theirs == value)
+        };
+        (self.trial, self.seed, self.ok) == (other.trial, other.seed, other.ok)
+            && (&self.variant, &self.digest) == (&other.variant, &other.digest)
+            && self.metrics.iter().all(|metric| is_in(other, metric))
+            && other.metrics.iter().all(|metric| is_in(self, metric))
+    }
 }
 
 /// Summaries by variant and metric. Metrics without values are absent.
@@ -128,8 +145,13 @@ pub fn write_json_lines<T: Serialize>(
 /// If writing fails.
 pub fn write_csv(out: &mut impl Write, trials: &[TrialRow]) -> io::Result<()> {
     let metrics: BTreeSet<&String> = trials.iter().flat_map(|t| t.metrics.keys()).collect();
+    // The columns of earlier releases keep their positions.
+    let mut metrics: Vec<&String> = metrics.into_iter().collect();
+    metrics.sort_by_key(|metric| is_of_client(metric));
     write!(out, "trial,seed,variant,ok,digest")?;
-    metrics.iter().try_for_each(|m| write!(out, ",{}", field(m)))?;
+    for metric in &metrics {
+        write!(out, ",{}", field(metric))?;
+    }
     writeln!(out)?;
     for t in trials {
         write!(out, "{},{},{},{},{}", t.trial, t.seed, field(&t.variant), t.ok, field(&t.digest))?;
@@ -144,45 +166,35 @@ pub fn write_csv(out: &mut impl Write, trials: &[TrialRow]) -> io::Result<()> {
     Ok(())
 }
 
-/// Formats the summary as a text table, with a sparkline of each metric's distribution.
-pub fn summary_text(samples: &Samples, table: &SummaryTable, glyphs: Glyphs) -> String {
-    let mut text = String::new();
+/// Formats the summary as one table for each variant.
+pub fn summary_text(samples: &Samples, table: &SummaryTable, _: Glyphs) -> String {
+    let mut report = Report::default();
+    describe_summary(&mut report, samples, table);
+    report.render(Screen::PLAIN)
+}
+
+pub(crate) fn describe_summary(report: &mut Report, samples: &Samples, table: &SummaryTable) {
     for (variant, metrics) in table {
-        let trials = samples.variants.get(variant).map_or(0, |v| v.trials);
-        text += &format!("{variant}: {trials} trials, times in ms\n");
-        text += &metric_heads();
+        let Some(variant_samples) = samples.variants.get(variant) else { continue };
+        let count = variant_samples.trials;
+        report.blank();
+        report.answer(Tone::Strong, tr!("{variant}: {}", "{variant}：{}", trials(count)));
+        let mut sheet = statistics_sheet(vec![String::new()]);
         for (metric, summary) in metrics {
-            let values = samples.variants.get(variant).and_then(|v| v.metrics.get(metric));
-            let sample = values.into_iter().flatten().copied().map(Value::Exact).collect();
-            text += &metric_row(metric, summary, &sample, glyphs);
+            let values = variant_samples.metrics.get(metric).into_iter().flatten();
+            let sample = values.copied().map(Value::Exact).collect();
+            let scale = if Unit::of(metric) == Unit::Ms { Scale::Time } else { Scale::Number };
+            let cells = all_statistics(&sample, Some(summary), scale);
+            sheet.rows.push([vec![metric.clone()], cells].concat());
         }
-        if metrics.values().any(|summary| summary.n < trials) {
-            text += "A row with a smaller n leaves out the trials that ended without its event.\n";
+        report.table(sheet.table());
+        if metrics.values().any(|summary| summary.n < count) {
+            report.aside(tr!(
+                "A row with a smaller n leaves out the trials that ended without its event.",
+                "n 较小的行不包括到结束时仍未出现该事件的试验。"
+            ));
         }
     }
-    text
-}
-
-/// Returns the heading of a table with one row per metric.
-pub(super) fn metric_heads() -> String {
-    format!("  {:<33}{}  min to max\n", "metric", Table::Metrics.heads())
-}
-
-/// Returns one row of such a table.
-pub(super) fn metric_row(
-    metric: &str,
-    summary: &Summary,
-    sample: &Sample,
-    glyphs: Glyphs,
-) -> String {
-    let values = sample.exact();
-    let sparkline = match (values.first(), values.last()) {
-        (Some(&low), Some(&high)) => spark(values, low, high, 12, glyphs),
-        _ => String::new(),
-    };
-    let cells = Table::Metrics.row(summary, sample);
-    let row = format!("  {:<33}{cells}  {sparkline}", name(metric, 33));
-    format!("{}\n", row.trim_end())
 }
 
 // ---- helpers ----
@@ -262,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn summaries_fit_a_wide_terminal() {
+    fn summaries_fit_a_terminal() {
         let mut samples = Samples::default();
         for i in 0..40 {
             samples.push(
@@ -272,7 +284,7 @@ mod tests {
         }
         let table = summarise(&samples, Bootstrap::default());
         let text = summary_text(&samples, &table, Glyphs::Ascii);
-        assert!(text.lines().all(|l| l.chars().count() <= 126), "{text}");
-        assert!(text.contains("fail_cleared_first_after_restart") && text.contains('#'), "{text}");
+        assert!(text.lines().all(|l| l.chars().count() <= 80), "{text}");
+        assert!(text.contains("kill: 40 trials") && text.contains("10.4 s"), "{text}");
     }
 }

@@ -1,18 +1,20 @@
-//! What a report says before any statistic: how many trials did not recover, and why trials failed.
+//! What every report must say besides its statistics: how many trials did not recover, and why
+//! trials failed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::experiment::Results;
 use super::rows::TrialRow;
-use crate::lab::metric::{self, HELD, NOT_VIOLATED, VIOLATED};
+use super::study::Study;
+use crate::base::{listed, tr};
+use crate::lab::experiment::run_length_with;
+use crate::lab::metric::{self, GAP_AT_LEAST, HELD, NOT_VIOLATED, VIOLATED};
 use crate::lab::recovery::RunLength;
-
-/// The number of reasons for failed trials that a report lists.
-const REASONS: usize = 10;
+use crate::report::{counted, grouped};
 
 /// Returns `1 trial`, `2 trials` and so on.
 pub(crate) fn trials(count: usize) -> String {
-    if count == 1 { "1 trial".into() } else { format!("{count} trials") }
+    counted(count, "trial", "次试验")
 }
 
 /// Returns the number of trials that have not recovered.
@@ -20,77 +22,170 @@ pub(super) fn not_recovered(rows: &[TrialRow]) -> usize {
     rows.iter().filter(|row| !metric::has_recovered(&row.metrics)).count()
 }
 
-/// Returns the warnings that come first in a report. Empty if all trials recovered and passed.
-pub(crate) fn paragraphs(r: &Results<'_>) -> Vec<String> {
-    let length = r.grid.identity.run_length();
-    let warning = recovery_warning(not_recovered(&r.rows), &trials(r.rows.len()), length);
-    warning.into_iter().chain(failures(&r.rows)).collect()
-}
-
 /// Says that `open` of `all`, such as `50 trials`, did not recover. `None` if `open` is 0.
 pub(crate) fn recovery_warning(open: usize, all: &str, length: RunLength) -> Option<String> {
     if open == 0 {
         return None;
     }
-    let (when, advice) = match length {
-        RunLength::Fixed => (
-            "before the scenario's `end`",
-            "Without `end`, each run waits for recovery, up to a limit.",
+    let open = grouped(open);
+    Some(match length {
+        RunLength::Fixed => tr!(
+            "{open} of {all} did not recover before the scenario's `end`, so figures with ≥ are \
+             lower bounds. Add `--set end=off` to wait for recovery.",
+            "{all}中有 {open} 次到场景的 `end` 时仍未恢复，带 ≥ 的数字只是下界。\
+             加上 `--set end=off` 可以一直等到恢复。"
         ),
-        RunLength::UntilRecovered => {
-            ("within the time limit", "To change the limit, give the scenario an `end`.")
-        }
+        RunLength::UntilRecovered => tr!(
+            "{open} of {all} did not recover within the time limit, so figures with ≥ are lower \
+             bounds. To change the limit, give the scenario an `end`.",
+            "{all}中有 {open} 次在时限内没有恢复，带 ≥ 的数字只是下界。\
+             要修改时限，请给场景设置 `end`。"
+        ),
+    })
+}
+
+/// Returns the [`recovery_warning`] of an experiment.
+pub(crate) fn warning(study: &Study<'_>) -> Option<String> {
+    let point = study.points().into_iter().find(|&point| study.not_recovered(point) > 0)?;
+    let Results { grid, rows, .. } = study.results;
+    let text = study.provenance.source(grid.scenario_of(point)).text;
+    let length = run_length_with(&text, &grid.settings(point));
+    recovery_warning(not_recovered(rows), &trials(rows.len()), length)
+}
+
+/// Says which clients were still waiting when a trial ended, although the servers had recovered.
+pub(super) fn waiting_clients(study: &Study<'_>) -> Option<String> {
+    let mut clients = BTreeSet::new();
+    let mut count = 0;
+    for row in study.results.rows.iter().filter(|row| metric::has_recovered(&row.metrics)) {
+        let names = row.metrics.keys().filter_map(|name| name.strip_prefix(GAP_AT_LEAST));
+        let names: Vec<&str> = names.collect();
+        count += usize::from(!names.is_empty());
+        clients.extend(names);
+    }
+    let clients: Vec<&str> = clients.into_iter().collect();
+    let who = match clients.len() {
+        0 => return None,
+        1..=3 => listed(&clients),
+        many => counted(many, "client", "个客户端"),
     };
-    Some(format!(
-        "warning: {open} of {all} did not recover {when}.\n  \
-         Figures that they could raise are lower bounds (≥).\n  {advice}"
+    let trials = trials(count);
+    Some(tr!(
+        "{trials} ended during the longest gap of {who}, which is then a lower bound (≥).",
+        "有 {trials}结束时，{who} 仍未恢复写入，其最长写入间隔只是下界（≥）。"
     ))
 }
 
-/// Lists why trials failed, the most frequent reason first. `None` if none did.
-fn failures(rows: &[TrialRow]) -> Option<String> {
-    let failed: Vec<&TrialRow> = rows.iter().filter(|row| !row.ok).collect();
-    if failed.is_empty() {
-        return None;
-    }
-    let mut by_reason: BTreeMap<String, Vec<&TrialRow>> = BTreeMap::new();
-    for row in &failed {
-        for reason in reasons(row) {
-            by_reason.entry(reason).or_default().push(row);
-        }
-    }
-    let mut by_reason: Vec<_> = by_reason.into_iter().collect();
-    by_reason.sort_by_key(|(_, rows)| std::cmp::Reverse(rows.len()));
-    let is_sweep = rows.iter().any(|row| row.variant != rows[0].variant);
-    let mut text = format!("FAILED: {} of {}", failed.len(), trials(rows.len()));
-    for (reason, rows) in by_reason.iter().take(REASONS) {
-        let TrialRow { seed, variant, .. } = rows[0];
-        let point = if is_sweep { format!(" at {variant}") } else { String::new() };
-        let first = if rows.len() > 1 { "first " } else { "" };
-        text += &format!("\n  {reason} ({}, {first}with seed {seed}{point})", trials(rows.len()));
-    }
-    if by_reason.len() > REASONS {
-        text += &format!("\n  and {} more; --format csv has all", by_reason.len() - REASONS);
-    }
-    Some(text)
+/// Why trials failed.
+pub(crate) struct Failures {
+    /// How many did.
+    pub summary: String,
+    /// The most frequent first, each with a trial that shows it.
+    reasons: Vec<String>,
 }
 
-/// Returns why a trial failed.
-fn reasons(row: &TrialRow) -> Vec<String> {
+impl Failures {
+    /// Returns `None` if all trials passed.
+    pub fn of(study: &Study<'_>) -> Option<Failures> {
+        let mut by_reason: BTreeMap<Reason<'_>, Vec<(usize, &TrialRow)>> = BTreeMap::new();
+        let mut failed = 0;
+        for point in study.points() {
+            for row in study.trials(point).iter().filter(|row| !row.ok) {
+                failed += 1;
+                for reason in reasons(row) {
+                    by_reason.entry(reason).or_default().push((point, row));
+                }
+            }
+        }
+        if failed == 0 {
+            return None;
+        }
+        let failed = grouped(failed);
+        let all = trials(study.results.rows.len());
+        let summary = if by_reason.keys().all(|reason| matches!(reason, Reason::Missed(_))) {
+            tr!(
+                "FAILED: {failed} of {all} missed an expectation.",
+                "未通过：{all}中有 {failed} 次未满足预期。"
+            )
+        } else if by_reason.keys().all(|reason| matches!(reason, Reason::Violated(_))) {
+            tr!(
+                "FAILED: {failed} of {all} violated an invariant.",
+                "未通过：{all}中有 {failed} 次违反了不变量。"
+            )
+        } else {
+            tr!(
+                "FAILED: {failed} of {all} did not pass.",
+                "未通过：{all}中有 {failed} 次不符合要求。"
+            )
+        };
+        let mut by_reason: Vec<_> = by_reason.into_iter().collect();
+        by_reason.sort_by_key(|(_, rows)| std::cmp::Reverse(rows.len()));
+        let reasons = by_reason.iter().map(|(reason, rows)| reason.describe(study, rows)).collect();
+        Some(Failures { summary, reasons })
+    }
+
+    /// Returns at most this many reasons, and then how many are left out.
+    pub fn reasons(&self, most: usize) -> Vec<String> {
+        let mut reasons = self.reasons.clone();
+        if reasons.len() > most.saturating_add(1) {
+            let more = reasons.drain(most..).count();
+            reasons.push(tr!("and {more} more", "还有 {more} 条"));
+        }
+        reasons
+    }
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Reason<'a> {
+    Violated(&'a str),
+    Missed(&'a str),
+    NotViolated(&'a str),
+    NotStored,
+}
+
+impl Reason<'_> {
+    fn describe(&self, study: &Study<'_>, rows: &[(usize, &TrialRow)]) -> String {
+        let what = match self {
+            Reason::Violated(name) => tr!("invariant violated: {name}", "违反不变量：{name}"),
+            Reason::Missed(text) => {
+                tr!("expectation not met: {}", "未满足预期：{}", study.expectation(text))
+            }
+            Reason::NotViolated(name) => tr!(
+                "{name} held, although `breaks` expects a violation",
+                "`breaks` 预期 {name} 会被违反，但它成立"
+            ),
+            Reason::NotStored => {
+                tr!("an older version did not store the reason", "旧版本没有保存原因")
+            }
+        };
+        let (point, TrialRow { seed, .. }) = rows[0];
+        let mut example = tr!("seed {seed}", "种子 {seed}");
+        if study.is_comparison() {
+            example = tr!("seed {seed} with {}", "{} 的种子 {seed}", study.name(point));
+        }
+        let trials = trials(rows.len());
+        if rows.len() == 1 {
+            return tr!("{what} ({trials}: {example})", "{what}（{trials}：{example}）");
+        }
+        tr!("{what} ({trials}, first {example})", "{what}（{trials}，例如：{example}）")
+    }
+}
+
+fn reasons(row: &TrialRow) -> Vec<Reason<'_>> {
     let mut reasons = Vec::new();
     for (name, value) in &row.metrics {
         if let Some(expectation) = name.strip_prefix(HELD)
             && *value == Some(0.0)
         {
-            reasons.push(format!("expectation not met: {expectation}"));
-        } else if let Some(check) = name.strip_prefix(VIOLATED) {
-            reasons.push(format!("invariant violated: {check}"));
-        } else if let Some(check) = name.strip_prefix(NOT_VIOLATED) {
-            reasons.push(format!("{check} held, although `breaks` expects a violation"));
+            reasons.push(Reason::Missed(expectation));
+        } else if let Some(invariant) = name.strip_prefix(VIOLATED) {
+            reasons.push(Reason::Violated(invariant));
+        } else if let Some(invariant) = name.strip_prefix(NOT_VIOLATED) {
+            reasons.push(Reason::NotViolated(invariant));
         }
     }
     if reasons.is_empty() {
-        reasons.push("a check failed, but an older version did not store which".into());
+        reasons.push(Reason::NotStored);
     }
     reasons
 }

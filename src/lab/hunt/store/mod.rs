@@ -74,7 +74,7 @@ impl Provenance {
     /// Compares the provenance of a folder with that of the search that is about to start.
     fn differences(&self, now: &Provenance) -> Differences<'static> {
         let orders = |p: &Provenance| if p.tries_orders { "on" } else { "off" };
-        let mut found = Differences::new("then", "now");
+        let mut found = Differences::then_and_now();
         found.model(self.model, now.model);
         found.values("the first seed", self.first_seed, now.first_seed);
         found.words("--faults", &self.faults, &now.faults);

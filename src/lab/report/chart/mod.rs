@@ -20,6 +20,11 @@ pub(crate) use grid::Grid;
 pub(crate) use histogram::Histogram;
 pub(crate) use lines::{Guide, Line, Lines, MAX_LINES};
 
+/// The width of a line of text.
+const ROOM: f64 = WIDTH - 2.0 * MARGIN;
+/// The usual height of the title and the subtitle.
+const TITLE_HEIGHT: f64 = 140.0;
+
 pub(crate) struct Chart {
     /// The conclusion, in one sentence.
     pub title: String,
@@ -81,9 +86,21 @@ impl Estimate {
 
 impl Chart {
     pub fn svg(&self) -> String {
-        svg((WIDTH as u32, HEIGHT as u32), |page| {
+        self.draw(true)
+    }
+
+    /// Returns the chart for a page that has its title already.
+    pub fn svg_without_title(&self) -> String {
+        self.draw(false)
+    }
+
+    fn draw(&self, has_title: bool) -> String {
+        let height = if has_title { HEIGHT } else { HEIGHT - TITLE_HEIGHT };
+        svg((WIDTH as u32, height as u32), |page| {
             let canvas = Canvas::new(page);
-            let area = self.frame(&canvas);
+            let top = if has_title { self.draw_title(&canvas) } else { 12.0 };
+            let bottom = self.draw_caption(&canvas, height);
+            let area = Area { left: MARGIN, right: WIDTH - MARGIN, top, bottom };
             match &self.plot {
                 Plot::Lines(lines) => lines.draw(&canvas, area),
                 Plot::Bars(bars) => bars.draw(&canvas, area),
@@ -94,21 +111,24 @@ impl Chart {
         })
     }
 
-    /// Draws the texts around the plot, and returns the area that is left for it.
-    fn frame(&self, canvas: &Canvas<'_, '_>) -> Area {
-        let room = WIDTH - 2.0 * MARGIN;
+    /// Returns where the plot may begin.
+    fn draw_title(&self, canvas: &Canvas<'_, '_>) -> f64 {
         let mut font = Font::new(30.0, INK).bold();
-        if wrap(&self.title, font.columns(room)).len() > 2 {
+        if wrap(&self.title, font.columns(ROOM)).len() > 2 {
             font = Font::new(25.0, INK).bold();
         }
         let mut top = 54.0;
-        for line in wrap(&self.title, font.columns(room)) {
+        for line in wrap(&self.title, font.columns(ROOM)) {
             canvas.text(&line, font, (MARGIN, top));
             top += font.size * 1.3;
         }
         let font = Font::new(TEXT, SOFT);
-        canvas.text(&fit(&self.subtitle, font, room), font, (MARGIN, top));
+        canvas.text(&fit(&self.subtitle, font, ROOM), font, (MARGIN, top));
+        top + 36.0
+    }
 
+    /// Returns where the plot must end.
+    fn draw_caption(&self, canvas: &Canvas<'_, '_>, height: f64) -> f64 {
         let mut caption = self.caption.clone();
         if let Plot::Lines(lines) = &self.plot
             && lines.has_open_points()
@@ -119,11 +139,11 @@ impl Chart {
             );
         }
         let font = Font::new(SMALL, SOFT);
-        let mut bottom = HEIGHT - 28.0;
-        for line in wrap(caption.trim(), font.columns(room)).iter().rev() {
+        let mut bottom = height - 28.0;
+        for line in wrap(caption.trim(), font.columns(ROOM)).iter().rev() {
             canvas.text(line, font, (MARGIN, bottom));
             bottom -= font.size * 1.35;
         }
-        Area { left: MARGIN, right: WIDTH - MARGIN, top: top + 36.0, bottom: bottom - 4.0 }
+        bottom - 4.0
     }
 }

@@ -1,0 +1,150 @@
+//! The reports of an experiment: on the terminal, for programs, and in files.
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use super::{Format, glyphs, wrote};
+use crate::base::{Lang, tr};
+use crate::cli::output;
+use crate::files;
+use crate::lab::experiment::Grid;
+use crate::lab::provenance::{Provenance, shared_clusters};
+use crate::lab::remaining::RESAMPLES;
+use crate::lab::report::experiment::{Results, full_text, mark_older_trials, older_trials_note};
+use crate::lab::report::rows::{self, TrialRow};
+use crate::lab::report::verdict::{self, Failures};
+use crate::lab::report::{html, json, plots, spark::Glyphs, study::Study, terminal};
+
+/// File names of the reports in an experiment's folder.
+const REPORTS: [&str; 4] = ["report.json", "trials.csv", "report.txt", "report.html"];
+/// The number of reasons for failed trials that are printed beside JSON or CSV.
+const REASONS: usize = 10;
+
+#[derive(clap::Args, Debug)]
+pub(super) struct Outputs {
+    #[arg(long, value_name = "NAME", help = tr!(
+        "Report this metric, such as outage, lost_writes or longest_gap. Can be repeated",
+        "报告这个指标，例如 outage、lost_writes 或 longest_gap。可重复使用"
+    ))]
+    pub metric: Vec<String>,
+    #[arg(long, value_name = "FILE", help = tr!(
+        "Write a chart of the conclusion, ready for a slide",
+        "把结论画成一张可直接放进幻灯片的图"
+    ))]
+    pub svg: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", help = tr!(
+        "Write the report as a web page",
+        "把报告写成网页"
+    ))]
+    pub html: Option<PathBuf>,
+    #[arg(long, value_enum, default_value_t = Format::Text, help = tr!("Output format", "输出格式"))]
+    pub format: Format,
+}
+
+/// The trials of an experiment, and what its reports need to know besides.
+pub(super) struct Finished<'a> {
+    pub grid: &'a Grid,
+    pub provenance: &'a Provenance,
+    pub rows: Vec<TrialRow>,
+    /// The metrics of `--metric`.
+    pub metrics: Vec<String>,
+    /// The warning that a folder mixes two experiments, in English and in the current language.
+    pub mixed: Option<(String, String)>,
+}
+
+impl Outputs {
+    /// Checks that all files are writable, before any trial runs.
+    pub fn check(&self, folder: Option<&Path>) -> Result<(), String> {
+        for path in self.svg.iter().chain(&self.html) {
+            files::check_writable(path)?;
+        }
+        for path in folder.iter().flat_map(|dir| REPORTS.map(|name| dir.join(name))) {
+            // This process has locked the folder, so nobody else is writing these files.
+            files::remove_leftovers(&path);
+            files::check_writable(&path)?;
+        }
+        Ok(())
+    }
+
+    /// Prints the report and writes its files. Each output is tried even if another one fails.
+    /// Returns exit code 1 if an expectation or an invariant failed in any trial.
+    pub fn write(&self, finished: Finished<'_>, folder: Option<&Path>) -> Result<ExitCode, String> {
+        let Finished { grid, provenance, mut rows, metrics, mixed } = finished;
+        let older = mark_older_trials(&mut rows);
+        let notes = |mixed: Option<String>| -> Vec<String> {
+            let all = [older_trials_note(older), shared_clusters(provenance.formations), mixed];
+            all.into_iter().flatten().collect()
+        };
+        let (mixed_in_english, mixed) = mixed.unzip();
+        let mut results = Results::new(grid, rows, RESAMPLES);
+        results.notes = Lang::En.scope(|| notes(mixed_in_english));
+        let mut study = Study::new(&results, provenance, &metrics);
+        study.notes = notes(mixed);
+
+        let mut errors = Vec::new();
+        if let Some(dir) = folder {
+            Lang::En.scope(|| errors = store(&Study::new(&results, provenance, &metrics), dir));
+        }
+        let mut written = Vec::new();
+        let chart = self.svg.as_ref().map(|path| (path, plots::slide(&study)));
+        let page = self.html.as_ref().map(|path| (path, html::render(&study)));
+        for (path, text) in chart.into_iter().chain(page) {
+            match files::write_whole(path, text.as_bytes()) {
+                Ok(()) => written.push(path.as_path()),
+                Err(error) => errors.push(error),
+            }
+        }
+        errors.extend(self.print(&study, &written).err());
+        if !errors.is_empty() {
+            return Err(errors.join("\n\n"));
+        }
+        Ok(ExitCode::from(u8::from(results.rows.iter().any(|row| !row.ok))))
+    }
+
+    fn print(&self, study: &Study<'_>, written: &[&Path]) -> Result<(), String> {
+        let results = study.results;
+        let printed = match self.format {
+            Format::Text => return show(study, written),
+            Format::Json => output::json_by(|out| json::write(results, out)),
+            Format::Jsonl => output::json_by(|out| rows::write_json_lines(out, &results.rows)),
+            Format::Csv => output::print(|out| rows::write_csv(out, &results.rows)),
+        };
+        if let Some(warning) = verdict::warning(study) {
+            output::warn(warning);
+        }
+        if let Some(failures) = Failures::of(study) {
+            output::warn(format!("{}\n{}", failures.summary, failures.reasons(REASONS).join("\n")));
+        }
+        printed
+    }
+}
+
+fn show(study: &Study<'_>, written: &[&Path]) -> Result<(), String> {
+    let mut report = output::report();
+    terminal::describe(&mut report, study, glyphs());
+    for path in written {
+        report.aside(wrote(path));
+    }
+    if written.is_empty() && !report.is_verbose() {
+        report.aside(tr!(
+            "All metrics: -v. A chart for a slide: --svg FILE",
+            "全部指标：-v。幻灯片用图：--svg FILE"
+        ));
+    }
+    output::show(&report)
+}
+
+/// Writes the [`REPORTS`] of an experiment's folder, and returns the errors.
+fn store(study: &Study<'_>, dir: &Path) -> Vec<String> {
+    let mut json = Vec::new();
+    let mut csv = Vec::new();
+    let rendered = json::write(study.results, &mut json)
+        .and_then(|()| rows::write_csv(&mut csv, &study.results.rows));
+    if let Err(error) = rendered {
+        return vec![error.to_string()];
+    }
+    let contents =
+        [json, csv, full_text(study, Glyphs::Unicode).into(), html::render(study).into()];
+    let files = REPORTS.iter().zip(contents);
+    files.filter_map(|(name, bytes)| files::write_whole(&dir.join(name), &bytes).err()).collect()
+}

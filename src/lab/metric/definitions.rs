@@ -1,0 +1,449 @@
+//! The meaning of each metric. Reports and the reference page of outputs are made from this table.
+
+use super::{LOST_BY, MECHANISM, phase_of, without_number};
+use crate::base::{Lang, Localized, localized};
+use crate::check::Cause;
+use crate::explain::Mechanism;
+
+pub(super) struct Definition {
+    /// A word in capitals is a placeholder.
+    pub name: &'static str,
+    pub needs: Needs,
+    /// A noun phrase. `{0}` is the value of the placeholder.
+    label: Localized,
+    meaning: Localized,
+}
+
+/// What a scenario needs in order to have a metric.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Needs {
+    Nothing,
+    /// A cluster or sentinels.
+    Failovers,
+    Cluster,
+    Sentinels,
+    Clients,
+    /// No run has the metric, but reports on trials do.
+    Report,
+}
+
+/// In the order in which reports list them.
+pub(super) const METRICS: &[Definition] = &[
+    Definition {
+        name: "outage",
+        needs: Needs::Failovers,
+        label: localized("outage", "不可用时间"),
+        meaning: localized(
+            "The time from the fault until clients can write to the slots again, in the first \
+             failover. Stored as `slots_served` or `new_master`.",
+            "第一次故障转移中，从故障发生到客户端能再次写入这些槽的时间。",
+        ),
+    },
+    Definition {
+        name: "slots_served",
+        needs: Needs::Cluster,
+        label: localized("outage", "不可用时间"),
+        meaning: localized(
+            "The outage in a cluster. It ends when the new master accepts its first write or, \
+             without clients, when it is ready to.",
+            "集群的不可用时间：到新的主节点接受第一次写入为止；没有客户端时，\
+             到它可以接受写入为止。",
+        ),
+    },
+    Definition {
+        name: "new_master",
+        needs: Needs::Sentinels,
+        label: localized("outage", "不可用时间"),
+        meaning: localized(
+            "The outage with sentinels. It ends when the leader sees the promotion, and names \
+             the new master to clients.",
+            "哨兵部署的不可用时间：到领头的哨兵确认提升完成、开始把新的主节点告诉客户端为止。",
+        ),
+    },
+    Definition {
+        name: "outage_at_least",
+        needs: Needs::Nothing,
+        label: localized("lower bound of the outage", "不可用时间的下界"),
+        meaning: localized(
+            "A lower bound for an outage whose end was not seen.",
+            "没有等到恢复时，不可用时间的下界。",
+        ),
+    },
+    Definition {
+        name: "phase: PHASE",
+        needs: Needs::Failovers,
+        label: localized("time in the phase \"{0}\"", "“{0}”阶段的时长"),
+        meaning: localized(
+            "The length of one phase of the first failover.",
+            "第一次故障转移中某个阶段的时长。",
+        ),
+    },
+    Definition {
+        name: "pfail_first",
+        needs: Needs::Cluster,
+        label: localized("time to the first PFAIL", "首个 PFAIL 的用时"),
+        meaning: localized(
+            "From the fault until the first node suspects the master.",
+            "从故障发生到第一个节点怀疑该主节点。",
+        ),
+    },
+    Definition {
+        name: "pfail_last",
+        needs: Needs::Cluster,
+        label: localized("time to the last PFAIL", "最后一个 PFAIL 的用时"),
+        meaning: localized(
+            "From the fault until the last node that suspects the master does so.",
+            "从故障发生到最后一个节点怀疑该主节点。",
+        ),
+    },
+    Definition {
+        name: "fail_first",
+        needs: Needs::Cluster,
+        label: localized("time to the first FAIL", "首个 FAIL 的用时"),
+        meaning: localized(
+            "From the fault until the first node marks the master as FAIL.",
+            "从故障发生到第一个节点把该主节点标记为 FAIL。",
+        ),
+    },
+    Definition {
+        name: "fail_last",
+        needs: Needs::Cluster,
+        label: localized("time to the last FAIL", "最后一个 FAIL 的用时"),
+        meaning: localized(
+            "From the fault until the last node marks the master as FAIL.",
+            "从故障发生到最后一个节点把该主节点标记为 FAIL。",
+        ),
+    },
+    Definition {
+        name: "scheduled",
+        needs: Needs::Cluster,
+        label: localized("time until the election is scheduled", "排定选举的用时"),
+        meaning: localized(
+            "From the fault until the winner schedules the election that it wins.",
+            "从故障发生到当选者排定它获胜的那次选举。",
+        ),
+    },
+    Definition {
+        name: "announced_delay",
+        needs: Needs::Cluster,
+        label: localized("announced election delay", "宣布的选举延迟"),
+        meaning: localized(
+            "The delay that the winner chose for its election.",
+            "当选者为自己的选举选定的延迟。",
+        ),
+    },
+    Definition {
+        name: "election_start",
+        needs: Needs::Cluster,
+        label: localized("time to the election", "发起选举的用时"),
+        meaning: localized(
+            "From the fault until the winner asks for votes.",
+            "从故障发生到当选者请求投票。",
+        ),
+    },
+    Definition {
+        name: "vote_first",
+        needs: Needs::Cluster,
+        label: localized("time to the first vote", "第一票的用时"),
+        meaning: localized(
+            "From the fault until the first vote for the winner.",
+            "从故障发生到投给当选者的第一票。",
+        ),
+    },
+    Definition {
+        name: "won",
+        needs: Needs::Cluster,
+        label: localized("time until the election is won", "当选的用时"),
+        meaning: localized(
+            "From the fault until a replica wins the election.",
+            "从故障发生到一个从节点当选。",
+        ),
+    },
+    Definition {
+        name: "views_converged",
+        needs: Needs::Cluster,
+        label: localized("time until all nodes agree", "全体节点达成一致的用时"),
+        meaning: localized(
+            "From the fault until all running nodes know the new master.",
+            "从故障发生到所有运行中的节点都知道新的主节点。",
+        ),
+    },
+    Definition {
+        name: "state_ok_last",
+        needs: Needs::Cluster,
+        label: localized("time until all nodes are ok", "全体节点恢复正常的用时"),
+        meaning: localized(
+            "From the fault until `cluster_state` is `ok` on the last running node.",
+            "\
+             从故障发生到最后一个运行中节点的 `cluster_state` 变为 `ok`。",
+        ),
+    },
+    Definition {
+        name: "#N METRIC",
+        needs: Needs::Cluster,
+        label: localized("{0} in failover {1}", "第 {1} 次故障转移中{0}"),
+        meaning: localized(
+            "The same times for later failovers, such as `#2 won`.",
+            "之后各次故障转移的同类时间，例如 `#2 won`。",
+        ),
+    },
+    Definition {
+        name: "longest_gap",
+        needs: Needs::Clients,
+        label: localized("longest gap", "最长写入间隔"),
+        meaning: localized(
+            "The longest time for which any client had no successful write. An `app` counts \
+             each shard separately. Not stored.",
+            "任一客户端没有成功写入的最长时间。`app` 客户端按分片分别计算。",
+        ),
+    },
+    Definition {
+        name: "longest_gap: CLIENT",
+        needs: Needs::Clients,
+        label: localized("longest gap of {0}", "{0} 的最长写入间隔"),
+        meaning: localized(
+            "The longest gap of one client. Clients with a `count` are measured together.",
+            "单个客户端没有成功写入的最长时间。用 `count` 生成的客户端合并计算。",
+        ),
+    },
+    Definition {
+        name: "longest_gap_at_least: CLIENT",
+        needs: Needs::Clients,
+        label: localized("lower bound of the longest gap of {0}", "{0} 的最长写入间隔的下界"),
+        meaning: localized(
+            "A lower bound, if the gap was not over or the trial had not recovered.",
+            "间隔尚未结束或试验未恢复时，最长写入间隔的下界。",
+        ),
+    },
+    Definition {
+        name: "n_writes_lost",
+        needs: Needs::Clients,
+        label: localized("lost writes", "丢失的写入数"),
+        meaning: localized(
+            "Writes that were acknowledged and are gone.",
+            "已经确认、后来却丢失的写入。",
+        ),
+    },
+    Definition {
+        name: "lost_writes: CLIENT",
+        needs: Needs::Clients,
+        label: localized("lost writes of {0}", "{0} 丢失的写入数"),
+        meaning: localized("The lost writes of one client.", "单个客户端丢失的写入。"),
+    },
+    Definition {
+        name: "n_writes_lost: CAUSE",
+        needs: Needs::Clients,
+        label: localized("lost writes ({0})", "丢失的写入数（{0}）"),
+        meaning: localized("The writes that were lost for one reason.", "因某个原因丢失的写入。"),
+    },
+    Definition {
+        name: "n_failovers",
+        needs: Needs::Nothing,
+        label: localized("failovers", "故障转移次数"),
+        meaning: localized("Failovers that ended with a new master.", "产生了新主节点的故障转移。"),
+    },
+    Definition {
+        name: "n_elections_without_winner",
+        needs: Needs::Nothing,
+        label: localized("failed failovers", "失败的故障转移次数"),
+        meaning: localized(
+            "Failovers, or attempts of sentinels, that did not end with a new master.",
+            "没有产生新主节点的故障转移，或哨兵失败的尝试。",
+        ),
+    },
+    Definition {
+        name: "n_writes_sent",
+        needs: Needs::Clients,
+        label: localized("sent writes", "发出的写入数"),
+        meaning: localized(
+            "Writes that clients issued, not counting retries.",
+            "客户端发出的写入，不含重试。",
+        ),
+    },
+    Definition {
+        name: "n_writes_acked",
+        needs: Needs::Clients,
+        label: localized("acknowledged writes", "已确认的写入数"),
+        meaning: localized(
+            "Writes that were acknowledged, also by WAIT if the client uses it.",
+            "得到确认的写入；使用 WAIT 时，还须得到 WAIT 的确认。",
+        ),
+    },
+    Definition {
+        name: "n_writes_kept",
+        needs: Needs::Clients,
+        label: localized("surviving writes", "保留的写入数"),
+        meaning: localized(
+            "Acknowledged writes that the present master has.",
+            "已经确认、并且当前主节点上仍有的写入。",
+        ),
+    },
+    Definition {
+        name: "n_writes_refused",
+        needs: Needs::Clients,
+        label: localized("refused writes", "被拒绝的写入数"),
+        meaning: localized(
+            "Writes that got an error or were never sent, so were certainly not executed.",
+            "收到错误或未能发出、因而肯定没有执行的写入。",
+        ),
+    },
+    Definition {
+        name: "n_writes_unknown",
+        needs: Needs::Clients,
+        label: localized("unanswered writes", "结果不明的写入数"),
+        meaning: localized(
+            "Writes without a confirmation, which may have been executed.",
+            "没有得到确认、但可能已经执行的写入。",
+        ),
+    },
+    Definition {
+        name: "n_stale_reads",
+        needs: Needs::Clients,
+        label: localized("stale reads", "读到旧值的次数"),
+        meaning: localized(
+            "Reads that missed a write that was acknowledged before them.",
+            "没有读到此前已确认写入的读取。",
+        ),
+    },
+    Definition {
+        name: "bytes_bus_per_s",
+        needs: Needs::Nothing,
+        label: localized("bus bytes per second", "每秒总线字节数"),
+        meaning: localized(
+            "Bytes that all nodes sent on the cluster bus, per simulated second.",
+            "所有节点每个模拟秒在集群总线上发送的字节。",
+        ),
+    },
+    Definition {
+        name: "bus_messages_per_s",
+        needs: Needs::Nothing,
+        label: localized("bus messages per second", "每秒总线消息数"),
+        meaning: localized(
+            "Messages that all nodes sent on the cluster bus, per simulated second.",
+            "所有节点每个模拟秒在集群总线上发送的消息。",
+        ),
+    },
+    Definition {
+        name: "n_events",
+        needs: Needs::Nothing,
+        label: localized("simulated events", "模拟的事件数"),
+        meaning: localized("Events that the simulator dispatched.", "模拟器处理的事件。"),
+    },
+    Definition {
+        name: "recovered",
+        needs: Needs::Nothing,
+        label: localized("trials that recovered", "已恢复的试验"),
+        meaning: localized(
+            "1 if the deployment had recovered when the trial ended, otherwise 0.",
+            "试验结束时，部署已经恢复。",
+        ),
+    },
+    Definition {
+        name: "failed",
+        needs: Needs::Report,
+        label: localized("failed trials", "未通过的试验"),
+        meaning: localized(
+            "Whether the trial missed an expectation or violated an invariant. Stored as `ok`.",
+            "试验未满足预期，或违反了不变量。",
+        ),
+    },
+    Definition {
+        name: "mechanism: MECHANISM",
+        needs: Needs::Cluster,
+        label: localized("trials with \"{0}\"", "出现“{0}”的试验"),
+        meaning: localized(
+            "1 if this mechanism, such as `split vote`, played a part in a failover.",
+            "某次故障转移中出现了这种现象。",
+        ),
+    },
+    Definition {
+        name: "held: EXPECTATION",
+        needs: Needs::Nothing,
+        label: localized("trials that met \"{0}\"", "满足“{0}”的试验"),
+        meaning: localized(
+            "1 if the expectation was met every time, otherwise 0.",
+            "每次检查都满足这条预期。",
+        ),
+    },
+    Definition {
+        name: "violated: INVARIANT",
+        needs: Needs::Nothing,
+        label: localized("trials that violated {0}", "违反 {0} 的试验"),
+        meaning: localized(
+            "1 if an invariant was violated that is not in `breaks`.",
+            "违反了一条不在 `breaks` 中的不变量。",
+        ),
+    },
+    Definition {
+        name: "not violated: INVARIANT",
+        needs: Needs::Nothing,
+        label: localized("trials that did not violate {0}", "没有违反 {0} 的试验"),
+        meaning: localized(
+            "1 if an invariant in `breaks` held.",
+            "`breaks` 中的不变量并未被违反。",
+        ),
+    },
+];
+
+/// The Chinese for [`Mechanism::NAMES`].
+const MECHANISMS_IN_CHINESE: [&str; Mechanism::NAMES.len()] = [
+    "选票分散",
+    "多个从节点竞选",
+    "选举失败后重试",
+    "从节点率先判定 FAIL",
+    "恢复后再次中断",
+    "槽短暂无人负责",
+    "排名更新",
+    "从节点因数据太旧而不参选",
+    "从节点迁移",
+    "延迟确认",
+];
+
+fn index(metric: &str) -> Option<usize> {
+    let metric = if without_number(metric) == metric { metric } else { "#N METRIC" };
+    METRICS.iter().position(|known| match (known.name.split_once(": "), metric.split_once(": ")) {
+        (Some((family, _)), Some((start, _))) => family == start,
+        _ => known.name == metric,
+    })
+}
+
+pub(super) fn find(metric: &str) -> Option<&'static Definition> {
+    METRICS.get(index(metric)?)
+}
+
+/// Returns a key that sorts metrics as reports list them.
+pub(crate) fn position(metric: &str) -> impl Ord + use<> {
+    (index(metric).unwrap_or(METRICS.len()), phase_of(metric), metric.to_string())
+}
+
+/// Returns a noun phrase for a metric, such as `lost writes of app`. A metric of a recording has
+/// only its name.
+pub(crate) fn label(metric: &str) -> String {
+    let lang = Lang::current();
+    let Some(known) = find(metric) else { return metric.into() };
+    if let Some((number, time)) = metric.strip_prefix('#').and_then(|rest| rest.split_once(' ')) {
+        let time = find(time).map_or(time, |known| known.label.get(lang));
+        return known.label.with(lang, &[&time, &number]);
+    }
+    known.label.with(lang, &[&placeholder(metric)])
+}
+
+/// Returns what follows the colon of a metric's name, in the current language.
+fn placeholder(metric: &str) -> String {
+    if let Some(phase) = phase_of(metric) {
+        return phase.name().to_string();
+    }
+    let is_cause = |cause: &Cause| metric.strip_prefix(LOST_BY) == Some(cause.name());
+    if let Some(cause) = Cause::ALL.into_iter().find(is_cause) {
+        return cause.text().to_string();
+    }
+    let is_mechanism = |name: &&str| metric.strip_prefix(MECHANISM) == Some(name);
+    if let Some(i) = Mechanism::NAMES.iter().position(is_mechanism) {
+        return localized(Mechanism::NAMES[i], MECHANISMS_IN_CHINESE[i]).to_string();
+    }
+    metric.split_once(": ").map_or("", |(_, rest)| rest).into()
+}
+
+pub(crate) fn meaning(metric: &str) -> String {
+    find(metric).map(|known| known.meaning.to_string()).unwrap_or_default()
+}

@@ -1,0 +1,287 @@
+//! The names of metrics, and what their values say in a trial that has not recovered.
+
+mod definitions;
+
+use super::bounds::Value;
+use super::measure::{Metrics, client_groups};
+use super::samples::Unit;
+use crate::base::tr;
+use crate::check::Cause;
+use crate::check::invariant::{INVARIANTS, Kind as InvariantKind};
+use crate::explain::{Mechanism, Times};
+use crate::params::{did_you_mean, nearest};
+use crate::report::with_help;
+use crate::scenario::Scenario;
+use crate::trace::phase::Phase;
+use definitions::{METRICS, Needs};
+pub(crate) use definitions::{label, meaning, position};
+
+/// The outage of any deployment. It is stored as [`SLOTS_SERVED`] or [`NEW_MASTER`].
+pub(crate) const OUTAGE: &str = "outage";
+/// The longest gap of all clients. It is not stored.
+pub(crate) const GAP: &str = "longest_gap";
+/// Whether a trial is not [`ok`](super::report::rows::TrialRow::ok). Only reports have it.
+pub(crate) const FAILED: &str = "failed";
+pub(crate) const LOST: &str = "n_writes_lost";
+pub(crate) const FAILOVERS: &str = "n_failovers";
+pub(crate) const RECOVERED: &str = "recovered";
+pub(crate) const OUTAGE_AT_LEAST: &str = "outage_at_least";
+/// The outage in a cluster.
+pub(crate) const SLOTS_SERVED: &str = "slots_served";
+/// The outage with sentinels.
+pub(crate) const NEW_MASTER: &str = "new_master";
+
+pub(crate) const PHASE: &str = "phase: ";
+pub(crate) const MECHANISM: &str = "mechanism: ";
+pub(crate) const HELD: &str = "held: ";
+pub(crate) const VIOLATED: &str = "violated: ";
+pub(crate) const NOT_VIOLATED: &str = "not violated: ";
+pub(crate) const LOST_BY: &str = "n_writes_lost: ";
+pub(crate) const LOST_OF: &str = "lost_writes: ";
+pub(crate) const GAP_OF: &str = "longest_gap: ";
+pub(crate) const GAP_AT_LEAST: &str = "longest_gap_at_least: ";
+
+/// The phases of all kinds of failovers, in order.
+pub(crate) const PHASES: &[&str] = &[
+    "silence",
+    "agreement",
+    "failed attempt",
+    "election delay",
+    "request",
+    "offset",
+    "catch-up",
+    "start",
+    "votes",
+    "command",
+    "epoch",
+    "election",
+    "selection",
+    "order",
+    "promotion",
+    "reconfiguration",
+    "switch",
+    "first write",
+    "propagation",
+];
+
+/// How a metric depends on the end of the run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Kind {
+    /// The time of an event. It is only recorded once it is final.
+    Time,
+    /// A result of the faults, which is final once the deployment has recovered.
+    Count,
+    /// A sum or a rate over the whole run, which changes for as long as the run lasts.
+    Total,
+    /// 1 if something is the case in a trial.
+    Flag,
+}
+
+impl Kind {
+    pub(crate) fn of(metric: &str) -> Kind {
+        let flags = [HELD, VIOLATED, NOT_VIOLATED, MECHANISM];
+        if [RECOVERED, FAILED].contains(&metric)
+            || flags.iter().any(|prefix| metric.starts_with(prefix))
+        {
+            Kind::Flag
+        } else if [FAILOVERS, "n_elections_without_winner", LOST].contains(&metric)
+            || metric.starts_with(LOST_BY)
+            || metric.starts_with(LOST_OF)
+        {
+            Kind::Count
+        } else if Unit::of(metric) == Unit::Ms && !is_bound(metric) {
+            Kind::Time
+        } else {
+            Kind::Total
+        }
+    }
+}
+
+/// Returns whether a metric only holds the lower bound of another one.
+pub(crate) fn is_bound(metric: &str) -> bool {
+    metric == OUTAGE_AT_LEAST || metric.starts_with(GAP_AT_LEAST)
+}
+
+/// Returns whether a metric is about one client. Trials of earlier releases have none of these.
+pub(crate) fn is_of_client(metric: &str) -> bool {
+    [LOST_OF, GAP_OF, GAP_AT_LEAST].iter().any(|prefix| metric.starts_with(prefix))
+}
+
+/// Returns the name under which a trial stores a metric.
+pub(crate) fn stored<'a>(metrics: &Metrics, name: &'a str) -> &'a str {
+    match name {
+        OUTAGE if metrics.contains_key(NEW_MASTER) => NEW_MASTER,
+        OUTAGE => SLOTS_SERVED,
+        _ => name,
+    }
+}
+
+pub(crate) fn get(metrics: &Metrics, name: &str) -> Option<f64> {
+    metrics.get(stored(metrics, name)).copied().flatten()
+}
+
+/// Returns false if the trial ended before the deployment had recovered.
+pub(crate) fn has_recovered(metrics: &Metrics) -> bool {
+    get(metrics, RECOVERED) != Some(0.0)
+}
+
+/// Returns what a trial says about a metric. `None` if the measured event does not occur in it.
+pub(crate) fn value(metrics: &Metrics, name: &str) -> Option<Value> {
+    if name == GAP {
+        let gaps = metrics.keys().filter(|name| name.starts_with(GAP_OF));
+        return gaps.filter_map(|name| gap(metrics, name)).reduce(Value::max);
+    }
+    if name.starts_with(GAP_OF) {
+        return gap(metrics, name);
+    }
+    let name = stored(metrics, name);
+    let mut measured = get(metrics, name);
+    if name.starts_with(LOST_BY) && metrics.contains_key(LOST) {
+        measured = measured.or(Some(0.0));
+    }
+    // The election is part of the outage, so an outage without a winner is a bound for both.
+    let is_bounded =
+        [SLOTS_SERVED, NEW_MASTER, "won"].contains(&name) && metrics.contains_key(name);
+    let bound = if is_bounded { get(metrics, OUTAGE_AT_LEAST) } else { None };
+    let is_open = !has_recovered(metrics);
+    // An election may still get a winner, and a lost write another cause.
+    let may_shrink = name == "n_elections_without_winner" || name.starts_with(LOST_BY);
+    match (Kind::of(name), measured) {
+        (Kind::Time, None) if is_open || bound.is_some() => {
+            Some(Value::AtLeast(bound.unwrap_or(0.0)))
+        }
+        (Kind::Count, Some(_)) if is_open && may_shrink => Some(Value::AtLeast(0.0)),
+        (Kind::Count, Some(count)) if is_open => Some(Value::AtLeast(count)),
+        _ => measured.map(Value::Exact),
+    }
+}
+
+fn gap(metrics: &Metrics, name: &str) -> Option<Value> {
+    let bound = || get(metrics, &name.replacen(GAP_OF, GAP_AT_LEAST, 1));
+    get(metrics, name).map(Value::Exact).or_else(|| bound().map(Value::AtLeast))
+}
+
+/// Returns the phase that a metric measures.
+pub(crate) fn phase_of(metric: &str) -> Option<Phase> {
+    let key = metric.strip_prefix(PHASE)?;
+    Phase::with_key(key, false).or(Phase::with_key(key, true))
+}
+
+/// Returns the metric that a name on the command line means.
+pub(crate) fn canonical(name: &str, has_sentinels: bool) -> String {
+    match (name, phase_of(name)) {
+        (SLOTS_SERVED | NEW_MASTER | "downtime", _) => OUTAGE.into(),
+        ("lost_writes", _) => LOST.into(),
+        ("failovers", _) => FAILOVERS.into(),
+        (_, Some(phase)) if phase != Phase::FirstWrite => {
+            format!("{PHASE}{}", phase.key(has_sentinels))
+        }
+        _ => name.into(),
+    }
+}
+
+/// Returns the name that people are shown for a stored metric. [`canonical`] accepts it.
+pub(crate) fn shown(metric: &str) -> String {
+    match (metric, phase_of(metric)) {
+        (SLOTS_SERVED | NEW_MASTER, _) => OUTAGE.into(),
+        (_, Some(phase)) => format!("{PHASE}{}", phase.name().en),
+        _ => metric.into(),
+    }
+}
+
+/// Returns the name of the metric that measures the outage in this scenario.
+pub(crate) fn outage_of(scenario: &Scenario) -> &'static str {
+    if scenario.plan.has_sentinels() { NEW_MASTER } else { SLOTS_SERVED }
+}
+
+/// Checks that a trial of at least one of the scenarios can have a metric with this name.
+///
+/// # Errors
+/// If none can. The message suggests a name, or lists the valid ones.
+pub(crate) fn check(name: &str, scenarios: &[Scenario]) -> Result<(), String> {
+    let mut known: Vec<String> = Vec::new();
+    for scenario in scenarios {
+        let names = names(scenario);
+        if names.iter().any(|known| known == without_number(name)) {
+            return Ok(());
+        }
+        // Every triggered step has a verdict of its own.
+        if name.starts_with(&format!("{HELD}the step "))
+            && scenario.plan.scheduled().any(|(.., trigger)| trigger.is_some())
+        {
+            return Ok(());
+        }
+        if known.is_empty() {
+            known = names;
+        }
+    }
+    Err(unknown(name, &known))
+}
+
+/// Returns the error for a name that is none of the `known` metrics.
+pub(crate) fn unknown(name: &str, known: &[String]) -> String {
+    let mut known: Vec<String> = known.iter().filter(|m| !is_bound(m)).map(|m| shown(m)).collect();
+    known.sort_by_key(|metric| position(metric));
+    let has = |metric: &str| known.iter().any(|known| known == metric);
+    let is_of_writes = definitions::find(name).is_some_and(|m| m.needs == Needs::Clients);
+    let meant = Some(shown(name)).filter(|meant| has(meant));
+    let meant = meant.as_deref().or_else(|| nearest(name, known.iter().map(String::as_str)));
+    let help = if is_of_writes && !has(LOST) {
+        tr!("it needs a [[client]] that writes", "它需要一个会写入的 [[client]]")
+    } else if let Some(meant) = meant {
+        did_you_mean(meant)
+    } else {
+        let mut listed: Vec<String> = Vec::new();
+        for metric in &known {
+            let name = definitions::find(metric).map_or(metric.as_str(), |known| known.name);
+            listed.push(format!("`{name}`"));
+        }
+        listed.dedup();
+        tr!("the metrics are {}", "可用的指标有 {}", listed.join(&tr!(", ", "、")))
+    };
+    with_help(tr!("this scenario has no metric `{name}`", "这个场景没有指标 `{name}`"), help)
+}
+
+/// Turns `#2 won`, a time of a later failover, into `won`. Returns other names as they are.
+pub(super) fn without_number(name: &str) -> &str {
+    let Some((number, moment)) = name.strip_prefix('#').and_then(|rest| rest.split_once(' '))
+    else {
+        return name;
+    };
+    let is_moment = Times::default().moments().iter().any(|(known, _)| *known == moment);
+    if is_moment && number.parse().is_ok_and(|n: u32| n > 1) { moment } else { name }
+}
+
+/// Returns the metrics that a trial of the scenario can have.
+fn names(scenario: &Scenario) -> Vec<String> {
+    let plan = &scenario.plan;
+    let is_cluster = plan.nodes.iter().any(|node| node.conf.cluster_enabled);
+    let applies = |needs: Needs| match needs {
+        Needs::Nothing => true,
+        Needs::Failovers => is_cluster || plan.has_sentinels(),
+        Needs::Cluster => is_cluster,
+        Needs::Sentinels => plan.has_sentinels(),
+        Needs::Clients => !plan.clients.is_empty(),
+        Needs::Report => false,
+    };
+    let plain = METRICS.iter().filter(|m| applies(m.needs) && !m.name.contains(' '));
+    let mut names: Vec<String> = plain.map(|metric| metric.name.to_string()).collect();
+    if applies(Needs::Cluster) {
+        names.extend(Mechanism::NAMES.map(|name| format!("{MECHANISM}{name}")));
+    }
+    if applies(Needs::Failovers) {
+        let keys = Phase::ALL.into_iter().flat_map(|phase| [phase.key(false), phase.key(true)]);
+        names.extend(keys.map(|key| format!("{PHASE}{key}")));
+    }
+    if applies(Needs::Clients) {
+        names.extend(Cause::ALL.map(|cause| format!("{LOST_BY}{}", cause.name())));
+    }
+    for client in client_groups(plan).keys() {
+        names.extend([LOST_OF, GAP_OF, GAP_AT_LEAST].map(|prefix| format!("{prefix}{client}")));
+    }
+    names.extend(scenario.script.expectations.iter().map(|e| format!("{HELD}{}", e.expect)));
+    let checks = INVARIANTS.iter().filter(|check| check.kind != InvariantKind::Sometimes);
+    names.extend(checks.map(|check| format!("{VIOLATED}{}", check.name)));
+    names.extend(scenario.script.breaks.iter().map(|i| format!("{NOT_VIOLATED}{}", i.name)));
+    names
+}

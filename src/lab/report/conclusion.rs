@@ -1,0 +1,303 @@
+//! The sentences with which a report begins. Each is derived from the trials.
+//!
+//! A comparison takes the variants with the lowest and the highest typical value, and compares
+//! their trials seed by seed with a sign test. Because they were picked from all pairs of variants,
+//! the p-value is multiplied by the number of pairs.
+
+use super::study::{Measured, Study, scale};
+use super::{Scale, format::cut, verdict::trials};
+use crate::base::{Lang, Localized, localized, tr};
+use crate::lab::bounds::Value;
+use crate::lab::metric::{FAILOVERS, GAP, Kind, LOST, OUTAGE};
+use crate::report::{grouped, wrap::width};
+
+/// A difference is significant if its p-value is below this.
+const SIGNIFICANCE: f64 = 0.01;
+/// A variant with a longer name is only named by its values.
+const LONGEST_NAME: usize = 34;
+
+/// What the trials say about one metric.
+pub(super) struct Finding {
+    pub metric: String,
+    pub sentence: String,
+    is_significant: bool,
+}
+
+/// The main finding, and the one that a reader would ask for next.
+pub(super) struct Conclusion {
+    pub main: Finding,
+    pub second: Option<Finding>,
+}
+
+impl Conclusion {
+    pub fn of(study: &Study<'_>) -> Conclusion {
+        let mut findings = findings(study).into_iter();
+        let main = findings.next().unwrap_or_else(|| finding(study, FAILOVERS));
+        Conclusion { main, second: findings.next() }
+    }
+
+    pub fn text(&self) -> String {
+        let main = &self.main.sentence;
+        match &self.second {
+            Some(Finding { sentence, .. }) => tr!("{main} {sentence}", "{main}{sentence}"),
+            None => main.clone(),
+        }
+    }
+}
+
+/// Returns the findings that are worth telling, the most important first.
+fn findings(study: &Study<'_>) -> Vec<Finding> {
+    if !study.asked.is_empty() {
+        return study.asked.iter().take(2).map(|metric| finding(study, metric)).collect();
+    }
+    let has_outage = study.has(OUTAGE);
+    let mut metrics = Vec::new();
+    if study.is_comparison() {
+        let traffic = if has_outage { None } else { Some("bytes_bus_per_s") };
+        metrics.extend([LOST, FAILOVERS, OUTAGE, GAP].into_iter().chain(traffic));
+    }
+    let mut findings: Vec<Finding> = metrics.iter().map(|metric| finding(study, metric)).collect();
+    findings.retain(|finding| finding.is_significant);
+    // The longest gap usually only repeats the outage.
+    if findings.iter().any(|finding| finding.metric == OUTAGE) {
+        findings.retain(|finding| finding.metric != GAP);
+    }
+    for metric in [if has_outage { OUTAGE } else { FAILOVERS }, LOST] {
+        if study.has(metric) && findings.iter().all(|finding| finding.metric != metric) {
+            findings.push(finding(study, metric));
+        }
+    }
+    findings
+}
+
+pub(super) fn finding(study: &Study<'_>, metric: &str) -> Finding {
+    let measured = study.measured(metric);
+    let by_value = |a: &&Measured, b: &&Measured| a.value.low().total_cmp(&b.value.low());
+    let extremes = measured.iter().min_by(by_value).zip(measured.iter().max_by(by_value));
+    let mut is_significant = false;
+    let sentence = match extremes {
+        None => tr!("No trial has a value for `{metric}`.", "没有任何试验测到 `{metric}`。"),
+        Some(_) if let Some(sentence) = nothing_happened(metric, &measured) => sentence,
+        Some((only, _)) if !study.is_comparison() => single(study, metric, only.value),
+        Some((low, high)) => {
+            let comparison = Comparison { study, metric, measured: &measured, low, high };
+            is_significant = comparison.is_significant();
+            if is_significant { comparison.difference() } else { comparison.no_difference() }
+        }
+    };
+    Finding { metric: metric.into(), sentence, is_significant }
+}
+
+/// Returns the sentence for a count that is zero in all trials, if it has one of its own.
+fn nothing_happened(metric: &str, measured: &[Measured]) -> Option<String> {
+    if measured.iter().any(|at| at.value.low() > 0.0) {
+        return None;
+    }
+    let is_final = measured.iter().all(|at| at.value.exact().is_some());
+    Some(match metric {
+        LOST if is_final => tr!("No acknowledged write was lost.", "已确认的写入都没有丢失。"),
+        LOST => tr!("No write was lost before the trials ended.", "到试验结束时还没有写入丢失。"),
+        FAILOVERS if is_final => tr!("No failover happened.", "没有发生故障转移。"),
+        FAILOVERS => {
+            tr!(
+                "No failover was completed before the trials ended.",
+                "到试验结束时还没有完成故障转移。"
+            )
+        }
+        _ => return None,
+    })
+}
+
+/// Fills in a sentence. Unlike `tr!`, this puts no spaces around Chinese parts.
+fn say(text: Localized, parts: &[&String]) -> String {
+    let parts: Vec<&dyn std::fmt::Display> = parts.iter().map(|part| *part as _).collect();
+    text.with(Lang::current(), &parts)
+}
+
+/// Names the typical value of a metric: `median outage`.
+fn quantity(study: &Study<'_>, metric: &str) -> String {
+    let text = match Kind::of(metric) {
+        Kind::Time => localized("median {0}", "{0}的中位数"),
+        Kind::Total => localized("median number of {0}", "{0}的中位数"),
+        Kind::Count => localized("mean number of {0}", "平均 {0}"),
+        Kind::Flag => localized("share of {0}", "{0}所占的比例"),
+    };
+    say(text, &[&study.label(metric)])
+}
+
+/// Describes a metric in an experiment without sweeps.
+fn single(study: &Study<'_>, metric: &str, typical: Value) -> String {
+    let sample = study.sample(0, metric);
+    let count = study.trials(0).len();
+    let all = trials(count);
+    let scale = scale(metric);
+    let highest = scale.cell(sample.quantile(1.0));
+    if metric == LOST {
+        let some = grouped(study.count(0, LOST));
+        return tr!(
+            "{some} of {all} lost acknowledged writes, at worst {highest}.",
+            "{all}中有 {some} 次丢失了已确认的写入，最多丢失 {highest} 条。"
+        );
+    }
+    let text = match scale {
+        Scale::Time => {
+            localized("The {0} is {1}, and the longest is {2}.", "{0}是 {1}，最长 {2}。")
+        }
+        Scale::Number => {
+            localized("The {0} is {1}, and the highest is {2}.", "{0}是 {1}，最高 {2}。")
+        }
+        Scale::Share => localized("The {0} is {1}.", "{0}是 {1}。"),
+    };
+    let sentence = say(text, &[&quantity(study, metric), &scale.value(typical), &highest]);
+    if metric == OUTAGE && sample.len() < count {
+        let some = grouped(study.count(0, FAILOVERS));
+        return tr!(
+            "{some} of {all} had a failover. {sentence}",
+            "{all}中有 {some} 次发生了故障转移。{sentence}"
+        );
+    }
+    sentence
+}
+
+/// One metric in all variants that have it.
+struct Comparison<'a> {
+    study: &'a Study<'a>,
+    metric: &'a str,
+    measured: &'a [Measured],
+    low: &'a Measured,
+    high: &'a Measured,
+}
+
+impl Comparison<'_> {
+    /// Returns the p-value below which the test of the extremes counts.
+    fn threshold(&self) -> f64 {
+        let variants = self.measured.len() as f64;
+        SIGNIFICANCE / (variants * (variants - 1.0) / 2.0)
+    }
+
+    fn is_significant(&self) -> bool {
+        let differences = self.study.differences(self.high.point, self.low.point, self.metric);
+        self.low.value.low() < self.high.value.low() && differences.sign_test() < self.threshold()
+    }
+
+    fn is_exact(&self) -> bool {
+        self.measured.iter().all(|at| at.value.exact().is_some())
+    }
+
+    fn value(&self, at: &Measured) -> String {
+        scale(self.metric).value(at.value)
+    }
+
+    /// Returns the names of the lowest and the highest variant.
+    fn names(&self) -> [String; 2] {
+        let points = [self.low.point, self.high.point];
+        let names = points.map(|point| self.study.name(point));
+        if names.iter().all(|name| width(name) <= LONGEST_NAME) {
+            return names;
+        }
+        points.map(|point| cut(&self.study.short_name(point), LONGEST_NAME))
+    }
+
+    fn difference(&self) -> String {
+        if let Some(sentence) = self.trend() {
+            return sentence;
+        }
+        let [better, worse] = self.names();
+        let low = self.value(self.low);
+        let high = self.value(self.high);
+        if self.metric == LOST && self.low.value == Value::Exact(0.0) {
+            return tr!(
+                "{better} loses no writes, while {worse} loses {high} per trial.",
+                "{better} 不丢失写入，而 {worse} 平均每次试验丢失 {high} 条。"
+            );
+        }
+        if self.metric == LOST {
+            return tr!(
+                "{better} loses fewer writes than {worse}: {low} instead of {high} per trial.",
+                "{better} 丢失的写入比 {worse} 少：平均每次试验 {low} 条，后者为 {high} 条。"
+            );
+        }
+        let gain = self.high.value.low() - self.low.value.low();
+        let gain = format!("{}{}", self.high.value.mark(), Scale::Time.exact(gain));
+        let text = if self.measured.len() > 2 && self.is_exact() {
+            localized(
+                "The {0} ranges from {2} with {1} to {4} with {3}.",
+                "{0}：最低是 {1} 的 {2}，最高是 {3} 的 {4}。",
+            )
+        } else if scale(self.metric) == Scale::Time && self.low.value.exact().is_some() {
+            localized(
+                "The {0} is {5} shorter with {1} ({2}) than with {3} ({4}).",
+                "{0}：{1} 为 {2}，比 {3} 的 {4} 短 {5}。",
+            )
+        } else {
+            localized(
+                "The {0} is lower with {1} ({2}) than with {3} ({4}).",
+                "{0}：{1} 为 {2}，低于 {3} 的 {4}。",
+            )
+        };
+        say(text, &[&quantity(self.study, self.metric), &better, &low, &worse, &high, &gain])
+    }
+
+    /// Describes a metric that only grows or only falls along the one numeric sweep.
+    fn trend(&self) -> Option<String> {
+        let [key] = &self.study.keys()[..] else { return None };
+        let mut along = Vec::new();
+        for (point, _) in self.study.numeric(0)?.values {
+            along.push(
+                self.measured.iter().find(|at| at.point == point && at.value.exact().is_some())?,
+            );
+        }
+        let steps = || along.windows(2).map(|pair| pair[1].value.low() - pair[0].value.low());
+        let text = if steps().all(|step| step >= 0.0) {
+            localized(
+                "The {0} grows with {1}, from {2} at {3} to {4} at {5}.",
+                "{1} 从 {3} 增至 {5}，{0}从 {2} 升到 {4}。",
+            )
+        } else if steps().all(|step| step <= 0.0) {
+            localized(
+                "The {0} falls as {1} grows, from {2} at {3} to {4} at {5}.",
+                "{1} 从 {3} 增至 {5}，{0}从 {2} 降到 {4}。",
+            )
+        } else {
+            return None;
+        };
+        let [from, to] = [along.first()?, along.last()?];
+        let [first, last] = [from, to].map(|at| self.study.short_name(at.point));
+        let quantity = quantity(self.study, self.metric);
+        Some(say(text, &[&quantity, key, &self.value(from), &first, &self.value(to), &last]))
+    }
+
+    fn no_difference(&self) -> String {
+        let low = self.value(self.low);
+        let high = self.value(self.high);
+        let pairs = self.study.differences(self.high.point, self.low.point, self.metric).len();
+        // Even if every seed agreed, the p-value would be this.
+        let least_p = 2.0 * 0.5f64.powf(pairs as f64);
+        let text = if self.measured.len() == 1 {
+            localized(
+                "The {0} is {1} with {3}, the only variant that has it.",
+                "只有 {3} 测到了{0}：{1}。",
+            )
+        } else if !self.is_exact() {
+            localized(
+                "The {0} ({1} to {2}) cannot be ranked, because some values are only lower bounds.",
+                "{0}为 {1} 到 {2}，其中有的只是下界，无法判断高低。",
+            )
+        } else if low == high {
+            localized("The {0} is {1} in each case.", "{0}都是 {1}。")
+        } else if least_p >= self.threshold() {
+            localized(
+                "The {0} is between {1} and {2}. The trials are too few to tell whether that is \
+                 chance.",
+                "{0}在 {1} 到 {2} 之间。试验次数太少，无法判断差异是否出于偶然。",
+            )
+        } else {
+            localized(
+                "The {0} is between {1} and {2}, with no significant difference.",
+                "{0}在 {1} 到 {2} 之间，差异不显著。",
+            )
+        };
+        let [name, _] = self.names();
+        say(text, &[&quantity(self.study, self.metric), &low, &high, &name])
+    }
+}

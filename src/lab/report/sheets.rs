@@ -1,0 +1,396 @@
+//! The tables of an experiment's report, for the terminal and for the web page.
+
+use super::spark::{Glyphs, spark};
+use super::study::{Study, is_averaged, scale};
+use super::{Scale, verdict::trials};
+use crate::base::{Lang, tr};
+use crate::lab::bounds::Sample;
+use crate::lab::metric::{self, FAILED, FAILOVERS, GAP, GAP_OF, Kind, LOST, LOST_OF};
+use crate::lab::metric::{NEW_MASTER, OUTAGE, PHASE};
+use crate::lab::remaining::RESAMPLES;
+use crate::lab::stats::{Interval, Summary};
+use crate::report::{Column, Table, grouped};
+use crate::trace::phase::Phase;
+
+/// The width of the picture of a distribution.
+const SPARK: usize = 16;
+
+/// A table whose first columns are labels, and whose others are numbers.
+pub(super) struct Sheet {
+    pub titles: Vec<String>,
+    pub labels: usize,
+    pub rows: Vec<Vec<String>>,
+    /// The number of rows that were left out.
+    pub omitted: usize,
+}
+
+impl Sheet {
+    fn new(labels: Vec<String>, numbers: Vec<String>) -> Sheet {
+        let count = labels.len();
+        Sheet { titles: [labels, numbers].concat(), labels: count, rows: Vec::new(), omitted: 0 }
+    }
+
+    pub fn table(&self) -> Table {
+        let column = |(i, title): (usize, &String)| {
+            if i < self.labels { Column::left(title) } else { Column::right(title) }
+        };
+        let mut table = Table::new(self.titles.iter().enumerate().map(column));
+        for row in &self.rows {
+            table.row(row);
+        }
+        table
+    }
+}
+
+fn median_title() -> String {
+    tr!("median", "中位数")
+}
+
+fn max_title() -> String {
+    tr!("max", "最大")
+}
+
+fn interval_title() -> String {
+    tr!("95% interval", "95% 区间")
+}
+
+fn quantiles(sample: &Sample, scale: Scale, shares: &[f64]) -> Vec<String> {
+    let is_known = !sample.is_blank() || scale != Scale::Time;
+    let at = |q: f64| if is_known { sample.quantile(q) } else { None };
+    shares.iter().map(|&q| scale.cell(at(q))).collect()
+}
+
+/// Writes `8.30..8.52 s`. An end that depends on trials that did not recover is `?`.
+fn interval(interval: Interval, scale: Scale) -> String {
+    let end = |x: f64| if x.is_nan() { "?".into() } else { scale.exact(x) };
+    let low = end(interval.low);
+    let high = end(interval.high);
+    match (low.split_once(' '), high.split_once(' ')) {
+        (Some((number, unit)), Some((_, same))) if unit == same => format!("{number}..{high}"),
+        _ => format!("{low}..{high}"),
+    }
+}
+
+/// Returns the main table, with about `most` rows at most.
+pub(super) fn overview(study: &Study<'_>, most: usize, glyphs: Option<Glyphs>) -> Sheet {
+    if study.is_comparison() { variants(study, most) } else { distributions(study, most, glyphs) }
+}
+
+/// Lists the main metrics of an experiment without sweeps.
+fn distributions(study: &Study<'_>, most: usize, glyphs: Option<Glyphs>) -> Sheet {
+    let mut titles = vec![median_title(), "p90".into(), max_title()];
+    titles.extend(glyphs.map(|_| String::new()));
+    let mut sheet = Sheet::new(vec![String::new()], titles);
+    for (label, metric) in main_rows(study, most) {
+        let sample = study.sample(0, &metric);
+        let mut row = vec![label];
+        row.extend(quantiles(&sample, scale(&metric), &[0.5, 0.9, 1.0]));
+        if let (Some(glyphs), [low, .., high]) = (glyphs, sample.exact())
+            && low < high
+            && !metric.starts_with(PHASE)
+        {
+            row.push(spark(sample.exact(), *low, *high, SPARK, glyphs));
+        }
+        sheet.rows.push(row);
+    }
+    sheet
+}
+
+/// Returns the label and the metric of each row of [`distributions`].
+fn main_rows(study: &Study<'_>, most: usize) -> Vec<(String, String)> {
+    let row = |metric: &str| (study.label(metric), metric.to_string());
+    if !study.asked.is_empty() {
+        let numbers = study.asked.iter().filter(|metric| Kind::of(metric) != Kind::Flag);
+        return numbers.map(|metric| row(metric)).collect();
+    }
+    let mut rows = Vec::new();
+    if study.has(OUTAGE) {
+        rows.push(row(OUTAGE));
+        let phases = usual_phases(study, 0).into_iter();
+        rows.extend(phases.map(|(phase, metric)| (format!("  {}", phase.name()), metric)));
+    }
+    let failovers = study.sample(0, FAILOVERS);
+    if failovers.quantile(0.0) != failovers.quantile(1.0) || failovers.exact().last() > Some(&1.0) {
+        rows.push(row(FAILOVERS));
+    }
+    let clients = study.clients();
+    let is_by_client = clients.len() > 1 && rows.len() + 2 * clients.len() <= most;
+    for (total, prefix) in [(LOST, LOST_OF), (GAP, GAP_OF)] {
+        if is_by_client {
+            rows.extend(clients.iter().map(|client| row(&format!("{prefix}{client}"))));
+        } else if study.has(total) {
+            rows.push(row(total));
+        }
+    }
+    rows
+}
+
+/// Returns the phases of the outage that most failovers of a point have, each with its metric.
+pub(super) fn usual_phases(study: &Study<'_>, point: usize) -> Vec<(Phase, String)> {
+    let by_sentinels = study.trials(point).iter().any(|row| row.metrics.contains_key(NEW_MASTER));
+    let outages = study.sample(point, OUTAGE).exact().len();
+    let mut phases = Vec::new();
+    for phase in Phase::ALL.into_iter().filter(|phase| phase.is_part_of_outage()) {
+        let metric = format!("{PHASE}{}", phase.key(by_sentinels));
+        if 2 * study.sample(point, &metric).exact().len() > outages {
+            phases.push((phase, metric));
+        }
+    }
+    phases
+}
+
+/// One column of [`variants`].
+enum Statistic {
+    Typical(String),
+    Quantile(String, f64),
+    NotRecovered,
+    Failed,
+}
+
+impl Statistic {
+    fn title(&self, study: &Study<'_>) -> String {
+        match self {
+            Statistic::Typical(metric) => {
+                let label = study.label(metric);
+                match Kind::of(metric) {
+                    Kind::Time | Kind::Total => tr!("median {label}", "{label}中位数"),
+                    Kind::Count => tr!("mean {label}", "平均{label}"),
+                    Kind::Flag => label,
+                }
+            }
+            Statistic::Quantile(_, 1.0) => max_title(),
+            Statistic::Quantile(_, q) => format!("p{:.0}", q * 100.0),
+            Statistic::NotRecovered => tr!("not recovered", "未恢复"),
+            Statistic::Failed => tr!("failed", "未通过"),
+        }
+    }
+
+    /// Returns the metric of one client that this column shows in that client's row.
+    fn of_client(&self, client: &str) -> Option<String> {
+        match self {
+            Statistic::Typical(metric) if metric == LOST => Some(format!("{LOST_OF}{client}")),
+            Statistic::Typical(metric) if metric == GAP => Some(format!("{GAP_OF}{client}")),
+            _ => None,
+        }
+    }
+
+    fn cell(&self, study: &Study<'_>, point: usize) -> String {
+        match self {
+            Statistic::Typical(metric) => scale(metric).cell(study.typical(point, metric)),
+            Statistic::Quantile(metric, q) => {
+                quantiles(&study.sample(point, metric), scale(metric), &[*q]).concat()
+            }
+            Statistic::NotRecovered => grouped(study.not_recovered(point)),
+            Statistic::Failed => grouped(study.count(point, FAILED)),
+        }
+    }
+}
+
+fn statistics(study: &Study<'_>) -> Vec<Statistic> {
+    let points = study.points();
+    let mut metrics = study.asked.clone();
+    if metrics.is_empty() {
+        let failovers = study.measured(FAILOVERS);
+        let is_varied = failovers.windows(2).any(|pair| pair[0].value.low() != pair[1].value.low());
+        let is_telling = is_varied && points.iter().all(|&point| study.not_recovered(point) == 0);
+        let first = if study.has(OUTAGE) { OUTAGE } else { "bytes_bus_per_s" };
+        let names = [Some(first), is_telling.then_some(FAILOVERS), Some(LOST), Some(GAP)];
+        metrics = names.into_iter().flatten().filter(|m| study.has(m)).map(String::from).collect();
+    }
+    let mut columns = Vec::new();
+    for (i, metric) in metrics.into_iter().enumerate() {
+        columns.push(Statistic::Typical(metric.clone()));
+        if i == 0 && Kind::of(&metric) != Kind::Flag {
+            columns.extend([0.99, 1.0].map(|q| Statistic::Quantile(metric.clone(), q)));
+        }
+    }
+    if points.iter().any(|&point| study.not_recovered(point) > 0) {
+        columns.push(Statistic::NotRecovered);
+    }
+    let is_asked = study.asked.iter().any(|metric| metric == FAILED);
+    if !is_asked && study.results.rows.iter().any(|row| !row.ok) {
+        columns.push(Statistic::Failed);
+    }
+    columns
+}
+
+/// Lists the variants of a comparison. Each client has its own row if there is room.
+fn variants(study: &Study<'_>, most: usize) -> Sheet {
+    let columns = statistics(study);
+    let mut points = study.points();
+    let mut clients = study.clients();
+    let is_by_client =
+        study.asked.is_empty() && clients.len() > 1 && points.len() * clients.len() <= most;
+    let mut labels = study.keys();
+    if is_by_client {
+        labels.push(tr!("client", "客户端"));
+    } else {
+        clients.clear();
+    }
+    let mut sheet = Sheet::new(labels, columns.iter().map(|column| column.title(study)).collect());
+    if points.len() > most {
+        sheet.omitted = points.drain(most - 1..).count();
+    }
+    for point in points {
+        let mut labels = study.values_at(point);
+        let mut cells: Vec<String> = columns.iter().map(|c| c.cell(study, point)).collect();
+        if clients.is_empty() {
+            sheet.rows.push([labels.clone(), cells.clone()].concat());
+        }
+        for client in clients.iter().filter(|client| has_client(study, point, client)) {
+            for (cell, column) in cells.iter_mut().zip(&columns) {
+                if let Some(metric) = column.of_client(client) {
+                    *cell = Statistic::Typical(metric).cell(study, point);
+                }
+            }
+            sheet.rows.push([labels.clone(), vec![client.to_string()], cells.clone()].concat());
+            // Only the first row of a variant has what its clients share.
+            labels.fill(String::new());
+            cells.fill(String::new());
+        }
+        if !clients.is_empty() && !clients.iter().any(|client| has_client(study, point, client)) {
+            sheet.rows.push([labels, vec!["-".into()], cells].concat());
+        }
+    }
+    sheet
+}
+
+fn has_client(study: &Study<'_>, point: usize, client: &str) -> bool {
+    study.typical(point, &format!("{LOST_OF}{client}")).is_some()
+}
+
+/// Returns the name that `--metric` takes or, in Chinese, the label.
+fn name_or_label(study: &Study<'_>, metric: &str) -> String {
+    match Lang::current() {
+        Lang::En => metric::shown(metric),
+        Lang::Zh => study.label(metric),
+    }
+}
+
+/// Returns an empty table for rows of [`all_statistics`].
+pub(super) fn statistics_sheet(labels: Vec<String>) -> Sheet {
+    let titles = ["n".into(), median_title(), interval_title(), "p90".into(), "p99".into()];
+    Sheet::new(labels, [&titles[..], &[max_title()]].concat())
+}
+
+pub(super) fn all_statistics(
+    sample: &Sample,
+    summary: Option<&Summary>,
+    scale: Scale,
+) -> Vec<String> {
+    let mut cells = quantiles(sample, scale, &[0.5, 0.9, 0.99, 1.0]);
+    cells.insert(1, summary.map_or("-".into(), |s| interval(s.median_interval, scale)));
+    cells.insert(0, grouped(sample.exact().len()));
+    cells
+}
+
+fn statistics_at(study: &Study<'_>, point: usize, metric: &str) -> Vec<String> {
+    let sample = study.sample(point, metric);
+    let computed;
+    let summary = match study.results.summary_of(point, metric) {
+        Some(summary) => Some(summary),
+        None if metric == OUTAGE => {
+            let stored = [metric::SLOTS_SERVED, NEW_MASTER];
+            stored.iter().find_map(|name| study.results.summary_of(point, name))
+        }
+        None => {
+            computed = sample.summary(metric, study.trials(point).len(), RESAMPLES);
+            computed.as_ref()
+        }
+    };
+    all_statistics(&sample, summary, scale(metric))
+}
+
+/// Lists these metrics of an experiment without sweeps. None of them is a flag.
+pub(super) fn metrics(study: &Study<'_>, metrics: &[String]) -> Sheet {
+    let mut sheet = statistics_sheet(vec![String::new()]);
+    for metric in metrics {
+        let label = name_or_label(study, metric);
+        sheet.rows.push([vec![label], statistics_at(study, 0, metric)].concat());
+    }
+    sheet
+}
+
+/// Says in how many trials of an experiment without sweeps each flag is set.
+pub(super) fn flags(study: &Study<'_>, flags: &[String]) -> Sheet {
+    let mut sheet = Sheet::new(vec![String::new()], vec![String::new()]);
+    for flag in flags {
+        sheet.rows.push(vec![study.label(flag), share(study, 0, flag)]);
+    }
+    sheet
+}
+
+fn share(study: &Study<'_>, point: usize, flag: &str) -> String {
+    let set = grouped(study.count(point, flag));
+    let all = trials(study.sample(point, flag).len());
+    tr!("{set} of {all}", "{all}中的 {set} 次")
+}
+
+/// Lists all statistics of one metric in each variant.
+pub(super) fn details(study: &Study<'_>, metric: &str) -> Sheet {
+    let is_flag = Kind::of(metric) == Kind::Flag;
+    let mut sheet = statistics_sheet(study.keys());
+    if is_flag {
+        sheet = Sheet::new(study.keys(), vec![String::new()]);
+    }
+    for point in study.points() {
+        let cells = if is_flag {
+            vec![share(study, point, metric)]
+        } else {
+            statistics_at(study, point, metric)
+        };
+        sheet.rows.push([study.values_at(point), cells].concat());
+    }
+    sheet
+}
+
+/// Compares one metric in each variant with the first one, seed by seed.
+pub(super) fn differences(study: &Study<'_>, metric: &str) -> Sheet {
+    let title = tr!("median difference to the first row", "与第一行之差的中位数");
+    let mut sheet = Sheet::new(study.keys(), vec![title, interval_title()]);
+    let scale = scale(metric);
+    for point in study.points().into_iter().filter(|&point| point > 0 && scale != Scale::Share) {
+        let label = &study.results.grid.points[point].label;
+        let stored =
+            study.trials(point).first().map_or(metric, |row| metric::stored(&row.metrics, metric));
+        let name = format!("paired {stored} {label}");
+        if let Some(difference) = study.differences(point, 0, metric).summary(&name, RESAMPLES) {
+            let sign = if difference.median > 0.0 { "+" } else { "" };
+            let median = format!("{sign}{}", scale.exact(difference.median));
+            let cells = vec![median, interval(difference.interval, scale)];
+            sheet.rows.push([study.values_at(point), cells].concat());
+        }
+    }
+    sheet
+}
+
+/// Lists the typical value of every metric in the first `most` variants.
+pub(super) fn typical_values(study: &Study<'_>, most: usize) -> Sheet {
+    let mut points = study.points();
+    points.truncate(most);
+    let names = points.iter().map(|&point| study.short_name(point)).collect();
+    let mut sheet = Sheet::new(vec![study.keys().join(" / ")], names);
+    for metric in study.metrics() {
+        let label = if is_averaged(&metric) && Kind::of(&metric) != Kind::Flag {
+            Statistic::Typical(metric.clone()).title(study)
+        } else {
+            study.label(&metric)
+        };
+        let cells = points.iter().map(|&point| scale(&metric).cell(study.typical(point, &metric)));
+        sheet.rows.push([label].into_iter().chain(cells).collect());
+    }
+    sheet
+}
+
+/// Returns the metrics that get a section of their own in a detailed comparison.
+pub(super) fn detailed(study: &Study<'_>) -> Vec<String> {
+    let mut metrics = study.asked.clone();
+    if metrics.is_empty() {
+        let main = study.results.metrics(&[]);
+        metrics.extend(main.iter().map(|metric| metric::canonical(metric, false)));
+        metrics.dedup();
+        metrics.extend(study.has(GAP).then(|| GAP.into()));
+        metrics.extend(study.results.rows.iter().any(|row| !row.ok).then(|| FAILED.into()));
+    }
+    metrics
+}

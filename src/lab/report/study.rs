@@ -1,0 +1,305 @@
+//! The results of an experiment as reports for people see them: by variant and by metric, with
+//! names in the current language.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::experiment::Results;
+use super::rows::TrialRow;
+use super::{Scale, format::cut};
+use crate::base::{Lang, tr};
+use crate::files::shell_quote;
+use crate::lab::bounds::{Differences, Sample, Value};
+use crate::lab::experiment::{SCENARIO, VERSION_OPTION, load};
+use crate::lab::metric::{self, FAILED, HELD, Kind, LOST_OF};
+use crate::lab::provenance::Provenance;
+use crate::report::counted;
+use crate::scenario::vary::Setting;
+
+/// The number of columns that a value of a sweep may take in a label.
+const LONGEST_VALUE: usize = 40;
+
+pub(crate) struct Study<'a> {
+    pub results: &'a Results<'a>,
+    pub provenance: &'a Provenance,
+    /// The metrics of `--metric`.
+    pub asked: Vec<String>,
+    /// The notes of the results, which a caller may translate.
+    pub notes: Vec<String>,
+    /// The trials of each point of the grid.
+    trials: Vec<&'a [TrialRow]>,
+    title: String,
+    /// The words for people of each expectation, by its stored text.
+    expectations: BTreeMap<String, String>,
+}
+
+/// One metric at one point.
+pub(super) struct Measured {
+    pub point: usize,
+    /// The [typical](Study::typical) value.
+    pub value: Value,
+}
+
+impl<'a> Study<'a> {
+    pub fn new(results: &'a Results<'a>, provenance: &'a Provenance, asked: &[String]) -> Self {
+        let grid = results.grid;
+        let numbers = grid.numbers();
+        let mut trials: Vec<&[TrialRow]> = vec![&[]; grid.points.len()];
+        for rows in results.rows.chunk_by(|a, b| a.variant == b.variant) {
+            if let Some(&point) = numbers.get(rows[0].variant.as_str()) {
+                trials[point] = rows;
+            }
+        }
+        let mut title = grid.identity.title.clone();
+        let mut expectations = BTreeMap::new();
+        for index in 0..grid.scenarios() {
+            let point = index * grid.points.len() / grid.scenarios();
+            // The machine that merges folders may lack the scenario's configuration files.
+            let Ok(scenario) = load(&provenance.source(index), &grid.settings(point)) else {
+                continue;
+            };
+            if index == 0 {
+                title = scenario.title_in(Lang::current()).into();
+            }
+            for expectation in &scenario.script.expectations {
+                let expect = &expectation.expect;
+                expectations.insert(expect.to_string(), expect.text(Lang::current()));
+            }
+        }
+        let notes = results.notes.clone();
+        Study { results, provenance, asked: asked.to_vec(), notes, trials, title, expectations }
+    }
+
+    /// Returns the points that have trials.
+    pub(super) fn points(&self) -> Vec<usize> {
+        (0..self.trials.len()).filter(|&point| !self.trials[point].is_empty()).collect()
+    }
+
+    pub(super) fn is_comparison(&self) -> bool {
+        self.trials.len() > 1
+    }
+
+    pub(super) fn trials(&self, point: usize) -> &'a [TrialRow] {
+        self.trials[point]
+    }
+
+    pub(super) fn sample(&self, point: usize, metric: &str) -> Sample {
+        self.trials[point].iter().filter_map(|row| value(row, metric)).collect()
+    }
+
+    pub(super) fn not_recovered(&self, point: usize) -> usize {
+        super::verdict::not_recovered(self.trials[point])
+    }
+
+    /// Returns the number of a point's trials in which a metric is above zero.
+    pub(super) fn count(&self, point: usize, metric: &str) -> usize {
+        let values = self.trials[point].iter().filter_map(|row| value(row, metric));
+        values.filter(|value| value.low() > 0.0).count()
+    }
+
+    /// Returns the mean of a metric that [is averaged](is_averaged), and otherwise its median.
+    /// `None` if nothing is known about it.
+    pub(super) fn typical(&self, point: usize, metric: &str) -> Option<Value> {
+        let sample = self.sample(point, metric);
+        if is_averaged(metric) {
+            sample.mean()
+        } else if sample.is_blank() {
+            None
+        } else {
+            sample.quantile(0.5)
+        }
+    }
+
+    /// Returns the points that have a typical value of a metric.
+    pub(super) fn measured(&self, metric: &str) -> Vec<Measured> {
+        let at = |point| Some(Measured { point, value: self.typical(point, metric)? });
+        self.points().into_iter().filter_map(at).collect()
+    }
+
+    pub(super) fn has(&self, metric: &str) -> bool {
+        self.points().into_iter().any(|point| self.typical(point, metric).is_some())
+    }
+
+    /// Subtracts a metric at the point `base` from that at `point`, seed by seed.
+    pub(super) fn differences(&self, point: usize, base: usize, metric: &str) -> Differences {
+        paired(self.trials[point], self.trials[base], |row| value(row, metric))
+    }
+
+    /// Returns the names of the clients that wrote.
+    pub(super) fn clients(&self) -> Vec<&'a str> {
+        let names = self.results.known().into_iter();
+        names.filter_map(|metric| metric.strip_prefix(LOST_OF)).collect()
+    }
+
+    /// Returns the names of all metrics that have values, in the order of reports.
+    pub(super) fn metrics(&self) -> Vec<String> {
+        let mut names = BTreeSet::new();
+        for metric in self.results.known().into_iter().filter(|name| !metric::is_bound(name)) {
+            let is_outage = metric::shown(metric) == metric::OUTAGE;
+            names.insert(if is_outage { metric::OUTAGE } else { metric });
+        }
+        let mut names: Vec<String> = names.into_iter().map(String::from).collect();
+        names.retain(|metric| self.has(metric));
+        names.sort_by_cached_key(|metric| metric::position(metric));
+        names
+    }
+
+    /// Returns a noun phrase for a metric.
+    pub(super) fn label(&self, metric: &str) -> String {
+        match metric.strip_prefix(HELD) {
+            Some(stored) => metric::label(&format!("{HELD}{}", self.expectation(stored))),
+            None => metric::label(metric),
+        }
+    }
+
+    pub(super) fn expectation(&self, stored: &str) -> String {
+        self.expectations.get(stored).cloned().unwrap_or_else(|| tr!("{stored}", "`{stored}`"))
+    }
+
+    /// Says what was simulated, and how often.
+    pub(super) fn subject(&self) -> String {
+        let grid = self.results.grid;
+        let mut title = self.title.clone();
+        if grid.scenarios() > 1 {
+            title = counted(grid.scenarios(), "scenario", "个场景");
+        }
+        let sizes: BTreeSet<usize> = self.trials.iter().map(|rows| rows.len()).collect();
+        let each = counted(sizes.last().copied().unwrap_or(0), "trial", "次试验");
+        let trials = match self.results.stopped_at() {
+            Some(progress) => progress.to_string(),
+            None if !self.is_comparison() => each,
+            None if sizes.len() == 1 => tr!("{each} each, same seeds", "各 {each}，种子相同"),
+            None => tr!("up to {each} each, same seeds", "各至多 {each}，种子相同"),
+        };
+        let settings = grid.identity.settings.iter().map(|text| text.trim_start_matches('-'));
+        let details: Vec<&str> = settings.chain([trials.as_str()]).collect();
+        tr!("{title} ({})", "{title}（{}）", details.join(&tr!(", ", "，")))
+    }
+
+    /// Returns the titles of the sweeps.
+    pub(super) fn keys(&self) -> Vec<String> {
+        let sweeps = self.results.grid.identity.sweeps.iter();
+        let title =
+            |key: &str| if key == SCENARIO { tr!("scenario", "场景") } else { key.into() };
+        sweeps.map(|sweep| title(&sweep.key)).collect()
+    }
+
+    /// Returns the values of a sweep. Times have their unit, unless rounding makes two alike.
+    pub(super) fn values(&self, sweep: usize) -> Vec<String> {
+        let settings = self.results.grid.identity.sweeps[sweep].settings();
+        let write = |setting: &Setting| match setting.duration() {
+            Some(time) if setting.key != SCENARIO => time.rounded(),
+            _ => cut(&setting.value, LONGEST_VALUE),
+        };
+        let values: Vec<String> = settings.iter().map(write).collect();
+        if values.iter().collect::<BTreeSet<_>>().len() == values.len() {
+            return values;
+        }
+        settings.into_iter().map(|setting| setting.value).collect()
+    }
+
+    /// Returns a point's value in each sweep.
+    pub(super) fn values_at(&self, point: usize) -> Vec<String> {
+        let indices = self.results.grid.points[point].at.iter().enumerate();
+        indices.map(|(sweep, &index)| self.values(sweep).swap_remove(index)).collect()
+    }
+
+    /// Names a point by its values: `5 s, off`.
+    pub(super) fn short_name(&self, point: usize) -> String {
+        self.values_at(point).join(" / ")
+    }
+
+    /// Names a point by its scenario and its settings: `client.wait=off`.
+    pub(super) fn name(&self, point: usize) -> String {
+        let word = |s: Setting| if s.key == SCENARIO { s.value } else { s.to_string() };
+        self.results.grid.swept(point).map(word).collect::<Vec<_>>().join(" ")
+    }
+
+    /// Returns the command that shows a trial in the player.
+    pub(super) fn replay(&self, point: usize, row: &TrialRow) -> String {
+        let grid = self.results.grid;
+        let file = self.provenance.source(grid.scenario_of(point)).shown;
+        let mut command = format!("slotscope play {} --seed {}", shell_quote(&file), row.seed);
+        for Setting { key, value } in grid.settings(point) {
+            // Quoting the whole setting would put quotes around every `=`.
+            let value = shell_quote(&value);
+            command += &if key == VERSION_OPTION {
+                format!(" {key} {value}")
+            } else {
+                format!(" --set {}={value}", shell_quote(&key))
+            };
+        }
+        command
+    }
+}
+
+/// Returns what a trial says about a metric. A flag that it lacks is 0.
+pub(super) fn value(row: &TrialRow, metric: &str) -> Option<Value> {
+    if metric == FAILED {
+        return Some(Value::Exact(f64::from(!row.ok)));
+    }
+    let is_off = Kind::of(metric) == Kind::Flag && !metric.starts_with(HELD);
+    let is_known = metric != metric::RECOVERED;
+    metric::value(&row.metrics, metric).or((is_off && is_known).then_some(Value::Exact(0.0)))
+}
+
+/// Returns the differences between the trials of two points that have the same seed.
+pub(super) fn paired(
+    rows: &[TrialRow],
+    base: &[TrialRow],
+    value: impl Fn(&TrialRow) -> Option<Value>,
+) -> Differences {
+    let mut differences = Differences::default();
+    for row in rows {
+        if let Ok(pair) = base.binary_search_by_key(&row.trial, |other| other.trial)
+            && let Some((here, there)) = value(row).zip(value(&base[pair]))
+        {
+            differences.push(here, there);
+        }
+    }
+    differences
+}
+
+/// Returns whether a metric is compared by its mean. The median of a rare count is always 0.
+pub(super) fn is_averaged(metric: &str) -> bool {
+    matches!(Kind::of(metric), Kind::Count | Kind::Flag)
+}
+
+pub(super) fn scale(metric: &str) -> Scale {
+    match Kind::of(metric) {
+        Kind::Time => Scale::Time,
+        Kind::Flag => Scale::Share,
+        Kind::Total if metric::is_bound(metric) => Scale::Time,
+        Kind::Count | Kind::Total => Scale::Number,
+    }
+}
+
+/// A sweep whose values are all numbers of one kind.
+pub(super) struct Numeric {
+    pub title: String,
+    pub scale: Scale,
+    /// The index of each value in the sweep and its number, in ascending order.
+    pub values: Vec<(usize, f64)>,
+}
+
+impl Study<'_> {
+    /// Returns a sweep as numbers, if it has at least three.
+    pub(super) fn numeric(&self, sweep: usize) -> Option<Numeric> {
+        let sweep = &self.results.grid.identity.sweeps[sweep];
+        let settings = sweep.settings();
+        let all = |number: &dyn Fn(&Setting) -> Option<f64>| -> Option<Vec<f64>> {
+            settings.iter().map(|s| number(s).filter(|x| x.is_finite() && *x >= 0.0)).collect()
+        };
+        let key = sweep.key.clone();
+        let (title, scale, numbers) =
+            if let Some(ms) = all(&|s| Some(s.duration()?.0 as f64 / 1000.0)) {
+                (key, Scale::Time, ms)
+            } else if let Some(percent) = all(&|s| s.value.strip_suffix('%')?.parse().ok()) {
+                (format!("{key} (%)"), Scale::Number, percent)
+            } else {
+                (key, Scale::Number, all(&|s| s.value.parse().ok())?)
+            };
+        let mut values: Vec<(usize, f64)> = numbers.into_iter().enumerate().collect();
+        values.sort_by(|a, b| a.1.total_cmp(&b.1));
+        (values.len() > 2 && sweep.key != SCENARIO).then_some(Numeric { title, scale, values })
+    }
+}

@@ -1,0 +1,181 @@
+//! The report of an experiment on a terminal.
+
+use super::conclusion::Conclusion;
+use super::rows::TrialRow;
+use super::spark::Glyphs;
+use super::study::{Study, value};
+use super::verdict::{self, Failures, trials};
+use super::{format::capitalised, sheets};
+use crate::base::tr;
+use crate::lab::metric::{self, FAILED, GAP, Kind, LOST, OUTAGE};
+use crate::report::{DEFAULT_WIDTH, Report, Tone, wrap::wrap};
+
+/// The numbers of rows and of reasons for failures that fit on one screen with the rest.
+const ROWS: usize = 10;
+const REASONS: usize = 2;
+/// The number of variants whose other metrics `-v` lists.
+pub(super) const VARIANTS: usize = 12;
+
+pub(crate) fn describe(report: &mut Report, study: &Study<'_>, glyphs: Glyphs) {
+    let conclusion = Conclusion::of(study);
+    let failures = Failures::of(study);
+    let lines = if failures.is_some() { 2 } else { 3 };
+    let has_room = wrap(&conclusion.text(), DEFAULT_WIDTH).len() <= lines;
+    let answer = if has_room { conclusion.text() } else { conclusion.main.sentence.clone() };
+    report.answer(Tone::Strong, answer);
+    if let Some(failures) = &failures {
+        report.answer(Tone::Bad, &failures.summary);
+    }
+    report.aside(study.subject());
+    report.blank();
+
+    let is_verbose = report.is_verbose();
+    let overview =
+        sheets::overview(study, if is_verbose { usize::MAX } else { ROWS }, Some(glyphs));
+    report.table(overview.table());
+    if overview.omitted > 0 {
+        report.item(tr!("and {} more", "还有 {} 行", overview.omitted));
+    }
+    if !study.is_comparison() {
+        let mut flags = study.asked.clone();
+        flags.retain(|metric| Kind::of(metric) == Kind::Flag);
+        report.table(sheets::flags(study, &flags).table());
+    }
+    report.blank();
+    if let Some(second) = &conclusion.second
+        && !has_room
+    {
+        report.text(&second.sentence);
+    }
+    remarks(report, study);
+    if let Some(failures) = &failures {
+        report.text(tr!("Reasons for exit code 1:", "退出码为 1 的原因："));
+        for reason in failures.reasons(if is_verbose { usize::MAX } else { REASONS }) {
+            report.item(reason);
+        }
+    }
+    if is_verbose {
+        details(report, study);
+    }
+    report.blank();
+    replay(report, study, &conclusion.main.metric);
+}
+
+/// Adds what the reader must know in order to read the table correctly.
+fn remarks(report: &mut Report, study: &Study<'_>) {
+    if let Some(remark) = repeated_elections(study) {
+        report.text(remark);
+    }
+    let shows_gaps = study.asked.is_empty() || study.asked.iter().any(|name| name.starts_with(GAP));
+    if shows_gaps && let Some(remark) = verdict::waiting_clients(study) {
+        report.text(remark);
+    }
+    if let Some(warning) = verdict::warning(study) {
+        report.warning(warning);
+    }
+    for note in &study.notes {
+        report.note(note);
+    }
+}
+
+/// Names the usual reason for outages that are far above the median.
+fn repeated_elections(study: &Study<'_>) -> Option<String> {
+    if study.is_comparison() || !study.asked.is_empty() {
+        return None;
+    }
+    let split = study.count(0, "mechanism: split vote");
+    let repeated = study.count(0, "mechanism: retry after a failed election");
+    if split > 0 {
+        let trials = trials(split);
+        return Some(tr!(
+            "{trials} had a split vote, in which no replica got a majority.",
+            "有 {trials}出现选票分散，没有一个从节点得到多数票。"
+        ));
+    }
+    let trials = trials(repeated);
+    (repeated > 0).then(|| tr!("{trials} needed a second election.", "有 {trials}需要重新选举。"))
+}
+
+fn details(report: &mut Report, study: &Study<'_>) {
+    if !study.is_comparison() {
+        let all = if study.asked.is_empty() { study.metrics() } else { study.asked.clone() };
+        let of_kind = |kinds: &[Kind]| -> Vec<String> {
+            all.iter().filter(|metric| kinds.contains(&Kind::of(metric))).cloned().collect()
+        };
+        let mut tables = vec![
+            (
+                tr!("Times and counts", "时间和次数"),
+                sheets::metrics(study, &of_kind(&[Kind::Time, Kind::Count])),
+            ),
+            (
+                tr!("Totals, which depend on the length of the run", "总量（取决于运行时长）"),
+                sheets::metrics(study, &of_kind(&[Kind::Total])),
+            ),
+        ];
+        if study.asked.is_empty() {
+            tables.push((tr!("Trials", "试验"), sheets::flags(study, &of_kind(&[Kind::Flag]))));
+        }
+        for (heading, sheet) in tables.into_iter().filter(|(_, sheet)| !sheet.rows.is_empty()) {
+            report.heading(heading);
+            report.table(sheet.table());
+        }
+        return;
+    }
+    for metric in sheets::detailed(study) {
+        let label = capitalised(&study.label(&metric));
+        report.heading(tr!("{label} (`{}`)", "{label}（`{}`）", metric::shown(&metric)));
+        report.table(sheets::details(study, &metric).table());
+        report.blank();
+        report.table(sheets::differences(study, &metric).table());
+    }
+    if study.asked.is_empty() {
+        report.heading(all_metrics_heading());
+        report.table(sheets::typical_values(study, VARIANTS).table());
+    }
+}
+
+pub(super) fn all_metrics_heading() -> String {
+    tr!("All metrics (medians, unless stated)", "全部指标（未注明的是中位数）")
+}
+
+fn replay(report: &mut Report, study: &Study<'_>, main: &str) {
+    if let Some((intro, command)) = worst_trial(study, main) {
+        report.text(intro);
+        report.command(command);
+    }
+}
+
+/// Returns the command that replays the worst trial, after the words that introduce it.
+pub(super) fn worst_trial(study: &Study<'_>, main: &str) -> Option<(String, String)> {
+    let mut candidates = vec![
+        (OUTAGE, tr!("Replay the slowest trial:", "回放最慢的一次试验：")),
+        (FAILED, tr!("Replay the first trial that failed:", "回放第一次未通过的试验：")),
+    ];
+    if main == FAILED {
+        candidates.reverse();
+    } else if main == LOST {
+        let intro =
+            tr!("Replay the trial that lost the most writes:", "回放丢失写入最多的一次试验：");
+        candidates.insert(0, (LOST, intro));
+    }
+    candidates.into_iter().find_map(|(metric, intro)| {
+        let (point, row) = highest(study, metric)?;
+        Some((intro, study.replay(point, row)))
+    })
+}
+
+/// Returns the first trial with the highest value of a metric, unless that is zero.
+fn highest<'a>(study: &Study<'a>, metric: &str) -> Option<(usize, &'a TrialRow)> {
+    let mut found = None;
+    let mut most = 0.0;
+    for point in study.points() {
+        for row in study.trials(point) {
+            let low = value(row, metric).map_or(0.0, |value| value.low());
+            if low > most {
+                most = low;
+                found = Some((point, row));
+            }
+        }
+    }
+    found
+}
