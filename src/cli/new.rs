@@ -9,13 +9,14 @@ use clap::builder::RangedU64ValueParser;
 
 use super::{finish, output, read_paste};
 use crate::base::{Dur, tr};
+use crate::explain::summary::some_names;
 use crate::files::{shell_quote, write_new, write_whole};
 use crate::production::what_if::{Layout, sentinels::is_sentinel};
 use crate::production::{cluster_nodes, compose};
 use crate::redis::rules::Version;
 use crate::report::{Column, Report, Screen, Table, Tone, counted, with_help};
 use crate::scenario::MAX_NODES;
-use crate::scenario::draft::{Draft, Remarks, Sentinels, some_of};
+use crate::scenario::draft::{Draft, Remarks, Sentinels};
 
 /// The lines of a screen, without those of the next commands.
 const LINES_BEFORE_COMMANDS: usize = 20;
@@ -116,7 +117,7 @@ fn read_timeout(text: &str) -> Result<Dur, String> {
         Ok(ms) => Dur::ms(ms.into()),
         Err(_) => Dur::parse(text)?,
     };
-    if timeout < Dur::ms(1) || timeout > LONGEST_TIMEOUT {
+    if timeout.whole_ms()? == 0 || timeout > LONGEST_TIMEOUT {
         return Err(tr!("it must be between 1ms and 1h", "必须在 1ms 到 1h 之间"));
     }
     Ok(timeout)
@@ -270,7 +271,7 @@ fn report(draft: &Draft, name: &str) -> Report {
     for (names, role, hosts) in draft.groups() {
         let mut seen = BTreeSet::new();
         let hosts: Vec<&String> = hosts.iter().filter(|host| seen.insert(*host)).collect();
-        table.row([names, role, some_of(&hosts)]);
+        table.row([names, role, some_names(&hosts)]);
     }
     report.table(table);
     add_remarks(&mut report, &draft.remarks);

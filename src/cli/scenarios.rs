@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use super::{finish, output};
 use crate::base::{Lang, tr};
 use crate::files::{shell_quote, write_new};
+use crate::params::{did_you_mean, nearest};
 use crate::report::{Cell, Column, Report, Table, Tone, counted, with_help};
 use crate::scenario::library::{self, FOLDERS};
 use crate::scenario::{self, Named, Source};
@@ -27,6 +28,11 @@ pub(super) struct ScenariosArgs {
         "把场景及其引用的文件复制到这个目录"
     ))]
     save: Option<PathBuf>,
+    #[arg(long, conflicts_with = "name", help = tr!(
+        "Print a JSON schema of scenario files, with which editors complete keys",
+        "打印场景文件的 JSON Schema，编辑器可用它来补全键名"
+    ))]
+    schema: bool,
 }
 
 pub(super) fn run(args: &ScenariosArgs) -> ExitCode {
@@ -34,6 +40,9 @@ pub(super) fn run(args: &ScenariosArgs) -> ExitCode {
 }
 
 fn answer(args: &ScenariosArgs) -> Result<(), String> {
+    if args.schema {
+        return output::json(&Lang::En.scope(scenario::json_schema));
+    }
     let Some(name) = args.name.as_deref() else { return output::show(&overview()?) };
     let folder = FOLDERS.iter().find(|(folder, _)| *folder == name.trim_end_matches('/'));
     if let Some((folder, _)) = folder {
@@ -67,9 +76,9 @@ fn answer(args: &ScenariosArgs) -> Result<(), String> {
 
 fn unknown(name: &str) -> String {
     let folders = FOLDERS.iter().map(|(folder, _)| *folder);
-    let near = crate::params::nearest(name, folders).map(String::from);
+    let near = nearest(name, folders).map(String::from);
     let help = match near.or_else(|| library::nearest(name)) {
-        Some(near) => tr!("did you mean `{near}`?", "你是想输入 `{near}` 吗？"),
+        Some(near) => did_you_mean(&near),
         None => tr!("`slotscope scenarios -v` lists all", "`slotscope scenarios -v` 会列出全部"),
     };
     with_help(tr!("no built-in scenario is named `{name}`", "没有名为 `{name}` 的内置场景"), help)

@@ -105,6 +105,17 @@ pub fn directive(name: &str) -> Option<&'static Directive> {
     in_file(name).and_then(|index| DIRECTIVES.get(index))
 }
 
+/// Returns every name that a directive has in any release, with the directive.
+pub(crate) fn all_names() -> Vec<(&'static str, &'static Directive)> {
+    let mut names = Vec::new();
+    for directive in (0..DIRECTIVES.len() + LATER.len()).map(at) {
+        names.push((directive.name, directive));
+        names.extend(directive.alias.map(|alias| (alias, directive)));
+    }
+    names.extend(later::NAMES.iter().filter_map(|row| Some((row.0, at(in_file(row.0)?)))));
+    names
+}
+
 /// Finds one of the directives in [`LATER`] by name, ignoring case.
 pub fn later(name: &str) -> Option<&'static Later> {
     LATER.iter().find(|later| later.name.eq_ignore_ascii_case(name))

@@ -33,6 +33,7 @@ use crate::params::{Unmodelled, nearest};
 use crate::redis::rules::Rules;
 use crate::world::plan::{ClientPlan, Formation, NodeSpec, Plan, Step};
 
+pub(super) use clients::CLIENT_KINDS;
 pub use clients::{MAX_CLIENTS, MAX_SESSION_BYTES};
 pub(crate) use size::{MAX_DATA_BYTES, MAX_WORKERS};
 

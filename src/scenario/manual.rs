@@ -1,50 +1,95 @@
-//! Generates the reference page for the scenario file format.
+//! Generates the reference pages for the scenario file format.
 
 use super::lesson::pointer::FORMS;
-use super::schema::TABLES;
+use super::schema::{Lesson, TABLES};
+use super::table::Table;
 use crate::check::{Cause, happening::HAPPENINGS, invariant::INVARIANTS};
 use crate::redis::tools::clients::{Rules, sentinel::Preset};
 use crate::world::net::NetModel;
 
-/// Returns the reference page for the scenario file format, as Markdown.
-pub fn reference_markdown() -> String {
-    let mut out = String::from(
-        "# Scenario files\n\nA scenario is a TOML file. All errors are reported together, with \
-         their positions and suggestions.\nDurations have a unit: `250us`, `20ms`, `1.5s`, `10m`, \
-         `2h`. This page is generated from the program.\n",
-    );
-    for table in TABLES {
-        let title = match table.name {
-            "top" => "The file".to_string(),
-            name => format!("`{name}`"),
-        };
-        out.push_str(&format!("\n## {title}\n\n"));
-        if !table.doc.is_empty() {
-            out.push_str(&format!("{}\n\n", table.doc));
+/// A reference page, with its tables.
+struct Page {
+    file: &'static str,
+    tables: &'static [Table],
+}
+
+/// Returns the page for all scenarios, and the page for lessons.
+fn pages() -> [Page; 2] {
+    let first = TABLES.iter().position(|table| table.name == Lesson::TABLE.name);
+    let (scenario, lesson) = TABLES.split_at(first.unwrap_or(TABLES.len()));
+    [Page { file: "scenario.md", tables: scenario }, Page { file: "lesson.md", tables: lesson }]
+}
+
+impl Page {
+    fn markdown(&self) -> String {
+        let mut out = String::new();
+        for table in self.tables {
+            let title = match table.name {
+                "top" => "The file".to_string(),
+                name => format!("`{name}`"),
+            };
+            out.push_str(&format!("\n## {title}\n\n"));
+            if !table.doc.is_empty() {
+                out.push_str(&format!("{}\n\n", table.doc));
+            }
+            let defaults = table.keys.iter().any(|k| !k.default.is_empty());
+            out.push_str(if defaults {
+                "| key | value | default | description |\n| --- | --- | --- | --- |\n"
+            } else {
+                "| key | value | description |\n| --- | --- | --- |\n"
+            });
+            for key in table.keys {
+                let name = key.name.as_str();
+                let default = if defaults { format!(" {} |", key.default) } else { String::new() };
+                let doc = self.linked(key.doc);
+                out.push_str(&format!("| `{name}` | {} |{default} {doc} |\n", key.takes));
+            }
         }
-        let defaults = table.keys.iter().any(|k| !k.default.is_empty());
-        out.push_str(if defaults {
-            "| key | value | default | description |\n| --- | --- | --- | --- |\n"
-        } else {
-            "| key | value | description |\n| --- | --- | --- |\n"
-        });
-        for k in table.keys {
-            let default = if defaults { format!(" {} |", k.default) } else { String::new() };
-            out.push_str(&format!(
-                "| `{}` | {} |{default} {} |\n",
-                k.name.as_str(),
-                k.takes,
-                k.doc
-            ));
-        }
+        out
     }
+
+    /// Turns "see `table`" into a link.
+    fn linked(&self, doc: &str) -> String {
+        let mut doc = doc.to_string();
+        for page in pages() {
+            let file = if page.file == self.file { "" } else { page.file };
+            for Table { name, .. } in page.tables {
+                let anchor = name.replace(['[', ']', '.'], "");
+                let link = format!("see [`{name}`]({file}#{anchor})");
+                doc = doc.replace(&format!("see `{name}`"), &link);
+            }
+        }
+        doc
+    }
+}
+
+/// Returns the reference page for the keys of lessons, as Markdown.
+pub fn lesson_reference_markdown() -> String {
+    let mut out = String::from(
+        "# Lesson files\n\nA lesson is a [scenario](scenario.md) with a `[lesson]` table. [Write a \
+         lesson](../lessons/writing.md) has examples.\n",
+    );
+    let [_, page] = pages();
+    out += &page.markdown();
     out.push_str(
-        "\n## Pointers\n\nValues of `points` and `shows` in a lesson: one pointer, or a list.\n\n\
+        "\n## Pointers\n\nValues of `points` and `shows`: one pointer, or a list.\n\n\
          | pointer | what the stage highlights |\n| --- | --- |\n",
     );
     for (form, shows) in FORMS {
         out.push_str(&format!("| `{form}` | {shows} |\n"));
     }
+    out
+}
+
+/// Returns the reference page for the scenario file format, as Markdown.
+pub fn reference_markdown() -> String {
+    let mut out = String::from(
+        "# Scenario files\n\nA scenario is a TOML file. [Write a scenario](../scenarios.md) has \
+         examples, and [lessons](lesson.md) have further keys.\nDurations have a unit: `250us`, \
+         `20ms`, `1.5s`, `10m`, `2h`.\n",
+    );
+    let [page, _] = pages();
+    out += &page.markdown();
     out.push_str("\n## Network presets\n\nOne-way latencies: median, 99th percentile.\n\n");
     out.push_str(
         "| preset | within a zone | between zones | loss per million | bandwidth per connection, \

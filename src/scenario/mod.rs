@@ -38,6 +38,7 @@
 mod amend;
 mod diagnostics;
 pub(crate) mod draft;
+mod json_schema;
 pub mod lesson;
 pub mod library;
 mod lookalikes;
@@ -65,11 +66,14 @@ use crate::world::plan::Plan;
 
 pub use amend::{Remarks, amended};
 pub use diagnostics::{Diagnostics, Problem};
+pub(crate) use json_schema::json_schema;
 pub use lesson::Lesson;
 #[cfg(all(feature = "lab", feature = "terminal"))]
 pub(crate) use lookalikes::is_verbatim;
 pub use lower::{MAX_CLIENTS, MAX_NODES, MAX_SESSION_BYTES, MAX_STEPS};
 pub(crate) use lower::{MAX_DATA_BYTES, MAX_WORKERS};
+#[doc(hidden)]
+pub use manual::lesson_reference_markdown;
 pub use manual::reference_markdown;
 pub use named::{Named, named};
 pub use write::{action_text, command_line, write};

@@ -7,7 +7,11 @@ use serde_spanned::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::diagnostics::{MAX_PROBLEMS, Problem};
-use super::{lookalikes, schema::File, table::Key};
+use super::{
+    lookalikes,
+    schema::File,
+    table::{Key, Shape},
+};
 use crate::params::{directive, nearest};
 use crate::text::paste::clean_verbatim;
 
@@ -16,6 +20,9 @@ pub(super) type Value<'a> = Spanned<DeValue<'a>>;
 
 /// A type that can be parsed from a TOML value.
 pub(super) trait FromValue: Sized {
+    /// The values that [`FromValue::from_value`] accepts.
+    const SHAPE: Shape;
+
     /// Parses the value. If that fails, reports the error to `r` and returns `None`.
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self>;
 }
@@ -219,18 +226,24 @@ impl Reader {
 }
 
 impl<T: FromValue> FromValue for Option<T> {
+    const SHAPE: Shape = T::SHAPE;
+
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         T::from_value(value, r).map(Some)
     }
 }
 
 impl<T: FromValue> FromValue for Spanned<T> {
+    const SHAPE: Shape = T::SHAPE;
+
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         T::from_value(value, r).map(|t| Spanned::new(value.span(), t))
     }
 }
 
 impl<T: FromValue> FromValue for Vec<T> {
+    const SHAPE: Shape = Shape::List(&T::SHAPE);
+
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         let DeValue::Array(all) = value.get_ref() else { return r.unwanted(value, "a list") };
         Some(all.iter().filter_map(|value| T::from_value(value, r)).collect())
@@ -238,6 +251,8 @@ impl<T: FromValue> FromValue for Vec<T> {
 }
 
 impl FromValue for String {
+    const SHAPE: Shape = Shape::Text;
+
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         value
             .get_ref()
@@ -248,12 +263,16 @@ impl FromValue for String {
 }
 
 impl FromValue for bool {
+    const SHAPE: Shape = Shape::Boolean;
+
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         value.get_ref().as_bool().or_else(|| r.unwanted(value, "true or false"))
     }
 }
 
 impl FromValue for i64 {
+    const SHAPE: Shape = Shape::Integer;
+
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         let DeValue::Integer(n) = value.get_ref() else {
             return r.unwanted(value, "a whole number");

@@ -1,23 +1,49 @@
 //! Macros that declare the tables of scenario files. Each key has a field, a value type, a default
-//! and a description. The parser, the reference page and the suggestions in error messages are
-//! derived from these declarations.
+//! and a description. The parser, the reference pages, the JSON schema and the suggestions in error
+//! messages are derived from these declarations.
+
+/// The default of a key that has none.
+pub(super) const REQUIRED: &str = "required";
+
+/// The TOML values that a type is parsed from.
+#[derive(Clone, Copy)]
+pub(super) enum Shape {
+    Text,
+    Integer,
+    Boolean,
+    Words(&'static [&'static str]),
+    List(&'static Shape),
+    /// A table with any keys.
+    Named(&'static Shape),
+    /// The table of this name.
+    Table(&'static str),
+    /// A table with the keys of all of these.
+    Joined(&'static [&'static str]),
+    Either(&'static [Shape]),
+}
+
+impl Shape {
+    pub const SETTING: Shape = Shape::Either(&[Shape::Text, Shape::Integer, Shape::Boolean]);
+    pub const TEXT_OR_INTEGER: Shape = Shape::Either(&[Shape::Text, Shape::Integer]);
+}
 
 /// A key of a table in a scenario file.
 pub(super) struct Key {
     pub name: Name,
+    pub shape: Shape,
     pub takes: &'static str,
     /// The default value, as shown on the reference page.
     pub default: &'static str,
     pub doc: &'static str,
 }
 
-pub(super) const fn key(
+pub(super) const fn key<T: super::read::FromValue>(
     rust: &str,
     takes: &'static str,
     default: &'static str,
     doc: &'static str,
 ) -> Key {
-    Key { name: Name::of(rust), takes, default, doc }
+    Key { name: Name::of(rust), shape: T::SHAPE, takes, default, doc }
 }
 
 /// A table of a scenario file.
@@ -26,6 +52,7 @@ pub(super) struct Table {
     pub name: &'static str,
     pub doc: &'static str,
     pub keys: &'static [Key],
+    pub takes_one_key: bool,
 }
 
 /// The name of a key, derived from a field or variant: `replicas-per-master` for
@@ -76,11 +103,14 @@ macro_rules! table {
             pub const TABLE: $crate::scenario::table::Table = $crate::scenario::table::Table {
                 name: $name,
                 doc: $about,
-                keys: &[$($crate::scenario::table::key(stringify!($field), $takes, $default, $doc),)*],
+                keys: &[$($crate::scenario::table::key::<$type>(stringify!($field), $takes, $default, $doc),)*],
+                takes_one_key: false,
             };
         }
 
         impl $crate::scenario::read::FromValue for $table {
+            const SHAPE: $crate::scenario::table::Shape = $crate::scenario::table::Shape::Table($name);
+
             fn from_value(
                 value: &$crate::scenario::read::Value<'_>,
                 r: &mut $crate::scenario::read::Reader,
@@ -113,11 +143,14 @@ macro_rules! one_of {
             pub const TABLE: $crate::scenario::table::Table = $crate::scenario::table::Table {
                 name: $name,
                 doc: $about,
-                keys: &[$($crate::scenario::table::key(stringify!($variant), $takes, "", $doc),)*],
+                keys: &[$($crate::scenario::table::key::<$type>(stringify!($variant), $takes, "", $doc),)*],
+                takes_one_key: true,
             };
         }
 
         impl $crate::scenario::read::FromValue for $table {
+            const SHAPE: $crate::scenario::table::Shape = $crate::scenario::table::Shape::Table($name);
+
             fn from_value(
                 value: &$crate::scenario::read::Value<'_>,
                 r: &mut $crate::scenario::read::Reader,
@@ -146,6 +179,8 @@ macro_rules! words {
         pub enum $name { $($(#[$said])* $variant,)* }
 
         impl $crate::scenario::read::FromValue for $name {
+            const SHAPE: $crate::scenario::table::Shape = $crate::scenario::table::Shape::Words(&[$($word),*]);
+
             fn from_value(
                 value: &$crate::scenario::read::Value<'_>,
                 r: &mut $crate::scenario::read::Reader,

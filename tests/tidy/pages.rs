@@ -34,6 +34,8 @@ fn the_page_of_versions_is_up_to_date() {
 fn the_page_of_scenario_files_is_up_to_date() {
     let text = made_by("src/scenario/schema") + &slotscope::scenario::reference_markdown();
     page("book/src/reference/scenario.md", &text);
+    let text = made_by("src/scenario/schema") + &slotscope::scenario::lesson_reference_markdown();
+    page("book/src/reference/lesson.md", &text);
 }
 
 #[test]

@@ -6,10 +6,11 @@ use super::Input;
 use super::container::Container;
 use super::server::{Address, Server};
 use crate::base::{listed, tr};
-use crate::params::nearest;
+use crate::explain::summary::some_names;
+use crate::params::{did_you_mean, nearest};
 use crate::report::{counted, grouped, with_help};
 use crate::scenario::MAX_NODES;
-use crate::scenario::draft::{Remarks, some_of};
+use crate::scenario::draft::Remarks;
 
 /// One running server or sentinel.
 #[derive(Clone)]
@@ -75,7 +76,7 @@ pub(super) fn choose<'a>(
     others.retain(|name| !used.contains(name));
     others.dedup();
     if !others.is_empty() {
-        let others = some_of(&others);
+        let others = some_names(&others);
         remarks.leave_out(tr!(
             "The servers of {others}. --service selects another deployment.",
             "{others} 中的服务器。可以用 --service 选择另一个部署。"
@@ -364,7 +365,7 @@ fn nothing_found(containers: &[Container<'_>], all: &[Process<'_>], input: &Inpu
         && !names().any(|name| name == service)
     {
         let help = match nearest(service, names()) {
-            Some(near) => tr!("did you mean `{near}`?", "你是想输入 `{near}` 吗？"),
+            Some(near) => did_you_mean(near),
             None => tr!("it has {}", "其中有 {}", listed(&names().collect::<Vec<_>>())),
         };
         return with_help(
@@ -378,7 +379,7 @@ fn nothing_found(containers: &[Container<'_>], all: &[Process<'_>], input: &Inpu
     );
     let missing = missing_files(all.iter().map(|process| process.container));
     if !missing.is_empty() {
-        let missing = some_of(&missing);
+        let missing = some_names(&missing);
         return with_help(
             tr!(
                 "the roles of the servers in {file} are unknown without {missing}",
@@ -390,7 +391,7 @@ fn nothing_found(containers: &[Container<'_>], all: &[Process<'_>], input: &Inpu
     let mut hosts: Vec<&str> = all.iter().map(|process| process.host.as_str()).collect();
     hosts.dedup();
     let unknown = all.iter().find(|process| process.container.servers.is_empty());
-    let hosts = some_of(&hosts);
+    let hosts = some_names(&hosts);
     let message = if let Some(service) = input.service {
         tr!(
             "`{service}` belongs to no cluster, and to no master with replicas",

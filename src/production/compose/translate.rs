@@ -6,11 +6,12 @@ use super::deployment::{Deployment, Process, missing_files};
 use super::server::Server;
 use super::variables::{is_unknown, shown};
 use crate::base::{address, tr};
+use crate::explain::summary::some_names;
 use crate::params::{
     Config, DIRECTIVES, Directive, Kind, MonitorConf, Source, directive, ignored, later, nearest,
 };
 use crate::redis::rules::Version;
-use crate::scenario::draft::{Directives, Draft, Node, Remarks, Sentinels, some_of};
+use crate::scenario::draft::{Directives, Draft, Node, Remarks, Sentinels};
 
 /// Parts of the names of directives that only say where a server runs and who may connect.
 const ABOUT_ACCESS: [&str; 9] =
@@ -30,14 +31,14 @@ pub(super) fn draft(
     };
     let missing = missing_files(containers());
     if !missing.is_empty() {
-        let missing = some_of(&missing);
+        let missing = some_names(&missing);
         remarks.leave_out(tr!("Not found: {missing}.", "未找到：{missing}。"));
     }
     let mut uncertain: Vec<&str> =
         containers().filter(|c| c.is_uncertain).map(|c| c.service.name.as_str()).collect();
     uncertain.dedup();
     if !uncertain.is_empty() {
-        let services = some_of(&uncertain);
+        let services = some_names(&uncertain);
         remarks.leave_out(tr!(
             "Parts of the scripts of {services}, which may change roles or settings.",
             "{services} 的脚本中的部分内容，它们可能会改变角色或设置。"
@@ -63,7 +64,7 @@ pub(super) fn draft(
 
     if !without_effect.is_empty() {
         let names: Vec<String> = without_effect.iter().map(|name| format!("`{name}`")).collect();
-        let names = some_of(&names);
+        let names = some_names(&names);
         remarks.leave_out(tr!(
             "No effect in the simulator: {names}.",
             "在模拟器中不起作用：{names}。"
@@ -123,7 +124,7 @@ fn directives(
             if let Some(near) = nearest(name, DIRECTIVES.iter().map(|known| known.name)) {
                 remarks.leave_out(tr!(
                     "`{name}` is not a known directive. Did you mean `{near}`?",
-                    "`{name}` 不是已知的配置项。你是想写 `{near}` 吗？"
+                    "`{name}` 不是已知的配置项。是不是想写 `{near}`？"
                 ));
             } else if ["loadmodule", "rename-command"].contains(&name) {
                 without_effect.insert(name.into());

@@ -12,7 +12,7 @@ use crate::base::{Dur, tr};
 use crate::params::{Config, MonitorConf};
 use crate::redis::rules::Version;
 use crate::report::{counted, grouped};
-pub(crate) use remarks::{Remarks, some_of};
+pub(crate) use remarks::Remarks;
 
 const NODE_TIMEOUT: &str = "cluster-node-timeout";
 

@@ -1,10 +1,6 @@
 //! What a draft does not take from its source.
 
-use crate::base::{listed, tr};
-use crate::report::grouped;
-
-/// The number of names that a remark lists.
-const NAMES_SHOWN: usize = 3;
+use crate::base::tr;
 
 /// Sentences in the current language, the most important ones first.
 #[derive(Clone, Debug, Default)]
@@ -46,15 +42,4 @@ fn add(remarks: &mut Vec<String>, remark: String) {
     if remarks.len() < MOST && !remarks.contains(&remark) {
         remarks.push(remark);
     }
-}
-
-/// Lists a few names for a sentence, and counts the others.
-pub(crate) fn some_of(names: &[impl AsRef<str>]) -> String {
-    if names.len() <= NAMES_SHOWN + 1 {
-        return listed(names);
-    }
-    let shown: Vec<&str> = names[..NAMES_SHOWN].iter().map(AsRef::as_ref).collect();
-    let shown = shown.join(&tr!(", ", "、"));
-    let more = grouped(names.len() - NAMES_SHOWN);
-    tr!("{shown} and {more} more", "{shown} 和另外 {more} 个")
 }

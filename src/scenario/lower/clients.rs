@@ -17,7 +17,7 @@ use crate::slot::key_slot;
 use crate::world::plan::{ClientPlan, NodeSpec, Place};
 
 pub const MAX_CLIENTS: usize = 1000;
-const KINDS: [&str; 6] =
+pub const CLIENT_KINDS: [&str; 6] =
     ["app", "cluster-writer", "sentinel-writer", "writer", "prober", "outside"];
 /// Maximum size of a recorded session in bytes. This is enough for about four million requests.
 pub const MAX_SESSION_BYTES: u64 = 256 << 20;
@@ -70,7 +70,7 @@ impl Lower {
             "sentinel-writer" => self.sentinel_writer(c, table.span()),
             "outside" => self.outside(c, table.span()),
             _ => {
-                self.unknown(kind, "kind of client", &KINDS);
+                self.unknown(kind, "kind of client", &CLIENT_KINDS);
                 None
             }
         };

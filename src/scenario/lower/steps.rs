@@ -7,6 +7,7 @@ use serde_spanned::Spanned;
 use super::super::schema::{self, Do, Words};
 use super::super::{Question, typed};
 use super::{Lower, MAX_STEPS};
+use crate::base::tr;
 use crate::base::{Dur, address};
 use crate::check::happening::happening;
 use crate::redis::server::command;
@@ -70,7 +71,14 @@ impl Lower {
             let help = format!("write: on = \"{}\"", about.get_ref());
             self.wrong(about.span(), format!("`{}` is not about another node", event.name()), help);
         }
-        Some(Trigger { event, by: after.by.map_or(Dur::ZERO, |by| by.0) })
+        if let Some(by) = &after.by
+            && after.delay.is_some()
+        {
+            let message = tr!("`by` is another name for `delay`", "`by` 是 `delay` 的另一个名字");
+            self.wrong(by.span(), message, tr!("remove `by`", "请删除 `by`"));
+        }
+        let delay = after.delay.or(after.by.as_ref().map(|by| *by.get_ref()));
+        Some(Trigger { event, by: delay.map_or(Dur::ZERO, |delay| delay.0) })
     }
 
     fn step(&mut self, s: &schema::Step, place: Range<usize>, at: Dur, line_ends: &[usize]) {

@@ -8,13 +8,13 @@ use super::{NODE, TIME, Time};
 table! {
     Client = "[[client]]",
         "A program that reads and writes from the moment the cluster is formed. Each client has its own keys.";
-    kind: Option<Spanned<String>> = "word", "needed",
+    kind: Option<Spanned<String>> = "word", "required",
         "`app`: an application with a client library. In a cluster it follows the slot map. Otherwise it writes to the master that the sentinels name or, without sentinels, to the first server whose ROLE is master, and looks again after each failure. `cluster-writer`: an `app` with at most one command in flight. `sentinel-writer`: writes to the master that the sentinels name. `writer`: writes one key on one node at a fixed rate, without waiting for replies. `prober`: sends one write at a time to one node, and records when the reply changes. `outside`: external programs whose requests were recorded by `slotscope serve`.";
     name: Option<Spanned<String>> = "name", "client1, ...", "Its name.";
     count: Option<Spanned<i64>> = "1 to 1000", "one, without a number",
         "Number of clients, named `name-1`, `name-2`, and so on.";
     library: Option<Spanned<String>> = "name", "plain",
-        "app: the client library whose rules for slot maps, redirections, retries and timeouts it follows. sentinel-writer: the library whose rules it follows to find its master (redis-py). See the libraries below.";
+        "app: the client library whose rules for slot maps, redirections, retries and timeouts it follows. sentinel-writer: the library whose rules it follows to find its master (redis-py). See the [libraries](#client-libraries).";
     rate: Option<Spanned<i64>> = "1 to 100000", "100; prober 500",
         "Commands per second, without waiting for replies (open loop).";
     arrivals: Option<Spanned<Arrivals>> = "word", "exact", "app: `exact` or `poisson`.";
@@ -37,10 +37,10 @@ table! {
     connect_timeout: Option<Spanned<Time>> = TIME, "the library's", "app: how long it waits for a connection.";
     retries: Option<Spanned<i64>> = "0 to 100", "the library's", "app: how often a command is sent again.";
     wait: Option<Spanned<Wait>> = "table", "none", "app: WAIT after each write; see `wait`.";
-    node: Option<Spanned<String>> = NODE, "needed; app: any",
+    node: Option<Spanned<String>> = NODE, "required for writer and prober",
         "writer, prober: its node. app: all its keys are in one slot that this node owns at first.";
     key: Option<Spanned<String>> = "text", "one of the node's", "writer, prober: its key.";
-    session: Option<Spanned<String>> = "path", "needed", "outside: the file with the recorded requests.";
+    session: Option<Spanned<String>> = "path", "required for outside", "outside: the file with the recorded requests.";
     host: Option<String> = "name", "none", "Its machine.";
     rack: Option<String> = "name", "none", "Its rack.";
     zone: Option<String> = "name", "none", "Its zone.";
@@ -49,7 +49,7 @@ table! {
 table! {
     Wait = "wait",
         "A write only counts as acknowledged if WAIT confirms this number of replicas. Otherwise its outcome is unknown.";
-    replicas: Option<Spanned<i64>> = "1 to 1000", "needed", "Number of replicas.";
+    replicas: Option<Spanned<i64>> = "1 to 1000", "required", "Number of replicas.";
     timeout: Option<Spanned<Time>> = TIME, "1s", "How long the server waits for them.";
 }
 

@@ -13,7 +13,7 @@ table! {
     base_port: Option<Spanned<i64>> = "port", "7000",
         "The port of n1. The other nodes have the following ports. The bus port is 10000 higher.";
     config: Named<Setting> = "table", "none",
-        "Directives of redis.conf for all nodes, with Redis's names and units; see the page of directives.";
+        "Directives of redis.conf for all nodes, with Redis's names and units; see the [directives](directives.md).";
     conf_files: Option<Spanned<Vec<Spanned<String>>>> = "list of paths", "none",
         "One redis.conf per node, relative to the scenario. Directives without effect are listed in a note. `config` overrides them.";
     ips: Option<Spanned<Words>> = "address, or list", "127.0.0.1",
@@ -30,7 +30,7 @@ table! {
     start: Option<StartWord> = "word", "random",
         "`random`: each node starts at a random time in the first second. `together`: all start at the same time.";
     version: Option<Spanned<String>> = "version", "redis-7.0",
-        "Redis or Valkey version to simulate, such as `redis-7.4` or `valkey-9.1`; see the page of versions.";
+        "Redis or Valkey version to simulate, such as `redis-7.4` or `valkey-9.1`; see the [versions](versions.md).";
     rules: Named<Setting> = "table", "the version's", "Individual rules, such as `{ \"election.delay\" = \"scaled\" }`.";
 }
 
@@ -85,7 +85,7 @@ table! {
 
 table! {
     Network = "[network]", "A preset with optional changes.";
-    preset: Option<Spanned<String>> = "name", "lan", "One of the presets below.";
+    preset: Option<Spanned<String>> = "name", "lan", "One of the [presets](#network-presets).";
     latency: Option<Spanned<Latency>> = "time, or quantiles", "the preset's",
         "One-way latency within a zone: a constant, or a table of quantiles.";
     latency_zones: Option<Spanned<Latency>> = "time, or quantiles", "the preset's", "One-way latency between zones.";
@@ -101,7 +101,7 @@ table! {
 table! {
     Quantiles = "latency", "Quantiles of a latency, with linear interpolation between them.";
     min: Option<Time> = TIME, "p50", "The minimum.";
-    p50: Option<Time> = TIME, "needed", "The median.";
+    p50: Option<Time> = TIME, "required", "The median.";
     p90: Option<Time> = TIME, "p50", "The 90th percentile.";
     p99: Option<Time> = TIME, "p90", "The 99th percentile.";
     max: Option<Time> = TIME, "p99", "The maximum.";
@@ -109,7 +109,7 @@ table! {
 
 table! {
     Node = "[[node]]", "Settings of an individual node. Sentinels (s1, s2, ...) only support `version` and `rules`.";
-    name: Option<Spanned<String>> = NODE, "needed", "The node: n1, n2, and so on. With `extra`, a new name.";
+    name: Option<Spanned<String>> = NODE, "required", "The node: n1, n2, and so on. With `extra`, a new name.";
     extra: bool = "true or false", "false",
         "Whether this is an additional node that does not join the cluster at first and waits for `do.start`. It has the configuration of n1 and the next free port.";
     ip: Option<Spanned<String>> = "address", "the cluster's", "Its address.";

@@ -44,21 +44,21 @@ table! {
 
 table! {
     Failover = "expect.failover", "";
-    of: Option<Spanned<String>> = NODE, "needed", "The node that lost its slots.";
+    of: Option<Spanned<String>> = NODE, "required", "The node that lost its slots.";
     by: Option<Words> = NODES, "any replica", "The node that took over, or a list of possible ones.";
     within: Option<Time> = TIME, "any time", "Maximum time since the fault of `of`.";
 }
 
 table! {
     Refused = "expect.refused", "";
-    node: Option<Spanned<String>> = NODE, "needed", "The replica.";
-    why: Option<Spanned<String>> = "word", "needed",
+    node: Option<Spanned<String>> = NODE, "required", "The replica.";
+    why: Option<Spanned<String>> = "word", "required",
         "`data-age`, `waiting-delay`, `expired` or `waiting-votes`.";
 }
 
 table! {
     Migrated = "expect.migrated", "";
-    node: Option<Spanned<String>> = NODE, "needed", "The replica.";
+    node: Option<Spanned<String>> = NODE, "required", "The replica.";
     to: Option<Spanned<String>> = NODE, "any", "Its new master.";
 }
 
@@ -70,7 +70,7 @@ table! {
     kept: Option<Number> = COUNT, "any", "Acknowledged, and present on the node that now serves the slot.";
     lost: Option<Number> = COUNT, "any",
         "Acknowledged but missing there, now or at any time since.";
-    lost_by: Named<Number> = "table of counts", "any", "Lost writes by cause. The causes are listed below.";
+    lost_by: Named<Number> = "table of counts", "any", "Lost writes by [cause](#causes-of-lost-writes).";
     refused: Option<Number> = COUNT, "any", "Rejected with an error, or never sent.";
     unknown: Option<Number> = COUNT, "any", "Never answered, so possibly executed.";
     unserved: Option<Number> = COUNT, "any", "Acknowledged, but no running node serves the slot.";
@@ -80,8 +80,8 @@ table! {
 
 table! {
     Key = "expect.key", "";
-    node: Option<Spanned<String>> = NODE, "needed", "The node.";
-    name: Option<String> = "text", "needed", "The key.";
+    node: Option<Spanned<String>> = NODE, "required", "The node.";
+    name: Option<String> = "text", "required", "The key.";
     value: Option<String> = "text", "no such key", "Its value.";
 }
 
@@ -94,7 +94,7 @@ table! {
 
 table! {
     Reply = "expect.reply", "One of `is`, `starts`, `contains`.";
-    node: Option<Spanned<String>> = NODE, "needed", "The node.";
+    node: Option<Spanned<String>> = NODE, "required", "The node.";
     is: Option<String> = "text", "", "The whole reply.";
     starts: Option<String> = "text", "", "The start of the reply.";
     contains: Option<String> = "text", "", "Part of the reply.";
@@ -102,7 +102,7 @@ table! {
 
 table! {
     Happened = "expect.happened", "Counted since the cluster was formed.";
-    what: Option<Spanned<String>> = "word", "needed", "One of the events listed below.";
+    what: Option<Spanned<String>> = "word", "required", "One of the [events](#events).";
     on: Option<Spanned<String>> = "node or client", "any", "The node where it happened.";
     about: Option<Spanned<String>> = "node or client", "any", "The other node involved.";
     times: Option<Number> = COUNT, ">= 1", "How often it happened. Zero means never.";
@@ -111,7 +111,7 @@ table! {
 
 table! {
     What = "expect.order", "An item of the list.";
-    what: Option<Spanned<String>> = "word", "needed", "One of the events listed below.";
+    what: Option<Spanned<String>> = "word", "required", "One of the [events](#events).";
     on: Option<Spanned<String>> = "node or client", "any", "The node where it happened.";
     about: Option<Spanned<String>> = "node or client", "any", "The other node involved.";
 }

@@ -30,7 +30,7 @@ const TEXTS: &str = "texts, see `text`";
 const POINTERS: &str = "pointers";
 const TOLD: &str = "text, or texts";
 
-/// All tables, in the order they appear on the reference page.
+/// All tables, in the order of the reference pages. Those of lessons come last.
 #[rustfmt::skip]
 pub(super) const TABLES: &[Table] = &[
     File::TABLE, Cluster::TABLE, Replication::TABLE, Sentinel::TABLE, Network::TABLE, Quantiles::TABLE,
@@ -45,7 +45,7 @@ pub(super) const TABLES: &[Table] = &[
 
 table! {
     File = "top", "These keys come first.";
-    title: Option<Spanned<Told>> = TOLD, "needed",
+    title: Option<Spanned<Told>> = TOLD, "required, except in a lesson",
         "A short description. One text, or one per language: `title.en` and `title.zh`.";
     teaches: Vec<String> = "list of texts", "none", "What the scenario teaches.";
     seed: Option<Spanned<i64>> = "number", "1", "The default random seed.";
@@ -57,9 +57,9 @@ table! {
         "The length of the run, counted from the moment the cluster is formed. Without it, the \
          trials of `lab` go on until the deployment has recovered.";
     breaks: Vec<Spanned<String>> = "list of invariants", "none",
-        "Invariants (see below) that the run must violate, because it shows a known defect. The run fails if one of them holds.";
-    cluster: Option<Spanned<Cluster>> = "table", "needed", "The nodes of a cluster; see `[cluster]`.";
-    replication: Option<Spanned<Replication>> = "table", "needed",
+        "[Invariants](#invariants) that the run must violate, because it shows a known defect. The run fails if one of them holds.";
+    cluster: Option<Spanned<Cluster>> = "table", "this or `replication`", "The nodes of a cluster; see `[cluster]`.";
+    replication: Option<Spanned<Replication>> = "table", "this or `cluster`",
         "Instead of a cluster, one master and its replicas, without slots; see `[replication]`.";
     sentinel: Option<Spanned<Sentinel>> = "table", "none",
         "With `[replication]`: sentinels that monitor n1 and its replicas; see `[sentinel]`.";
@@ -75,6 +75,6 @@ table! {
 table! {
     Oracle = "[oracle]",
         "Only for comparisons with a recording, which determines the actions.";
-    scenario: Option<Spanned<String>> = "S1 to S11", "needed", "The recorder's name for the actions.";
+    scenario: Option<Spanned<String>> = "S1 to S11", "required", "The recorder's name for the actions.";
     variants: Vec<String> = "list of words", "the recording's", "The variants to run.";
 }

@@ -4,7 +4,7 @@ use serde_spanned::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::super::read::{FromValue, Reader, Value};
-use super::super::table::table;
+use super::super::table::{Shape, table};
 use super::{
     COUNT, Expect, Measure, Number, POINTERS, Setting, Step, TEXTS, TIME, TOLD, Text, Time, Told,
     Words,
@@ -13,62 +13,62 @@ use super::{
 table! {
     Keys = "[lesson.keys]", "A stop at which the learner types any key, and sees its tag, its CRC16 and its slot.";
     at: Option<Time> = TIME, "after the last text", "When it appears.";
-    text: Option<Spanned<Text>> = TEXTS, "needed", "What to try.";
-    first: Option<String> = "text", "needed", "The key that is already typed.";
+    text: Option<Spanned<Text>> = TEXTS, "required", "What to try.";
+    first: Option<String> = "text", "required", "The key that is already typed.";
 }
 
 table! {
     Dial = "[lesson.dial]",
         "A setting that the learner turns. Each turn runs the lesson again, and compares it with the lesson's own run.";
-    text: Option<Spanned<Text>> = TEXTS, "needed", "What to try.";
-    setting: Option<Spanned<String>> = "key", "needed",
+    text: Option<Spanned<Text>> = TEXTS, "required", "What to try.";
+    setting: Option<Spanned<String>> = "key", "required",
         "A key as `--set` takes it, such as `cluster-node-timeout`, `quorum`, `latency` or `client.shop.wait.replicas`.";
     label: Option<Spanned<Told>> = TOLD, "the setting", "The name of the dial.";
-    values: Vec<Spanned<DialValue>> = "list", "needed", "2 to 7 values, from left to right. Each is a plain value or a table; see `values`.";
-    start: Option<Spanned<Setting>> = "value", "needed",
+    values: Vec<Spanned<DialValue>> = "list", "required", "2 to 7 values, from left to right. Each is a plain value or a table; see `values`.";
+    start: Option<Spanned<Setting>> = "value", "required",
         "The value that represents the lesson's own run. It is not applied, so it may be a word such as `off`.";
     also: Vec<Spanned<String>> = "list of KEY=VALUE", "none", "Further settings for all values except `start`.";
-    at: Option<Spanned<Time>> = TIME, "needed", "The moment that the stage shows.";
+    at: Option<Spanned<Time>> = TIME, "required", "The moment that the stage shows.";
     until: Option<Time> = TIME, "`at`", "The moment at which the measures are taken.";
     points: Words = POINTERS, "nothing", "What the stage highlights.";
-    measure: Vec<Spanned<Reading>> = "tables", "needed", "One or two numbers to compare; see `[[lesson.dial.measure]]`.";
+    measure: Vec<Spanned<Reading>> = "tables", "required", "One or two numbers to compare; see `[[lesson.dial.measure]]`.";
 }
 
 table! {
     Notch = "values", "A value of a dial.";
-    value: Option<Setting> = "value", "needed", "The value of the setting.";
+    value: Option<Setting> = "value", "required", "The value of the setting.";
     label: Option<Spanned<Told>> = TOLD, "the value", "How it is shown, such as `5 s`.";
 }
 
 table! {
     Reading = "[[lesson.dial.measure]]", "";
-    label: Option<Spanned<Text>> = TEXTS, "needed", "Its name, in a few words.";
-    number: Option<Spanned<Measure>> = "one measure", "needed", "How to measure it; see `number`.";
+    label: Option<Spanned<Text>> = TEXTS, "required", "Its name, in a few words.";
+    number: Option<Spanned<Measure>> = "one measure", "required", "How to measure it; see `number`.";
     none: Option<Spanned<Text>> = TEXTS, "did not happen", "What to show if the run has no such number, such as `no failover`.";
 }
 
 table! {
     Bug = "[[lesson.bug]]",
         "A Python script with a mistake. It runs on the lesson's deployment, in a run of its own, and so does each fix that the learner picks.";
-    section: Option<Spanned<String>> = "text", "needed", "The section of the textbook: `5.3.1`.";
-    text: Option<Spanned<Text>> = TEXTS, "needed", "What the script is meant to do.";
-    code: Option<Spanned<String>> = "text", "needed", "The script.";
-    wrong: Option<Spanned<String>> = "text", "needed", "The lines of the script that a fix replaces.";
-    does: Vec<Spanned<String>> = "list of texts", "needed",
+    section: Option<Spanned<String>> = "text", "required", "The section of the textbook: `5.3.1`.";
+    text: Option<Spanned<Text>> = TEXTS, "required", "What the script is meant to do.";
+    code: Option<Spanned<String>> = "text", "required", "The script.";
+    wrong: Option<Spanned<String>> = "text", "required", "The lines of the script that a fix replaces.";
+    does: Vec<Spanned<String>> = "list of texts", "required",
         "What the script does, in order: `NODE> COMMAND`, `print TEXT`, `sleep SECONDS`, `start NODE`, `stop NODE`, `kill NODE`, `copy FROM TO` or `redis-cli ARGUMENTS`. Each action takes 100 ms.";
     step: Vec<Spanned<Step>> = "tables", "none", "Steps that happen without the script; see `[[step]]`.";
     at: Option<Time> = TIME, "0s", "When the script starts.";
-    end: Option<Spanned<Time>> = TIME, "needed", "When the result is checked.";
-    check: Vec<Spanned<Check>> = "tables", "needed", "What must hold at the end; see `check`.";
+    end: Option<Spanned<Time>> = TIME, "required", "When the result is checked.";
+    check: Vec<Spanned<Check>> = "tables", "required", "What must hold at the end; see `check`.";
     points: Words = POINTERS, "nothing", "What the stage highlights after the script has run.";
-    fix: Vec<Spanned<Fix>> = "tables", "needed", "2 to 4 replacements, of which exactly one passes the checks; see `[[lesson.bug.fix]]`.";
-    because: Option<Spanned<Text>> = TEXTS, "needed", "The explanation, shown with the fix that passes.";
+    fix: Vec<Spanned<Fix>> = "tables", "required", "2 to 4 replacements, of which exactly one passes the checks; see `[[lesson.bug.fix]]`.";
+    because: Option<Spanned<Text>> = TEXTS, "required", "The explanation, shown with the fix that passes.";
 }
 
 table! {
     Fix = "[[lesson.bug.fix]]", "";
-    code: Option<Spanned<String>> = "text", "needed", "The lines that replace `wrong`. They get its indentation.";
-    does: Vec<Spanned<String>> = "list of texts", "needed", "What the script does with these lines.";
+    code: Option<Spanned<String>> = "text", "required", "The lines that replace `wrong`. They get its indentation.";
+    does: Vec<Spanned<String>> = "list of texts", "required", "What the script does with these lines.";
     why: Option<Spanned<Text>> = TEXTS, "none", "Why it fails.";
 }
 
@@ -84,15 +84,15 @@ table! {
 
 table! {
     Sent = "check.sent", "For exercises in which the learner chooses the keys or the values.";
-    command: Option<String> = "text", "needed", "Its first words, such as `MSET`.";
+    command: Option<String> = "text", "required", "Its first words, such as `MSET`.";
     keys: Option<Number> = COUNT, "any", "The number of its different keys.";
     reply: Option<String> = "text", "any", "The start of its reply, as redis-cli prints it.";
 }
 
 table! {
     Mistake = "[[lesson.exercise.mistake]]", "An obvious approach that must fail the checks.";
-    step: Vec<Spanned<Step>> = "tables", "needed", "Its steps; see `[[step]]`.";
-    why: Option<Spanned<Text>> = TEXTS, "needed", "Why it fails. Shown to a learner who took these steps and misses the same goals.";
+    step: Vec<Spanned<Step>> = "tables", "required", "Its steps; see `[[step]]`.";
+    why: Option<Spanned<Text>> = TEXTS, "required", "Why it fails. Shown to a learner who took these steps and misses the same goals.";
     like: Option<String> = "text", "none", "Instead of these very steps, any console line that contains this text counts.";
 }
 
@@ -101,6 +101,8 @@ table! {
 pub struct DialValue(pub Notch);
 
 impl FromValue for DialValue {
+    const SHAPE: Shape = Shape::Either(&[Setting::SHAPE, Notch::SHAPE]);
+
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         if value.get_ref().as_table().is_some() {
             return Notch::from_value(value, r).map(DialValue);
@@ -117,6 +119,8 @@ pub struct Check {
 }
 
 impl FromValue for Check {
+    const SHAPE: Shape = Shape::Joined(&[Goal::TABLE.name, Expect::TABLE.name]);
+
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         let Some(table) = value.get_ref().as_table() else { return r.unwanted(value, "a table") };
         let mut own = DeTable::new();

@@ -8,7 +8,7 @@ use super::{Expect, NODE, NODES, SignedTime, TIME, TOLD, Time, Told, Words};
 table! {
     Step = "[[step]]",
         "Steps are ordered by time. The text comes first, then the action. Expectations are checked after everything that happens at that time.";
-    at: Option<Spanned<Time>> = TIME, "needed; with `after`, the previous step's time", "The time, counted from the moment the cluster is formed.";
+    at: Option<Spanned<Time>> = TIME, "required without `after`, otherwise the previous step's time", "The time, counted from the moment the cluster is formed.";
     after: Option<Spanned<After>> = "table", "none", "An event to wait for, from `at` on; see `after`.";
     say: Option<Spanned<Told>> = TOLD, "none", "A comment for the reader. Like `title`, one text or one per language.";
     r#do: Option<Spanned<Do>> = "one action", "none", "The action; see `do`.";
@@ -19,11 +19,12 @@ table! {
 table! {
     After = "after",
         "The step's `say` and `do` happen once, after the first such event. Other steps do not wait. The run fails if it ends before the step is carried out. Not in lessons, and not with `slotscope verify`.";
-    what: Option<Spanned<String>> = "word", "needed", "One of the events listed below.";
+    what: Option<Spanned<String>> = "word", "required", "One of the [events](#events).";
     on: Option<Spanned<String>> = "node or client", "any", "The node where it happens.";
     about: Option<Spanned<String>> = "node or client", "any", "The other node involved.";
-    by: Option<Time> = TIME, "0s",
+    delay: Option<Time> = TIME, "0s",
         "The time from the event to the action. With `0s`, `cut`, `heal` and `slow` affect the messages that the node sends because of the event. All other actions come after these are sent.";
+    by: Option<Spanned<Time>> = TIME, "0s", "Another name for `delay`.";
 }
 
 one_of! {
@@ -55,7 +56,7 @@ one_of! {
 
 table! {
     Restart = "do.restart", "";
-    node: Option<Words> = NODES, "needed", "The node.";
+    node: Option<Words> = NODES, "required", "The node.";
     disk: Option<DiskWord> = "word", "keep", "`keep` keeps its files, `empty` deletes them.";
     ip: Option<Spanned<String>> = "address", "the same",
         "Its new address, like a pod that moves. It keeps its names.";
@@ -65,54 +66,54 @@ table! {
 
 table! {
     SlowDisk = "do.slow-disk", "";
-    node: Option<Words> = NODES, "needed", "The node.";
-    extra: Option<Time> = TIME, "needed", "Additional time for each fsync. `0s` restores the normal speed.";
+    node: Option<Words> = NODES, "required", "The node.";
+    extra: Option<Time> = TIME, "required", "Additional time for each fsync. `0s` restores the normal speed.";
 }
 
 table! {
     ErrorOf = "do.error", "";
-    node: Option<Words> = NODES, "needed", "The node.";
-    command: Option<Spanned<String>> = "name", "needed", "The command, such as GET.";
+    node: Option<Words> = NODES, "required", "The node.";
+    command: Option<Spanned<String>> = "name", "required", "The command, such as GET.";
     with: Option<String> = "text", "none, which restores normal replies", "The error, such as `LOADING Redis is loading the dataset in memory`.";
 }
 
 table! {
     Cut = "do.cut", "";
-    from: Option<Words> = NODES, "needed", "The first group.";
+    from: Option<Words> = NODES, "required", "The first group.";
     to: Option<Words> = NODES, "all others", "The second group.";
     one_way: bool = "true or false", "false", "Whether to drop only packets from the first to the second group.";
 }
 
 table! {
     Slow = "do.slow", "";
-    from: Option<Words> = NODES, "needed", "The first group.";
+    from: Option<Words> = NODES, "required", "The first group.";
     to: Option<Words> = NODES, "all others", "The second group.";
-    extra: Option<Time> = TIME, "needed", "Additional latency in both directions. `0ms` restores the normal latency.";
+    extra: Option<Time> = TIME, "required", "Additional latency in both directions. `0ms` restores the normal latency.";
 }
 
 table! {
     ClockJump = "do.clock-jump", "";
-    node: Option<Words> = NODE, "needed", "The node.";
-    by: Option<SignedTime> = "time, may be negative", "needed", "How far to move its clock forward.";
+    node: Option<Words> = NODE, "required", "The node.";
+    by: Option<SignedTime> = "time, may be negative", "required", "How far to move its clock forward.";
 }
 
 table! {
     Busy = "do.busy", "";
-    node: Option<Words> = NODE, "needed", "The node.";
-    time: Option<Time> = TIME, "needed", "How long its event loop is blocked.";
+    node: Option<Words> = NODE, "required", "The node.";
+    time: Option<Time> = TIME, "required", "How long its event loop is blocked.";
 }
 
 table! {
     Command = "do.command", "";
-    node: Option<Words> = NODE, "needed", "The node. It receives the command from a client on the same machine.";
-    run: Option<Spanned<String>> = "text", "needed",
+    node: Option<Words> = NODE, "required", "The node. It receives the command from a client on the same machine.";
+    run: Option<Spanned<String>> = "text", "required",
         "The command. `{n3.id}`, `{n3.ip}`, `{n3.port}` and `{n3.bus-port}` are replaced by the values of n3.";
 }
 
 table! {
     RedisCli = "do.redis-cli",
         "Runs on the machine of the first node, with the commands and output of the real tool.";
-    run: Option<Spanned<String>> = "text", "needed",
+    run: Option<Spanned<String>> = "text", "required",
         "The arguments of `redis-cli`: a Redis command after `-h`, `-p`, `-c` or `-n`, or `--cluster` with create, check, info, fix, reshard, rebalance, add-node, del-node, call, set-timeout or backup, and their options. The tool has the version of the first node. `{n3}` is replaced by the address of n3, and `{n3.id}` by its id at that time. A bare `n3` works wherever a host, a port, an address or an id is expected. A comment starts with ` # `.";
     answers: Vec<String> = "list of texts", "none", "Lines for its standard input.";
     atomic: bool = "true or false", "false",
@@ -122,15 +123,15 @@ table! {
 table! {
     CopyFile = "do.copy",
         "Works like scp. A running server does not notice the new file. It reads the file at its next start, and may overwrite it when it stops.";
-    from: Option<Spanned<String>> = "text", "needed",
+    from: Option<Spanned<String>> = "text", "required",
         "A file of a node, such as `n1:dump.rdb` or `n1:nodes.conf`, or a path on the operator's machine, such as a file written by `redis-cli --cluster backup`. `*` matches anything. `{n3.id}`, `{n3.ip}` and `{n3.port}` are replaced by the values of n3.";
-    to: Option<Spanned<String>> = "text", "needed", "The target, in the same format.";
+    to: Option<Spanned<String>> = "text", "required", "The target, in the same format.";
 }
 
 table! {
     Ask = "ask", "Shown when the run reaches the step.";
-    question: Option<String> = "text", "needed", "The question.";
-    answer: Option<String> = "text", "needed", "The answer.";
+    question: Option<String> = "text", "required", "The question.";
+    answer: Option<String> = "text", "required", "The answer.";
     choices: Vec<String> = "list of texts", "none", "Answers to choose from.";
 }
 

@@ -4,6 +4,7 @@ use serde_spanned::Spanned;
 use toml::de::DeValue;
 
 use super::super::read::{FromValue, Reader, Value};
+use super::super::table::Shape;
 use super::{Quantiles, Text};
 use crate::base::Dur;
 use crate::check::Count;
@@ -78,6 +79,8 @@ fn time<'a>(value: &'a Value<'_>, r: &mut Reader, example: &str) -> Option<&'a s
 }
 
 impl FromValue for Time {
+    const SHAPE: Shape = Shape::Text;
+
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         let text = time(value, r, "\"250ms\" or \"10s\"")?;
         let found = Dur::parse(text).and_then(|found| match found {
@@ -91,6 +94,8 @@ impl FromValue for Time {
 }
 
 impl FromValue for SignedTime {
+    const SHAPE: Shape = Shape::Text;
+
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         let text = time(value, r, "\"5s\" or \"-250ms\"")?;
         let negative = text.trim().strip_prefix('-');
@@ -105,6 +110,8 @@ impl FromValue for SignedTime {
 }
 
 impl FromValue for Milliseconds {
+    const SHAPE: Shape = Shape::TEXT_OR_INTEGER;
+
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         if value.get_ref().is_integer() {
             return i64::from_value(value, r).map(Milliseconds);
@@ -121,6 +128,8 @@ fn count(value: &Value<'_>) -> Option<Count> {
 }
 
 impl FromValue for Number {
+    const SHAPE: Shape = Shape::TEXT_OR_INTEGER;
+
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         match (value.get_ref(), count(value)) {
             (DeValue::String(text), _) => r.made(value, Count::parse(text).map(Number)),
@@ -131,6 +140,8 @@ impl FromValue for Number {
 }
 
 impl FromValue for SlotsWord {
+    const SHAPE: Shape = Shape::TEXT_OR_INTEGER;
+
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         match (value.get_ref(), count(value)) {
             (DeValue::String(text), _) if text.trim_start().starts_with(['<', '>', '=']) => {
@@ -144,6 +155,8 @@ impl FromValue for SlotsWord {
 }
 
 impl FromValue for Told {
+    const SHAPE: Shape = Shape::Either(&[Shape::Text, Text::SHAPE]);
+
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         match value.get_ref() {
             DeValue::Table(_) => FromValue::from_value(value, r).map(Told::Each),
@@ -153,6 +166,8 @@ impl FromValue for Told {
 }
 
 impl FromValue for Setting {
+    const SHAPE: Shape = Shape::SETTING;
+
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         Some(Setting(match value.get_ref() {
             DeValue::Integer(_) => i64::from_value(value, r)?.to_string(),
@@ -164,6 +179,8 @@ impl FromValue for Setting {
 }
 
 impl FromValue for Words {
+    const SHAPE: Shape = Shape::Either(&[Shape::Text, Shape::List(&Shape::Text)]);
+
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         match value.get_ref() {
             DeValue::String(one) => Some(Words(vec![Spanned::new(value.span(), one.to_string())])),
@@ -174,6 +191,8 @@ impl FromValue for Words {
 }
 
 impl<T: FromValue> FromValue for Named<T> {
+    const SHAPE: Shape = Shape::Named(&T::SHAPE);
+
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         let mut all = Named::new();
         r.entries(value, &mut |name, value, r| {
@@ -184,6 +203,8 @@ impl<T: FromValue> FromValue for Named<T> {
 }
 
 impl FromValue for Latency {
+    const SHAPE: Shape = Shape::Either(&[Shape::Text, Quantiles::SHAPE]);
+
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         match value.get_ref() {
             DeValue::String(text) => r.made(value, Dur::parse(text).map(Latency::Constant)),
