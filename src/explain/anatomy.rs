@@ -17,7 +17,7 @@ pub fn failovers(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Failover> 
 }
 
 /// Returns the [`failovers`] of a world and then its [`unreplaced`] masters, each with its recap.
-pub(crate) fn all(w: &World) -> Vec<(Failover, Recap)> {
+pub(crate) fn analyse(w: &World) -> Vec<(Failover, Recap)> {
     let index = Index::new(&w.trace, &w.names, &w.plan);
     let s = Story::new(&w.trace, &w.names, &w.plan, &index);
     let mut all = tried(s);
@@ -27,7 +27,7 @@ pub(crate) fn all(w: &World) -> Vec<(Failover, Recap)> {
     all
 }
 
-fn tried(s: Story<'_>) -> Vec<(Failover, Recap)> {
+pub(super) fn tried(s: Story<'_>) -> Vec<(Failover, Recap)> {
     let formed = s.trace.time_zero();
     let promoted = |(id, e): (FactId, &Event)| match e.fact {
         Fact::Promoted { from } => Some(finished(s, id, e, from)),
@@ -187,10 +187,15 @@ fn build(s: Story<'_>, b: Begun, end: Option<(FactId, HostId)>, to: SimTime) -> 
     };
     let served = times(s, &mut f, won_at, to);
     f.losers = losers(s, &f, to);
-    let recap = steps::recap(s, &f);
+    let mut recap = steps::recap(s, &f);
+    let served_by = served.and_then(|id| s.trace.get(id)).map(|e| &e.fact);
+    recap.has_first_write = matches!(served_by, Some(Fact::WriteAccepted { .. }));
     f.phases = recap.described_phases();
     f.chain = chain(s, &f, promoted, served);
     f.mechanisms = mechanisms(s, &f, to);
+    let rules = f.rules(s.trace, s.plan);
+    let costly = f.mechanisms.iter().filter(|mechanism| mechanism.is_costly());
+    recap.remarks = costly.map(|mechanism| mechanism.text_by(s.names, &rules)).collect();
     (f, recap)
 }
 

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::restart::{Condition, Files};
-use crate::base::{Id as _, address};
+use crate::base::{Id as _, address, tr};
 use crate::params::Config;
 use crate::redis::Addr;
 use crate::redis::bus::Bus;
@@ -117,22 +117,33 @@ pub(super) fn preparation(w: &World, holder: Holder) -> Option<String> {
     if host.is_active() {
         return None;
     }
-    let verb = if host.is_up() { "resume" } else { "start" };
     let name = w.names.host_name(holder.host);
-    if holder.relation != Relation::Former {
-        return Some(format!("{verb} the replica {name}"));
-    }
-    let step = format!("{verb} {name}, which has the data from before a failover");
+    let step = match (holder.relation, host.is_up()) {
+        (Relation::Former, true) => tr!(
+            "resume {name}, which has the data from before a failover",
+            "让 {name} 继续运行，它有故障转移之前的数据"
+        ),
+        (Relation::Former, false) => tr!(
+            "start {name}, which has the data from before a failover",
+            "启动 {name}，它有故障转移之前的数据"
+        ),
+        (_, true) => return Some(tr!("resume the replica {name}", "让从节点 {name} 继续运行")),
+        (_, false) => return Some(tr!("start the replica {name}", "启动从节点 {name}")),
+    };
     if !w.is_cluster() {
         return Some(step);
     }
     if let Some(witness) = witness(w, holder.host) {
         let witness = w.names.host_name(witness);
-        return Some(format!(
-            "{step}, and start the replica {witness}, which tells it of that failover"
+        return Some(tr!(
+            "{step}, and start the replica {witness}, which tells it of that failover",
+            "{step}；再启动从节点 {witness}，由它告知那次故障转移"
         ));
     }
-    Some(format!("{step}. It becomes a replica once it reaches a node that knows of that failover"))
+    Some(tr!(
+        "{step}. It becomes a replica once it reaches a node that knows of that failover",
+        "{step}。一旦连上知道那次故障转移的节点，它就会成为从节点"
+    ))
 }
 
 /// Returns a stopped replica whose nodes.conf shows that `former` has lost its slots. `None` if a

@@ -1,8 +1,9 @@
 //! Explains why a deployment does not form.
 
-use crate::base::Id;
+use crate::base::{Id, Lang, tr};
 use crate::redis::{Addr, repl::LinkState, server::Server};
-use crate::trace::text::{Topic, headline};
+use crate::report::counted;
+use crate::trace::text::{Topic, headline_in};
 use crate::trace::{HostId, Names};
 use crate::world::{World, probe::ready::Lack};
 
@@ -17,7 +18,7 @@ pub fn waits_for(w: &World) -> Vec<String> {
                 nodes += usize::from(server.bus.is_some());
                 out.extend(replica(w, h, server));
             }
-            None => out.push(format!("{} is not running", w.names.host(h))),
+            None => out.push(tr!("{} is not running", "{} 没有运行", w.names.host(h))),
         }
     }
     out.extend(w.sentinels_lack().map(|(h, lack)| sentinel(w, h, &lack)));
@@ -25,23 +26,29 @@ pub fn waits_for(w: &World) -> Vec<String> {
         let Some(bus) = &server.bus else { continue };
         let name = w.names.host(h);
         let first = HostId(0);
-        if let Some(why) = w.closed_to(w.plan.nodes[h.index()].addr(), first) {
-            out.push(format!("{} cannot reach {name}, which {why}", w.names.host(first)));
+        if w.closed_to(w.plan.nodes[h.index()].addr(), first).is_some() {
+            out.push(only_on_loopback(w.names.host(first), name));
         } else if bus.nodes.len() < nodes {
-            out.push(format!("{name} knows {} of {nodes} nodes of the cluster", bus.nodes.len()));
+            out.push(tr!(
+                "{name} knows {} of {nodes} nodes of the cluster",
+                "{name} 只知道集群 {nodes} 个节点中的 {} 个",
+                bus.nodes.len()
+            ));
         } else if !bus.state_ok {
-            out.push(format!("{name} says cluster_state:fail"));
+            out.push(tr!("{name} says cluster_state:fail", "{name} 报告 cluster_state:fail"));
         }
     }
     for tool in
         w.tools().filter(|tool| !tool.is_done() || tool.exit_code().is_some_and(|code| code != 0))
     {
         let last = tool.output().iter().rev().find(|line| !line.trim().is_empty());
-        out.extend(
-            last.map(|line| {
-                format!("redis-cli has not made the cluster. It says: {}", line.trim())
-            }),
-        );
+        out.extend(last.map(|line| {
+            tr!(
+                "redis-cli has not made the cluster. It says: {}",
+                "redis-cli 没有建成集群，它的输出是：{}",
+                line.trim()
+            )
+        }));
     }
     out
 }
@@ -54,30 +61,39 @@ fn replica(w: &World, h: HostId, server: &Server) -> Option<String> {
     }
     let name = w.names.host(h);
     let Some(of) = w.host_at(master) else {
-        return Some(format!("{name} follows {master}, where no node listens: see its replicaof"));
+        return Some(tr!(
+            "{name} follows {master}, where no node listens: see its replicaof",
+            "{name} 跟随 {master}，但那里没有节点在监听：请检查它的 replicaof"
+        ));
     };
     let asked = &w.plan.nodes[of.index()].conf.requirepass;
     let of = w.names.host(of);
     if let Some(trouble) = w.trouble_of(h) {
         let wrong = !asked.is_empty() && server.conf.masterauth != *asked;
-        let hint = if wrong {
-            format!("; its masterauth is not the requirepass of {of}")
-        } else {
-            String::new()
-        };
-        return Some(format!("{name} has {trouble}{hint}"));
+        let trouble = tr!("{name} has {trouble}", "{name} {trouble}");
+        if !wrong {
+            return Some(trouble);
+        }
+        return Some(tr!(
+            "{trouble}; its masterauth is not the requirepass of {of}",
+            "{trouble}；它的 masterauth 与 {of} 的 requirepass 不一致"
+        ));
     }
     // The last event about the replica's link to its master.
     let of_link =
         |e: &&crate::trace::Event| e.host == h && Topic::of(&e.fact) == Topic::Replication;
-    let last = w
-        .trace
-        .events
-        .iter()
-        .rev()
-        .find(of_link)
-        .map(|e| format!(": {}", headline(&e.fact, &w.names)));
-    Some(format!("{name} is not in sync with {of}{}", last.unwrap_or_default()))
+    let Some(last) = w.trace.events.iter().rfind(of_link) else {
+        return Some(tr!("{name} is not in sync with {of}", "{name} 还没有与 {of} 同步"));
+    };
+    let last = headline_in(&last.fact, &w.names, Lang::current());
+    Some(tr!("{name} is not in sync with {of}: {last}", "{name} 还没有与 {of} 同步：{last}"))
+}
+
+fn only_on_loopback(client: &str, server: &str) -> String {
+    tr!(
+        "{client} cannot reach {server}, which listens only on loopback (`bind`)",
+        "{client} 连不上 {server}：它只监听回环地址（`bind`）"
+    )
 }
 
 /// Describes what a sentinel still needs before it is ready.
@@ -86,29 +102,45 @@ fn sentinel(w: &World, h: HostId, lack: &Lack) -> String {
     let called =
         |at: Addr| w.host_at(at).map_or_else(|| at.to_string(), |h| w.names.host(h).to_string());
     match lack {
-        Lack::Process => format!("{name} is not running"),
-        Lack::Info(of) => format!("{name} has no INFO of {}", called(*of)),
+        Lack::Process => tr!("{name} is not running", "{name} 没有运行"),
+        Lack::Info(of) => {
+            tr!("{name} has no INFO of {}", "{name} 还没有收到 {} 的 INFO", called(*of))
+        }
         Lack::Connection { group, to } => {
             let asked =
                 w.host_at(*to).and_then(|h| w.server(h)).map(|s| s.conf.requirepass.as_str());
             let given = w.sentinel(h).and_then(|s| s.groups[s.group(group)?].auth_pass.as_deref());
             let wrong = asked.is_some_and(|p| !p.is_empty() && given != Some(p));
-            let why = w
-                .closed_to(*to, h)
-                .or(wrong.then_some("wants another password (`sentinel auth-pass`)"));
-            let why = why.map_or_else(String::new, |why| format!(", which {why}"));
-            format!("{name} cannot reach {}{why}", called(*to))
+            let server = called(*to);
+            if w.closed_to(*to, h).is_some() {
+                only_on_loopback(name, &server)
+            } else if wrong {
+                tr!(
+                    "{name} cannot reach {server}, which wants another password (`sentinel auth-pass`)",
+                    "{name} 连不上 {server}：密码不对（`sentinel auth-pass`）"
+                )
+            } else {
+                tr!("{name} cannot reach {server}", "{name} 连不上 {server}")
+            }
         }
         Lack::Sentinels { group, known, of } => {
-            format!("{name} knows {known} of the {of} sentinels of {group}, itself included")
+            tr!(
+                "{name} knows {known} of the {of} sentinels of {group}, itself included",
+                "{name} 只知道 {group} 的 {of} 个哨兵中的 {known} 个（包括它自己）"
+            )
         }
         Lack::Replicas { master, known, of } => {
-            let replicas = if *known == 1 { "replica" } else { "replicas" };
-            format!("{name} knows {known} {replicas} of {}, which has {of}", called(*master))
+            let known = counted(*known, "replica", "个从节点");
+            let master = called(*master);
+            tr!(
+                "{name} knows {known} of {master}, which has {of}",
+                "{name} 只知道 {master} 的 {known}，实际有 {of} 个"
+            )
         }
         Lack::Agreement { group, with } => {
-            format!(
+            tr!(
                 "{name} and {} know different masters or replicas of {group}",
+                "{name} 和 {} 所知的 {group} 的主节点或从节点不一致",
                 w.names.host(*with)
             )
         }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::copies::{self, Holder, Relation};
 use super::obstacle::{LostMaster, MasterState, Replica};
 use super::restart::{Condition, Files};
-use crate::base::Id as _;
+use crate::base::{Id as _, tr};
 use crate::redis::bus::node::{Row, flag};
 use crate::redis::{Addr, bus::Bus, bus::failover::is_too_old, registry::ClaimId};
 use crate::slot::{SLOTS, SlotSet};
@@ -122,8 +122,14 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
         let is_detached = holder.relation != Relation::Replica;
         // A replica that takes over behind a cut serves nobody, and competes with the other side.
         let is_cut_off = voters.iter().any(|&v| v != host && now.runs(v) && now.is_cut(h, v));
-        let connect = (is_cut_off && !now.runs(host) && !has_majority(reached(h).count()))
-            .then(|| format!("connect {} to the other masters again", w.names.host_name(h)));
+        let connect =
+            (is_cut_off && !now.runs(host) && !has_majority(reached(h).count())).then(|| {
+                tr!(
+                    "connect {} to the other masters again",
+                    "恢复 {} 与其他主节点之间的网络连接",
+                    w.names.host_name(h)
+                )
+            });
         let server = w.server(h);
         let epoch =
             |h: HostId| w.bus(h).and_then(|bus| Some(bus.row(bus.find(node)?).config_epoch));

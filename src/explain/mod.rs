@@ -26,6 +26,7 @@
 
 mod absence;
 mod anatomy;
+mod by_command;
 mod copies;
 mod formation;
 mod lost;
@@ -41,11 +42,17 @@ mod votes;
 pub(crate) mod watch;
 mod words;
 
+use std::sync::Arc;
+
 use crate::base::{Dur, SimTime};
-use crate::trace::{FactId, FailoverKind, HostId, NodeId};
+use crate::redis::{registry::Registry, rules::Rules};
+use crate::trace::{FactId, FailoverKind, HostId, NodeId, Trace};
+use crate::world::plan::Plan;
+use recap::Recap;
+use story::{Index, Story};
 
 pub use absence::{Absence, absences};
-pub(crate) use anatomy::is_trouble;
+pub(crate) use anatomy::{analyse, is_trouble};
 pub use anatomy::{failovers, unreplaced};
 pub use formation::waits_for;
 pub(crate) use lost::{last_owners, lost_master};
@@ -54,6 +61,20 @@ pub(crate) use story::failed_node;
 pub use story::rules_at;
 pub use votes::{Ballot, Loser, LoserWhy, Refusal};
 pub use words::{why, why_by};
+
+/// Returns the failovers in which a cluster or sentinels promoted a replica.
+pub(crate) fn promotions(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Recap> {
+    let mut recaps: Vec<Recap> = if plan.has_sentinels() {
+        sentinel::analyse(trace, names, plan).into_iter().map(|(_, recap)| recap).collect()
+    } else {
+        let index = Index::new(trace, names, plan);
+        let all = anatomy::tried(Story::new(trace, names, plan, &index));
+        all.into_iter().map(|(_, recap)| recap).collect()
+    };
+    recaps.retain(|recap| recap.successor.is_some());
+    recaps.sort_by_key(|recap| recap.milestones.promoted);
+    recaps
+}
 
 /// A failover, or a failed attempt.
 #[derive(Clone, Debug)]
@@ -156,6 +177,14 @@ pub fn lengths(phases: &[Phase]) -> Vec<(&'static str, Dur)> {
 }
 
 impl Failover {
+    /// Returns the rules of the version that the first candidate runs, or else the old master.
+    pub(crate) fn rules(&self, trace: &Trace, plan: &Plan) -> Arc<Rules> {
+        match self.ballots.first() {
+            Some(ballot) => rules_at(trace, plan, ballot.candidate, ballot.started),
+            None => rules_at(trace, plan, self.victim, self.injected_at),
+        }
+    }
+
     /// Returns the time from the trigger to `t` in microseconds.
     pub fn since(&self, t: SimTime) -> i64 {
         t.0 as i64 - self.injected_at.0 as i64

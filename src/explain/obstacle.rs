@@ -5,6 +5,7 @@
 //! how to end the outage.
 
 use super::restart::{Advice, Condition, Files, Promotion};
+use crate::base::{Lang, Localized, localized, tr};
 use crate::redis::rules::{Cluster, Rules, Version};
 
 /// A master whose slots are not served, with the facts that decide whether a replica can replace
@@ -99,8 +100,10 @@ pub(crate) enum Cure {
 }
 
 /// The advice for nodes that all have new addresses.
-pub(crate) const MEET: &str =
-    "on one node, run CLUSTER MEET with the new address of each other node";
+pub(crate) const MEET: Localized = localized(
+    "on one node, run CLUSTER MEET with the new address of each other node",
+    "在一个节点上，对其他每个节点的新地址执行 CLUSTER MEET",
+);
 
 impl Cure {
     /// Returns the option of CLUSTER FAILOVER, or `None` for other cures.
@@ -114,15 +117,19 @@ impl Cure {
 
     /// Returns the instruction to run CLUSTER FAILOVER on `replicas`, or `None` for other cures.
     pub fn failover_on(self, replicas: &str) -> Option<String> {
-        let votes = match self {
-            Cure::Force => "The masters can still vote",
-            _ => "TAKEOVER needs no votes",
+        let text = match self {
+            Cure::Force => localized(
+                "run CLUSTER FAILOVER {0} on {1}. The masters can still vote, and the replica then \
+                 serves the data that it has",
+                "在 {1} 上执行 CLUSTER FAILOVER {0}。主节点仍能投票，随后从节点用自己现有的数据提供服务",
+            ),
+            _ => localized(
+                "run CLUSTER FAILOVER {0} on {1}. TAKEOVER needs no votes, and the replica then \
+                 serves the data that it has",
+                "在 {1} 上执行 CLUSTER FAILOVER {0}。TAKEOVER 不需要投票，随后从节点用自己现有的数据提供服务",
+            ),
         };
-        Some(format!(
-            "run CLUSTER FAILOVER {} on {replicas}. {votes}, and the replica then serves the data \
-             that it has",
-            self.option()?
-        ))
+        Some(text.with(Lang::current(), &[&self.option()?, &replicas]))
     }
 }
 
@@ -131,51 +138,70 @@ impl Obstacle {
     pub fn cause(&self) -> String {
         match self {
             Obstacle::Unwatched { master } => {
-                format!(
+                tr!(
                     "nobody watches {master}: without sentinels or a cluster, no replica takes \
-                     over"
+                     over",
+                    "没有谁在监控 {master}：既没有哨兵也不是集群，从节点不会自动接替"
                 )
             }
-            Obstacle::Alone => "no other node is running".into(),
+            Obstacle::Alone => tr!("no other node is running", "没有其他节点在运行"),
             Obstacle::Emptied { master } => {
-                format!("{master} was started with an empty disk: it is a new node without slots")
+                tr!(
+                    "{master} was started with an empty disk: it is a new node without slots",
+                    "{master} 以空磁盘启动，成了一个没有槽的新节点"
+                )
             }
-            Obstacle::Moved => "the nodes have new addresses, and each still connects to the old \
-                                ones of the others"
-                .into(),
+            Obstacle::Moved => tr!(
+                "the nodes have new addresses, and each still connects to the old \
+                                ones of the others",
+                "节点的地址都变了，而它们仍在连接彼此的旧地址"
+            ),
             Obstacle::TooFewVotes { votes, voters } => {
                 let needed = voters / 2 + 1;
-                format!(
+                tr!(
                     "{votes} of {voters} masters with slots can vote, and an election needs \
-                     {needed}"
+                     {needed}",
+                    "{voters} 个持有槽的主节点中只有 {votes} 个能投票，而选举需要 {needed} 票"
                 )
             }
             Obstacle::NoAddress { master } => {
                 let marks = |v: &Version| Rules::of(*v).cluster.noaddr_is_fail;
                 let since = Version::ALL.into_iter().find(marks).unwrap_or_default();
-                format!(
+                tr!(
                     "{master} is marked noaddr, because another node answers at its address, and \
-                     only {since} or later marks it FAIL then"
+                     only {since} or later marks it FAIL then",
+                    "{master} 被标记为 noaddr，因为它的地址上是另一个节点在应答；只有 {since} 及以后的版本会在这时把它标记为 FAIL"
                 )
             }
-            Obstacle::NoReplica { master } => format!("{master} has no replica"),
+            Obstacle::NoReplica { master } => tr!("{master} has no replica", "{master} 没有从节点"),
             Obstacle::ReplicasDown { replicas } => match &replicas[..] {
-                [one] => format!("{one}, its replica, is not running either"),
-                all => format!("{}, its replicas, are not running either", all.join(", ")),
+                [one] => {
+                    tr!("{one}, its replica, is not running either", "它的从节点 {one} 也没有运行")
+                }
+                all => tr!(
+                    "{}, its replicas, are not running either",
+                    "它的从节点 {} 也没有运行",
+                    all.join(&tr!(", ", "、"))
+                ),
             },
             Obstacle::NoFailover { replica } => {
-                format!("{replica} does not start a failover: cluster-replica-no-failover is yes")
+                tr!(
+                    "{replica} does not start a failover: cluster-replica-no-failover is yes",
+                    "{replica} 不会发起故障转移：cluster-replica-no-failover 为 yes"
+                )
             }
             Obstacle::DataTooOld { replica } => {
-                format!(
+                tr!(
                     "{replica} does not start a failover: its data is too old for \
-                     cluster-replica-validity-factor"
+                     cluster-replica-validity-factor",
+                    "{replica} 不会发起故障转移：按 cluster-replica-validity-factor，它的数据太旧"
                 )
             }
             Obstacle::EpochTooOld { replica, master } => {
-                format!(
+                tr!(
                     "the masters refuse to vote for {replica}, which does not know the latest \
-                     configEpoch of {master}"
+                     configEpoch of {master}",
+                    "主节点拒绝给 {replica} 投票，因为它不知道 {master} 最新的 configEpoch"
                 )
             }
         }
@@ -266,18 +292,28 @@ impl LostMaster<'_> {
     pub fn advice(&self) -> Option<Advice> {
         let cure = self.cure()?;
         if cure == Cure::Meet {
-            return Some(Advice::of(MEET.into()));
+            return Some(Advice::of(MEET.to_string()));
         }
         if self.state == MasterState::Alone && self.condition != Condition::Down(Files::Behind) {
-            return Some(Advice::for_masters(&["the nodes of these slots"], self.condition, None));
+            return Some(Advice::for_masters(
+                &[tr!("the nodes of these slots", "负责这些槽的节点")],
+                self.condition,
+                None,
+            ));
         }
         Some(Advice::for_masters(&[&self.name], self.condition, self.promotion(cure)))
     }
 
     fn promotion(&self, cure: Cure) -> Option<Promotion> {
         let Some((best, others)) = self.replicas.split_first() else {
-            let start = "start its replica, if that is down too".to_string();
-            return Some(Promotion::of(cure.failover_on("its replica")?).after(Some(start)));
+            let start = tr!(
+                "start its replica, if that is down too",
+                "如果它的从节点也已停止，先启动从节点"
+            );
+            return Some(
+                Promotion::of(cure.failover_on(&tr!("its replica", "它的从节点"))?)
+                    .after(Some(start)),
+            );
         };
         let promotion = match &best.address {
             Some(at) => {
@@ -285,14 +321,19 @@ impl LostMaster<'_> {
                     others.iter().filter(|r| r.is_down == is_down).map(|r| r.name.clone()).collect()
                 };
                 Promotion::by_replicaof(&best.name, at, &names(false))
-                    .then(format!("connect the clients to {}", best.name))
+                    .then(tr!("connect the clients to {}", "让客户端连接 {}", best.name))
                     .then_repoint(&names(true))
             }
             None => Promotion::of(cure.failover_on(&best.name)?),
         };
         let is_at_risk = self.is_emptied() && self.condition == Condition::Down(Files::Behind);
         let stop = is_at_risk.then(|| {
-            format!("stop {}, so that {} cannot copy its empty dataset", self.name, best.name)
+            tr!(
+                "stop {}, so that {} cannot copy its empty dataset",
+                "停止 {}，以免 {} 复制它的空数据集",
+                self.name,
+                best.name
+            )
         });
         Some(promotion.after(best.preparation.clone()).after(stop))
     }

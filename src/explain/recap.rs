@@ -20,24 +20,28 @@ pub(crate) struct Recap {
     pub successor: Option<String>,
     /// The fault or command at `milestones.began`, as a sentence without a full stop.
     pub trigger: Option<String>,
-    /// When the master went down, if that was before the command that replaced it.
-    pub down_since: Option<SimTime>,
     /// The node or sentinel that suspected the master first.
     pub first_to_suspect: Option<String>,
     /// The node that marked the master FAIL first.
     pub first_to_confirm: Option<String>,
     /// The number of masters or sentinels that agreed on the failure.
     pub agreeing: Option<u32>,
-    /// Whether other nodes refused writes between FAIL and the election.
+    /// Whether the cluster refused writes from FAIL on.
     pub is_cluster_down: bool,
+    /// Whether sentinels had tried to replace the master before.
+    pub is_retry: bool,
     /// The sentinel that led the failover.
     pub leader: Option<String>,
     pub votes: Option<u32>,
     pub votes_needed: Option<u32>,
+    /// Whether `milestones.writable` is the time of a write.
+    pub has_first_write: bool,
     /// The client whose write reached the new master first.
     pub client: Option<String>,
     /// When the old master became a replica.
     pub rejoined: Option<SimTime>,
+    /// Sentences about what went wrong, such as a split vote.
+    pub remarks: Vec<String>,
     /// What determined the length of each phase, in more words than the table of phases has.
     pub reasons: BTreeMap<Phase, String>,
 }
@@ -63,12 +67,13 @@ impl Recap {
                 "{new} 接替了 {old}，但集群仍不可用。"
             );
         };
-        if !self.milestones.is_manual {
+        let times = &self.milestones;
+        if !times.is_manual {
             tr!(
                 "{new} replaced {old}. Outage: {outage}.",
                 "{new} 接替了 {old}，不可用时间 {outage}。"
             )
-        } else if self.down_since.is_some() {
+        } else if times.down_since.is_some() {
             tr!(
                 "{new} replaced {old} by command. Outage: {outage}.",
                 "{new} 按命令接替了 {old}，不可用时间 {outage}。"
@@ -81,10 +86,8 @@ impl Recap {
         }
     }
 
-    /// Returns the outage, including the time in which a failed master waited for a command.
     pub fn outage(&self) -> Option<Dur> {
-        let began = self.down_since.or(self.milestones.began);
-        Milestones { began, ..self.milestones }.outage()
+        self.milestones.outage()
     }
 
     /// Adds a table of the phases of the outage, with a bar and a few words for each.
@@ -112,7 +115,7 @@ impl Recap {
     }
 
     /// Says in a few words what happens in a phase.
-    fn note(&self, time: PhaseTime) -> Option<String> {
+    pub fn note(&self, time: PhaseTime) -> Option<String> {
         let old = &self.master;
         let new = self.successor.as_ref();
         let candidate = self.leader.as_ref().or(new);
@@ -131,9 +134,13 @@ impl Recap {
                 (None, by) => tr!("{} marks {old} FAIL", "{} 把 {old} 标记为 FAIL", by.as_ref()?),
             },
             Phase::FailedAttempt => tr!("nobody wins a majority", "没有节点得到多数票"),
+            Phase::ElectionDelay if self.is_retry => {
+                tr!("an earlier attempt has failed", "此前的尝试失败了")
+            }
             Phase::ElectionDelay => {
                 tr!("{} waits before asking", "{} 等待，然后请求投票", candidate?)
             }
+            Phase::Wait => tr!("{old} is down; no command yet", "{old} 已下线，还没有命令"),
             Phase::Request => tr!("{old} pauses writes", "{old} 暂停写入"),
             Phase::Offset => tr!("{old} sends its last offset", "{old} 发来最终的偏移量"),
             Phase::CatchUp => tr!("{} gets all of the data", "{} 收到全部数据", new?),
@@ -165,7 +172,7 @@ impl Recap {
         let times = &self.milestones;
         let old = &self.master;
         let all = [
-            (self.down_since, Some(tr!("{old} goes down", "{old} 下线"))),
+            (times.down_since, Some(tr!("{old} goes down", "{old} 下线"))),
             (times.began, self.trigger.clone()),
             (times.suspected, self.suspicion()),
             (times.failed, self.confirmation()),

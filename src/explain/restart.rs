@@ -1,7 +1,7 @@
 //! Advice about a lost master. Starting it too early can erase the data of its whole shard, so all
 //! such advice comes from here: first the warning, then the promotion of a replica, then the start.
 
-use crate::base::{Localized, listed, localized};
+use crate::base::{Lang, Localized, listed, localized, tr};
 
 /// The warning that precedes every suggestion to start a master, without a full stop.
 pub(crate) const RESTART_RULE: Localized = localized(
@@ -69,10 +69,16 @@ impl Promotion {
     /// Returns the promotion of a replica outside a cluster. `at` is its address as `IP PORT`, and
     /// `others` are the other replicas.
     pub fn by_replicaof(replica: &str, at: &str, others: &[String]) -> Promotion {
-        let mut text = format!("run REPLICAOF NO ONE on {replica}");
-        if !others.is_empty() {
-            text += &format!(", and REPLICAOF {at} on {}", listed(others));
-        }
+        let text = if others.is_empty() {
+            let text = localized("run REPLICAOF NO ONE on {0}", "在 {0} 上执行 REPLICAOF NO ONE");
+            text.with(Lang::current(), &[&replica])
+        } else {
+            let text = localized(
+                "run REPLICAOF NO ONE on {0}, and REPLICAOF {1} on {2}",
+                "在 {0} 上执行 REPLICAOF NO ONE，在 {2} 上执行 REPLICAOF {1}",
+            );
+            text.with(Lang::current(), &[&replica, &at, &listed(others)])
+        };
         Promotion { steps: vec![text.into()], follow: Some(at.into()) }
     }
 
@@ -82,8 +88,18 @@ impl Promotion {
         if absent.is_empty() {
             return self;
         }
-        let are = if absent.len() == 1 { "is" } else { "are" };
-        let step = format!("once {} {are} back, run REPLICAOF {at} there, too", listed(absent));
+        let names = listed(absent);
+        let step = if absent.len() == 1 {
+            tr!(
+                "once {names} is back, run REPLICAOF {at} there, too",
+                "{names} 恢复后，也在那里执行 REPLICAOF {at}"
+            )
+        } else {
+            tr!(
+                "once {names} are back, run REPLICAOF {at} there, too",
+                "{names} 恢复后，也在那里执行 REPLICAOF {at}"
+            )
+        };
         self.then(step)
     }
 
@@ -139,35 +155,45 @@ impl Advice {
         condition: Condition,
         promotion: Option<Promotion>,
     ) -> Advice {
-        let names = listed(masters);
+        let about = |text: Localized| text.with(Lang::current(), &[&listed(masters)]);
         let (warning, bring_back) = match condition {
-            Condition::Down(files) => (Some(files), format!("start {names} again")),
-            Condition::Emptied => {
-                (Some(Files::NoCopy), format!("start {names} with its old files or a backup"))
-            }
-            Condition::Paused => (None, format!("resume {names}")),
-            Condition::CutOff => (None, format!("connect {names} again")),
+            Condition::Down(files) => (Some(files), localized("start {0} again", "重新启动 {0}")),
+            Condition::Emptied => (
+                Some(Files::NoCopy),
+                localized("start {0} with its old files or a backup", "用原来的文件或备份启动 {0}"),
+            ),
+            Condition::Paused => (None, localized("resume {0}", "让 {0} 继续运行")),
+            Condition::CutOff => (None, localized("connect {0} again", "恢复 {0} 的网络连接")),
         };
+        let bring_back = about(bring_back);
         let mut advice = Advice { warning, steps: Vec::new() };
         match (warning, promotion) {
             (Some(files @ (Files::Unknown | Files::Behind)), Some(promotion)) => {
                 advice.promote_first(masters, files, promotion);
             }
-            (Some(Files::Unknown | Files::Behind), None) => advice.then(format!(
-                "promote a replica of {names} that has the data, if there is one. Only if there \
-                 is none, {bring_back}"
-            )),
+            (Some(Files::Unknown | Files::Behind), None) => advice.then(about(localized(
+                "promote a replica of {0} that has the data, if there is one. Only if there is \
+                 none, start {0} again",
+                "如果 {0} 有存着数据的从节点，就提升它。只有在没有时，才重新启动 {0}",
+            ))),
             (_, Some(promotion)) => {
                 // A master that comes back beside the new one would accept writes, too.
-                let stop = warning.is_none().then(|| "make sure that it stays down".to_string());
+                let stop = warning
+                    .is_none()
+                    .then(|| tr!("make sure that it stays down", "确保它不再上线"));
                 let promotion = promotion.after(stop);
                 let steps: Vec<String> = promotion.steps.into_iter().map(|s| s.text).collect();
-                let instead = steps.join(". Then ");
-                let otherwise = match condition {
-                    Condition::Emptied => "If there are none",
-                    _ => "If it is lost permanently",
-                };
-                advice.then(format!("{bring_back}. {otherwise}, {instead}"));
+                let instead = steps.join(&tr!(". Then ", "。然后"));
+                advice.then(match condition {
+                    Condition::Emptied => tr!(
+                        "{bring_back}. If there are none, {instead}",
+                        "{bring_back}。如果都没有，{instead}"
+                    ),
+                    _ => tr!(
+                        "{bring_back}. If it is lost permanently, {instead}",
+                        "{bring_back}。如果它再也无法恢复，{instead}"
+                    ),
+                });
             }
             (_, None) => advice.then(bring_back),
         }
@@ -175,33 +201,42 @@ impl Advice {
     }
 
     fn promote_first(&mut self, masters: &[impl AsRef<str>], files: Files, promotion: Promotion) {
-        let names = listed(masters);
-        let is_one = masters.len() == 1;
+        // Chinese has no plurals, so each pair of sentences has one translation.
+        let about = |one: &'static str, several: &'static str, zh: &'static str| {
+            let en = if masters.len() == 1 { one } else { several };
+            localized(en, zh).with(Lang::current(), &[&listed(masters)])
+        };
         if files == Files::Unknown {
-            let (hosts, are, it) =
-                if is_one { ("its host", "is", "it") } else { ("their hosts", "are", "one") };
-            self.then(format!(
-                "check on {hosts} that {names} {are} really down. If {it} is running, it is only \
-                 unreachable: repair that and promote nothing, because a second master loses \
-                 writes"
+            self.then(about(
+                "check on its host that {0} is really down. If it is running, it is only \
+                 unreachable: repair that and promote nothing, because a second master loses writes",
+                "check on their hosts that {0} are really down. If one is running, it is only \
+                 unreachable: repair that and promote nothing, because a second master loses writes",
+                "到主机上确认 {0} 确实已停止。如果仍在运行，那只是网络不通：请修复网络，不要提升任何节点，因为出现第二个主节点会丢失写入",
             ));
-            self.then(
+            self.then(tr!(
                 "check with DBSIZE that the replica to promote has the data. Of several, take the \
                  one with the highest slave_repl_offset in INFO replication. If none has the \
-                 data, look for it in the files of the master and of any former master"
-                    .into(),
-            );
+                 data, look for it in the files of the master and of any former master",
+                "用 DBSIZE 确认要提升的从节点存有数据。如果有多个，选 INFO replication 中 slave_repl_offset 最大的。如果都没有数据，就到主节点和以前的主节点的文件里找"
+            ));
         }
         self.steps.extend(promotion.steps);
-        let (they_have, their) = if is_one { ("it has", "its") } else { ("they have", "their") };
-        let mut start = format!("start {names} only after {they_have} been replaced");
+        let mut start = about(
+            "start {0} only after it has been replaced",
+            "start {0} only after they have been replaced",
+            "等 {0} 被接替之后再启动",
+        );
         if let Some(at) = promotion.follow {
-            start += &format!(", with `replicaof {at}`");
+            start = tr!("{start}, with `replicaof {at}`", "{start}，并配置 `replicaof {at}`");
         }
         if files == Files::Unknown {
-            start += &format!(
-                ". An earlier start is safe only if {their} files are current, as with an \
-                 append-only file or a shutdown that saved"
+            start += &about(
+                ". An earlier start is safe only if its files are current, as with an append-only \
+                 file or a shutdown that saved",
+                ". An earlier start is safe only if their files are current, as with an \
+                 append-only file or a shutdown that saved",
+                "。只有文件是最新的（例如开启了 AOF，或关闭时保存过），提前启动才安全",
             );
         }
         self.then(start);
@@ -213,22 +248,29 @@ impl Advice {
 
     /// Returns the advice as notes under an outage, without full stops.
     pub fn notes(&self) -> Vec<String> {
-        self.lines(["warning", "what helps", "then"], "")
+        let labels = [
+            tr!("warning: ", "警告："),
+            tr!("what helps: ", "解决办法："),
+            tr!("then: ", "然后："),
+        ];
+        self.lines(&labels, "")
     }
 
     /// Returns the advice as the sentences of a report.
     pub fn sentences(&self) -> Vec<String> {
-        self.lines(["Warning", "Next", "Then"], ".")
+        let labels =
+            [tr!("Warning: ", "警告："), tr!("Next: ", "下一步："), tr!("Then: ", "然后：")];
+        self.lines(&labels, &tr!(".", "。"))
     }
 
-    fn lines(&self, [warning, first, next]: [&str; 3], stop: &str) -> Vec<String> {
+    fn lines(&self, [warning, first, next]: &[String; 3], stop: &str) -> Vec<String> {
         let mut lines = Vec::new();
         if let Some(files) = self.warning {
-            lines.push(format!("{warning}: {}{stop}", files.warning()));
+            lines.push(format!("{warning}{}{stop}", files.warning()));
         }
         for (i, step) in self.steps.iter().enumerate() {
             let label = if i == 0 { first } else { next };
-            lines.push(format!("{label}: {}{stop}", step.text));
+            lines.push(format!("{label}{}{stop}", step.text));
             lines.extend(step.commands.iter().map(|command| format!("  {command}")));
         }
         lines
@@ -239,22 +281,37 @@ impl Files {
     /// Returns [`RESTART_RULE`] and what it means for these files, without a full stop.
     pub fn warning(self) -> String {
         let here = match self {
-            Files::Unknown => "Without an append-only file, that is an old snapshot or nothing",
-            Files::NoReplica => {
+            Files::Unknown => localized(
+                "Without an append-only file, that is an old snapshot or nothing",
+                "如果没有 AOF，那就是一份旧快照，甚至什么都没有",
+            ),
+            Files::NoReplica => localized(
                 "Here, no replica can replace it. Compare its files with those of any former \
-                 master first"
-            }
-            Files::Current => "Here, its files have everything that the rest of its shard has",
-            Files::Diverged => {
+                 master first",
+                "这里没有从节点能接替它。请先把它的文件与以前的主节点的文件比较一下",
+            ),
+            Files::Current => localized(
+                "Here, its files have everything that the rest of its shard has",
+                "这里，它的文件包含分片中其他节点的全部数据",
+            ),
+            Files::Diverged => localized(
                 "Here, its files have the newest data. A node that missed a failover has older \
-                 writes that they lack, so copy that node's data if you need them"
-            }
-            Files::Behind => "Here, that would erase data that only another node has",
-            Files::OnlyCopy => {
-                "Here, no other node of its shard has data, so its files are the only copy"
-            }
-            Files::NoCopy => "Here, no node of its shard has any data, in memory or in files",
+                 writes that they lack, so copy that node's data if you need them",
+                "这里，它的文件有最新的数据。一个错过了故障转移的节点上还有这些文件缺少的较早写入，如有需要，请从该节点复制",
+            ),
+            Files::Behind => localized(
+                "Here, that would erase data that only another node has",
+                "这里，这样做会抹掉只有其他节点才有的数据",
+            ),
+            Files::OnlyCopy => localized(
+                "Here, no other node of its shard has data, so its files are the only copy",
+                "这里，分片中的其他节点都没有数据，它的文件是唯一的一份",
+            ),
+            Files::NoCopy => localized(
+                "Here, no node of its shard has any data, in memory or in files",
+                "这里，分片中没有任何节点存有数据，内存和文件里都没有",
+            ),
         };
-        format!("{}. {here}", RESTART_RULE.en)
+        tr!("{RESTART_RULE}. {here}", "{RESTART_RULE}。{here}")
     }
 }

@@ -29,7 +29,7 @@ pub(super) fn recap(s: Story<'_>, f: &Failover) -> Recap {
         FailoverKind::Takeover => {}
     }
     if f.kind != FailoverKind::Automatic {
-        recap.down_since = s.down_since(f.victim, f.injected_at);
+        recap.milestones.down_since = s.down_since(f.victim, f.injected_at);
     }
     let winner = recap.successor.as_deref().unwrap_or_default();
     let votes = match won {
@@ -135,8 +135,11 @@ fn detection(s: Story<'_>, f: &Failover, recap: &mut Recap) {
     let refuses =
         |e: &Event| matches!(e.fact, Fact::StateChanged { ok: false }) && e.host != f.victim;
     let election = f.times.election_start.unwrap_or(s.end());
-    recap.is_cluster_down = s.events(f.injected_at, election).any(refuses);
-    if let Some(reason) = election_delay(s, f, recap.is_cluster_down) {
+    let refusing: Vec<&Event> = s.events(f.injected_at, election).filter(|e| refuses(e)).collect();
+    // Nodes behind a partition refuse writes, too, so ask the node that marked the master FAIL.
+    let confirmer = recap.first_to_confirm.as_deref();
+    recap.is_cluster_down = refusing.iter().any(|e| Some(s.names.host_name(e.host)) == confirmer);
+    if let Some(reason) = election_delay(s, f, !refusing.is_empty()) {
         recap.reasons.insert(Phase::ElectionDelay, reason);
     }
 }

@@ -250,7 +250,7 @@ impl<'a> Story<'a> {
     /// change the formula.
     pub fn delay(self, host: HostId, at: SimTime, delay_ms: i64) -> String {
         let rules = rules_at(self.trace, self.plan, host, at);
-        super::words::delay(&rules, self.node_timeout(host), delay_ms, Lang::current())
+        super::words::delay(&rules, self.node_timeout(host), delay_ms)
     }
 
     /// Returns the nodes whose process is running and not paused at the given time.

@@ -15,7 +15,10 @@
 
 use super::obstacle::Obstacle;
 use super::recap::{KeyMoment, Recap};
-use super::{Absence, Failover, absences, anatomy, last_owners, lost_master, sentinel, waits_for};
+use super::story::stops;
+use super::{
+    Absence, Failover, absences, analyse, by_command, last_owners, lost_master, sentinel, waits_for,
+};
 use crate::base::{SimTime, listed, tr};
 use crate::report::{Report, Tone, counted};
 use crate::trace::{HostId, NodeId};
@@ -75,12 +78,19 @@ impl Summary {
     }
 
     fn add_cluster_failovers(&mut self, w: &World) {
-        let (all, recaps): (Vec<Failover>, Vec<Recap>) = anatomy::all(w).into_iter().unzip();
+        let (all, recaps): (Vec<Failover>, Vec<Recap>) = analyse(w).into_iter().unzip();
         (self.failovers, self.attempts) = recaps.into_iter().partition(|r| r.successor.is_some());
         for open in all.iter().filter(|f| f.winner.is_none()) {
             self.add_lost(Lost::of(w, open.victim, Some(open.victim_node), Some(open.injected_at)));
         }
-        let away = absences(&w.trace, &w.names, &w.plan, &all);
+        let mut away = absences(&w.trace, &w.names, &w.plan, &all);
+        if w.is_cluster() {
+            self.remarks.extend(by_command::timeouts(w));
+        } else {
+            (self.failovers, self.remarks) = by_command::promotions(w);
+            away.retain(|absence| !self.was_replaced(w, absence));
+            away.extend(self.lost_successor(w));
+        }
         for lost in unexplained(w, &all, &away) {
             self.add_lost(Some(lost));
         }
@@ -96,8 +106,17 @@ impl Summary {
     }
 
     fn add_sentinel_failovers(&mut self, w: &World) {
-        for (_, recap) in sentinel::analyse(&w.trace, &w.names, &w.plan) {
-            self.attempts.retain(|earlier| earlier.master != recap.master);
+        for (_, mut recap) in sentinel::analyse(&w.trace, &w.names, &w.plan) {
+            let earlier = self.attempts.iter().position(|earlier| earlier.master == recap.master);
+            if let Some(earlier) = earlier.map(|i| self.attempts.remove(i))
+                && earlier.milestones.began == recap.milestones.began
+            {
+                recap.is_retry =
+                    earlier.is_retry || earlier.milestones.given_up <= recap.milestones.asked;
+                if recap.remarks.is_empty() {
+                    recap.remarks = earlier.remarks;
+                }
+            }
             if recap.successor.is_some() {
                 self.failovers.push(recap);
             } else if !self.failovers.iter().any(|done| is_same_failure(done, &recap)) {
@@ -105,16 +124,24 @@ impl Summary {
             }
         }
         let mut away = absences(&w.trace, &w.names, &w.plan, &[]);
-        away.retain(|absence| {
-            let was_replaced = |recap: &Recap| {
-                recap.master == w.names.host_name(absence.host)
-                    && absence.to.is_none_or(|to| recap.milestones.began <= Some(to))
-            };
-            !self.failovers.iter().any(was_replaced)
-        });
+        away.retain(|absence| !self.was_replaced(w, absence));
         self.lost = sentinel::lost_masters(w);
         self.add_restarts(w, &away);
         self.remarks.extend(sentinel::strays(w));
+    }
+
+    /// Returns whether a failover began before the master was back.
+    fn was_replaced(&self, w: &World, absence: &Absence) -> bool {
+        self.failovers.iter().any(|recap| {
+            recap.master == w.names.host_name(absence.host)
+                && absence.to.is_none_or(|to| recap.milestones.began <= Some(to))
+        })
+    }
+
+    /// Returns the last promoted node if it is down when the run ends.
+    fn lost_successor(&self, w: &World) -> Option<Absence> {
+        let host = w.host(self.failovers.last()?.successor.as_ref()?)?;
+        Some(Absence { host, from: stopped_at(w, host)?, to: None })
     }
 
     fn add_lost(&mut self, lost: Option<Lost>) {
@@ -173,7 +200,7 @@ impl Summary {
             return Some(slowest.sentence());
         }
         let failovers = counted(self.failovers.len(), "failover", "次故障转移");
-        let is_planned = |recap: &Recap| recap.milestones.is_manual && recap.down_since.is_none();
+        let is_planned = |recap: &Recap| recap.milestones.is_planned();
         Some(match slowest.outage().map(|outage| outage.rounded()) {
             Some(longest) if self.failovers.iter().all(is_planned) => tr!(
                 "{failovers} by command. The slowest took {longest}.",
@@ -205,9 +232,14 @@ impl Summary {
     fn without_failover(&self) -> String {
         match (&self.restarts[..], self.attempts.first()) {
             ([], None) => tr!("No failover took place.", "没有发生故障转移。"),
+            ([], Some(attempt)) if attempt.milestones.is_manual => tr!(
+                "The failover of {} by command was not completed.",
+                "按命令对 {} 进行的故障转移没有完成。",
+                attempt.master
+            ),
             ([], Some(attempt)) => tr!(
-                "No failover was completed: {} is still a master.",
-                "故障转移没有完成：{} 仍是主节点。",
+                "{} was considered down, but was not replaced.",
+                "{} 曾被判定下线，但没有被接替。",
                 attempt.master
             ),
             ([restart], _) => tr!(
@@ -320,6 +352,14 @@ pub(crate) fn unexplained(w: &World, told: &[Failover], away: &[Absence]) -> Vec
         grouped.add_lost(Lost::of(w, host, node, since));
     }
     grouped.lost
+}
+
+/// Returns when a host stopped or froze, unless it is running.
+pub(super) fn stopped_at(w: &World, host: HostId) -> Option<SimTime> {
+    if w.hosts[host].is_active() {
+        return None;
+    }
+    w.trace.events.iter().rfind(|e| e.host == host && stops(&e.fact)).map(|e| e.at)
 }
 
 /// Returns whether an attempt is a rival or a latecomer of a failover that succeeded.

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use super::obstacle::Obstacle;
 use super::restart::{Advice, Condition, Promotion};
-use crate::base::{Dur, listed};
+use crate::base::{Dur, Lang, Localized, listed, localized, tr};
 
 /// A master as seen by its sentinels.
 #[derive(Clone, Debug, Default)]
@@ -129,36 +129,55 @@ pub(crate) fn votes_needed(known: usize, quorum: usize) -> usize {
 
 /// Explains that these sentinels are in TILT, so they do not report a master as down.
 pub(crate) fn in_tilt(names: &[&str]) -> String {
-    let are = if names.len() == 1 { "is" } else { "are" };
-    format!(
-        "{} {are} in TILT: until it ends, a sentinel does not report a master as down",
-        listed(names)
+    let who = listed(names);
+    if names.len() == 1 {
+        return tr!(
+            "{who} is in TILT: until it ends, a sentinel does not report a master as down",
+            "{who} 处于 TILT 模式：在它结束之前，哨兵不会报告主节点下线"
+        );
+    }
+    tr!(
+        "{who} are in TILT: until it ends, a sentinel does not report a master as down",
+        "{who} 处于 TILT 模式：在它结束之前，哨兵不会报告主节点下线"
     )
 }
 
 /// Explains how a lost node's unresolvable host name causes TILT. `lookup` is how long a DNS lookup
 /// blocks a sentinel, if known.
 pub(crate) fn slow_lookups(name: &str, lookup: Option<Dur>) -> String {
-    let long = lookup.map_or_else(String::new, |time| format!(" for {time}"));
-    format!(
-        "{name} does not resolve any more. Each lookup blocks a sentinel{long}, and more than 2 s \
-         cause TILT"
-    )
+    match lookup.map(Dur::rounded) {
+        Some(time) => tr!(
+            "{name} does not resolve any more. Each lookup blocks a sentinel for {time}, and more \
+             than 2 s cause TILT",
+            "{name} 已无法解析。每次查询都会让哨兵阻塞 {time}，而阻塞超过 2 s 就会进入 TILT 模式"
+        ),
+        None => tr!(
+            "{name} does not resolve any more. Each lookup blocks a sentinel, and more than 2 s \
+             cause TILT",
+            "{name} 已无法解析。每次查询都会让哨兵阻塞，而阻塞超过 2 s 就会进入 TILT 模式"
+        ),
+    }
 }
 
 /// Advice on how to keep an unresolvable host name from blocking a failover.
-pub(crate) const KEEP_NAMES: &str = "give the sentinels IP addresses, or let names resolve while \
-                                     a node is down (publishNotReadyAddresses in Kubernetes)";
+pub(crate) const KEEP_NAMES: Localized = localized(
+    "give the sentinels IP addresses, or let names resolve while \
+                                     a node is down (publishNotReadyAddresses in Kubernetes)",
+    "给哨兵配置 IP 地址，或让节点下线时域名仍能解析（Kubernetes 中的 publishNotReadyAddresses）",
+);
 
 /// Returns the commands that make `sentinels` monitor the master at `at`, which is `IP PORT`.
 pub(crate) fn monitor_again(group: &str, at: &str, quorum: &str, sentinels: &str) -> [String; 2] {
+    let monitor = localized(
+        "run SENTINEL REMOVE {0} and SENTINEL MONITOR {0} {1} {2} on {3}",
+        "执行 SENTINEL REMOVE {0} 和 SENTINEL MONITOR {0} {1} {2}，对象是 {3}",
+    );
     [
-        format!(
-            "run SENTINEL REMOVE {group} and SENTINEL MONITOR {group} {at} {quorum} on {sentinels}"
-        ),
-        format!(
+        monitor.with(Lang::current(), &[&group, &at, &quorum, &sentinels]),
+        tr!(
             "restore what REMOVE forgets with SENTINEL SET {group}: auth-user, auth-pass, \
-             down-after-milliseconds, failover-timeout, parallel-syncs and any scripts"
+             down-after-milliseconds, failover-timeout, parallel-syncs and any scripts",
+            "用 SENTINEL SET {group} 恢复被 REMOVE 清除的设置：auth-user、auth-pass、down-after-milliseconds、failover-timeout、parallel-syncs 以及各个脚本"
         ),
     ]
 }
@@ -172,14 +191,19 @@ pub(crate) fn promote_by_hand(
     quorum: &str,
 ) -> Promotion {
     // A sentinel that still has the old master in its file would undo the promotion.
-    let everywhere = "every sentinel, after starting those that are down";
-    let [monitor, restore] = monitor_again(group, at, quorum, everywhere);
+    let everywhere =
+        tr!("every sentinel, after starting those that are down", "每个哨兵（已停止的要先启动）");
+    let [monitor, restore] = monitor_again(group, at, quorum, &everywhere);
     Promotion::by_replicaof(replica, at, others).then(monitor).then(restore)
 }
 
 /// Returns the instruction to run SENTINEL FAILOVER on the sentinel `by`.
 pub(crate) fn failover_on(group: &str, by: &str) -> String {
-    format!("run SENTINEL FAILOVER {group} on {by}, which needs no other sentinel")
+    let text = localized(
+        "run SENTINEL FAILOVER {0} on {1}, which needs no other sentinel",
+        "在 {1} 上执行 SENTINEL FAILOVER {0}，这不需要其他哨兵参与",
+    );
+    text.with(Lang::current(), &[&group, &by])
 }
 
 impl Watch {
@@ -237,15 +261,14 @@ impl Watch {
             return vec![Obstacle::Unwatched { master: master.clone() }.cause()];
         }
         let Some(best) = self.best(reaches) else {
-            return vec![format!("no sentinel of {group} is running")];
+            return vec![tr!("no sentinel of {group} is running", "{group} 的哨兵都没有运行")];
         };
         let mut out = Vec::new();
         let lost =
             self.lost_name.as_ref().filter(|lost| !lost.is_recognised && self.sentinels.len() > 1);
         if let Some(LostName { name, .. }) = lost {
-            out.push(format!(
-                "{name} does not resolve any more. Asked about it, the other sentinels answer \
-                 that they do not know this master (fixed in Redis 6.2.7)"
+            out.push(tr!("{name} does not resolve any more. Asked about it, the other sentinels answer \
+                 that they do not know this master (fixed in Redis 6.2.7)", "{name} 已无法解析。被问到它时，其他哨兵都回答不认识这个主节点（Redis 6.2.7 已修复）"
             ));
         }
         if best.succeeds() {
@@ -267,10 +290,9 @@ impl Watch {
         } else if !best.authorises() {
             let (by, votes, needed) = (&best.by.name, best.votes, best.needed);
             let are = if votes == 1 { "is" } else { "are" };
-            out.push(format!(
-                "{by} knows {known} sentinels, itself included, of which {votes} {are} running \
+            out.push(tr!("{by} knows {known} sentinels, itself included, of which {votes} {are} running \
                  and connected. {quorum} must agree that {master} is down, and {needed} must vote \
-                 for a leader"
+                 for a leader", "{by} 知道 {known} 个哨兵（包括它自己），其中 {votes} 个在运行且连得上。认定 {master} 下线需要 {quorum} 个哨兵同意，选出领头哨兵需要 {needed} 票"
             ));
         }
         let tilted = those(&|s| s.tilt);
@@ -285,17 +307,22 @@ impl Watch {
             let all: Vec<&Sentinel> =
                 self.sentinels.iter().filter(|s| s.myid == twins[0].myid).collect();
             let who = listed(&names(&all));
-            out.push(format!(
+            out.push(tr!(
                 "{who} have the same myid, so neither knows the other: each knows {known} \
-                 sentinels"
+                 sentinels",
+                "{who} 的 myid 相同，所以互不相识：各自只知道 {known} 个哨兵"
             ));
         }
         if best.by.replicas.is_empty() && strangers.is_empty() {
             out.push(Obstacle::NoReplica { master: master.clone() }.cause());
         } else if best.heirs == 0 {
             let unfit = |r: &Heir| {
-                let absent = if reaches(&r.name, &r.name) { "it is cut off" } else { "it is down" };
-                format!("{} cannot be promoted: {}", r.name, r.why_not.unwrap_or(absent))
+                let why = match r.why_not {
+                    Some(why) => why.to_string(),
+                    None if reaches(&r.name, &r.name) => tr!("it is cut off", "它的网络不通"),
+                    None => tr!("it is down", "它已下线"),
+                };
+                tr!("{} cannot be promoted: {why}", "{} 不能被提升：{why}", r.name)
             };
             out.extend(best.by.replicas.iter().map(unfit));
         }
@@ -307,7 +334,7 @@ impl Watch {
         let promotion = self.by_sentinel(reaches).or_else(|| self.by_hand());
         let mut advice = Advice::for_masters(&[&self.master], condition, promotion);
         if self.lost_name.is_some() {
-            advice.then(format!("to prevent this, {KEEP_NAMES}"));
+            advice.then(tr!("to prevent this, {KEEP_NAMES}", "要避免这种情况，请{KEEP_NAMES}"));
         }
         advice
     }
@@ -330,9 +357,10 @@ impl Watch {
             return None;
         }
         if by.tilt {
-            return Some(Promotion::of(
-                "wait until TILT ends, 30 s after its last cause".to_string(),
-            ));
+            return Some(Promotion::of(tr!(
+                "wait until TILT ends, 30 s after its last cause",
+                "等待 TILT 模式结束，即最后一次触发之后 30 s"
+            )));
         }
         (!by.refuses_late_failover).then(|| Promotion::of(failover_on(&self.group, &by.name)))
     }
@@ -359,24 +387,24 @@ fn names<'a>(sentinels: &[&'a Sentinel]) -> Vec<&'a str> {
 /// Explains why running sentinels do not know each other.
 fn lost_contact(strangers: &[&Sentinel], master: &str) -> String {
     let who = listed(&names(strangers));
-    let what = match strangers.iter().any(|s| s.replicas.is_empty()) {
-        true => "the other sentinels and all replicas",
-        false => "the other sentinels",
+    let what = if strangers.iter().any(|s| s.replicas.is_empty()) {
+        tr!("the other sentinels and all replicas", "其他哨兵和所有从节点")
+    } else {
+        tr!("the other sentinels", "其他哨兵")
     };
-    let only = format!("They can only find them through {master}, which is down");
+    let only = tr!(
+        "They can only find them through {master}, which is down",
+        "哨兵只能通过 {master} 发现它们，而 {master} 已下线"
+    );
     match strangers.iter().filter_map(|s| s.reset_at).max() {
-        Some(at) => {
-            format!(
-                "{who} forgot {what} at SENTINEL RESET, {} after the start. {only}",
-                seconds(at)
-            )
-        }
-        None => format!("{who} did not know {what} yet when {master} went down. {only}"),
+        Some(at) => tr!(
+            "{who} forgot {what} at SENTINEL RESET, {} after the start. {only}",
+            "{who} 在开始后 {} 执行 SENTINEL RESET，忘掉了{what}。{only}",
+            Dur(at.max(0) as u64).rounded()
+        ),
+        None => tr!(
+            "{who} did not know {what} yet when {master} went down. {only}",
+            "{master} 下线时，{who} 还不知道{what}。{only}"
+        ),
     }
-}
-
-/// Formats a time in microseconds as seconds, with one decimal place.
-pub(crate) fn seconds(us: i64) -> String {
-    let tenths = (us + 50_000) / 100_000;
-    format!("{}.{} s", tenths / 10, tenths % 10)
 }

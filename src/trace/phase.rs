@@ -7,9 +7,9 @@
 //! | failover | phases of the outage |
 //! | --- | --- |
 //! | Cluster | silence, agreement, (failed attempt,) election delay, votes, first write |
-//! | `CLUSTER FAILOVER` | request, offset, catch-up, start, votes, first write |
-//! | Sentinel | silence, agreement, election delay, votes, selection, instruction, promotion, first write |
-//! | `SENTINEL FAILOVER` | start, then as above from the votes on |
+//! | `CLUSTER FAILOVER` | (wait,) request, offset, catch-up, start, votes, first write |
+//! | Sentinel | as Cluster, with selection, instruction and promotion after the votes |
+//! | `SENTINEL FAILOVER` | (wait,) start, then as above from the votes on |
 
 use crate::base::{Dur, Localized, SimTime, localized};
 
@@ -22,6 +22,8 @@ pub(crate) enum Phase {
     Detection,
     FailedAttempt,
     ElectionDelay,
+    /// The master is down, and the command that will replace it has not been given yet.
+    Wait,
     Request,
     Offset,
     CatchUp,
@@ -38,12 +40,13 @@ pub(crate) enum Phase {
 }
 
 impl Phase {
-    pub const ALL: [Phase; 17] = [
+    pub const ALL: [Phase; 18] = [
         Phase::Silence,
         Phase::Agreement,
         Phase::Detection,
         Phase::FailedAttempt,
         Phase::ElectionDelay,
+        Phase::Wait,
         Phase::Request,
         Phase::Offset,
         Phase::CatchUp,
@@ -66,6 +69,7 @@ impl Phase {
             Phase::Detection => localized("detection", "故障检测"),
             Phase::FailedAttempt => localized("failed attempt", "失败的选举"),
             Phase::ElectionDelay => localized("election delay", "选举前等待"),
+            Phase::Wait => localized("wait", "等待命令"),
             Phase::Request => localized("request", "请求"),
             Phase::Offset => localized("offset", "获取偏移量"),
             Phase::CatchUp => localized("catch-up", "追平数据"),
@@ -127,6 +131,8 @@ pub(crate) struct Milestones {
     pub by_sentinels: bool,
     /// Whether a command started the failover.
     pub is_manual: bool,
+    /// When the master went down, if that was before the command that replaced it.
+    pub down_since: Option<SimTime>,
     /// The fault or the command.
     pub began: Option<SimTime>,
     /// The first PFAIL or SDOWN.
@@ -166,7 +172,7 @@ impl Milestones {
     /// that go on while clients can write.
     pub fn phases(&self) -> Vec<PhaseTime> {
         let mut phases = Vec::new();
-        let mut reached = self.began;
+        let mut reached = self.outage_start();
         // Whether `reached` is the beginning of the next phase, and not of an earlier one.
         let mut is_exact = true;
         for (phase, end) in self.steps() {
@@ -207,6 +213,7 @@ impl Milestones {
         // Some failovers skip these phases.
         let optional = |phase: Phase, end: Option<SimTime>| end.map(|_| (phase, end));
         if self.is_manual {
+            steps.extend(optional(Phase::Wait, self.down_since.and(self.began)));
             steps.extend(optional(Phase::Request, self.paused));
             steps.extend(optional(Phase::Offset, self.offset_known));
             steps.extend(optional(Phase::CatchUp, self.caught_up));
@@ -239,6 +246,16 @@ impl Milestones {
         phases
     }
 
+    /// Returns the time of the fault or, if the master was running, of the command.
+    pub fn outage_start(&self) -> Option<SimTime> {
+        self.down_since.or(self.began)
+    }
+
+    /// Returns whether a command replaced a master that was running.
+    pub fn is_planned(&self) -> bool {
+        self.is_manual && self.down_since.is_none()
+    }
+
     /// Returns when clients could write again. Sentinels name the new master from its promotion
     /// on, so that ends the outage if no write was seen.
     pub fn outage_end(&self) -> Option<SimTime> {
@@ -247,7 +264,7 @@ impl Milestones {
 
     /// Returns the time from the fault or command until clients could write again.
     pub fn outage(&self) -> Option<Dur> {
-        Some(self.outage_end()?.since(self.began?))
+        Some(self.outage_end()?.since(self.outage_start()?))
     }
 }
 

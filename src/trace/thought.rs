@@ -44,13 +44,23 @@ pub enum Unfit {
 
 impl Unfit {
     pub fn text(self) -> &'static str {
+        self.reason().get(Lang::current())
+    }
+
+    fn reason(self) -> Localized {
         match self {
-            Unfit::Down => "it counts as down",
-            Unfit::Disconnected => "no connection to it is open",
-            Unfit::Silent => "it has not answered a PING for 5 s",
-            Unfit::PriorityZero => "its replica-priority is 0",
-            Unfit::OldInfo => "its last INFO is too old",
-            Unfit::LinkDownTooLong => "it was cut off from its master for too long",
+            Unfit::Down => localized("it counts as down", "它被认为已下线"),
+            Unfit::Disconnected => localized("no connection to it is open", "与它的连接已断开"),
+            Unfit::Silent => {
+                localized("it has not answered a PING for 5 s", "它已有 5 s 没有回应 PING")
+            }
+            Unfit::PriorityZero => {
+                localized("its replica-priority is 0", "它的 replica-priority 是 0")
+            }
+            Unfit::OldInfo => localized("its last INFO is too old", "它上一次的 INFO 太旧"),
+            Unfit::LinkDownTooLong => {
+                localized("it was cut off from its master for too long", "它与主节点断开太久")
+            }
         }
     }
 }

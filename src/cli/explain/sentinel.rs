@@ -1,135 +1,177 @@
-//! `slotscope explain` for Sentinel failovers, as text and as JSON.
+//! The details of failovers by sentinels: phases, votes, the choice of a replica, timers, and which
+//! further host failures the deployment survives.
 
-use std::io::{self, Write};
-
-use serde_json::{Value, json};
-
-use super::BAR;
-use crate::base::{SimTime, address};
-use crate::explain::Phase;
-use crate::explain::sentinel::{
-    Attempt, Clock, Placement, attempts, placements_now, strays, stuck,
-};
-use crate::trace::{HostId, text::headline};
+use super::{MOST_IN_DETAIL, add_mechanisms, add_reasons};
+use crate::base::{SimTime, address, listed, tr};
+use crate::explain::recap::Recap;
+use crate::explain::sentinel::{Attempt, Clock, Placement, analyse, placements_now};
+use crate::redis::Addr;
+use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::world::World;
 
-pub(super) fn text(out: &mut impl Write, w: &World) -> io::Result<()> {
-    let all = attempts(&w.trace, &w.names, &w.plan);
-    let stuck = stuck(w);
-    if all.is_empty() {
-        writeln!(out, "\nNo sentinel started a failover.")?;
-        if stuck.is_empty() {
-            let away = super::absences(w, &[]);
-            away.iter().try_for_each(|line| writeln!(out, "\n{line}"))?;
-        }
+/// The width of a timer's bar, in columns.
+const BAR: u64 = 20;
+
+pub(super) fn add(report: &mut Report, w: &World) {
+    let all = analyse(&w.trace, &w.names, &w.plan);
+    for (attempt, recap) in all.iter().take(MOST_IN_DETAIL) {
+        add_heading(report, w, attempt, recap);
+        add_reasons(report, recap);
+        add_votes(report, w, attempt);
+        add_choice(report, w, attempt);
+        add_timers(report, w, attempt);
+        add_mechanisms(report, &attempt.mechanisms);
     }
-    for a in &all {
-        attempt(out, a, w)?;
+    if all.len() > MOST_IN_DETAIL {
+        let attempts = counted(all.len() - MOST_IN_DETAIL, "more attempt", "次尝试");
+        report.heading(tr!("{attempts}: --format json", "另有 {attempts}：--format json"));
     }
-    for (master, reasons) in &stuck {
-        writeln!(out, "\n{master} when the run ends, and no failover follows:")?;
-        reasons.iter().try_for_each(|why| writeln!(out, "  {why}"))?;
+    for placement in placements_now(w) {
+        add_placement(report, w, &placement);
     }
-    strays(w).iter().try_for_each(|stray| writeln!(out, "\n{stray}"))?;
-    placements_now(w).iter().try_for_each(|p| placement(out, p, w))
 }
 
-fn ms(a: &Attempt, t: SimTime) -> f64 {
-    a.since(t) as f64 / 1000.0
+fn add_heading(report: &mut Report, w: &World, a: &Attempt, recap: &Recap) {
+    let Attempt { group, master, epoch, .. } = a;
+    let by = w.names.host_name(a.by);
+    let outcome = a.outcome.text();
+    report.heading(if a.manual {
+        tr!(
+            "{by} leads the failover of {group} ({master}) in epoch {epoch}, by command: {outcome}",
+            "{by} 按命令在纪元 {epoch} 发起 {group}（{master}）的故障转移：{outcome}"
+        )
+    } else {
+        tr!(
+            "{by} leads the failover of {group} ({master}) in epoch {epoch}: {outcome}",
+            "{by} 在纪元 {epoch} 发起 {group}（{master}）的故障转移：{outcome}"
+        )
+    });
+    report.aside(match &recap.trigger {
+        Some(trigger) => tr!("Times are measured from when {trigger}.", "计时起点：{trigger}。"),
+        None if recap.milestones.suspected > recap.milestones.began => tr!(
+            "Times are measured from the step that delays the messages of {master}.",
+            "计时起点：{master} 的消息开始延迟。"
+        ),
+        None => tr!(
+            "Times are measured from when the first sentinel saw {master} as down.",
+            "计时起点：第一个哨兵判定 {master} 下线。"
+        ),
+    });
 }
 
-fn attempt(out: &mut impl Write, a: &Attempt, w: &World) -> io::Result<()> {
-    let name = |h: HostId| w.names.host_name(h).to_string();
-    let how = if a.manual { ", by command" } else { "" };
-    let (Attempt { group, master, epoch, .. }, by, outcome) = (a, name(a.by), a.outcome.text());
-    writeln!(
-        out,
-        "\n{by} runs the failover of {group} ({master}) in epoch {epoch}{how}: {outcome}"
-    )?;
-    match a.injected.and_then(|id| w.trace.get(id)) {
-        Some(e) => {
-            writeln!(out, "  ms count from: {} {}", name(e.host), headline(&e.fact, &w.names))?
-        }
-        None if a.phases.iter().any(|p| p.name == "silence" && p.from < p.to) => {
-            writeln!(out, "  ms count from the step that delays the messages of {master}")?
-        }
-        None => writeln!(out, "  ms count from the first sentinel that saw {} as down", a.master)?,
+fn add_votes(report: &mut Report, w: &World, a: &Attempt) {
+    let mut table = Table::new([
+        Column::left(tr!("votes", "投票")),
+        Column::right(tr!("cast", "投出")),
+        Column::right(tr!("heard", "收到")),
+        Column::left(""),
+    ]);
+    let after = |at: Option<SimTime>| match at {
+        Some(at) if at < a.began => tr!("earlier", "更早"),
+        Some(at) => format!("+{}", at.since(a.began).rounded()),
+        None => String::new(),
+    };
+    for vote in &a.votes {
+        let why = &vote.why;
+        let answer = if vote.granted {
+            tr!("yes: {why}", "同意：{why}")
+        } else {
+            tr!("no: {why}", "没有同意：{why}")
+        };
+        table.row([w.names.host_name(vote.of).into(), after(vote.at), after(vote.heard), answer]);
     }
-    super::bars(out, &a.phases, a.injected_at)?;
-    votes(out, a, w)?;
-    choice(out, a)?;
-    clocks(out, a, w)?;
-    a.mechanisms.iter().try_for_each(|m| writeln!(out, "\n  seen here: {m}"))
+    report.blank();
+    report.table(table);
+    if !a.votes.is_empty() && a.known > a.votes.len() {
+        let gone = counted(a.known - a.votes.len(), "more sentinel", "个哨兵");
+        report.item(tr!(
+            "The majority is counted with {gone} that {} remembers until SENTINEL RESET.",
+            "{} 还记得另外 {gone}，在 SENTINEL RESET 之前，它们也计入总数。",
+            w.names.host_name(a.by)
+        ));
+    }
 }
 
-fn votes(out: &mut impl Write, a: &Attempt, w: &World) -> io::Result<()> {
-    if a.votes.is_empty() {
-        return Ok(());
-    }
-    writeln!(out, "\n  votes for {} in epoch {}:", w.names.host_name(a.by), a.epoch)?;
-    for v in &a.votes {
-        let at = v.at.map_or_else(|| "-".to_string(), |t| format!("{:.1}", ms(a, t)));
-        let yes = if v.granted { "yes" } else { "no" };
-        let heard = v.heard.map_or_else(String::new, |t| format!(" (heard at {:.1})", ms(a, t)));
-        writeln!(out, "  {at:>10} {:<6} {yes:<3}  {}{heard}", w.names.host_name(v.of), v.why)?;
-    }
-    let gone = a.known.saturating_sub(a.votes.len());
-    if gone > 0 {
-        let (s, it) = if gone == 1 { ("", "it counts") } else { ("s", "they count") };
-        writeln!(
-            out,
-            "  {:>10} {gone} more sentinel{s} that it remembers: {it} until SENTINEL RESET",
-            "-"
-        )?;
-    }
-    Ok(())
-}
-
-fn choice(out: &mut impl Write, a: &Attempt) -> io::Result<()> {
+fn add_choice(report: &mut Report, w: &World, a: &Attempt) {
     if a.choice.is_empty() {
-        return Ok(());
+        return;
     }
-    writeln!(
-        out,
-        "\n  replicas: the lowest priority value first, then the most data, then the smallest run \
-         id:"
-    )?;
-    for r in &a.choice {
-        let at = format!("{}:{}", address::shown(r.at.ip), r.at.port);
-        let (priority, offset, runid) = (r.priority, r.offset, &r.runid);
-        let why = r.unfit.map_or_else(String::new, |u| format!("  not suitable: {}", u.text()));
-        writeln!(out, "  {at:>21}  priority {priority:<4} offset {offset:<9} run id {runid}{why}")?;
+    let mut table = Table::new([
+        Column::left(tr!("replica", "从节点")),
+        Column::right(tr!("priority", "优先级")),
+        Column::right(tr!("offset", "偏移量")),
+        Column::left("runid"),
+        Column::left(""),
+    ]);
+    for replica in &a.choice {
+        let name = match w.host_at(Addr { ip: replica.at.ip, port: replica.at.port }) {
+            Some(host) => w.names.host_name(host).into(),
+            None => format!("{}:{}", address::shown(replica.at.ip), replica.at.port),
+        };
+        let unfit = replica.unfit.map(|why| tr!("not suitable: {}", "不合适：{}", why.text()));
+        table.row([
+            name,
+            replica.priority.to_string(),
+            replica.offset.to_string(),
+            replica.runid.to_string(),
+            unfit.unwrap_or_default(),
+        ]);
     }
-    Ok(())
+    report.blank();
+    report.text(tr!(
+        "The lowest priority wins, then the highest offset, then the smallest run id:",
+        "先看优先级数值最小的，再看偏移量最大的，最后看 runid 最小的："
+    ));
+    report.table(table);
 }
 
-/// Prints the timers of a failover as bars: `#` while a timer ran, `!` where it expired, `.` for
-/// the remaining time of a timer that was stopped.
-fn clocks(out: &mut impl Write, a: &Attempt, w: &World) -> io::Result<()> {
+/// Adds the timers as bars on a common scale, and then the effect of each.
+fn add_timers(report: &mut Report, w: &World, a: &Attempt) {
     if a.clocks.is_empty() {
-        return Ok(());
+        return;
     }
-    let from = a.clocks.iter().map(|c| c.from).min().unwrap_or(a.injected_at).min(a.injected_at);
-    let to = a.clocks.iter().map(|c| c.ended).max().unwrap_or(a.ended).max(a.ended);
-    let span = (to.0 - from.0).max(1);
-    let column = |t: SimTime| t.0.saturating_sub(from.0) * BAR / span;
-    writeln!(
-        out,
-        "\n  timers, {:.1} to {:.1} ms (# ran, ! expired, . was left):",
-        ms(a, from),
-        ms(a, to)
-    )?;
-    for c in &a.clocks {
-        let (host, bar) = (w.names.host_name(c.host), bar(c, column));
-        let (length, how) = (c.due.since(c.from), if c.struck() { "expired" } else { "stopped" });
-        let end = format!("{length} from {:.1}, {how} at {:.1}", ms(a, c.from), ms(a, c.ended));
-        writeln!(out, "  {host:<6} {:<24} |{bar}| {end}: {}", c.name, c.what)?;
+    let from = a.clocks.iter().map(|c| c.from).fold(a.injected_at, SimTime::min);
+    let to = a.clocks.iter().map(|c| c.ended).fold(a.ended, SimTime::max);
+    let span = to.since(from);
+    let column = |at: SimTime| at.since(from).0 * BAR / span.0.max(1);
+    let mut effects: Vec<&str> = Vec::new();
+    let mut table = Table::new([
+        Column::left(""),
+        Column::left(""),
+        Column::right(""),
+        Column::right(tr!("length", "时长")),
+        Column::right(tr!("ran", "已走")),
+        Column::right(""),
+    ]);
+    for clock in &a.clocks {
+        if !effects.contains(&clock.what.as_str()) {
+            effects.push(&clock.what);
+        }
+        let number = effects.iter().take_while(|effect| **effect != clock.what).count() + 1;
+        table.row([
+            Cell::from(w.names.host_name(clock.host)),
+            Cell::from(clock.name),
+            Cell::new(Tone::Accent, bar(clock, column)),
+            Cell::from(clock.due.since(clock.from).rounded()),
+            Cell::from(clock.ended.since(clock.from).rounded()),
+            Cell::new(Tone::Dim, format!("({number})")),
+        ]);
     }
-    Ok(())
+    report.blank();
+    report.text(tr!(
+        "Timers over {} (# elapsed, . remaining, ! expired):",
+        "{} 内的计时器（# 已走，. 剩余，! 到期）：",
+        span.rounded()
+    ));
+    report.table(table);
+    for (i, effect) in effects.iter().enumerate() {
+        report.item(format!("({}) {effect}", i + 1));
+    }
 }
 
 fn bar(c: &Clock, column: impl Fn(SimTime) -> u64) -> String {
-    let (from, end) = (column(c.from), column(c.ended).max(column(c.from)));
+    let from = column(c.from).min(BAR - 1);
+    let end = column(c.ended).max(from);
     let due = column(c.due).min(BAR);
     let cell = |i: u64| match i {
         _ if c.struck() && i == end.min(BAR - 1) => '!',
@@ -140,99 +182,61 @@ fn bar(c: &Clock, column: impl Fn(SimTime) -> u64) -> String {
     (0..BAR).map(cell).collect()
 }
 
-fn placement(out: &mut impl Write, p: &Placement, w: &World) -> io::Result<()> {
-    let gone = match p.gone.len() {
-        0 => String::new(),
-        n => format!(" ({n} missing: {})", p.gone.join(", ")),
-    };
-    let Placement { group, sentinels, quorum, needed, .. } = p;
-    let [s, votes] = [*sentinels, *needed].map(|n| if n == 1 { "" } else { "s" });
-    writeln!(
-        out,
-        "\n{group} when the run ends: {sentinels} sentinel{s}{gone}, quorum {quorum} to detect, \
-         {needed} vote{votes} to authorise"
-    )?;
-    let state = |name: &String| match w.host(name) {
-        Some(h) if w.hosts[h].is_active() => {
-            let is_cut =
-                w.node_hosts().any(|other| w.net.is_cut(h, other) || w.net.is_cut(other, h));
-            if is_cut { format!("{name} (has cut links)") } else { name.clone() }
+fn add_placement(report: &mut Report, w: &World, p: &Placement) {
+    let Placement { group, quorum, .. } = p;
+    let sentinels = counted(p.sentinels, "sentinel", "个哨兵");
+    let votes = counted(p.needed, "vote", "票");
+    report.heading(tr!(
+        "{group} when the run ends: {sentinels}, quorum {quorum}, {votes} to elect a leader",
+        "运行结束时的 {group}：{sentinels}，quorum 为 {quorum}，选出领头哨兵需要 {votes}"
+    ));
+    if !p.gone.is_empty() {
+        report.item(tr!("missing, but counted: {}", "已不存在，但仍计入总数：{}", listed(&p.gone)));
+    }
+    let is_running = |name: &String| w.host(name).is_some_and(|host| w.hosts[host].is_active());
+    // Losing a host on which nothing runs changes nothing.
+    let mut idle: Vec<&String> = Vec::new();
+    for (host, processes) in &p.hosts {
+        let states: Vec<String> = processes.iter().map(|name| state(w, name)).collect();
+        if *processes != [host.clone()] {
+            report.item(tr!("{host}: {}", "{host}：{}", listed(&states)));
+        } else if states != *processes {
+            report.item(listed(&states));
         }
-        Some(h) if w.hosts[h].is_up() => format!("{name} (paused)"),
-        _ => format!("{name} (down)"),
-    };
-    for (host, what) in &p.hosts {
-        writeln!(out, "  {host:<12} {}", what.iter().map(state).collect::<Vec<_>>().join(", "))?;
+        if !processes.iter().any(is_running) {
+            idle.push(host);
+        }
     }
-    writeln!(
-        out,
-        "  {:<24} {:>9}  {:<7} {:<10}",
-        "lost hosts", "sentinels", "detect", "authorise"
-    )?;
-    for r in &p.rows {
-        let lost = if r.lost.is_empty() { "none".into() } else { r.lost.join(", ") };
-        let [detects, authorises] =
-            [r.detects, r.authorises].map(|it| if it { "yes" } else { "no" });
-        let (left, verdict) = (r.sentinels_left, r.verdict());
-        writeln!(out, "  {lost:<24} {left:>9}  {detects:<7} {authorises:<10} {verdict}")?;
+    let mut outcomes: Vec<(&str, Vec<String>)> = Vec::new();
+    for row in p.rows.iter().filter(|row| !row.lost.iter().any(|host| idle.contains(&host))) {
+        let lost = if row.lost.is_empty() { tr!("none", "无") } else { row.lost.join("+") };
+        match outcomes.iter_mut().find(|(verdict, _)| *verdict == row.verdict()) {
+            Some((_, all)) => all.push(lost),
+            None => outcomes.push((row.verdict(), vec![lost])),
+        }
     }
-    Ok(())
+    let mut table = Table::new([
+        Column::left(tr!("if these hosts fail", "如果这些主机发生故障")),
+        Column::left(tr!("outcome", "结果")),
+    ]);
+    for (verdict, lost) in outcomes {
+        table.row([lost.join(", "), verdict.into()]);
+    }
+    report.blank();
+    report.table(table);
 }
 
-/// Returns the failover attempts as JSON, along with a table for each monitored master that shows
-/// which hosts can fail without blocking a failover. Times are in ms since the event that triggered
-/// each attempt.
-pub(super) fn as_json(w: &World) -> Value {
-    let all = attempts(&w.trace, &w.names, &w.plan);
-    let attempts: Vec<Value> = all.iter().map(|a| attempt_json(a, w)).collect();
-    let table = |p: &Placement| {
-        let rows = p.rows.iter().map(|r| {
-            json!({
-                "lost": r.lost, "sentinels_left": r.sentinels_left, "detects": r.detects,
-                "authorises": r.authorises, "master_lost": r.master_lost,
-                "replicas_left": r.replicas_left, "verdict": r.verdict(),
-            })
-        });
-        let hosts: serde_json::Map<String, Value> =
-            p.hosts.iter().map(|(host, what)| (host.clone(), json!(what))).collect();
-        json!({
-            "group": p.group, "sentinels": p.sentinels, "gone": p.gone, "quorum": p.quorum, "votes_needed": p.needed,
-            "hosts": hosts, "rows": rows.collect::<Vec<_>>(),
-        })
-    };
-    let tables: Vec<Value> = placements_now(w).iter().map(table).collect();
-    json!({ "attempts": attempts, "placements": tables })
-}
-
-fn attempt_json(a: &Attempt, w: &World) -> Value {
-    let name = |h: HostId| w.names.host_name(h).to_string();
-    let at = |t: SimTime| json!((ms(a, t) * 10.0).round() / 10.0);
-    let cause = a.injected.and_then(|id| w.trace.get(id));
-    let phase =
-        |p: &Phase| json!({ "name": p.name, "from": at(p.from), "to": at(p.to), "what": p.what });
-    let votes = a.votes.iter().map(|v| {
-        json!({
-            "of": name(v.of), "at": v.at.map(at), "granted": v.granted, "heard": v.heard.map(at), "why": v.why,
-        })
-    });
-    let choice = a.choice.iter().map(|r| {
-        json!({
-            "address": format!("{}:{}", address::shown(r.at.ip), r.at.port), "priority": r.priority, "offset": r.offset,
-            "runid": r.runid, "not_possible": r.unfit.map(|u| u.text()),
-        })
-    });
-    let clocks = a.clocks.iter().map(|c| {
-        json!({
-            "host": name(c.host), "name": c.name, "from": at(c.from), "due": at(c.due), "ended": at(c.ended),
-            "struck": c.struck(), "what": c.what,
-        })
-    });
-    json!({
-        "group": a.group, "by": name(a.by), "epoch": a.epoch, "manual": a.manual, "master": a.master,
-        "cause": cause.map(|e| format!("{} {}", name(e.host), headline(&e.fact, &w.names))),
-        "began": at(a.began), "ended": at(a.ended), "outcome": a.outcome.word(), "result": a.outcome.text(),
-        "phases": a.phases.iter().map(phase).collect::<Vec<_>>(), "votes": votes.collect::<Vec<_>>(),
-        "replicas": choice.collect::<Vec<_>>(), "clocks": clocks.collect::<Vec<_>>(),
-        "seen_here": a.mechanisms,
-    })
+/// Returns the name of a process, with its state unless it is healthy.
+fn state(w: &World, name: &str) -> String {
+    match w.host(name) {
+        Some(host) if w.hosts[host].is_active() => {
+            if w.node_hosts().any(|other| w.is_cut_between(host, other)) {
+                tr!("{name} (has cut links)", "{name}（有连接被切断）")
+            } else {
+                name.into()
+            }
+        }
+        Some(host) if w.hosts[host].is_up() => tr!("{name} (paused)", "{name}（已暂停）"),
+        _ => tr!("{name} (down)", "{name}（已下线）"),
+    }
 }

@@ -35,7 +35,7 @@ impl Story {
         let Some(formed) = w.formed_at else { return Story { lines: Vec::new() } };
         let events = &w.trace.events[w.trace.events.partition_point(|e| e.at < formed)..];
         let main = summary.slowest().or(summary.attempts.first());
-        let causes = main.map(|recap| [recap.down_since, recap.milestones.began]);
+        let causes = main.map(|recap| [recap.milestones.down_since, recap.milestones.began]);
         let mut moments = Vec::new();
         let mut faults = faults(w, events);
         faults.extend(delays(w));
@@ -48,7 +48,8 @@ impl Story {
         for recap in summary.failovers.iter().chain(&summary.attempts) {
             if main.is_some_and(|main| std::ptr::eq(main, recap)) {
                 // The faults and commands above include its causes.
-                let effects = Recap { trigger: None, down_since: None, ..recap.clone() };
+                let mut effects = Recap { trigger: None, ..recap.clone() };
+                effects.milestones.down_since = None;
                 moments.extend(effects.key_moments().into_iter().map(|m| (Rank::Main, m)));
             } else if let Some(moment) = takeover(recap) {
                 moments.push((Rank::Fault, moment));
@@ -92,7 +93,7 @@ pub(in crate::cli) fn takeover(recap: &Recap) -> Option<KeyMoment> {
     let at = recap.milestones.outage_end().or(recap.milestones.promoted)?;
     let old = &recap.master;
     let new = recap.successor.as_ref()?;
-    let is_planned = recap.milestones.is_manual && recap.down_since.is_none();
+    let is_planned = recap.milestones.is_planned();
     let text = match recap.outage().map(Dur::rounded) {
         Some(outage) if !is_planned => {
             tr!(

@@ -141,6 +141,7 @@ fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<(Attempt, Recap)> {
     }
     let mut recap = steps::recap(&scene, &votes, manual);
     recap.trigger = injected.and_then(|id| s.trigger(id));
+    recap.remarks = mechanisms(&scene, &votes, host);
     let attempt = Attempt {
         by,
         epoch,
@@ -153,7 +154,7 @@ fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<(Attempt, Recap)> {
         phases: steps::described_phases(&scene, &recap),
         choice: choice(&scene),
         clocks: clocks(&scene),
-        mechanisms: mechanisms(&scene, &votes, host),
+        mechanisms: recap.remarks.clone(),
         known: known(&scene, &votes),
         votes,
         outcome,

@@ -2,7 +2,7 @@
 
 use super::Clock;
 use super::attempt::{Scene, called, event, thought};
-use crate::base::{Dur, SimTime};
+use crate::base::{Dur, SimTime, tr};
 use crate::trace::sentinel::{Kind, Place, Watched};
 use crate::trace::thought::{DownWhy, SentinelThought};
 use crate::trace::{Event, FactId, HostId};
@@ -57,11 +57,14 @@ fn silences(c: &Scene<'_>, out: &mut Vec<Clock>) {
             continue;
         }
         let who = match about.kind {
-            Watched::Sentinel => "another sentinel".to_string(),
+            Watched::Sentinel => tr!("another sentinel", "另一个哨兵"),
             _ => called(c.s, about.at),
         };
         let from = before(e.at, ms(*for_ms));
-        let what = format!("no answer from {who}: SDOWN at the next tick after this time");
+        let what = tr!(
+            "no answer from {who}: SDOWN at the next tick after this time",
+            "{who} 没有回应：到期后的下一个定时周期判定 SDOWN"
+        );
         out.push(clock(
             e.host,
             "down-after-milliseconds",
@@ -85,9 +88,10 @@ fn elections(c: &Scene<'_>, out: &mut Vec<Clock>) {
                     e.at,
                     &[Kind::Elected, Kind::AbortNotElected, Kind::ConfigUpdate],
                 );
-                let what = format!(
+                let what = tr!(
                     "time to be elected in epoch {epoch}; counts from a random moment, \
-                     {start_in_ms} ms after the start"
+                     {start_in_ms} ms after the start",
+                    "在纪元 {epoch} 当选的期限；从一个随机时刻（发起后 {start_in_ms} ms）算起"
                 );
                 // Redis starts the timeout at a random point within the next second, so measure
                 // `due` from there.
@@ -101,14 +105,20 @@ fn elections(c: &Scene<'_>, out: &mut Vec<Clock>) {
                 let due = from + ms(2 * failover_timeout(c, e.host));
                 let ended =
                     first(c, e.host, e.at, &[Kind::Switch]).unwrap_or(due.min(c.ended.max(from)));
-                let what = "it starts no other failover before; dropped when the master changes";
-                out.push(clock(e.host, "2 x failover-timeout", [from, due, ended], what));
+                let what = tr!(
+                    "blocks the next attempt, and is cleared when the master changes",
+                    "阻止下一次尝试，主节点变更后清除"
+                );
+                out.push(clock(e.host, "2 x failover-timeout", [from, due, ended], &what));
             }
             Some(SentinelThought::HoldsBack { group, ms: wait }) if **group == *c.group => {
                 let due = e.at + ms(*wait);
                 let ended = first(c, e.host, e.at, &[Kind::Switch]).unwrap_or(due.min(c.ended));
-                let what = "it voted for another sentinel and starts no failover itself before";
-                out.push(clock(e.host, "2 x failover-timeout", [e.at, due, ended], what));
+                let what = tr!(
+                    "having voted, a sentinel cannot start a failover until this timer expires",
+                    "投过票的哨兵要等它到期才能发起故障转移"
+                );
+                out.push(clock(e.host, "2 x failover-timeout", [e.at, due, ended], &what));
             }
             _ => {}
         }
@@ -124,14 +134,29 @@ fn own_steps(c: &Scene<'_>, out: &mut Vec<Clock>) {
     };
     let promoted = c.step(Kind::Promoted);
     let over = promoted.or(c.step(Kind::AbortSlaveTimeout));
-    put(c.step(Kind::WaitPromotion), over, "the promotion must show in INFO by then");
-    put(promoted, c.step(Kind::End), "after it the other replicas are told without waiting");
+    put(
+        c.step(Kind::WaitPromotion),
+        over,
+        &tr!("the promotion must show in INFO by then", "在此之前，INFO 必须表明提升已完成"),
+    );
+    put(
+        promoted,
+        c.step(Kind::End),
+        &tr!(
+            "after it the other replicas are told without waiting",
+            "到期后不再等待，直接通知其余从节点"
+        ),
+    );
     for (_, e) in c.s.between(c.began, c.ended).filter(|(_, e)| e.host == c.by) {
         let Some(x) = event(e).filter(|x| x.event == Kind::ReconfSent) else { continue };
         let Some(at) = x.about.as_ref().map(|a| a.at) else { continue };
         let ended =
             next(c, c.by, e.at, at, &[Kind::ReconfInprog, Kind::ReconfDone, Kind::ReconfTimeout]);
-        let what = format!("{} must say that it follows the new master", called(c.s, at));
+        let what = tr!(
+            "{} must say that it follows the new master",
+            "{} 必须表明自己已跟随新的主节点",
+            called(c.s, at)
+        );
         out.push(clock(c.by, "slave-reconf-timeout", [e.at, e.at + RECONF_TIMEOUT, ended], &what));
     }
 }
@@ -148,7 +173,7 @@ fn others(c: &Scene<'_>, out: &mut Vec<Clock>) {
                 e.host,
                 "tilt-period",
                 [e.at, e.at + TILT, ended],
-                "it watches and does not act",
+                &tr!("it watches and does not act", "只观察，不采取行动"),
             ));
         }
         let Some(about) =
@@ -161,8 +186,9 @@ fn others(c: &Scene<'_>, out: &mut Vec<Clock>) {
             let ended =
                 next(c, e.host, e.at, about.at, &[Kind::ConvertToSlave, Kind::RoleAsExpected]);
             let who = called(c.s, about.at);
-            let what = format!(
-                "{who} says it is a master: it is made a replica at the first INFO after this time"
+            let what = tr!(
+                "{who} says it is a master: it is made a replica at the first INFO after this time",
+                "{who} 自称主节点：到期后的第一次 INFO 会让它被改为从节点"
             );
             out.push(clock(e.host, "4 x publish-period", [e.at, e.at + CONVERT, ended], &what));
         }

@@ -3,16 +3,15 @@
 use std::cmp::Reverse;
 
 use super::attempt::event;
-use crate::base::{Id as _, address};
+use crate::base::{Id as _, Lang, address, localized, tr};
 use crate::explain::copies::{self, Holder};
 use crate::explain::restart::{Condition, Files};
-use crate::explain::story::stops;
-use crate::explain::summary::Lost;
+use crate::explain::summary::{Lost, stopped_at};
 use crate::explain::watch::{Follower, Heir, LostName, Other, Sentinel, Watch};
 use crate::params::{MonitorConf, SentinelConf};
 use crate::redis::Addr;
 use crate::redis::sentinel::state::flag::{FORCE_FAILOVER, S_DOWN};
-use crate::trace::{HostId, sentinel::Kind, sentinel::SentinelEvent};
+use crate::trace::{HostId, sentinel::Kind, sentinel::SentinelEvent, thought::Unfit};
 use crate::world::World;
 
 /// Which obstacles to a failover to take into account.
@@ -99,8 +98,8 @@ fn sentinel(w: &World, h: HostId, conf: &SentinelConf, m: &MonitorConf, when: Wh
         });
         let why_not = match priority {
             _ if unfit.is_some() => unfit.map(|unfit| unfit.text()),
-            None => Some("it does not exist"),
-            Some(0) => Some("its replica-priority is 0"),
+            None => Some(localized("it does not exist", "它不存在").get(Lang::current())),
+            Some(0) => Some(Unfit::PriorityZero.text()),
             Some(_) => None,
         };
         Heir { name: called(w, host, *port), why_not, rank }
@@ -162,33 +161,6 @@ pub(super) fn reaches(w: &World, a: &str, b: &str) -> bool {
     w.hosts[a].is_active() && w.hosts[b].is_active() && !is_cut(w, a, b)
 }
 
-/// Returns a clause such as `n1, the master of mymaster, is down` for each master that the
-/// sentinels cannot replace, with the reasons and a remedy.
-pub(crate) fn stuck(w: &World) -> Vec<(String, Vec<String>)> {
-    let reaches = |a: &str, b: &str| reaches(w, a, b);
-    let reasons = |watch: &Watch| {
-        let mut reasons = watch.obstacles(&reaches);
-        let master = w.host(&watch.master);
-        let is_connected =
-            |h: HostId| w.hosts[h].is_active() && !w.node_hosts().any(|other| is_cut(w, h, other));
-        let is_only_suspected = master.is_some_and(is_connected);
-        if !reasons.is_empty() && !is_only_suspected {
-            let condition = match master {
-                Some(master) => copies::condition(w, master, &copies::holders(w, master)),
-                None => Condition::Down(Files::Unknown),
-            };
-            reasons.extend(watch.advice(&reaches, condition).notes());
-        }
-        let state = if is_only_suspected { "is running but counts as down" } else { "is down" };
-        (format!("{}, the master of {}, {state}", watch.master, watch.group), reasons)
-    };
-    let all = watches(w, When::Now);
-    let is_forced =
-        |watch: &Watch| watch.sentinels.iter().any(|s| s.is_forcing && reaches(&s.name, &s.name));
-    let down = all.iter().filter(|watch| watch.is_down && !is_forced(watch));
-    down.map(reasons).filter(|(_, reasons)| !reasons.is_empty()).collect()
-}
-
 /// Returns the monitored masters that are down and have not been replaced.
 pub(crate) fn lost_masters(w: &World) -> Vec<Lost> {
     let reaches = |a: &str, b: &str| reaches(w, a, b);
@@ -207,9 +179,7 @@ pub(crate) fn lost_masters(w: &World) -> Vec<Lost> {
             };
             advice = watch.advice(&reaches, condition).notes();
         }
-        let stopped = master.filter(|&host| !w.hosts[host].is_active());
-        let stop = w.trace.events.iter().rfind(|e| Some(e.host) == stopped && stops(&e.fact));
-        let since = stop.map(|e| e.at);
+        let since = master.and_then(|host| stopped_at(w, host));
         all.push(Lost { masters: vec![watch.master.clone()], since, causes, advice });
     }
     all
@@ -232,9 +202,10 @@ pub(crate) fn strays(w: &World) -> Vec<String> {
     let describe = |(h, _): (HostId, _)| {
         let (name, here, of) =
             (w.names.host_name(h), w.plan.nodes[h.index()].addr(), &watch.master);
-        format!(
+        tr!(
             "{name} runs at {here} as a master that no sentinel knows. {command} makes it a \
-             replica of {of}"
+             replica of {of}.",
+            "{name} 作为主节点运行在 {here}，但没有哨兵知道它。执行 {command} 可以让它成为 {of} 的从节点。"
         )
     };
     w.servers()

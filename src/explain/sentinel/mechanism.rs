@@ -5,8 +5,8 @@ use super::Vote;
 use super::attempt::{
     Scene, called, candidate, epoch_of, event, is_down, known, node_at, says_replica, thought,
 };
-use crate::base::{Dur, SimTime, listed};
-use crate::explain::{story::stops, watch::seconds};
+use crate::base::{Dur, SimTime, listed, tr};
+use crate::explain::story::stops;
 use crate::trace::sentinel::{Kind, Place};
 use crate::trace::{Event, Fact, HostId, thought::SentinelThought};
 
@@ -15,16 +15,11 @@ use crate::trace::{Event, Fact, HostId, thought::SentinelThought};
 const NEARLY: Dur = Dur::ms(200);
 /// How long another sentinel's reply remains valid. redis:
 /// sentinelAskMasterStateToOtherSentinels @7.0.15
-const REMEMBERED_MS: i64 = 5000;
+const REMEMBERED: Dur = Dur::secs(5);
 
 pub(super) fn mechanisms(c: &Scene<'_>, votes: &[Vote], master: Option<HostId>) -> Vec<String> {
-    let all =
-        [needless(c, master), rivals(c, votes), too_few(c, votes), tilted(c), hangs(c), loading(c)];
+    let all = [needless(c, master), rivals(c), too_few(c, votes), tilted(c), hangs(c), loading(c)];
     all.into_iter().flatten().collect()
-}
-
-fn ms(d: Dur) -> String {
-    format!("{}.{} ms", d.0 / 1000, d.0 / 100 % 10)
 }
 
 /// Explains why sentinels replaced a master that was running and reachable. Returns `None` if the
@@ -38,32 +33,36 @@ fn needless(c: &Scene<'_>, master: Option<HostId>) -> Option<String> {
     }
     let name = called(c.s, c.master);
     if says_replica(c, c.by).is_some() {
-        return Some(format!(
+        return Some(tr!(
             "{name} is running, but it is a replica. A master that reports to be a replica for \
              longer than down-after-milliseconds + 2 x 10 s is seen as down. {}",
+            "{name} 在运行，但它是从节点。主节点自称从节点的时间超过 down-after-milliseconds + 2 × 10 s，就会被判定下线。{}",
             demoted(c, host, at)
         ));
     }
-    let mut text = format!(
-        "needless: {name} was running and could be reached. {by} had no answer from it for \
-         {silent} ms"
-    );
+    let silent = Dur::ms(silent.max(0) as u64);
+    let mut sentences = vec![tr!(
+        "Unnecessary failover: {name} was running and could be reached.",
+        "不必要的故障转移：{name} 一直在运行，也连得上。"
+    )];
     // Find the sentinel's last master switch, which shows how long it had regarded this node as the
     // master.
     let taken =
         c.s.events(SimTime::ZERO, at)
             .rfind(|e| e.host == c.by && c.event(e, Kind::Switch).is_some());
-    if let Some(when) =
-        taken.map(|e| e.at).filter(|&t| at.since(t) < Dur::ms(silent.max(0) as u64) + NEARLY)
-    {
-        text += &format!(
-            ": that is since it took {name} for the master, {} ago. It drops its connections \
-             then, and opens new ones no sooner than 1000 ms after it last tried to reach the old \
-             master, so no PING could be answered in time",
-            ms(at.since(when))
-        );
-    }
-    text += ".";
+    sentences.push(match taken.map(|e| at.since(e.at)).filter(|ago| *ago < silent + NEARLY) {
+        Some(ago) => tr!(
+            "{by} had not heard from {name} since it switched to it {} earlier, because a sentinel \
+             reconnects at most once per second.",
+            "{by} 在 {} 前切换到 {name}，此后一直没有收到它的消息，因为哨兵每秒最多重连一次。",
+            ago.rounded()
+        ),
+        None => tr!(
+            "{by} had no answer from it for {}.",
+            "{by} 有 {} 没有得到它的回应。",
+            silent.rounded()
+        ),
+    });
     let opinions = c.s.events(at, c.began).find_map(|e| match thought(e)? {
         SentinelThought::Opinions { group, yes } if e.host == c.by && **group == *c.group => {
             Some(yes)
@@ -71,18 +70,17 @@ fn needless(c: &Scene<'_>, master: Option<HostId>) -> Option<String> {
         _ => None,
     });
     let old = opinions.into_iter().flatten().filter(|o| o.about != c.master);
-    let old = old.map(|o| {
-        format!("{} ({} ms ago, of {})", c.s.sentinel_name(&o.of), o.age_ms, called(c.s, o.about))
-    });
-    let old: Vec<String> = old.collect();
+    let old: Vec<String> = old.map(|o| c.s.sentinel_name(&o.of)).collect();
     if !old.is_empty() {
-        text += &format!(
-            " Nobody else saw it down: what counted were answers about the old master, of {}. \
-             They are remembered for {REMEMBERED_MS} ms and not forgotten when the master changes.",
-            listed(&old)
-        );
+        sentences.push(tr!(
+            "The quorum was reached with answers about the old master from {}, which stay valid \
+             for {}.",
+            "凑够 quorum 靠的是 {} 此前关于旧主节点的答复，这些答复在 {} 内一直有效。",
+            listed(&old),
+            REMEMBERED.rounded()
+        ));
     }
-    Some(text)
+    Some(sentences.join(&tr!(" ", "")))
 }
 
 /// Explains which sentinel or command demoted a monitored master to a replica.
@@ -96,12 +94,13 @@ fn demoted(c: &Scene<'_>, host: HostId, until: SimTime) -> String {
         _ => None,
     });
     let Some((told_at, to)) = told else {
-        return format!(
-            "{name} was a replica from the start: `sentinel monitor` should name its master."
+        return tr!(
+            "{name} was a replica from the start: `sentinel monitor` should name its master.",
+            "{name} 从一开始就是从节点：`sentinel monitor` 应当指向它的主节点。"
         );
     };
     let new = called(c.s, to);
-    let when = seconds(told_at.since(c.s.trace.time_zero()).0 as i64);
+    let when = told_at.since(c.s.trace.time_zero()).rounded();
     // A sentinel that turns a node into a replica records one of these events at the same time.
     let kinds =
         [Kind::ConvertToSlave, Kind::FixSlaveConfig, Kind::ReconfSent, Kind::ReconfSentBestEffort];
@@ -111,16 +110,25 @@ fn demoted(c: &Scene<'_>, host: HostId, until: SimTime) -> String {
     };
     let by = before(told_at).take_while(|e| told_at.since(e.at) < NEARLY).find(of_node);
     let mut text = match by {
-        None => format!("A command made {name} a replica of {new} at {when}."),
+        None => tr!(
+            "A command made {name} a replica of {new} at {when}.",
+            "在 {when} 时，一条命令把 {name} 改成了 {new} 的从节点。"
+        ),
         Some(e) => {
             let by = c.name(e.host);
             let why = match led(c, e.host, told_at, to) {
                 Some(epoch) => {
-                    format!("its own failover, in epoch {epoch}, had made {new} the master")
+                    tr!(
+                        "its own failover, in epoch {epoch}, had made {new} the master",
+                        "它自己在纪元 {epoch} 的故障转移已把 {new} 提升为主节点"
+                    )
                 }
-                None => format!("it still knew {new} as the master"),
+                None => tr!("it still knew {new} as the master", "它仍以为 {new} 是主节点"),
             };
-            format!("{by} made {name} a replica of {new} at {when}, because {why}.")
+            tr!(
+                "{by} made {name} a replica of {new} at {when}, because {why}.",
+                "在 {when} 时，{by} 把 {name} 改成了 {new} 的从节点，因为{why}。"
+            )
         }
     };
     let role =
@@ -132,8 +140,11 @@ fn demoted(c: &Scene<'_>, host: HostId, until: SimTime) -> String {
     let next =
         c.s.events(told_at, c.s.end()).find(|e| matches!(e.fact, Fact::MasterModeEnabled { .. }));
     if let Some(next) = next.filter(|_| role == Some(Some(host))) {
-        let gap = seconds(next.at.since(told_at).0 as i64);
-        text += &format!(" {new} already followed {name}, so there was no master for {gap}.");
+        let gap = next.at.since(told_at).rounded();
+        text += &tr!(
+            " {new} already followed {name}, so there was no master for {gap}.",
+            "而 {new} 已经在跟随 {name}，所以有 {gap} 没有主节点。"
+        );
     }
     text
 }
@@ -154,36 +165,38 @@ fn loading(c: &Scene<'_>) -> Option<String> {
     let starts =
         |e: &&Event| e.host == host && matches!(e.fact, Fact::Started { .. } | Fact::Ready { .. });
     let last = c.s.events(SimTime::ZERO, sent).rfind(starts)?;
-    let what =
-        "was loading its dump and answered LOADING to REPLICAOF NO ONE, so it stayed a replica.";
-    matches!(last.fact, Fact::Started { .. }).then(|| format!("{} {what}", c.name(host)))
+    matches!(last.fact, Fact::Started { .. }).then(|| {
+        tr!(
+            "{} was loading its dump and answered LOADING to REPLICAOF NO ONE, so it stayed a replica.",
+            "{} 正在加载快照，对 REPLICAOF NO ONE 回复了 LOADING，所以仍是从节点。",
+            c.name(host)
+        )
+    })
 }
 
 /// Describes any other sentinels that attempted a failover of the same master at almost the same
 /// time.
-fn rivals(c: &Scene<'_>, votes: &[Vote]) -> Option<String> {
+fn rivals(c: &Scene<'_>) -> Option<String> {
     let from = SimTime(c.began.0.saturating_sub(NEARLY.0));
-    let is_rival = |e: &&Event| e.host != c.by && c.event(e, Kind::TryFailover).is_some();
-    let apart =
-        |e: &Event| format!("{} {} apart", c.name(e.host), ms(Dur(e.at.0.abs_diff(c.began.0))));
-    let rivals: Vec<String> =
-        c.s.events(from, c.began + NEARLY).filter(is_rival).map(apart).collect();
-    if rivals.is_empty() {
-        return None;
-    }
-    let granted = votes.iter().filter(|v| v.granted).count();
-    let end = match c.step(Kind::Elected).is_none() {
-        true => "each waits before it tries again, a random 0 to 1000 ms longer than it must",
-        false => "it got enough votes all the same",
-    };
-    Some(format!(
-        "split vote: {} started too, in the same epoch, before they could hear of each other: a \
-         candidate votes for itself before its requests leave. {} got {granted} of {} votes: \
-         {end}.",
-        rivals.join(", "),
-        c.name(c.by),
-        known(c, votes)
-    ))
+    let is_attempt = |e: &&Event| c.event(e, Kind::TryFailover).is_some();
+    let attempts: Vec<&Event> = c.s.events(from, c.began + NEARLY).filter(is_attempt).collect();
+    let [first, .., last] = attempts[..] else { return None };
+    let apart = last.at.since(first.at).rounded();
+    let mut names: Vec<String> = attempts.iter().map(|e| c.name(e.host)).collect();
+    names.sort();
+    let names = listed(&names);
+    let is_elected = |e: &&Event| c.event(e, Kind::Elected).is_some();
+    Some(match c.s.events(first.at, c.ended).find(is_elected) {
+        Some(leader) => tr!(
+            "{names} started within {apart}, but {} still got enough votes.",
+            "{names} 在 {apart} 之内先后发起，但 {} 仍得到了足够的票。",
+            c.name(leader.host)
+        ),
+        None => tr!(
+            "Split vote: {names} started within {apart}, and each voted for itself.",
+            "选票被瓜分：{names} 在 {apart} 之内先后发起，各自投给了自己。"
+        ),
+    })
 }
 
 /// Explains an election that failed because too few sentinels were running. Returns `None` if that
@@ -194,9 +207,7 @@ fn too_few(c: &Scene<'_>, votes: &[Vote]) -> Option<String> {
     let up = votes.iter().filter(|v| running.contains(&v.of)).count();
     let needed = candidate(c)?.1 as usize;
     (up < needed).then(|| {
-        format!(
-            "no majority: {needed} votes are needed, but only {up} of the {} sentinels that {} \
-             knows are running. Those that are gone count until SENTINEL RESET.",
+        tr!("No majority: {needed} votes are needed, but {1} knows {0} sentinels, and only {up} can vote. Those that are gone count until SENTINEL RESET.", "达不到多数：需要 {needed} 票，但 {1} 知道的 {0} 个哨兵中只有 {up} 个能投票。已经不在的哨兵在 SENTINEL RESET 之前仍计入总数。",
             known(c, votes),
             c.name(c.by)
         )
@@ -215,9 +226,13 @@ fn tilted(c: &Scene<'_>) -> Option<String> {
         }
     }
     let names: Vec<String> = tilt.iter().map(|&h| c.name(h)).collect();
-    let what =
-        "only watched. In TILT a sentinel answers that no master is down, but it still votes.";
-    (!names.is_empty()).then(|| format!("TILT: {} {what}", names.join(", ")))
+    (!names.is_empty()).then(|| {
+        tr!(
+            "TILT: {} only watched. In TILT a sentinel answers that no master is down, but it still votes.",
+            "TILT：{} 只观察，不行动。处于 TILT 模式的哨兵总是回答主节点没有下线，但仍会投票。",
+            listed(&names)
+        )
+    })
 }
 
 /// Explains a failover that hangs because its promoted replica went down. Returns `None` for any
@@ -226,10 +241,11 @@ fn hangs(c: &Scene<'_>) -> Option<String> {
     let promoted = c.step(Kind::Promoted).filter(|_| c.step(Kind::End).is_none())?;
     let host = node_at(c.s, c.promoted?)?;
     let died = c.s.events(promoted, c.ended).find(|e| e.host == host && stops(&e.fact))?;
-    Some(format!(
-        "the new master went down {} after its promotion: while it is down the failover does not \
+    Some(tr!(
+        "The new master went down {} after its promotion: while it is down the failover does not \
          end, not even by failover-timeout. Sentinels that already know it as the master start \
          the next failover.",
-        ms(died.at.since(promoted))
+        "新的主节点在提升后 {} 下线。只要它不恢复，这次故障转移就不会结束，failover-timeout 也不起作用。已经认它为主节点的哨兵会发起下一次故障转移。",
+        died.at.since(promoted).rounded()
     ))
 }

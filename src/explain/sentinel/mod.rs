@@ -14,12 +14,12 @@ mod placement;
 mod steps;
 mod votes;
 
-use crate::base::{Dur, SimTime};
+use crate::base::{Dur, SimTime, tr};
 use crate::trace::{FactId, HostId, thought::Eligible};
 
 pub(crate) use attempt::analyse;
 pub use attempt::attempts;
-pub(crate) use known::{lost_masters, strays, stuck};
+pub(crate) use known::{lost_masters, strays};
 pub(crate) use placement::placements_now;
 pub use placement::{Placement, Row, placements, watched_replicas};
 
@@ -131,15 +131,22 @@ impl Clock {
 impl Outcome {
     pub fn text(&self) -> String {
         match self {
-            Outcome::Promoted(new) => format!("{new} is the new master"),
-            Outcome::NotElected => "given up: not elected in time".into(),
-            Outcome::NoGoodSlave => "given up: no replica was suitable".into(),
-            Outcome::SlaveTimeout => {
-                "given up: the selected replica was not promoted in time".into()
+            Outcome::Promoted(new) => tr!("{new} is the new master", "{new} 成为新的主节点"),
+            Outcome::NotElected => tr!("given up: not elected in time", "放弃：没有及时当选"),
+            Outcome::NoGoodSlave => {
+                tr!("given up: no replica was suitable", "放弃：没有合适的从节点")
             }
-            Outcome::Superseded(by) => format!("overtaken by the configuration of {by}"),
-            Outcome::Died => "its process ended".into(),
-            Outcome::Unfinished => "not over when the run ended".into(),
+            Outcome::SlaveTimeout => {
+                tr!(
+                    "given up: the selected replica was not promoted in time",
+                    "放弃：选中的从节点没有及时提升"
+                )
+            }
+            Outcome::Superseded(by) => {
+                tr!("overtaken by the configuration of {by}", "被 {by} 的配置取代")
+            }
+            Outcome::Died => tr!("its process ended", "它的进程结束了"),
+            Outcome::Unfinished => tr!("not over when the run ended", "运行结束时还没有完成"),
         }
     }
     /// Returns the outcome's name in JSON output.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde::Serialize;
 
 use super::known::{When, reaches, watches};
-use crate::base::address;
+use crate::base::{Lang, address, localized};
 use crate::explain::watch::{Attempt, Other, Sentinel, Watch};
 use crate::trace::Level;
 use crate::world::World;
@@ -54,14 +54,31 @@ pub struct Row {
 impl Row {
     /// Summarises the result in a few words.
     pub fn verdict(&self) -> &'static str {
-        match (self.detects && self.authorises, self.master_lost, self.replicas_left) {
-            (_, true, 0) => "no failover: no replica can be promoted",
-            (true, true, _) => "failover",
-            (true, false, 0) => "the master keeps running, without a replica that could replace it",
-            (true, false, _) => "the master keeps running, and a failover is possible",
-            (false, true, _) => "no failover: the sentinels cannot agree",
-            (false, false, _) => "the master keeps running, but no failover is possible",
-        }
+        let verdict = match (self.detects && self.authorises, self.master_lost, self.replicas_left)
+        {
+            (_, true, 0) => localized(
+                "no failover: no replica can be promoted",
+                "无法故障转移：没有可提升的从节点",
+            ),
+            (true, true, _) => localized("failover", "故障转移"),
+            (true, false, 0) => localized(
+                "the master keeps running, without a replica that could replace it",
+                "主节点继续运行，但没有能接替它的从节点",
+            ),
+            (true, false, _) => localized(
+                "the master keeps running, and a failover is possible",
+                "主节点继续运行，需要时也能故障转移",
+            ),
+            (false, true, _) => localized(
+                "no failover: the sentinels cannot agree",
+                "无法故障转移：哨兵无法达成一致",
+            ),
+            (false, false, _) => localized(
+                "the master keeps running, but no failover is possible",
+                "主节点继续运行，但已无法故障转移",
+            ),
+        };
+        verdict.get(Lang::current())
     }
 }
 

@@ -14,6 +14,7 @@ pub(super) fn recap(c: &Scene<'_>, votes: &[Vote], is_manual: bool) -> Recap {
     let mut recap = Recap {
         milestones,
         master: called(c.s, c.master),
+        has_first_write: milestones.writable.is_some(),
         leader: Some(c.name(c.by)),
         ..Recap::default()
     };
@@ -28,7 +29,8 @@ pub(super) fn recap(c: &Scene<'_>, votes: &[Vote], is_manual: bool) -> Recap {
         recap.votes_needed = candidate(c).map(|(_, needed)| needed);
     }
     if is_manual {
-        recap.down_since = master.and_then(|master| c.s.down_since(master, c.injected_at));
+        recap.milestones.down_since =
+            master.and_then(|master| c.s.down_since(master, c.injected_at));
         let reason = tr!("SENTINEL FAILOVER needs no quorum", "SENTINEL FAILOVER 不需要 quorum");
         recap.reasons.insert(Phase::Start, reason);
     } else {

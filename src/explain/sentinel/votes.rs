@@ -1,7 +1,7 @@
 //! Collects the sentinels' votes in a failover attempt.
 
 use super::{Vote, attempt::Scene, attempt::watches};
-use crate::base::SimTime;
+use crate::base::{SimTime, tr};
 use crate::explain::story::Story;
 use crate::trace::sentinel::{Detail, Kind, SentinelNote};
 use crate::trace::{Fact, HostId, Names, thought::SentinelThought};
@@ -32,10 +32,12 @@ fn vote(c: &Scene<'_>, of: HostId) -> Vote {
                 }
                 v.at = Some(e.at);
                 v.granted = is(leader, by);
-                v.why = match v.granted {
-                    true => if of == by { "for itself" } else { "the first to ask in this epoch" }
-                        .into(),
-                    false => format!("it voted for {}", s.sentinel_name(leader)),
+                v.why = if !v.granted {
+                    tr!("it voted for {}", "它投给了 {}", s.sentinel_name(leader))
+                } else if of == by {
+                    tr!("for itself", "投给自己")
+                } else {
+                    tr!("the first to ask in this epoch", "这个纪元里最先来请求的")
                 };
             }
             Fact::SentinelThought(t) if e.host == of && e.at >= from => {
@@ -55,12 +57,16 @@ fn vote(c: &Scene<'_>, of: HostId) -> Vote {
                 v.at = Some(v.at.unwrap_or(e.at));
                 v.why = match given {
                     Some(id) if *given_epoch >= epoch => {
-                        format!(
+                        tr!(
                             "its vote in epoch {given_epoch} was given to {}",
+                            "它在纪元 {given_epoch} 的票已经投给了 {}",
                             s.sentinel_name(id)
                         )
                     }
-                    _ => format!("it was already in a later epoch than {epoch}"),
+                    _ => tr!(
+                        "it was already in a later epoch than {epoch}",
+                        "它已进入比 {epoch} 更新的纪元"
+                    ),
                 };
             }
             Fact::SentinelNote(SentinelNote::VoteHeard { by: voter, epoch: e2, .. })
@@ -80,7 +86,7 @@ fn vote(c: &Scene<'_>, of: HostId) -> Vote {
 /// Explains why a sentinel did not vote.
 fn silent(s: Story<'_>, by: HostId, of: HostId, from: SimTime, to: SimTime) -> String {
     if !s.running(from).contains(&of) {
-        return "it is not running".into();
+        return tr!("it is not running", "它没有运行");
     }
     let mut cut = false;
     for (_, e) in s.between(SimTime::ZERO, to) {
@@ -95,8 +101,8 @@ fn silent(s: Story<'_>, by: HostId, of: HostId, from: SimTime, to: SimTime) -> S
         }
     }
     if cut {
-        "the network between the two is cut".into()
+        tr!("the network between the two is cut", "两者之间的网络不通")
     } else {
-        "no request reached it in time".into()
+        tr!("no request reached it in time", "请求没有及时到达")
     }
 }

@@ -1,0 +1,229 @@
+//! The default report: the outage and its largest share, the phases, and what would shorten it.
+
+use std::collections::BTreeMap;
+
+use crate::base::{Dur, SimTime, tr};
+use crate::explain::recap::Recap;
+use crate::explain::summary::Summary;
+use crate::report::{Column, Report, Table, counted, percent};
+use crate::trace::phase::Phase;
+use crate::world::World;
+
+/// The number of failovers up to which each has a row. More are summarised by phase.
+const MOST_ROWS: usize = 5;
+/// The number of moments that tell the story of a run without a failover.
+const MOST_MOMENTS: usize = 4;
+
+/// A part of an outage that has one cause, and one remedy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Share {
+    Command,
+    Detection,
+    Retry,
+    Election,
+    HandOver,
+    Promotion,
+    FirstWrite,
+}
+
+/// Adds everything but the details. `scenario` is the scenario with its options, as the words of a
+/// command.
+pub(super) fn add(report: &mut Report, w: &World, summary: &Summary, scenario: &str) {
+    let headline = match (&summary.failovers[..], &summary.lost[..]) {
+        ([only], []) => headline(only),
+        _ => None,
+    };
+    report.answer(summary.tone(), headline.unwrap_or_else(|| summary.verdict()));
+    report.blank();
+    let has_room = summary.lost.is_empty() || report.is_verbose();
+    match summary.slowest() {
+        Some(slowest) if has_room => {
+            add_failovers(report, w, summary, slowest);
+            add_causes(report, summary, slowest);
+            add_remedy(report, w, slowest, scenario);
+        }
+        Some(_) => {}
+        None => add_moments(report, w, summary),
+    }
+    report.blank();
+    add_restarts(report, w, summary);
+    summary.add_obstacles(report);
+}
+
+/// Says how long a failover took, and what took the longest.
+fn headline(recap: &Recap) -> Option<String> {
+    let old = &recap.master;
+    let new = recap.successor.as_ref()?;
+    let outage = recap.outage()?;
+    let (share, length) = largest_share(recap)?;
+    let total = outage.rounded();
+    let first = if recap.milestones.is_planned() {
+        recap.sentence()
+    } else {
+        tr!("{new} replaced {old} after {total}.", "{new} 在 {total} 后接替了 {old}。")
+    };
+    let what = match share {
+        Share::Command => tr!("Waiting for the command", "等待命令"),
+        Share::Detection => tr!("Detecting the failure", "发现故障"),
+        Share::Retry => tr!("Waiting for another election", "等待再次选举"),
+        Share::Election => tr!("The election", "选举"),
+        Share::HandOver => tr!("Handing over", "交接"),
+        Share::Promotion => tr!("The promotion", "提升从节点"),
+        Share::FirstWrite => tr!("Waiting for the first write", "等待首次写入"),
+    };
+    let percent = percent(length.0, outage.0);
+    Some(tr!("{first} {what} took {percent} of that.", "{first}其中 {percent} 的时间用于{what}。"))
+}
+
+fn largest_share(recap: &Recap) -> Option<(Share, Dur)> {
+    let mut shares: BTreeMap<Share, Dur> = BTreeMap::new();
+    for time in recap.shown_phases() {
+        let share = match time.phase {
+            Phase::Silence | Phase::Agreement | Phase::Detection => Share::Detection,
+            Phase::Wait => Share::Command,
+            Phase::FailedAttempt => Share::Retry,
+            Phase::ElectionDelay if recap.is_retry => Share::Retry,
+            Phase::ElectionDelay | Phase::Votes => Share::Election,
+            Phase::Request | Phase::Offset | Phase::CatchUp | Phase::Start => Share::HandOver,
+            Phase::Selection | Phase::Instruction | Phase::Promotion => Share::Promotion,
+            Phase::FirstWrite => Share::FirstWrite,
+            Phase::Unknown | Phase::Reconfiguration | Phase::Propagation => continue,
+        };
+        *shares.entry(share).or_default() += time.length();
+    }
+    shares.into_iter().max_by_key(|(_, length)| *length)
+}
+
+fn add_failovers(report: &mut Report, w: &World, summary: &Summary, slowest: &Recap) {
+    if summary.failovers.len() > MOST_ROWS {
+        return report.table(spread(&summary.failovers));
+    }
+    if summary.failovers.len() > 1 {
+        let mut table = Table::new([Column::right(""), Column::left("")]);
+        for recap in &summary.failovers {
+            let began = recap.milestones.outage_start();
+            table.row([began.map(|at| clock(w, at)).unwrap_or_default(), recap.sentence()]);
+        }
+        report.table(table);
+        let new = slowest.successor.as_deref().unwrap_or_default();
+        report.heading(tr!(
+            "The slowest, from {} to {new}:",
+            "最慢的一次，从 {} 到 {new}：",
+            slowest.master
+        ));
+    }
+    slowest.add_phases(report);
+}
+
+/// Returns the shortest, median and longest outage of many failovers, and the same for each phase.
+fn spread(failovers: &[Recap]) -> Table {
+    let mut phases: BTreeMap<Phase, Vec<Dur>> = BTreeMap::new();
+    for time in failovers.iter().flat_map(Recap::shown_phases) {
+        phases.entry(time.phase).or_default().push(time.length());
+    }
+    let outages =
+        (tr!("outage", "不可用时间"), failovers.iter().filter_map(Recap::outage).collect());
+    let phases =
+        phases.into_iter().map(|(phase, lengths)| (format!("  {}", phase.name()), lengths));
+    let mut table = Table::new([
+        Column::left(""),
+        Column::right(tr!("shortest", "最短")),
+        Column::right(tr!("median", "中位数")),
+        Column::right(tr!("longest", "最长")),
+        Column::right(tr!("failovers", "次数")),
+    ]);
+    for (name, mut lengths) in [outages].into_iter().chain(phases) {
+        lengths.sort();
+        let Some(last) = lengths.len().checked_sub(1) else { continue };
+        let median = Dur((lengths[last / 2] + lengths[lengths.len() / 2]).0 / 2);
+        let [shortest, median, longest] = [lengths[0], median, lengths[last]].map(Dur::rounded);
+        table.row([name, shortest, median, longest, lengths.len().to_string()]);
+    }
+    table
+}
+
+/// Adds what made the failovers worse than usual.
+fn add_causes(report: &mut Report, summary: &Summary, slowest: &Recap) {
+    report.blank();
+    let unserved = summary.failovers.iter().filter(|recap| recap.outage().is_none()).count();
+    if unserved > 0 && summary.failovers.len() > MOST_ROWS {
+        let failovers = counted(unserved, "failover", "次故障转移");
+        report.text(tr!(
+            "After {failovers}, the cluster was still down.",
+            "有 {failovers}之后，集群仍不可用。"
+        ));
+    }
+    let unusual = [slowest].into_iter().chain(&summary.failovers).find(|r| !r.remarks.is_empty());
+    match unusual {
+        // The details have them all.
+        Some(_) if report.is_verbose() => {}
+        Some(recap) => report.text(recap.remarks[..recap.remarks.len().min(2)].join(&tr!(" ", ""))),
+        None if slowest.is_cluster_down => report.text(tr!(
+            "During the election delay, all masters refused writes.",
+            "在选举前等待期间，所有主节点都拒绝写入。"
+        )),
+        None => {}
+    }
+}
+
+/// Names the setting that determines the largest share of the outage, if one does.
+fn add_remedy(report: &mut Report, w: &World, recap: &Recap, scenario: &str) {
+    let Some((share, _)) = largest_share(recap) else { return };
+    let Some(host) = recap.first_to_suspect.as_ref().and_then(|name| w.host(name)) else { return };
+    let monitor = w.sentinel(host).map(|sentinel| sentinel.saved().masters);
+    let (setting, ms) = match (share, monitor.as_deref(), w.server(host)) {
+        (Share::Detection, Some([only]), _) => {
+            ("down-after-milliseconds", only.down_after_ms as u64)
+        }
+        (Share::Retry, Some([only]), _) => ("failover-timeout", only.failover_timeout_ms as u64),
+        (Share::Detection | Share::Retry, None, Some(server)) => {
+            ("cluster-node-timeout", server.conf.cluster_node_timeout)
+        }
+        _ => return,
+    };
+    let now = Dur::ms(ms).rounded();
+    if setting == "failover-timeout" {
+        return report.text(tr!(
+            "To retry sooner, lower {setting} (now {now}).",
+            "要更早重试，可以调低 {setting}（现为 {now}）。"
+        ));
+    }
+    report.text(tr!(
+        "To shorten the outage, lower {setting} (now {now}):",
+        "要缩短不可用时间，可以调低 {setting}（现为 {now}）："
+    ));
+    report.command(format!("slotscope lab budget {scenario}"));
+}
+
+/// Tells the story of a run in which no replica was promoted.
+fn add_moments(report: &mut Report, w: &World, summary: &Summary) {
+    let mut table = Table::new([Column::right(""), Column::left("")]);
+    let moments = summary.key_moments();
+    let most = if report.is_verbose() { moments.len() } else { MOST_MOMENTS };
+    for moment in moments.iter().take(most) {
+        table.row([clock(w, moment.at), moment.text.clone()]);
+    }
+    if moments.len() > most {
+        table.row([String::new(), tr!("and {} more", "另有 {} 条", moments.len() - most)]);
+    }
+    report.table(table);
+}
+
+fn add_restarts(report: &mut Report, w: &World, summary: &Summary) {
+    let most = if report.is_verbose() { summary.restarts.len() } else { 1 };
+    for restart in summary.restarts.iter().take(most) {
+        report.text(tr!(
+            "{} was down from {} to {}, and no replica replaced it. A master that restarts has only \
+             what it saved, and its replicas copy that.",
+            "{} 从 {} 到 {} 处于下线状态，没有从节点接替。重启的主节点只有已保存的数据，从节点会照搬这些数据。",
+            restart.master,
+            clock(w, restart.from),
+            clock(w, restart.to)
+        ));
+    }
+}
+
+/// Returns the time since the deployment formed.
+fn clock(w: &World, at: SimTime) -> String {
+    at.since(w.trace.time_zero()).rounded()
+}
