@@ -8,8 +8,7 @@ use std::sync::Arc;
 use crate::base::{Dur, Localized, SimTime};
 use crate::check::ledger::{WriteSet, longest_gaps};
 use crate::check::{Book, Cause, Ledger, ledger};
-use crate::explain::sentinel::{self, Outcome};
-use crate::explain::{self, Failover};
+use crate::explain::{self, recap::Recap};
 use crate::trace::{Event, Fact, Level, sentinel::Kind};
 use crate::world::{World, plan::Plan, timeline::Timeline};
 
@@ -200,7 +199,9 @@ impl Accounts {
         let events = &world.trace.events;
         let turns = |e: &Event| match &e.fact {
             Fact::Promoted { .. } => true,
-            Fact::Sentinel(e) => e.event == Kind::Switch,
+            Fact::Sentinel(told) => told.event == Kind::Promoted,
+            // A server's first write may end an outage.
+            Fact::WriteAccepted { by, .. } => *by != e.host,
             _ => false,
         };
         if events[self.explained..].iter().any(turns) {
@@ -239,32 +240,14 @@ fn put<T: PartialEq>(all: &mut Vec<(SimTime, T)>, now: SimTime, value: T) {
 }
 
 fn takeovers(w: &World) -> Vec<Takeover> {
-    let name = |host| w.names.host_name(host).to_string();
-    if w.plan.has_sentinels() {
-        let of = |a: sentinel::Attempt| match &a.outcome {
-            Outcome::Promoted(by) => {
-                let outage = a.outage();
-                Some(Takeover {
-                    at: a.injected_at + outage?,
-                    by: by.clone(),
-                    from: a.master,
-                    outage,
-                })
-            }
-            _ => None,
-        };
-        return sentinel::attempts(&w.trace, &w.names, &w.plan)
-            .into_iter()
-            .filter_map(of)
-            .collect();
-    }
-    let of = |f: &Failover| {
+    let takeover = |recap: Recap| {
+        let outage = recap.outage();
         Some(Takeover {
-            at: f.times.won?,
-            by: name(f.winner?),
-            from: name(f.victim),
-            outage: f.outage(),
+            at: recap.milestones.promoted?,
+            by: recap.successor?,
+            from: recap.master,
+            outage,
         })
     };
-    explain::failovers(&w.trace, &w.names, &w.plan).iter().filter_map(of).collect()
+    explain::promotions(&w.trace, &w.names, &w.plan).into_iter().filter_map(takeover).collect()
 }

@@ -6,6 +6,7 @@
 //! - [`steps`] writes actions as scenario steps, and [`save`] writes a whole run as a scenario
 //!   file.
 //! - `branches` keeps the unmodified run, and [`accounts`] counts writes, outages and takeovers.
+//! - `failovers` has the phases that pictures draw.
 //! - `path` leads through a lesson, stop by stop.
 //! - `panels` builds the contents of the text-only panels.
 //! - [`answers`], [`text`] and [`words`] contain user-facing text in every language.
@@ -20,6 +21,7 @@ pub mod answers;
 pub(crate) mod branches;
 pub(crate) mod checks;
 pub mod console;
+pub(crate) mod failovers;
 pub(crate) mod files;
 pub(crate) mod panels;
 pub(crate) mod path;

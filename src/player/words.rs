@@ -3,7 +3,7 @@
 
 use crate::base::{Localized, localized};
 use crate::check::ledger::Cause;
-use crate::trace::text::Topic;
+use crate::trace::{phase::Phase, text::Topic};
 use crate::world::probe::view::{HealthLevel, Process};
 
 /// Template that marks text from the scenario as possibly outdated, because the user has changed
@@ -58,22 +58,14 @@ pub fn topic(t: Topic) -> Localized {
 
 /// Translates the name of a failover phase.
 pub fn phase(name: &'static str) -> Localized {
-    let zh = match name {
-        "silence" => "无响应",
-        "agree" | "agreement" => "达成共识",
-        "delay" => "等待",
-        "vote" | "votes" => "投票",
-        "spread" | "propagation" => "传播",
-        "first write" => "首次写入",
-        "failed attempt" => "失败的尝试",
-        "election delay" => "选举前等待",
-        "start" => "发起",
-        "request" => "请求",
-        "offset" => "偏移量",
-        "catch-up" => "追平数据",
-        other => other,
+    let phase = match name {
+        "agree" => Some(Phase::Agreement),
+        "delay" => Some(Phase::ElectionDelay),
+        "vote" => Some(Phase::Votes),
+        "spread" => Some(Phase::Propagation),
+        key => Phase::with_key(key, false).or(Phase::with_key(key, true)),
     };
-    localized(name, zh)
+    localized(name, phase.map_or(name, |phase| phase.name().zh))
 }
 
 /// Returns why a write was lost.

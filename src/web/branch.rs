@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use crate::base::{Dur, Lang, SimTime};
 use crate::explain;
+use crate::player::failovers;
 use crate::player::panels::{self, Details};
 use crate::player::pending::is_pending;
 use crate::player::stage::{self, first_vote};
@@ -132,7 +133,7 @@ impl Branch {
                 self.accounts.go_on(&self.ahead, events);
             }
         }
-        self.lanes.read(self.ahead.record(), self.ahead.names());
+        failovers::read(&mut self.lanes, &self.ahead);
         Ok(())
     }
 
@@ -183,7 +184,7 @@ impl Branch {
             near.seek(t + LOOK_AHEAD + LOOK_AHEAD);
         }
         self.seek(t);
-        self.lanes.read(self.ahead.record(), self.ahead.names());
+        failovers::read(&mut self.lanes, &self.ahead);
         if self.accounts.clients() > 0 {
             self.count_to(t);
         }

@@ -2,24 +2,15 @@
 
 use super::{Axis, Cue, PhaseSpan, Phrase, Scene, Span, TimeMark, failover::Failover};
 use crate::base::{Dur, Localized, localized};
-use crate::player::{panels::Ink, steps, text::about};
-use crate::scenario::lesson::pointer::{Phase, Pointer};
+use crate::player::{failovers, panels::Ink, steps, text::about};
+use crate::scenario::lesson::pointer::Pointer;
+use crate::trace::phase::Phase;
 use crate::world::plan::Action;
 
 /// The axis grows in steps of this length, so that its marks do not move with every frame.
 const STRIDE: i64 = 10_000_000;
 /// The axis of an open failover is at least this long, so that its first phase is seen to grow.
 const SHORTEST: Dur = Dur::secs(5);
-
-fn ink(phase: Phase) -> Ink {
-    match phase {
-        Phase::Silence => Ink::Bad,
-        Phase::Agreement => Ink::Warn,
-        Phase::Delay => Ink::Paused,
-        Phase::Vote => Ink::Accent,
-        Phase::FirstWrite => Ink::Good,
-    }
-}
 
 impl Scene<'_> {
     pub(super) fn axis(&self, cue: &Cue) -> Axis {
@@ -37,13 +28,8 @@ impl Scene<'_> {
 
     fn phase_name(&self, phase: Phase, is_over: bool) -> Localized {
         match phase {
-            Phase::Silence => localized("silence", "无响应"),
-            Phase::Agreement if is_over => localized("agreement", "达成共识"),
-            Phase::Agreement => localized("agreement", "等待共识"),
-            Phase::Delay => localized("delay", "等待"),
-            Phase::Vote if self.is_cluster() => localized("vote", "投票"),
-            Phase::Vote => localized("vote, promotion", "投票和提升"),
-            Phase::FirstWrite => localized("first write", "首次写入"),
+            Phase::Agreement if !is_over => localized(phase.name().en, "等待共识"),
+            _ => failovers::label(phase, !self.is_cluster()),
         }
     }
 
@@ -53,14 +39,14 @@ impl Scene<'_> {
             length: length.0,
             took: if is_over { about(length) } else { about(length) + "…" },
             is_over,
-            ink: ink(phase),
+            ink: failovers::ink(phase),
             lit: cue.has(&Pointer::Phase(phase)),
         };
         let mut phases = Vec::new();
-        for (phase, length) in failover.durations() {
+        for time in &failover.done {
             // A sentinel asks for votes at once, and the beginning of a silence may be unknown.
-            if length > Dur::ZERO || phase >= Phase::Vote {
-                phases.push(span(phase, length, true));
+            if time.length() > Dur::ZERO || time.phase == Phase::Votes {
+                phases.push(span(time.phase, time.length(), true));
             }
         }
         let mut end = failover.reached();

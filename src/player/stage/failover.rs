@@ -2,45 +2,39 @@
 
 use super::Scene;
 use crate::base::{Dur, Id, SimTime};
-use crate::scenario::lesson::pointer::Phase;
+use crate::player::failovers::drawn_phases;
+use crate::trace::phase::{Milestones, Phase, PhaseTime};
 use crate::trace::{Event, Fact, HostId};
 use crate::world::probe::lanes::{FailoverPhases, MarkKind};
 
 /// How long after a promotion the first write is looked for.
 const LAST_FIRST_WRITE: Dur = Dur::secs(120);
 
+/// The phases of an automatic failover whose first election succeeds.
+pub(super) const USUAL_PHASES: [Phase; 5] =
+    [Phase::Silence, Phase::Agreement, Phase::ElectionDelay, Phase::Votes, Phase::FirstWrite];
+
 /// A failover as far as it has come.
 #[derive(Clone, Debug)]
 pub(super) struct Failover {
     pub victim: usize,
     pub winner: Option<usize>,
-    /// The time of the fault or, in a manual failover, of the request for votes.
+    /// The time of the fault or, in a manual failover, of the command.
     pub began: SimTime,
     pub is_manual: bool,
-    /// The phases that are over, each with its end. A forced failover skips some.
-    pub done: Vec<(Phase, SimTime)>,
+    /// The phases that are over. A forced failover skips some.
+    pub done: Vec<PhaseTime>,
     pub current: Option<Phase>,
 }
 
 impl Failover {
     pub fn end_of(&self, phase: Phase) -> Option<SimTime> {
-        self.done.iter().find(|(done, _)| *done == phase).map(|(_, end)| *end)
+        self.done.iter().find(|time| time.phase == phase).map(|time| time.to)
     }
 
     /// Returns when the last finished phase ended.
     pub fn reached(&self) -> SimTime {
-        self.done.last().map_or(self.began, |(_, end)| *end)
-    }
-
-    /// Returns the finished phases with their durations.
-    pub fn durations(&self) -> Vec<(Phase, Dur)> {
-        let mut from = self.began;
-        let mut durations = Vec::new();
-        for &(phase, end) in &self.done {
-            durations.push((phase, end.since(from)));
-            from = end;
-        }
-        durations
+        self.done.last().map_or(self.began, |time| time.to)
     }
 }
 
@@ -95,10 +89,18 @@ impl Scene<'_> {
         let suspected = known.and_then(|f| f.suspected).filter(|at| *at <= self.now());
         let began = fault.or(known.and_then(|f| f.fault)).or(suspected)?.min(self.now());
         let asked = self.first_request(victim, began);
-        let ends = [suspected, known.and_then(|f| f.failed), asked];
-        let done = self.ended(began, &ends);
-        let next = done.last().map_or(0, |(phase, _)| *phase as usize + 1);
-        let current = Some(if asked.is_some() { Phase::Vote } else { Phase::ALL[next] });
+        let done = drawn_phases(&Milestones {
+            began: Some(began),
+            suspected,
+            failed: known.and_then(|f| f.failed).filter(|at| *at <= self.now()),
+            asked,
+            ..Milestones::default()
+        });
+        let last = done.last().map(|time| time.phase);
+        let current = match asked {
+            Some(_) => Some(Phase::Votes),
+            None => USUAL_PHASES.into_iter().find(|phase| Some(*phase) > last),
+        };
         Some(Failover { victim, winner: None, began, is_manual: false, done, current })
     }
 
@@ -110,7 +112,7 @@ impl Scene<'_> {
             return None;
         }
         let victim = self.master_of(candidate)?;
-        let current = Some(Phase::Vote);
+        let current = Some(Phase::Votes);
         Some(Failover { victim, winner: None, began, is_manual: true, done: Vec::new(), current })
     }
 
@@ -121,51 +123,21 @@ impl Scene<'_> {
         if victim.max(winner) >= self.node_count() {
             return None;
         }
-        let was_down = !self.lanes.at(victim, won).process.runs();
-        let marks = self.lanes.lanes[victim].marks.iter();
-        let mut downs = marks.filter(|mark| mark.kind == MarkKind::Down && mark.at <= won);
-        let went_down = if was_down { downs.next_back().map(|mark| mark.at) } else { None };
-        let fault = known.fault.or(went_down).or(known.suspected);
-        let began = fault.or(known.election).unwrap_or(won);
-        let before_win = |time: Option<SimTime>| time.filter(|at| *at <= won);
-        let asked = fault.and_then(|fault| self.first_request(victim, fault));
-        let first_write = self.first_write(winner, won);
-        let ends = [
-            before_win(known.suspected),
-            before_win(known.failed),
-            before_win(asked),
-            Some(won),
-            first_write,
-        ];
-        let waits = first_write.is_none() && self.has_writers_for(winner, began);
+        let mut milestones = self.lanes.milestones(known);
+        milestones.writable = milestones.writable.filter(|at| *at <= self.now());
+        let done = drawn_phases(&milestones);
+        let began = done.first().map_or(won, |time| time.from);
+        let waits = milestones.writable.is_none()
+            && self.has_writers_for(winner, began)
+            && !self.has_written(winner, won);
         Some(Failover {
             victim,
             winner: Some(winner),
             began,
-            is_manual: fault.is_none(),
-            done: self.ended(began, &ends),
+            is_manual: milestones.is_planned(),
+            done,
             current: waits.then_some(Phase::FirstWrite),
         })
-    }
-
-    /// Pairs the phases with their ends, and leaves out those that have not ended.
-    fn ended(&self, began: SimTime, ends: &[Option<SimTime>]) -> Vec<(Phase, SimTime)> {
-        let mut ends = ends.to_vec();
-        let is_reached = |end: Option<SimTime>| end.is_some_and(|end| end <= self.now());
-        // A forced failover does not wait for agreement, so the silence lasts until the vote.
-        if !is_reached(ends[Phase::Agreement as usize]) && is_reached(ends[Phase::Delay as usize]) {
-            ends[Phase::Silence as usize] = ends[Phase::Delay as usize].take();
-            ends[Phase::Agreement as usize] = None;
-        }
-        let mut reached = began;
-        let mut done = Vec::new();
-        for (phase, end) in Phase::ALL.into_iter().zip(ends) {
-            if let Some(end) = end.filter(|end| (began..=self.now()).contains(end)) {
-                reached = reached.max(end);
-                done.push((phase, reached));
-            }
-        }
-        done
     }
 
     /// Returns each request for votes so far, as the candidate and the time.
@@ -201,9 +173,9 @@ impl Scene<'_> {
         self.shard_for(slot).is_some_and(|shard| self.shards[shard].nodes.contains(&node))
     }
 
-    /// Returns when a client's write to the winner's shard first succeeded after it had won.
-    fn first_write(&self, winner: usize, won: SimTime) -> Option<SimTime> {
-        let succeeds = |event: &&Event| match event.fact {
+    /// Whether a client's write to the winner's shard has succeeded since it won.
+    fn has_written(&self, winner: usize, won: SimTime) -> bool {
+        let succeeds = |event: &Event| match event.fact {
             Fact::WriteAcked { by, slot, .. } | Fact::WriteAccepted { by, slot } => {
                 // A client behind the wall may still be writing to the old master.
                 by == event.host
@@ -214,7 +186,7 @@ impl Scene<'_> {
         };
         let events = self.since(won).iter();
         let mut soon = events.take_while(|event| event.at < won + LAST_FIRST_WRITE);
-        soon.find(succeeds).map(|event| event.at)
+        soon.any(succeeds)
     }
 
     /// Whether a client that can find a new master has failed to write to its shard since `from`.

@@ -1,11 +1,12 @@
 //! Explains the situation in words, where no lesson or scenario does.
 
+use super::failover::USUAL_PHASES;
 use super::{Figure, Row, Scene, Situation, Span, clock};
 use crate::base::{Dur, Id, Localized, localized};
 use crate::explain::obstacle::Obstacle;
 use crate::explain::{last_owners, lost_master};
 use crate::player::{panels::Ink, text::about};
-use crate::scenario::lesson::pointer::Phase;
+use crate::trace::phase::Phase;
 
 impl Scene<'_> {
     /// Returns a sentence on what is going on, and one on what to watch for, if there is anything.
@@ -242,7 +243,7 @@ impl Scene<'_> {
         let failover = self.failover.as_ref().filter(|failover| !failover.is_manual)?;
         // The steps describe a master that has gone silent, and a failover that was not forced.
         let silence = failover.end_of(Phase::Silence);
-        let is_forced = failover.current.is_none_or(|phase| phase >= Phase::Vote)
+        let is_forced = failover.current.is_none_or(|phase| phase >= Phase::Votes)
             && failover.end_of(Phase::Agreement).is_none();
         if is_forced || silence == Some(failover.began) {
             return None;
@@ -257,7 +258,7 @@ impl Scene<'_> {
         };
         let fault = localized("{0} stops answering", "{0} 不再响应");
         let mut rows = vec![step(Some(failover.began), fault)];
-        for phase in Phase::ALL {
+        for phase in USUAL_PHASES {
             let end = failover.end_of(phase);
             if end.is_some() || failover.current.is_some_and(|current| phase >= current) {
                 rows.push(step(end, self.end_of_phase(phase)));
@@ -285,7 +286,7 @@ impl Scene<'_> {
                     "达到 quorum，判定客观下线（ODOWN）",
                 ),
             ),
-            Phase::Delay => self.by_kind(
+            Phase::ElectionDelay => self.by_kind(
                 localized(
                     "after a delay, a replica asks for votes",
                     "等待片刻后，一个从节点请求投票",
@@ -295,11 +296,11 @@ impl Scene<'_> {
                     "一个哨兵请求投票，竞选领头哨兵",
                 ),
             ),
-            Phase::Vote => self.by_kind(
+            Phase::Votes => self.by_kind(
                 localized("the other masters elect it", "其他主节点选它当主节点"),
                 localized("the leader promotes a replica", "领头哨兵把一个从节点升为主节点"),
             ),
-            Phase::FirstWrite => localized("writes succeed again", "恢复写入"),
+            _ => localized("writes succeed again", "恢复写入"),
         }
     }
 }

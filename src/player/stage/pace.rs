@@ -2,8 +2,9 @@
 
 use super::{Scene, Situation};
 use crate::base::{Dur, SimTime};
-use crate::scenario::lesson::{pointer::Phase, shown::SPEEDS};
+use crate::scenario::lesson::shown::SPEEDS;
 use crate::trace::Fact;
+use crate::trace::phase::Phase;
 use crate::world::probe::lanes::MarkKind;
 use crate::world::timeline::Timeline;
 

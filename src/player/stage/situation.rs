@@ -1,7 +1,7 @@
 //! The state of the deployment in one word, from which the guide and the playback speed follow.
 
 use super::{Scene, shards::Shard};
-use crate::scenario::lesson::pointer::Phase;
+use crate::trace::phase::Phase;
 use crate::world::probe::view::Process;
 
 /// The numbers are nodes.
@@ -95,7 +95,7 @@ impl Scene<'_> {
             Some(Phase::Silence) if self.answers(victim) => Situation::CutOff(victim),
             Some(Phase::Silence) => Situation::Silent(victim),
             Some(Phase::Agreement) => Situation::Suspected(victim),
-            Some(Phase::Delay) => Situation::Failed(victim),
+            Some(Phase::ElectionDelay) => Situation::Failed(victim),
             _ => self.voting(victim),
         }
     }

@@ -4,6 +4,7 @@ use std::fmt;
 
 use crate::params::nearest;
 use crate::slot::SLOTS;
+use crate::trace::phase::Phase;
 
 /// A part of the stage. Names are those of the scenario's nodes and clients.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,30 +58,14 @@ pub(crate) const FORMS: [(&str, &str); 21] = [
     ("disk NODE", "the node's keys in memory, and its files"),
 ];
 
-/// A phase of a failover. Together, the phases last from the fault to the first successful write.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Phase {
-    Silence,
-    Agreement,
-    Delay,
-    Vote,
-    FirstWrite,
-}
-
-impl Phase {
-    pub const ALL: [Phase; 5] =
-        [Phase::Silence, Phase::Agreement, Phase::Delay, Phase::Vote, Phase::FirstWrite];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Phase::Silence => "silence",
-            Phase::Agreement => "agreement",
-            Phase::Delay => "delay",
-            Phase::Vote => "vote",
-            Phase::FirstWrite => "first write",
-        }
-    }
-}
+/// The phases that a lesson can point at, with their names in lesson files.
+const PHASES: [(&str, Phase); 5] = [
+    ("silence", Phase::Silence),
+    ("agreement", Phase::Agreement),
+    ("delay", Phase::ElectionDelay),
+    ("vote", Phase::Votes),
+    ("first write", Phase::FirstWrite),
+];
 
 impl Pointer {
     /// Parses one of the [`FORMS`].
@@ -112,9 +97,9 @@ impl Pointer {
                 Ok(slot) if slot < SLOTS => Pointer::Slot(slot),
                 _ => return Err(format!("`{rest}` is not a slot; slots go from 0 to 16383")),
             },
-            ("phase", _) => match Phase::ALL.into_iter().find(|phase| phase.name() == rest) {
-                Some(phase) => Pointer::Phase(phase),
-                None => return Err(unknown("phase", rest, &Phase::ALL.map(Phase::name))),
+            ("phase", _) => match PHASES.into_iter().find(|(name, _)| *name == rest) {
+                Some((_, phase)) => Pointer::Phase(phase),
+                None => return Err(unknown("phase", rest, &PHASES.map(|(name, _)| name))),
             },
             ("arrow", _) => {
                 let (from, to) = rest.split_once(' ').unwrap_or((rest, ""));
@@ -164,7 +149,10 @@ impl fmt::Display for Pointer {
             Pointer::Key(key) => write!(f, "key {key}"),
             Pointer::ClientMap(client) => write!(f, "map {client}"),
             Pointer::Timeline => f.write_str("timeline"),
-            Pointer::Phase(phase) => write!(f, "phase {}", phase.name()),
+            Pointer::Phase(phase) => {
+                let known = PHASES.into_iter().find(|(_, known)| known == phase);
+                write!(f, "phase {}", known.map_or(phase.name().en, |(name, _)| name))
+            }
             Pointer::Wall => f.write_str("wall"),
             Pointer::Arrow(from, to) => write!(f, "arrow {from} {to}"),
             Pointer::Reply(text) if text.is_empty() => f.write_str("reply"),

@@ -5,7 +5,7 @@ use super::Model;
 use super::packets::Packets;
 use super::time::{Goal, Kind};
 use crate::base::{Dur, Id};
-use crate::player::panels::votes::failovers;
+use crate::player::{self, panels::votes::failovers};
 use crate::tui::{layout::areas, panel::Panel};
 use crate::world::probe::lanes::Lanes;
 use crate::world::probe::view::{Observer, Role};
@@ -95,7 +95,7 @@ impl Model {
             self.derived.roles_known = true;
         }
         if self.derived.roles_known {
-            self.lanes.read(self.timeline.record(), &self.timeline.world().names);
+            player::failovers::read(&mut self.lanes, &self.timeline);
         }
     }
 

@@ -6,8 +6,10 @@ use ratatui::{Frame, layout::Rect, text::Span};
 
 use super::put;
 use crate::base::{Dur, SimTime};
+use crate::player::failovers::{self, drawn_phases};
+use crate::trace::phase::PhaseTime;
 use crate::tui::text::{about, seconds};
-use crate::tui::words::{self, Localized, localized};
+use crate::tui::words::{Localized, localized};
 use crate::tui::{layout::Areas, model::Model, theme::Ink};
 use crate::world::probe::lanes::{FailoverPhases, LaneState, MarkKind};
 use crate::world::probe::view::{Process, Role};
@@ -221,30 +223,33 @@ fn failovers(m: &Model, frame: &mut Frame<'_>, a: &Areas, scale: &Scale) {
 
 fn summary(m: &Model, f: &FailoverPhases) -> String {
     let victim = m.host_name(f.victim);
-    match (f.winner, f.extent()) {
-        (Some(w), Some((from, to))) => {
-            // The stage counts up to the first successful write, so name the end point.
-            let until = match f.spread {
-                Some(_) => localized("{0} until peers knew", "{0} 后其他节点得知"),
-                None => localized("{0} until promotion", "{0} 后成为主节点"),
-            };
-            let total = until.with(m.lang, &[&about(to.since(from))]);
-            format!("{victim} → {}  {total}", m.host_name(w))
-        }
-        _ => format!("{victim} → ?"),
+    let Some(winner) = f.winner else { return format!("{victim} → ?") };
+    let pair = format!("{victim} → {}", m.host_name(winner));
+    let times = m.lanes.milestones(f);
+    let (text, end) = match times.outage_end() {
+        Some(end) if times.is_planned() => (localized("took {0}", "用时 {0}"), Some(end)),
+        Some(end) => (localized("outage {0}", "不可用 {0}"), Some(end)),
+        None => (localized("{0} until promotion", "{0} 后成为主节点"), times.promoted),
+    };
+    match times.outage_start().zip(end) {
+        Some((from, to)) => format!("{pair}  {}", text.with(m.lang, &[&about(to.since(from))])),
+        None => pair,
     }
 }
 
 fn bars(m: &Model, frame: &mut Frame<'_>, area: Rect, f: &FailoverPhases, scale: &Scale) {
+    let phases = drawn_phases(&m.lanes.milestones(f));
+    let by_sentinels = m.timeline().world().plan.has_sentinels();
     let mut beside = Vec::new();
-    for (name, from, to) in f.phases() {
-        if to < scale.from || from > scale.to {
+    for &PhaseTime { phase, from, to } in &phases {
+        if to < scale.from || from > scale.to || from == to {
             continue;
         }
-        let style = m.theme.style(phase_ink(name));
+        let style = m.theme.style(failovers::ink(phase));
         let (x0, x1) = (scale.clamped(from), scale.clamped(to));
         let width = usize::from(x1 - x0);
-        let label = format!("{} {}", m.say(words::phase(name)), about(to.since(from)));
+        let label =
+            format!("{} {}", m.say(failovers::label(phase, by_sentinels)), about(to.since(from)));
         let w = Span::raw(label.as_str()).width() + 2;
         let inner = if w < width {
             let pad = (width - 1 - w) / 2;
@@ -261,21 +266,11 @@ fn bars(m: &Model, frame: &mut Frame<'_>, area: Rect, f: &FailoverPhases, scale:
             style,
         );
     }
-    let Some((from, to)) = f.extent() else { return };
-    if let Some(x) = scale.column(to).filter(|_| f.won.is_some()) {
+    let Some((first, last)) = phases.first().zip(phases.last()) else { return };
+    if let Some(x) = scale.column(last.to).filter(|_| f.won.is_some()) {
         put(frame, Rect { x: area.x + x, width: 1, ..area }, 0, "┫", m.theme.style(Ink::Good));
     }
-    outside_labels(frame, area, beside, (scale.clamped(from), scale.clamped(to)));
-}
-
-fn phase_ink(name: &str) -> Ink {
-    match name {
-        "silence" => Ink::Bad,
-        "agree" => Ink::Warn,
-        "delay" => Ink::Paused,
-        "vote" => Ink::Accent,
-        _ => Ink::Good,
-    }
+    outside_labels(frame, area, beside, (scale.clamped(first.from), scale.clamped(last.to)));
 }
 
 /// Draws labels next to a bar that is too short to hold them: on the right, unless they only fit on

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::view::{Process, Role};
 use crate::base::{Id, SimTime};
 use crate::redis::{Addr, registry::Registry};
+use crate::trace::phase::{Milestones, Phase};
 use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote, Watched};
 use crate::trace::{Event, Fact, FactId, HostId, NodeId};
 use crate::world::plan::{NodeSpec, Plan};
@@ -85,23 +86,30 @@ pub struct FailoverPhases {
 impl FailoverPhases {
     /// Returns the name, start and end of each phase.
     pub fn phases(&self) -> Vec<(&'static str, SimTime, SimTime)> {
-        let ends = [
-            ("silence", self.suspected),
-            ("agree", self.failed),
-            ("delay", self.election),
-            ("vote", self.won),
-            ("spread", self.spread),
-        ];
-        let mut out = Vec::new();
-        let mut from = self.fault;
-        for (name, end) in ends {
-            if let (Some(a), Some(b)) = (from, end) {
-                out.push((name, a, b.max(a)));
-            }
-            from = end.or(from);
-        }
-        out
+        let name = |phase: Phase| match phase {
+            Phase::Agreement | Phase::Detection => "agree",
+            Phase::ElectionDelay => "delay",
+            Phase::Votes => "vote",
+            Phase::Propagation => "spread",
+            _ => phase.name().en,
+        };
+        let phases = self.milestones().phases().into_iter();
+        phases.map(|time| (name(time.phase), time.from, time.to)).collect()
     }
+
+    /// With sentinels, the votes last until the promotion.
+    fn milestones(&self) -> Milestones {
+        Milestones {
+            began: self.fault,
+            suspected: self.suspected,
+            failed: self.failed,
+            asked: self.election,
+            promoted: self.won,
+            propagated: self.spread,
+            ..Milestones::default()
+        }
+    }
+
     /// Returns the earliest and latest of the known timestamps.
     pub fn extent(&self) -> Option<(SimTime, SimTime)> {
         let times = [self.fault, self.suspected, self.failed, self.election, self.won, self.spread];
@@ -117,6 +125,9 @@ impl FailoverPhases {
 pub struct Lanes {
     pub lanes: Vec<Lane>,
     pub failovers: Vec<FailoverPhases>,
+    /// The winner and the milestones of each completed failover, from an analysis of the whole
+    /// trace. The layers above fill this in.
+    pub(crate) explained: Vec<(HostId, Milestones)>,
     addresses: Vec<Addr>,
     /// For each node, true if it has no cluster state because it is a sentinel or has cluster mode
     /// disabled.
@@ -163,7 +174,15 @@ impl Lanes {
 
     /// Returns the failovers with at least one complete phase.
     pub fn shown_failovers(&self) -> impl Iterator<Item = &FailoverPhases> {
-        self.failovers.iter().filter(|f| !f.phases().is_empty())
+        self.failovers.iter().filter(|f| !self.milestones(f).outage_phases().is_empty())
+    }
+
+    /// Returns the milestones of a failover: the explained ones or, until then, those seen here.
+    pub(crate) fn milestones(&self, f: &FailoverPhases) -> Milestones {
+        let is_it = |(winner, times): &&(HostId, Milestones)| {
+            f.winner == Some(*winner) && f.won == times.promoted
+        };
+        self.explained.iter().find(is_it).map_or_else(|| f.milestones(), |(_, times)| *times)
     }
 
     /// Returns the number of facts processed so far.

@@ -1,0 +1,90 @@
+//! The failovers that the stage and the chart draw.
+//!
+//! The lanes follow a failover while it is under way. Once a replica has been promoted, its
+//! milestones come from [`explain`], so that every screen and report has the same numbers.
+
+use super::panels::Ink;
+use crate::base::{Localized, localized};
+use crate::explain;
+use crate::trace::phase::{Milestones, Phase, PhaseTime};
+use crate::trace::{Event, Fact, Level, Trace, sentinel::Kind};
+use crate::world::probe::lanes::Lanes;
+use crate::world::timeline::Timeline;
+
+/// Each analysis reads the whole record. With more nodes, that would stall the screen.
+const MOST_NODES: usize = 200;
+
+/// Feeds the new events of a run into its lanes.
+pub(crate) fn read(lanes: &mut Lanes, timeline: &Timeline) {
+    let record = timeline.record();
+    let news = record.get(lanes.done()..).unwrap_or_default();
+    lanes.read(record, timeline.names());
+    if lanes.lanes.len() > MOST_NODES || !news.iter().any(|event| ends_a_phase(lanes, event)) {
+        return;
+    }
+    let mut trace = Trace::new(Level::Debug);
+    trace.events = record.to_vec();
+    let plan = &timeline.world().plan;
+    lanes.explained.clear();
+    for mut recap in explain::promotions(&trace, timeline.names(), plan) {
+        // The first write may still be to come.
+        if !recap.has_first_write && !plan.clients.is_empty() {
+            recap.milestones.writable = None;
+        }
+        let winner = recap.successor.and_then(|name| timeline.world().host(&name));
+        lanes.explained.extend(winner.map(|winner| (winner, recap.milestones)));
+    }
+}
+
+/// Returns whether an event may be a promotion, or the end of the outage that follows one.
+fn ends_a_phase(lanes: &Lanes, event: &Event) -> bool {
+    match &event.fact {
+        Fact::Promoted { .. } => true,
+        Fact::Sentinel(told) => told.event == Kind::Promoted,
+        Fact::WriteAccepted { .. } | Fact::StateChanged { ok: true } => {
+            lanes.failovers.iter().any(|failover| failover.winner == Some(event.host))
+        }
+        _ => false,
+    }
+}
+
+/// Returns the phases of the outage for a picture, which has no room for all names. The steps of a
+/// hand-over are drawn as one phase, and so are those of a sentinel from its election on.
+pub(crate) fn drawn_phases(milestones: &Milestones) -> Vec<PhaseTime> {
+    let mut drawn: Vec<PhaseTime> = Vec::new();
+    for time in milestones.outage_phases() {
+        let phase = match time.phase {
+            Phase::Request | Phase::Offset | Phase::CatchUp => Phase::Start,
+            Phase::Selection | Phase::Instruction | Phase::Promotion => Phase::Votes,
+            Phase::Detection => Phase::Agreement,
+            Phase::Unknown if milestones.asked < Some(time.to) => Phase::Votes,
+            Phase::Wait | Phase::Unknown => Phase::Silence,
+            phase => phase,
+        };
+        match drawn.last_mut() {
+            Some(last) if last.phase == phase => last.to = time.to,
+            _ => drawn.push(PhaseTime { phase, ..time }),
+        }
+    }
+    drawn
+}
+
+/// Returns the label of one of the [`drawn_phases`].
+pub(crate) fn label(phase: Phase, by_sentinels: bool) -> Localized {
+    match phase {
+        Phase::ElectionDelay => localized("delay", "等待"),
+        Phase::Votes if by_sentinels => localized("votes, promotion", "投票和提升"),
+        Phase::Start if !by_sentinels => localized("hand-over", "交接"),
+        _ => phase.name(),
+    }
+}
+
+pub(crate) fn ink(phase: Phase) -> Ink {
+    match phase {
+        Phase::Silence | Phase::FailedAttempt => Ink::Bad,
+        Phase::Agreement => Ink::Warn,
+        Phase::ElectionDelay | Phase::Start => Ink::Paused,
+        Phase::Votes => Ink::Accent,
+        _ => Ink::Good,
+    }
+}
