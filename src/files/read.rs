@@ -180,7 +180,7 @@ mod tests {
     fn names_the_position_of_bytes_that_are_not_text() {
         let says = |bytes: &[u8]| decode(bytes.to_vec()).unwrap_err();
         assert_eq!(says(b"port 7000\n\x00\x01"), "not a text file: byte 10 is 0x00");
-        assert_eq!(says(b"ok \xff\xff\n"), "neither UTF-8 nor GB 18030 from byte 3 on");
+        assert_eq!(says(b"ok \xff\xff\n"), "the text from byte 3 on is neither UTF-8 nor GB 18030");
         assert!(says(b"\xff\xfea\x00\x00\xd8").contains("UTF-16LE"));
         assert_eq!(read(b""), (String::new(), None));
     }
@@ -190,7 +190,7 @@ mod tests {
         let dir = tempfile::tempdir().expect("a folder");
         let path = dir.path().join("big.conf");
         fs::write(&path, vec![b'a'; 2049]).expect("written");
-        assert_eq!(read_text(&path, 2048), Err("larger than 2 KiB".into()));
+        assert_eq!(read_text(&path, 2048), Err("larger than 2 KiB, which is the limit".into()));
         assert!(read_text(&path, 2049).is_ok());
         assert!(read_text(dir.path(), 10).is_err_and(|e| e.starts_with("is a directory")));
     }

@@ -545,7 +545,7 @@ mod tests {
         assert!(
             whole_number(b"1,234")
                 .unwrap_err()
-                .contains("1234 to some and 1 and a fraction to others")
+                .contains("could be 1234, or 1 and a fraction")
         );
     }
 

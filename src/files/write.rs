@@ -259,7 +259,7 @@ mod tests {
         let dir = tempfile::tempdir().expect("a folder");
         assert!(check_writable(&dir.path().join("new.txt")).is_ok());
         assert_eq!(names(dir.path()), [""; 0]);
-        assert!(check_writable(dir.path()).is_err_and(|e| e.ends_with("is a directory")));
+        assert!(check_writable(dir.path()).is_err_and(|e| e.contains("is a directory")));
         let nowhere = check_writable(&dir.path().join("none/new.txt"));
         assert!(nowhere.is_err_and(|e| e.contains("none/new.txt: cannot be written")));
     }

@@ -2,10 +2,16 @@
 
 use std::{fmt, ops::Range};
 
-use super::effect::{ignored, ignored_by_sentinel};
+use super::effect::{self, ignored, ignored_by_sentinel};
 use super::sentinel::{self, LINES, Line, Mistake, SentinelConf};
-use super::{Config, DIRECTIVES, Directive, Kind, LATER, Source, directive, later, nearest};
+use super::{
+    Config, DIRECTIVES, Directive, Kind, LATER, Source, did_you_mean, directive, later, nearest,
+};
+use crate::base::tr;
 use crate::files::lookalike::{self, Lookalike};
+use crate::files::too_large;
+use crate::report::{counted, with_help};
+use crate::report::{excerpt, reported_by};
 use crate::resp::split_words;
 
 /// Maximum size of a configuration file, about ten times the size of the largest one that ships
@@ -111,14 +117,17 @@ pub const SENTINEL_PORT: u16 = 26379;
 fn parse(mut reader: Reader<'_>) -> Result<ConfFile, Vec<ConfError>> {
     let text = reader.text;
     if text.len() > MAX_CONF_BYTES {
-        let limit = MAX_CONF_BYTES >> 20;
-        reader.fail(Place { line: 1, start: 0, len: 0 }, format!("larger than {limit} MiB"));
+        reader.fail(Place { line: 1, start: 0, len: 0 }, too_large(MAX_CONF_BYTES as u64));
         return Err(reader.errors);
     }
     let is_binary = |&b: &u8| b < 0x20 && !matches!(b, b'\t' | b'\n' | b'\r' | 0x0c | 0x0b);
     if let Some(start) = text.iter().position(is_binary) {
         let line = 1 + text[..start].iter().filter(|&&b| b == b'\n').count();
-        let what = format!("not a text file: it has the byte 0x{:02x}", text[start]);
+        let what = tr!(
+            "not a text file: it has the byte 0x{:02x}",
+            "不是文本文件：含有字节 0x{:02x}",
+            text[start]
+        );
         reader.fail(Place { line, start, len: 1 }, what);
         return Err(reader.errors);
     }
@@ -126,8 +135,15 @@ fn parse(mut reader: Reader<'_>) -> Result<ConfFile, Vec<ConfError>> {
         && !text[start..].trim_ascii().is_empty()
     {
         let place = Place { line: 1, start, len: 1 };
-        reader.fail(place, "lines end with CR alone: to Redis it is one line").help =
-            Some("save it with Unix line ends".into());
+        reader
+            .fail(
+                place,
+                tr!(
+                    "lines end with CR alone, so Redis would read the file as one line",
+                    "各行只以 CR 结尾，Redis 会把整个文件读成一行"
+                ),
+            )
+            .help = Some(tr!("save it with Unix line ends", "请用 Unix 换行符保存"));
         return Err(reader.errors);
     }
     reader.config.loglevel_was_set = true;
@@ -165,17 +181,13 @@ impl Config {
 
 impl fmt::Display for ConfError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "{}:{}:{}: {}", self.file, self.place.line, self.column, self.message)?;
-        writeln!(f, "  | {}", self.line_text)?;
-        let (at, width) = self.caret;
-        write!(f, "  | {}{}", " ".repeat(at), "^".repeat(width.max(1)))?;
-        if let Some(help) = &self.help {
-            write!(f, "\n  = help: {help}")?;
+        let ConfError { file, place, column, message, line_text, caret, .. } = self;
+        let marked = excerpt(line_text, caret.0, caret.1);
+        let message = format!("{file}:{}:{column}: {message}\n{marked}", place.line);
+        match self.help.clone().or(self.nearest.map(did_you_mean)) {
+            Some(help) => f.write_str(&with_help(message, help)),
+            None => f.write_str(&message),
         }
-        if let Some(name) = self.nearest {
-            write!(f, "\n  = did you mean '{name}'?")?;
-        }
-        Ok(())
     }
 }
 
@@ -186,20 +198,16 @@ const DEPRECATED: [&str; 3] =
 /// Directives with special parsing: (name, minimum arguments, maximum arguments, why it is not
 /// modelled).
 const SPECIAL: [(&str, usize, usize, &str); 5] = [
-    ("include", 1, 1, "the file is not read"),
-    ("rename-command", 2, 2, "commands keep their names"),
-    ("user", 1, usize::MAX, "users and their rights are not modelled"),
-    ("role", 1, usize::MAX, "users and their rights are not modelled"),
-    ("loadmodule", 1, usize::MAX, "modules are not modelled"),
+    ("include", 1, 1, effect::NO_INCLUDE.en),
+    ("rename-command", 2, 2, effect::NO_RENAMING.en),
+    ("user", 1, usize::MAX, effect::NO_USERS.en),
+    ("role", 1, usize::MAX, effect::NO_USERS.en),
+    ("loadmodule", 1, usize::MAX, effect::NO_MODULES.en),
 ];
 
 /// Setting name prefixes of the modules that ship with Redis 8. Settings of other modules contain a
 /// dot.
 const OF_MODULES: [&str; 5] = ["search-", "ts-", "bf-", "cf-", "vset-"];
-
-/// Note shown for a modelled directive that Redis 7.0.15 lacks. It is worded conditionally, because
-/// the parser does not know which version the nodes will run.
-const OF_ITS_VERSION: &str = "except on nodes whose version has it";
 
 struct Reader<'a> {
     file: &'a str,
@@ -263,14 +271,19 @@ impl<'a> Reader<'a> {
             Err(unbalanced) => {
                 let end = (unbalanced.at + 1).min(bytes.len());
                 let help = if unbalanced.at < bytes.len() {
-                    "after a closing quote only a space or the end of the line may follow"
+                    tr!(
+                        "a closing quote must be followed by a space or the end of the line",
+                        "闭合的引号后面只能是空格或行尾"
+                    )
                 } else {
-                    "close the quote, or write it as \\\" inside double quotes"
+                    tr!(
+                        "close the quote, or write it as \\\" inside double quotes",
+                        "请补上结尾的引号；双引号内的引号要写成 \\\""
+                    )
                 };
                 self.sentinel_cut |= bytes.to_ascii_lowercase().starts_with(b"sentinel");
                 let place = at(unbalanced.open, end.max(unbalanced.open + 1));
-                self.fail(place, "Unbalanced quotes in configuration line").help =
-                    Some(help.into());
+                self.refuse(place, "Unbalanced quotes in configuration line").help = Some(help);
                 return;
             }
         };
@@ -287,14 +300,13 @@ impl<'a> Reader<'a> {
         {
             let words: Vec<&str> = values.iter().map(String::as_str).collect();
             if let Err(error) = self.config.set(&name, &words, Source::File) {
-                let help = format!("{name} takes: {}", kind.describe());
-                self.fail(values_place, error.file_message()).help = Some(help);
+                self.refuse(values_place, error.file_message()).help = Some(kind.help(&name));
                 return;
             }
             if let Some(ignored) = ignored(&name, &values.join(" ")) {
                 self.unmodelled(&ignored.name, line, ignored.why);
             } else if known.is_none() {
-                self.unmodelled(&name, line, OF_ITS_VERSION);
+                self.unmodelled(&name, line, effect::OF_ITS_VERSION.en);
             }
         } else if let (true, false, Some(lines)) =
             (name == "sentinel", values.is_empty(), &mut self.sentinel)
@@ -307,7 +319,7 @@ impl<'a> Reader<'a> {
         } else if let Err((place, message, help)) = self.special(&name, &values, name_place, place)
         {
             let nearest = nearest(name.trim_end_matches([':', '=']), names());
-            let error = self.fail(place, message);
+            let error = self.refuse(place, message);
             error.help = help;
             error.nearest = nearest.filter(|_| error.help.is_none());
             return;
@@ -328,23 +340,20 @@ impl<'a> Reader<'a> {
         let why = match SPECIAL.iter().find(|special| special.0 == name) {
             Some(&(_, least, most, why)) if (least..=most).contains(&values.len()) => why,
             Some(&(_, least, most, _)) => {
-                let count =
-                    if least == most { format!("{least}") } else { format!("at least {least}") };
-                return Err((place, BAD, Some(format!("{name} takes {count} word(s)"))));
+                return Err((place, BAD, Some(takes_arguments(name, least, most))));
             }
-            None if DEPRECATED.contains(&name) && values.len() == 1 => {
-                "accepted and ignored by Redis too"
-            }
+            None if DEPRECATED.contains(&name) && values.len() == 1 => effect::OBSOLETE.en,
             None if DEPRECATED.contains(&name) => {
-                return Err((place, BAD, Some(format!("{name} takes 1 word"))));
+                return Err((place, BAD, Some(takes_arguments(name, 1, 1))));
             }
             None if of_module && values.is_empty() => {
                 return Err((name_place, "Module config specified without value", None));
             }
-            None if of_module => "modules are not modelled",
-            None if name == "sentinel" && values.is_empty() => "it asks for the sentinel mode",
+            None if of_module => effect::NO_MODULES.en,
+            None if name == "sentinel" && values.is_empty() => effect::SENTINEL_MODE.en,
             None if name == "sentinel" => {
-                let help = "this is a line of sentinel.conf".to_string();
+                let help =
+                    tr!("this line belongs in sentinel.conf", "这一行应写在 sentinel.conf 中");
                 return Err((
                     name_place,
                     "sentinel directive while not in sentinel mode",
@@ -372,7 +381,7 @@ impl<'a> Reader<'a> {
             let is_culprit =
                 |setting: &&Setting| setting.directive.is_some_and(|d| d.name == culprit);
             let place = self.settings.iter().rev().find(is_culprit).map(|setting| setting.place);
-            self.fail(place.unwrap_or(Place { line: 1, start: 0, len: 0 }), message);
+            self.refuse(place.unwrap_or(Place { line: 1, start: 0, len: 0 }), message);
         }
         // If a `sentinel` line was dropped, skip all of them. The broken line may define a master,
         // in which case every other line about that master would produce a spurious error.
@@ -385,7 +394,7 @@ impl<'a> Reader<'a> {
         {
             let word = String::from_utf8_lossy(&self.text[place.start..place.start + place.len]);
             let name = nearest(&word, LINES.iter().map(|line| line.0));
-            let error = self.fail(place, message);
+            let error = self.refuse(place, message);
             error.nearest = name.filter(|_| help.is_none());
             error.help = help;
         }
@@ -412,7 +421,13 @@ impl<'a> Reader<'a> {
     }
 
     fn unexpected(&mut self, place: Place, found: Lookalike) {
-        self.fail(place, format!("unexpected character {found}")).help = Some(found.fix());
+        self.fail(place, tr!("unexpected character {found}", "这里不应出现字符 {found}")).help =
+            Some(found.fix());
+    }
+
+    /// Records an error with the message that redis-server prints.
+    fn refuse(&mut self, place: Place, message: &str) -> &mut ConfError {
+        self.fail(place, reported_by("Redis", message))
     }
 
     /// Records an error along with its source line, truncated to [`SCREEN`] characters, and the
@@ -506,12 +521,21 @@ fn is_of_module(name: &str) -> bool {
     is_dotted || OF_MODULES.iter().any(|start| name.starts_with(start))
 }
 
+fn takes_arguments(name: &str, least: usize, most: usize) -> String {
+    let count = counted(least, "argument", "个参数");
+    if least == most {
+        tr!("`{name}` takes {count}", "`{name}` 需要 {count}")
+    } else {
+        tr!("`{name}` takes at least {count}", "`{name}` 至少需要 {count}")
+    }
+}
+
 /// Returns help for a line that was copied together with its number.
 fn numbered_help(name: &str) -> Option<String> {
     let rest = name.trim_start_matches(|c: char| c.is_ascii_digit());
     let digits = name.len() - rest.len();
     let number = &name[..digits + usize::from(rest.starts_with(['.', ')', ':']))];
-    (digits > 0).then(|| format!("remove the line number `{number}`"))
+    (digits > 0).then(|| tr!("remove the line number `{number}`", "请删除行号 `{number}`"))
 }
 
 /// Maximum number of characters that an error message quotes from a line of the file.
@@ -619,39 +643,39 @@ mod tests {
 redis.conf:1:6: argument must be between 0 and 65535 inclusive
   | port 70000
   |      ^^^^^
-  = help: port takes: integer, 0 to 65535
+  help: `port` takes: integer, 0 to 65535
 redis.conf:2:1: Bad directive or wrong number of arguments
   | cluster-node-timout 5000
   | ^^^^^^^^^^^^^^^^^^^
-  = did you mean 'cluster-node-timeout'?
+  help: did you mean `cluster-node-timeout`?
 redis.conf:3:12: argument must be 'yes' or 'no'
   | appendonly maybe
   |            ^^^^^
-  = help: appendonly takes: yes or no
+  help: `appendonly` takes: yes or no
 redis.conf:4:9: Unbalanced quotes in configuration line
   | logfile \"x
   |         ^^
-  = help: close the quote, or write it as \\\" inside double quotes
+  help: close the quote, or write it as \\\" inside double quotes
 redis.conf:5:4: wrong number of arguments
   | hz 1 2
   |    ^^^
-  = help: hz takes: integer, at least 0, per second
+  help: `hz` takes: integer, at least 0, per second
 redis.conf:6:6: Invalid save parameters
   | save 1
   |      ^
-  = help: save takes: pairs of seconds and changes, or \"\"
+  help: `save` takes: pairs of seconds and changes, or \"\"
 redis.conf:7:1: sentinel directive while not in sentinel mode
   | sentinel monitor m 1 2 3
   | ^^^^^^^^
-  = help: this is a line of sentinel.conf
+  help: this line belongs in sentinel.conf
 redis.conf:8:1: wrong number of arguments
   | port
   | ^^^^
-  = help: port takes: integer, 0 to 65535
+  help: `port` takes: integer, 0 to 65535
 redis.conf:9:15: argument(s) must be one of the following: everysec, always, no
   |  appendfsync  sometimes
   |               ^^^^^^^^^
-  = help: appendfsync takes: one of everysec, always, no";
+  help: `appendfsync` takes: one of everysec, always, no";
         assert_eq!(got, want);
     }
 

@@ -3,10 +3,47 @@
 
 use super::later::VALUES;
 use super::{Later, Unmodelled, directive, later};
+use crate::base::Lang;
+use crate::base::{Localized, localized, tr};
 
-const WITHOUT_EFFECT: &str = "without effect in the simulator";
+const WITHOUT_EFFECT: Localized =
+    localized("without effect in the simulator", "在模拟器中不起作用");
 /// The reason that most directives have. Notes leave it out.
 const NOT_MODELLED: &str = "known to Redis, without effect in the simulator";
+
+// Why a directive has no effect. `Unmodelled` keeps the English text.
+const NO_EVICTION: Localized = localized(
+    "keys are not evicted, and maxmemory sets no limit",
+    "不会淘汰键，maxmemory 也不构成限制",
+);
+const NO_SCRIPTS: Localized = localized(
+    "the script is not run; its calls are only recorded",
+    "不会运行脚本，只记录对它的调用",
+);
+pub(super) const NO_INCLUDE: Localized = localized("the file is not read", "不会读取这个文件");
+pub(super) const NO_RENAMING: Localized = localized("commands keep their names", "命令保持原名");
+pub(super) const NO_USERS: Localized =
+    localized("users and their rights are not modelled", "不模拟用户及其权限");
+pub(super) const NO_MODULES: Localized = localized("modules are not modelled", "不模拟模块");
+pub(super) const OBSOLETE: Localized =
+    localized("accepted and ignored by Redis too", "Redis 同样会忽略它");
+pub(super) const SENTINEL_MODE: Localized =
+    localized("it asks for the sentinel mode", "它用于开启哨兵模式");
+/// For a modelled directive that Redis 7.0.15 lacks. It is worded conditionally, because the parser
+/// does not know which version the nodes will run.
+pub(super) const OF_ITS_VERSION: Localized =
+    localized("except on nodes whose version has it", "版本支持它的节点除外");
+const REASONS: [Localized; 9] = [
+    NO_EVICTION,
+    NO_SCRIPTS,
+    NO_INCLUDE,
+    NO_RENAMING,
+    NO_USERS,
+    NO_MODULES,
+    OBSOLETE,
+    SENTINEL_MODE,
+    OF_ITS_VERSION,
+];
 
 /// Returns the setting if the simulator ignores it. That is either the directive or, if only some
 /// of its values are ignored, the directive with such a value. Returns `None` for unknown names.
@@ -18,8 +55,7 @@ pub(crate) fn ignored(name: &str, value: &str) -> Option<Unmodelled> {
         return Some(Unmodelled { name, line: 0, why: NOT_MODELLED });
     }
     if known.name == "maxmemory-policy" && !value.eq_ignore_ascii_case("noeviction") {
-        let why = "keys are not evicted, and maxmemory sets no limit";
-        return Some(Unmodelled { name, line: 0, why });
+        return Some(Unmodelled { name, line: 0, why: NO_EVICTION.en });
     }
     for &(of, word, _, substitute) in VALUES {
         let is_given = value.split(' ').any(|given| given.eq_ignore_ascii_case(word));
@@ -36,8 +72,7 @@ pub(super) fn ignored_by_sentinel(option: &str) -> Option<Unmodelled> {
     if option != "notification-script" && option != "client-reconfig-script" {
         return None;
     }
-    let why = "the script is not run; its calls are only recorded";
-    Some(Unmodelled { name: format!("sentinel {option}"), line: 0, why })
+    Some(Unmodelled { name: format!("sentinel {option}"), line: 0, why: NO_SCRIPTS.en })
 }
 
 /// If the request is CONFIG SET or SENTINEL SET, returns that name and the ignored settings.
@@ -70,14 +105,22 @@ pub fn without_effect(file: &str, all: &[Unmodelled], told: &mut Vec<String>) ->
         if told.contains(&one.name) {
             continue;
         }
-        let why = if one.why == NOT_MODELLED { String::new() } else { format!(" ({})", one.why) };
-        names.push(format!("`{}`{why}", one.name));
+        let reason = REASONS.iter().find(|reason| reason.en == one.why);
+        let why = reason.map_or(one.why, |reason| reason.get(Lang::current()));
+        let name = &one.name;
+        names.push(if why == NOT_MODELLED {
+            format!("`{name}`")
+        } else {
+            tr!("`{name}` ({why})", "`{name}`（{why}）")
+        });
         told.push(one.name.clone());
     }
-    (!names.is_empty()).then(|| format!("{file}: {WITHOUT_EFFECT}: {}", names.join(", ")))
+    let list = names.join(&tr!(", ", "、"));
+    (!names.is_empty())
+        .then(|| tr!("{file}: {WITHOUT_EFFECT}: {list}", "{file}: {WITHOUT_EFFECT}：{list}"))
 }
 
-/// Returns whether the note came from [`without_effect`].
+/// Returns whether the note came from [`without_effect`], in any language.
 pub(crate) fn is_about_ignored(note: &str) -> bool {
-    note.contains(WITHOUT_EFFECT)
+    Lang::ALL.into_iter().any(|lang| note.contains(WITHOUT_EFFECT.get(lang)))
 }

@@ -4,6 +4,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use super::MAX_CONF_BYTES;
+use crate::base::tr;
 use crate::resp::{glob_match, split_words};
 
 /// Maximum nesting depth. Redis has no limit.
@@ -111,7 +112,13 @@ impl Whole {
         let folder = above.last().and_then(|file| file.parent()).unwrap_or(Path::new(""));
         let path = folder.join(named);
         if above.len() > MAX_INCLUDE_DEPTH {
-            return Err((format!("more than {MAX_INCLUDE_DEPTH} files include one another"), None));
+            return Err((
+                tr!(
+                    "includes are nested more than {MAX_INCLUDE_DEPTH} levels deep",
+                    "include 的嵌套超过了 {MAX_INCLUDE_DEPTH} 层"
+                ),
+                None,
+            ));
         }
         let mut found = Vec::new();
         for path in matching(&path) {
@@ -120,8 +127,8 @@ impl Whole {
                     above[first..].iter().chain([&path]).map(|file| file.display().to_string());
                 let circle = circle.collect::<Vec<_>>().join(" > ");
                 return Err((
-                    format!("the file includes itself: {circle}"),
-                    Some("remove the line".into()),
+                    tr!("the file includes itself: {circle}", "文件包含了自身：{circle}"),
+                    Some(tr!("remove the line", "请删除这一行")),
                 ));
             }
             match (read(&path), path.file_name().map(|name| folder.join(name))) {
@@ -132,8 +139,9 @@ impl Whole {
                     if Path::new(named).is_absolute() && !above.contains(&beside) =>
                 {
                     let Ok(text) = read(&beside) else { return Err(missing(named, &why)) };
-                    self.notes.push(format!(
-                        "{named} is not on this machine: {} is read",
+                    self.notes.push(tr!(
+                        "{named} is not on this machine, so {} is read instead",
+                        "本机没有 {named}，改为读取 {}",
                         beside.display()
                     ));
                     found.push((beside, text));
@@ -144,7 +152,11 @@ impl Whole {
         let bytes = found.iter().map(|(_, text)| text.len()).sum::<usize>() + self.text.len();
         match bytes > MAX_CONF_BYTES {
             true => Err((
-                format!("with {named} the text is larger than {} MiB", MAX_CONF_BYTES >> 20),
+                tr!(
+                    "with {named}, the configuration is larger than {} MiB",
+                    "加上 {named} 后，配置超过了 {} MiB",
+                    MAX_CONF_BYTES >> 20
+                ),
                 None,
             )),
             false => Ok(found),
@@ -171,7 +183,13 @@ pub fn ascii_comments(mut bytes: Vec<u8>) -> Option<String> {
 type Wrong = (String, Option<String>);
 
 fn missing(named: &str, why: &str) -> Wrong {
-    (format!("{named} {why}"), Some("copy it into the folder of the file that includes it".into()))
+    (
+        format!("{named}: {why}"),
+        Some(tr!(
+            "copy it into the folder of the file that includes it",
+            "请把它复制到引用它的文件所在的目录"
+        )),
+    )
 }
 
 /// Returns the path in an `include` line.
@@ -252,7 +270,7 @@ mod tests {
         );
         assert_eq!(
             whole.notes,
-            ["/etc/redis/common.conf is not on this machine: d/common.conf is read"]
+            ["/etc/redis/common.conf is not on this machine, so d/common.conf is read instead"]
         );
         assert_eq!(whole.mistakes, []);
     }
@@ -269,14 +287,14 @@ mod tests {
         assert_eq!(whole.text, "# a\ninclude ./a.conf\nport 1\n");
 
         let whole = follow(&[("d/a.conf", "port 1\n  include gone.conf\n")]);
-        assert_eq!(whole.mistakes[0].message, "gone.conf is not there");
+        assert_eq!(whole.mistakes[0].message, "gone.conf: is not there");
 
         let names: Vec<String> =
             (0..20).map(|n| if n == 0 { "d/a.conf".into() } else { format!("d/{n}") }).collect();
         let texts: Vec<String> = (1..=20).map(|n| format!("include {n}\n")).collect();
         let chain: Vec<(&str, &str)> =
             names.iter().zip(&texts).map(|(n, t)| (n.as_str(), t.as_str())).collect();
-        assert_eq!(follow(&chain).mistakes[0].message, "more than 16 files include one another");
+        assert_eq!(follow(&chain).mistakes[0].message, "includes are nested more than 16 levels deep");
     }
 
     #[test]

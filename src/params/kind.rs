@@ -1,9 +1,7 @@
 //! The value types of directives. Each validates its arguments and produces either the CONFIG GET
 //! text or Redis's error message.
 
-use std::fmt::Write;
-
-use crate::base::{Dur, tr};
+use crate::base::{Dur, Localized, localized, tr};
 use crate::resp::integer;
 
 /// The type of a directive's value.
@@ -97,13 +95,17 @@ pub enum Source {
 
 impl Unit {
     pub fn as_str(self) -> &'static str {
+        self.name().en
+    }
+
+    fn name(self) -> Localized {
         match self {
-            Unit::Count => "",
-            Unit::Milliseconds => "milliseconds",
-            Unit::Seconds => "seconds",
-            Unit::Bytes => "bytes",
-            Unit::Percent => "percent",
-            Unit::Hertz => "per second",
+            Unit::Count => localized("", ""),
+            Unit::Milliseconds => localized("milliseconds", "毫秒"),
+            Unit::Seconds => localized("seconds", "秒"),
+            Unit::Bytes => localized("bytes", "字节"),
+            Unit::Percent => localized("percent", "百分比"),
+            Unit::Hertz => localized("per second", "次/秒"),
         }
     }
 }
@@ -182,30 +184,46 @@ impl Kind {
     /// Returns a description of the valid values, such as `yes or no`.
     pub fn describe(self) -> String {
         match self {
-            Kind::YesNo => "yes or no".into(),
+            Kind::YesNo => tr!("yes or no", "yes 或 no"),
             Kind::Number(number) => number.describe(),
-            Kind::Text(TextRule::Any) => "text".into(),
-            Kind::Text(TextRule::Dir) => "folder".into(),
-            Kind::Text(TextRule::BaseName) => "file name without '/'".into(),
-            Kind::Text(TextRule::FileName) => "file name without '/', not empty".into(),
-            Kind::Text(TextRule::DirName) => "folder name without '/', not empty".into(),
+            Kind::Text(TextRule::Any) => tr!("text", "文本"),
+            Kind::Text(TextRule::Dir) => tr!("folder", "目录"),
+            Kind::Text(TextRule::BaseName) => tr!("file name without '/'", "不含 '/' 的文件名"),
+            Kind::Text(TextRule::FileName) => {
+                tr!("file name without '/', not empty", "不含 '/' 的非空文件名")
+            }
+            Kind::Text(TextRule::DirName) => {
+                tr!("folder name without '/', not empty", "不含 '/' 的非空目录名")
+            }
             Kind::Text(TextRule::Hostname) => {
-                "host name of letters, digits, '-' and '.', below 256".into()
+                tr!(
+                    "host name of up to 255 letters, digits, '-' and '.'",
+                    "由字母、数字、'-' 和 '.' 组成的主机名，最长 255 个字符"
+                )
             }
-            Kind::Text(TextRule::ProcTitle) => "text with {title}, {listen-addr}, {server-mode}, \
-                                                {port}, {tls-port}, {unixsocket}, {config-file}"
-                .into(),
-            Kind::Choice { names, .. } => format!("one of {}", names.join(", ")),
-            Kind::Flags(names) => format!("any of {}", names.join(", ")),
-            Kind::Save => "pairs of seconds and changes, or \"\"".into(),
+            Kind::Text(TextRule::ProcTitle) => {
+                let variables = "{title}, {listen-addr}, {server-mode}, {port}, {tls-port}, \
+                                 {unixsocket}, {config-file}";
+                tr!("text with {variables}", "文本，其中可以使用 `{variables}`")
+            }
+            Kind::Choice { names, .. } => tr!("one of {}", "{} 之一", names.join(&tr!(", ", "、"))),
+            Kind::Flags(names) => tr!("any of {}", "{} 的任意组合", names.join(&tr!(", ", "、"))),
+            Kind::Save => {
+                tr!("pairs of seconds and changes, or \"\"", "成对的秒数和修改次数，或 \"\"")
+            }
             Kind::OutputLimit => {
-                "class (normal, replica or pubsub), hard limit, soft limit, soft seconds".into()
+                tr!(
+                    "class (normal, replica or pubsub), hard limit, soft limit, soft seconds",
+                    "类别（normal、replica 或 pubsub）、硬限制、软限制、软限制的秒数"
+                )
             }
-            Kind::OomValues => "three integers from -2000 to 2000".into(),
-            Kind::Notify => "letters of Ag$lshzxeKEtmdn".into(),
-            Kind::Bind => "up to 16 addresses".into(),
-            Kind::ReplicaOf => "host and port".into(),
-            Kind::Percentiles => "numbers from 0 to 100".into(),
+            Kind::OomValues => {
+                tr!("three integers from -2000 to 2000", "三个 -2000 到 2000 之间的整数")
+            }
+            Kind::Notify => tr!("letters of Ag$lshzxeKEtmdn", "Ag$lshzxeKEtmdn 中的字母"),
+            Kind::Bind => tr!("up to 16 addresses", "最多 16 个地址"),
+            Kind::ReplicaOf => tr!("host and port", "主机和端口"),
+            Kind::Percentiles => tr!("numbers from 0 to 100", "0 到 100 之间的数"),
         }
     }
 }
@@ -258,21 +276,26 @@ impl Number {
     }
 
     fn describe(self) -> String {
-        let form = match self.form {
-            Form::Integer => "integer",
-            Form::Memory => "memory size",
-            Form::MemoryOrPercent => "memory size or percentage",
-            Form::Octal => return format!("octal number, {:o} to {:o}", self.min, self.max),
+        let mut text = match self.form {
+            Form::Integer => tr!("integer", "整数"),
+            Form::Memory => tr!("memory size", "内存大小"),
+            Form::MemoryOrPercent => tr!("memory size or percentage", "内存大小或百分比"),
+            Form::Octal => {
+                return tr!(
+                    "octal number, {:o} to {:o}",
+                    "八进制数，{:o} 到 {:o}",
+                    self.min,
+                    self.max
+                );
+            }
         };
-        let mut text = form.to_string();
-        let huge = i128::from(i32::MAX);
-        let _ = match (self.max < huge, self.min) {
-            (true, min) => write!(text, ", {min} to {}", self.max),
-            (false, min) if min > i128::from(i32::MIN) => write!(text, ", at least {min}"),
-            _ => Ok(()),
-        };
-        if !matches!(self.unit, Unit::Count) && self.form == Form::Integer {
-            let _ = write!(text, ", {}", self.unit.as_str());
+        if self.max < i128::from(i32::MAX) {
+            text += &tr!(", {} to {}", "，{} 到 {}", self.min, self.max);
+        } else if self.min > i128::from(i32::MIN) {
+            text += &tr!(", at least {}", "，至少为 {}", self.min);
+        }
+        if self.unit != Unit::Count && self.form == Form::Integer {
+            text += &tr!(", {}", "，单位为{}", self.unit.name());
         }
         text
     }

@@ -45,8 +45,8 @@ pub use include::{
 pub use kind::{Form, Kind, Number, Source, TextRule, Unit};
 pub(crate) use later::*;
 pub use later::{CLUSTER_DATABASES, GOSSIP_SHARE, LATER, Later, MANUAL_TIMEOUT};
-pub(crate) use nearest::did_you_mean;
 pub use nearest::nearest;
+pub(crate) use nearest::{choices, did_you_mean, suggestion, unknown};
 pub use reference::reference_markdown;
 pub use rewrite::rewrite;
 pub use sentinel::{MonitorConf, SentinelConf};

@@ -2,7 +2,8 @@
 
 use strsim::osa_distance;
 
-use crate::base::tr;
+use crate::base::{Localized, tr};
+use crate::report::with_help;
 
 /// Returns the candidate with the smallest edit distance to `word`, ignoring case, or `None` if
 /// none is close enough. Ties go to the first candidate.
@@ -26,6 +27,28 @@ pub fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) ->
 /// Returns the help that suggests a name.
 pub(crate) fn did_you_mean(name: &str) -> String {
     tr!("did you mean `{name}`?", "是不是想写 `{name}`？")
+}
+
+/// Returns the help for an unknown word: the most similar known one, or else all of them.
+pub(crate) fn suggestion(word: &str, known: &[&str]) -> String {
+    nearest(word, known.iter().copied()).map_or_else(|| choices(known), did_you_mean)
+}
+
+/// Returns the help that lists the allowed words.
+pub(crate) fn choices(known: &[&str]) -> String {
+    let quoted =
+        |word: &&str| if word.contains(' ') { format!("`{word}`") } else { word.to_string() };
+    let words: Vec<String> = known.iter().map(quoted).collect();
+    tr!("choose from {}", "可选：{}", words.join(&tr!(", ", "、")))
+}
+
+/// Returns the error for a word that is none of the `known` names of `what`, with help.
+pub(crate) fn unknown(what: Localized, word: &str, known: &[&str]) -> String {
+    let message = tr!("there is no {what} `{word}`", "没有名为 `{word}` 的{what}");
+    if known.is_empty() {
+        return with_help(message, tr!("the scenario has no {what}", "场景中没有任何{what}"));
+    }
+    with_help(message, suggestion(word, known))
 }
 
 /// Maximum word length. Longer words are not compared, to bound the running time.

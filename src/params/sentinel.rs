@@ -4,6 +4,7 @@
 //! So a per-master setting may precede its master's `monitor` line.
 
 use super::Place;
+use crate::base::tr;
 use crate::resp::{quote, quote_if_needed};
 
 /// redis: sentinel.h, sentinel.c SENTINEL_DEFAULT_* @7.0.15
@@ -170,8 +171,9 @@ pub(super) fn read(lines: &[Line]) -> Result<SentinelConf, Vec<Mistake>> {
                 continue;
             }
             let place = word.and_then(|i| line.places.get(i)).copied().unwrap_or(line.whole);
-            let help = known(&line.words[0])
-                .map(|(name, _, args)| format!("write: sentinel {name} {args}"));
+            let help = known(&line.words[0]).map(|(name, _, args)| {
+                tr!("write `sentinel {name} {args}`", "写法：`sentinel {name} {args}`")
+            });
             mistakes.push((place, message, help));
         }
     }

@@ -2,7 +2,7 @@
 
 use super::later::{NAMES, VALUES, is_since_7_0};
 use super::{Config, DIRECTIVES, LATER, at, directive, later};
-use crate::base::Release;
+use crate::base::{Release, tr};
 
 /// Returns whether the directive is modelled but exists only in some releases. New names for old
 /// directives don't count, because the simulator accepts them in all releases.
@@ -15,9 +15,9 @@ pub fn is_of_versions(name: &str) -> bool {
 /// Explains why the release lacks the directive: it was added later or had already been removed.
 /// `None` if the release has it.
 pub fn strange_to(release: Release, name: &str) -> Option<String> {
-    let came = |since: &str| format!("it came with {since}");
+    let came = |since: &str| tr!("it was added in {since}", "它是 {since} 新增的");
     if let Some(later) = later(name) {
-        let gone = || "it went with Redis 7.0".to_string();
+        let gone = || tr!("it was removed in Redis 7.0", "它已在 Redis 7.0 中移除");
         return (!later.is_in(release))
             .then(|| if later.is_old() { gone() } else { came(later.since) });
     }
@@ -76,8 +76,8 @@ mod tests {
     #[test]
     fn releases_have_the_directives_of_earlier_ones() {
         let why = |name, number, what| strange_to(release(name, number), what).unwrap_or_default();
-        assert_eq!(why("redis", "6.2.0", "shutdown-timeout"), "it came with Redis 7.0");
-        assert_eq!(why("redis", "7.0.15", "gopher-enabled"), "it went with Redis 7.0");
+        assert_eq!(why("redis", "6.2.0", "shutdown-timeout"), "it was added in Redis 7.0");
+        assert_eq!(why("redis", "7.0.15", "gopher-enabled"), "it was removed in Redis 7.0");
         assert_eq!(why("valkey", "9.1.0", "cluster-databases"), "");
         assert!(is_of_versions("Cluster-Databases") && is_of_versions("shutdown-timeout"));
         assert!(

@@ -14,7 +14,7 @@ use anstyle::{AnsiColor, Style};
 
 use crate::files::printable;
 pub(crate) use excerpt::excerpt;
-pub(crate) use notice::{Severity, notice, split_help, with_help};
+pub(crate) use notice::{Severity, first_few, notice, reported_by, split_help, with_help};
 pub(crate) use number::{ascii, bar, counted, grouped, percent};
 pub(crate) use table::{Cell, Column, Table};
 

@@ -7,8 +7,8 @@
 
 use std::fmt::Display;
 
-use super::{INDENT, Screen, Tone, excerpt::MARGIN, wrap};
-use crate::base::tr;
+use super::{INDENT, Screen, Tone, counted, excerpt::MARGIN, wrap};
+use crate::base::{Lang, tr};
 use crate::files::printable;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,6 +43,31 @@ pub(crate) fn split_help(message: &str) -> (&str, Option<&str>) {
         Some((message, help)) => (message, Some(help)),
         None => (message, None),
     }
+}
+
+/// Passes on the message of another program, which is always in English. Chinese text quotes it.
+pub(crate) fn reported_by(program: &str, message: &str) -> String {
+    match Lang::current() {
+        Lang::En => message.into(),
+        Lang::Zh => format!("{program} 报错：`{}`", message.replace('`', "'")),
+    }
+}
+
+/// Returns the first few messages, which fit one screen, and one more that counts the rest. The
+/// reader has stopped looking for errors if there are `limit` of them.
+pub(crate) fn first_few(all: impl ExactSizeIterator<Item = String>, limit: usize) -> Vec<String> {
+    const SHOWN: usize = 4;
+    let count = all.len();
+    let mut messages: Vec<String> = all.take(SHOWN).collect();
+    if count > SHOWN {
+        let rest = counted(count - SHOWN, "more error", "个错误");
+        messages.push(if count >= limit {
+            tr!("at least {rest} not shown", "另有至少 {rest}未显示")
+        } else {
+            tr!("{rest} not shown", "另有 {rest}未显示")
+        });
+    }
+    messages
 }
 
 /// Lays a message out. Each line ends with a newline.
@@ -82,7 +107,6 @@ fn labelled(label: &str, tone: Tone, text: &str, screen: Screen) -> Vec<String> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::Lang;
     use crate::report::Styles;
 
     #[test]

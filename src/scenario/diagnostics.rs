@@ -2,15 +2,11 @@
 
 use std::{fmt, ops::Range, sync::Arc};
 
-use crate::base::tr;
 use crate::files::printable;
-use crate::report::{Screen, Severity, Styles, counted, excerpt, notice, split_help, with_help};
+use crate::report::{Screen, Severity, Styles, excerpt, first_few, notice, split_help, with_help};
 
 /// Maximum number of errors to collect.
 pub const MAX_PROBLEMS: usize = 50;
-/// The number of errors that are printed. They fit one screen, and later ones often follow from
-/// them.
-const SHOWN: usize = 4;
 
 /// An error in a scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -88,17 +84,8 @@ impl Diagnostics {
 
 impl fmt::Display for Diagnostics {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let shown = self.problems.iter().take(SHOWN);
-        let mut messages: Vec<String> = shown.map(|problem| self.message(problem)).collect();
-        if self.problems.len() > SHOWN {
-            let rest = counted(self.problems.len() - SHOWN, "more error", "个错误");
-            messages.push(if self.problems.len() >= MAX_PROBLEMS {
-                tr!("at least {rest} not shown", "另有至少 {rest}未显示")
-            } else {
-                tr!("{rest} not shown", "另有 {rest}未显示")
-            });
-        }
-        f.write_str(&messages.join("\n\n"))
+        let messages = self.problems.iter().map(|problem| self.message(problem));
+        f.write_str(&first_few(messages, MAX_PROBLEMS).join("\n\n"))
     }
 }
 

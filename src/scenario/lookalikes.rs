@@ -10,6 +10,7 @@ use toml_parser::{Source, lexer::TokenKind};
 
 use super::diagnostics::{Problem, line_of};
 use super::read::Value;
+use crate::base::tr;
 use crate::files::lookalike::{self, Lookalike};
 use crate::params::takes_exact_bytes;
 
@@ -89,13 +90,13 @@ pub(super) fn blame_syntax(text: &str, problems: &mut Vec<Problem>) {
 pub(super) fn add_help(problem: &mut Problem) {
     let Some(found) = lookalike::first(&problem.message) else { return };
     problem.help = Some(match problem.help.take() {
-        Some(help) => format!("{help}; or {}", found.fix()),
+        Some(help) => tr!("{help}; or {}", "{help}；如果不是，{}", found.fix()),
         None => found.fix(),
     });
 }
 
 fn unexpected(span: Range<usize>, found: Lookalike) -> Problem {
-    let message = format!("unexpected character {found}");
+    let message = tr!("unexpected character {found}", "这里不应出现字符 {found}");
     Problem { source: 0, span, message, help: Some(found.fix()) }
 }
 
@@ -120,7 +121,12 @@ impl<'a> Found<'a> {
             if found.spellings[&name].len() > 1 {
                 found.problems.push(unexpected(span, lookalike));
             } else {
-                found.keep(span.start, || format!("{lookalike} is kept as part of the name"));
+                found.keep(span.start, || {
+                    tr!(
+                        "{lookalike} is kept as part of the name",
+                        "{lookalike}会作为名字的一部分保留"
+                    )
+                });
             }
         }
         found
@@ -231,5 +237,8 @@ impl<'a> Found<'a> {
 
 /// Returns the note about a lookalike in a key, value, password or path.
 pub(super) fn kept(found: Lookalike) -> String {
-    format!("{found} is kept, because Redis takes this text byte for byte")
+    tr!(
+        "{found} is kept, because Redis takes this text byte for byte",
+        "{found}会原样保留，因为 Redis 逐字节使用这段文本"
+    )
 }

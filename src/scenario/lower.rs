@@ -17,8 +17,9 @@ mod staging;
 mod steps;
 mod strange;
 
+use std::ops::{Range, RangeInclusive};
 use std::path::{Path, PathBuf};
-use std::{ops::Range, sync::Arc};
+use std::sync::Arc;
 
 use serde_spanned::Spanned;
 
@@ -26,10 +27,10 @@ use super::diagnostics::{Diagnostics, MAX_PROBLEMS, Problem};
 use super::lesson::staging::Staging;
 use super::schema::{self, Words};
 use super::{Lesson, Oracle, Question, Scenario, lookalikes, read::read};
-use crate::base::{Dur, Lang};
+use crate::base::{Dur, Lang, Localized, localized, tr};
 use crate::check::invariant::{INVARIANTS, Invariant, Kind};
 use crate::check::{Expectation, Script};
-use crate::params::{Unmodelled, nearest};
+use crate::params::{Unmodelled, nearest, unknown};
 use crate::redis::rules::Rules;
 use crate::world::plan::{ClientPlan, Formation, NodeSpec, Plan, Step};
 
@@ -53,7 +54,7 @@ pub(super) fn scenario(
     text: Arc<str>,
     dir: &Path,
 ) -> Result<(Scenario, Staging), Box<Diagnostics>> {
-    let read = read(&text);
+    let read = read(shown, &text);
     let mut l = Lower {
         dir: dir.to_path_buf(),
         text: text.clone(),
@@ -76,6 +77,11 @@ pub(super) fn scenario(
     }
     Err(Box::new(Diagnostics { sources, problems }))
 }
+
+const NODE: Localized = localized("node", "节点");
+const NODE_OR_CLIENT: Localized = localized("node or client", "节点或客户端");
+/// The example for a missing `node` key.
+const A_NODE: &str = "node = \"n1\"";
 
 /// The tables that define node and client names.
 const NAMING: [&str; 5] = ["cluster", "replication", "sentinel", "node", "client"];
@@ -125,8 +131,18 @@ impl Lower {
             nodes.partition(|node| file.sentinel.is_some() && sentinel::is_sentinel(node));
         let formation = match (&cluster, &file.replication) {
             (Some(_), Some(r)) => {
-                let help = "a deployment is either a cluster or a master with replicas";
-                self.wrong(r.span(), "there are both [cluster] and [replication]", help);
+                let help = tr!(
+                    "a deployment is either a cluster or a master with replicas: remove one",
+                    "一个部署要么是集群，要么是主从复制，请删除其中一个"
+                );
+                self.wrong(
+                    r.span(),
+                    tr!(
+                        "the scenario has both [cluster] and [replication]",
+                        "场景中同时有 [cluster] 和 [replication]"
+                    ),
+                    help,
+                );
                 Formation::None
             }
             (None, Some(r)) => self.replication(r.get_ref(), &nodes),
@@ -134,8 +150,14 @@ impl Lower {
             (None, None) => {
                 self.missing(
                     0..0,
-                    "there is no [cluster] table",
-                    "add for example: [cluster] masters = 3",
+                    tr!(
+                        "the scenario has no [cluster] or [replication] table",
+                        "场景中没有 [cluster] 或 [replication] 表"
+                    ),
+                    tr!(
+                        "add one, or let `slotscope new` write a whole scenario",
+                        "请添加其中一个，或用 `slotscope new` 生成完整的场景"
+                    ),
                 );
                 self.deployment(&schema::Cluster::default(), &nodes)
             }
@@ -151,7 +173,7 @@ impl Lower {
         self.clients(&file.client);
         self.reject_twins();
         for slow in &file.network.slow {
-            let slow = self.slow(slow, 0..0);
+            let slow = self.slow(slow.get_ref(), slow.span());
             self.steps.extend(slow.map(|action| Step { at: Dur::ZERO, action }));
         }
         let initial = self.steps.clone();
@@ -164,16 +186,15 @@ impl Lower {
         self.check_size(end, first_client.or(file.step.first().map(Spanned::span)).unwrap_or(0..0));
         let seed = file.seed.as_ref().map_or(1, |s| *s.get_ref());
         if let Some(seed) = file.seed.as_ref().filter(|s| *s.get_ref() < 0) {
-            self.wrong(seed.span(), "a seed is not negative", "");
+            self.wrong(seed.span(), tr!("`seed` must not be negative", "`seed` 不能是负数"), "");
         }
-        let model = self.number(&file.model, 1..=u32::MAX.into(), "version");
+        let model = self.number(&file.model, 1..=u32::MAX.into(), "model");
         // The upper limit is the end of the year 9999.
-        let unix = self.number(&file.unix_time, 0..=253_402_300_799, "unix time");
+        let unix = self.number(&file.unix_time, 0..=253_402_300_799, "unix-time");
         let breaks = self.breaks(&file.breaks);
         let oracle = file.oracle.as_ref().and_then(|o| self.oracle(o));
-        let formations = cluster
-            .as_ref()
-            .and_then(|c| self.number(&c.formations, 0..=64, "number of formations"));
+        let formations =
+            cluster.as_ref().and_then(|c| self.number(&c.formations, 0..=64, "formations"));
         if !self.problems.is_empty() {
             return None;
         }
@@ -192,9 +213,11 @@ impl Lower {
         plan.formations = formations.map_or(plan.usual_formations(), |n| n as u64);
         if plan.has_random_pairs() {
             let names = |i: usize| &plan.nodes[i].name;
-            self.notes.push(format!(
-                "which master a replica follows depends on the seed. With form = \"nodes.conf\" \
-                 in [cluster], {} always follows {}",
+            self.notes.push(tr!(
+                "which master a replica follows depends on the seed. With form = \"nodes.conf\" in \
+                 [cluster], {} always follows {}",
+                "从节点跟随哪个主节点取决于种子。在 [cluster] 中设置 `form = \"nodes.conf\"` 后，\
+                 {} 总是跟随 {}",
                 names(self.masters),
                 names(0)
             ));
@@ -212,7 +235,7 @@ impl Lower {
             notes: std::mem::take(&mut self.notes),
             oracle,
         };
-        scenario.notes.extend(scenario.warning(Lang::En));
+        scenario.notes.extend(scenario.warning(Lang::current()));
         Some(scenario)
     }
 
@@ -221,12 +244,17 @@ impl Lower {
             (None, Some(lesson)) => return self.with_translation(&lesson.title),
             (Some(t), None) => return self.told(t, "title"),
             (Some(t), Some(_)) => {
-                let help = "leave it out: a lesson is called by its own title";
-                self.wrong(t.span(), "there are two titles", help);
+                let help = tr!(
+                    "remove this one: a lesson has its title in [lesson]",
+                    "请删除这一个，课程的标题写在 [lesson] 中"
+                );
+                self.wrong(t.span(), tr!("there are two titles", "标题有两个"), help);
             }
-            (None, None) => {
-                self.missing(0..0, "the scenario has no title", "begin with: title = \"...\"")
-            }
+            (None, None) => self.missing(
+                0..0,
+                tr!("the scenario has no title", "场景没有标题"),
+                tr!("start the file with `title = \"...\"`", "请在文件开头写上 `title = \"...\"`"),
+            ),
         }
         String::new()
     }
@@ -239,8 +267,8 @@ impl Lower {
         if let Some(last) = last.filter(|&last| end.get_ref().0 < last) {
             self.wrong(
                 end.span(),
-                "the run ends before its last step",
-                format!("the last step is at {last}"),
+                tr!("the run ends before its last step", "运行在最后一个步骤之前就结束了"),
+                tr!("set `end` to {last} or later", "请把 `end` 设为 {last} 或更晚"),
             );
         }
         end.get_ref().0
@@ -249,18 +277,18 @@ impl Lower {
     /// Looks up the invariants that the run is expected to violate.
     fn breaks(&mut self, names: &[Spanned<String>]) -> Vec<&'static Invariant> {
         let must = INVARIANTS.iter().filter(|i| i.kind != Kind::Sometimes).map(|i| (i.name, i));
-        names.iter().filter_map(|name| self.pick(name, "invariant", must.clone())).collect()
+        names
+            .iter()
+            .filter_map(|name| self.pick(name, localized("invariant", "不变量"), must.clone()))
+            .collect()
     }
 
-    fn oracle(&mut self, o: &schema::Oracle) -> Option<Oracle> {
+    fn oracle(&mut self, table: &Spanned<schema::Oracle>) -> Option<Oracle> {
         const NAMES: &str = "S1, S2, S3, S4, S5, S6, S7, S8, S9, S10, S11, T1, T2, T3, T4, T5, \
                              T6, T7, T8, T9, T10, R1handshake, R1lag, R1cut, R1full";
-        let help = "add for example: scenario = \"S1\"";
-        let name = self.need(&o.scenario, 0..0, "[oracle] does not say which scenario", help)?;
-        if !NAMES.split(", ").any(|known| known == name.get_ref()) {
-            let message = format!("the recorder has no scenario `{}`", name.get_ref());
-            self.wrong(name.span(), message, format!("it has {NAMES}"));
-        }
+        let o = table.get_ref();
+        let name = self.need(&o.scenario, table.span(), "scenario = \"S1\"")?;
+        self.pick(name, localized("recorded scenario", "录制场景"), NAMES.split(", ").zip(0..))?;
         Some(Oracle { scenario: name.get_ref().clone(), variants: o.variants.clone() })
     }
 
@@ -279,83 +307,104 @@ impl Lower {
         &mut self,
         span: Range<usize>,
         message: impl Into<String>,
-        help: &str,
+        help: impl Into<String>,
     ) -> Option<T> {
         self.wrong(span, message, help);
         None
     }
 
     /// Reports a missing key, unless it may be in a part of the file that was skipped.
-    fn missing(&mut self, span: Range<usize>, message: impl Into<String>, help: &str) {
+    fn missing(&mut self, span: Range<usize>, message: impl Into<String>, help: impl Into<String>) {
         if !self.lenient {
             self.wrong(span, message, help);
         }
     }
 
-    /// Returns the value of a required key, or reports that it is missing.
+    /// Reports that the table at `place` lacks a key. `example` has the form `key = value`.
+    fn missing_key(&mut self, place: Range<usize>, example: &str) {
+        let key = example.split([' ', '.']).next().unwrap_or_default();
+        let help = tr!("add it, for example `{example}`", "请补上，例如 `{example}`");
+        self.missing(place, tr!("missing key `{key}`", "缺少键 `{key}`"), help);
+    }
+
+    /// Returns the value of a required key, or reports it like [`Lower::missing_key`].
     fn need<'a, T>(
         &mut self,
         value: &'a Option<T>,
         place: Range<usize>,
-        message: impl Into<String>,
-        help: &str,
+        example: &str,
     ) -> Option<&'a T> {
         if value.is_none() {
-            self.missing(place, message, help);
+            self.missing_key(place, example);
         }
         value.as_ref()
+    }
+
+    /// Reports a key that cannot be used together with the key `other`.
+    fn conflict(&mut self, span: Range<usize>, key: &str, other: &str) {
+        let message =
+            tr!("`{key}` cannot be used with `{other}`", "`{key}` 不能与 `{other}` 同时使用");
+        self.wrong(span, message, tr!("remove one of them", "请删除其中一个"));
     }
 
     /// Returns the value of an optional integer key. Reports an error if it is outside `range`.
     fn number(
         &mut self,
         n: &Option<Spanned<i64>>,
-        range: std::ops::RangeInclusive<i64>,
-        what: &str,
+        range: RangeInclusive<i64>,
+        key: &str,
     ) -> Option<i64> {
         let n = n.as_ref()?;
         if range.contains(n.get_ref()) {
             return Some(*n.get_ref());
         }
-        let help = format!("{what} lies between {} and {}", range.start(), range.end());
-        self.reject(n.span(), format!("{} is no {what}", n.get_ref()), &help)
+        self.reject(n.span(), out_of_range(key, &range), "")
+    }
+
+    /// Checks the number of entries in the list `key` of the table at `place`.
+    fn check_count(
+        &mut self,
+        place: Range<usize>,
+        key: &str,
+        count: usize,
+        range: RangeInclusive<usize>,
+    ) {
+        if !range.contains(&count) {
+            let (least, most) = range.into_inner();
+            let message = tr!(
+                "`{key}` must have {least} to {most} entries, not {count}",
+                "`{key}` 必须有 {least} 到 {most} 项，实际有 {count} 项"
+            );
+            self.missing(place, message, "");
+        }
     }
 
     // ---- names ----------------------------------------------------------------------------------
 
     /// Reports an unknown name, unless its definition may have been skipped.
-    fn unknown_name(&mut self, name: &Spanned<String>, what: &str, known: &[String]) {
-        if !self.names_unsure {
-            self.unknown(name, what, known);
+    fn unknown_name(&mut self, name: &Spanned<String>, what: Localized, known: &[String]) {
+        const MAX_LISTED: usize = 12;
+        if self.names_unsure {
+            return;
         }
-    }
-
-    fn unknown(&mut self, name: &Spanned<String>, what: &str, known: &[impl AsRef<str>]) {
-        let known: Vec<&str> = known.iter().map(AsRef::as_ref).collect();
-        let word = name.get_ref();
-        let help = match known.as_slice() {
-            [] => format!("there is no {what}"),
-            [first, .., last]
-                if known.len() > 12 && nearest(word, known.iter().copied()).is_none() =>
-            {
-                format!("there are {first} to {last} ({} of them)", known.len())
-            }
-            _ => suggestion(word, &known),
-        };
-        self.wrong(name.span(), format!("there is no {what} `{word}`"), help);
+        let mut known: Vec<&str> = known.iter().map(String::as_str).collect();
+        if known.len() > MAX_LISTED && nearest(name.get_ref(), known.iter().copied()).is_none() {
+            known.splice(MAX_LISTED - 2..known.len() - 1, ["..."]);
+        }
+        self.wrong(name.span(), unknown(what, name.get_ref(), &known), "");
     }
 
     /// Looks up a word in a table, or reports that it is unknown.
     fn pick<'a, T>(
         &mut self,
         word: &Spanned<String>,
-        what: &str,
+        what: Localized,
         table: impl IntoIterator<Item = (&'a str, T)>,
     ) -> Option<T> {
         let (known, values): (Vec<&str>, Vec<T>) = table.into_iter().unzip();
         let found = known.iter().position(|name| name == word.get_ref());
         if found.is_none() {
-            self.unknown(word, what, &known);
+            self.wrong(word.span(), unknown(what, word.get_ref(), &known), "");
         }
         values.into_iter().nth(found?)
     }
@@ -374,7 +423,7 @@ impl Lower {
     fn node_index(&mut self, name: &Spanned<String>) -> Option<usize> {
         let found = self.nodes.iter().position(|n| n.name == *name.get_ref());
         if found.is_none() {
-            self.unknown_name(name, "node", &self.node_names());
+            self.unknown_name(name, NODE, &self.node_names());
         }
         found
     }
@@ -395,17 +444,15 @@ impl Lower {
     ) -> Option<String> {
         match words.map(|w| w.0.as_slice()) {
             None | Some([]) => {
-                self.missing(
-                    place.clone(),
-                    format!("{what} does not say which node"),
-                    "add: node = \"n1\"",
-                );
+                self.missing_key(place.clone(), A_NODE);
                 None
             }
             Some([one]) => Some(self.node(one)),
-            Some([_, second, ..]) => {
-                self.reject(second.span(), format!("{what} takes one node"), "")
-            }
+            Some([_, second, ..]) => self.reject(
+                second.span(),
+                tr!("`{what}` takes only one node", "`{what}` 只能指定一个节点"),
+                "",
+            ),
         }
     }
 
@@ -415,8 +462,8 @@ impl Lower {
         if words.0.is_empty() {
             self.wrong(
                 0..0,
-                "a list of nodes is empty",
-                "name at least one node, or leave the key out",
+                tr!("a list of nodes is empty", "有一个节点列表是空的"),
+                tr!("name at least one node, or remove the key", "请至少写一个节点，或删除这个键"),
             );
         }
         let picked: Vec<String> =
@@ -451,7 +498,12 @@ impl Lower {
                     all.into_iter().filter_map(|(_, p)| p).map(|p| format!("{kind}:{p}")).collect();
                 known.sort();
                 known.dedup();
-                self.unknown_name(word, kind, &known);
+                let what = match kind {
+                    "host" => localized("host", "主机"),
+                    "rack" => localized("rack", "机架"),
+                    _ => localized("zone", "可用区"),
+                };
+                self.unknown_name(word, what, &known);
             }
             return found;
         }
@@ -463,11 +515,8 @@ impl Lower {
                 return self.nodes[first..=last].iter().map(|n| n.name.clone()).collect();
             }
         }
-        let (known, what) = if with_clients {
-            (self.names(), "node or client")
-        } else {
-            (self.node_names(), "node")
-        };
+        let (known, what) =
+            if with_clients { (self.names(), NODE_OR_CLIENT) } else { (self.node_names(), NODE) };
         if !known.iter().any(|k| k == text) {
             self.unknown_name(word, what, &known);
             return Vec::new();
@@ -481,10 +530,16 @@ fn span<T>(value: &Option<Spanned<T>>) -> Option<Range<usize>> {
     value.as_ref().map(Spanned::span)
 }
 
-/// Returns a hint that suggests the closest known word, or lists all of them if none is close.
-fn suggestion(word: &str, known: &[&str]) -> String {
-    match nearest(word, known.iter().copied()) {
-        Some(near) => format!("did you mean `{near}`?"),
-        None => format!("there are {}", known.join(", ")),
-    }
+fn out_of_range(key: &str, range: &RangeInclusive<i64>) -> String {
+    tr!(
+        "`{key}` must be between {} and {}",
+        "`{key}` 必须在 {} 到 {} 之间",
+        range.start(),
+        range.end()
+    )
+}
+
+/// Returns the message for a scenario with more than `most` of something.
+fn too_many(what: Localized, most: usize) -> String {
+    tr!("a scenario can have at most {most} {what}", "一个场景最多只能有 {most} 个{what}")
 }

@@ -47,6 +47,7 @@ mod manual;
 mod named;
 mod read;
 mod schema;
+mod syntax;
 mod table;
 pub(crate) mod typed;
 mod units;
@@ -343,9 +344,9 @@ mod tests {
             assert_eq!(titles(&again.unwrap_or_else(|e| panic!("{e}"))), want, "{title}, written");
         }
         for (title, says) in [
-            ("title = \" \"", "the title is empty"),
-            ("title.en = \"one\"", "the title has no `zh`"),
-            ("title = 3", "integer `3` where a string in quotes is wanted"),
+            ("title = \" \"", "`title` is empty"),
+            ("title.en = \"one\"", "`title` has no `zh`"),
+            ("title = 3", "expected a string in quotes, found a number"),
             ("seed = 3", "the scenario has no title"),
         ] {
             let mistakes = read(title).expect_err(title).to_string();

@@ -25,7 +25,7 @@ pub struct Named {
 /// # Errors
 /// Fails if any of them cannot be read.
 pub fn named(scenario: &Source) -> Result<Vec<Named>, Box<Diagnostics>> {
-    let file = read(&scenario.text).file;
+    let file = read(&scenario.shown, &scenario.text).file;
     let lists = [
         file.cluster.and_then(|t| t.into_inner().conf_files),
         file.replication.and_then(|t| t.into_inner().conf_files),

@@ -1,18 +1,16 @@
 //! Parses a scenario's text into the `schema` types. Invalid parts are reported and skipped, so
 //! that one pass finds all syntax errors.
 
-use std::ops::Range;
+use std::{fmt::Display, ops::Range};
 
 use serde_spanned::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::diagnostics::{MAX_PROBLEMS, Problem};
-use super::{
-    lookalikes,
-    schema::File,
-    table::{Key, Shape},
-};
-use crate::params::{directive, nearest};
+use super::table::{Key, Shape};
+use super::{lookalikes, schema::File, syntax};
+use crate::base::{Localized, localized, tr};
+use crate::params::{choices, suggestion};
 use crate::text::paste::clean_verbatim;
 
 /// A TOML value with its position.
@@ -70,22 +68,18 @@ pub(super) fn without_paste(text: String) -> (String, Option<String>) {
     (pasted.text.into_owned(), note)
 }
 
-/// Parses the text of a scenario.
-pub(super) fn read(text: &str) -> Read {
+/// Parses the text of a scenario. `path` is used in messages.
+pub(super) fn read(path: &str, text: &str) -> Read {
     let (tree, errors) = DeTable::parse_recoverable(text);
-    let mut r = Reader::default();
-    if let Some((kind, key)) = conf_kind(text).filter(|_| !errors.is_empty()) {
-        let help = format!("name it in {key} of a scenario");
-        r.wrong(0..0, format!("this is a {kind}, not a scenario"), Some(help));
-        return Read { problems: r.problems, ..Read::default() };
-    }
     if !errors.is_empty() {
-        for e in &errors {
-            r.wrong(e.span().unwrap_or(0..0), e.message().trim().replace('\n', "; "), None);
+        if let Some(problem) = syntax::other_kind(path, text) {
+            return Read { problems: vec![problem], ..Read::default() };
         }
-        lookalikes::blame_syntax(text, &mut r.problems);
-        return Read { problems: r.problems, ..Read::default() };
+        let mut problems = syntax::problems(text, &errors);
+        lookalikes::blame_syntax(text, &mut problems);
+        return Read { problems, ..Read::default() };
     }
+    let mut r = Reader::default();
     let tree = Spanned::new(tree.span(), DeValue::Table(tree.into_inner()));
     let found = lookalikes::Found::of(text, &tree);
     if !found.problems.is_empty() {
@@ -97,24 +91,22 @@ pub(super) fn read(text: &str) -> Read {
     Read { file: file.unwrap_or_default(), problems: r.problems, cut: r.cut, usable, note }
 }
 
-/// Detects a configuration file passed as a scenario. Returns its kind and the scenario key used to
-/// refer to such files.
-fn conf_kind(text: &str) -> Option<(&'static str, &'static str)> {
-    let lines =
-        text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
-    let mut names = Vec::new();
-    for line in lines {
-        let mut words = line.split_whitespace();
-        names.extend(words.next());
-        if line.starts_with('[') || words.next().is_some_and(|word| word.starts_with('=')) {
-            return None;
-        }
-    }
-    if names.contains(&"sentinel") {
-        return Some(("sentinel.conf", "`[sentinel] conf-files`"));
-    }
-    let is_redis = names.iter().any(|name| directive(name).is_some());
-    is_redis.then_some(("redis.conf", "`[cluster] conf-files` or `[replication] conf-files`"))
+const STRING: Localized = localized("a string in quotes", "带引号的字符串");
+const LIST: Localized = localized("a list", "列表");
+pub(super) const TABLE: Localized = localized("a table", "表");
+
+/// Returns the message for a value of the wrong type.
+fn mismatch(value: &Value<'_>, wanted: impl Display) -> String {
+    let found = match value.get_ref() {
+        DeValue::String(_) => localized("a string", "字符串"),
+        DeValue::Integer(_) => localized("a number", "数字"),
+        DeValue::Float(_) => localized("a decimal number", "小数"),
+        DeValue::Boolean(_) => localized("a boolean", "布尔值"),
+        DeValue::Datetime(_) => localized("a date or time", "日期或时间"),
+        DeValue::Array(_) => LIST,
+        DeValue::Table(_) => TABLE,
+    };
+    tr!("expected {wanted}, found {found}", "这里应为{wanted}，实际是{found}")
 }
 
 /// Collects errors during parsing.
@@ -129,50 +121,34 @@ pub(super) struct Reader {
 impl Reader {
     pub fn wrong(&mut self, span: Range<usize>, message: impl Into<String>, help: Option<String>) {
         if self.problems.len() < MAX_PROBLEMS {
-            self.problems.push(Problem { source: 0, span, message: message.into(), help });
+            self.problems.push(Problem::new(span, &message.into(), help));
             self.cut.extend(self.path.first().cloned());
         }
     }
 
     /// Reports a value of the wrong type.
-    pub fn unwanted<T>(&mut self, value: &Value<'_>, wanted: &str) -> Option<T> {
-        let (found, help) = match value.get_ref() {
-            DeValue::String(text) => (format!("string {text:?}"), None),
-            DeValue::Integer(n) => (format!("integer `{n}`"), None),
-            DeValue::Float(n) => (format!("floating point `{n}`"), None),
-            DeValue::Boolean(b) => (format!("boolean `{b}`"), None),
-            DeValue::Datetime(t) => (format!("date `{t}`"), None),
-            DeValue::Array(_) => ("a list".to_string(), None),
-            DeValue::Table(_) if wanted == "a list" => (
-                "a table".to_string(),
-                Some("each of several tables has two brackets: [[step]], not [step]"),
-            ),
-            DeValue::Table(_) => ("a table".to_string(), None),
-        };
-        self.wrong(
-            value.span(),
-            format!("{found} where {wanted} is wanted"),
-            help.map(str::to_string),
-        );
+    pub fn unwanted<T>(&mut self, value: &Value<'_>, wanted: impl Display) -> Option<T> {
+        self.wrong(value.span(), mismatch(value, wanted), None);
         None
     }
 
-    /// Reports an unknown word, and suggests a similar one or lists all allowed words.
-    pub fn unknown(&mut self, what: &str, word: &str, span: Range<usize>, known: &[&str]) {
-        let near =
-            nearest(word, known.iter().copied()).map(|near| format!("did you mean `{near}`?"));
-        let help = near.unwrap_or_else(|| format!("known here: {}", known.join(", ")));
-        self.wrong(span, format!("unknown {what} `{word}`"), Some(help));
+    /// Reports an unknown key, and suggests a similar one or lists all allowed keys.
+    pub fn unknown_key(&mut self, key: &Spanned<impl AsRef<str>>, known: &[&str]) {
+        let name = key.get_ref().as_ref();
+        let message = tr!("unknown key `{name}`", "未知的键 `{name}`");
+        self.wrong(key.span(), message, Some(suggestion(name, known)));
     }
 
     /// Returns the index of the value in the list of allowed words.
     pub fn word(&mut self, value: &Value<'_>, known: &[&str]) -> Option<usize> {
         let DeValue::String(word) = value.get_ref() else {
-            return self.unwanted(value, &format!("one of {}", known.join(", ")));
+            self.wrong(value.span(), mismatch(value, STRING), Some(choices(known)));
+            return None;
         };
         let found = known.iter().position(|k| k == word);
         if found.is_none() {
-            self.unknown("word", word, value.span(), known);
+            let message = tr!("unknown value `{word}`", "未知的值 `{word}`");
+            self.wrong(value.span(), message, Some(suggestion(word, known)));
         }
         found
     }
@@ -183,7 +159,7 @@ impl Reader {
         value: &Value<'_>,
         each: &mut dyn FnMut(&Spanned<String>, &Value<'_>, &mut Reader),
     ) -> Option<()> {
-        let DeValue::Table(table) = value.get_ref() else { return self.unwanted(value, "a table") };
+        let DeValue::Table(table) = value.get_ref() else { return self.unwanted(value, TABLE) };
         for (key, value) in table {
             // The file will be rejected anyway, so skip the rest, which may be long.
             if self.problems.len() >= MAX_PROBLEMS {
@@ -209,7 +185,7 @@ impl Reader {
             .position(|name| name == key.get_ref())
         {
             Some(number) => each(number, value, r),
-            None => r.unknown("key", key.get_ref(), key.span(), &known),
+            None => r.unknown_key(key, &known),
         })
     }
 
@@ -217,8 +193,12 @@ impl Reader {
     pub fn only(&mut self, value: &Value<'_>) -> Option<()> {
         let entries = value.get_ref().as_table().map_or(1, |table| table.len());
         if entries != 1 {
-            let help = "put each action in its own [[step]]".to_string();
-            let message = format!("expected exactly one entry, found {entries}");
+            let help =
+                tr!("put each action in its own [[step]]", "每个动作应单独写在一个 [[step]] 中");
+            let message = tr!(
+                "expected exactly one entry, found {entries}",
+                "这里只能有一项，实际有 {entries} 项"
+            );
             self.wrong(value.span(), message, Some(help));
         }
         (entries == 1).then_some(())
@@ -245,7 +225,17 @@ impl<T: FromValue> FromValue for Vec<T> {
     const SHAPE: Shape = Shape::List(&T::SHAPE);
 
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
-        let DeValue::Array(all) = value.get_ref() else { return r.unwanted(value, "a list") };
+        let DeValue::Array(all) = value.get_ref() else {
+            let name = r.path.join(".");
+            let help =
+                tr!("write `[[{name}]]` with two brackets", "请写成 `[[{name}]]`，用两层方括号");
+            r.wrong(
+                value.span(),
+                mismatch(value, LIST),
+                value.get_ref().is_table().then_some(help),
+            );
+            return None;
+        };
         Some(all.iter().filter_map(|value| T::from_value(value, r)).collect())
     }
 }
@@ -254,11 +244,7 @@ impl FromValue for String {
     const SHAPE: Shape = Shape::Text;
 
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
-        value
-            .get_ref()
-            .as_str()
-            .map(str::to_string)
-            .or_else(|| r.unwanted(value, "a string in quotes"))
+        value.get_ref().as_str().map(str::to_string).or_else(|| r.unwanted(value, STRING))
     }
 }
 
@@ -266,7 +252,9 @@ impl FromValue for bool {
     const SHAPE: Shape = Shape::Boolean;
 
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
-        value.get_ref().as_bool().or_else(|| r.unwanted(value, "true or false"))
+        value.get_ref().as_bool().or_else(|| {
+            r.unwanted(value, localized("`true` or `false`", "布尔值 `true` 或 `false`"))
+        })
     }
 }
 
@@ -275,11 +263,11 @@ impl FromValue for i64 {
 
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         let DeValue::Integer(n) = value.get_ref() else {
-            return r.unwanted(value, "a whole number");
+            return r.unwanted(value, localized("a whole number", "整数"));
         };
         let number = i64::from_str_radix(n.as_str(), n.radix()).ok();
         if number.is_none() {
-            r.wrong(value.span(), "the number is too large", None);
+            r.wrong(value.span(), tr!("the number is too large", "数字太大"), None);
         }
         number
     }

@@ -1,8 +1,15 @@
 //! Parsers for values whose units are specific to scenario files.
 
+use crate::base::tr;
+
 /// Parses packet loss such as `0.1%` or `1000ppm`. Returns parts per million.
 pub(super) fn loss_ppm(text: &str) -> Result<u32, String> {
-    let bad = || format!("`{text}` is not a loss: write for example \"0.1%\" or \"500ppm\"");
+    let bad = || {
+        tr!(
+            "`{text}` is not a packet loss such as \"0.1%\" or \"500ppm\"",
+            "`{text}` 不是有效的丢包率，应写成 \"0.1%\" 或 \"500ppm\" 这样"
+        )
+    };
     let t = text.trim();
     let (number, places) = t
         .strip_suffix("ppm")
@@ -11,8 +18,9 @@ pub(super) fn loss_ppm(text: &str) -> Result<u32, String> {
         .ok_or_else(bad)?;
     let ppm = decimal(number.trim(), places).ok_or_else(bad)?;
     if ppm > 500_000 {
-        return Err(format!(
-            "`{text}` is more than half of all packets: no connection survives that"
+        return Err(tr!(
+            "the packet loss must be at most 50%, not `{text}`",
+            "丢包率最高为 50%，不能是 `{text}`"
         ));
     }
     Ok(ppm as u32)
@@ -22,8 +30,9 @@ pub(super) fn loss_ppm(text: &str) -> Result<u32, String> {
 /// unlimited.
 pub(super) fn bandwidth(text: &str) -> Result<u64, String> {
     let bad = || {
-        format!(
-            "`{text}` is not a bandwidth: write for example \"100Mbit\", \"10MB\" or \"unlimited\""
+        tr!(
+            "`{text}` is not a bandwidth such as \"100Mbit\", \"10MB\" or \"unlimited\"",
+            "`{text}` 不是有效的带宽，应写成 \"100Mbit\"、\"10MB\" 或 \"unlimited\" 这样"
         )
     };
     let t = text.trim().trim_end_matches("/s");
@@ -44,7 +53,10 @@ pub(super) fn bandwidth(text: &str) -> Result<u64, String> {
     let thousandths = decimal(n, 3).ok_or_else(bad)?;
     let bytes = thousandths.checked_mul(scale).ok_or_else(bad)? / 1000 / per;
     if bytes < 1000 {
-        return Err(format!("`{text}` is less than 1 kB per second"));
+        return Err(tr!(
+            "the bandwidth must be at least 1 kB per second, not `{text}`",
+            "带宽至少为每秒 1 kB，不能是 `{text}`"
+        ));
     }
     Ok(bytes)
 }

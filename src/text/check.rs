@@ -1,7 +1,8 @@
 //! Converts the output of `redis-cli --cluster check` to a CLUSTER NODES table.
 
-use super::nodes::{NodeFlags, NodeLine, NodesText, flags, name, number, slots};
+use super::nodes::{NodeFlags, NodeLine, NodesText, PORT, flags, name, number, slots};
 use super::{Line, MAX_TEXT_ERRORS, TextError, lines};
+use crate::base::tr;
 
 /// Returns whether the text looks like the output of `redis-cli --cluster check` or a similar
 /// subcommand, which has lines that begin with `M: ` or `S: `.
@@ -65,12 +66,17 @@ fn head(line: &str) -> Option<&str> {
 fn node(line: &Line<'_>, rest: &str) -> Result<NodeLine, TextError> {
     let words: Vec<&str> = rest.split_ascii_whitespace().collect();
     let [id, addr] = words[..] else {
-        return Err(line.error_at(rest, "a node is listed as `M: ID IP:PORT`"));
+        return Err(line.error_at(
+            rest,
+            tr!("expected a node as `M: ID IP:PORT`", "节点应写成 `M: ID IP:PORT`"),
+        ));
     };
     let Some((ip, port)) = addr.rsplit_once(':') else {
-        return Err(line.error_at(addr, "not an address: ip:port"));
+        return Err(
+            line.error_at(addr, tr!("not an address: ip:port", "不是有效的地址，应写成 ip:port"))
+        );
     };
-    let port: u16 = number(line, port, "a port")?;
+    let port: u16 = number(line, port, PORT)?;
     let role = if line.text.starts_with('M') { NodeFlags::MASTER } else { NodeFlags::SLAVE };
     Ok(NodeLine {
         name: name(line, id)?,

@@ -41,7 +41,9 @@ pub use replies::{
 
 use std::fmt;
 
-use crate::files::{lookalike, size};
+use crate::base::tr;
+use crate::files::{lookalike, too_large};
+use crate::report::excerpt;
 
 /// Maximum input size in bytes for every parser in this module.
 pub const MAX_TEXT_BYTES: usize = 16 << 20;
@@ -71,11 +73,23 @@ pub struct TextError {
     pub caret: (usize, usize),
 }
 
+impl TextError {
+    /// Returns the message for an error in the file `name`.
+    fn in_file(&self, name: &str) -> String {
+        format!("{name}:{}:{}: {}\n{}", self.line, self.column, self.message, self.excerpt())
+    }
+
+    fn excerpt(&self) -> String {
+        excerpt(&self.line_text, self.caret.0, self.caret.1)
+    }
+}
+
 impl fmt::Display for TextError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "line {}, column {}: {}", self.line, self.column, self.message)?;
-        writeln!(f, "  | {}", self.line_text)?;
-        write!(f, "  | {}{}", " ".repeat(self.caret.0), "^".repeat(self.caret.1.max(1)))
+        let TextError { line, column, message, .. } = self;
+        let head =
+            tr!("line {line}, column {column}: {message}", "第 {line} 行第 {column} 列：{message}");
+        write!(f, "{head}\n{}", self.excerpt())
     }
 }
 
@@ -120,12 +134,15 @@ impl<'a> Line<'a> {
 /// Checks [`MAX_TEXT_BYTES`] and [`MAX_TEXT_LINES`].
 pub(crate) fn check_limits(text: &[u8]) -> Result<(), String> {
     if text.len() > MAX_TEXT_BYTES {
-        return Err(format!("larger than {}", size(MAX_TEXT_BYTES as u64)));
+        return Err(too_large(MAX_TEXT_BYTES as u64));
     }
     let end = if text.contains(&b'\n') { b'\n' } else { b'\r' };
     let complete = text.strip_suffix(&[end]).unwrap_or(text);
     if memchr::memchr_iter(end, complete).count() >= MAX_TEXT_LINES {
-        return Err(format!("more than {MAX_TEXT_LINES} lines"));
+        return Err(tr!(
+            "more than {MAX_TEXT_LINES} lines, which is the limit",
+            "超过了 {MAX_TEXT_LINES} 行的上限"
+        ));
     }
     Ok(())
 }
@@ -140,10 +157,17 @@ fn lines(text: &[u8]) -> Result<Vec<Line<'_>>, TextError> {
     check_limits(text).map_err(|why| refuse(0, why))?;
     let binary = |&b: &u8| b < 0x20 && !matches!(b, b'\t' | b'\n' | b'\r' | 0x0b | 0x0c | 0x1b);
     if let Some(at) = text.iter().position(binary) {
-        return Err(refuse(at, format!("not a text: it has the byte 0x{:02x}", text[at])));
+        return Err(refuse(
+            at,
+            tr!(
+                "not a text file: it has the byte 0x{:02x}",
+                "不是文本文件：含有字节 0x{:02x}",
+                text[at]
+            ),
+        ));
     }
-    let text =
-        std::str::from_utf8(text).map_err(|e| refuse(e.valid_up_to(), "not UTF-8".into()))?;
+    let text = std::str::from_utf8(text)
+        .map_err(|e| refuse(e.valid_up_to(), tr!("not UTF-8", "不是 UTF-8 编码")))?;
     let mut start = 0;
     let mut lines = Vec::new();
     for (index, line) in text.split('\n').enumerate() {

@@ -3,6 +3,8 @@
 use std::fmt;
 
 use super::{Line, MAX_TEXT_ERRORS, TextError, lines};
+use crate::base::{Localized, localized, tr};
+use crate::report::counted;
 use crate::resp::split_words;
 use crate::slot::SLOTS;
 
@@ -214,10 +216,18 @@ impl fmt::Display for NodesText {
     }
 }
 
+pub(super) const PORT: Localized = localized("a port", "端口");
+const EPOCH: Localized = localized("an epoch", "纪元");
+const TIME: Localized = localized("a time in milliseconds", "毫秒时间");
+
 fn read_line(line: &Line<'_>, found: &mut NodesText) -> Result<(), TextError> {
     // Redis splits these lines like commands, so unbalanced quotes are an error.
     if let Err(unbalanced) = split_words(line.text.as_bytes()) {
-        return Err(line.error(unbalanced.open, 1, "a quote that is not closed"));
+        return Err(line.error(
+            unbalanced.open,
+            1,
+            tr!("this quote is not closed", "引号没有闭合"),
+        ));
     }
     let words: Vec<&str> = line.text.split_ascii_whitespace().collect();
     if words[0].eq_ignore_ascii_case("vars") {
@@ -225,10 +235,12 @@ fn read_line(line: &Line<'_>, found: &mut NodesText) -> Result<(), TextError> {
         return Ok(());
     }
     if words.len() < 8 {
-        let message = format!(
-            "{} fields where a node line has at least 8: name, address, flags, master, ping sent, \
-             pong received, epoch, link state, then slots",
-            words.len()
+        let message = tr!(
+            "this line has {}, but a node needs at least 8: id, address, flags, master, ping sent, \
+             pong received, epoch and link state",
+            "这一行只有 {}，而一个节点至少有 8 个：id、地址、标志、主节点、PING 的发送时间、PONG \
+             的接收时间、纪元、连接状态",
+            counted(words.len(), "field", "个字段")
         );
         return Err(line.error_at(line.text.trim(), message));
     }
@@ -239,10 +251,13 @@ fn read_line(line: &Line<'_>, found: &mut NodesText) -> Result<(), TextError> {
 fn read_vars(line: &Line<'_>, words: &[&str]) -> Result<NodesVars, TextError> {
     let mut vars = NodesVars { current_epoch: 0, last_vote_epoch: 0 };
     if words.len().is_multiple_of(2) {
-        return Err(line.error_at(words[words.len() - 1], "a variable without a value"));
+        return Err(line.error_at(
+            words[words.len() - 1],
+            tr!("this variable has no value", "这个变量没有值"),
+        ));
     }
     for pair in words[1..].chunks_exact(2) {
-        let value = number(line, pair[1], "an epoch")?;
+        let value = number(line, pair[1], EPOCH)?;
         if pair[0].eq_ignore_ascii_case("currentEpoch") {
             vars.current_epoch = value;
         } else if pair[0].eq_ignore_ascii_case("lastVoteEpoch") {
@@ -266,13 +281,21 @@ fn read_node(line: &Line<'_>, words: &[&str]) -> Result<NodeLine, TextError> {
             "-" => None,
             text => Some(name(line, text)?),
         },
-        ping_sent: number(line, words[4], "a time in milliseconds")?,
-        pong_received: number(line, words[5], "a time in milliseconds")?,
-        epoch: number(line, words[6], "an epoch")?,
+        ping_sent: number(line, words[4], TIME)?,
+        pong_received: number(line, words[5], TIME)?,
+        epoch: number(line, words[6], EPOCH)?,
         connected: match words[7] {
             "connected" => true,
             "disconnected" => false,
-            text => return Err(line.error_at(text, "not a link state: connected or disconnected")),
+            text => {
+                return Err(line.error_at(
+                    text,
+                    tr!(
+                        "not a link state: connected or disconnected",
+                        "不是有效的连接状态，应为 connected 或 disconnected"
+                    ),
+                ));
+            }
         },
         slots: Vec::new(),
         open: Vec::new(),
@@ -295,16 +318,26 @@ fn address(line: &Line<'_>, word: &str, node: &mut NodeLine) -> Result<(), TextE
     node.hostname = parts.next().unwrap_or_default().into();
     node.aux = parts.map(str::to_string).collect();
     let Some((ip, ports)) = host.rsplit_once(':') else {
-        return Err(line.error_at(word, "not an address: ip:port@bus-port"));
+        return Err(line.error_at(
+            word,
+            tr!("not an address: ip:port@bus-port", "不是有效的地址，应写成 ip:port@bus-port"),
+        ));
     };
     node.ip = ip.into();
     let (port, cport) =
         ports.split_once('@').map_or((ports, None), |(port, cport)| (port, Some(cport)));
-    node.port = number(line, port, "a port")?;
+    node.port = number(line, port, PORT)?;
     node.cport = match cport {
-        Some(cport) => number(line, cport, "a bus port")?,
-        None => (node.port.checked_add(10_000))
-            .ok_or_else(|| line.error_at(port, "a port above 55535, and no bus port"))?,
+        Some(cport) => number(line, cport, localized("a bus port", "总线端口"))?,
+        None => (node.port.checked_add(10_000)).ok_or_else(|| {
+            line.error_at(
+                port,
+                tr!(
+                    "a port above 55535 needs an explicit bus port",
+                    "端口大于 55535 时必须写明总线端口"
+                ),
+            )
+        })?,
     };
     Ok(())
 }
@@ -314,7 +347,11 @@ pub(super) fn flags(line: &Line<'_>, word: &str) -> Result<NodeFlags, TextError>
     for part in word.split(',').filter(|part| !part.eq_ignore_ascii_case("noflags")) {
         let Some(bit) = NodeFlags::NAMES.iter().position(|name| name.eq_ignore_ascii_case(part))
         else {
-            let message = format!("not a flag: {} or noflags", NodeFlags::NAMES.join(", "));
+            let message = tr!(
+                "not a flag: {} or noflags",
+                "不是有效的标志，应为 `{}` 或 noflags",
+                NodeFlags::NAMES.join(", ")
+            );
             return Err(line.error_at(if part.is_empty() { word } else { part }, message));
         };
         flags = flags.with(NodeFlags(1 << bit));
@@ -331,7 +368,13 @@ fn open_slot(line: &Line<'_>, word: &str) -> Result<OpenSlot, TextError> {
         (_, Some((number, from))) => {
             Ok(OpenSlot::Importing(slot(line, number)?, name(line, from)?))
         }
-        _ => Err(line.error_at(word, "not an open slot: [slot->-name] or [slot-<-name]")),
+        _ => Err(line.error_at(
+            word,
+            tr!(
+                "not an open slot: [slot->-name] or [slot-<-name]",
+                "迁移中的槽应写成 `[slot->-name]` 或 `[slot-<-name]`"
+            ),
+        )),
     }
 }
 
@@ -340,19 +383,31 @@ pub(super) fn slots(line: &Line<'_>, word: &str) -> Result<(u16, u16), TextError
     let (first, last) = word.split_once('-').unwrap_or((word, word));
     let (first, last) = (slot(line, first)?, slot(line, last)?);
     if first > last {
-        return Err(line.error_at(word, "a range of slots that ends before it begins"));
+        return Err(line.error_at(
+            word,
+            tr!("this range of slots ends before it begins", "槽范围的终点小于起点"),
+        ));
     }
     Ok((first, last))
 }
 
 fn slot(line: &Line<'_>, word: &str) -> Result<u16, TextError> {
-    let slot: u16 = number(line, word, "a slot")?;
-    if slot < SLOTS { Ok(slot) } else { Err(line.error_at(word, "not a slot: 0 to 16383")) }
+    let slot: u16 = number(line, word, localized("a slot", "槽"))?;
+    if slot < SLOTS {
+        Ok(slot)
+    } else {
+        Err(line
+            .error_at(word, tr!("not a slot: 0 to 16383", "不是有效的槽，槽的范围是 0 到 16383")))
+    }
 }
 
 pub(super) fn name(line: &Line<'_>, word: &str) -> Result<NodeName, TextError> {
     NodeName::new(word).ok_or_else(|| {
-        let message = format!("not a node name: 40 of a-z and 0-9, and this has {}", word.len());
+        let message = tr!(
+            "not a node id, which is 40 lower-case letters and digits (length here: {})",
+            "不是节点 id，它应由 40 个小写字母和数字组成（这里的长度是 {}）",
+            word.len()
+        );
         line.error_at(word, message)
     })
 }
@@ -360,12 +415,12 @@ pub(super) fn name(line: &Line<'_>, word: &str) -> Result<NodeName, TextError> {
 pub(super) fn number<T: std::str::FromStr>(
     line: &Line<'_>,
     word: &str,
-    what: &str,
+    what: Localized,
 ) -> Result<T, TextError> {
     let digits = word.strip_prefix('-').unwrap_or(word);
     let plain = !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit());
     let value = if plain { word.parse().ok() } else { None };
-    value.ok_or_else(|| line.error_at(word, format!("not {what}")))
+    value.ok_or_else(|| line.error_at(word, tr!("not {what}", "不是有效的{what}")))
 }
 
 #[cfg(test)]
@@ -445,7 +500,8 @@ mod tests {
             shown.starts_with("line 3, column 63: not a flag: myself, master, slave, fail?, fail"),
             "{shown}"
         );
-        assert!(shown.ends_with(&format!("\n  | {}^^^^^", " ".repeat(60))), "{shown}");
+        let lines: Vec<&str> = shown.lines().collect();
+        assert_eq!(lines[1].find("mastr"), lines[2].find("^^^^^"), "{shown}");
         assert_eq!(
             parse_nodes("").unwrap().check_loadable().unwrap_err(),
             "no line has the flag 'myself'"

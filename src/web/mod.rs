@@ -71,8 +71,9 @@ impl Session {
     /// # Errors
     /// Returns a user-facing message listing the scenario's errors, if there are any.
     pub fn open(source: Source, seed: Option<u64>, lang: Lang) -> Result<Session, String> {
-        let scenario = scenario::parse(&source.name, &source.text, &source.dir)
-            .map_err(|mistakes| mistakes.to_string())?;
+        let scenario = lang.scope(|| {
+            scenario::parse(&source.name, &source.text, &source.dir).map_err(|e| e.to_string())
+        })?;
         Ok(Session::of(scenario, source, seed, lang))
     }
 

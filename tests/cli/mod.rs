@@ -103,7 +103,7 @@ fn a_number_opens_a_lesson() {
         assert!(code == Some(2) && text.contains("`play` needs a terminal"), "{words:?}: {text}");
     }
     for words in [&["99"][..], &["play", "99"]] {
-        assert!(slotscope(words).1.contains("the lessons have the numbers 1 to 23"), "{words:?}");
+        assert!(slotscope(words).1.contains("the lessons are numbered 1 to 23"), "{words:?}");
     }
     let (code, text) = slotscope(&["nonsense"]);
     assert!(code == Some(2) && text.contains("`slotscope` opens the player"), "{text}");

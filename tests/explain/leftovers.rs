@@ -100,7 +100,7 @@ fn says_that_ports_count_up() {
 fn a_sentinel_without_a_master_does_not_stop_the_others() {
     let (text, _) = with_lines("run", SAME_PORT, ["-", "", ""]);
     text.has(&[
-        "s1 watches no master: there is no line `sentinel monitor`",
+        "s1 watches no master: there is no `sentinel monitor` line",
         "switches the master of stock",
     ]);
     text.lacks(&["did not form"]);
@@ -117,7 +117,7 @@ fn budget_works_with_leftovers() {
 fn recognises_a_configuration_file() {
     let (_, folder) = with_lines("explain", SAME_PORT, [""; 3]);
     let explain = |file: &str| output(program(["explain", file]).current_dir(folder.path()));
-    explain("0.conf").has(&["this is a sentinel.conf", "`[sentinel] conf-files`", "1 mistake"]);
+    explain("0.conf").has(&["this is a sentinel.conf", "`conf-files` in the `[sentinel]` table"]);
     std::fs::write(folder.path().join("redis.conf"), "port 7000\nsave \"\"\n").expect("written");
     explain("redis.conf").has(&["this is a redis.conf", "conf-files"]);
 }

@@ -101,7 +101,7 @@ fn names_the_master_of_each_replica_if_it_depends_on_the_seed() {
 #[test]
 fn suggests_a_form_for_two_masters() {
     with_scenario(&["explain"], "[cluster]\nmasters = 2", &[])
-        .has(&["form = \"nodes.conf\" makes smaller ones"]);
+        .has(&["for a smaller cluster, add `form = \"nodes.conf\"`"]);
 }
 
 #[test]

@@ -107,7 +107,7 @@ fn rejects_a_text_without_a_translation() {
     let mistakes =
         scenario::parse("lesson.toml", &text, std::path::Path::new("")).expect_err("a mistake");
     let mistakes = mistakes.to_string();
-    assert!(mistakes.contains("the title has no `zh`"), "{mistakes}");
+    assert!(mistakes.contains("`title` has no `zh`"), "{mistakes}");
     assert!(mistakes.contains("lesson.toml:"), "{mistakes}");
 }
 
@@ -136,7 +136,7 @@ fn validates_what_a_text_shows() {
         (format!("{say}speed = 3"), ["no speed `3`", "1, 2, 5"]),
         (
             note.replace("section = \"5.6.1\"\n", ""),
-            ["which section of the textbook", "section = \"5.6.1\""],
+            ["missing key `section`", "section = \"5.6.1\""],
         ),
     ] {
         let mistakes = parse(&more).expect_err(&more).to_string();
@@ -152,20 +152,20 @@ fn explains_errors_in_pointers_dials_bugs_and_goals() {
     for (old, new, wanted) in [
         ("points = \"slots\"", "points = [\"n1\", \"wal\"]", "did you mean `wall`?"),
         ("points = \"slots\"", "points = \"view n9\"", "there is no node `n9`"),
-        ("first = \"cart\",", "", "there is no first key"),
+        ("first = \"cart\",", "", "missing key `first`"),
         ("setting = \"cluster-node-timeout", "setting = \"cluster-node-timeuot", "did you mean"),
         ("start = 1000", "start = 1000\nalso = [\"quorum\"]", "is not KEY=VALUE"),
         ("start = 1000", "start = 3", "there is no value `3`"),
-        ("values = [1000, 60000]", "values = [1000]", "give it 2 to 7"),
-        ("wrong = 'print", "wrong = 'say", "the code has these lines 0 times"),
+        ("values = [1000, 60000]", "values = [1000]", "2 to 7 entries, not 1"),
+        ("wrong = 'print", "wrong = 'say", "these lines occur 0 times"),
         ("\"n1> PING\"", "\"ping n1\"", "a script cannot do `ping n1`"),
         ("\"n1> PING\"", "\"n9> PING\"", "there is no node `n9`"),
         ("\"sleep 0.2\"", "\"sleep 0.9\"", "the script is checked before it ends"),
         ("\"sleep 0.2\"", "\"sleep long\"", "a script cannot sleep `long`"),
         ("goal = { en = \"One", "gaol = { en = \"One", "did you mean `goal`?"),
-        ("goal = { en = \"One", "# ", "there is no goal"),
-        ("sent = {", "is = 2\nsent = {", "`is` has no number"),
-        ("sent = {", "prints = \"x\"\nsent = {", "an exercise has no script"),
+        ("goal = { en = \"One", "# ", "missing key `goal`"),
+        ("sent = {", "is = 2\nsent = {", "missing key `number`"),
+        ("sent = {", "prints = \"x\"\nsent = {", "an exercise has none"),
         ("pause = \"1s\"", "pause = \"1500ms\"", "earlier than the pause"),
     ] {
         let text = changed(&[(old, new)]);

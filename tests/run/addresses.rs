@@ -37,8 +37,9 @@ fn sentinels_on_one_address_get_consecutive_ports() {
 fn reports_an_error_in_a_file_without_consequential_ones() {
     let output = in_inputs("addresses", &["run", "mistake-in-a-file.toml"]);
     assert_eq!(output.code, Some(2));
-    output.has(&["mistake-1.conf:2", "1 mistake"]);
-    output.lacks(&["both want"]);
+    output.has(&["mistake-1.conf:2"]);
+    assert_eq!(output.err.matches("error: ").count(), 1, "{}", output.err);
+    output.lacks(&["are both"]);
 }
 
 #[test]
@@ -138,7 +139,7 @@ fn a_cluster_needs_connections_between_machines() {
 fn an_unknown_host_name_refers_to_the_only_master() {
     let output = in_inputs("run", &["run", "hostname.toml"]);
     assert_eq!(output.code, Some(0), "{}{}", output.out, output.err);
-    output.has(&["`redis-0` is taken for n1", "ready"]);
+    output.has(&["`redis-0` is assumed to be n1", "ready"]);
 }
 
 #[test]

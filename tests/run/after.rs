@@ -130,9 +130,9 @@ fn commands_report_steps_that_cannot_be_carried_out() {
 fn explains_wrong_uses() {
     for (step, says) in [
         ("after = { what = \"promted\" }\ndo.kill = \"n2\"", "`promoted`"),
-        ("after = { on = \"n1\" }\ndo.kill = \"n2\"", "does not say what happens"),
+        ("after = { on = \"n1\" }\ndo.kill = \"n2\"", "missing key `what`"),
         ("after = { what = \"promoted\", on = \"n9\" }\ndo.kill = \"n2\"", "n9"),
-        ("after = { what = \"killed\", about = \"n1\" }\ndo.kill = \"n2\"", "write: on = \"n1\""),
+        ("after = { what = \"killed\", about = \"n1\" }\ndo.kill = \"n2\"", "`on = \"n1\"`"),
         ("after = { what = \"killed\" }\nexpect.agreement = true", "only `say` and `do` can wait"),
         ("after = { what = \"killed\" }\ndo.kill = \"n2\"\n[lesson]", "a lesson cannot wait"),
     ] {

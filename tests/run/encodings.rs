@@ -107,11 +107,11 @@ fn shows_where_an_unclosed_quote_starts() {
         for command in ["run", "explain", "lab"] {
             let (code, _, errors) = slotscope(dir.path(), &[command, "s.toml"]);
             assert_eq!(code, Some(2), "{errors}");
+            assert_eq!(errors.matches("error: ").count(), 1, "{errors}");
             for said in [
                 &*format!("{file}:{line}"),
                 "Unbalanced quotes in configuration line",
                 "close the quote",
-                "1 mistake\n",
             ] {
                 assert!(errors.contains(said), "no `{said}` in\n{errors}");
             }

@@ -128,7 +128,7 @@ fn reports_circular_includes_with_all_other_errors() {
         "circle-b.conf:1",
         "maxclients",
     ]);
-    output.lacks(&["both want"]);
+    output.lacks(&["are both"]);
     assert!(output.err.ends_with("2 mistakes\n"), "{}", output.err);
 }
 
@@ -159,7 +159,7 @@ fn explains_a_missing_quorum() {
 
 #[test]
 fn notes_a_sentinel_that_monitors_a_replica() {
-    let note = "note: s1 watches n2, which follows n1";
+    let note = "note: s1 monitors n2, which is a replica of n1";
     let ran = run("watches-a-replica.toml");
     assert_eq!(ran.code, Some(1), "{}", ran.out);
     for output in [ran, explain("watches-a-replica.toml")] {

@@ -43,7 +43,7 @@ fn recognises_every_key_format_with_a_note() {
         ("keys.json", "read as an array of keys"),
         ("scan.json", "read as an array of keys"),
         ("keys-behind-hello.resp", "read as RESP replies"),
-        ("keys-in-fence.txt", "left out, the first is line 1: `The keys:`"),
+        ("keys-in-fence.txt", "lines, starting with line 1: `The keys:`"),
         ("keys-in-quote.txt", "ignored quote marks"),
         ("bigkeys.txt", "3 of 506; `redis-cli --scan` lists all keys"),
         ("memkeys.txt", "3 of 506; `redis-cli --scan` lists all keys"),

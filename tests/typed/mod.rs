@@ -193,7 +193,7 @@ fn names_full_width_characters_in_the_syntax_of_scenarios() {
 
 #[test]
 fn leaves_out_line_numbers_below_a_table() {
-    let says = ["6 nodes on 6 hosts", "6 lines are no part of the text"];
+    let says = ["6 nodes on 6 hosts", "ignored 6 lines"];
     accepted(run(&format!("{WHAT_IF} nodes-numbers-below.txt")), &says);
     let master_last: String = NODES.lines().rev().map(|line| format!("{line}\n")).collect();
     for numbers in ["1\n2\n3\n4\n5\n6\n", "1 2 3 4 5 6\n"] {

@@ -14,8 +14,9 @@
 //! assert_eq!(rules.cluster.election_delay, ElectionDelay::Scaled);
 //! ```
 
-use crate::base::Release;
-use crate::params::nearest;
+use crate::base::{Release, tr};
+use crate::params::{did_you_mean, nearest};
+use crate::report::with_help;
 
 /// A release of Redis or Valkey, from Redis 6.2.0 on. Its rules follow the source code of that
 /// release.
@@ -105,14 +106,18 @@ impl Version {
         let name = name.to_ascii_lowercase();
         if let Some(named) = Version::parse(&name) {
             let known = Version::latest().find(|known| known.name() == name);
-            return known
-                .or(named.0.version())
-                .ok_or_else(|| format!("the oldest is `{}`", Version::ALL[0]));
+            return known.or(named.0.version()).ok_or_else(|| {
+                tr!("the oldest is `{}`", "支持的最早版本是 `{}`", Version::ALL[0])
+            });
         }
         let names: Vec<String> = Version::ALL.iter().map(|v| v.name()).collect();
         Err(match nearest(&name, names.iter().map(String::as_str)) {
-            Some(near) => format!("did you mean `{near}`?"),
-            None => format!("there are {}, and their patch releases", names.join(", ")),
+            Some(near) => did_you_mean(near),
+            None => tr!(
+                "choose from {}, or one of their patch releases",
+                "可选：{}，以及它们的补丁版本",
+                names.join(&tr!(", ", "、"))
+            ),
         })
     }
 
@@ -143,8 +148,12 @@ impl Version {
             .last()?;
         let has_newer_patch =
             Version::latest().any(|known| known.0.series() == self.0.series() && self < known);
-        (older != self && !has_newer_patch)
-            .then(|| format!("the rules of {self} are not known yet: it follows those of {older}"))
+        (older != self && !has_newer_patch).then(|| {
+            tr!(
+                "the rules of {self} are not known yet, so it follows those of {older}",
+                "还不知道 {self} 的规则，暂按 {older} 的规则模拟"
+            )
+        })
     }
 
     /// Returns a rule's value in this version, given the releases that changed it. A change in a
@@ -191,7 +200,7 @@ impl Choice for bool {
         if self { "yes".into() } else { "no".into() }
     }
     fn takes() -> String {
-        "`yes` or `no`".into()
+        tr!("`yes` or `no`", "`yes` 或 `no`")
     }
 }
 
@@ -203,7 +212,7 @@ impl Choice for u32 {
         self.to_string()
     }
     fn takes() -> String {
-        "a number".into()
+        tr!("a number", "数字")
     }
 }
 
@@ -346,14 +355,20 @@ impl Rules {
     /// If there is no such rule, or the value is not allowed.
     pub fn set(&mut self, key: &str, value: &str) -> Result<(), String> {
         let Some(rule) = rule(key) else {
-            let near = nearest(key, all().map(|r| r.key));
-            let help = near.map_or_else(String::new, |near| format!("; did you mean `{near}`?"));
-            return Err(format!("there is no rule `{key}`{help}"));
+            let message = tr!("there is no rule `{key}`", "没有名为 `{key}` 的规则");
+            return Err(match nearest(key, all().map(|r| r.key)) {
+                Some(near) => with_help(message, did_you_mean(near)),
+                None => message,
+            });
         };
         if (rule.set)(self, value) {
             Ok(())
         } else {
-            Err(format!("{key} takes {}, not `{value}`", rule.takes()))
+            Err(tr!(
+                "{key} takes {}, not `{value}`",
+                "{key} 不能是 `{value}`，它的取值：{}",
+                rule.takes()
+            ))
         }
     }
 
@@ -566,7 +581,7 @@ mod tests {
         assert_eq!(Version::read("redis-5.0").unwrap_err(), "the oldest is `redis-6.2`");
         assert_eq!(
             rules.set("election.delya", "fixed").unwrap_err(),
-            "there is no rule `election.delya`; did you mean `election.delay`?"
+            "there is no rule `election.delya`\n  help: did you mean `election.delay`?"
         );
         assert_eq!(
             rules.set("election.delay", "3").unwrap_err(),

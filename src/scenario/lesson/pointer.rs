@@ -2,7 +2,8 @@
 
 use std::fmt;
 
-use crate::params::nearest;
+use crate::base::{Localized, localized, tr};
+use crate::params::unknown;
 use crate::slot::SLOTS;
 use crate::trace::phase::Phase;
 
@@ -82,7 +83,7 @@ impl Pointer {
         }
         let (word, rest) = text.split_once(' ').unwrap_or((text, ""));
         let rest = rest.trim();
-        let node = || one_of("node", rest, nodes());
+        let node = || one_of(localized("node", "节点"), rest, nodes());
         let pointer = match (word, rest) {
             ("slots", "") => Pointer::Slots,
             ("timeline", "") => Pointer::Timeline,
@@ -95,17 +96,28 @@ impl Pointer {
             ("key", _) if !rest.is_empty() => Pointer::Key(rest.into()),
             ("slot", _) => match rest.parse() {
                 Ok(slot) if slot < SLOTS => Pointer::Slot(slot),
-                _ => return Err(format!("`{rest}` is not a slot; slots go from 0 to 16383")),
+                _ => {
+                    return Err(tr!(
+                        "`{rest}` is not a slot; slots go from 0 to 16383",
+                        "`{rest}` 不是有效的槽，槽的范围是 0 到 16383"
+                    ));
+                }
             },
             ("phase", _) => match PHASES.into_iter().find(|(name, _)| *name == rest) {
                 Some((_, phase)) => Pointer::Phase(phase),
-                None => return Err(unknown("phase", rest, &PHASES.map(|(name, _)| name))),
+                None => {
+                    let known = PHASES.map(|(name, _)| name);
+                    return Err(unknown(localized("phase", "阶段"), rest, &known));
+                }
             },
             ("arrow", _) => {
                 let (from, to) = rest.split_once(' ').unwrap_or((rest, ""));
-                Pointer::Arrow(one_of("host", from, hosts())?, one_of("host", to.trim(), hosts())?)
+                let host = localized("host", "主机");
+                Pointer::Arrow(one_of(host, from, hosts())?, one_of(host, to.trim(), hosts())?)
             }
-            ("map", _) => Pointer::ClientMap(one_of("client", rest, clients())?),
+            ("map", _) => {
+                Pointer::ClientMap(one_of(localized("client", "客户端"), rest, clients())?)
+            }
             ("lag", _) => Pointer::Lag(node()?),
             ("view", _) => Pointer::View(node()?),
             ("opinions", _) => Pointer::Opinions(node()?),
@@ -116,7 +128,7 @@ impl Pointer {
             _ => {
                 let forms = FORMS[1..].iter().map(|(form, _)| *form);
                 let known: Vec<&str> = hosts().chain(forms).collect();
-                return Err(unknown("part of the stage", text, &known));
+                return Err(unknown(localized("part of the stage", "画面元素"), text, &known));
             }
         };
         Ok(pointer)
@@ -124,20 +136,12 @@ impl Pointer {
 }
 
 fn one_of<'a>(
-    kind: &str,
+    kind: Localized,
     name: &str,
     known: impl Iterator<Item = &'a str>,
 ) -> Result<String, String> {
     let known: Vec<&str> = known.collect();
     if known.contains(&name) { Ok(name.into()) } else { Err(unknown(kind, name, &known)) }
-}
-
-fn unknown(kind: &str, name: &str, known: &[&str]) -> String {
-    match nearest(name, known.iter().copied()) {
-        Some(near) => format!("there is no {kind} `{name}`; did you mean `{near}`?"),
-        None if known.is_empty() => format!("there is no {kind} in this scenario"),
-        None => format!("there is no {kind} `{name}`; there are: {}", known.join(", ")),
-    }
 }
 
 impl fmt::Display for Pointer {

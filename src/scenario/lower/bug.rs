@@ -7,15 +7,24 @@ use serde_spanned::Spanned;
 use super::super::lesson::staging::{Bug, Variant};
 use super::super::schema::{self, Do, Words};
 use super::Lower;
-use crate::base::Dur;
+use crate::base::{Dur, tr};
+use crate::params::choices;
 use crate::world::plan::Step;
 
 /// The time between two actions of a script.
 const PACE: Dur = Dur::ms(100);
 const MAX_LINES: usize = 20;
 const MAX_ACTIONS: usize = 100;
-const FORMS: &str = "write `NODE> COMMAND`, `print TEXT`, `sleep SECONDS`, `start NODE`, \
-                     `stop NODE`, `kill NODE`, `copy FROM TO` or `redis-cli ARGUMENTS`";
+const FORMS: [&str; 8] = [
+    "NODE> COMMAND",
+    "print TEXT",
+    "sleep SECONDS",
+    "start NODE",
+    "stop NODE",
+    "kill NODE",
+    "copy FROM TO",
+    "redis-cli ARGUMENTS",
+];
 
 /// What all versions of a script share.
 struct Setup {
@@ -29,32 +38,40 @@ impl Lower {
     pub(super) fn bug(&mut self, b: &Spanned<schema::Bug>, initial: &[Step]) -> Option<Bug> {
         let t = b.get_ref();
         let place = b.span();
-        let section = self.section(&t.section, place.clone(), "the bug");
+        let section = self.section(&t.section, place.clone());
         let text = self.text(t.text.as_ref(), &place, "text");
         let because = self.text(t.because.as_ref(), &place, "because");
         let pointers = self.pointers(&t.points);
         let mut setup = Setup {
             steps: initial.to_vec(),
             at: t.at.map_or(Dur::ZERO, |at| at.0),
-            end: self.time(&t.end, &place, "the check of the script (end)"),
+            end: self.time(&t.end, &place, "end"),
         };
         setup.steps.extend(self.apart(|l| l.steps(&t.step, true)).0);
         let goals = self.goals(&t.check, setup.end);
         if t.check.is_empty() {
-            self.missing(place.clone(), "the bug has no check", "add [[lesson.bug.check]]");
+            self.missing(
+                place.clone(),
+                tr!("the bug has no check", "这个找错题没有检查项"),
+                tr!("add [[lesson.bug.check]]", "请添加 [[lesson.bug.check]]"),
+            );
         }
-        if !(2..=4).contains(&t.fix.len()) {
-            let help = "give it 2 to 4 [[lesson.bug.fix]]";
-            self.missing(place.clone(), format!("the bug has {} fixes", t.fix.len()), help);
-        }
+        self.check_count(place.clone(), "fix", t.fix.len(), 2..=4);
         let mut before = self.code(&t.code, &place, "code")?;
         let wrong = self.code(&t.wrong, &place, "wrong")?;
         let is_here = |i: &usize| indented(&wrong, &before[*i]) == before[*i..*i + wrong.len()];
         let starts = 0..(before.len() + 1).saturating_sub(wrong.len());
         let found: Vec<usize> = starts.filter(is_here).collect();
         let [first] = found[..] else {
-            let message = format!("the code has these lines {} times", found.len());
-            let help = "copy whole lines that occur once in `code`";
+            let message = tr!(
+                "these lines occur {} times in `code`",
+                "这几行在 `code` 中出现了 {} 次",
+                found.len()
+            );
+            let help = tr!(
+                "copy whole lines that occur once in `code`",
+                "请完整地抄写在 `code` 中只出现一次的行"
+            );
             return self.reject(super::span(&t.wrong)?, message, help);
         };
         let after = before.split_off(first + wrong.len());
@@ -77,13 +94,16 @@ impl Lower {
         place: &Range<usize>,
         key: &str,
     ) -> Option<Vec<String>> {
-        let help = format!("add: {key} = '''...'''");
-        let code = self.need(code, place.clone(), format!("there is no `{key}`"), &help)?;
+        let code = self.need(code, place.clone(), &format!("{key} = '''...'''"))?;
         let lines = code.get_ref().trim_end().lines().map(|line| line.trim_end().to_string());
         let lines: Vec<String> = lines.skip_while(String::is_empty).collect();
         if !(1..=MAX_LINES).contains(&lines.len()) {
-            let help = format!("write 1 to {MAX_LINES} lines");
-            return self.reject(code.span(), format!("`{key}` has {} lines", lines.len()), &help);
+            let message = tr!(
+                "`{key}` must have 1 to {MAX_LINES} lines, not {}",
+                "`{key}` 必须有 1 到 {MAX_LINES} 行，实际有 {} 行",
+                lines.len()
+            );
+            return self.reject(code.span(), message, "");
         }
         Some(lines)
     }
@@ -95,10 +115,7 @@ impl Lower {
         setup: &Setup,
         place: Range<usize>,
     ) -> Variant {
-        if !(1..=MAX_ACTIONS).contains(&does.len()) {
-            let help = format!("list 1 to {MAX_ACTIONS} lines, such as: does = [\"n1> PING\"]");
-            self.missing(place.clone(), format!("`does` has {} lines", does.len()), &help);
-        }
+        self.check_count(place.clone(), "does", does.len(), 1..=MAX_ACTIONS);
         let steps = setup.steps.clone();
         let mut variant = Variant { lines, does: Vec::new(), prints: Vec::new(), steps, why: None };
         let mut at = setup.at;
@@ -110,9 +127,16 @@ impl Lower {
                 match Dur::parse(&format!("{seconds}s")) {
                     Ok(time) if time <= setup.end => at += time,
                     _ => {
-                        let help =
-                            format!("write a number of seconds up to the end, {}", setup.end);
-                        self.wrong(line.span(), format!("a script cannot sleep `{seconds}`"), help);
+                        let help = tr!(
+                            "write a number of seconds, at most the script's `end` of {}",
+                            "请写一个秒数，且不超过脚本的 `end`（{}）",
+                            setup.end
+                        );
+                        self.wrong(
+                            line.span(),
+                            tr!("a script cannot sleep `{seconds}`", "脚本无法等待 `{seconds}` 秒"),
+                            help,
+                        );
                     }
                 }
             } else if let Some(action) = action(line) {
@@ -120,13 +144,24 @@ impl Lower {
                 let actions = self.action(&action, line.span()).unwrap_or_default();
                 variant.steps.extend(actions.into_iter().map(|action| Step { at, action }));
             } else {
-                self.wrong(line.span(), format!("a script cannot do `{text}`"), FORMS);
+                self.wrong(
+                    line.span(),
+                    tr!("a script cannot do `{text}`", "脚本无法执行 `{text}`"),
+                    choices(&FORMS),
+                );
             }
             variant.does.push((at, text.clone()));
         }
         if at > setup.end {
-            let help = format!("it runs until {at}, because each action takes {PACE}");
-            self.wrong(place, "the script is checked before it ends", help);
+            let help = tr!(
+                "set `end` to {at} or later; each action takes {PACE}",
+                "请把 `end` 设为 {at} 或更晚；每个动作耗时 {PACE}"
+            );
+            self.wrong(
+                place,
+                tr!("the script is checked before it ends", "脚本还没执行完就到了检查的时间"),
+                help,
+            );
         }
         variant.steps.sort_by_key(|step| step.at);
         variant

@@ -6,9 +6,10 @@ use serde_spanned::Spanned;
 
 use super::super::schema::{self, Arrivals, ReadFromWord, SpreadWord};
 use super::super::table::Name;
-use super::{Lower, span};
-use crate::base::Dur;
+use super::{A_NODE, Lower, out_of_range, span, too_many};
+use crate::base::{Dur, Localized, localized, tr};
 use crate::files;
+use crate::params::unknown;
 use crate::redis::tools::cli::master_range;
 use crate::redis::tools::clients::sentinel::{Preset, SentinelClientSpec};
 use crate::redis::tools::clients::workload::{Keys, Load, Spread};
@@ -17,6 +18,8 @@ use crate::slot::key_slot;
 use crate::world::plan::{ClientPlan, NodeSpec, Place};
 
 pub const MAX_CLIENTS: usize = 1000;
+pub(super) const CLIENTS: Localized = localized("clients", "客户端");
+const LIBRARY: Localized = localized("library", "客户端库");
 pub const CLIENT_KINDS: [&str; 6] =
     ["app", "cluster-writer", "sentinel-writer", "writer", "prober", "outside"];
 /// Maximum size of a recorded session in bytes. This is enough for about four million requests.
@@ -24,11 +27,10 @@ pub const MAX_SESSION_BYTES: u64 = 256 << 20;
 /// Default timeout for Sentinel-aware clients.
 const SENTINEL_TIMEOUT: Dur = Dur::ms(500);
 
-/// Reports an error for each listed key that is set on the client, saying that only `$kinds`
-/// clients accept it.
-macro_rules! only_for {
-    ($self:ident, $client:ident, $kinds:literal: $($key:ident)*) => {
-        $($self.only_for(&$client.$key, Name::of(stringify!($key)).as_str(), $kinds);)*
+/// Reports an error for each listed key that is set, because this kind of client does not take it.
+macro_rules! refuse_keys {
+    ($self:ident, $client:ident: $($key:ident)*) => {
+        $($self.refuse_key($client, span(&$client.$key), Name::of(stringify!($key)).as_str());)*
     };
 }
 
@@ -36,7 +38,7 @@ impl Lower {
     pub(super) fn clients(&mut self, list: &[Spanned<schema::Client>]) {
         for (i, c) in list.iter().enumerate() {
             if self.clients.len() >= MAX_CLIENTS {
-                return self.wrong(c.span(), format!("more than {MAX_CLIENTS} clients"), "");
+                return self.wrong(c.span(), too_many(CLIENTS, MAX_CLIENTS), "");
             }
             self.client(i, c);
         }
@@ -44,11 +46,9 @@ impl Lower {
 
     fn client(&mut self, i: usize, table: &Spanned<schema::Client>) {
         let c = table.get_ref();
-        let count = self.number(&c.count, 1..=MAX_CLIENTS as i64, "number of clients");
-        let name = c
-            .name
-            .as_ref()
-            .map_or_else(|| format!("client{}", i + 1), |name| self.new_name(name, "client"));
+        let count = self.number(&c.count, 1..=MAX_CLIENTS as i64, "count");
+        let name =
+            c.name.as_ref().map_or_else(|| format!("client{}", i + 1), |name| self.new_name(name));
         let names: Vec<String> = match count {
             None | Some(1) => vec![name],
             Some(n) => (1..=n).map(|k| format!("{name}-{k}")).collect(),
@@ -58,11 +58,14 @@ impl Lower {
                 || self.clients.iter().any(|o| o.name == *name);
             if taken || name == "all" || name.starts_with("redis-cli") {
                 let place = c.name.as_ref().map_or(table.span(), Spanned::span);
-                self.wrong(place, format!("the name `{name}` is taken"), "");
+                self.wrong(
+                    place,
+                    tr!("the name `{name}` is already in use", "名字 `{name}` 已被占用"),
+                    "",
+                );
             }
         }
-        let help = "add: kind = \"app\"";
-        let kind = self.need(&c.kind, table.span(), "[[client]] does not say its kind", help);
+        let kind = self.need(&c.kind, table.span(), "kind = \"app\"");
         let Some(kind) = kind else { return };
         let spec = match kind.get_ref().as_str() {
             kind @ ("app" | "cluster-writer") => self.app(c, kind == "app"),
@@ -70,12 +73,12 @@ impl Lower {
             "sentinel-writer" => self.sentinel_writer(c, table.span()),
             "outside" => self.outside(c, table.span()),
             _ => {
-                self.unknown(kind, "kind of client", &CLIENT_KINDS);
-                None
+                let what = localized("kind of client", "客户端类型");
+                self.reject(kind.span(), unknown(what, kind.get_ref(), &CLIENT_KINDS), "")
             }
         };
         if kind.get_ref() != "outside" {
-            only_for!(self, c, "outside": session);
+            refuse_keys!(self, c: session);
         }
         let Some(spec) = spec else { return };
         for name in names {
@@ -91,23 +94,30 @@ impl Lower {
 
     /// Converts a client that finds its master through sentinels.
     fn sentinel_writer(&mut self, c: &schema::Client, place: Range<usize>) -> Option<ClientSpec> {
-        only_for!(
-            self, c, "app and cluster-writer":
-            arrivals workers think reads read_from keys spread tag value_size connect_timeout retries wait
-        );
-        only_for!(self, c, "writer and prober": node key);
+        refuse_keys!(self, c: arrivals workers think reads read_from keys spread tag value_size);
+        refuse_keys!(self, c: connect_timeout retries wait node key);
         let preset = match &c.library {
-            Some(name) => self.pick(name, "library", Preset::ASKING)?,
+            Some(name) => self.pick(name, LIBRARY, Preset::ASKING)?,
             None => Preset::RedisPy,
         };
         let watching = self.nodes.iter().filter(|n| n.sentinel.is_some());
         let sentinels = watching.clone().map(NodeSpec::addr).collect::<Vec<_>>();
         let group = watching.flat_map(|n| n.sentinel.iter().flat_map(|s| &s.masters)).next();
         let Some(group) = group.map(|m| m.name.clone()) else {
-            let help = "add a [sentinel] table, or use kind = \"app\", which needs no sentinels";
-            return self.reject(place, "there is no sentinel to ask", help);
+            let help = tr!(
+                "add a [sentinel] table, or use `kind = \"app\"`, which needs no sentinels",
+                "请添加 [sentinel] 表，或改用不需要哨兵的 `kind = \"app\"`"
+            );
+            return self.reject(
+                place,
+                tr!(
+                    "this client needs sentinels, but the scenario has none",
+                    "这个客户端需要哨兵，但场景中没有哨兵"
+                ),
+                help,
+            );
         };
-        let window = self.number(&c.in_flight, 1..=10_000, "number of commands");
+        let window = self.number(&c.in_flight, 1..=10_000, "in-flight");
         Some(ClientSpec::Sentinel(Box::new(SentinelClientSpec {
             preset,
             group,
@@ -122,42 +132,42 @@ impl Lower {
 
     /// Converts a client that replays the recorded requests of external programs.
     fn outside(&mut self, c: &schema::Client, place: Range<usize>) -> Option<ClientSpec> {
-        only_for!(self, c, "the clients of the simulator": rate count);
-        let help = "add: session = \"FILE\"";
-        let file = self.need(&c.session, place, "[[client]] does not say what they did", help)?;
+        refuse_keys!(self, c: rate count);
+        let file = self.need(&c.session, place, "session = \"FILE\"")?;
         let read = files::read_text(&self.dir.join(file.get_ref()), MAX_SESSION_BYTES);
         let read = read.and_then(|read| {
             Session::read(&read.text).map_err(|(line, wrong)| {
                 let typed = read.text.lines().nth(line - 1).unwrap_or_default();
-                files::lookalike::with_fix(format!("in line {line}: {wrong}"), typed)
+                files::lookalike::with_fix(
+                    tr!("line {line}: {wrong}", "第 {line} 行：{wrong}"),
+                    typed,
+                )
             })
         });
         match read {
             Ok(session) => Some(ClientSpec::Outside(Arc::new(session))),
-            Err(wrong) => self.reject(file.span(), format!("{} {wrong}", file.get_ref()), ""),
+            Err(wrong) => self.reject(file.span(), format!("{}: {wrong}", file.get_ref()), ""),
         }
     }
 
     fn every(&mut self, c: &schema::Client, default: u64) -> Dur {
-        let rate = self.number(&c.rate, 1..=100_000, "rate per second");
+        let rate = self.number(&c.rate, 1..=100_000, "rate");
         Dur(1_000_000 / rate.map_or(default, |r| r as u64))
     }
 
     fn probe(&mut self, c: &schema::Client, kind: &str, place: Range<usize>) -> Option<ClientSpec> {
-        only_for!(
-            self, c, "app and cluster-writer":
-            library arrivals in_flight workers think reads read_from keys spread tag value_size timeout
-            connect_timeout retries wait
-        );
+        refuse_keys!(self, c: library arrivals in_flight workers think reads read_from keys spread);
+        refuse_keys!(self, c: tag value_size timeout connect_timeout retries wait);
         let interval = self.every(c, if kind == "writer" { 100 } else { 500 });
-        let message = format!("a {kind} stays with one node");
-        let node = self.need(&c.node, place, message, "add: node = \"n1\"")?;
+        let node = self.need(&c.node, place, A_NODE)?;
         let index = self.node_index(node)?;
         if self.nodes[index].sentinel.is_some() {
             let name = &self.nodes[index].name;
-            self.notes.push(format!(
-                "{name} is a sentinel, so it refuses every write of the {kind}. A client with \
-                 kind = \"sentinel-writer\" asks the sentinels for the master"
+            self.notes.push(tr!(
+                "{name} is a sentinel, so it refuses every write of the {kind}. A client with kind \
+                 = \"sentinel-writer\" asks the sentinels for the master",
+                "{name} 是哨兵，会拒绝 {kind} 的所有写入。`kind = \"sentinel-writer\"` \
+                 的客户端才会向哨兵询问主节点"
             ));
         }
         let key = c.key.as_ref().map_or_else(|| self.key_of(index), |key| key.get_ref().clone());
@@ -169,41 +179,63 @@ impl Lower {
     }
 
     fn app(&mut self, c: &schema::Client, many: bool) -> Option<ClientSpec> {
-        only_for!(self, c, "writer and prober": key);
+        refuse_keys!(self, c: key);
         let rules = self.rules(c);
         if let Some(library) = &c.library
             && !self.nodes.iter().any(|n| n.conf.cluster_enabled)
         {
-            self.notes.push(format!(
+            self.notes.push(tr!(
                 "outside a cluster, an app takes only the timeouts and retries from the library \
                  `{}`. A sentinel-writer follows a library's rules for sentinels",
+                "不在集群中时，app 只沿用客户端库 `{}` 的超时和重试设置。sentinel-writer \
+                 才会遵循客户端库针对哨兵的规则",
                 library.get_ref()
             ));
         }
         let load = self.load(c, many);
-        let reads = self.number(&c.reads, 0..=100, "percentage of reads");
-        let keys = self.number(&c.keys, 1..=10_000_000, "number of keys");
+        let reads = self.number(&c.reads, 0..=100, "reads");
+        let keys = self.number(&c.keys, 1..=10_000_000, "keys");
         let mut tag = c.tag.as_ref().map(|t| t.get_ref().clone());
         if let Some(t) =
             c.tag.as_ref().filter(|t| t.get_ref().is_empty() || t.get_ref().contains(['{', '}']))
         {
-            self.wrong(t.span(), "no hash tag", "the text between the braces, such as: user1");
+            self.wrong(
+                t.span(),
+                tr!(
+                    "`tag` must not be empty or contain braces",
+                    "`tag` 不能为空，也不能含有花括号"
+                ),
+                tr!(
+                    "write only the text between the braces, such as `tag = \"user1\"`",
+                    "只写花括号里的文本，例如 `tag = \"user1\"`"
+                ),
+            );
         }
         if let Some(node) = &c.node {
             if let Some(tag) = &c.tag {
-                self.wrong(tag.span(), "`tag` and `node` exclude each other", "leave one out");
+                self.conflict(tag.span(), "tag", "node");
             }
             let index = self.node_index(node)?;
             tag = Some(self.key_of(index));
         }
-        let size = self.number(&c.value_size, 1..=1_000_000, "size of a value");
+        let size = self.number(&c.value_size, 1..=1_000_000, "value-size");
         let from_replica = c
             .read_from
             .as_ref()
             .is_some_and(|from| matches!(from.get_ref(), ReadFromWord::Replica));
         let read_from = if from_replica { ReadFrom::Replica } else { ReadFrom::Master };
         if let (Some(from), None | Some(0)) = (&c.read_from, reads) {
-            self.wrong(from.span(), "this client does not read", "add for example: reads = 50");
+            self.wrong(
+                from.span(),
+                tr!(
+                    "`read-from` has no effect, because this client does not read",
+                    "这个客户端不做读操作，`read-from` 不起作用"
+                ),
+                tr!(
+                    "add a percentage of reads, such as `reads = 50`",
+                    "请加上读操作的百分比，例如 `reads = 50`"
+                ),
+            );
         }
         let zipf =
             c.spread.as_ref().is_some_and(|spread| matches!(spread.get_ref(), SpreadWord::Zipf));
@@ -224,9 +256,7 @@ impl Lower {
     /// Returns the client library's rules, with any overrides from the `[[client]]` table applied.
     fn rules(&mut self, c: &schema::Client) -> Option<Rules> {
         let mut rules = match &c.library {
-            Some(name) => {
-                self.pick(name, "library", Rules::ALL.map(|rules| (rules.name, rules)))?
-            }
+            Some(name) => self.pick(name, LIBRARY, Rules::ALL.map(|rules| (rules.name, rules)))?,
             None => Rules::PLAIN,
         };
         let time = |t: &Spanned<schema::Time>| Some(t.get_ref().0.max(Dur::ms(1)));
@@ -238,7 +268,7 @@ impl Lower {
             (None, Some(t)) if rules.connect_timeout.is_none() => time(t),
             _ => rules.connect_timeout,
         };
-        if let Some(n) = self.number(&c.retries, 0..=100, "number of retries") {
+        if let Some(n) = self.number(&c.retries, 0..=100, "retries") {
             rules.retries = n as u32;
             if rules.one_budget {
                 rules.redirections = n as u32;
@@ -255,19 +285,21 @@ impl Lower {
                 ("arrivals", span(&c.arrivals)),
             ] {
                 if let Some(span) = span {
-                    let help =
-                        "`workers` ask again when they are answered; leave one of the two out";
-                    self.wrong(span, format!("`{key}` and `workers` exclude each other"), help);
+                    self.conflict(span, key, "workers");
                 }
             }
-            let workers = self.number(&c.workers, 1..=10_000, "number of workers")?;
+            let workers = self.number(&c.workers, 1..=10_000, "workers")?;
             let think = c.think.as_ref().map_or(Dur::ZERO, |t| t.get_ref().0);
             return Some(Load::Closed { workers: workers as u32, think });
         }
         if let Some(think) = &c.think {
-            self.wrong(think.span(), "`think` is for workers", "add for example: workers = 8");
+            self.wrong(
+                think.span(),
+                tr!("`think` needs `workers`", "`think` 需要与 `workers` 一起使用"),
+                tr!("add it, for example `workers = 8`", "请补上，例如 `workers = 8`"),
+            );
         }
-        let in_flight = self.number(&c.in_flight, 1..=10_000, "number of commands");
+        let in_flight = self.number(&c.in_flight, 1..=10_000, "in-flight");
         let poisson = c.arrivals.as_ref().is_some_and(|a| *a.get_ref() == Arrivals::Poisson);
         let in_flight = in_flight.unwrap_or(if many { 64 } else { 1 }) as u32;
         Some(Load::Open { interval: self.every(c, 100), poisson, in_flight })
@@ -275,18 +307,30 @@ impl Lower {
 
     fn wait(&mut self, w: &Spanned<schema::Wait>) -> Option<(u32, Dur)> {
         let t = w.get_ref();
-        let message = "`wait` does not say for how many replicas";
-        self.need(&t.replicas, w.span(), message, "add: replicas = 1")?;
-        let replicas = self.number(&t.replicas, 1..=1000, "number of replicas")?;
+        let replicas = self.need(&t.replicas, w.span(), "replicas = 1")?;
+        let range = 1..=1000;
+        if !range.contains(replicas.get_ref()) {
+            let help = tr!("to turn WAIT off, remove `wait`", "要关闭 WAIT，请删除 `wait`");
+            return self.reject(replicas.span(), out_of_range("replicas", &range), help);
+        }
         Some((
-            replicas as u32,
+            *replicas.get_ref() as u32,
             t.timeout.as_ref().map_or(Dur::secs(1), |t| t.get_ref().0.max(Dur::ms(1))),
         ))
     }
 
-    fn only_for<T>(&mut self, value: &Option<Spanned<T>>, key: &str, kinds: &str) {
-        if let Some(v) = value {
-            self.wrong(v.span(), format!("`{key}` is for {kinds}"), "leave it out");
+    fn refuse_key(&mut self, c: &schema::Client, place: Option<Range<usize>>, key: &str) {
+        if let (Some(place), Some(kind)) = (place, &c.kind) {
+            let message = tr!(
+                "a client of kind `{}` does not take `{key}`",
+                "`{}` 类型的客户端不支持 `{key}`",
+                kind.get_ref()
+            );
+            self.wrong(
+                place,
+                message,
+                tr!("remove the key, or change `kind`", "请删除这个键，或修改 `kind`"),
+            );
         }
     }
 

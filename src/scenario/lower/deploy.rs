@@ -7,8 +7,8 @@ use serde_spanned::Spanned;
 
 use super::super::schema::{self, Form, Latency, Named, Setting, StartWord, Words};
 use super::super::units;
-use super::{Lower, MAX_NODES, Problem, span};
-use crate::base::{Dur, Quantiles, address, tr};
+use super::{Lower, MAX_NODES, Problem, span, too_many};
+use crate::base::{Dur, Localized, Quantiles, address, localized, tr};
 use crate::files;
 use crate::files::lookalike::strays;
 use crate::params::{
@@ -17,6 +17,7 @@ use crate::params::{
 };
 use crate::redis::Addr;
 use crate::redis::access::{Access, is_loopback_only};
+use crate::report::counted;
 use crate::scenario::lookalikes::kept;
 use crate::world::net::NetModel;
 use crate::world::plan::{Formation, NodeSpec, Place, Start};
@@ -27,6 +28,18 @@ const DEFAULT_PORT: i64 = 7000;
 
 /// The parsed contents of a configuration file.
 pub(super) type Read = (Config, Access);
+
+const NODES: Localized = localized("nodes", "节点");
+
+/// Returns the message for a `conf-files` list of the wrong length.
+pub(super) fn files_for_nodes(files: usize, nodes: usize) -> String {
+    tr!(
+        "`conf-files` has {} for {}",
+        "`conf-files` 中有 {}，但共有 {}",
+        counted(files, "file", "个文件"),
+        counted(nodes, "node", "个节点")
+    )
+}
 
 fn is_protected_mode(name: &Spanned<String>) -> bool {
     name.get_ref().eq_ignore_ascii_case("protected-mode")
@@ -41,35 +54,45 @@ impl Lower {
     ) -> Formation {
         let place = c.masters.as_ref().map_or(0..0, Spanned::span);
         let most = MAX_NODES as i64 - 1;
-        let replicas =
-            self.number(&c.replicas_per_master, 0..=most, "number of replicas per master");
+        let replicas = self.number(&c.replicas_per_master, 0..=most, "replicas-per-master");
         let replicas = replicas.unwrap_or(i64::from(c.replicas_per_master.is_none())) as usize;
         let form = c.form.unwrap_or(Form::RedisCli);
         let confs = self.conf_files(c);
         let masters = match (&c.masters, &confs) {
             (None, Some(files)) => files.len() / (replicas + 1),
-            _ => self.number(&c.masters, 1..=MAX_NODES as i64, "number of masters").unwrap_or(3)
-                as usize,
+            _ => self.number(&c.masters, 1..=MAX_NODES as i64, "masters").unwrap_or(3) as usize,
         };
         let total = masters * (replicas + 1);
         if total > MAX_NODES {
-            let message =
-                format!("{masters} masters with {replicas} replicas each are {total} nodes");
-            self.wrong(place.clone(), message, format!("at most {MAX_NODES} nodes"));
+            let help = tr!(
+                "`masters` and `replicas-per-master` give {total} nodes",
+                "按 `masters` 和 `replicas-per-master` 计算，共有 {total} 个节点"
+            );
+            self.wrong(place.clone(), too_many(NODES, MAX_NODES), help);
         }
         if let (Some(files), Some(list)) = (&confs, &c.conf_files)
             && files.len() != total
             && !files.is_empty()
         {
-            let message = format!("{} files for {total} nodes", files.len());
-            let help =
-                format!("one file per node: {masters} masters with {replicas} replicas each");
-            self.wrong(list.span(), message, help);
+            let help = tr!(
+                "list one file per node, or change `masters` or `replicas-per-master`",
+                "请为每个节点列出一个文件，或修改 `masters`、`replicas-per-master`"
+            );
+            self.wrong(list.span(), files_for_nodes(files.len(), total), help);
         }
         if form == Form::RedisCli && masters < 3 {
-            let help = "redis-cli makes clusters of at least 3 masters; form = \"nodes.conf\" \
-                        makes smaller ones, too";
-            self.wrong(place, format!("{masters} masters are too few for redis-cli"), help);
+            let help = tr!(
+                "for a smaller cluster, add `form = \"nodes.conf\"`",
+                "要建立更小的集群，请加上 `form = \"nodes.conf\"`"
+            );
+            self.wrong(
+                place,
+                tr!(
+                    "redis-cli needs at least 3 masters to create a cluster, not {masters}",
+                    "redis-cli 创建集群至少需要 3 个主节点，这里只有 {masters} 个"
+                ),
+                help,
+            );
         }
         self.masters = if form == Form::None { 0 } else { masters };
         self.make_nodes(c, confs, total.min(MAX_NODES));
@@ -88,13 +111,15 @@ impl Lower {
         if list.get_ref().is_empty() {
             self.wrong(
                 list.span(),
-                "the list of files is empty",
-                "leave it out, or name one file per node",
+                tr!("`conf-files` is empty", "`conf-files` 是空的"),
+                tr!(
+                    "list one file per node, or remove the key",
+                    "请为每个节点列出一个文件，或删除这个键"
+                ),
             );
         }
         if let Some(port) = &c.base_port {
-            let help = "the files say the ports: leave base-port out";
-            self.wrong(port.span(), "base-port has no meaning with conf-files", help);
+            self.conflict(port.span(), "base-port", "conf-files");
         }
         let mut noted: Vec<String> = Vec::new();
         // If the scenario sets `cluster-enabled`, it overrides the value in every file.
@@ -123,13 +148,25 @@ impl Lower {
     /// Checks that the file enables cluster mode if and only if the deployment is a cluster.
     fn check_enabled(&mut self, name: &Spanned<String>, conf: &Config) {
         if conf.cluster_enabled == self.standalone {
-            let (does, want) =
-                if self.standalone { ("enables", "no") } else { ("does not enable", "yes") };
-            let help = format!(
-                "the line should be: cluster-enabled {want}; or leave the file as it is, and add \
-                 to the scenario: config = {{ cluster-enabled = \"{want}\" }}"
+            let file = name.get_ref();
+            let (message, want) = if self.standalone {
+                (
+                    tr!(
+                        "{file} enables cluster mode, but the scenario has [replication]",
+                        "{file} 启用了集群模式，但场景用的是 [replication]"
+                    ),
+                    "no",
+                )
+            } else {
+                (tr!("{file} does not enable cluster mode", "{file} 没有启用集群模式"), "yes")
+            };
+            let help = tr!(
+                "write `cluster-enabled {want}` in the file, or add `config = {{ cluster-enabled = \
+                 \"{want}\" }}` to the scenario",
+                "请在文件中写上 `cluster-enabled {want}`，或在场景中加上 `config = {{ \
+                 cluster-enabled = \"{want}\" }}`"
             );
-            self.wrong(name.span(), format!("{} {does} the cluster", name.get_ref()), help);
+            self.wrong(name.span(), message, help);
         }
     }
 
@@ -144,7 +181,7 @@ impl Lower {
         let files::Text { text, encoding } = match read_conf_text(&path) {
             Ok(text) => text,
             Err(message) => {
-                return self.reject(name.span(), format!("{} {message}", name.get_ref()), "");
+                return self.reject(name.span(), format!("{}: {message}", name.get_ref()), "");
             }
         };
         let shown = path.display().to_string();
@@ -165,7 +202,7 @@ impl Lower {
         }
         let first = self.sources.len();
         for e in read.err().unwrap_or_default() {
-            let near = e.nearest.map(|n| format!("did you mean `{n}`?"));
+            let near = e.nearest.map(did_you_mean);
             let (file, start) = whole.origin(e.place.start);
             self.problems.push(Problem {
                 source: first + file,
@@ -203,11 +240,14 @@ impl Lower {
         confs: Option<Vec<Option<Read>>>,
         total: usize,
     ) {
-        let base = self.number(&c.base_port, 1..=65_535, "port").unwrap_or(DEFAULT_PORT);
+        let base = self.number(&c.base_port, 1..=65_535, "base-port").unwrap_or(DEFAULT_PORT);
         if confs.is_none() && base + total as i64 > 65_536 {
             let place = c.base_port.as_ref().map_or(0..0, Spanned::span);
-            let message = format!("{total} nodes from port {base} on go beyond port 65535");
-            self.wrong(place, message, "");
+            let message = tr!(
+                "{total} nodes need ports beyond 65535 if the first is {base}",
+                "从端口 {base} 开始排 {total} 个节点，会超过 65535"
+            );
+            self.wrong(place, message, tr!("lower `base-port`", "请调低 `base-port`"));
         }
         let ips = self.ips(c.ips.as_ref(), total);
         let pick = |list: &[String], i: usize| list.get(i % list.len().max(1)).cloned();
@@ -268,22 +308,40 @@ impl Lower {
             return self.ip(one).map_or(Vec::new(), |ip| vec![ip; total]);
         }
         if list.len() != total {
-            let message = format!("{} addresses for {total} nodes", list.len());
+            let message = tr!(
+                "`ips` has {} for {}",
+                "`ips` 中有 {}，但共有 {}",
+                counted(list.len(), "address", "个地址"),
+                counted(total, "node", "个节点")
+            );
             self.wrong(
                 ips.span(),
                 message,
-                "one for all, one with N as last number, or one per node",
+                tr!(
+                    "give one address for all nodes, one per node, or a pattern such as \
+                     \"10.0.0.N\"",
+                    "可以写一个共用的地址、每个节点一个地址，或 \"10.0.0.N\" 这样的模式"
+                ),
             );
         }
         list.iter().filter_map(|ip| self.ip(ip)).collect()
     }
 
     pub(super) fn ip(&mut self, text: &Spanned<String>) -> Option<Ipv4Addr> {
-        let help = "write for example 10.0.0.1 or fd00::1, or with N as last number for one \
-                    address per node";
+        let help = tr!(
+            "write an address such as \"10.0.0.1\" or \"fd00::1\"; in `ips`, \"10.0.0.N\" gives \
+             each node its own",
+            "请写成 \"10.0.0.1\" 或 \"fd00::1\" 这样；在 `ips` 中写 \"10.0.0.N\"，\
+             每个节点会各得一个地址"
+        );
         let word = text.get_ref();
-        address::read(word)
-            .or_else(|| self.reject(text.span(), format!("`{word}` is no IP address"), help))
+        address::read(word).or_else(|| {
+            self.reject(
+                text.span(),
+                tr!("`{word}` is not an IP address", "`{word}` 不是 IP 地址"),
+                help,
+            )
+        })
     }
 
     /// Applies `settings` to `conf`. Errors are reported only if `report` is set, to avoid
@@ -302,15 +360,26 @@ impl Lower {
         let mut seen: Vec<String> = Vec::new();
         for o in overrides {
             let node = o.get_ref();
-            let message = "[[node]] does not say which node";
-            let Some(name) = self.need(&node.name, o.span(), message, "add: name = \"n1\"") else {
+
+            let Some(name) = self.need(&node.name, o.span(), "name = \"n1\"") else {
                 continue;
             };
             self.describes(name, &mut seen);
             let index = match self.nodes.iter().position(|n| n.name == *name.get_ref()) {
                 Some(_) if node.extra => {
-                    let message = format!("`{}` is a node of the cluster already", name.get_ref());
-                    self.wrong(name.span(), message, "an extra node has a name of its own");
+                    let message = tr!(
+                        "there already is a node `{}`",
+                        "已经有名为 `{}` 的节点",
+                        name.get_ref()
+                    );
+                    self.wrong(
+                        name.span(),
+                        message,
+                        tr!(
+                            "give the extra node a new name, or remove `extra`",
+                            "请给额外的节点另起名字，或删除 `extra`"
+                        ),
+                    );
                     continue;
                 }
                 Some(i) => i,
@@ -319,8 +388,12 @@ impl Lower {
                     let before = self.problems.len();
                     self.node(name);
                     if let Some(p) = self.problems.get_mut(before) {
-                        let hint = "; extra = true adds a node beside the cluster";
-                        p.help = Some(p.help.take().unwrap_or_default() + hint);
+                        let help = p.help.take().unwrap_or_default();
+                        let help = help.trim_end_matches(['?', '？']);
+                        p.help = Some(tr!(
+                            "{help}; or add a new node with `extra = true`",
+                            "{help}；如果要新增节点，请加上 `extra = true`"
+                        ));
                     }
                     continue;
                 }
@@ -332,7 +405,15 @@ impl Lower {
     /// Reports an error if the scenario has two tables for the same node.
     pub(super) fn describes(&mut self, name: &Spanned<String>, seen: &mut Vec<String>) {
         if seen.contains(name.get_ref()) {
-            self.wrong(name.span(), format!("`{}` is described twice", name.get_ref()), "");
+            self.wrong(
+                name.span(),
+                tr!(
+                    "there are two [[node]] tables for `{}`",
+                    "`{}` 有两个 [[node]] 表",
+                    name.get_ref()
+                ),
+                tr!("merge them", "请把它们合并"),
+            );
         }
         seen.push(name.get_ref().clone());
     }
@@ -340,9 +421,9 @@ impl Lower {
     /// Adds a node that is not initially part of the cluster. It gets the first node's
     /// configuration and the next free port, and stays down until a step starts it.
     fn extra_node(&mut self, name: &Spanned<String>) -> usize {
-        let own_name = self.new_name(name, "node");
+        let own_name = self.new_name(name);
         if self.nodes.len() >= MAX_NODES {
-            self.wrong(name.span(), "too many nodes", format!("at most {MAX_NODES} nodes"));
+            self.wrong(name.span(), too_many(NODES, MAX_NODES), "");
         }
         let mut conf = self.nodes.first().map_or_else(Config::default, |n| (*n.conf).clone());
         conf.port = self.nodes.iter().map(|n| n.conf.port).max().unwrap_or(6999).wrapping_add(1);
@@ -364,12 +445,19 @@ impl Lower {
     }
 
     /// Returns the name of a new node or client. Reports an error if the name is not valid.
-    pub(super) fn new_name(&mut self, name: &Spanned<String>, what: &str) -> String {
+    pub(super) fn new_name(&mut self, name: &Spanned<String>) -> String {
         let text = name.get_ref();
         let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
         if text.is_empty() || text.len() > 64 || text == "all" || !text.chars().all(plain) {
-            let help = "letters, digits, `-` and `_`; not `all`";
-            self.wrong(name.span(), format!("`{text}` is no name for a {what}"), help);
+            let help = tr!(
+                "use up to 64 letters, digits, `-` and `_`; `all` is reserved",
+                "名字由字母、数字、`-` 和 `_` 组成，最长 64 个字符，且不能是 `all`"
+            );
+            self.wrong(
+                name.span(),
+                tr!("`{text}` is not a valid name", "`{text}` 不能用作名字"),
+                help,
+            );
         }
         text.clone()
     }
@@ -381,9 +469,11 @@ impl Lower {
         let ip = node.ip.as_ref().and_then(|ip| self.ip(ip));
         let rules = self.nodes[index].rules.clone();
         let rules = self.server_rules(&rules, node.version.as_ref(), &node.rules);
-        let what = "drift in parts per million";
-        let drift =
-            node.clock.as_ref().and_then(|c| self.number(&c.drift_ppm, -100_000..=100_000, what));
+
+        let drift = node
+            .clock
+            .as_ref()
+            .and_then(|c| self.number(&c.drift_ppm, -100_000..=100_000, "drift-ppm"));
         let spec = &mut self.nodes[index];
         spec.conf = Arc::new(conf);
         spec.rules = rules;
@@ -417,22 +507,30 @@ impl Lower {
                 && self.is_read(&self.nodes[i])
             {
                 failed.push(why);
-                let message = format!("{} would not start: {why}", self.nodes[i].name);
+                let message =
+                    tr!("{} would not start: `{why}`", "{} 无法启动：`{why}`", self.nodes[i].name);
                 self.wrong(place.clone(), message, "");
             }
         }
         if c.conf_files.is_some() {
             self.unlike_there();
         }
-        let mut taken: BTreeMap<Addr, (String, &'static str)> = Default::default();
+        let mut taken: BTreeMap<Addr, (String, Localized)> = Default::default();
         let mut conflicts = Vec::new();
         for n in self.nodes.iter().filter(|n| self.is_read(n)) {
-            let ports = [(n.conf.port, "port"), (n.cport(), "bus port")];
+            let ports = [
+                (n.conf.port, localized("port", "端口")),
+                (n.cport(), localized("bus port", "总线端口")),
+            ];
             for (port, what) in ports.into_iter().take(1 + usize::from(n.conf.cluster_enabled)) {
                 let at = Addr { ip: n.ip, port };
                 if let Some((other, its)) = taken.insert(at, (n.name.clone(), what)) {
-                    conflicts
-                        .push(format!("{} and {} both want {at} ({its}, {what})", other, n.name));
+                    conflicts.push(tr!(
+                        "the {its} of {} and the {what} of {} are both {at}",
+                        "{} 的{its}和 {} 的{what}都是 {at}",
+                        other,
+                        n.name
+                    ));
                 }
             }
         }
@@ -441,10 +539,12 @@ impl Lower {
         if let Some(first) = conflicts.first().filter(|_| self.sources.len() == 1) {
             let more = match conflicts.len() {
                 1 => String::new(),
-                n => format!(", and {} more", n - 1),
+                n => tr!(" (and {})", "（另有 {}）", counted(n - 1, "more conflict", "处冲突")),
             };
-            let help =
-                "give each node a port of its own, and leave 10000 between ports and bus ports";
+            let help = tr!(
+                "give each node its own port or address; the bus port is the port plus 10000",
+                "请给每个节点不同的端口或地址；总线端口等于端口加 10000"
+            );
             self.wrong(place, format!("{first}{more}"), help);
         }
     }
@@ -457,8 +557,12 @@ impl Lower {
             |c: &Config| c.requirepass.is_empty() && c.replicaof.is_none() && !is_loopback_only(c);
         let open = |n: &&NodeSpec| n.conf.protected_mode && !n.access.protected && is_open(&n.conf);
         if let Some(n) = self.nodes.iter().find(open).filter(|_| several) {
-            let text = "there is no password and no `protected-mode` line: a real server would \
-                        reject other hosts, but the simulator accepts them";
+            let text = tr!(
+                "there is no password and no `protected-mode` line, so a real server would reject \
+                 other hosts. The simulator accepts them",
+                "没有设置密码，也没有 `protected-mode` 这一行，真实的服务器会拒绝其他主机的连接，\
+                 模拟器则会接受"
+            );
             self.notes.push(format!("{}: {text}", n.name));
         }
         let elsewhere = |n: &&NodeSpec| {
@@ -475,9 +579,12 @@ impl Lower {
         };
         if let Some(n) = self.nodes.iter().find(elsewhere) {
             let (bind, ip) = (n.conf.bind.join(" "), address::shown(n.ip));
-            let text =
-                format!("`bind {bind}` has no effect, because the simulated address is {ip}");
-            self.notes.push(format!("{}: {text}; `ips` gives addresses", n.name));
+            let text = tr!(
+                "`bind {bind}` has no effect, because the simulated address is {ip}. Set addresses \
+                 with `ips`",
+                "`bind {bind}` 不起作用，因为模拟的地址是 {ip}。地址可以用 `ips` 设置"
+            );
+            self.notes.push(format!("{}: {text}", n.name));
         }
     }
 
@@ -485,7 +592,10 @@ impl Lower {
 
     pub(super) fn network(&mut self, n: &schema::Network) -> NetModel {
         let presets = NetModel::PRESETS.map(|model| (model.preset, model));
-        let preset = n.preset.as_ref().and_then(|name| self.pick(name, "preset", presets));
+        let preset = n
+            .preset
+            .as_ref()
+            .and_then(|name| self.pick(name, localized("preset", "网络预设"), presets));
         let mut model = preset.unwrap_or(NetModel::LAN);
         if let Some(l) = &n.latency {
             model.latency = self.latency(l);
@@ -516,8 +626,7 @@ impl Lower {
         let q = match l.get_ref() {
             Latency::Constant(d) => Quantiles::constant(*d),
             Latency::Quantiles(q) => {
-                let help = "add: p50 = \"1ms\"";
-                let p50 = self.need(&q.p50, l.span(), "the latency has no median", help);
+                let p50 = self.need(&q.p50, l.span(), "p50 = \"1ms\"");
                 let Some(&schema::Time(p50)) = p50 else { return Quantiles::default() };
                 let p90 = q.p90.map_or(p50, |t| t.0);
                 let p99 = q.p99.map_or(p90, |t| t.0);
@@ -528,12 +637,15 @@ impl Lower {
         if !q.is_ordered() {
             self.wrong(
                 l.span(),
-                "the quantiles of a latency must not fall: min, p50, p90, p99, max",
+                tr!(
+                    "the latencies must be in order: min <= p50 <= p90 <= p99 <= max",
+                    "延迟必须满足 min <= p50 <= p90 <= p99 <= max"
+                ),
                 "",
             );
         }
         if q.max() > Dur::secs(60) {
-            self.wrong(l.span(), "a latency is at most 60s", "");
+            self.wrong(l.span(), tr!("a latency must be at most 60s", "延迟最长为 60s"), "");
         }
         q
     }

@@ -5,17 +5,19 @@ use std::ops::Range;
 use serde_spanned::Spanned;
 
 use super::super::schema::{self, LinkWord, Named, Number, SlotsWord, StateWord, Words};
-use super::{Lower, suggestion};
-use crate::base::Dur;
+use super::{A_NODE, Lower, NODE_OR_CLIENT};
+use crate::base::{Dur, localized, tr};
 use crate::check::expect::{REFUSALS, ReplyWanted, SlotsWanted, WritesWanted};
 use crate::check::happening::{HAPPENINGS, happening};
 use crate::check::{Cause, Count, Expect, Expectation, Pattern, Role};
+use crate::params::{choices, unknown};
 use crate::slot::{SLOTS, SlotSet};
 use crate::world::probe::health::Overall;
 
 impl Lower {
     pub(super) fn expect(&mut self, e: &schema::Expect, place: Range<usize>, at: Dur, line: u32) {
         let mut found: Vec<Expect> = Vec::new();
+        let problems_before = self.problems.len();
         for (who, state) in &e.cluster_state {
             let ok = *state.get_ref() == StateWord::Ok;
             found.push(Expect::ClusterState { node: self.node_or_all(who), ok });
@@ -52,12 +54,7 @@ impl Lower {
         if let Some(k) = &e.key {
             let t = k.get_ref();
             let node = self.needed_node(&t.node, k.span());
-            self.need(
-                &t.name,
-                k.span(),
-                "expect.key does not say which key",
-                "add: name = \"...\"",
-            );
+            self.need(&t.name, k.span(), "name = \"user:1\"");
             let (node, key) = (node.unwrap_or_default(), t.name.clone().unwrap_or_default());
             found.push(Expect::Key { node, key, value: t.value.clone() });
         }
@@ -67,9 +64,16 @@ impl Lower {
         }
         if let Some(c) = &e.redis_cli {
             let t = c.get_ref();
-            let exit = self.number(&t.exit, 0..=255, "exit code");
+            let exit = self.number(&t.exit, 0..=255, "exit");
             if t.exit.is_none() && t.prints.is_none() {
-                self.missing(c.span(), "expect.redis-cli asks for nothing", "add: exit = 0");
+                self.missing(
+                    c.span(),
+                    tr!(
+                        "`expect.redis-cli` needs `exit` or `prints`",
+                        "`expect.redis-cli` 需要 `exit` 或 `prints`"
+                    ),
+                    tr!("add one, for example `exit = 0`", "请补上一个，例如 `exit = 0`"),
+                );
             }
             found.push(Expect::RedisCli { exit: exit.map(|n| n as u8), prints: t.prints.clone() });
         }
@@ -82,13 +86,19 @@ impl Lower {
             found.extend(what.map(|what| Expect::Happened { what, times, since }));
         }
         found.extend(e.order.as_ref().and_then(|list| self.order(list)));
-        found.extend(e.agreement.as_ref().and_then(|yes| match yes.get_ref() {
-            true => Some(Expect::Agreement),
-            false => self.reject(yes.span(), "disagreement cannot be expected", "leave it out"),
-        }));
-        if found.is_empty() {
-            let help = "add for example: expect.cluster-state = { all = \"ok\" }";
-            self.missing(place, "nothing is expected", help);
+        if let Some(agreement) = &e.agreement {
+            found.push(Expect::Agreement);
+            if !agreement.get_ref() {
+                let message = tr!("`agreement` can only be `true`", "`agreement` 只能是 `true`");
+                self.wrong(agreement.span(), message, tr!("remove the key", "请删除这个键"));
+            }
+        }
+        if found.is_empty() && self.problems.len() == problems_before {
+            let help = tr!(
+                "add an expectation, such as `expect.cluster-state = {{ all = \"ok\" }}`",
+                "请写出一项预期，例如 `expect.cluster-state = {{ all = \"ok\" }}`"
+            );
+            self.missing(place, tr!("`expect` is empty", "`expect` 是空的"), help);
         }
         self.expectations.extend(found.into_iter().map(|expect| Expectation { at, line, expect }));
     }
@@ -102,16 +112,16 @@ impl Lower {
         node: &Option<Spanned<String>>,
         place: Range<usize>,
     ) -> Option<String> {
-        let node = self.need(node, place, "this does not say which node", "add: node = \"n1\"")?;
+        let node = self.need(node, place, A_NODE)?;
         Some(self.node(node))
     }
 
     fn health(&mut self, word: &Spanned<String>) -> Option<Overall> {
-        let found = Overall::ALL.into_iter().find(|o| o.name() == word.get_ref());
-        let help = format!("there are {}", Overall::ALL.map(Overall::name).join(", "));
-        found.or_else(|| {
-            self.reject(word.span(), format!("`{}` is no health", word.get_ref()), &help)
-        })
+        self.pick(
+            word,
+            localized("health", "健康状态"),
+            Overall::ALL.map(|health| (health.name(), health)),
+        )
     }
 
     fn role(&mut self, text: &Spanned<String>) -> Option<Role> {
@@ -120,9 +130,13 @@ impl Lower {
             "replica" => Some(Role::Replica),
             "down" => Some(Role::Down),
             other => {
-                let help = "write \"master\", \"replica\", \"replica of n1\" or \"down\"";
+                let help = choices(&["master", "replica", "replica of n1", "down"]);
                 let Some(master) = other.strip_prefix("replica of ") else {
-                    return self.reject(text.span(), format!("`{other}` is no role"), help);
+                    return self.reject(
+                        text.span(),
+                        tr!("`{other}` is not a role", "`{other}` 不是有效的角色"),
+                        help,
+                    );
                 };
                 Some(Role::ReplicaOf(
                     self.node(&Spanned::new(text.span(), master.trim().to_string())),
@@ -135,9 +149,18 @@ impl Lower {
         match want.get_ref() {
             SlotsWord::Number(n) => Some(SlotsWanted::Count(*n)),
             SlotsWord::Text(text) => {
-                let help = "write for example \"0-5460 5462\"; slots go from 0 to 16383";
+                let help = tr!(
+                    "write slots from 0 to 16383, such as \"0-5460 5462\"",
+                    "槽的范围是 0 到 16383，写法如 \"0-5460 5462\""
+                );
                 let set = slot_set(text).map(|set| SlotsWanted::These(Box::new(set)));
-                set.or_else(|| self.reject(want.span(), format!("`{text}` are no slots"), help))
+                set.or_else(|| {
+                    self.reject(
+                        want.span(),
+                        tr!("`{text}` is not a list of slots", "`{text}` 不是有效的槽列表"),
+                        help,
+                    )
+                })
             }
         }
     }
@@ -145,28 +168,15 @@ impl Lower {
     fn failover(&mut self, f: &Spanned<schema::Failover>) -> Option<Expect> {
         let t = f.get_ref();
         let by: Vec<String> = t.by.iter().flat_map(|w| &w.0).map(|n| self.node(n)).collect();
-        let of = self.need(
-            &t.of,
-            f.span(),
-            "expect.failover does not say of which node",
-            "add: of = \"n1\"",
-        )?;
+        let of = self.need(&t.of, f.span(), "of = \"n1\"")?;
         Some(Expect::Failover { of: self.node(of), by, within: t.within.map(|t| t.0) })
     }
 
     fn refused(&mut self, r: &Spanned<schema::Refused>) -> Option<Expect> {
         let t = r.get_ref();
         let node = self.needed_node(&t.node, r.span());
-        let why = self.need(
-            &t.why,
-            r.span(),
-            "expect.refused does not say why",
-            "add: why = \"data-age\"",
-        )?;
-        let Some((_, found)) = REFUSALS.into_iter().find(|(name, _)| name == why.get_ref()) else {
-            let help = suggestion(why.get_ref(), &REFUSALS.map(|(name, _)| name));
-            return self.reject(why.span(), format!("`{}` is no reason", why.get_ref()), &help);
-        };
+        let why = self.need(&t.why, r.span(), "why = \"data-age\"")?;
+        let found = self.pick(why, localized("reason", "原因"), REFUSALS)?;
         Some(Expect::Refused { node: node?, why: found })
     }
 
@@ -187,14 +197,17 @@ impl Lower {
                 .iter()
                 .any(|k| k.rsplit_once('-').is_some_and(|(name, _)| name == c.get_ref()));
             if !known.contains(c.get_ref()) && !many {
-                self.unknown_name(c, "client", &known);
+                self.unknown_name(c, localized("client", "客户端"), &known);
             }
         }
         let counts = [t.acked, t.kept, t.lost, t.refused, t.unknown, t.unserved, t.stale_reads];
         let mut lost_by = Vec::new();
         for (name, count) in &t.lost_by {
-            let cause =
-                self.pick(name, "cause of a loss", Cause::ALL.map(|cause| (cause.name(), cause)));
+            let cause = self.pick(
+                name,
+                localized("cause of lost writes", "写入丢失原因"),
+                Cause::ALL.map(|cause| (cause.name(), cause)),
+            );
             lost_by.extend(cause.map(|cause| (cause, count.get_ref().0)));
         }
         let client = t.client.as_ref().map(|c| c.get_ref().clone());
@@ -202,8 +215,8 @@ impl Lower {
         if counts.iter().all(Option::is_none) && t.lost_by.is_empty() {
             self.missing(
                 w.span(),
-                "nothing is expected of the writes",
-                "add for example: lost = 0",
+                tr!("`expect.writes` has no count to check", "`expect.writes` 没有要检查的数量"),
+                tr!("add one, for example `lost = 0`", "请补上一个，例如 `lost = 0`"),
             );
             return None;
         }
@@ -219,8 +232,11 @@ impl Lower {
         let (Some(want), None) = (wants.next(), wants.next()) else {
             self.missing(
                 r.span(),
-                "expect.reply takes one of is, starts, contains",
-                "add: is = \"OK\"",
+                tr!(
+                    "`expect.reply` needs exactly one of `is`, `starts` and `contains`",
+                    "`expect.reply` 必须有且只有 `is`、`starts`、`contains` 中的一个"
+                ),
+                tr!("for example `is = \"OK\"`", "例如 `is = \"OK\"`"),
             );
             return None;
         };
@@ -231,7 +247,11 @@ impl Lower {
         let items = list.get_ref().iter();
         let patterns = items.filter_map(|item| self.what(item.get_ref(), item.span())).collect();
         if list.get_ref().len() < 2 {
-            self.missing(list.span(), "an order has at least two parts", "add what comes next");
+            self.missing(
+                list.span(),
+                tr!("`order` needs at least two events", "`order` 至少需要两个事件"),
+                "",
+            );
             return None;
         }
         Some(Expect::Order(patterns))
@@ -246,13 +266,15 @@ impl Lower {
     ) -> Option<Pattern> {
         let on = on.as_ref().map(|n| self.node_or_client(n));
         let about = about.as_ref().map(|n| self.node_or_client(n));
-        let what =
-            self.need(what, place, "this does not say what happens", "add: what = \"promoted\"")?;
+        let what = self.need(what, place, "what = \"promoted\"")?;
         let known = happening(what.get_ref());
         if known.is_none() {
             let names: Vec<&str> = HAPPENINGS.iter().map(|h| h.name).collect();
-            let message = format!("nothing that can happen is called `{}`", what.get_ref());
-            self.wrong(what.span(), message, suggestion(what.get_ref(), &names));
+            self.wrong(
+                what.span(),
+                unknown(localized("event", "事件"), what.get_ref(), &names),
+                "",
+            );
         }
         Some(Pattern::new(known?, on, about))
     }
@@ -260,7 +282,7 @@ impl Lower {
     pub(super) fn node_or_client(&mut self, name: &Spanned<String>) -> String {
         let known = self.names();
         if !known.contains(name.get_ref()) {
-            self.unknown_name(name, "node or client", &known);
+            self.unknown_name(name, NODE_OR_CLIENT, &known);
         }
         name.get_ref().clone()
     }

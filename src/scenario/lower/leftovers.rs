@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use super::Lower;
-use crate::base::{address, listed};
+use crate::base::{Lang, address, listed, tr};
 use crate::world::{net::NetModel, plan::NodeSpec};
 
 impl Lower {
@@ -31,8 +31,9 @@ impl Lower {
         {
             if !left_out.contains(&name.as_str()) {
                 left_out.push(name);
-                self.notes.push(format!(
-                    "`{name}` is left out: the scenario has no master at {host}:{port}"
+                self.notes.push(tr!(
+                    "`{name}` is left out: the scenario has no master at {host}:{port}",
+                    "已略去 `{name}`：场景中 {host}:{port} 上没有主节点"
                 ));
             }
         }
@@ -58,23 +59,33 @@ impl Lower {
                 && sentinels()
                     .any(|(other, o)| other.name != node.name && o.myid.as_ref() == Some(id))
             {
-                let note = format!(
+                let note = tr!(
                     "have the same myid, {}. Neither knows the other, and the other sentinels \
                      count them as one. Without the line `sentinel myid`, each generates its own",
+                    "的 myid 相同，都是 {}。它们互相不认识，其他哨兵则把它们算作同一个。删除 \
+                     `sentinel myid` 这一行后，它们会各自生成 id",
                     &id[..8]
                 );
                 add(note, &node.name);
             }
             if conf.masters.is_empty() {
-                add("watch no master: there is no line `sentinel monitor`".into(), &node.name);
+                add(
+                    tr!(
+                        "watch no master: there is no `sentinel monitor` line",
+                        "没有监控任何主节点：缺少 `sentinel monitor` 这一行"
+                    ),
+                    &node.name,
+                );
             }
             for m in &conf.masters {
                 for (host, port) in
                     m.replicas.iter().filter(|(host, port)| self.known_at(host, *port).is_none())
                 {
-                    let note = format!(
+                    let note = tr!(
                         "remember {host}:{port} as a replica of {}, but {}. It counts as down and \
                          is never promoted. `SENTINEL RESET {0}` removes it",
+                        "记得 {host}:{port} 是 {} 的从节点，但{}。它会被视为已下线，\
+                         永远不会被提升。`SENTINEL RESET {0}` 可以清除这条记录",
                         m.name,
                         self.absence(host, *port)
                     );
@@ -88,9 +99,11 @@ impl Lower {
                 for (host, port, _) in
                     m.sentinels.iter().filter(|(host, port, id)| !is_here(host, *port, id))
                 {
-                    let note = format!(
+                    let note = tr!(
                         "remember a sentinel at {host}:{port}, which is not part of the scenario. \
                          It counts in every majority until `SENTINEL RESET {}`",
+                        "记得 {host}:{port} 上有一个哨兵，但它不在场景中。执行 `SENTINEL RESET {}` \
+                         之前，计算多数时都会把它算在内",
                         m.name
                     );
                     add(note, &node.name);
@@ -107,10 +120,15 @@ impl Lower {
     pub(super) fn note_names(&mut self, network: &NetModel) {
         let mut sentinels = self.nodes.iter().filter_map(|n| n.sentinel.as_ref());
         if network.lost_names.is_none() && sentinels.any(|conf| conf.resolve_hostnames) {
-            let note = "host names resolve here even while their node is down. In Kubernetes they \
-                        do not, which can prevent a failover. `[network] lost-names = \"5s\"` \
-                        simulates this, with lookups that take 5 s to fail";
-            self.notes.push(note.into());
+            let note = tr!(
+                "host names resolve here even while their node is down. In Kubernetes they do not, \
+                 which can prevent a failover. `[network] lost-names = \"5s\"` simulates this, \
+                 with lookups that take 5 s to fail",
+                "在模拟中，节点宕机后它的主机名仍能解析。在 Kubernetes 中则不能，\
+                 这可能阻止故障转移。`[network] lost-names = \"5s\"` 可以模拟这种情况，每次解析在 \
+                 5 秒后失败"
+            );
+            self.notes.push(note);
         }
     }
 
@@ -119,23 +137,34 @@ impl Lower {
         let ip = address::host(host);
         let is_there = |n: &&NodeSpec| n.sentinel.is_none() && (n.ip == ip || n.is_called(host));
         match self.nodes.iter().find(is_there) {
-            Some(n) if self.files == 0 => format!(
-                "{} listens on port {} there: ports count up, unless `config = {{ port = {port} \
-                 }}` sets them",
-                n.name, n.conf.port
+            Some(n) if self.files == 0 => tr!(
+                "{} listens on port {} there, because ports count up unless `config = {{ port = \
+                 {port} }}` sets them",
+                "那里的 {} 监听的是端口 {}（端口默认依次递增，可以用 `config = {{ port = {port} \
+                 }}` 统一设置）",
+                n.name,
+                n.conf.port
             ),
-            Some(n) => format!("{} listens on port {} there", n.name, n.conf.port),
-            None if address::name(ip).is_some() => {
-                "no machine of the scenario has this name (`hosts` gives names)".into()
+            Some(n) => {
+                tr!("{} listens on port {} there", "那里的 {} 监听的是端口 {}", n.name, n.conf.port)
             }
-            None => "the scenario has no server there".into(),
+            None if address::name(ip).is_some() => {
+                tr!(
+                    "no host of the scenario has this name (see `hosts`)",
+                    "场景中没有叫这个名字的主机（见 `hosts`）"
+                )
+            }
+            None => tr!("the scenario has no server there", "场景中这个地址上没有服务器"),
         }
     }
 }
 
-/// Builds a sentence with `who` as its subject. `what` starts with a plural verb, which is made
-/// singular if there is only one name.
+/// Builds a sentence with `who` as its subject. In English, `what` starts with a plural verb,
+/// which is made singular if there is only one name.
 fn sentence(who: &[&str], what: &str) -> String {
+    if Lang::current() == Lang::Zh {
+        return format!("{} {what}", listed(who));
+    }
     let (verb, rest) = what.split_once(' ').unwrap_or((what, ""));
     let ending = match (who.len(), verb) {
         (1, "watch") => "es",

@@ -11,7 +11,7 @@ use super::super::lesson::{
 };
 use super::super::schema;
 use super::Lower;
-use crate::base::Dur;
+use crate::base::{Dur, localized, tr};
 use crate::check::{Expectation, Pattern, expect::WRITE_COUNTS};
 use crate::world::plan::{Action, Step};
 
@@ -24,13 +24,13 @@ impl Lower {
         initial: Vec<Step>,
     ) -> Option<Lesson> {
         let (t, place) = (l.get_ref(), l.span());
-        self.need(&t.order, place.clone(), "the lesson has no order", "add: order = 1");
-        let order = self.number(&t.order, 1..=999, "place of a lesson").unwrap_or(1) as u32;
+        self.need(&t.order, place.clone(), "order = 1");
+        let order = self.number(&t.order, 1..=999, "order").unwrap_or(1) as u32;
         self.staging.keys = t.keys.as_ref().map(|keys| self.keys(keys));
         self.staging.dial = t.dial.as_ref().and_then(|dial| self.dial(dial));
         self.staging.bugs = t.bug.iter().filter_map(|bug| self.bug(bug, &initial)).collect();
         self.staging.commands =
-            t.commands.iter().map(|c| self.texts(c.get_ref(), "command")).collect();
+            t.commands.iter().map(|c| self.texts(c.get_ref(), "commands")).collect();
         Some(Lesson {
             order,
             chapter: t.chapter.clone().unwrap_or_default(),
@@ -49,13 +49,13 @@ impl Lower {
 
     fn picture(&mut self, p: &Spanned<schema::Picture>) -> Picture {
         let caption = self.text(p.get_ref().caption.as_ref(), &p.span(), "caption");
-        let at = self.time(&p.get_ref().at, &p.span(), "the picture");
+        let at = self.time(&p.get_ref().at, &p.span(), "at");
         self.staging.picture = self.pointers(&p.get_ref().points);
         Picture { at, keys: p.get_ref().keys.clone(), caption }
     }
 
     fn note(&mut self, n: &Spanned<schema::Note>) -> Note {
-        let section = self.section(&n.get_ref().section, n.span(), "the note");
+        let section = self.section(&n.get_ref().section, n.span());
         Note { section, text: self.text(n.get_ref().text.as_ref(), &n.span(), "text") }
     }
 
@@ -63,12 +63,10 @@ impl Lower {
         &mut self,
         section: &Option<Spanned<String>>,
         place: Range<usize>,
-        what: &str,
     ) -> String {
         let section = section.as_ref().map_or("", |s| s.get_ref().trim());
         if section.is_empty() {
-            let message = format!("{what} does not say which section of the textbook it is about");
-            self.missing(place, message, "add for example: section = \"5.6.1\"");
+            self.missing_key(place, "section = \"5.6.1\"");
         }
         section.to_string()
     }
@@ -76,13 +74,13 @@ impl Lower {
     fn says(&mut self, list: &[Spanned<schema::Say>]) -> Vec<Say> {
         let mut says: Vec<Say> = Vec::new();
         for say in list {
-            let at = self.time(&say.get_ref().at, &say.span(), "what is said");
+            let at = self.time(&say.get_ref().at, &say.span(), "at");
             let text = self.text(say.get_ref().text.as_ref(), &say.span(), "text");
             if says.last().is_some_and(|before| at < before.at) {
                 self.wrong(
                     say.span(),
-                    "this is earlier than the line before it",
-                    "list the lines in order of time",
+                    tr!("this text is earlier than the one before it", "这段文字比上一段还早"),
+                    tr!("list the texts in order of time", "请按时间顺序排列"),
                 );
             }
             // Among the steps of one moment, the texts come first and keep their order.
@@ -107,15 +105,20 @@ impl Lower {
 
     fn shown(&mut self, say: &schema::Say) -> Shown {
         let panel = say.panel.as_ref().and_then(|name| {
-            Panel::named(name.get_ref())
-                .or_else(|| self.pick(name, "panel", Panel::ALL.map(|p| (p.name(), p))))
+            Panel::named(name.get_ref()).or_else(|| {
+                self.pick(name, localized("panel", "面板"), Panel::ALL.map(|p| (p.name(), p)))
+            })
         });
         let node = say.node.as_ref().and_then(|name| self.node_index(name));
         let speed = say.speed.as_ref().and_then(|speed| {
-            let (text, help) =
-                (&speed.get_ref().0, format!("times real time: {}", shown::speeds()));
+            let text = &speed.get_ref().0;
+            let help = tr!("choose a multiple of real time: {}", "可选的倍速：{}", shown::speeds());
             shown::speed(text).or_else(|| {
-                self.reject(speed.span(), format!("the player has no speed `{text}`"), &help)
+                self.reject(
+                    speed.span(),
+                    tr!("the player has no speed `{text}`", "播放器没有 `{text}` 这一档速度"),
+                    help,
+                )
             })
         });
         Shown { panel, node, speed }
@@ -123,10 +126,14 @@ impl Lower {
 
     fn prediction(&mut self, p: &Spanned<schema::Predict>) -> Option<Prediction> {
         let (t, place) = (p.get_ref(), p.span());
-        let at = self.time(&t.at, &place, "the question");
-        let until = self.time(&t.until, &place, "the answer (until)");
+        let at = self.time(&t.at, &place, "at");
+        let until = self.time(&t.until, &place, "until");
         if until < at {
-            self.wrong(place.clone(), "the answer is known before the question is asked", "");
+            self.wrong(
+                place.clone(),
+                tr!("`until` must not be earlier than `at`", "`until` 不能早于 `at`"),
+                "",
+            );
         }
         let question = self.text(t.question.as_ref(), &place, "question");
         let because = self.text(t.because.as_ref(), &place, "because");
@@ -135,15 +142,18 @@ impl Lower {
         self.staging.questions.push(QuestionPointers { asked, answered });
         let answer = match (&t.number, t.choices.len()) {
             (Some(measure), 0) => {
-                let near = self.number(&t.near, 0..=1_000_000, "distance");
+                let near = self.number(&t.near, 0..=1_000_000, "near");
                 Answer::Number { measure: self.measure(measure)?, near: near.unwrap_or(0) as u64 }
             }
             (None, 2..) => {
                 Answer::Choice(t.choices.iter().map(|c| self.choice(c, until)).collect())
             }
             _ => {
-                let help = "give it `number`, or two `choices` and more";
-                self.missing(place, "the question has no way to be answered", help);
+                let help = tr!(
+                    "give it either `number` or at least two `choices`",
+                    "请写上 `number` 或至少两个 `choices`，二者取其一"
+                );
+                self.missing(place, tr!("the question cannot be answered", "这道题无法作答"), help);
                 return None;
             }
         };
@@ -155,8 +165,7 @@ impl Lower {
         let expect = match &c.get_ref().expect {
             Some(e) => self.apart(|l| l.expect(e.get_ref(), e.span(), at, 0)).1,
             None => {
-                let help = "add expect: what holds in the run if this is the answer";
-                self.missing(c.span(), "nothing says when this choice is right", help);
+                self.missing_key(c.span(), "expect.role.n4 = \"master\"");
                 Vec::new()
             }
         };
@@ -175,10 +184,12 @@ impl Lower {
             schema::Measure::Gap(client) => Measure::Gap(self.node_or_client(client)),
             schema::Measure::Writes(w) => {
                 let client = w.client.as_ref().map(|c| self.node_or_client(c));
-                let help = "add: count = \"lost\"";
-                let count = self.need(&w.count, place, "this does not say which count", help)?;
+                let count = self.need(&w.count, place, "count = \"lost\"")?;
                 let counts = WRITE_COUNTS.into_iter().zip(0..);
-                Measure::Writes { client, count: self.pick(count, "count of writes", counts)? }
+                Measure::Writes {
+                    client,
+                    count: self.pick(count, localized("count of writes", "写入计数"), counts)?,
+                }
             }
             schema::Measure::Reply(r) => {
                 Measure::Reply { node: self.needed_node(&r.node, place)?, field: r.field.clone() }
@@ -192,10 +203,8 @@ impl Lower {
         place: Range<usize>,
         unit: TimeUnit,
     ) -> Option<Measure> {
-        let help =
-            "write: seconds = { from = { what = \"killed\" }, to = { what = \"promoted\" } }";
-        let both = b.from.as_ref().zip(b.to.as_ref());
-        let &(from, to) = self.need(&both, place, "a time lies between two happenings", help)?;
+        let from = self.need(&b.from, place.clone(), "from = { what = \"killed\" }")?;
+        let to = self.need(&b.to, place, "to = { what = \"promoted\" }")?;
         let (from, to) =
             (self.what(from.get_ref(), from.span())?, self.what(to.get_ref(), to.span())?);
         Some(Measure::Between { from, to, unit })
@@ -211,21 +220,35 @@ impl Lower {
         lesson: &Range<usize>,
         mut steps: Vec<Step>,
     ) -> Option<Exercise> {
-        let e =
-            self.need(e, lesson.clone(), "the lesson has no exercise", "add: [lesson.exercise]")?;
+        let Some(e) = e else {
+            let help = tr!("add [lesson.exercise]", "请添加 [lesson.exercise]");
+            self.missing(lesson.clone(), tr!("the lesson has no exercise", "课程没有练习"), help);
+            return None;
+        };
         let (t, place) = (e.get_ref(), e.span());
         let task = self.text(t.task.as_ref(), &place, "task");
-        let hints = t.hints.iter().map(|h| self.text(Some(h), &place, "hint")).collect();
-        let end = self.time(&t.end, &place, "the exercise (end)");
+        let hints = t.hints.iter().map(|h| self.text(Some(h), &place, "hints")).collect();
+        let end = self.time(&t.end, &place, "end");
         steps.extend(self.apart(|l| l.steps(&t.step, true)).0);
         let (solution, _) = self.apart(|l| l.steps(&t.solution, true));
         self.staging.exercise = self.task(t, end);
         if t.check.is_empty() || solution.is_empty() {
-            let help = "add [[lesson.exercise.check]] and [[lesson.exercise.solution]]";
-            self.missing(place.clone(), "the exercise has no check, or no solution", help);
+            let help = tr!(
+                "add [[lesson.exercise.check]] and [[lesson.exercise.solution]]",
+                "请添加 [[lesson.exercise.check]] 和 [[lesson.exercise.solution]]"
+            );
+            self.missing(
+                place.clone(),
+                tr!("the exercise needs a check and a solution", "练习需要有检查项和解答"),
+                help,
+            );
         }
         if steps.iter().chain(&solution).any(|s| s.at > end) {
-            self.wrong(place, "the exercise ends before its last step", "");
+            self.wrong(
+                place,
+                tr!("the exercise ends before its last step", "练习在最后一个步骤之前就结束了"),
+                "",
+            );
         }
         let check = self.staging.exercise.goals.iter().flat_map(|g| g.expect.clone()).collect();
         Some(Exercise { task, hints, steps, end, check, solution })
@@ -244,10 +267,9 @@ impl Lower {
         &mut self,
         time: &Option<Spanned<schema::Time>>,
         place: &Range<usize>,
-        what: &str,
+        key: &str,
     ) -> Dur {
-        let message = format!("{what} has no time");
-        let time = self.need(time, place.clone(), message, "add for example: at = \"10s\"");
+        let time = self.need(time, place.clone(), &format!("{key} = \"10s\""));
         time.map_or(Dur::ZERO, |time| time.get_ref().0)
     }
 
@@ -261,7 +283,7 @@ impl Lower {
             }
             schema::Told::One(one) => {
                 if one.trim().is_empty() {
-                    self.wrong(told.span(), format!("the {what} is empty"), "");
+                    self.wrong(told.span(), tr!("`{what}` is empty", "`{what}` 是空的"), "");
                 }
                 one.trim().to_string()
             }
@@ -290,8 +312,7 @@ impl Lower {
         what: &str,
     ) -> Text {
         let Some(t) = text else {
-            let help = format!("add: {what} = {{ en = \"...\", zh = \"...\" }}");
-            self.missing(place.clone(), format!("there is no {what}"), &help);
+            self.missing_key(place.clone(), &format!("{what} = {{ en = \"...\", zh = \"...\" }}"));
             return Text::default();
         };
         let mut one = |text: &Option<String>, lang: &str| {
@@ -299,8 +320,11 @@ impl Lower {
             if text.is_empty() {
                 self.missing(
                     t.span(),
-                    format!("the {what} has no `{lang}`"),
-                    "every text is in en and zh",
+                    tr!("`{what}` has no `{lang}`", "`{what}` 缺少 `{lang}`"),
+                    tr!(
+                        "write the text in both languages, `en` and `zh`",
+                        "每段文字都要有 `en` 和 `zh` 两种语言"
+                    ),
                 );
             }
             text

@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 
 use super::Lower;
-use crate::base::address;
+use crate::base::{address, tr};
 use crate::files::lookalike::{twins, variants};
 use crate::world::plan::NodeSpec;
 
@@ -28,12 +28,22 @@ impl Lower {
         let racks = variants(places.iter().filter_map(|p| p.rack.as_deref()));
         let zones = variants(places.iter().filter_map(|p| p.zone.as_deref()));
         if let Some(found) = hosts.or(racks).or(zones) {
-            self.notes.push(format!("{found}; they count as two places"));
+            self.notes.push(tr!(
+                "{found}; they count as two places",
+                "{found}；它们会被当作两个不同的位置"
+            ));
         }
         let Some(found) = twins(names) else { return };
         let span = self.text.find(found.odd).map_or(0..0, |at| at..at + found.odd.len());
         let message = found.to_string();
-        self.wrong(span, message, "write both the same way, or make them clearly different");
+        self.wrong(
+            span,
+            message,
+            tr!(
+                "write both the same way, or make them clearly different",
+                "请把两处写成一样，或者改成明显不同的名字"
+            ),
+        );
     }
 
     /// Returns the index of the server with this host and port.
@@ -60,8 +70,11 @@ impl Lower {
         let (Some(only), None) = (masters.next(), masters.next()) else { return None };
         self.nodes[only].names.push(host.to_string());
         let name = &self.nodes[only].name;
-        self.notes.push(format!(
-            "`{host}` is taken for {name}, the only master at port {port}; `hosts` gives names"
+        self.notes.push(tr!(
+            "`{host}` is assumed to be {name}, the only master on port {port}. Name the hosts with \
+             `hosts`",
+            "假定 `{host}` 就是 {name}，因为端口 {port} 上只有这一个主节点。主机名可以用 `hosts` \
+             指定"
         ));
         Some(only)
     }

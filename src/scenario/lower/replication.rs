@@ -5,8 +5,8 @@ use std::{net::Ipv4Addr, sync::Arc};
 use serde_spanned::Spanned;
 
 use super::super::schema::{self, Follow};
-use super::{Lower, MAX_NODES};
-use crate::base::address;
+use super::{Lower, MAX_NODES, deploy::files_for_nodes};
+use crate::base::{address, tr};
 use crate::params::ReplicaOf;
 use crate::world::plan::Formation;
 
@@ -33,7 +33,7 @@ impl Lower {
             ..Default::default()
         };
         let confs = self.conf_files(&nodes);
-        let replicas = self.number(&r.replicas, 0..=MAX_NODES as i64 - 1, "number of replicas");
+        let replicas = self.number(&r.replicas, 0..=MAX_NODES as i64 - 1, "replicas");
         let total = match (&confs, replicas) {
             (Some(files), None) => files.len(),
             (_, replicas) => replicas.unwrap_or(1) as usize + 1,
@@ -41,8 +41,15 @@ impl Lower {
         if let (Some(files), Some(list)) = (&confs, &r.conf_files)
             && files.len() != total
         {
-            let message = format!("{} files for {total} nodes", files.len());
-            self.wrong(list.span(), message, "one file for the master and each replica");
+            let message = files_for_nodes(files.len(), total);
+            self.wrong(
+                list.span(),
+                message,
+                tr!(
+                    "list one file for the master and one per replica",
+                    "请为主节点和每个从节点各列出一个文件"
+                ),
+            );
         }
         let by_files = confs.is_some();
         self.make_nodes(&nodes, confs, total.min(MAX_NODES));
@@ -82,9 +89,20 @@ impl Lower {
                     o.get_ref().name.as_ref().is_some_and(|n| *n.get_ref() == name)
                 };
                 let place = overrides.iter().find(mine).map_or(0..0, Spanned::span);
-                let help = "write an address, or the name of a node or of its machine (`hosts`), \
-                            and its port";
-                self.wrong(place, format!("{name} follows `{}`, which is no host", of.host), help);
+                let help = tr!(
+                    "in `replicaof`, write an IP address, a node's name or a name from `hosts`, \
+                     and then the port",
+                    "`replicaof` 中应写 IP 地址、节点名或 `hosts` 中的主机名，再写端口"
+                );
+                self.wrong(
+                    place,
+                    tr!(
+                        "{name} is a replica of `{}`, but there is no such host",
+                        "{name} 要复制 `{}`，但没有这台主机",
+                        of.host
+                    ),
+                    help,
+                );
             }
         }
     }

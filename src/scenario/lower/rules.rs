@@ -6,6 +6,7 @@ use serde_spanned::Spanned;
 
 use super::super::schema::{Named, Setting};
 use super::Lower;
+use crate::base::tr;
 use crate::redis::rules::{Rules, Version};
 use crate::world::plan::NodeSpec;
 
@@ -39,8 +40,8 @@ impl Lower {
             Err(help) => {
                 return self.reject(
                     name.span(),
-                    format!("there is no version `{}`", name.get_ref()),
-                    &help,
+                    tr!("there is no version `{}`", "没有 `{}` 这个版本", name.get_ref()),
+                    help,
                 );
             }
         };
@@ -56,9 +57,11 @@ impl Lower {
         };
         if let Some(n) = self.nodes.iter().find(in_vain) {
             let (name, version, since) = (&n.name, n.rules.version, Version::VALKEY_90);
-            let note = format!(
-                "{name}: `shutdown-on-sigterm failover` has no effect in {version}, only since \
-                 {since}"
+            let note = tr!(
+                "{name}: `shutdown-on-sigterm failover` has no effect in {version}; it needs \
+                 {since} or later",
+                "{name}: `shutdown-on-sigterm failover` 在 {version} 中不起作用，需要 {since} \
+                 或更新的版本"
             );
             self.notes.push(note);
         }

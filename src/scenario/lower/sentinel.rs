@@ -7,12 +7,13 @@ use serde_spanned::Spanned;
 
 use super::super::schema::{self, Milliseconds};
 use super::{Lower, MAX_NODES, deploy::Read, span};
-use crate::base::{Dur, address};
+use crate::base::{Dur, address, tr};
 use crate::explain::sentinel::watched_replicas;
 use crate::params::{
     Config, MonitorConf, SENTINEL_PORT, SentinelConf, parse_sentinel_conf, without_effect,
 };
 use crate::redis::access::Access;
+use crate::report::with_help;
 use crate::world::plan::{Formation, NodeSpec, Place, Start};
 
 const NAME: &str = "mymaster";
@@ -28,8 +29,18 @@ impl Lower {
         let s = table.get_ref();
         let Some(master) = self.nodes.first().map(NodeSpec::addr).filter(|_| self.standalone)
         else {
-            let help = "sentinels watch a master with replicas: add [replication]";
-            self.wrong(table.span(), "there is nothing for sentinels to watch", help);
+            let help = tr!(
+                "sentinels monitor a master with replicas: use [replication] instead of [cluster]",
+                "哨兵监控的是主从复制，请使用 [replication]，而不是 [cluster]"
+            );
+            self.wrong(
+                table.span(),
+                tr!(
+                    "[sentinel] needs a [replication] table",
+                    "[sentinel] 需要与 [replication] 表一起使用"
+                ),
+                help,
+            );
             return formation;
         };
         let files: Option<Vec<Option<(Read, SentinelConf)>>> = s.conf_files.as_ref().map(|list| {
@@ -38,7 +49,7 @@ impl Lower {
         });
         let count = match &files {
             Some(files) => files.len(),
-            None => self.number(&s.sentinels, 1..=99, "number of sentinels").unwrap_or(3) as usize,
+            None => self.number(&s.sentinels, 1..=99, "sentinels").unwrap_or(3) as usize,
         };
         let keys = [
             ("sentinels", span(&s.sentinels)),
@@ -47,14 +58,14 @@ impl Lower {
         ];
         for (key, place) in keys.into_iter().filter(|_| files.is_some()) {
             if let Some(place) = place {
-                let help = "the files say it: leave it out";
-                self.wrong(place, format!("`{key}` has no meaning with conf-files"), help);
+                self.conflict(place, key, "conf-files");
             }
         }
         let ips = self.ips(s.ips.as_ref(), count);
         let watched = self.watched(s, master, count);
-        let base =
-            self.number(&s.base_port, 1..=65_000, "port").unwrap_or(SENTINEL_PORT.into()) as u16;
+        let base = self
+            .number(&s.base_port, 1..=65_000, "base-port")
+            .unwrap_or(SENTINEL_PORT.into()) as u16;
         let pick = |list: &[String], i: usize| list.get(i % list.len().max(1)).cloned();
         let rules = self.rules.clone();
         let rules = self.server_rules(&rules, s.version.as_ref(), &s.rules);
@@ -109,9 +120,13 @@ impl Lower {
             };
             let place = [&n.host, &n.rack, &n.zone].into_iter().any(Option::is_some);
             if n.extra || place || n.ip.is_some() || n.clock.is_some() || !n.config.is_empty() {
-                let help = "the rest is the same for all sentinels, and stands in [sentinel]";
-                let message = format!(
-                    "of a sentinel, [[node]] says only `version` and `rules`: {}",
+                let help = tr!(
+                    "set everything else in [sentinel], for all sentinels",
+                    "其他设置请写在 [sentinel] 中，对所有哨兵生效"
+                );
+                let message = tr!(
+                    "{} is a sentinel, so [[node]] can set only its `version` and `rules`",
+                    "{} 是哨兵，[[node]] 只能设置它的 `version` 和 `rules`",
                     name.get_ref()
                 );
                 self.wrong(o.span(), message, help);
@@ -132,8 +147,8 @@ impl Lower {
         let name = s.master.as_ref().map_or(NAME, |n| n.get_ref());
         let quorum = self.number(&s.quorum, 1..=99, "quorum").unwrap_or(count as i64 / 2 + 1);
         let mut m = MonitorConf::new(name, address::shown(master.ip), master.port, quorum);
-        let mut set = |field: &mut i64, value: &Option<Spanned<i64>>, what: &str| {
-            *field = self.number(value, 1..=86_400_000, what).unwrap_or(*field);
+        let mut set = |field: &mut i64, value: &Option<Spanned<i64>>, key: &str| {
+            *field = self.number(value, 1..=86_400_000, key).unwrap_or(*field);
         };
         let ms = |time: &Option<Spanned<Milliseconds>>| {
             time.as_ref().map(|time| Spanned::new(time.span(), time.get_ref().0))
@@ -168,32 +183,52 @@ impl Lower {
             let Some(conf) = n.sentinel.clone() else { continue };
             let known = self.nodes[..i].iter().filter(|o| self.is_read(o));
             if let Some(other) = known.into_iter().find(|o| o.addr() == n.addr()) {
-                wrong.push(format!("{} and {} both want {}", other.name, n.name, n.addr()));
+                let message = tr!(
+                    "{} and {} have the same address, {}",
+                    "{} 和 {} 的地址相同，都是 {}",
+                    other.name,
+                    n.name,
+                    n.addr()
+                );
+                let help = tr!(
+                    "give each its own, for example with `ips = \"10.0.1.N\"` in [sentinel]",
+                    "请给它们不同的地址，例如在 [sentinel] 中写 `ips = \"10.0.1.N\"`"
+                );
+                wrong.push(with_help(message, help));
             }
             for m in &conf.masters {
                 if self.unread.is_empty() && self.server_at(&m.host, m.port).is_none() {
                     let name = &self.nodes[i].name;
-                    wrong.push(format!(
-                        "{name} watches {}:{}, where nobody listens",
-                        m.host, m.port
-                    ));
+                    let message = tr!(
+                        "{name} monitors {}:{}, but the scenario has no server there",
+                        "{name} 监控 {}:{}，但场景中这个地址上没有服务器",
+                        m.host,
+                        m.port
+                    );
+                    let help = tr!(
+                        "give the master this address in [replication]: `ips` sets IP addresses, \
+                         and `hosts` sets host names",
+                        "请在 [replication] 中把这个地址给主节点：`ips` 设置 IP 地址，`hosts` \
+                         设置主机名"
+                    );
+                    wrong.push(with_help(message, help));
                 }
             }
         }
         for [s, watched, master] in watched_replicas(&self.nodes) {
             let (s, watched, of) = (&s.name, &watched.name, &master.name);
             let at = format!("{} {}", address::shown(master.ip), master.conf.port);
-            self.notes.push(format!(
-                "{s} watches {watched}, which follows {of}: a sentinel is to watch the master, \
-                 {of} at {at}"
+            self.notes.push(tr!(
+                "{s} monitors {watched}, which is a replica of {of}. It should monitor the master, \
+                 {of} at {at}",
+                "{s} 监控的 {watched} 是 {of} 的从节点。哨兵应监控主节点 {of}（{at}）"
             ));
         }
         if wrong.is_empty() && self.unread.is_empty() {
             self.note_leftovers();
         }
         if let Some(first) = wrong.first() {
-            let help = "check ports and addresses; `hosts` gives the machines of nodes their names";
-            self.wrong(table.span(), first, help);
+            self.wrong(table.span(), first, "");
         }
     }
 }

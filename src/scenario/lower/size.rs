@@ -1,8 +1,8 @@
 //! Limits on what all clients and steps of a scenario ask for together. Each number has a range of
 //! its own, but their products can still exceed any machine's memory.
 
-use super::{Lower, MAX_CLIENTS};
-use crate::base::Dur;
+use super::{Lower, MAX_CLIENTS, clients::CLIENTS, too_many};
+use crate::base::{Dur, tr};
 use crate::files::size;
 use crate::redis::tools::clients::{AppSpec, ClientSpec, workload::Load};
 use crate::world::plan::Action;
@@ -30,16 +30,29 @@ impl Lower {
             bytes = bytes.saturating_add(populated_bytes(&step.action).unwrap_or(0));
         }
         if self.clients.len() > MAX_CLIENTS && self.problems.is_empty() {
-            self.wrong(place.clone(), format!("more than {MAX_CLIENTS} clients"), "");
+            self.wrong(place.clone(), too_many(CLIENTS, MAX_CLIENTS), "");
         }
         if workers > MAX_WORKERS {
-            let message = format!("the clients have {workers} workers, more than {MAX_WORKERS}");
-            self.wrong(place.clone(), message, "lower `workers` or `count`");
+            let message = tr!(
+                "the clients have {workers} workers, more than {MAX_WORKERS}",
+                "客户端共有 {workers} 个 worker，超过了上限 {MAX_WORKERS}"
+            );
+            self.wrong(
+                place.clone(),
+                message,
+                tr!("lower `workers` or `count`", "请调低 `workers` 或 `count`"),
+            );
         }
         if bytes > MAX_DATA_BYTES {
             let most = size(MAX_DATA_BYTES);
-            let message = format!("the scenario would write more than {most} of data");
-            let help = "lower `keys`, `value-size` or `count`, or the numbers of DEBUG POPULATE";
+            let message = tr!(
+                "the scenario would write more than {most} of data",
+                "这个场景要写入的数据超过 {most}"
+            );
+            let help = tr!(
+                "lower `keys`, `value-size` or `count`, or the numbers of DEBUG POPULATE",
+                "请调低 `keys`、`value-size`、`count` 或 DEBUG POPULATE 的参数"
+            );
             self.wrong(place, message, help);
         }
     }

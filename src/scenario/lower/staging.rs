@@ -11,7 +11,7 @@ use super::super::lesson::staging::{Dial, Keys, Mistake, Notch, Reading, Task};
 use super::super::schema::{self, Words};
 use super::super::vary::{Setting, check_key};
 use super::Lower;
-use crate::base::Dur;
+use crate::base::{Dur, localized, tr};
 
 /// The maximum number of a dial's values and of its measures.
 const MAX_NOTCHES: usize = 7;
@@ -35,10 +35,13 @@ impl Lower {
     pub(super) fn keys(&mut self, k: &Spanned<schema::Keys>) -> Keys {
         let t = k.get_ref();
         if self.standalone {
-            self.wrong(k.span(), "keys have slots only in a cluster", "remove [lesson.keys]");
+            self.wrong(
+                k.span(),
+                tr!("keys have slots only in a cluster", "只有在集群中，键才有槽"),
+                tr!("remove [lesson.keys]", "请删除 [lesson.keys]"),
+            );
         }
-        let help = "add for example: first = \"user:1001\"";
-        let first = self.need(&t.first, k.span(), "there is no first key", help);
+        let first = self.need(&t.first, k.span(), "first = \"user:1001\"");
         Keys {
             at: t.at.map(|at| at.0),
             text: self.text(t.text.as_ref(), &k.span(), "text"),
@@ -50,40 +53,31 @@ impl Lower {
         let t = d.get_ref();
         let place = d.span();
         let text = self.text(t.text.as_ref(), &place, "text");
-        let at = self.time(&t.at, &place, "the dial");
+        let at = self.time(&t.at, &place, "at");
         let pointers = self.pointers(&t.points);
         let readings = t.measure.iter().filter_map(|m| self.reading(m)).collect();
-        if !(1..=MAX_READINGS).contains(&t.measure.len()) {
-            let help = "give it one or two [[lesson.dial.measure]]";
-            self.missing(place.clone(), format!("the dial has {} measures", t.measure.len()), help);
-        }
-        if !(2..=MAX_NOTCHES).contains(&t.values.len()) {
-            let help = format!("give it 2 to {MAX_NOTCHES}, such as: values = [2000, 5000, 15000]");
-            self.missing(place.clone(), format!("the dial has {} values", t.values.len()), &help);
-        }
-        let help = "add for example: setting = \"cluster-node-timeout\"";
-        let key = self.need(&t.setting, place.clone(), "the dial has no setting", help)?;
+        self.check_count(place.clone(), "measure", t.measure.len(), 1..=MAX_READINGS);
+        self.check_count(place.clone(), "values", t.values.len(), 2..=MAX_NOTCHES);
+        let key = self.need(&t.setting, place.clone(), "setting = \"cluster-node-timeout\"")?;
         self.setting_key(key.get_ref(), key.span());
         let also: Vec<Setting> = t.also.iter().filter_map(|text| self.setting(text)).collect();
         let mut notches = Vec::new();
         let mut values = Vec::new();
         for notch in &t.values {
             let n = &notch.get_ref().0;
-            let help = "add for example: value = 5000";
-            let value = &self.need(&n.value, notch.span(), "there is no value", help)?.0;
+            let value = &self.need(&n.value, notch.span(), "value = 5000")?.0;
             let mut settings = also.clone();
             settings.push(Setting { key: key.get_ref().clone(), value: value.clone() });
             notches.push(Notch { label: self.label(&n.label, value), settings });
             values.push(value.as_str());
         }
-        let help = "add the value that the lesson runs with, such as: start = 5000";
-        let start = self.need(&t.start, place, "the dial has no start", help)?;
+        let start = self.need(&t.start, place, "start = 5000")?;
         let start = Spanned::new(start.span(), start.get_ref().0.clone());
         Some(Dial {
             text,
             label: self.label(&t.label, key.get_ref()),
             notches,
-            start: self.pick(&start, "value", values.into_iter().zip(0..))?,
+            start: self.pick(&start, localized("value", "取值"), values.into_iter().zip(0..))?,
             at,
             until: t.until.map_or(at, |until| until.0),
             pointers,
@@ -123,27 +117,43 @@ impl Lower {
     fn reading(&mut self, r: &Spanned<schema::Reading>) -> Option<Reading> {
         let t = r.get_ref();
         let label = self.text(t.label.as_ref(), &r.span(), "label");
-        let none = self.optional_text(&t.none, "text");
-        let help = "add for example: number.writes = { count = \"lost\" }";
-        let number = self.need(&t.number, r.span(), "the measure has no number", help)?;
+        let none = self.optional_text(&t.none, "none");
+        let number = self.need(&t.number, r.span(), "number.writes = { count = \"lost\" }")?;
         Some(Reading { label, measure: self.measure(number)?, none })
     }
 
     pub(super) fn task(&mut self, e: &schema::Exercise, end: Dur) -> Task {
         let pause = e.pause.as_ref().map_or(Dur::ZERO, |pause| pause.get_ref().0);
         if let Some(pause) = e.pause.as_ref().filter(|pause| pause.get_ref().0 > end) {
-            self.wrong(pause.span(), "the exercise ends before it pauses", "");
+            self.wrong(
+                pause.span(),
+                tr!("the exercise ends before it pauses", "练习在暂停之前就结束了"),
+                "",
+            );
         }
         for prints in e.check.iter().filter_map(|check| check.get_ref().own.prints.as_ref()) {
-            let help = "use `sent`, `reply` or `redis-cli`";
-            self.wrong(prints.span(), "an exercise has no script that prints", help);
+            let help =
+                tr!("use `sent`, `reply` or `redis-cli`", "请改用 `sent`、`reply` 或 `redis-cli`");
+            self.wrong(
+                prints.span(),
+                tr!(
+                    "`prints` checks a script, and an exercise has none",
+                    "`prints` 用于检查脚本的输出，而练习没有脚本"
+                ),
+                help,
+            );
         }
         let mistakes = e.mistake.iter().map(|m| self.mistake(m, end)).collect();
         let steps = e.solution.iter().chain(e.mistake.iter().flat_map(|m| &m.get_ref().step));
         for at in steps.filter_map(|step| step.get_ref().at.as_ref()) {
             if at.get_ref().0 < pause {
-                let help = format!("the learner takes over at {pause}");
-                self.wrong(at.span(), "this step is earlier than the pause", help);
+                let help =
+                    tr!("the learner takes over at {pause}", "学习者从 {pause} 起才开始操作");
+                self.wrong(
+                    at.span(),
+                    tr!("this step is earlier than the pause", "这个步骤早于暂停的时间"),
+                    help,
+                );
             }
         }
         let pointers = self.pointers(&e.points);
@@ -154,11 +164,21 @@ impl Lower {
         let t = m.get_ref();
         let (steps, _) = self.apart(|l| l.steps(&t.step, true));
         if t.step.is_empty() {
-            let help = "add [[lesson.exercise.mistake.step]]";
-            self.missing(m.span(), "the mistake has no steps", help);
+            let help = tr!(
+                "add [[lesson.exercise.mistake.step]]",
+                "请添加 [[lesson.exercise.mistake.step]]"
+            );
+            self.missing(m.span(), tr!("the mistake has no steps", "这个错误做法没有步骤"), help);
         }
         if steps.iter().any(|step| step.at > end) {
-            self.wrong(m.span(), "the exercise ends before the last step of this mistake", "");
+            self.wrong(
+                m.span(),
+                tr!(
+                    "the exercise ends before the last step of this mistake",
+                    "练习在这个错误做法的最后一个步骤之前就结束了"
+                ),
+                "",
+            );
         }
         Mistake { steps, like: t.like.clone(), why: self.text(t.why.as_ref(), &m.span(), "why") }
     }
@@ -176,8 +196,7 @@ impl Lower {
                 prints: own.prints.as_ref().map(|prints| prints.get_ref().clone()),
             };
             if own.is.is_some() && own.number.is_none() {
-                let help = "add for example: number.slots = \"n1\"";
-                self.missing(check.span(), "`is` has no number to compare", help);
+                self.missing_key(check.span(), "number.slots = \"n1\"");
             }
             let has_condition = own.is.is_some() || own.sent.is_some() || own.prints.is_some();
             if has_condition && own.goal.is_none() {
@@ -199,8 +218,7 @@ impl Lower {
 
     fn sent(&mut self, s: &Spanned<schema::Sent>) -> Option<Sent> {
         let t = s.get_ref();
-        let help = "add for example: command = \"MSET\"";
-        let command = self.need(&t.command, s.span(), "`sent` has no command", help)?.clone();
+        let command = self.need(&t.command, s.span(), "command = \"MSET\"")?.clone();
         Some(Sent { command, keys: t.keys.map(|keys| keys.0), reply: t.reply.clone() })
     }
 }

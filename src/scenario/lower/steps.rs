@@ -6,10 +6,10 @@ use serde_spanned::Spanned;
 
 use super::super::schema::{self, Do, Words};
 use super::super::{Question, typed};
-use super::{Lower, MAX_STEPS};
-use crate::base::tr;
-use crate::base::{Dur, address};
+use super::{A_NODE, Lower, MAX_STEPS, too_many};
+use crate::base::{Dur, address, localized, tr};
 use crate::check::happening::happening;
+use crate::params::choices;
 use crate::redis::server::command;
 use crate::redis::tools::cli::{ATOMIC, Line, has_subcommand};
 use crate::resp::split_args;
@@ -19,7 +19,7 @@ use crate::world::{DUMP, NODES_CONF, files::AOF_DIR, trigger::Trigger};
 impl Lower {
     pub(super) fn steps(&mut self, list: &[Spanned<schema::Step>], is_lesson: bool) {
         if let Some(first) = list.get(MAX_STEPS) {
-            self.wrong(first.span(), format!("more than {MAX_STEPS} steps"), "");
+            self.wrong(first.span(), too_many(localized("steps", "步骤"), MAX_STEPS), "");
         }
         let mut last = Dur::ZERO;
         let (mut waiting, mut latest) = (Vec::new(), None);
@@ -27,12 +27,19 @@ impl Lower {
         for step in list.iter().take(MAX_STEPS) {
             let s = step.get_ref();
             if s.at.is_none() && s.after.is_none() {
-                self.missing(step.span(), "the step does not say when", "add: at = \"10s\"");
+                self.missing_key(step.span(), "at = \"10s\"");
             }
             let time = s.at.as_ref().map_or(last, |at| at.get_ref().0);
             if let Some(at) = s.at.as_ref().filter(|_| time < last) {
-                let help = format!("the step before is at {last}; steps come in order of time");
-                self.wrong(at.span(), "this step is earlier than the one before it", help);
+                let help = tr!(
+                    "list the steps in order of time; the previous one is at {last}",
+                    "请按时间顺序排列步骤；上一个步骤在 {last}"
+                );
+                self.wrong(
+                    at.span(),
+                    tr!("this step is earlier than the one before it", "这个步骤比上一个步骤还早"),
+                    help,
+                );
             }
             last = last.max(time);
             let first = self.steps.len();
@@ -55,21 +62,40 @@ impl Lower {
     fn trigger(&mut self, s: &schema::Step, is_lesson: bool) -> Option<Trigger> {
         let (place, after) = s.after.as_ref().map(|after| (after.span(), after.get_ref()))?;
         if is_lesson {
-            let help = "its texts and pictures have fixed times; use `at` alone";
-            self.wrong(place.clone(), "a step of a lesson cannot wait for an event", help);
+            let help = tr!(
+                "a lesson's texts and pictures have fixed times, so use `at` alone",
+                "课程的文字和插图都有固定的时间，请只用 `at`"
+            );
+            self.wrong(
+                place.clone(),
+                tr!("a step of a lesson cannot wait for an event", "课程中的步骤不能等待事件"),
+                help,
+            );
         }
         if let Some(fixed) =
             s.expect.as_ref().map(Spanned::span).or(s.ask.as_ref().map(Spanned::span))
         {
-            let help = "move it to a step without `after`; expect.order checks the order of events";
-            self.wrong(fixed, "only `say` and `do` can wait for an event", help);
+            let help = tr!(
+                "move it to a step without `after`; expect.order checks the order of events",
+                "请把它移到没有 `after` 的步骤中；事件的先后顺序可以用 `expect.order` 检查"
+            );
+            self.wrong(
+                fixed,
+                tr!("only `say` and `do` can wait for an event", "只有 `say` 和 `do` 可以等待事件"),
+                help,
+            );
         }
         let event = self.pattern(&after.what, &after.on, &after.about, place)?;
         if let Some(about) =
             after.about.as_ref().filter(|_| !happening(event.name()).is_some_and(|h| h.has_subject))
         {
-            let help = format!("write: on = \"{}\"", about.get_ref());
-            self.wrong(about.span(), format!("`{}` is not about another node", event.name()), help);
+            let help =
+                tr!("write `on = \"{}\"` instead", "请改写成 `on = \"{}\"`", about.get_ref());
+            self.wrong(
+                about.span(),
+                tr!("the event `{}` takes no `about`", "事件 `{}` 不能带 `about`", event.name()),
+                help,
+            );
         }
         if let Some(by) = &after.by
             && after.delay.is_some()
@@ -83,10 +109,14 @@ impl Lower {
 
     fn step(&mut self, s: &schema::Step, place: Range<usize>, at: Dur, line_ends: &[usize]) {
         if s.say.is_none() && s.r#do.is_none() && s.expect.is_none() && s.ask.is_none() {
-            self.missing(place.clone(), "the step does nothing", "give it say, do, expect or ask");
+            self.missing(
+                place.clone(),
+                tr!("the step does nothing", "这个步骤没有任何内容"),
+                tr!("add `do`, `expect`, `say` or `ask`", "请加上 `do`、`expect`、`say` 或 `ask`"),
+            );
         }
         if let Some(text) = &s.say {
-            let text = self.told(text, "text");
+            let text = self.told(text, "say");
             self.steps.push(Step { at, action: Action::Say { text } });
         }
         if let Some(action) = &s.r#do {
@@ -104,12 +134,11 @@ impl Lower {
 
     fn ask(&mut self, ask: &Spanned<schema::Ask>, at: Dur) {
         let a = ask.get_ref();
-        let (Some(question), Some(answer)) = (&a.question, &a.answer) else {
-            let help = "write: ask = { question = \"...\", answer = \"...\" }";
-            return self.missing(ask.span(), "a question needs both question and answer", help);
-        };
-        let (question, answer, choices) = (question.clone(), answer.clone(), a.choices.clone());
-        self.questions.push(Question { at, question, choices, answer });
+        let question = self.need(&a.question, ask.span(), "question = \"...\"").cloned();
+        let answer = self.need(&a.answer, ask.span(), "answer = \"...\"").cloned();
+        if let (Some(question), Some(answer)) = (question, answer) {
+            self.questions.push(Question { at, question, choices: a.choices.clone(), answer });
+        }
     }
 
     /// Converts a step's `do` key. Actions such as `kill` expand to one action per node. Returns
@@ -127,27 +156,25 @@ impl Lower {
             Do::FillDisk(w) => each(self, w, |node| Action::DiskFull { node, full: true }),
             Do::FreeDisk(w) => each(self, w, |node| Action::DiskFull { node, full: false }),
             Do::Restart(r) => {
-                let help = "add: node = \"n1\"";
-                let node = self.need(&r.node, place, "restart does not say which node", help)?;
+                let node = self.need(&r.node, place, A_NODE)?;
                 let wipe = r.disk == Some(schema::DiskWord::Empty);
                 let ip = r.ip.as_ref().and_then(|ip| self.ip(ip));
                 let nodes = self.group(node, false);
                 if let (Some(ip), true) = (&r.ip, nodes.len() > 1) {
-                    let help = "move one node in a step";
+                    let help = tr!("use one step per node", "请为每个节点单独写一个步骤");
                     self.wrong(
                         ip.span(),
-                        format!("{} nodes cannot have one address", nodes.len()),
+                        tr!(
+                            "{} nodes cannot restart with the same `ip`",
+                            "{} 个节点不能用同一个 `ip` 重启",
+                            nodes.len()
+                        ),
                         help,
                     );
                 }
                 let version = r.version.as_ref().and_then(|v| self.version(v));
                 if let (Some(version), true) = (&r.version, r.ip.is_some()) {
-                    let help = "use a step for each";
-                    self.wrong(
-                        version.span(),
-                        "a restart changes the address or the version",
-                        help,
-                    );
+                    self.conflict(version.span(), "version", "ip");
                 }
                 let action = |node| match (ip, version) {
                     (Some(ip), _) => Action::Move { node, ip, wipe },
@@ -157,23 +184,18 @@ impl Lower {
                 nodes.into_iter().map(action).collect()
             }
             Do::SlowDisk(slow) => {
-                let help = "write: slow-disk = { node = \"n1\", extra = \"3s\" }";
-                let both = slow.node.as_ref().zip(slow.extra);
-                let &(node, extra) =
-                    self.need(&both, place, "slow-disk needs a node and how much slower", help)?;
+                let node = self.need(&slow.node, place.clone(), A_NODE)?;
+                let extra = self.need(&slow.extra, place, "extra = \"3s\"")?;
                 let slow = |node| Action::SlowDisk { node, extra: extra.0 };
                 self.group(node, false).into_iter().map(slow).collect()
             }
             Do::Error(e) => {
-                let help =
-                    "write: error = { node = \"n1\", command = \"GET\", with = \"LOADING\" }";
-                let both = e.node.as_ref().zip(e.command.as_ref());
-                let &(node, command) =
-                    self.need(&both, place, "error needs a node and a command", help)?;
+                let node = self.need(&e.node, place.clone(), A_NODE)?;
+                let command = self.need(&e.command, place, "command = \"GET\"")?;
                 if command::lookup(command.get_ref().as_bytes()).is_none() {
                     self.wrong(
                         command.span(),
-                        format!("there is no command `{}`", command.get_ref()),
+                        tr!("Redis has no command `{}`", "Redis 没有 `{}` 命令", command.get_ref()),
                         "",
                     );
                 }
@@ -189,14 +211,12 @@ impl Lower {
             Do::Slow(slow) => vec![self.slow(slow, place)?],
             Do::ClockJump(jump) => {
                 let node = self.one_node(jump.node.as_ref(), &place, "clock-jump");
-                let help = "add: by = \"-5s\"";
-                let by = self.need(&jump.by, place, "clock-jump needs `by`", help)?;
+                let by = self.need(&jump.by, place, "by = \"-5s\"")?;
                 vec![Action::ClockJump { node: node?, by_us: by.0 }]
             }
             Do::Busy(busy) => {
                 let node = self.one_node(busy.node.as_ref(), &place, "busy");
-                let help = "add: time = \"3s\"";
-                let time = self.need(&busy.time, place, "busy does not say for how long", help)?;
+                let time = self.need(&busy.time, place, "time = \"3s\"")?;
                 vec![Action::Busy { node: node?, time: time.0 }]
             }
             Do::Command(c) => vec![self.command(c, place)?],
@@ -216,10 +236,8 @@ impl Lower {
         from: &Option<Words>,
         to: &Option<Words>,
         place: Range<usize>,
-        what: &str,
     ) -> Option<(Vec<String>, Vec<String>)> {
-        let message = format!("{what} does not say where");
-        let from = self.need(from, place, message, "add: from = [\"n1\"]")?;
+        let from = self.need(from, place, "from = [\"n1\"]")?;
         let from = self.group(from, true);
         let to = match to {
             Some(to) => self.group(to, true),
@@ -229,7 +247,7 @@ impl Lower {
     }
 
     fn cut(&mut self, c: &schema::Cut, place: Range<usize>) -> Option<Action> {
-        let (from, to) = self.two_groups(&c.from, &c.to, place, "cut")?;
+        let (from, to) = self.two_groups(&c.from, &c.to, place)?;
         Some(Action::Cut { from, to, both: !c.one_way })
     }
 
@@ -243,15 +261,13 @@ impl Lower {
     }
 
     pub(super) fn slow(&mut self, s: &schema::Slow, place: Range<usize>) -> Option<Action> {
-        let (from, to) = self.two_groups(&s.from, &s.to, place.clone(), "slow")?;
-        let help = "add: extra = \"50ms\"; \"0ms\" undoes it";
-        let extra = self.need(&s.extra, place, "slow needs `extra`", help)?;
+        let (from, to) = self.two_groups(&s.from, &s.to, place.clone())?;
+        let extra = self.need(&s.extra, place, "extra = \"50ms\"")?;
         Some(Action::Slow { from, to, extra: extra.0 })
     }
 
     fn redis_cli(&mut self, c: &schema::RedisCli, place: Range<usize>) -> Option<Action> {
-        let help = "add: run = \"--cluster check {n1}\"";
-        let run = self.need(&c.run, place, "redis-cli does not say what to run", help)?;
+        let run = self.need(&c.run, place, "run = \"--cluster check {n1}\"")?;
         let line = typed::without_comment(run.get_ref()).to_string();
         let mut words = self.split(&Spanned::new(run.span(), line.clone()))?;
         // In a Redis command, braces may be a key's hash tag.
@@ -259,7 +275,14 @@ impl Lower {
         if !has_subcommand(&words) {
             options = typed::count_options(&words);
             if let Some(pipe) = typed::pipe(&line) {
-                self.wrong(run.span(), "a step has no shell", format!("leave out `{pipe}`"));
+                self.wrong(
+                    run.span(),
+                    tr!(
+                        "a step has no shell, so it cannot use a pipe",
+                        "步骤不经过 shell，不能使用管道"
+                    ),
+                    tr!("remove `{pipe}`", "请删除 `{pipe}`"),
+                );
             }
         }
         for (i, word) in words.iter_mut().enumerate() {
@@ -278,18 +301,24 @@ impl Lower {
     }
 
     fn copy(&mut self, c: &schema::CopyFile, place: Range<usize>) -> Option<Action> {
-        let help = "write: copy = { from = \"n1:dump.rdb\", to = \"/backup/n1.rdb\" }";
-        let both = c.from.as_ref().zip(c.to.as_ref());
-        let &(from, to) = self.need(&both, place, "copy needs from and to", help)?;
+        let from = self.need(&c.from, place.clone(), "from = \"n1:dump.rdb\"")?;
+        let to = self.need(&c.to, place, "to = \"/backup/n1.rdb\"")?;
         let a = self.file_name(from, false);
         let b = self.file_name(to, false);
         if b.is_empty() {
-            self.wrong(to.span(), "the target is empty", help);
+            self.wrong(to.span(), tr!("`to` is empty", "`to` 是空的"), "");
         }
         if let (Some((_, a)), Some((_, b))) = (a.split_once(':'), b.split_once(':'))
             && a != b
         {
-            self.wrong(to.span(), format!("a {a} is no {b}"), "");
+            self.wrong(
+                to.span(),
+                tr!(
+                    "cannot copy {a} to {b}, which is another kind of file",
+                    "不能把 {a} 复制为 {b}，它们是不同种类的文件"
+                ),
+                "",
+            );
         }
         Some(Action::Copy { from: a, to: b })
     }
@@ -304,11 +333,19 @@ impl Lower {
                 return text;
             }
             if is_removed && file != AOF_DIR {
-                let help = format!("there are {DUMP}, {NODES_CONF} and {AOF_DIR}");
-                self.wrong(name.span(), format!("a node has no file `{file}` to remove"), help);
+                let help = choices(&[DUMP, NODES_CONF, AOF_DIR]);
+                self.wrong(
+                    name.span(),
+                    tr!("a node has no file `{file}` to remove", "节点上没有可删除的文件 `{file}`"),
+                    help,
+                );
             } else if !is_removed {
-                let help = format!("there are {node}:{DUMP} and {node}:{NODES_CONF}");
-                self.wrong(name.span(), format!("a node has no file `{file}` to copy"), help);
+                let help = choices(&[DUMP, NODES_CONF]);
+                self.wrong(
+                    name.span(),
+                    tr!("a node has no file `{file}` to copy", "节点上没有可复制的文件 `{file}`"),
+                    help,
+                );
             }
         }
         text
@@ -316,11 +353,17 @@ impl Lower {
 
     fn split(&mut self, run: &Spanned<String>) -> Option<Vec<String>> {
         match split_args(run.get_ref()) {
-            Ok(words) if words.is_empty() => self.reject(run.span(), "the command is empty", ""),
+            Ok(words) if words.is_empty() => {
+                self.reject(run.span(), tr!("the command is empty", "命令是空的"), "")
+            }
             Ok(words) => {
                 Some(words.iter().map(|w| String::from_utf8_lossy(w).into_owned()).collect())
             }
-            Err(_) => self.reject(run.span(), "unbalanced quotes in the command", ""),
+            Err(_) => self.reject(
+                run.span(),
+                tr!("unbalanced quotes in the command", "命令中的引号不成对"),
+                "",
+            ),
         }
     }
 
@@ -348,8 +391,7 @@ impl Lower {
 
     fn command(&mut self, c: &schema::Command, place: Range<usize>) -> Option<Action> {
         let node = self.one_node(c.node.as_ref(), &place, "command");
-        let help = "add: run = \"CLUSTER INFO\"";
-        let run = self.need(&c.run, place, "command does not say what to run", help)?;
+        let run = self.need(&c.run, place, "run = \"CLUSTER INFO\"")?;
         let words = self.split(run)?;
         let words = words.into_iter().map(|w| self.placeholder(w, run)).collect();
         Some(Action::Command { node: node?, words })
@@ -368,10 +410,16 @@ impl Lower {
             "port" => node.conf.port.to_string(),
             "bus-port" => node.cport().to_string(),
             _ => {
-                let help = format!(
-                    "there are {{{name}.id}}, {{{name}.ip}}, {{{name}.port}}, {{{name}.bus-port}}"
+                let help = tr!(
+                    "choose from {{{name}.id}}, {{{name}.ip}}, {{{name}.port}}, \
+                     {{{name}.bus-port}}",
+                    "可选：{{{name}.id}}、{{{name}.ip}}、{{{name}.port}}、{{{name}.bus-port}}"
                 );
-                self.wrong(run.span(), format!("a node has no `{what}`"), help);
+                self.wrong(
+                    run.span(),
+                    tr!("unknown placeholder `{word}`", "未知的占位符 `{word}`"),
+                    help,
+                );
                 word
             }
         }

@@ -6,6 +6,7 @@
 use super::super::diagnostics::line_of;
 use super::super::schema::{Named, Setting};
 use super::Lower;
+use crate::base::tr;
 use crate::params::{ConfFile, is_of_versions, strange_to};
 use crate::redis::rules::Version;
 
@@ -59,11 +60,12 @@ impl Lower {
                 let Some(first) = who.next() else { continue };
                 let others = match who.count() {
                     0 => String::new(),
-                    more => format!(" and {more} more"),
+                    more => tr!(" and {more} more", " 和另外 {more} 个节点"),
                 };
                 let node = &first.name;
-                notes.push(format!(
-                    "{at}: {version} does not know `{name}`: {why} ({node}{others})"
+                notes.push(tr!(
+                    "{at}: {version} does not know `{name}`: {why} ({node}{others})",
+                    "{at}: {version} 没有配置项 `{name}`：{why}（{node}{others}）"
                 ));
             }
         }
@@ -88,8 +90,8 @@ mod tests {
         let [note] = told.as_slice() else { panic!("{told:?}") };
         assert!(
             note.ends_with(
-                ":3: redis-7.0 does not know `cluster-databases`: it came with Valkey 9.0 (n1 and \
-                 5 more)"
+                ":3: redis-7.0 does not know `cluster-databases`: it was added in Valkey 9.0 (n1 \
+                 and 5 more)"
             ),
             "{note}"
         );

@@ -95,7 +95,7 @@ table! {
         "Bandwidth of a connection per second, such as `100Mbit` or `10MB`, or `unlimited`.";
     lost_names: Option<Time> = TIME, "names always resolve",
         "Host names (`hosts`) do not resolve while their node is down, as in Kubernetes. This is how long a lookup takes to fail, and it blocks the process that waits for it. Sentinels look up names with `resolve-hostnames`.";
-    slow: Vec<Slow> = "tables", "none", "Links with extra latency from the start, with the keys of `do.slow`.";
+    slow: Vec<Spanned<Slow>> = "tables", "none", "Links with extra latency from the start, with the keys of `do.slow`.";
 }
 
 table! {

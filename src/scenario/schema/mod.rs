@@ -67,7 +67,7 @@ table! {
     node: Vec<Spanned<Node>> = "tables", "none", "Settings of individual nodes; see `[[node]]`.";
     client: Vec<Spanned<Client>> = "tables", "none", "Clients that read and write; see `[[client]]`.";
     step: Vec<Spanned<Step>> = "tables", "none", "The steps of the run; see `[[step]]`.";
-    oracle: Option<Oracle> = "table", "none",
+    oracle: Option<Spanned<Oracle>> = "table", "none",
         "The recording of real Redis to compare with; see `[oracle]`.";
     lesson: Option<Spanned<Lesson>> = "table", "none", "Makes the scenario a lesson; see `[lesson]`.";
 }

@@ -3,7 +3,7 @@
 use serde_spanned::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use super::super::read::{FromValue, Reader, Value};
+use super::super::read::{FromValue, Reader, TABLE, Value};
 use super::super::table::{Shape, table};
 use super::{
     COUNT, Expect, Measure, Number, POINTERS, Setting, Step, TEXTS, TIME, TOLD, Text, Time, Told,
@@ -122,7 +122,7 @@ impl FromValue for Check {
     const SHAPE: Shape = Shape::Joined(&[Goal::TABLE.name, Expect::TABLE.name]);
 
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
-        let Some(table) = value.get_ref().as_table() else { return r.unwanted(value, "a table") };
+        let Some(table) = value.get_ref().as_table() else { return r.unwanted(value, TABLE) };
         let mut own = DeTable::new();
         let mut expect = DeTable::new();
         let keys = Goal::TABLE.keys.iter().chain(Expect::TABLE.keys);
@@ -131,7 +131,7 @@ impl FromValue for Check {
             match known.iter().position(|name| name == key.get_ref()) {
                 Some(i) if i < Goal::TABLE.keys.len() => _ = own.insert(key.clone(), entry.clone()),
                 Some(_) => _ = expect.insert(key.clone(), entry.clone()),
-                None => r.unknown("key", key.get_ref(), key.span(), &known),
+                None => r.unknown_key(key, &known),
             }
         }
         let part = |table| Spanned::new(value.span(), DeValue::Table(table));

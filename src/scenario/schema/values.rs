@@ -6,7 +6,7 @@ use toml::de::DeValue;
 use super::super::read::{FromValue, Reader, Value};
 use super::super::table::Shape;
 use super::{Quantiles, Text};
-use crate::base::Dur;
+use crate::base::{Dur, tr};
 use crate::check::Count;
 
 /// A table with user-defined keys, sorted by key.
@@ -70,11 +70,16 @@ impl Reader {
 
 /// Returns the text of a duration, or reports an error with an example.
 fn time<'a>(value: &'a Value<'_>, r: &mut Reader, example: &str) -> Option<&'a str> {
-    let wanted = format!("a duration such as {example}");
+    let wanted = tr!("a duration such as {example}", "时长（例如 {example}）");
     match value.get_ref() {
         DeValue::String(text) => Some(text),
-        DeValue::Integer(n) => r.made(value, Err(format!("`{n}` has no unit. Expected {wanted}"))),
-        _ => r.unwanted(value, &wanted),
+        DeValue::Integer(n) => {
+            let message = tr!("`{n}` has no unit", "`{n}` 缺少单位");
+            let help = tr!("write `\"{n}ms\"` or `\"{n}s\"`", "请写成 `\"{n}ms\"` 或 `\"{n}s\"`");
+            r.wrong(value.span(), message, Some(help));
+            None
+        }
+        _ => r.unwanted(value, wanted),
     }
 }
 
@@ -82,11 +87,12 @@ impl FromValue for Time {
     const SHAPE: Shape = Shape::Text;
 
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
-        let text = time(value, r, "\"250ms\" or \"10s\"")?;
+        let text = time(value, r, "\"10s\"")?;
         let found = Dur::parse(text).and_then(|found| match found {
-            found if found > LONGEST => {
-                Err(format!("`{text}` is too long. The maximum is {LONGEST}"))
-            }
+            found if found > LONGEST => Err(tr!(
+                "`{text}` is too long: the maximum is 31 days",
+                "`{text}` 太长，最长为 31 天"
+            )),
             found => Ok(Time(found)),
         });
         r.made(value, found)
@@ -97,13 +103,18 @@ impl FromValue for SignedTime {
     const SHAPE: Shape = Shape::Text;
 
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
-        let text = time(value, r, "\"5s\" or \"-250ms\"")?;
+        let text = time(value, r, "\"-250ms\"")?;
         let negative = text.trim().strip_prefix('-');
         let time =
             r.made(value, Dur::parse(negative.unwrap_or(text.trim().trim_start_matches('+'))))?;
         if time > Dur::secs(100 * 366 * 86_400) {
-            return r
-                .made(value, Err(format!("`{text}` is too long. The maximum is a hundred years")));
+            return r.made(
+                value,
+                Err(tr!(
+                    "`{text}` is too long: the maximum is 100 years",
+                    "`{text}` 太长，最长为 100 年"
+                )),
+            );
         }
         Some(SignedTime(if negative.is_some() { -(time.0 as i64) } else { time.0 as i64 }))
     }
@@ -134,7 +145,13 @@ impl FromValue for Number {
         match (value.get_ref(), count(value)) {
             (DeValue::String(text), _) => r.made(value, Count::parse(text).map(Number)),
             (_, Some(n)) => Some(Number(n)),
-            _ => r.unwanted(value, "a non-negative number, or a condition such as \">= 5\""),
+            _ => r.unwanted(
+                value,
+                tr!(
+                    "a non-negative number, or a condition such as \">= 5\"",
+                    "非负整数或条件（例如 \">= 5\"）"
+                ),
+            ),
         }
     }
 }
@@ -149,7 +166,13 @@ impl FromValue for SlotsWord {
             }
             (DeValue::String(text), _) => Some(SlotsWord::Text(text.to_string())),
             (_, Some(n)) => Some(SlotsWord::Number(n)),
-            _ => r.unwanted(value, "a number of slots, or slots such as \"0-5460\""),
+            _ => r.unwanted(
+                value,
+                tr!(
+                    "a number of slots, or slots such as \"0-5460\"",
+                    "槽的数量或范围（例如 \"0-5460\"）"
+                ),
+            ),
         }
     }
 }
@@ -173,7 +196,12 @@ impl FromValue for Setting {
             DeValue::Integer(_) => i64::from_value(value, r)?.to_string(),
             DeValue::Boolean(yes) => if *yes { "yes" } else { "no" }.to_string(),
             DeValue::String(text) => text.to_string(),
-            _ => return r.unwanted(value, "a string, a whole number, true or false"),
+            _ => {
+                return r.unwanted(
+                    value,
+                    tr!("a string, a whole number or a boolean", "字符串、整数或布尔值"),
+                );
+            }
         }))
     }
 }
@@ -185,7 +213,7 @@ impl FromValue for Words {
         match value.get_ref() {
             DeValue::String(one) => Some(Words(vec![Spanned::new(value.span(), one.to_string())])),
             DeValue::Array(_) => FromValue::from_value(value, r).map(Words),
-            _ => r.unwanted(value, "a name or a list of names"),
+            _ => r.unwanted(value, tr!("a name or a list of names", "一个名字或名字的列表")),
         }
     }
 }
@@ -209,7 +237,13 @@ impl FromValue for Latency {
         match value.get_ref() {
             DeValue::String(text) => r.made(value, Dur::parse(text).map(Latency::Constant)),
             DeValue::Table(_) => FromValue::from_value(value, r).map(Latency::Quantiles),
-            _ => r.unwanted(value, "a duration, or a table with min, p50, p90, p99 and max"),
+            _ => r.unwanted(
+                value,
+                tr!(
+                    "a duration, or a table with min, p50, p90, p99 and max",
+                    "时长，或含有 min、p50、p90、p99、max 的表"
+                ),
+            ),
         }
     }
 }

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use super::around::is_number;
+use crate::base::{listed, tr};
 use crate::params::directive;
 use crate::text::NodeName;
 
@@ -57,10 +58,10 @@ const KINDS: [(Kind, &str, Option<&str>); 16] = [
         "SENTINEL SENTINELS",
         Some("redis-cli -p 26379 sentinel sentinels NAME"),
     ),
-    (Kind::Log, "a log of Redis", None),
-    (Kind::RedisConf, "a redis.conf", None),
-    (Kind::SentinelConf, "a sentinel.conf", None),
-    (Kind::Scenario, "a scenario", None),
+    (Kind::Log, "Redis", None),
+    (Kind::RedisConf, "redis.conf", None),
+    (Kind::SentinelConf, "sentinel.conf", None),
+    (Kind::Scenario, "scenario", None),
     (Kind::Monitor, "MONITOR", Some("redis-cli -h HOST -p PORT monitor")),
 ];
 
@@ -71,19 +72,24 @@ impl Kind {
     }
 
     /// Returns the Slotscope command or scenario key that accepts this kind of text.
-    fn reader(self) -> Option<&'static str> {
-        match self {
+    pub(crate) fn reader(self) -> Option<String> {
+        let in_table = |table: &str| {
+            tr!("`conf-files` in the {table} table of a scenario", "{table} 表的 `conf-files`")
+        };
+        Some(match self {
             Kind::ClusterNodes
             | Kind::ClusterCheck
             | Kind::SentinelMasters
             | Kind::SentinelReplicas
-            | Kind::SentinelSentinels => Some("`slotscope what-if`"),
-            Kind::Log => Some("`slotscope ingest`"),
-            Kind::RedisConf => Some("`conf-files` in the `[cluster]` table of a scenario"),
-            Kind::SentinelConf => Some("`conf-files` in the `[sentinel]` table of a scenario"),
-            Kind::Scenario => Some("`slotscope run` and `slotscope explain`"),
-            _ => None,
-        }
+            | Kind::SentinelSentinels => "`slotscope what-if`".into(),
+            Kind::Log => "`slotscope ingest`".into(),
+            Kind::RedisConf => {
+                in_table(&tr!("`[cluster]` or `[replication]`", "`[cluster]` 或 `[replication]`"))
+            }
+            Kind::SentinelConf => in_table("`[sentinel]`"),
+            Kind::Scenario => listed(&["`slotscope run`", "`slotscope explain`"]),
+            _ => return None,
+        })
     }
 
     fn row(self) -> &'static (Kind, &'static str, Option<&'static str>) {
@@ -94,8 +100,13 @@ impl Kind {
 /// Describes the kind, as in `the output of CLUSTER SLOTS`.
 impl fmt::Display for Kind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (_, origin, command) = self.row();
-        write!(f, "{}{origin}", if command.is_some() { "the output of " } else { "" })
+        let origin = self.row().1;
+        f.write_str(&match self {
+            Kind::Log => tr!("a log of {origin}", "一份 {origin} 日志"),
+            Kind::RedisConf | Kind::SentinelConf => tr!("a {origin}", "一个 {origin} 文件"),
+            Kind::Scenario => tr!("a scenario", "一个场景"),
+            _ => tr!("the output of {origin}", "命令 {origin} 的输出"),
+        })
     }
 }
 
@@ -136,9 +147,12 @@ pub fn kind(text: &str) -> Option<Kind> {
 pub fn mistaken(text: &str, wanted: &[Kind]) -> Option<String> {
     let found = kind(text).filter(|kind| !wanted.contains(kind))?;
     let first = wanted.first()?;
-    let command = first.command().map(|c| format!(": {c}")).unwrap_or_default();
-    let reader = found.reader().map(|r| format!(", for {r}")).unwrap_or_default();
-    Some(format!("this is {found}{reader}; expected {first}{command}"))
+    let command = first.command().map(|c| tr!(": {c}", "：`{c}`")).unwrap_or_default();
+    let reader = found.reader().map(|r| tr!(", for {r}", "，适用于 {r}")).unwrap_or_default();
+    Some(tr!(
+        "this is {found}{reader}; expected {first}{command}",
+        "这是{found}{reader}；这里需要的是{first}{command}"
+    ))
 }
 
 /// Guesses the kind of text from a single line. Returns `None` if the line is not characteristic of

@@ -32,6 +32,7 @@ pub use kind::{Kind, kind, mistaken};
 pub use nodes::nodes;
 pub(crate) use nodes::views;
 
+use crate::base::tr;
 use crate::files::{lookalike, printable};
 
 /// Pasted text after [`clean`] has removed prompts, `>` quote prefixes and other clutter.
@@ -60,17 +61,14 @@ impl fmt::Display for LeftOut {
         let cut = if words.chars().count() > SHOWN { "..." } else { "" };
         let words: String = words.chars().take(SHOWN).collect();
         let words = printable(&words);
-        match self.lines[..] {
-            [line] => write!(f, "line {line} is no part of the text and left out")?,
-            _ => {
-                let (count, line) = (self.lines.len(), self.lines.first().unwrap_or(&0));
-                write!(
-                    f,
-                    "{count} lines are no part of the text and left out, the first is line {line}"
-                )?;
-            }
-        }
-        write!(f, ": `{words}{cut}`")
+        let line = self.lines.first().unwrap_or(&0);
+        f.write_str(&match self.lines.len() {
+            1 => tr!("ignored line {line}: `{words}{cut}`", "已忽略第 {line} 行：`{words}{cut}`"),
+            count => tr!(
+                "ignored {count} lines, starting with line {line}: `{words}{cut}`",
+                "已忽略 {count} 行，最早的是第 {line} 行：`{words}{cut}`"
+            ),
+        })
     }
 }
 
@@ -366,7 +364,7 @@ mod tests {
         );
         let note = pasted.note().unwrap();
         assert!(
-            note.starts_with("2 lines") && note.contains("line 1: `$ redis-cli -a *** -p"),
+            note.starts_with("ignored 2 lines") && note.contains("line 1: `$ redis-cli -a *** -p"),
             "{note}"
         );
         assert_eq!(clean("port 7000\n").note(), None);

@@ -3,23 +3,33 @@
 use std::{borrow::Cow, collections::BTreeMap};
 
 use super::table::{Table, tables};
-use super::{Kind, LeftOut, Pasted, are_line_numbers, clean, mistaken};
+use super::{Kind, LeftOut, Pasted, are_line_numbers, clean, kind, mistaken};
+use crate::base::tr;
 use crate::files::lookalike;
+use crate::report::first_few;
+use crate::report::with_help;
 use crate::resp::split_words;
-use crate::text::{NodesText, TextError, check_limits, is_check, parse_check, parse_nodes};
+use crate::text::{
+    MAX_TEXT_ERRORS, NodesText, TextError, check_limits, is_check, parse_check, parse_nodes,
+};
 
 /// Parses the output of CLUSTER NODES or `redis-cli --cluster check`, or a nodes.conf. If there are
 /// several tables, the last one wins. Also returns a note about removed lines, ignored tables and
 /// shortened ids.
 ///
 /// # Errors
-/// Returns all errors with their line numbers or, if the input is some other kind of text, a single
+/// Returns the first errors with their positions or, if the input is some other kind of text, a single
 /// error saying so. Each error is prefixed with `name`.
 pub fn nodes(name: &str, text: &str) -> Result<(NodesText, Option<String>), Vec<String>> {
     let (mut views, note) = views(name, text).map_err(|e| lookalike::explain(e, name, text))?;
     let last = views.pop().unwrap_or_default();
-    let more = (!views.is_empty())
-        .then(|| format!("{} nodes replied, only the last reply counts", views.len() + 1));
+    let more = (!views.is_empty()).then(|| {
+        tr!(
+            "{} nodes replied, and only the last reply is used",
+            "有 {} 个节点的回复，只采用最后一个",
+            views.len() + 1
+        )
+    });
     let notes: Vec<String> = more.into_iter().chain(note).collect();
     Ok((last, (!notes.is_empty()).then(|| notes.join("; "))))
 }
@@ -35,15 +45,32 @@ pub(crate) fn views(
     let text = in_quotes(&pasted.text).map_or(Cow::Borrowed(&*pasted.text), Cow::Owned);
     let mut read = Read::default();
     for lines in by_host(&text) {
-        read.add(&lines).map_err(|e| {
-            match mistaken(&text, &[Kind::ClusterNodes, Kind::ClusterCheck]) {
-                Some(says) => vec![format!("{name}: {says}")],
-                None => e.iter().map(|e| format!("{name}: {e}")).collect(),
-            }
-        })?;
+        read.add(&lines).map_err(|errors| messages(name, &text, &errors))?;
     }
     let note = read.note(&pasted);
     Ok((read.views, note))
+}
+
+/// Words the errors of a text. If it is not a table of nodes at all, one error says so.
+fn messages(name: &str, text: &str, errors: &[TextError]) -> Vec<String> {
+    if let Some(says) = mistaken(text, &[Kind::ClusterNodes, Kind::ClusterCheck]) {
+        return vec![format!("{name}: {says}")];
+    }
+    // Every line of a table has a link state, even if its id is damaged.
+    let has_link_state =
+        text.split_whitespace().any(|word| matches!(word, "connected" | "disconnected"));
+    if kind(text).is_none() && !has_link_state {
+        let command = Kind::ClusterNodes.command().unwrap_or_default();
+        let message = tr!(
+            "{name}: this is not the output of CLUSTER NODES",
+            "{name}: 这不是 CLUSTER NODES 的输出"
+        );
+        return vec![with_help(
+            message,
+            tr!("save the output of `{command}`", "请保存 `{command}` 的输出"),
+        )];
+    }
+    first_few(errors.iter().map(|error| error.in_file(name)), MAX_TEXT_ERRORS)
 }
 
 #[derive(Default)]
@@ -105,14 +132,18 @@ impl Read {
             _ => pasted.text.lines().nth(line - 1).unwrap_or_default().into(),
         });
         let replaced = (self.replaced > 0).then(|| {
-            format!(
-                "{} tables of nodes, only the last one counts",
+            tr!(
+                "there are {} tables of nodes, and only the last one is used",
+                "有 {} 张节点表，只采用最后一张",
                 self.replaced + self.views.len()
             )
         });
-        let shortened = self
-            .shortened
-            .then(|| "node ids are shortened: complete those with `xxx` before use".into());
+        let shortened = self.shortened.then(|| {
+            tr!(
+                "node ids are shortened: complete those that contain `xxx` before you use them",
+                "节点 id 不完整：含有 `xxx` 的 id 要先补全再使用"
+            )
+        });
         let out = first.map(|first| LeftOut { lines, first }.to_string());
         let notes: Vec<String> = [replaced, shortened, out].into_iter().flatten().collect();
         (!notes.is_empty()).then(|| notes.join("; "))
@@ -199,7 +230,7 @@ mod tests {
         let note = note.unwrap_or_default();
         assert!(
             read.nodes.len() == 1
-                && note.starts_with("2 tables of nodes, only the last one counts; 2 lines"),
+                && note.contains("2 tables of nodes, and only the last one is used; ignored 2"),
             "{note}"
         );
         let info = nodes("x", "# Server\nredis_version:7.0.15\n").unwrap_err();
@@ -208,6 +239,6 @@ mod tests {
                 .starts_with("x: this is the output of INFO; expected the output of CLUSTER NODES"),
             "{info:?}"
         );
-        assert!(nodes("x", &format!("{ID} nowhere\n")).unwrap_err()[0].starts_with("x: line 1"));
+        assert!(nodes("x", &format!("{ID} nowhere\n")).unwrap_err()[0].starts_with("x:1:1: "));
     }
 }

@@ -1,7 +1,7 @@
 //! redis-cli without `--cluster`: sends one command to one server and prints the reply.
 
 use super::{Addr, Cx, Event, Flow, Tool, Value, no_connection};
-use crate::base::address;
+use crate::base::{address, tr};
 use crate::redis::request::request;
 
 pub const DEFAULT_PORT: u16 = 6379;
@@ -29,7 +29,7 @@ impl Invocation {
         let mut call = Invocation { at, follows: false, database: 0, words: Vec::new() };
         let mut rest = words.iter().peekable();
         while let Some(option) = rest.next_if(|word| word.starts_with('-')) {
-            let missing = || format!("Unrecognized option or bad number of args for: '{option}'");
+            let missing = || super::line::unrecognized(option);
             let mut value = || rest.next().ok_or_else(missing);
             match option.as_str() {
                 "-c" => call.follows = true,
@@ -39,25 +39,32 @@ impl Invocation {
                 },
                 "-p" => {
                     let port = value()?;
-                    let wrong = |_| format!("-p: `{port}` is neither a port nor a node's name");
+                    let wrong = |_| {
+                        tr!(
+                            "-p: `{port}` is neither a port nor a node's name",
+                            "-p: `{port}` 既不是端口，也不是节点名"
+                        )
+                    };
                     call.at.port = port.parse().map_err(wrong)?;
                 }
                 "-n" => call.database = super::line::number(option, value()?)?,
                 _ => {
-                    return Err(format!(
+                    return Err(tr!(
                         "The simulated redis-cli has no option `{option}`. It has -h, -p, -c, -n \
-                         and --cluster."
+                         and --cluster.",
+                        "模拟的 redis-cli 没有 `{option}` 选项，只支持 -h、-p、-c、-n 和 \
+                         --cluster。"
                     ));
                 }
             }
         }
         call.words = rest.cloned().collect();
         if call.words.is_empty() {
-            return Err(
-                "The simulated redis-cli is not interactive. Add a command, such as PING, \
-                        or use --cluster."
-                    .into(),
-            );
+            return Err(tr!(
+                "The simulated redis-cli is not interactive. Add a command, such as PING, or use \
+                 --cluster.",
+                "模拟的 redis-cli 不支持交互模式，请加上命令（例如 PING），或使用 --cluster。"
+            ));
         }
         Ok(call)
     }

@@ -2,7 +2,7 @@
 
 use super::command::Invocation;
 use super::single::Single;
-use crate::base::address;
+use crate::base::{address, tr};
 use crate::redis::Addr;
 
 /// A subcommand with its arguments.
@@ -119,7 +119,7 @@ impl Line {
         let plain = |w: &&String| !w.starts_with('-');
         while let Some(word) = rest.next() {
             let mut value = || {
-                let missing = || format!("Unrecognized option or bad number of args for: '{word}'");
+                let missing = || unrecognized(word);
                 rest.next().cloned().ok_or_else(missing)
             };
             match word.as_str() {
@@ -154,21 +154,33 @@ impl Line {
                 ATOMIC => o.atomic = true,
                 "-c" => {}
                 other if other.starts_with('-') => {
-                    return Err(format!(
-                        "Unrecognized option or bad number of args for: '{other}'"
-                    ));
+                    return Err(unrecognized(other));
                 }
                 _ if name.is_some() && args.is_empty() => {
                     args.push(word.clone());
                     args.extend(rest.by_ref().cloned());
                 }
-                other => return Err(format!("unexpected `{other}`: begin with `--cluster`")),
+                other => {
+                    return Err(tr!(
+                        "unexpected `{other}`: begin with `--cluster`",
+                        "这里不应出现 `{other}`，请以 `--cluster` 开头"
+                    ));
+                }
             }
         }
-        let name = name.ok_or("`--cluster` needs a subcommand, such as check")?;
+        let name = name.ok_or_else(|| {
+            tr!(
+                "`--cluster` needs a subcommand, such as check",
+                "`--cluster` 需要一个子命令，例如 check"
+            )
+        })?;
         if name == "reshard" && (o.slots == 0 || o.from.is_none() || o.to.is_none()) {
-            let needed = "--cluster-from, --cluster-to and --cluster-slots";
-            return Err(format!("redis-cli would prompt for input here. Pass {needed}"));
+            return Err(tr!(
+                "redis-cli would prompt for input here. Pass --cluster-from, --cluster-to and \
+                 --cluster-slots",
+                "redis-cli 在这里会等待输入，请加上 --cluster-from、--cluster-to 和 \
+                 --cluster-slots"
+            ));
         }
         Ok(Line { operation: operation(&name, &args)?, options: o })
     }
@@ -181,7 +193,10 @@ pub fn has_subcommand(words: &[String]) -> bool {
 
 fn operation(name: &str, args: &[String]) -> Result<Operation, String> {
     if !NAMES.split(", ").any(|known| known == name) {
-        return Err(format!("Unknown --cluster subcommand; there are {NAMES}"));
+        return Err(tr!(
+            "Unknown --cluster subcommand; there are {NAMES}",
+            "未知的 --cluster 子命令，可选：`{NAMES}`"
+        ));
     }
     let arity_is_right = match name {
         "add-node" | "del-node" | "set-timeout" | "backup" => args.len() == 2,
@@ -189,10 +204,11 @@ fn operation(name: &str, args: &[String]) -> Result<Operation, String> {
         _ => !args.is_empty(),
     };
     if !arity_is_right {
-        return Err("[ERR] Wrong number of arguments for specified --cluster sub command".into());
+        return Err(refusal("[ERR] Wrong number of arguments for specified --cluster sub command"));
     }
     let first = || host(&args[..1]);
-    let node = |a: &String| address(a).ok_or_else(|| format!("Invalid address format: {a}"));
+    let node =
+        |a: &String| address(a).ok_or_else(|| refusal(&format!("Invalid address format: {a}")));
     Ok(match name {
         "create" => Operation::Create { nodes: args.iter().map(node).collect::<Result<_, _>>()? },
         "check" => Operation::Check { at: host(args)? },
@@ -207,9 +223,9 @@ fn operation(name: &str, args: &[String]) -> Result<Operation, String> {
         _ => match number("set-timeout", &args[1])? {
             ms if ms >= 100 => Operation::SetTimeout { at: first()?, ms },
             _ => {
-                return Err(
-                    "Setting a node timeout of less than 100 milliseconds is a bad idea.".into()
-                );
+                return Err(refusal(
+                    "Setting a node timeout of less than 100 milliseconds is a bad idea.",
+                ));
             }
         },
     })
@@ -221,7 +237,16 @@ fn host(args: &[String]) -> Result<Addr, String> {
         [ip, port, ..] => address(&format!("{ip}:{port}")),
         [] => None,
     };
-    found.ok_or_else(|| HOST_ARG.to_string())
+    found.ok_or_else(|| refusal(HOST_ARG))
+}
+
+/// Returns an error in the words of the real redis-cli.
+fn refusal(message: &str) -> String {
+    crate::report::reported_by("redis-cli", message)
+}
+
+pub(super) fn unrecognized(option: &str) -> String {
+    refusal(&format!("Unrecognized option or bad number of args for: '{option}'"))
 }
 
 /// Parses `ip:port` or `ip:port@cport`.
@@ -233,12 +258,17 @@ fn address(text: &str) -> Option<Addr> {
 }
 
 pub(super) fn number(option: &str, text: &str) -> Result<u32, String> {
-    text.parse().map_err(|_| format!("{option}: `{text}` is not a number"))
+    text.parse()
+        .map_err(|_| tr!("{option}: `{text}` is not a number", "{option}: `{text}` 不是数字"))
 }
 
 fn fraction(option: &str, text: &str) -> Result<Single, String> {
-    Single::parse(text)
-        .ok_or_else(|| format!("{option}: `{text}` is not a number such as 1 or 2.5"))
+    Single::parse(text).ok_or_else(|| {
+        tr!(
+            "{option}: `{text}` is not a number such as 1 or 2.5",
+            "{option}: `{text}` 不是 1 或 2.5 这样的数字"
+        )
+    })
 }
 
 #[cfg(test)]

@@ -84,7 +84,8 @@ impl Admin {
     /// Creates a run of redis-cli with these arguments. `answers` are the lines of its standard
     /// input.
     pub fn run(words: &[String], answers: Vec<String>) -> Admin {
-        Admin::new(Line::parse(words), answers)
+        // redis-cli prints the error, so it is part of the run.
+        Admin::new(crate::base::Lang::En.scope(|| Line::parse(words)), answers)
     }
 
     fn new(line: Result<Line, String>, answers: Vec<String>) -> Admin {

@@ -8,7 +8,7 @@ use super::{Addr, ConnId, Cx, Dur, Input, Message, Timer, address};
 use std::fmt::Write as _;
 use std::{collections::BTreeMap, sync::Arc};
 
-use crate::base::SimTime;
+use crate::base::{SimTime, tr};
 use crate::redis::request::Command;
 use crate::resp::{quote_if_odd, split_args};
 
@@ -62,7 +62,13 @@ impl Session {
     /// Returns the line number of the first invalid line and an error message.
     pub fn read(text: &str) -> Result<Session, (usize, String)> {
         if text.lines().next().map(str::trim_end) != Some(HEAD) {
-            return Err((1, format!("a recorded session must begin with `{HEAD}`")));
+            return Err((
+                1,
+                tr!(
+                    "a recorded session must begin with `{HEAD}`",
+                    "录制的会话必须以 `{HEAD}` 开头"
+                ),
+            ));
         }
         let mut all: Vec<TimedAction> = Vec::new();
         for (i, line) in text.lines().enumerate() {
@@ -71,10 +77,19 @@ impl Session {
                 continue;
             }
             let action = parse_action(line).ok_or_else(|| {
-                (i + 1, "not a line of a session, such as `12.345678 3 > SET key value`".into())
+                (
+                    i + 1,
+                    tr!(
+                        "expected a line such as `12.345678 3 > SET key value`",
+                        "这一行应写成 `12.345678 3 > SET key value` 这样"
+                    ),
+                )
             })?;
             if all.last().is_some_and(|last| last.at > action.at) {
-                return Err((i + 1, "earlier than the line before".into()));
+                return Err((
+                    i + 1,
+                    tr!("the time is earlier than in the line before", "时间比上一行还早"),
+                ));
             }
             all.push(action);
         }
@@ -221,7 +236,7 @@ mod tests {
         assert_eq!((session.0.len(), session.text().as_str()), (4, text));
         let wrong =
             |line: &str| Session::read(&format!("{HEAD}\n2.000000 1 -\n{line}\n")).unwrap_err();
-        assert_eq!(wrong("1.000000 1 -"), (3, "earlier than the line before".into()));
+        assert_eq!(wrong("1.000000 1 -"), (3, "the time is earlier than in the line before".into()));
         for line in [
             "3.0 1 -",
             "3.000000 1 > ",
