@@ -8,6 +8,7 @@ mod hunt;
 mod ingest;
 mod lab;
 mod lessons;
+mod new;
 mod run;
 mod serve;
 mod slot;

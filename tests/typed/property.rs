@@ -212,6 +212,16 @@ fn reads_or_names_lookalikes_in_configuration_files() {
 }
 
 #[test]
+fn reads_or_names_lookalikes_in_the_sources_of_new() {
+    let compose = "services:\n  db«1»:\n    image: redis:7.0\n  db2:\n    image: «redis»:7.0\n    \
+                   command: redis-server /r.conf --replicaof «db1» «6379»\n    \
+                   volumes: [\"«./r.conf»:/r.conf\"]\n";
+    let files = [("c.yml", compose), ("r.conf", "«repl-timeout» «7»\n")];
+    Sample::new("new --from c.yml", &files).check();
+    Sample::new("new --from nodes", &[("nodes", &marked(NODES, &["10.0.0.2"]))]).check();
+}
+
+#[test]
 fn reads_or_names_lookalikes_in_logs() {
     let events = [
         "# «+sdown» master «cache» «10.0.0.1» 6379",

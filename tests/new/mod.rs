@@ -1,0 +1,167 @@
+//! `slotscope new` and `slotscope scenarios`.
+
+mod compose;
+mod scenarios;
+mod schema;
+
+use std::fs;
+use std::path::Path;
+
+use slotscope::base::Dur;
+use slotscope::scenario::{self, Scenario};
+use slotscope::{explain, trace::Level};
+
+use crate::support::program::{Output, output, program};
+
+fn run_in(dir: &Path, command: &str) -> Output {
+    output(program(command.split(' ')).current_dir(dir))
+}
+
+/// Runs a command in a new folder with these files.
+fn run_with(files: &[(&str, &str)], command: &str) -> Output {
+    let dir = tempfile::tempdir().expect("a folder");
+    for (name, text) in files {
+        fs::write(dir.path().join(name), text).expect("written");
+    }
+    run_in(dir.path(), command)
+}
+
+/// Parses the scenario that a command printed.
+#[track_caller]
+fn printed(output: &Output) -> Scenario {
+    assert_eq!(output.code, Some(0), "{}", output.text());
+    scenario::parse("printed", &output.out, Path::new("")).unwrap_or_else(|e| panic!("{e}"))
+}
+
+#[track_caller]
+fn rejected(output: &Output, says: &[&str]) {
+    assert_eq!(output.code, Some(2), "{}", output.text());
+    output.has(says);
+}
+
+fn hosts(scenario: &Scenario) -> Vec<&str> {
+    scenario.plan.nodes.iter().filter_map(|node| node.place.host.as_deref()).collect()
+}
+
+#[test]
+fn what_it_writes_answers_every_command() {
+    let dir = tempfile::tempdir().expect("a folder");
+    for (file, options) in [("c.toml", "--zones 3"), ("s.toml", "--sentinel --wait 1")] {
+        let wrote = run_in(dir.path(), &format!("new {file} --timeout 1s {options}"));
+        wrote.has(&[&format!("Wrote {file}: "), &format!("slotscope run {file}")]);
+        wrote.lacks(&["warning"]);
+        for (command, options) in [
+            ("run", ""),
+            ("explain", ""),
+            ("lab", " --trials 2"),
+            ("lab budget", " --trials 2 --timeouts 1000,15000"),
+        ] {
+            let answer = run_in(dir.path(), &format!("{command} {file}{options}"));
+            assert_eq!(answer.code, Some(0), "{command} {file}: {}", answer.text());
+        }
+    }
+}
+
+#[test]
+fn the_run_lasts_until_after_the_failover() {
+    for timeout in ["200ms", "15s", "1m"] {
+        let scenario = printed(&run_with(&[], &format!("new --timeout {timeout}")));
+        let world = scenario.run(1, Level::Headline).world;
+        let failovers = explain::failovers(&world.trace, &world.names, &world.plan);
+        let outage = failovers.first().and_then(|failover| failover.outage());
+        assert!(outage > Dur::parse(timeout).ok(), "{timeout}: {outage:?}");
+    }
+}
+
+#[test]
+fn no_replica_shares_a_host_or_zone_with_its_master() {
+    let scenario = printed(&run_with(&[], "new --masters 12 --replicas 2 --hosts 6 --zones 3"));
+    let places: Vec<_> = scenario.plan.nodes.iter().map(|node| &node.place).collect();
+    assert_eq!(places.len(), 36);
+    for (i, place) in places.iter().enumerate() {
+        for (j, other) in places.iter().enumerate().take(i) {
+            assert!(i % 12 != j % 12 || place.zone != other.zone, "n{} and n{}", j + 1, i + 1);
+            assert!(place.host != other.host || place.zone == other.zone);
+        }
+    }
+}
+
+#[test]
+fn only_comments_and_the_title_depend_on_the_language() {
+    let values = |lang: &str| {
+        let printed = run_with(&[], &format!("new --sentinels 5 --hosts 3 --lang {lang}"));
+        assert_eq!(printed.out.is_ascii(), lang == "en");
+        let mut values: toml::Table = printed.out.parse().expect("TOML");
+        values.remove("title");
+        values
+    };
+    assert_eq!(values("en"), values("zh"));
+    assert_eq!(values("en")["sentinel"]["quorum"], 3.into());
+}
+
+#[test]
+fn replaces_a_file_only_when_forced() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let path = dir.path().join("a.toml");
+    let text = || fs::read_to_string(&path).expect("a file");
+    let mine = "services:\n  all:\n    image: grokzen/redis-cluster\n";
+    fs::write(&path, mine).expect("written");
+    rejected(&run_in(dir.path(), "new a.toml"), &["a.toml already exists", "--force"]);
+    rejected(&run_in(dir.path(), "new a.toml --force --from ./a.toml"), &["is the source"]);
+    assert_eq!(text(), mine);
+    assert_eq!(run_in(dir.path(), "new a.toml --force").code, Some(0));
+    assert!(text().starts_with("title = "));
+}
+
+#[test]
+fn says_when_no_failover_is_possible() {
+    for (options, why) in [
+        ("--replicas 0", "n1 has no replica"),
+        ("--masters 2", "needs at least 3"),
+        ("--sentinels 2 --quorum 3", "cannot reach a quorum of 3"),
+    ] {
+        run_with(&[], &format!("new a.toml -q {options}")).has(&["warning: ", why]);
+    }
+    rejected(&run_with(&[], "new --wait 2"), &["never be confirmed by a master with 1 replica"]);
+    rejected(&run_with(&[], "new --masters 1001"), &["2,002 nodes are too many"]);
+}
+
+/// Returns a line of CLUSTER NODES. `master` is 0 for a master.
+fn node_line(number: u32, flags: &str, master: u32, slots: &str) -> String {
+    let master = if master == 0 { "-".into() } else { format!("{master:040x}") };
+    format!("{number:040x} 10.0.0.{number}:6379@16379 {flags} {master} 0 0 1 connected {slots}\n")
+}
+
+#[test]
+fn translates_a_cluster_whose_masters_have_different_numbers_of_replicas() {
+    let nodes = [
+        node_line(1, "slave,nofailover", 4, ""),
+        node_line(2, "myself,master", 0, "10000-16383"),
+        node_line(3, "slave", 2, ""),
+        node_line(4, "master", 0, "0-1999"),
+        node_line(5, "master", 0, "2000-9999"),
+        node_line(6, "slave", 4, ""),
+        node_line(7, "slave,fail", 5, ""),
+        node_line(8, "slave", 5, ""),
+    ];
+    let paste = format!("$ redis-cli -a hunter2 cluster nodes\n{}", nodes.concat());
+    let output = run_with(&[("nodes", &paste)], "new --from nodes --timeout 1s");
+    output.has(&["10.0.0.7:6379", "The slots are divided evenly", "The version is redis-7.0"]);
+    output.lacks(&["hunter2", "cluster-node-timeout is"]);
+    let scenario = printed(&output);
+    assert_eq!(hosts(&scenario), [4, 5, 2, 1, 8, 3, 6].map(|n| format!("10.0.0.{n}")));
+    // Only the replica that joined in steps may take over.
+    let proof = "[[step]]\nat = \"60s\"\nexpect.failover = { of = \"n1\", by = \"n7\" }\n";
+    let scenario = printed(&Output { out: output.out + proof, ..output });
+    assert!(scenario.run(1, Level::Headline).ok());
+}
+
+#[test]
+fn rejects_other_texts_at_once() {
+    for text in ["", "port 7000\n", "title = \"t\"\n"] {
+        let output = run_with(&[("in", text)], "new --from in");
+        rejected(&output, &["neither a compose file nor the output of CLUSTER NODES"]);
+    }
+    let cut_off = node_line(1, "myself,master", 0, "0-100");
+    rejected(&run_with(&[("in", &cut_off)], "new --from in"), &["no owner"]);
+}

@@ -1,0 +1,67 @@
+//! `slotscope scenarios`.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+
+use slotscope::scenario::library;
+
+use super::{rejected, run_in, run_with};
+
+const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios");
+
+/// Returns the paths of all scenarios in the repository, below their folder.
+pub fn all_files() -> BTreeSet<String> {
+    let mut found = BTreeSet::new();
+    for folder in fs::read_dir(FOLDER).expect("a folder").flatten() {
+        for file in fs::read_dir(folder.path()).expect("a folder").flatten() {
+            found.insert(format!("{}/{}", folder.file_name().display(), file.file_name().display()));
+        }
+    }
+    found.retain(|path| path.ends_with(".toml"));
+    found
+}
+
+pub fn text_of(path: &str) -> String {
+    fs::read_to_string(Path::new(FOLDER).join(path)).expect("a scenario")
+}
+
+#[test]
+fn lists_every_scenario_under_a_name_that_finds_it() {
+    let listing = run_with(&[], "scenarios -v").out;
+    let names = listing.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+    let found: BTreeSet<String> = names.filter_map(library::find).collect();
+    assert_eq!(found, all_files().iter().map(|path| format!("@/{path}")).collect());
+    run_with(&[], "scenarios hunt").has(&["has 2 scenarios", "hunt/cluster"]);
+}
+
+#[test]
+fn prints_a_scenario_by_any_of_its_names() {
+    for (name, path) in [
+        ("failover", "cluster/chapter-cluster.toml"),
+        ("sentinel-failover", "sentinel/chapter-sentinel.toml"),
+        ("verify/sentinel-failover", "verify/sentinel-failover.toml"),
+        ("S1", "oracle/S1.toml"),
+    ] {
+        assert_eq!(run_with(&[], &format!("scenarios {name}")).out, text_of(path));
+    }
+    run_with(&[], "scenarios failover").has(&["refers to 6 other files", "--save DIR"]);
+    rejected(&run_with(&[], "scenarios failovr"), &["did you mean `failover`?"]);
+}
+
+#[test]
+fn a_copy_runs_like_the_original_and_replaces_nothing() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let save = || run_in(dir.path(), "scenarios sentinel-failover --save mine");
+    save().has(&["Wrote mine/chapter-sentinel.toml and 3 other files."]);
+    let copy = dir.path().join("mine/chapter-sentinel.toml");
+    let plan = |path: &Path| {
+        format!("{:?}", slotscope::scenario::load(path).unwrap_or_else(|e| panic!("{e}")).plan)
+    };
+    assert_eq!(plan(&copy), plan(Path::new("sentinel-failover")));
+
+    fs::remove_file(&copy).expect("removed");
+    fs::write(dir.path().join("mine/conf/26381.conf"), "changed").expect("written");
+    rejected(&save(), &["26381.conf already exists"]);
+    assert!(!copy.exists());
+}
