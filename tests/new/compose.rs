@@ -37,12 +37,38 @@ fn translates_anchors_commands_and_copies() {
     output.has(&["No effect in the simulator: `maxmemory-policy`", "Names always resolve"]);
     output.lacks(&["hunter2", "web"]);
     let scenario = printed(&output);
-    assert_eq!(hosts(&scenario), ["master", "near", "far", "sentinel-1", "sentinel-2", "sentinel-3"]);
+    assert_eq!(
+        hosts(&scenario),
+        ["master", "near", "far", "sentinel-1", "sentinel-2", "sentinel-3"]
+    );
     assert_eq!(values(&scenario, "replica-priority"), ["100", "100", "0"]);
     assert_eq!(values(&scenario, "appendonly"), ["yes"; 3]);
     assert_eq!((monitor(&scenario).quorum, monitor(&scenario).down_after_ms), (2, 2000));
     assert_eq!(scenario.plan.nodes[0].rules.version.name(), "redis-7.4");
     assert!(scenario.run(1, Level::Headline).ok());
+}
+
+#[test]
+fn reads_a_pasted_file() {
+    for pasted in [format!("```yaml\n{SENTINEL}```\n"), SENTINEL.replace('\n', "\r")] {
+        assert_eq!(from(&pasted).text(), from(SENTINEL).text());
+    }
+}
+
+#[test]
+fn follows_a_replaced_entrypoint_into_supervisord() {
+    let files = [
+        ("c.yml", "services:\n  all: { build: . }\n  tool: { image: redis, command: top }\n"),
+        ("dockerfile", "FROM redis:7.2\nCOPY docker-entrypoint.sh /usr/local/bin/\n"),
+        (
+            "docker-entrypoint.sh",
+            "for n in {1..6}; do\n  echo \"[program:r$n]\\ncommand=redis-server --port 700$n \
+             --cluster-enabled yes\"\ndone > /s.conf\nsupervisord -c /s.conf\n",
+        ),
+    ];
+    let output = run_with(&files, "new --from c.yml");
+    output.has(&["What tool would do."]);
+    assert_eq!(hosts(&printed(&output)), ["all"; 6]);
 }
 
 #[test]
@@ -208,7 +234,9 @@ fn gives_a_reason_if_there_is_nothing_to_simulate() {
     for (services, reason) in [
         ("  web: { image: nginx }", "no service in compose.yaml starts Redis or Valkey"),
         ("  db: { image: redis }", "no cluster and no master with replicas, only db"),
-        ("  redis: { image: mine/ha }", "its image `mine/ha` is not a known one"),
+        ("  redis: { image: mine/ha }", "cannot tell which servers the service `redis`"),
+        ("db:\nimage: redis", "`services` in compose.yaml is empty"),
+        ("  s: { image: bitnami/redis-sentinel }", "monitor `redis:6379`, which is no server"),
         ("  db:\n    image: redis\n   ports: []", "compose.yaml:4:4: invalid YAML"),
         ("  db: { extends: db }", "`db` extends itself"),
     ] {
@@ -233,5 +261,5 @@ fn enforces_its_limits() {
     rejected(&from(&format!("#{}\n{SENTINEL}", " ".repeat(1 << 20))), &["larger than 1 MiB"]);
     let many = SENTINEL.replace("replicas: 3", "replicas: 9999999999");
     rejected(&from(&many), &["more than 2,000 servers"]);
-    rejected(&from_script("again() { again; }; again; sh /start.sh"), &["no service"]);
+    rejected(&from_script("again() { again; }; again; sh /start.sh"), &["cannot tell"]);
 }

@@ -15,7 +15,11 @@ pub fn all_files() -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     for folder in fs::read_dir(FOLDER).expect("a folder").flatten() {
         for file in fs::read_dir(folder.path()).expect("a folder").flatten() {
-            found.insert(format!("{}/{}", folder.file_name().display(), file.file_name().display()));
+            found.insert(format!(
+                "{}/{}",
+                folder.file_name().display(),
+                file.file_name().display()
+            ));
         }
     }
     found.retain(|path| path.ends_with(".toml"));

@@ -75,6 +75,12 @@ pub(super) fn start<'a>(project: &'a Project, service: &'a Service) -> Container
 }
 
 impl Container<'_> {
+    /// Returns whether it has an image of Redis, and runs something other than a server or the
+    /// creation of a cluster.
+    pub fn is_puzzling(&self) -> bool {
+        self.image.is_known() && self.servers.is_empty() && self.creations.is_empty()
+    }
+
     /// Returns a path from the root, without `.` and `..`.
     pub fn absolute(&self, path: &str) -> String {
         let base = if path.starts_with('/') { "" } else { &self.dir };

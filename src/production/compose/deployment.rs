@@ -20,6 +20,7 @@ pub(super) struct Process<'a> {
     pub container: &'a Container<'a>,
     pub server: &'a Server,
     port: Option<u16>,
+    master: Option<Address>,
     /// Its other host names and addresses.
     pub names: Vec<&'a str>,
 }
@@ -67,6 +68,7 @@ pub(super) fn choose<'a>(
     if !found.iter().any(is_wanted) {
         found = Finder::new(all.clone()).deployments(containers);
     }
+    let has_choice = found.len() > 1;
     let wanted = found.into_iter().rev().filter(is_wanted);
     let Some(chosen) = wanted.max_by_key(|found| found.processes().count()) else {
         return Err(nothing_found(containers, &all, input));
@@ -77,9 +79,23 @@ pub(super) fn choose<'a>(
     others.dedup();
     if !others.is_empty() {
         let others = some_names(&others);
+        remarks.leave_out(if has_choice {
+            tr!(
+                "The servers of {others}. --service selects another deployment.",
+                "{others} 中的服务器。可以用 --service 选择另一个部署。"
+            )
+        } else {
+            tr!("The servers of {others}.", "{others} 中的服务器。")
+        });
+    }
+    let puzzling = containers.iter().filter(|container| container.is_puzzling());
+    let mut puzzling: Vec<&str> = puzzling.map(|container| &*container.service.name).collect();
+    puzzling.retain(|name| !used.contains(name));
+    if !puzzling.is_empty() {
+        let services = some_names(&puzzling);
         remarks.leave_out(tr!(
-            "The servers of {others}. --service selects another deployment.",
-            "{others} 中的服务器。可以用 --service 选择另一个部署。"
+            "What {services} would do. No server was found there.",
+            "{services} 会做的事，其中没有找到服务器。"
         ));
     }
     Ok(chosen)
@@ -111,8 +127,9 @@ fn processes<'a>(containers: &'a [Container<'a>], file: &str) -> Result<Vec<Proc
             for copy in 1..=copies {
                 let name = &service.name;
                 let host = if copies == 1 { name.clone() } else { format!("{name}-{copy}") };
-                container.project.budget.spend(names.len() * 16 + server.lines.len() * 64);
-                all.push(Process { host, container, server, port, names: names.clone() });
+                container.project.budget.spend(names.len() + server.cost());
+                let names = names.clone();
+                all.push(Process { host, container, server, port, master: server.master(), names });
             }
         }
     }
@@ -175,7 +192,7 @@ impl<'a> Finder<'a> {
 
     /// Returns the one server that a container reaches at an address.
     fn resolve(&self, address: &Address, from: &Container<'_>) -> Option<usize> {
-        if !from.project.budget.spend(self.servers.len()) {
+        if !from.project.budget.spend(self.servers.len() * 8) {
             return None;
         }
         let host = address.host.trim_start_matches("tasks.");
@@ -275,8 +292,8 @@ impl<'a> Finder<'a> {
             name_words(&self.servers[i].host).iter().any(|word| names.contains(&word.as_str()))
         };
         let is_replica = |i: usize| {
-            let server = self.servers[i].server;
-            server.master().is_some() || server.is_incomplete && is_called(i, ["slave", "replica"])
+            let Process { server, master, .. } = &self.servers[i];
+            master.is_some() || server.is_incomplete && is_called(i, ["slave", "replica"])
         };
         let (replicas, mut masters): (Vec<usize>, Vec<usize>) =
             members.into_iter().partition(|&i| is_replica(i));
@@ -306,7 +323,7 @@ impl<'a> Finder<'a> {
             }
         };
         for i in replicas {
-            join(&self.servers[i], self.servers[i].server.master(), None);
+            join(&self.servers[i], self.servers[i].master.clone(), None);
         }
         for sentinel in &self.sentinels {
             let mut monitors = sentinel.server.sentinel_lines("monitor").peekable();
@@ -326,8 +343,8 @@ impl<'a> Finder<'a> {
     fn top(&self, mut server: usize) -> Option<usize> {
         for _ in 0..self.servers.len() {
             let process = &self.servers[server];
-            match process.server.master() {
-                Some(address) => server = self.resolve(&address, process.container)?,
+            match &process.master {
+                Some(address) => server = self.resolve(address, process.container)?,
                 None if process.server.is_cluster_node() || self.is_taken[server] => break,
                 None => return Some(server),
             }
@@ -343,8 +360,12 @@ fn guess(process: &Process<'_>, address: Option<Address>, is_chain: bool, master
             "{master} takes the place of its replica {address} as a master.",
             "以从节点 {address} 为主节点的配置，改为直接指向 {master}。"
         ),
+        Some(address) if address.starts_with("$(") => tr!(
+            "The address that a script computes is that of {master}.",
+            "脚本算出的地址是 {master} 的地址。"
+        ),
         Some(address) => {
-            tr!("{address} is the address of {master}.", "{address} 是 {master} 的地址。")
+            tr!("`{address}` is the address of {master}.", "`{address}` 是 {master} 的地址。")
         }
         None if process.server.is_sentinel => tr!(
             "The sentinels monitor {master}. Their settings are not known.",
@@ -388,21 +409,39 @@ fn nothing_found(containers: &[Container<'_>], all: &[Process<'_>], input: &Inpu
             tr!("put these files in place, or {by_options}", "请补上这些文件；或者，{by_options}"),
         );
     }
+    let mut sentinels = all.iter().filter(|process| process.server.is_sentinel);
+    let monitored = sentinels.find_map(|process| process.server.sentinel_lines("monitor").next());
+    if let Some([_, host, port, ..]) = monitored
+        && input.service.is_none()
+    {
+        let address = Address::new(host, port).shown();
+        return with_help(
+            tr!(
+                "the sentinels monitor `{address}`, which is no server of {file}",
+                "哨兵监控的 `{address}` 不是 {file} 中的服务器"
+            ),
+            tr!(
+                "if it is in another file, pipe `docker compose -f A -f B config` into `--from -`",
+                "如果它在另一个文件中，请把 `docker compose -f A -f B config` 的输出交给 `--from -`"
+            ),
+        );
+    }
     let mut hosts: Vec<&str> = all.iter().map(|process| process.host.as_str()).collect();
     hosts.dedup();
-    let unknown = all.iter().find(|process| process.container.servers.is_empty());
+    let guessed = all.iter().map(|process| process.container);
+    let known = containers.iter().filter(|container| container.image.is_known());
+    let unknown = guessed.chain(known).find(|container| container.servers.is_empty());
     let hosts = some_names(&hosts);
     let message = if let Some(service) = input.service {
         tr!(
             "`{service}` belongs to no cluster, and to no master with replicas",
             "`{service}` 既不属于集群，也不属于主从部署"
         )
-    } else if let Some(process) = unknown {
-        let image = super::variables::shown(&process.container.image.name);
-        let host = &process.host;
+    } else if let Some(container) = unknown {
+        let service = &container.service.name;
         tr!(
-            "{file} does not show what {host} runs, and its image `{image}` is not a known one",
-            "从 {file} 看不出 {host} 运行什么，它的镜像 `{image}` 也不是已知的镜像"
+            "cannot tell which servers the service `{service}` in {file} starts",
+            "无法判断 {file} 中的服务 `{service}` 会启动哪些服务器"
         )
     } else if all.is_empty() {
         tr!(

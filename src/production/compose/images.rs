@@ -7,6 +7,9 @@ use super::variables::is_unknown;
 use crate::redis::rules::Version;
 use crate::scenario::MAX_NODES;
 
+/// The script with which the official images start.
+pub(super) const ENTRYPOINT: &str = "/usr/local/bin/docker-entrypoint.sh";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
     /// Starts one server, and passes options on to it.
@@ -56,7 +59,9 @@ impl Image {
         let major: Option<u32> = number.split('.').next().and_then(|major| major.parse().ok());
         let known = Version::ALL.into_iter().filter(|known| known.release().valkey == is_valkey);
         let known: Vec<Version> = known.collect();
-        let newest = known[known.len() - 1];
+        // Redis Stack ended with 7.4.
+        let newest =
+            if self.kind == Kind::Stack { Version::REDIS_74 } else { known[known.len() - 1] };
         // The tag of any other image is the version of that image.
         let Some(major) = major.filter(|major| self.kind != Kind::Other || *major >= 5) else {
             return (newest, false);
@@ -85,7 +90,9 @@ fn owned(words: &[&str]) -> Vec<String> {
 impl Container<'_> {
     /// Starts the container's program. Without one, or with options only, the image decides.
     pub fn enter(&mut self, words: &[String]) {
+        let has_own_entrypoint = self.entrypoint.is_empty() && self.has(ENTRYPOINT);
         match words.first() {
+            _ if has_own_entrypoint => shell::run(self, &[&[ENTRYPOINT.into()], words].concat()),
             Some(first) if !is_for_the_image(first) => shell::run(self, words),
             _ => self.start_image(words),
         }

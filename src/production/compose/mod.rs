@@ -28,6 +28,7 @@ use crate::files::{self, lookalike, size};
 use crate::redis::rules::Version;
 use crate::report::with_help;
 use crate::scenario::draft::{Draft, Remarks};
+use crate::text::paste::clean_verbatim;
 
 /// Maximum size of a compose file, and of each file that it refers to.
 pub(crate) const MAX_BYTES: u64 = 1 << 20;
@@ -53,7 +54,7 @@ pub(crate) struct Input<'a> {
 
 /// Returns whether the text is meant to be a compose file, even if it has errors.
 pub(crate) fn is_compose(text: &str) -> bool {
-    lookalike::plain(text).lines().any(|line| {
+    lookalike::plain(text).split(['\n', '\r']).any(|line| {
         let key = line.split_once(':').map_or("", |(key, _)| key);
         matches!(key.trim_matches([' ', '"', '\'', '{']), "services" | "image" | "build")
     })
@@ -115,7 +116,10 @@ impl Project {
             return Err(tr!("{name} is larger than {most}", "{name} 超过了 {most}"));
         }
         let interpolate = |value: &str| self.variables.interpolate(value, &self.budget);
-        yaml::parse(&lookalike::plain(text), &self.budget, &interpolate)
+        let parse = |text: &str| yaml::parse(&lookalike::plain(text), &self.budget, &interpolate);
+        // Valid YAML is left alone, because its scripts may look like the prompts of a paste.
+        parse(text)
+            .or_else(|error| parse(&clean_verbatim(text).text).map_err(|_| error))
             .map_err(|error| format!("{name}:{error}"))
     }
 

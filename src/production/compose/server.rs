@@ -51,6 +51,11 @@ impl Address {
 }
 
 impl Server {
+    /// Returns what it costs to keep and translate its lines.
+    pub fn cost(&self) -> usize {
+        self.lines.len() * 2 * Budget::STEP
+    }
+
     /// Returns the arguments of the last line with this directive, or with its alias.
     pub fn value(&self, name: &str) -> Option<&[String]> {
         let alias = directive(name).and_then(|directive| directive.alias);
@@ -135,7 +140,7 @@ impl Container<'_> {
                 _ => server.lines.push(next),
             }
         }
-        self.project.budget.spend(server.lines.len() * Budget::STEP);
+        self.project.budget.spend(server.cost());
         if server.port().is_none_or(|port| self.ports.insert(port)) {
             self.servers.push(server);
         }

@@ -2,7 +2,6 @@
 
 use std::path::{Path, PathBuf};
 
-use super::variables::Variables;
 use super::yaml::Yaml;
 use super::{MAX_DEPTH, Project};
 use crate::base::tr;
@@ -60,6 +59,12 @@ pub(super) fn read_all(
     remarks: &mut Remarks,
 ) -> Result<Vec<Service>, String> {
     let definitions = definitions(file).entries();
+    if definitions.iter().any(|(key, value)| key == "services" && *value == Yaml::Null) {
+        return Err(with_help(
+            tr!("`services` in {name} is empty", "{name} 中的 `services` 是空的"),
+            tr!("indent the services below it", "请缩进它下面的服务"),
+        ));
+    }
     if definitions.len() > MAX_NODES {
         let most = grouped(MAX_NODES);
         return Err(tr!("{name} has more than {most} services", "{name} 中的服务超过了 {most} 个"));
@@ -121,6 +126,9 @@ struct Reader<'a> {
 impl Reader<'_> {
     /// Applies a definition, after those that it extends.
     fn inherit(&self, service: &mut Service, own: &Yaml, depth: usize) -> Result<(), String> {
+        if !self.project.budget.spend(own.bytes()) {
+            return Ok(());
+        }
         let extends = own.get("extends");
         if let Some(base) = extends.text().or(extends.get("service").text()) {
             let name = &service.name;
@@ -142,8 +150,6 @@ impl Reader<'_> {
         self.program(service, own);
         self.files(service, own);
         network(service, own);
-        let cost = format!("{own:?}").len();
-        self.project.budget.spend(cost);
         Ok(())
     }
 
@@ -171,12 +177,14 @@ impl Reader<'_> {
         let build = own.get("build");
         if *build != Yaml::Null {
             let context = self.path(build.text().or(build.get("context").text()).unwrap_or(""));
-            let name = build.get("dockerfile").text().unwrap_or("Dockerfile");
+            let is_lower_case = context.join("dockerfile").is_file();
+            let usual = if is_lower_case { "dockerfile" } else { "Dockerfile" };
+            let name = build.get("dockerfile").text().unwrap_or(usual);
             let dockerfile = match build.get("dockerfile_inline").text() {
                 Some(text) => Source::Text(text.into()),
                 None => Source::Path(context.join(name)),
             };
-            let arguments = pairs(build.get("args"), &self.project.variables);
+            let arguments = pairs(build.get("args"), self.project);
             service.build = Some(Build { context, dockerfile, arguments });
         }
         service.entrypoint = words(own.get("entrypoint")).or(service.entrypoint.take());
@@ -185,10 +193,11 @@ impl Reader<'_> {
             let name = entry.text().or(entry.get("path").text()).unwrap_or_default();
             if let Some(text) = self.project.read(&self.path(name)) {
                 let mut variables = self.project.variables.clone();
+                self.project.budget.spend(variables.bytes());
                 service.environment.extend(variables.add_file(&text, &self.project.budget));
             }
         }
-        service.environment.extend(pairs(own.get("environment"), &self.project.variables));
+        service.environment.extend(pairs(own.get("environment"), self.project));
         let copies = own.get("deploy").get("replicas").text().or(own.get("scale").text());
         service.copies = copies.and_then(|copies| copies.parse().ok()).or(service.copies);
         service.has_profile |= own.get("profiles").texts().next().is_some();
@@ -221,6 +230,9 @@ impl Reader<'_> {
                 let Some(name) = entry.text().or(entry.get("source").text()) else { continue };
                 let target = Path::new(folder).join(entry.get("target").text().unwrap_or(name));
                 let definition = self.file.get(kind).get(name);
+                if !self.project.budget.spend(definition.bytes()) {
+                    return;
+                }
                 let file = definition.get("file").text().map(|file| Source::Path(self.path(file)));
                 let content = definition.get("content").text();
                 let source = content.map(|text| Source::Text(format!("{text}\n"))).or(file);
@@ -266,15 +278,20 @@ fn words(command: &Yaml) -> Option<Vec<String>> {
     Some(words)
 }
 
-/// Reads a mapping, or a list of `NAME=value`. A name without a value is looked up in `outer`.
-fn pairs(values: &Yaml, outer: &Variables) -> Vec<(String, String)> {
+/// Reads a mapping, or a list of `NAME=value`. A name without a value has that of the project.
+fn pairs(values: &Yaml, project: &Project) -> Vec<(String, String)> {
     let mapped = values.entries().iter().map(|(name, value)| (name.as_str(), value.text()));
     let listed = values.texts().map(|entry| match entry.split_once('=') {
         Some((name, value)) => (name.trim(), Some(value.trim())),
         None => (entry, None),
     });
-    let known = mapped.chain(listed).filter_map(|(name, value)| {
-        Some((name.to_string(), value.or(outer.get(name))?.to_string()))
-    });
-    known.collect()
+    let mut pairs = Vec::new();
+    for (name, value) in mapped.chain(listed) {
+        if let Some(value) = value.or(project.variables.get(name))
+            && project.budget.spend(value.len())
+        {
+            pairs.push((name.to_string(), value.to_string()));
+        }
+    }
+    pairs
 }

@@ -136,18 +136,23 @@ fn directives(
         }
         let value = words.join(" ");
         match config.set(name, &words, Source::File) {
-            Ok(true) if ignored(name, &value).is_some() => _ = without_effect.insert(name.into()),
-            Err(_) if ignored(name, &value).is_none() => remarks.leave_out(unusable(name, &value)),
+            Ok(true) if !has_effect(name, &value) => _ = without_effect.insert(name.into()),
+            Err(_) if has_effect(name, &value) => remarks.leave_out(unusable(name, &value)),
             _ => {}
         }
     }
     let mut directives = Directives::new();
     for (name, value) in [config.changed(), config.of_versions()].concat() {
-        if ignored(name, &value).is_none() && name != "maxmemory" {
+        if has_effect(name, &value) {
             directives.insert(name.into(), value);
         }
     }
     directives
+}
+
+fn has_effect(name: &str, value: &str) -> bool {
+    // The simulator reports `maxmemory`, but it sets no limit.
+    ignored(name, value).is_none() && name != "maxmemory"
 }
 
 /// Returns whether a directive has an address, a path or a password. These are never copied.
@@ -199,8 +204,8 @@ fn sentinels(
         address::read(host).is_none() && deployment.nodes[0].names.contains(&host.as_str())
     }) {
         remarks.assume(tr!(
-            "Names always resolve. In Docker, that of a stopped container does not, which can \
-             stall sentinels.",
+            "Names always resolve. Docker drops the name of a stopped container, which can stall \
+             sentinels.",
             "主机名总能解析。在 Docker 中，已停止的容器的名字无法解析，这可能让哨兵卡住。"
         ));
     }

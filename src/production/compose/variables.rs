@@ -111,6 +111,11 @@ impl Variables {
         self.0.get(name).map(String::as_str).filter(|value| !is_empty(value))
     }
 
+    /// Returns what a copy of them costs.
+    pub fn bytes(&self) -> usize {
+        self.0.iter().map(|(name, value)| name.len() + value.len()).sum()
+    }
+
     pub fn set(&mut self, name: &str, value: impl Into<String>) {
         self.0.insert(name.into(), value.into());
     }

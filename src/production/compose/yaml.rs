@@ -38,6 +38,17 @@ impl Yaml {
         }
     }
 
+    /// Returns what a copy of it costs.
+    pub fn bytes(&self) -> usize {
+        Budget::STEP
+            + match self {
+                Yaml::Null => 0,
+                Yaml::Text(text) => text.len(),
+                Yaml::List(items) => items.iter().map(Yaml::bytes).sum(),
+                Yaml::Map(entries) => entries.iter().map(|(k, v)| k.len() + v.bytes()).sum(),
+            }
+    }
+
     pub fn text(&self) -> Option<&str> {
         if let Yaml::Text(text) = self { Some(text.trim()) } else { None }
     }
@@ -47,11 +58,10 @@ impl Yaml {
     }
 }
 
-/// A value with the size and depth that it has when its aliases are expanded.
+/// A value with the depth that it has when its aliases are expanded.
 #[derive(Clone)]
 struct Measured {
     value: Yaml,
-    bytes: usize,
     depth: usize,
 }
 
@@ -92,9 +102,8 @@ pub(super) fn parse(
                 let is_plain = matches!(style, ScalarStyle::Plain { .. });
                 let is_null = is_plain && matches!(&*value, "" | "~" | "null");
                 let text = interpolate(&value);
-                let bytes = text.len() + Budget::STEP;
                 let value = if is_null { Yaml::Null } else { Yaml::Text(text) };
-                (Measured { value, bytes, depth: 0 }, anchor_id)
+                (Measured { value, depth: 0 }, anchor_id)
             }
             Event::Alias { anchor_id, .. } => {
                 let Some(known) = anchors.get(&anchor_id) else {
@@ -103,7 +112,7 @@ pub(super) fn parse(
                         &tr!("an alias refers to itself", "别名引用了自身"),
                     ));
                 };
-                budget.spend(known.bytes);
+                budget.spend(known.value.bytes());
                 (known.clone(), 0)
             }
             _ => continue,
@@ -113,7 +122,7 @@ pub(super) fn parse(
             return Err(at(&span.start, &message));
         }
         if anchor != 0 {
-            budget.spend(found.bytes);
+            budget.spend(found.value.bytes());
             anchors.insert(anchor, found.clone());
         }
         match open.last_mut() {
@@ -132,11 +141,10 @@ fn at(place: &Marker, message: &str) -> String {
 
 impl Open {
     fn finish(self) -> Measured {
-        let bytes = Budget::STEP + self.items.iter().map(|item| item.bytes).sum::<usize>();
         let depth = 1 + self.items.iter().map(|item| item.depth).max().unwrap_or(0);
         let items = self.items.into_iter().map(|item| item.value);
         let value = if self.is_map { mapping(items) } else { Yaml::List(items.collect()) };
-        Measured { value, bytes, depth }
+        Measured { value, depth }
     }
 }
 

@@ -131,7 +131,7 @@ impl<'c, 'a> Shell<'c, 'a> {
                 Link::Pipe => condition,
             };
             let mut input = std::mem::take(&mut last.printed);
-            if !self.spend(input.len() + block.len()) {
+            if !self.spend(input.len() + block.iter().map(Command::bytes).sum::<usize>()) {
                 break;
             }
             if block[0].link != Link::Pipe {
@@ -196,7 +196,6 @@ impl<'c, 'a> Shell<'c, 'a> {
             ("for" | "while" | "until", _) => self.given(None, |shell| shell.sequence(inside)),
             ("{", _) => self.sequence(inside),
             (FUNCTION, [_, name]) => {
-                self.spend(format!("{block:?}").len());
                 self.functions.insert(name.clone(), block[1..].into());
                 Outcome::printing("")
             }

@@ -2,7 +2,7 @@
 //! programs, or belong to Redis.
 
 use super::super::container::file_name;
-use super::super::images::is_for_the_image;
+use super::super::images::{ENTRYPOINT, is_for_the_image};
 use super::super::server::{Address, Creation};
 use super::super::variables::{UNKNOWN, is_empty, is_name, is_unknown, without_unset};
 use super::{Outcome, Shell, sed};
@@ -50,6 +50,7 @@ impl Shell<'_, '_> {
             ("redis-cli" | "redis-trib.rb" | "redis-trib", _) => self.redis_cli(arguments),
             ("sh" | "bash" | "ash" | "dash" | "zsh", _) => self.interpreter(arguments, input),
             ("." | "source", [path, ..]) => self.script_file(path, &arguments[1..]),
+            ("supervisord", _) => self.supervisord(operands.first().copied()),
             ("eval", _) => self.script(&arguments.join(" ")),
             ("exec", _) => {
                 let outcome = self.program(arguments, input);
@@ -125,8 +126,8 @@ impl Shell<'_, '_> {
         let name = file_name(program);
         let is_of_the_image = self.container.image.is_known()
             && (program.starts_with("/opt/bitnami/")
-                || ["docker-entrypoint.sh", "/entrypoint.sh", "/run.sh"].contains(&program)
-                || program == "/usr/local/bin/docker-entrypoint.sh")
+                || [ENTRYPOINT, file_name(ENTRYPOINT), "/entrypoint.sh", "/run.sh"]
+                    .contains(&program))
             && !self.container.has(program);
         if is_of_the_image {
             match arguments.first() {
@@ -177,6 +178,19 @@ impl Shell<'_, '_> {
         let outcome = work(self);
         self.arguments = old;
         outcome
+    }
+
+    /// Follows the commands in the configuration of supervisord.
+    fn supervisord(&mut self, path: Option<&str>) -> Outcome {
+        let text = self.contents(path.unwrap_or("/etc/supervisor/conf.d/supervisord.conf"));
+        for line in text.lines() {
+            if let Some((key, command)) = line.split_once('=')
+                && key.trim() == "command"
+            {
+                self.child(&[], command);
+            }
+        }
+        Outcome::printing("")
     }
 
     fn server(&mut self, arguments: &[String], input: &str) -> Outcome {

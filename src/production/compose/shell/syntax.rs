@@ -51,6 +51,17 @@ impl Command {
         self.words.first().map_or("", String::as_str)
     }
 
+    /// Returns the length of its words and its input.
+    pub fn bytes(&self) -> usize {
+        let input = match &self.input {
+            Some(Input::File(text) | Input::Word(text) | Input::Document { text, .. }) => {
+                text.len()
+            }
+            None => 0,
+        };
+        input + self.words.iter().map(String::len).sum::<usize>()
+    }
+
     /// Returns 1 if the command opens a block, -1 if it closes one, and otherwise 0.
     pub fn nesting(&self) -> i32 {
         match self.keyword() {
