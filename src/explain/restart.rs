@@ -127,7 +127,7 @@ impl Advice {
     /// Adds the warning and the steps to a report, with each command on a line of its own.
     pub fn add_to(&self, report: &mut crate::report::Report) {
         if let Some(files) = self.warning {
-            report.warning(files.warning());
+            report.warning(crate::base::tr!("{}.", "{}。", files.warning()));
         }
         for line in (Advice { warning: None, ..self.clone() }).sentences() {
             if line.starts_with(' ') {

@@ -220,7 +220,7 @@ fn primary_means_master() {
     output.has(&[
         "10:00:05.000",
         "loses the connection to its master",
-        "gets all data again",
+        "starts a full resync",
         "has loaded its master's data",
     ]);
 }
@@ -244,14 +244,14 @@ fn many_failovers_fit_one_screen() {
         .expect("written");
     let text = output(program(["ingest", "s1.log"]).current_dir(folder.path())).out;
     assert!(text.starts_with("These logs show 40 failovers."), "{text}");
-    assert!(text.lines().count() <= 26, "{text}");
+    assert!(text.lines().count() <= 24, "{text}");
 }
 
 #[test]
 fn ignores_a_withdrawn_suspicion() {
     let output = in_inputs("ingest", &["ingest", "flap-before-failover.log", "--brief"]);
     assert_eq!(phases(&output.out)["agreement"], 100);
-    output.has(&["01 Mar 2026 10:00:00.000 to 10:00:02.000"]);
+    output.has(&["01 Mar 2026 10:00:00.000 to 10:00:01.000"]);
 }
 
 #[test]

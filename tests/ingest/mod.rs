@@ -187,7 +187,7 @@ fn prints_the_phases_and_rejects_other_files() {
     };
     let (code, text) =
         with(&["--brief", "--fault", "n1=23 Nov 2026 09:48:33.119", "--node-timeout", "2s"]);
-    assert!(code == Some(0) && text.contains("n5 replaced n1 after 3.92 s."), "{text}");
+    assert!(code == Some(0) && text.contains("n5 replaced n1 after 3.95 s."), "{text}");
     assert!(text.contains("silence") && text.contains("2.23 s"), "{text}");
     assert!(text.lines().count() <= 24 && !text.contains("Timeline"), "{text}");
     let (_, text) = with(&["-v"]);

@@ -51,7 +51,6 @@ fn logs_have_the_same_phases_as_their_run() {
     const CLOSE_MS: u64 = 12;
     let config = "config = { cluster-node-timeout = 1000, repl-diskless-sync-delay = 0, \
                   loglevel = \"debug\" }";
-    // On a slow network, every phase is long enough to be compared.
     let cluster = format!("[cluster]\nform = \"nodes.conf\"\n{config}");
     let sentinel = "[sentinel]\ndown-after-milliseconds = 1000\nfailover-timeout = 3000\n\
                     [replication]\nreplicas = 2\nconfig = { repl-diskless-sync-delay = 0 }";
@@ -64,6 +63,7 @@ fn logs_have_the_same_phases_as_their_run() {
     ] {
         let folder = tempfile::tempdir().expect("a folder");
         let folder = folder.path();
+        // On a slow network, most phases are long enough to be compared.
         let scenario = format!(
             "title = \"t\"\nend = \"12s\"\n{deployment}\n[network]\nlatency = \"20ms\"\n\
              [[step]]\nat = \"2s\"\n{action}\n"

@@ -153,7 +153,9 @@ fn printed_fields_are_described() {
         }
         let mut seen = Fields::new();
         for run in &o.runs {
-            let (command, file) = run.split_once(" -> ").unwrap_or((run, ""));
+            let run =
+                run.replace("FIXTURES", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures"));
+            let (command, file) = run.split_once(" -> ").unwrap_or((&run, ""));
             let printed = if o.name.contains("jsonl") { "x.jsonl" } else { "x.json" };
             let name = if o.columns { "x.csv" } else { printed };
             match fields_of(&version, command, if file.is_empty() { name } else { file }) {

@@ -86,7 +86,7 @@ fn recommends_a_third_master() {
 #[test]
 fn supports_nodes_with_only_a_tls_port() {
     let output = what_if(&["--single", "tls-only.nodes"]);
-    output.has(&["FATAL host 10.0.0.1", "redis-cli --tls -h 10.0.0.1 -p 7001 cluster replicate"]);
+    output.has(&["FATAL any one host", "redis-cli --tls -h 10.0.0.1 -p 7001 cluster replicate"]);
 }
 
 #[test]

@@ -39,7 +39,7 @@ fn never_recommends_fix_while_a_master_is_missing() {
     let orphan = "S: 0505050505050505050505050505050505050505 10.0.0.5:6379\n   slots: (0 slots) \
                   slave\n   replicates 0202020202020202020202020202020202020202\n";
     let missing = [
-        "no node owns 10,923 slots",
+        "10,923 slots have no owner",
         "its replicas copy what it loaded",
         "-h 10.0.0.1 -p 6379 cluster nodes",
         "Do not run `redis-cli --cluster fix`",
@@ -52,7 +52,7 @@ fn never_recommends_fix_while_a_master_is_missing() {
         &[],
     );
     let cut: String = (1..4).filter(|&n| n != 2).map(line).collect();
-    says(&cut, 2, &["no node owns 5,462 slots", "cluster_known_nodes above 2", "Do not run"], &[]);
+    says(&cut, 2, &["5,462 slots have no owner", "cluster_known_nodes above 2", "Do not run"], &[]);
 }
 
 /// The table after the second master stopped to answer `seconds` ago. It has these flags.

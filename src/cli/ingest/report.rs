@@ -11,7 +11,7 @@ use crate::trace::text::{Topic, headline_in};
 use crate::trace::{Event, Fact, Level, log::Date};
 
 /// Without `-v`, the maximum number of incidents to list, and to describe in full.
-const LISTED: usize = 6;
+const LISTED: usize = 4;
 const DESCRIBED: usize = 2;
 /// Without `-v`, the number of remarks to keep at each end of a long list.
 const REMARKS: usize = 3;
@@ -207,12 +207,12 @@ fn evidence(incident: &Incident) -> Option<String> {
             "日志中看不出是哪个主节点故障，也看不出故障的时间。"
         ),
         None => tr!(
-            "The logs do not show when the master failed. If you know, add `{fault}`.",
-            "日志中看不出主节点故障的时间。如果你知道，请加上 `{fault}`。"
+            "The logs do not show when the master failed.\nIf you know, add `{fault}`.",
+            "日志中看不出主节点故障的时间。\n如果你知道，请加上 `{fault}`。"
         ),
         Some(Sign::LastLine) => tr!(
-            "Measured from the last line that {master} logged. If it failed later, add `{fault}`.",
-            "从 {master} 的最后一行日志算起。如果故障发生得更晚，请加上 `{fault}`。"
+            "Measured from the last line that {master} logged.\nIf it failed later, add `{fault}`.",
+            "从 {master} 的最后一行日志算起。\n如果故障发生得更晚，请加上 `{fault}`。"
         ),
         Some(Sign::Link) => tr!(
             "Measured from the moment a replica lost its connection; --fault sets the start.",

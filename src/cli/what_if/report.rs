@@ -294,7 +294,7 @@ fn add_step(report: &mut Report, step: &str) {
         report.command(step);
     } else if let Some(at) = step.find("redis-cli ") {
         report.item(&step[..at]);
-        report.command(&step[at..]);
+        report.command(format!("  {}", &step[at..]));
     } else if let Some((text, line)) = step.strip_suffix('`').and_then(|s| s.split_once('`')) {
         report.item(text);
         report.command(format!("  {line}"));

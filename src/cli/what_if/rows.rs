@@ -5,7 +5,8 @@ use std::fmt::{self, Display};
 use crate::base::{Dur, Lang, Localized, localized, tr};
 use crate::lab::stats::quantile;
 use crate::production::what_if::loss::{Kind, Reason, Unit};
-use crate::production::what_if::{Class, rearrange::host_name, sentinels::ASKED};
+use crate::production::what_if::rearrange::{NEW_HOST, THIRD_HOST};
+use crate::production::what_if::{Class, sentinels::ASKED};
 use crate::report::{Cell, Column, Table, Tone, counted, grouped};
 
 /// The classes in the order of the report.
@@ -55,7 +56,7 @@ impl Target {
         };
         let name = match noun {
             Noun::Sentinel if unit.name == ASKED => format!("`{ASKED}`"),
-            Noun::Host => host_name(&unit.name),
+            Noun::Host if [NEW_HOST, THIRD_HOST].contains(&&*unit.name) => tr!("(new)", "（新增）"),
             _ => unit.name.clone(),
         };
         Target { noun, name }
@@ -88,7 +89,10 @@ pub(super) fn outage_time(ms: f64) -> Option<String> {
 
 impl Row<'_> {
     pub fn title(&self) -> String {
-        self.targets.iter().map(Target::to_string).collect::<Vec<_>>().join(" + ")
+        match &self.targets[..] {
+            [first, second] if first.noun == second.noun => format!("{first} + {}", second.name),
+            all => all.iter().map(Target::to_string).collect::<Vec<_>>().join(" + "),
+        }
     }
 
     /// Returns the number of trials in which the outage never ended.

@@ -57,9 +57,6 @@ struct Said {
     planned: Option<(u64, i64)>,
     /// The number of replicas that were ahead of the node then.
     rank: u32,
-    /// Whether the node logs its configEpoch in elections, as those Valkey versions do that scale
-    /// the election delay.
-    may_scale_delay: bool,
     elections: Vec<u64>,
     /// The epoch of the last election.
     epoch: u64,
@@ -156,14 +153,15 @@ pub(super) fn outages(
 }
 
 impl Said {
-    /// Describes the delay that the node announced for its election.
-    fn delay(&self, name: &str) -> Option<String> {
+    /// Describes the delay that the node announced for its election. Its parts are only known if
+    /// the node follows Redis's formula.
+    fn delay(&self, name: &str, is_like_redis: bool) -> Option<String> {
         let (_, ms) = self.planned.filter(|(_, ms)| *ms > 0)?;
         // redis: cluster.c clusterHandleSlaveFailover @7.0.15
         let behind = 1000 * i64::from(self.rank);
         let random = ms - 500 - behind;
         let parts = match behind {
-            _ if self.may_scale_delay || !(0..500).contains(&random) => String::new(),
+            _ if !is_like_redis || !(0..500).contains(&random) => String::new(),
             0 => tr!(" (500 fixed + {random} random)", "（固定 500 + 随机 {random}）"),
             _ => tr!(
                 " (500 fixed + {random} random + {behind} for replicas with newer data)",
@@ -266,8 +264,7 @@ impl Reader<'_> {
                 said.hindered = Some(*why);
                 self.tries(id, host);
             }
-            Fact::ElectionStarted { epoch, config_epoch } => {
-                said.may_scale_delay = *config_epoch > 0;
+            Fact::ElectionStarted { epoch, .. } => {
                 said.elections.push(now);
                 said.epoch = *epoch;
                 said.votes = self.voters.get(&(host, *epoch)).map_or(0, |all| all.len() as u32);
@@ -405,7 +402,8 @@ impl Reader<'_> {
             if let Some(failed) = watched.failed {
                 self.detection(&mut out, &watched.suspected, failed);
             }
-            out.recap.reasons.extend(said.delay(&winner).map(|why| (Phase::ElectionDelay, why)));
+            let delay = said.delay(&winner, !self.signs.ranks_shards.contains(&host));
+            out.recap.reasons.extend(delay.map(|why| (Phase::ElectionDelay, why)));
         }
         // One vote wins no election, so the logs of other voters are missing.
         out.recap.votes = (said.votes > 1).then_some(said.votes);

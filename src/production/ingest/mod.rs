@@ -259,6 +259,9 @@ fn join<S: Source>(
             }
             zero = zero.min(line.clock);
             signs.put(process.host, line.clock, line.role);
+            if line.text.starts_with("Start of election") && line.text.contains("primary rank") {
+                signs.ranks_shards.insert(process.host);
+            }
             process.tell(&line, &mut names, &mut events);
             if events.len() <= MAX_EVENTS { Ok(()) } else { Err(too_many()) }
         };

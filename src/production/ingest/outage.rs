@@ -4,7 +4,7 @@
 use super::{cluster, incident::Incident, watched};
 use crate::redis::registry::Registry;
 use crate::trace::{HostId, Trace, log::Date};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Placeholder name for a lost master that the logs do not identify.
 pub const UNKNOWN: &str = "a master";
@@ -78,6 +78,9 @@ impl Outage {
 #[derive(Debug, Default)]
 pub(super) struct Signs {
     hosts: BTreeMap<HostId, Life>,
+    /// The nodes that log a rank for their shard. These Valkey versions have their own formulas for
+    /// the election delay.
+    pub ranks_shards: BTreeSet<HostId>,
 }
 
 #[derive(Debug, Default)]

@@ -21,6 +21,8 @@ use crate::trace::{Fact, HostId, Trace};
 struct View {
     down: Option<u64>,
     agreed: Option<u64>,
+    /// The number of sentinels that considered the master down at `agreed`.
+    agreeing: Option<u32>,
     /// The names of the other sentinels that this one knows.
     others: BTreeSet<Arc<str>>,
 }
@@ -34,6 +36,8 @@ struct Attempt {
     milestones: Milestones,
     /// The sentinel that first considered the master down.
     first_to_suspect: Option<HostId>,
+    /// See [`View::agreeing`].
+    agreeing: Option<u32>,
     /// The first vote that the sentinel cast in this attempt, normally for itself: the id of the
     /// candidate, and the epoch.
     vote: Option<(Arc<str>, u64)>,
@@ -45,7 +49,7 @@ impl Attempt {
         let suspected = down.map(|(at, _)| SimTime(at));
         let milestones = Milestones { by_sentinels: true, suspected, ..Milestones::default() };
         let first_to_suspect = down.map(|(_, by)| by);
-        Attempt { by, master, began, milestones, first_to_suspect, vote: None }
+        Attempt { by, master, began, milestones, first_to_suspect, agreeing: None, vote: None }
     }
 
     fn is_elected(&self) -> bool {
@@ -247,6 +251,9 @@ impl Reader<'_> {
             Detail::Agree { quorum, .. } | Detail::Quorum(quorum) => group.quorum = quorum,
             _ => {}
         }
+        if let Detail::Agree { count, .. } = e.detail {
+            view.agreeing = u32::try_from(count).ok();
+        }
         let is_master = about.kind == Watched::Master;
         if is_master && group.master.is_empty() {
             group.master = called(about);
@@ -266,8 +273,9 @@ impl Reader<'_> {
             Kind::Odown => view.agreed = Some(now),
             Kind::OdownCleared => view.agreed = None,
             Kind::TryFailover => {
-                let agreed = view.agreed;
+                let View { agreed, agreeing, .. } = *view;
                 let mut attempt = Attempt::new(host, called(about), group.first_down(), now);
+                attempt.agreeing = agreeing;
                 let milestones = &mut attempt.milestones;
                 milestones.began = group.asked.take().map(SimTime);
                 milestones.is_manual = milestones.began.is_some();
@@ -332,8 +340,10 @@ impl Reader<'_> {
         if attempt.milestones.asked.is_some() || attempt.is_elected() {
             recap.leader = Some(name(attempt.by));
         }
+        recap.agreeing = attempt.agreeing;
         if attempt.is_elected() {
-            recap.votes = self.votes_for(attempt).map(|votes| votes as u32);
+            // With only its own vote in the log, the lines of the others are probably missing.
+            recap.votes = self.votes_for(attempt).filter(|votes| *votes > 1).map(|n| n as u32);
         }
         out
     }
@@ -448,11 +458,14 @@ impl Reader<'_> {
                 ));
                 open.push(out);
             }
-            let down = group.views.values().filter_map(|v| Some((v.down?, v.agreed))).min();
             let is_tried =
                 !group.attempts.is_empty() || self.failed.iter().any(|f| f.group == *name);
             open.extend(self.nobody_is_master(name, group));
-            let (Some((_, agreed)), false) = (down, is_tried) else { continue };
+            if is_tried {
+                continue;
+            }
+            let down = group.views.values().filter_map(|v| Some((v.down?, v.agreed))).min();
+            let Some((_, agreed)) = down else { continue };
             let attempt =
                 Attempt::new(HostId::new(0), group.master.clone(), group.first_down(), self.last);
             let mut out = self.incident(name, group, &attempt);

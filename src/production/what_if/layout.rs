@@ -147,6 +147,7 @@ impl Layout {
 fn is_unknown_text(text: &str) -> bool {
     let is_id = |word: &str| word.bytes().take_while(u8::is_ascii_hexdigit).count() >= 8;
     check_limits(text.as_bytes()).is_ok()
+        && !text.lines().any(|line| line.starts_with("M: "))
         && !text.split_whitespace().any(is_id)
         && paste::kind(&paste::clean(text).text).is_none()
 }
@@ -246,10 +247,7 @@ pub(super) mod tests {
         for (text, says) in [
             ("".to_string(), "no node"),
             ("hello".into(), "not the output of CLUSTER NODES"),
-            (
-                line('a', "master - 0 0 1 connected 0-16382"),
-                "no node owns 1 slot, starting with slot 16383",
-            ),
+            (line('a', "master - 0 0 1 connected 0-16382"), "slot 16383 has no owner"),
             (all.clone() + &all, "twice"),
             (all.clone() + &line('b', "master - 0 0 2 connected 5"), "slot 5 has two owners"),
             (

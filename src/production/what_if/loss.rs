@@ -249,14 +249,8 @@ pub(super) fn reason(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>) -
             ),
         },
         Orphan::AllCopiesFail => Reason {
-            general: tr!(
-                "leaves a shard with neither master nor replica",
-                "某个分片的主从节点全部故障"
-            ),
-            specific: tr!(
-                "leaves neither {name} nor any of its replicas",
-                "{name} 和它的从节点全部故障"
-            ),
+            general: tr!("a master and all of its replicas are down", "某个分片的主从节点全部故障"),
+            specific: tr!("{name} and all of its replicas are down", "{name} 和它的从节点全部故障"),
         },
     };
     reason.specific += &match others {

@@ -112,8 +112,8 @@ impl Now<'_> {
         let Some(worst) = worst else {
             let (are, them) = if down.len() == 1 { ("is", "it") } else { ("are", "them") };
             present.verdict = tr!(
-                "{} {are} down, but every slot has a master.",
-                "有 {}故障，但每个槽都有主节点。",
+                "{} {are} marked as down, but every slot has a master.",
+                "有 {}被标记为下线，但每个槽都有主节点。",
                 counted(down.len(), "node", "个节点")
             );
             present.json_notes.push("  ok     every slot has a master".into());

@@ -6,7 +6,7 @@ use super::layout::{Layout, Member};
 use super::places::is_loopback;
 use crate::base::{listed, tr};
 use crate::redis::rules::Version;
-use crate::report::{counted, with_help};
+use crate::report::{grouped, with_help};
 use crate::slot::SLOTS;
 use crate::text::{NodeFlags, NodeLine, NodeName, NodesText, OpenSlot};
 
@@ -166,11 +166,14 @@ fn mistakes(file: &str, nodes: &[&NodeLine]) -> Vec<String> {
     let is_whole = !wrong.is_empty() || bare == 0 && orphans.is_empty();
     if !is_whole && bare > 0 {
         let first = owner.iter().position(Option::is_none).unwrap_or(0);
-        wrong.push(tr!(
-            "{file}: no node owns {}, starting with slot {first}",
-            "{file}: 有 {}不属于任何节点，第一个是槽 {first}",
-            counted(bare, "slot", "个槽")
-        ));
+        wrong.push(match bare {
+            1 => tr!("{file}: slot {first} has no owner", "{file}: 槽 {first} 不属于任何节点"),
+            _ => tr!(
+                "{file}: {} slots have no owner, starting with slot {first}",
+                "{file}: 有 {} 个槽不属于任何节点，第一个是槽 {first}",
+                grouped(bare)
+            ),
+        });
     }
     let orphan = |addr: &String| {
         tr!(

@@ -17,13 +17,13 @@ use crate::files::shell_quote;
 /// Placeholder name for a new host in the suggested changes.
 pub const NEW_HOST: &str = "another host";
 /// Placeholder name for a second new host.
-pub(super) const THIRD_HOST: &str = "a third host";
+pub(crate) const THIRD_HOST: &str = "a third host";
 /// The default priority of a replica.
 const USUAL_PRIORITY: u32 = 100;
 const FIRST_PRIORITY: u32 = 1;
 
 /// Returns a host's name. The placeholders for new hosts are translated.
-pub(crate) fn host_name(host: &str) -> String {
+fn host_name(host: &str) -> String {
     match host {
         NEW_HOST => tr!("{NEW_HOST}", "另一台主机"),
         THIRD_HOST => tr!("{THIRD_HOST}", "第三台主机"),

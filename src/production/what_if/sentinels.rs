@@ -197,8 +197,8 @@ impl Watch {
         if !now.master {
             let are = if names.len() == 1 { "is" } else { "are" };
             present.verdict = tr!(
-                "{} {are} down, but the master is running.",
-                "有 {}故障，但主节点仍在运行。",
+                "{} {are} marked as down, but the master is running.",
+                "有 {}被标记为下线，但主节点仍在运行。",
                 counted(names.len(), "process", "个进程")
             );
             present.json_notes.push(format!("  ok     {}", now.why));
@@ -212,8 +212,8 @@ impl Watch {
         let is_late = self.down_s.is_some_and(|s| s > USUAL_FAILOVER_S);
         if now.class != Class::Fatal && !is_late {
             present.verdict = tr!(
-                "The master is down, but a failover should follow.",
-                "主节点已故障，不过故障转移应该很快就会发生。"
+                "The master is marked as down, but a failover should follow.",
+                "主节点被标记为下线，不过故障转移应该很快就会发生。"
             );
             present.advice = Advice::before_any_start(tr!(
                 "wait until a replica has taken over, then ask the sentinel again",
@@ -223,8 +223,8 @@ impl Watch {
             return Some(present);
         }
         present.verdict = tr!(
-            "The master cannot be reached, and the sentinels are not replacing it.",
-            "主节点连不上，而且哨兵没有替换它。"
+            "The master is marked as down, and the sentinels are not replacing it.",
+            "主节点被标记为下线，而且哨兵没有替换它。"
         );
         present.advice = self.repair();
         let cause = if now.class == Class::Fatal {
