@@ -78,7 +78,8 @@ impl Case<'_> {
 }
 
 fn is_command(line: &str) -> bool {
-    ["  slotscope ", "  redis-cli ", "  valkey-cli "].iter().any(|start| line.starts_with(start))
+    let words = line.strip_prefix("  ").unwrap_or_default().trim_start();
+    ["slotscope ", "redis-cli ", "valkey-cli "].iter().any(|start| words.starts_with(start))
 }
 
 #[track_caller]

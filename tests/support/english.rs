@@ -1,7 +1,7 @@
 //! Finds English in text that should be Chinese.
 
 /// A command runs from one of these words to the next Chinese character or the end of its line.
-const PROGRAMS: [&str; 3] = ["slotscope ", "redis-cli ", "valkey-cli "];
+const PROGRAMS: [&str; 4] = ["slotscope ", "redis-cli ", "valkey-cli ", "sentinel monitor "];
 
 /// Returns the lines that have two English words in a row. Commands, names and text in backticks do
 /// not count.
