@@ -59,7 +59,7 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, wording: Wording) 
             (ok, localized("it is {0}", "它{0}").with(lang, &[&is.text(lang)]))
         }
         Expect::Slots { node, want } => slots(w, node, want, lang),
-        Expect::Failover { of, by, within } => failover(w, of, by, *within, lang),
+        Expect::Failover { of, by, within } => failover(w, of, by, *within, wording),
         Expect::NoFailover { of } => {
             let found = promotions(w, of.as_deref()).next();
             let seen = match found {
@@ -382,7 +382,8 @@ fn promotions<'a>(w: &'a World, of: Option<&str>) -> impl Iterator<Item = (&'a E
     })
 }
 
-fn failover(w: &World, of: &str, by: &[String], within: Option<Dur>, lang: Lang) -> Answer {
+fn failover(w: &World, of: &str, by: &[String], within: Option<Dur>, wording: Wording) -> Answer {
+    let lang = wording.lang();
     let mut seen: Vec<String> = Vec::new();
     let mut ok = false;
     for (e, _) in promotions(w, Some(of)) {
@@ -398,7 +399,7 @@ fn failover(w: &World, of: &str, by: &[String], within: Option<Dur>, lang: Lang)
             ),
             (None, None) => (localized("{0} took over", "{0} 已接管"), Dur::ZERO),
         };
-        seen.push(text.with(lang, &[&winner, &time.rounded()]));
+        seen.push(text.with(lang, &[&winner, &wording.measured(time)]));
         let in_time = within.is_none_or(|limit| took.is_some_and(|d| d <= limit));
         ok |= in_time && (by.is_empty() || by.iter().any(|b| b == winner));
     }

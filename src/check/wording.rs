@@ -40,4 +40,19 @@ impl Wording {
             Wording::People(_) => time.rounded(),
         }
     }
+
+    /// Like [`Wording::time`], for a measured time. Stored texts cut it to about three digits.
+    pub(super) fn measured(self, time: Dur) -> String {
+        let us = time.0;
+        match us {
+            _ if self != Wording::Stored => time.rounded(),
+            0..100_000_000 if us.is_multiple_of(1_000_000) => format!("{} s", us / 1_000_000),
+            0..1_000 => format!("{us} us"),
+            1_000..10_000 => format!("{}.{} ms", us / 1000, us % 1000 / 100),
+            10_000..1_000_000 => format!("{} ms", us / 1000),
+            1_000_000..10_000_000 => format!("{}.{:02} s", us / 1_000_000, us % 1_000_000 / 10_000),
+            10_000_000..100_000_000 => format!("{}.{} s", us / 1_000_000, us % 1_000_000 / 100_000),
+            _ => format!("{} min {} s", us / 60_000_000, us / 1_000_000 % 60),
+        }
+    }
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 use super::output;
 use crate::base::tr;
 use crate::redis::rules::Version;
-use crate::scenario::{self, Scenario, Source, vary::Setting, vary::varied_text};
+use crate::scenario::{self, Scenario, Source, vary::Setting, vary::varied_text, vary::vary};
 
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(super) struct Overrides {
@@ -46,6 +46,8 @@ impl Overrides {
                     .push(Setting { key: format!("{name}.version"), value: version.to_string() });
             }
         }
+        // An error then names the settings, instead of only a line that the user did not write.
+        vary(&source.name, &source.text, &source.dir, &settings)?;
         source.text = varied_text(&source.name, &source.text, &settings)?;
         if scenario::library::has(&source.shown) {
             // The text is not the built-in one any more.

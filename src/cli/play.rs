@@ -140,7 +140,7 @@ fn introduction() -> Report {
     let mut commands = Table::new([Column::left(""), Column::left("")]);
     for (command, purpose) in [
         (
-            "run chapter-cluster",
+            "run failover",
             tr!("run a failover and print the outage", "运行一次故障转移，输出不可用时间"),
         ),
         ("scenarios", tr!("list the built-in scenarios", "列出内置场景")),
@@ -165,8 +165,8 @@ fn play(args: &PlayArgs, file: &Path) -> Result<(), String> {
         return Err(with_help(
             tr!("`play` needs a terminal", "`play` 需要终端"),
             tr!(
-                "`slotscope run` prints what happens, and `slotscope export --svg` draws it",
-                "`slotscope run` 可以输出运行经过，`slotscope export --svg` 可以把它画成图片"
+                "`slotscope run` prints what happens, and `export --svg` draws it",
+                "`slotscope run` 可以输出运行经过，`export --svg` 可以把它画成图片"
             ),
         ));
     }

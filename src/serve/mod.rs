@@ -80,6 +80,7 @@ pub struct Options {
 
 #[derive(Debug, Default)]
 pub struct Summary {
+    /// Connections to nodes. Those to the control port do not count.
     pub connections: u64,
     pub requests: u64,
     /// Request counts for commands that are not simulated, keyed by command name.
@@ -209,6 +210,9 @@ impl Server {
     pub fn plan(&self) -> &Plan {
         &self.world.plan
     }
+    pub(crate) fn world(&self) -> &World {
+        &self.world
+    }
     /// Returns whether the nodes are programs that join and leave.
     pub(crate) fn has_programs(&self) -> bool {
         self.programs.is_some()
@@ -312,11 +316,11 @@ impl Server {
                 continue;
             }
             self.next += 1;
-            self.summary.connections += 1;
             let connection = Connection::new(stream, node, self.maintenance.is_some());
             self.connections.insert(number, connection);
             self.pending.insert(number);
             if let Some(node) = node {
+                self.summary.connections += 1;
                 self.inputs.push((number, ClientAction::Open(self.world.plan.nodes[node].addr())));
             }
         }

@@ -43,7 +43,7 @@ fn exports_use_no_more_memory_for_more_writes() {
         "--svg".as_ref(),
         &picture,
     ]);
-    assert_eq!((output.code, output.text.as_str()), (Some(0), ""));
+    assert!(output.code == Some(0) && output.text.starts_with("Wrote "), "{}", output.text);
     assert!(output.peak < MOST, "{} MiB", output.peak >> 20);
 }
 
@@ -51,7 +51,7 @@ fn exports_use_no_more_memory_for_more_writes() {
 fn rejects_runs_that_are_too_long_before_they_start() {
     let dir = tempfile::tempdir().expect("a folder");
     let out = dir.path().join("out");
-    for (end, says) in [("200h", "the limit is 7 days"), ("60h", "the limit is 100000000")] {
+    for (end, says) in [("200h", "the limit is 7 days"), ("60h", "the limit is 100,000,000")] {
         let file = scenario(dir.path(), end);
         for words in [
             [

@@ -20,10 +20,48 @@ fn web_sites_and_pages_need_the_engine_to_run() {
     };
     let (page, whole) = (exported("--html", &page), exported("--site", &site));
     assert_eq!(page.code, Some(0), "{}", page.err);
+    page.has(&["page.html (", " kB). It replays the run offline."]);
     if site.join("engine.js").exists() {
         assert!(site.join("index.html").exists() && page.err.is_empty(), "{}", page.err);
     } else {
         assert!(whole.code == Some(2) && whole.err.contains("book/engine.sh"), "{}", whole.err);
-        assert!(page.err.contains("readers can replay the run but not change it"), "{}", page.err);
+        assert!(page.err.contains("To let readers change the run"), "{}", page.err);
     }
+}
+
+#[test]
+fn exported_files_carry_the_changed_scenario() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let changes = ["--set", "cluster-node-timeout=1234", "--set", "end=1s", "--set", "title=Mine"];
+    let mut export = program(["export", "hunt/cluster", "--deploy", "real", "--html", "page.html"]);
+    output(export.args(changes).current_dir(dir.path())).has(&["Wrote 6 nodes to real."]);
+    let read = |name: &str| std::fs::read_to_string(dir.path().join(name)).expect("a file");
+    assert!(read("real/n1/redis.conf").contains("cluster-node-timeout 1234"));
+
+    // The page's engine runs this text, instead of the built-in scenario of that name.
+    let page = read("page.html");
+    let (_, data) = page.split_once("id=\"recording\">").expect("a recording");
+    let data = unpacked(data.split_once('<').expect("its end").0);
+    let text = data["text"].as_str().expect("the scenario");
+    assert!(text.contains("cluster-node-timeout = 1234"), "{text}");
+    assert_eq!(data["info"]["title"], "Mine");
+}
+
+/// Decodes the recording in a page: JSON, compressed, in Base64.
+fn unpacked(base64: &str) -> serde_json::Value {
+    const DIGITS: &str = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    let digits: Vec<usize> = base64.chars().filter_map(|c| DIGITS.find(c)).collect();
+    let mut bytes = Vec::new();
+    for group in digits.chunks(4) {
+        let bits = (0..4).fold(0, |bits, i| bits << 6 | group.get(i).copied().unwrap_or(0));
+        bytes.extend(&(bits as u32).to_be_bytes()[1..group.len()]);
+    }
+    let json = miniz_oxide::inflate::decompress_to_vec_zlib(&bytes).expect("compressed data");
+    serde_json::from_slice(&json).expect("JSON")
+}
+
+#[test]
+fn a_picture_on_standard_output_is_not_followed_by_a_report() {
+    let picture = output(&mut program(["export", "sandbox", "--svg", "-"])).out;
+    assert!(picture.trim_end().ends_with("</svg>"), "{picture}");
 }

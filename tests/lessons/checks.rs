@@ -27,10 +27,10 @@ fn on_text(text: &str, args: &[&str]) -> Output {
 #[test]
 fn every_lesson_is_complete_and_shows_what_it_points_at() {
     let check = |number: usize| {
-        let checked = lessons(&[&number.to_string(), "--check", "--strict"]);
+        let checked = lessons(&[&number.to_string(), "--check", "--strict", "-v"]);
         let is_good = checked.code == Some(0) && checked.out.contains("Enter leads through");
         let text = checked.text();
-        let lines: Vec<&str> = text.lines().filter(|line| !line.starts_with("ok")).collect();
+        let lines: Vec<&str> = text.lines().filter(|line| !line.starts_with("  ok")).collect();
         (!is_good).then(|| lines.join("\n"))
     };
     let failures: Vec<String> = (1..=library::count()).into_par_iter().filter_map(check).collect();
@@ -39,7 +39,7 @@ fn every_lesson_is_complete_and_shows_what_it_points_at() {
 
 #[test]
 fn the_check_finds_each_kind_of_flaw() {
-    let good = on_text(SMALL, &["--check", "--strict"]);
+    let good = on_text(SMALL, &["--check", "--strict", "-v"]);
     assert_eq!(good.code, Some(0), "{}", good.text());
     good.has(&["60000 -> none"]);
     let long = format!("{} Second.", "Many words. ".repeat(150));
@@ -53,10 +53,10 @@ fn the_check_finds_each_kind_of_flaw() {
                 ("points = \"n1\"", "points = \"phase vote\""),
             ],
             &[
-                "FAIL screen 3, text 1 at 0s: 80x24 en: missing or cut off: wall",
-                "FAIL screen 3, text 1 at 0s: 120x36 zh: missing or cut off: wall",
-                "FAIL screen 4, text 2 at 1s: 80x24 en: missing or cut off: reply",
-                "FAIL screen 1, the goal: 80x24 en: the card is too long",
+                "FAILED  screen 3, text 1 at 0 s: 80x24 en: missing or cut off: wall",
+                "FAILED  screen 3, text 1 at 0 s: 120x36 zh: missing or cut off: wall",
+                "FAILED  screen 4, text 2 at 1 s: 80x24 en: missing or cut off: reply",
+                "FAILED  screen 1, the goal: 80x24 en: the card is too long",
                 "the key moment: 80x24 zh: missing or cut off: phase vote",
             ],
         ),
@@ -68,10 +68,10 @@ fn the_check_finds_each_kind_of_flaw() {
                 ("MSET b x f y", "MSET {f}1 x {f}2 y"),
             ],
             &[
-                "FAIL Who takes over? -> ?",
-                "FAIL dial does not change outage",
-                "FAIL bug 1: exactly one fix must pass, and these do: [1, 2]",
-                "FAIL exercise mistake 1: 0 of 1 fail",
+                "FAILED  Who takes over? -> ?",
+                "FAILED  dial does not change outage",
+                "FAILED  bug 1: exactly one fix must pass, and these do: [1, 2]",
+                "FAILED  exercise mistake 1: 0 of 1 goal not met",
             ],
         ),
         (
@@ -83,12 +83,12 @@ fn the_check_finds_each_kind_of_flaw() {
                 ("at = \"5s\"\nuntil", "at = \"2s\"\nuntil"),
             ],
             &[
-                "FAIL dial: the lesson does not run with its start",
-                "FAIL bug 1: 0 of 1 fail",
-                "FAIL exercise solved",
-                "FAIL walk: the solution fails when it is typed",
-                "FAIL incomplete: every text needs `points`",
-                "FAIL incomplete: each question must be answered before the next",
+                "FAILED  dial: the lesson does not run with its start",
+                "FAILED  bug 1: 0 of 1 goal not met",
+                "FAILED  exercise solved",
+                "FAILED  walk: the solution fails when it is typed",
+                "FAILED  incomplete: every text needs `points`",
+                "FAILED  incomplete: each question must be answered before the next",
             ],
         ),
     ];
@@ -104,7 +104,7 @@ fn lessons_of_earlier_releases_play_to_their_end() {
     for release in 1..=3 {
         let root = env!("CARGO_MANIFEST_DIR");
         let file = format!("{root}/tests/fixtures/released/{release}/lesson.toml");
-        let checked = lessons(&[&file, "--check"]);
+        let checked = lessons(&[&file, "--check", "-v"]);
         checked.has(&["Enter leads through"]);
         assert_eq!(checked.code, Some(0), "{}", checked.text());
     }
@@ -113,7 +113,7 @@ fn lessons_of_earlier_releases_play_to_their_end() {
 #[test]
 fn prints_screens_and_pictures() {
     let screens = on_text(SMALL, &["--screens"]);
-    screens.has(&["==== screen 2: text 1 at 0s", "First, code.", "the result of mistake 1"]);
+    screens.has(&["==== screen 2: text 1 at 0 s", "First, code.", "the result of mistake 1"]);
     let key_moment = on_text(SMALL, &["--svg", "-"]);
     key_moment.has(&["<svg", "n1"]);
     key_moment.lacks(&["Second."]);

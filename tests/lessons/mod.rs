@@ -206,7 +206,7 @@ fn slotscope(words: &[&str]) -> (String, Option<i32>) {
 fn lists_prints_and_checks_lessons() {
     let (list, code) = slotscope(&["lessons", "--lang", "en"]);
     assert_eq!(code, Some(0));
-    assert!(list.contains("  1  01-one-node") && list.contains("Hash slots (§5.3.1)"), "{list}");
+    assert!(list.contains("slotscope play 1") && list.contains("Hash slots (§5.3.1)"), "{list}");
     let (list, _) = slotscope(&["lessons"]);
     assert!(list.contains("哈希槽"), "LANG decides: {list}");
     let (told, code) = slotscope(&["lessons", "06-hash-slots"]);

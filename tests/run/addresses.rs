@@ -7,14 +7,13 @@ use crate::support::program::in_inputs;
 fn meets_expectations(folder: &str, scenario: &str) {
     let output = in_inputs(folder, &["run", scenario]);
     assert_eq!(output.code, Some(0), "{}{}", output.out, output.err);
-    output.has(&["ok  "]);
-    output.lacks(&["FAIL  "]);
+    output.has(&[" met, no invariant violated"]);
 }
 
 /// Checks that the deployment does not form, and that the output contains the reasons.
 #[track_caller]
 fn never_forms(folder: &str, scenario: &str, why: &[&str]) {
-    let output = in_inputs(folder, &["run", scenario]);
+    let output = in_inputs(folder, &["run", scenario, "-v"]);
     assert_eq!(output.code, Some(1), "{}{}", output.out, output.err);
     output.has(&["did not form"]);
     output.has(why);

@@ -114,9 +114,9 @@ fn commands_report_steps_that_cannot_be_carried_out() {
             "run",
             "what = \"promoted\", about = \"n2\"",
             1,
-            "that event did not happen between 1s and the end at 8s",
+            "that event did not happen between 1 s and the end at 8 s",
         ),
-        ("run", "what = \"killed\", by = \"9s\"", 1, "it is due at 10s, after the end at 8s"),
+        ("run", "what = \"killed\", by = \"9s\"", 1, "it is due at 10 s, after the end at 8 s"),
         ("verify", "what = \"promoted\"", 2, "after = { what = \"promoted\" }` cannot be done"),
     ] {
         std::fs::write(&file, format!("{KILL}[[step]]\nafter = {{ {after} }}\ndo.kill = \"n5\"\n"))

@@ -81,8 +81,8 @@ fn a_gap_without_any_success_is_not_zero() {
 
 /// Returns what `run` recommends against the lost writes.
 fn prevention(output: &Output) -> String {
-    output.has(&["lost writes by cause"]);
-    output.out.lines().filter_map(|l| l.trim().strip_prefix("how to prevent this: ")).collect()
+    output.has(&["Cause of "]);
+    output.out.lines().filter_map(|l| l.strip_prefix("To prevent this, ")).collect()
 }
 
 #[test]
@@ -141,7 +141,7 @@ fn recommends_only_what_is_new_and_would_have_helped() {
             "WAIT 1",
         ),
     ] {
-        let advice = prevention(&run(deployment, client, &steps, &[]));
+        let advice = prevention(&run(deployment, client, &steps, &["-v"]));
         assert!(advice.contains(wanted) && !advice.contains(unwanted), "{steps:?}: {advice}");
     }
 }

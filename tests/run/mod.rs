@@ -6,6 +6,7 @@ mod clients;
 mod encodings;
 mod large;
 mod memory;
+mod report;
 
 use crate::support::program::{Output, in_inputs};
 
@@ -226,8 +227,8 @@ fn explains_partitioned_sentinels() {
 #[test]
 fn says_when_a_replica_had_the_lost_writes() {
     let (_, text) = crate::support::program::slotscope(["run", "oldest-data-wins"]);
-    let line =
-        text.lines().find(|line| line.ends_with("a replica had it, but another one was promoted"));
-    let count = line.and_then(|line| line.split_whitespace().next()?.parse::<u64>().ok());
+    let cause = " lost writes: a replica had the data, but another one was promoted.";
+    let count = text.lines().find_map(|line| line.strip_prefix("Cause of ")?.strip_suffix(cause));
+    let count = count.and_then(|count| count.replace(',', "").parse::<u64>().ok());
     assert!(count >= Some(1000), "{text}");
 }

@@ -4,6 +4,7 @@
 
 mod buffers;
 mod control;
+mod live;
 mod programs;
 
 use std::io::{BufRead, BufReader, Read, Write};
@@ -180,9 +181,9 @@ fn directives_without_effect_get_one_note_each() {
     }
     assert_eq!(
         served.notes(),
-        "slotscope serve: config: without effect in the simulator: `tcp-backlog`\n\
-         slotscope serve: CONFIG SET: without effect in the simulator: `maxclients`\n\
-         slotscope serve: CONFIG SET: without effect in the simulator: `timeout`\n"
+        "note: config: without effect in the simulator: `tcp-backlog`\n\
+         note: CONFIG SET: without effect in the simulator: `maxclients`\n\
+         note: CONFIG SET: without effect in the simulator: `timeout`\n"
     );
 }
 

@@ -99,6 +99,50 @@ impl Cause {
         }
     }
 
+    /// Returns a clause that tells people what happened.
+    pub(crate) const fn explanation(self) -> Localized {
+        match self {
+            Cause::DiedFirst => localized(
+                "a master died, and its successor lacked the data",
+                "主节点宕机，而接替者没有这些数据",
+            ),
+            Cause::Forced => localized(
+                "a forced failover did not wait for the data",
+                "强制故障转移没有等待数据同步",
+            ),
+            Cause::Frozen => {
+                localized("a master was replaced while it was frozen", "主节点在卡住期间被接替")
+            }
+            Cause::Partitioned => {
+                localized("a master was replaced while it was cut off", "主节点在被隔离期间被接替")
+            }
+            Cause::Superseded => localized(
+                "a master accepted writes for slots that it had lost",
+                "主节点失去槽之后仍在接受写入",
+            ),
+            Cause::LeftBehind => {
+                localized("a slot moved without its keys", "槽迁走了，键却没有迁走")
+            }
+            Cause::Resynced => localized(
+                "a master became a replica and dropped its data",
+                "主节点变成从节点，丢弃了自己的数据",
+            ),
+            Cause::EmptyRestart => {
+                localized("a master restarted without data", "主节点重启后没有数据")
+            }
+            Cause::OldFile => localized(
+                "a master restarted from an outdated file",
+                "主节点重启时加载了过时的文件",
+            ),
+            Cause::Deleted => localized("a command deleted the data", "数据被命令删除"),
+            Cause::Overtaken => localized(
+                "an older write to the same key arrived late",
+                "同一个键上更早的写入迟到了",
+            ),
+            Cause::Unexplained => localized("unknown", "不明"),
+        }
+    }
+
     /// Returns advice on how to prevent this kind of loss, or how the client could have detected
     /// it.
     pub fn remedy(self) -> &'static str {

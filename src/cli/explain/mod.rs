@@ -18,15 +18,13 @@ use crate::explain::summary::{Summary, some_names};
 use crate::fidelity::real::{folder, servers::Program};
 use crate::lab::hunt::{self, report::Cost};
 use crate::redis::bus::node::ME;
-use crate::report::{Column, Report, Table, Tone, counted, with_help};
+use crate::report::{Column, Report, Table, Tone, with_help};
 use crate::scenario::Scenario;
 use crate::trace::Level;
 use crate::world::{World, plan::Plan};
 
 /// The number of failovers up to which `-v` explains each one.
 const MOST_IN_DETAIL: usize = 20;
-/// The number of the scenario's notes that are shown without `-v`.
-const MOST_NOTES: usize = 2;
 
 #[derive(clap::Args, Debug)]
 #[command(about = tr!(
@@ -102,7 +100,7 @@ fn report(args: &ExplainArgs, scenario: &Scenario, w: &World) -> Report {
     report.blank();
     add_notes(&mut report, scenario);
     if report.is_verbose() {
-        report.aside(subject(scenario));
+        report.aside(super::run::title(scenario, scenario.seed));
     } else if !summary.failovers.is_empty() || !summary.attempts.is_empty() {
         report.aside(tr!("Each step and the rule behind it: -v", "每一步及其背后的规则：-v"));
     } else {
@@ -114,30 +112,8 @@ fn report(args: &ExplainArgs, scenario: &Scenario, w: &World) -> Report {
     report
 }
 
-/// Returns the scenario's title, versions and seed.
-fn subject(scenario: &Scenario) -> String {
-    let mut versions: Vec<String> =
-        scenario.plan.nodes.iter().map(|node| node.rules.version.to_string()).collect();
-    versions.sort();
-    versions.dedup();
-    tr!(
-        "{} ({}, seed {})",
-        "{}（{}，种子 {}）",
-        scenario.title_in(Lang::current()),
-        versions.join(&tr!(", ", "、")),
-        scenario.seed
-    )
-}
-
 fn add_notes(report: &mut Report, scenario: &Scenario) {
-    let most = if report.is_verbose() { scenario.notes.len() } else { MOST_NOTES };
-    for note in scenario.notes.iter().take(most) {
-        report.note(note);
-    }
-    if scenario.notes.len() > most {
-        let notes = counted(scenario.notes.len() - most, "more note", "条注意事项");
-        report.aside(tr!("{notes}: -v", "另有 {notes}：-v"));
-    }
+    super::run::add_notes(report, scenario);
     if scenario.plan.has_random_pairs() {
         let pairs = pairs(&scenario.plan, scenario.seed);
         report.aside(tr!("With this seed, {}.", "用这个种子时，{}。", some_names(&pairs)));

@@ -19,7 +19,7 @@ use crate::files::{check_writable, write_by};
 use crate::scenario::Scenario;
 use crate::trace::{Level, MODEL};
 use crate::world::World;
-pub(super) use {checks::mark, report::versions};
+pub(super) use {checks::mark, report::add_notes, report::title, report::versions};
 
 #[derive(clap::Args, Debug)]
 #[command(about = tr!(

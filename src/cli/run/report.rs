@@ -40,7 +40,7 @@ pub(super) fn describe(scenario: &Scenario, outcome: &Outcome, arguments: &str) 
     if output::report().is_verbose() {
         return run.in_full();
     }
-    let story = Story::of(&outcome.world, &run.summary);
+    let story = Story::of(&outcome.world, &run.summary, scenario.lesson.is_some());
     let mut moments = MOST_MOMENTS;
     loop {
         let report = run.in_short(&story, moments);
@@ -48,6 +48,25 @@ pub(super) fn describe(scenario: &Scenario, outcome: &Outcome, arguments: &str) 
             return report;
         }
         moments -= 1;
+    }
+}
+
+/// Returns the scenario's title with its versions and the seed.
+pub(in crate::cli) fn title(scenario: &Scenario, seed: u64) -> String {
+    let title = scenario.title_in(Lang::current());
+    tr!("{title} ({}, seed {seed})", "{title}（{}，种子 {seed}）", versions(&scenario.plan))
+}
+
+/// Adds the notes about the scenario, such as directives without effect.
+pub(in crate::cli) fn add_notes(report: &mut Report, scenario: &Scenario) {
+    let notes = &scenario.notes;
+    let most = if report.is_verbose() { notes.len() } else { MOST_REMARKS };
+    for note in notes.iter().take(most) {
+        report.note(note);
+    }
+    if notes.len() > most {
+        let others = counted(notes.len() - most, "more note", "条注意事项");
+        report.aside(tr!("{others}: -v", "另有 {others}：-v"));
     }
 }
 
@@ -72,6 +91,10 @@ impl Described<'_> {
             report.text(tr!("It is waiting for:", "它还在等待："));
             for condition in conditions.iter().take(MOST_REMARKS) {
                 report.item(condition);
+            }
+            if conditions.len() > MOST_REMARKS {
+                let more = conditions.len() - MOST_REMARKS;
+                report.item(tr!("and {more} more", "另有 {more} 项"));
             }
         }
         report.table(story.table(moments));
@@ -106,13 +129,7 @@ impl Described<'_> {
     /// Starts a report with the title, the verdict and the scenario's notes.
     fn opening(&self) -> Report {
         let mut report = output::report();
-        let title = tr!(
-            "{} ({}, seed {})",
-            "{}（{}，种子 {}）",
-            self.scenario.title_in(Lang::current()),
-            versions(&self.scenario.plan),
-            self.outcome.world.seed
-        );
+        let title = title(self.scenario, self.outcome.world.seed);
         let failure = checks::failure(self.outcome);
         let writes = self.writes.sentence().unwrap_or_default();
         let verdict = tr!("{} {writes}", "{}{writes}", self.summary.verdict());
@@ -132,15 +149,7 @@ impl Described<'_> {
         if lines > FIRST_LINES {
             report.aside(&title);
         }
-        let notes = &self.scenario.notes;
-        let most = if report.is_verbose() { notes.len() } else { MOST_REMARKS };
-        for note in notes.iter().take(most) {
-            report.note(note);
-        }
-        if notes.len() > most {
-            let others = counted(notes.len() - most, "other note", "条提示");
-            report.aside(tr!("{others}: -v", "其余 {others}：-v"));
-        }
+        add_notes(&mut report, self.scenario);
         report.blank();
         report
     }

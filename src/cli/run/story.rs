@@ -3,16 +3,18 @@
 use std::collections::BTreeSet;
 use std::mem::discriminant;
 
-use crate::base::{Dur, Lang, Localized, localized, tr};
+use crate::base::{Dur, Id as _, Lang, Localized, localized, tr};
 use crate::explain::recap::{KeyMoment, Recap};
 use crate::explain::summary::{Summary, some_names};
 use crate::report::{Cell, Column, Table, Tone, counted};
 use crate::trace::text::{Topic, headline_in};
-use crate::trace::{Event, Fact, HostId};
+use crate::trace::{Event, Fact, HostId, Names as _};
 use crate::world::{World, plan::Action};
 
 /// Longer lines, such as commands with many arguments, are cut to this many characters.
 const LONGEST_LINE: usize = 120;
+/// Longer replies are left to `-v`.
+const LONGEST_REPLY: usize = 20;
 
 /// The order in which moments get a place in a story that is too long.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -31,7 +33,8 @@ pub(super) struct Story {
 }
 
 impl Story {
-    pub fn of(w: &World, summary: &Summary) -> Story {
+    /// A lesson's narration is left out, because it describes the player's screen.
+    pub fn of(w: &World, summary: &Summary, is_lesson: bool) -> Story {
         let Some(formed) = w.formed_at else { return Story { lines: Vec::new() } };
         let events = &w.trace.events[w.trace.events.partition_point(|e| e.at < formed)..];
         let main = summary.slowest().or(summary.attempts.first());
@@ -55,7 +58,7 @@ impl Story {
                 moments.push((Rank::Fault, moment));
             }
         }
-        if main.is_none() {
+        if main.is_none() && !is_lesson {
             moments.extend(narration(w, events).into_iter().map(|m| (Rank::Narration, m)));
         }
         moments.sort_by_key(|(_, moment)| moment.at);
@@ -111,7 +114,9 @@ pub(in crate::cli) fn faults(w: &World, events: &[Event]) -> Vec<KeyMoment> {
     let is_fault = |e: &&Event| match e.fact {
         Fact::Formed | Fact::Begun | Fact::Say { .. } => false,
         Fact::Command { .. } | Fact::ToolStarted { .. } | Fact::FileCopied { .. } => false,
-        Fact::Started { .. } | Fact::Exited { .. } => e.host.0 < w.plan.nodes.len() as u32,
+        // A sentinel's echo of a command.
+        Fact::Sentinel(_) | Fact::SentinelNote(_) => false,
+        Fact::Started { .. } | Fact::Exited { .. } => e.host.index() < w.plan.nodes.len(),
         _ => Topic::of(&e.fact) == Topic::Action,
     };
     let faults: Vec<&Event> = events.iter().filter(is_fault).collect();
@@ -133,6 +138,9 @@ fn fault(w: &World, group: &[&Event]) -> String {
         Fact::Paused => one_or_many("{0} is paused", "{0} are paused", "{0} 被暂停"),
         Fact::Resumed => one_or_many("{0} resumes", "{0} resume", "{0} 继续运行"),
         Fact::Started { .. } => one_or_many("{0} starts", "{0} start", "{0} 启动"),
+        Fact::Exited { .. } if group.iter().all(|e| matches!(e.fact, Fact::Exited { code: 0 })) => {
+            one_or_many("{0} shuts down", "{0} shut down", "{0} 关闭")
+        }
         Fact::LinkCut { .. } | Fact::LinkHealed { .. } => links(w, group),
         _ if group.len() == 1 => sentence(w, first),
         _ => {
@@ -171,7 +179,12 @@ fn links(w: &World, group: &[&Event]) -> String {
     } else {
         localized("several network links are restored", "多处网络恢复")
     };
-    text.with(Lang::current(), &[&names(w, senders), &names(w, receivers)])
+    let mut sides = [senders, receivers];
+    if is_both_ways {
+        sides.sort_by_key(BTreeSet::len);
+    }
+    let [first, second] = sides.map(|side| names(w, side));
+    text.with(Lang::current(), &[&first, &second])
 }
 
 /// Describes the delays that have been set so far. The trace has no events for them.
@@ -196,14 +209,24 @@ fn commands(w: &World, events: &[Event]) -> Vec<KeyMoment> {
     for e in events {
         let name = w.names.host_name(e.host);
         let text = match &e.fact {
-            Fact::Command { text, .. } => {
-                tr!("{name} receives `{}`", "{name} 收到命令 `{}`", shortened(w, text))
+            Fact::Command { text, reply } => {
+                let command = shortened(w, text);
+                match gist(reply) {
+                    Some(reply) => {
+                        tr!(
+                            "{name} answers `{command}` with `{reply}`",
+                            "{name} 收到 `{command}`，返回 `{reply}`"
+                        )
+                    }
+                    None => tr!("{name} receives `{command}`", "{name} 收到 `{command}`"),
+                }
             }
             Fact::ToolStarted { line } => format!("`redis-cli {}`", shortened(w, line)),
             Fact::ToolEnded { code } => {
                 tr!("redis-cli ends with exit code {code}", "redis-cli 结束，退出码 {code}")
             }
-            Fact::FileCopied { .. } => sentence(w, e),
+            Fact::FileCopied { .. } => localized("the operator {0}", "运维人员 {0}")
+                .with(Lang::current(), &[&headline_in(&e.fact, &w.names, Lang::current())]),
             _ => continue,
         };
         moments.push(KeyMoment { at: e.at, text });
@@ -211,10 +234,18 @@ fn commands(w: &World, events: &[Event]) -> Vec<KeyMoment> {
     moments
 }
 
+/// Returns a short reply or the code of an error. A plain OK is not worth mentioning.
+fn gist(reply: &str) -> Option<&str> {
+    let reply = reply.trim();
+    if let Some(error) = reply.strip_prefix("(error) ") {
+        return error.split(' ').next();
+    }
+    let is_short = (1..=LONGEST_REPLY).contains(&reply.len()) && !reply.contains('\n');
+    (is_short && reply != "OK").then_some(reply)
+}
+
 /// Replaces node ids with names, and cuts a command that is too long.
 fn shortened(w: &World, command: &str) -> String {
-    use crate::trace::Names as _;
-
     let named = |word: &str| w.names.called_by(word).unwrap_or_else(|| word.into());
     let command = command.split(' ').map(named).collect::<Vec<_>>().join(" ");
     match command.char_indices().nth(LONGEST_LINE) {

@@ -24,7 +24,7 @@ const COLUMNS: [(Localized, Shown, Count); 9] = [
     (localized("acknowledged", "已确认"), Shown::Always, |l| l.acked),
     (localized("kept", "保留"), Shown::Never, |l| l.kept),
     (localized("lost", "丢失"), Shown::Always, |l| l.lost),
-    (localized("unserved", "无法访问"), Shown::UnlessZero, |l| l.unserved),
+    (localized("unavailable", "无法访问"), Shown::UnlessZero, |l| l.unserved),
     (localized("refused", "被拒绝"), Shown::Always, |l| l.refused),
     (localized("unknown", "结果不明"), Shown::UnlessZero, |l| l.unknown),
     (localized("reads", "读取"), Shown::Never, |l| l.reads),
@@ -69,9 +69,13 @@ impl Writes {
             let prevention = outcome.book.prevention(w, cause);
             let passed_over =
                 if cause == Cause::DiedFirst { outcome.book.on_other_replica } else { 0 };
-            losses.push(Loss { writes: writes - passed_over, cause: cause.text(), prevention });
+            losses.push(Loss {
+                writes: writes - passed_over,
+                cause: cause.explanation(),
+                prevention,
+            });
             let cause = localized(
-                "a replica had it, but another one was promoted",
+                "a replica had the data, but another one was promoted",
                 "有从节点收到了，但被提升的是另一个",
             );
             losses.push(Loss { writes: passed_over, cause, prevention });
@@ -97,7 +101,8 @@ impl Writes {
             let were = if lost == 1 { "was" } else { "were" };
             tr!("{} {were} lost.", "丢失了 {}。", writes(lost))
         } else if unserved > 0 {
-            tr!("No node serves {}.", "有 {}无法访问。", writes(unserved))
+            let are = if unserved == 1 { "is" } else { "are" };
+            tr!("{} {are} unavailable.", "有 {}无法访问。", writes(unserved))
         } else {
             tr!("No acknowledged write was lost.", "已确认的写入没有丢失。")
         })

@@ -13,7 +13,7 @@ use crate::files::shell_quote;
 use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 use crate::serve::{Server, Summary};
 use crate::trace::{Fact, sentinel::Kind};
-use crate::world::{World, plan::NodeSpec, plan::Plan};
+use crate::world::{World, plan::NodeSpec};
 
 /// The number of reports that may wait for a slow reader. Further ones are dropped.
 const BACKLOG: usize = 1000;
@@ -54,16 +54,17 @@ fn greeting(server: &Server) -> String {
         ));
         "nodes table".into()
     } else {
-        lines.extend(addresses(plan));
+        lines.extend(addresses(server.world()));
         format!("kill {}", shell_quote(plan.nodes.first().map_or("n1", |node| &node.name)))
     };
     lines.push(tr!("Faults and clock: {control} {example}", "故障和时钟：{control} {example}"));
     lines.push(tr!("All commands:     {control} slotscope", "全部命令：  {control} slotscope"));
     lines.push(tr!("Press Ctrl-C to stop.", "按 Ctrl-C 停止。"));
-    lines.join("\n")
+    lines.join("\n") + "\n\n"
 }
 
-fn addresses(plan: &Plan) -> Vec<String> {
+fn addresses(w: &World) -> Vec<String> {
+    let plan = &w.plan;
     let (sentinels, servers): (Vec<&NodeSpec>, Vec<&NodeSpec>) =
         plan.nodes.iter().partition(|node| node.sentinel.is_some());
     let mut command = String::from("redis-cli");
@@ -75,11 +76,16 @@ fn addresses(plan: &Plan) -> Vec<String> {
     }
     let port = servers.first().map_or(0, |node| node.conf.port);
     let ports = || servers.iter().map(|node| node.conf.port);
-    let mut about = vec![versions(plan), counted(servers.len(), "server", "个服务器")];
+    let replicas = w.servers().filter(|(_, server)| server.repl.is_replica()).count();
+    let masters = w.servers().count() - replicas;
+    let mut about = vec![versions(plan), counted(masters, "master", "个主节点")];
+    if replicas > 0 {
+        about.push(counted(replicas, "replica", "个从节点"));
+    }
     if let Some((low, high)) = ports().min().zip(ports().max())
         && low < high
     {
-        about.push(tr!("ports {low}-{high}", "端口 {low}-{high}"));
+        about.push(format!("{low}-{high}"));
     }
     let about = about.join(&tr!(", ", "，"));
     let mut lines = vec![tr!(

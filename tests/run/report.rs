@@ -1,0 +1,92 @@
+//! The report of `run`: its verdict, its story and its options.
+
+use crate::support::program::{Output, output, program};
+
+const CLUSTER: &str =
+    "[cluster]\nform = \"nodes.conf\"\nconfig = { cluster-node-timeout = 1000 }\n";
+const APP: &str = "[[client]]\nkind = \"app\"\nname = \"shop\"\nrate = 20\n";
+const KILL: &str = "[[step]]\nat = \"1s\"\ndo.kill = \"n1\"\n";
+
+/// Runs a scenario with these tables on a screen of 80 columns.
+fn run(tables: &[&str], args: &[&str]) -> Output {
+    let folder = tempfile::tempdir().expect("a folder");
+    let text = format!("title = \"T\"\nend = \"8s\"\n{}", tables.concat());
+    std::fs::write(folder.path().join("s.toml"), text).expect("written");
+    output(program(["run", "s.toml"]).args(args).current_dir(folder.path()).env("COLUMNS", "80"))
+}
+
+#[test]
+fn the_verdict_names_the_successor_and_the_outage_that_json_has() {
+    let report = run(&[CLUSTER, APP, KILL], &[]);
+    let json = run(&[CLUSTER, APP, KILL], &["--format", "json"]).out;
+    let json: serde_json::Value = serde_json::from_str(&json).expect("JSON");
+    let ms = json["failovers"][0]["metrics"]["slots_served"].as_f64().expect("an outage");
+    let verdict =
+        format!("n4 replaced n1. Outage: {:.2} s. No acknowledged write was lost.", ms / 1000.0);
+    let top: Vec<&str> = report.out.lines().take(3).collect();
+    assert_eq!(top, ["T (Redis 7.0, seed 1)", "", &verdict]);
+    report.has(&["1 s  n1 is killed", "ok: no invariant violated", "slotscope explain s.toml\n"]);
+    assert_eq!(run(&[CLUSTER, APP, KILL], &["-q"]).out, verdict + "\n");
+}
+
+#[test]
+fn a_failed_expectation_is_in_the_verdict_and_json_keeps_its_stored_text() {
+    let expects = "[[step]]\nat = \"2s\"\nexpect.writes = { client = \"shop\", lost = \">= 5\" }\n";
+    let tables = [CLUSTER, APP, expects];
+    let quiet = run(&tables, &["-q"]);
+    assert!(quiet.out.starts_with("FAILED: 1 expectation not met.\n"), "{}", quiet.out);
+    assert_eq!(quiet.code, Some(1));
+    run(&tables, &[]).has(&["FAILED at 2 s: expected that shop has at least 5 lost writes, but"]);
+    run(&tables, &["--lang", "zh"]).has(&["预期 shop 有至少 5 次丢失的写入"]);
+    run(&tables, &["--lang", "zh", "--format", "json"])
+        .has(&["\"writes of shop: lost at least 5\"", "\"0 lost\""]);
+}
+
+#[test]
+fn an_invariant_that_should_have_been_violated_fails_the_run() {
+    let report = run(&["breaks = [\"one-vote-per-epoch\"]\n", CLUSTER], &[]);
+    report.has(&["FAILED: 1 expectation not met.", "one-vote-per-epoch held, but the scenario"]);
+    assert_eq!(report.code, Some(1));
+}
+
+#[test]
+fn many_steps_clients_and_failures_fit_one_screen() {
+    let step = |i: u32| {
+        format!(
+            "[[step]]\nat = \"{}ms\"\ndo.command = {{ node = \"n2\", run = \"PING\" }}\n\
+             expect.role.n2 = \"replica\"\n",
+            100 * i
+        )
+    };
+    let steps: String = (1..40).map(step).collect();
+    let report = run(&[CLUSTER, APP, "count = 30\n", KILL, &steps], &[]);
+    report.has(&["n1 is killed", "other events", "all 30", "other checks failed too"]);
+    assert!(report.out.lines().count() <= 24, "{}", report.out);
+}
+
+#[test]
+fn names_the_sides_of_a_partition() {
+    let cut =
+        |how: &str| run(&[CLUSTER, &format!("[[step]]\nat = \"1s\"\ndo.cut = {{ {how} }}\n")], &[]);
+    cut("from = [\"n4\", \"n5\"], to = \"n6\"").has(&["a partition separates n6 from n4 and n5"]);
+    cut("from = \"n6\", to = \"n4\", one-way = true").has(&["packets from n6 to n4 are dropped"]);
+}
+
+#[test]
+fn narration_without_a_translation_is_left_to_verbose() {
+    let translated = "[[step]]\nat = \"1s\"\nsay.en = \"All is well.\"\nsay.zh = \"一切正常。\"\n";
+    run(&[CLUSTER, translated], &["--lang", "zh"]).has(&["一切正常。"]);
+    let english = "[[step]]\nat = \"1s\"\nsay = \"All is well.\"\n";
+    run(&[CLUSTER, english], &["--lang", "zh"]).lacks(&["All is well."]);
+    run(&[CLUSTER, english], &["--lang", "zh", "-v"]).has(&["All is well."]);
+}
+
+#[test]
+fn settings_change_the_run_and_the_next_command() {
+    let options = ["--set", "cluster-node-timeout=60s", "--version", "valkey-9.1", "--seed", "3"];
+    run(&[CLUSTER, KILL], &options).has(&[
+        "T (Valkey 9.1, seed 3)",
+        "n1 failed and was not replaced.",
+        &format!("slotscope explain s.toml {}\n", options.join(" ")),
+    ]);
+}
