@@ -1,6 +1,6 @@
 #!/bin/sh
 # Writes book/src/debates.md and its plots. All figures and plots come from `slotscope lab`.
-# Usage: book/debates.sh [PROGRAM [TRIALS]]
+# Usage: book/debates.sh [PROGRAM [TRIALS]]. Needs jq.
 set -eu
 program=$(realpath "${1:-target/release/slotscope}")
 trials=${2:-500}
@@ -25,22 +25,17 @@ missed() {
         END { printf "%.1f%%", 100 * missed / all }' "$work/$name/trials.csv"
 }
 
-# outage A B COLUMN: prints a column of the table of slots_served at that point, in seconds.
+# outage A B STATISTIC: prints the median or p90 of the outage at that point, in seconds.
 outage() {
-    awk -v point="$1 x $2" -v column="$3" '
-        / not recovered .* median / { column++ }
-        $1 " " $2 " " $3 == point {
-            is_bound = sub(/≥/, "", $column)
-            printf "%s%.1f s", is_bound ? "at least " : "", $column / 1000
-            exit
-        }' "$work/$name/report.txt"
+    jq -r --arg point "=$1 .*=$2\$" --arg statistic "$3" '
+        .summary | to_entries[] | select(.key | test($point)) | .value.slots_served
+        | if .[$statistic] then "\(.[$statistic])" else "\(.at_least[$statistic]) bound" end' "$work/$name/report.json" |
+        awk '{ printf "%s%.1f s", $2 ? "at least " : "", $1 / 1000 }'
 }
-MEDIAN=5 P90=9
 
-# plot N FILE TEXT: saves the Nth chart of the report, and prints a link to it.
+# plot METRIC FILE TEXT: saves the chart of a metric, and prints a link to it.
 plot() {
-    awk -v n="$1" '/<svg/ { seen++ } seen == n { sub(/.*<svg/, "<svg"); last = sub(/<\/svg>.*/, "</svg>"); print; if (last) exit }' \
-        "$work/$name/report.html" >"book/src/images/debates/$2.svg"
+    "$program" lab merge "$work/$name" --lang en --metric "$1" --svg "book/src/images/debates/$2.svg" >/dev/null || [ $? = 1 ]
     echo "![$3](images/debates/$2.svg)"
 }
 
@@ -50,7 +45,7 @@ plot() {
 # What maintainers argue about
 
 Four questions from Valkey's issues and pull requests, each with an experiment. All use Valkey 9.1 with three masters and a node timeout of 2 s, change
-one [rule](reference/versions.md) or setting, and run $trials seeds per setting. Black lines are 95% intervals. The figures are simulated, and
+one [rule](reference/versions.md) or setting, and run $trials seeds per setting. The figures are simulated, and
 depend on the delays in the scenarios. The commands exit with 1, because they count the trials that miss an expectation.
 \`book/debates.sh\` writes this page.
 
@@ -62,15 +57,15 @@ after the other ([#2683](https://github.com/valkey-io/valkey/issues/2683), [#316
 A master with two replicas dies on a congested network, where one packet in ten takes longer than the given time. A trial fails if both are promoted.
 
 END
-    lab second-successor --metric slots_served --sweep network.latency.p90=1ms,100ms,300ms --sweep vote.once-per-2nt=no,yes
+    lab second-successor --metric failed --metric outage --sweep network.latency.p90=1ms,100ms,300ms --sweep vote.once-per-2nt=no,yes
     cat <<END
 
 **The limit prevents second promotions, and makes some outages much longer.** At 300 ms, $(missed 300ms no) of the trials fail without it, and
-$(missed 300ms yes) with it. But the 90th percentile of the outage grows from $(outage 300ms no $P90) to $(outage 300ms yes $P90), because the replicas must wait after a split vote.
+$(missed 300ms yes) with it. But the 90th percentile of the outage grows from $(outage 300ms no p90) to $(outage 300ms yes p90), because the replicas must wait after a split vote.
 
-$(plot 1 second-successor "Share of trials with at most one promotion")
+$(plot failed second-successor "Share of trials with two promotions")
 
-$(plot 4 second-successor-outage "Distribution of the time until the slots are served again")
+$(plot outage second-successor-outage "The outage with and without the limit")
 
 ## Should a replica without data be a candidate?
 
@@ -80,13 +75,13 @@ they know a replica with data (\`if-alone\`). That was closed, and [#4425](https
 A master dies just after an empty replica has joined it. The packets of its other replica are delayed. A trial fails if that one does not take over.
 
 END
-    lab empty-replica --metric slots_served --sweep step.2.do.slow.extra=0ms,200ms,400ms --sweep election.empty-replica=always,if-alone,never
+    lab empty-replica --metric failed --metric outage --sweep step.2.do.slow.extra=0ms,200ms,400ms --sweep election.empty-replica=always,if-alone,never
     cat <<END
 
 **Waiting longer is not enough, and both proposals help.** With a delay of 400 ms, $(missed 400ms always) of the trials fail with \`always\`, $(missed 400ms if-alone) with
 \`if-alone\` and $(missed 400ms never) with \`never\`. The two differ when the empty replica is the only one: with \`never\`, the shard then stays down.
 
-$(plot 1 empty-replica "Share of trials in which the replica with data takes over")
+$(plot failed empty-replica "Share of trials in which the replica with data does not take over")
 
 ## How dangerous is a failover at the end of an atomic slot move?
 
@@ -97,13 +92,13 @@ The source's replica is told to take over with FORCE, at the given time after th
 two masters claim them in one epoch. The setting that changes is \`hz\`.
 
 END
-    lab failover-after-move --metric n_writes_lost --sweep step.1.after.by=0ms,5ms,20ms,50ms,100ms --sweep hz=10,100
+    lab failover-after-move --metric failed --metric lost_writes --sweep step.1.after.by=0ms,5ms,20ms,50ms,100ms --sweep hz=10,100
     cat <<END
 
 **The danger lasts until the next turn of the target's event loop,** in which it tells the others. On a nearly idle server, that takes up to 100 ms.
 If the failover begins 20 ms after the move, $(missed 20ms 10) of the trials fail, and $(missed 20ms 100) with \`hz 100\`. After 100 ms, $(missed 100ms 10) fail.
 
-$(plot 1 failover-after-move "Share of trials in which the slots stay with the target")
+$(plot failed failover-after-move "Share of trials in which the slots go back or are claimed twice")
 
 ## How often does the best replica lose?
 
@@ -113,14 +108,14 @@ A master dies, and one of its two replicas lacks its last second of writes. The 
 replica does not take over. Since 9.0, the head start of the better replica shrinks with the node timeout (\`scaled\`).
 
 END
-    lab best-replica --metric slots_served --sweep step.2.do.slow.extra=0ms,25ms,50ms,100ms,200ms,400ms --sweep election.delay=scaled,fixed
+    lab best-replica --metric failed --metric outage --sweep step.2.do.slow.extra=0ms,25ms,50ms,100ms,200ms,400ms --sweep election.delay=scaled,fixed
     cat <<END
 
 **With a short node timeout, a small delay is enough.** The better replica loses $(missed 0ms scaled) of the trials without a delay, and $(missed 100ms scaled) if its
 packets take 100 ms longer. With the head start of Valkey 8 (\`fixed\`), it then loses $(missed 100ms fixed), and the median outage grows from
-$(outage 100ms scaled $MEDIAN) to $(outage 100ms fixed $MEDIAN).
+$(outage 100ms scaled median) to $(outage 100ms fixed median).
 
-$(plot 1 best-replica "Share of trials in which the better replica takes over")
+$(plot failed best-replica "Share of trials in which the better replica does not take over")
 END
 } >"$work/page.md"
 if grep -n 'nan%' "$work/page.md" >&2; then

@@ -16,7 +16,7 @@ use std::{ops::RangeInclusive, sync::Arc};
 use super::bounds::{Sample, Value};
 use super::formed::Formed;
 use super::measure::{Metrics, measure};
-use super::metric::{self, PHASE, PHASES};
+use super::metric::{self, PHASE};
 use super::parallel::par_map_while;
 use super::recovery::RunLength;
 use super::{stats::wilson, steps::is_fault};
@@ -288,8 +288,10 @@ fn cost(
     let sample =
         |name: &str| -> Sample { runs.iter().filter_map(|run| metric::value(run, name)).collect() };
     let outage = sample(metric::outage_of(&s));
-    let mut phases: Vec<(&str, Sample)> =
-        PHASES.iter().map(|&name| (name, sample(&format!("{PHASE}{name}")))).collect();
+    let mut phases: Vec<(&str, Sample)> = metric::phase_keys()
+        .into_iter()
+        .map(|name| (name, sample(&format!("{PHASE}{name}"))))
+        .collect();
     phases.retain(|(_, lengths)| !lengths.is_blank());
     let paused = failed_over.iter().flatten().count();
     let failovers = failed_over.iter().filter(|&&run| run == Some(true)).count();

@@ -15,7 +15,7 @@ use crate::base::{Lang, localized, rng::hash_name, tr};
 use crate::files;
 use crate::params::{Directive, Setting, parse_conf, parse_sentinel_conf};
 use crate::report::with_help;
-use crate::scenario::{Named, Source};
+use crate::scenario::{Named, Source, library};
 pub use crate::trace::MODEL;
 
 /// The settings in each configuration file, keyed by the file's name in the scenario. Passwords are
@@ -78,7 +78,10 @@ impl Provenance {
     /// Returns one of the experiment's scenarios.
     pub(crate) fn source(&self, index: usize) -> Source {
         let name = self.identity.scenario.clone();
-        let shown = self.paths.get(index).unwrap_or(&name).clone();
+        // Folders of earlier releases have no paths.
+        let guess =
+            || if library::find(&name).is_some() { name.clone() } else { format!("{name}.toml") };
+        let shown = self.paths.get(index).cloned().unwrap_or_else(guess);
         let other = index.checked_sub(1).and_then(|i| self.other_texts.get(i));
         let dir = Path::new(&shown).parent().unwrap_or(Path::new("")).into();
         Source { name, shown, text: other.unwrap_or(&self.identity.text).clone(), dir }

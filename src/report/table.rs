@@ -53,7 +53,7 @@ impl<T: AsRef<str>> From<T> for Cell {
     }
 }
 
-/// Rows of cells. If no column has a title, there is no header.
+/// Rows of cells. If no column has a title, there is no header. A newline in a title starts a new line.
 #[derive(Clone, Debug)]
 pub(crate) struct Table {
     columns: Vec<Column>,
@@ -72,7 +72,9 @@ struct Fit {
 impl Table {
     pub fn new(columns: impl IntoIterator<Item = Column>) -> Table {
         let columns: Vec<Column> = columns.into_iter().collect();
-        let header = columns.iter().map(|column| Cell::new(Tone::Dim, &column.title)).collect();
+        let title =
+            |column: &Column| Cell { text: printable(&column.title).into(), tone: Tone::Dim };
+        let header = columns.iter().map(title).collect();
         Table { columns, header, rows: Vec::new() }
     }
 
@@ -127,15 +129,19 @@ impl Table {
         let widest = self.rows.iter().map(|row| width(&row[index].text)).max().unwrap_or(0);
         let column = &self.columns[index];
         let least = if column.wraps { widest.min(NARROWEST_TEXT) } else { widest };
-        let room = widest.max(width(title));
-        // A title takes about two lines at most.
-        let least_for_title = wrap::widest_word(title).max(width(title).div_ceil(2));
+        let title_width = title.lines().map(width).max().unwrap_or(0);
+        let room = widest.max(title_width);
+        // A line of a title takes about two lines at most.
+        let widest_word = title.lines().map(wrap::widest_word).max().unwrap_or(0);
+        let least_for_title = widest_word.max(title_width.div_ceil(2));
         Fit { index, room, least: least.max(least_for_title) }
     }
 
     fn row_lines(&self, row: &[Cell], part: &[Fit], is_header: bool, on: Screen) -> Vec<String> {
-        let mut cells: Vec<Vec<String>> =
-            part.iter().map(|fit| wrap::cell(&row[fit.index].text, fit.room)).collect();
+        let wrapped = |fit: &Fit| -> Vec<String> {
+            row[fit.index].text.split('\n').flat_map(|line| wrap::cell(line, fit.room)).collect()
+        };
+        let mut cells: Vec<Vec<String>> = part.iter().map(wrapped).collect();
         let height = cells.iter().map(Vec::len).max().unwrap_or(0);
         for cell in &mut cells {
             let missing = height - cell.len();
@@ -193,6 +199,13 @@ mod tests {
         let mut table = Table::new([Column::left("客户端"), Column::right("lost writes")]);
         table.row(["app", "1,144"]);
         assert_eq!(lines(&table, 80), ["  客户端  lost writes", "  app           1,144"]);
+    }
+
+    #[test]
+    fn a_title_may_have_two_lines() {
+        let mut table = Table::new(["outage\nmedian", "max"].map(Column::right));
+        table.row(["8 s", "9 s"]);
+        assert_eq!(lines(&table, 80), ["  outage", "  median  max", "     8 s  9 s"]);
     }
 
     #[test]

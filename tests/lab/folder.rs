@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::process::{Child, Stdio};
 
-use super::lab;
+use super::{lab, unwrapped};
 use crate::support::program::program;
 
 /// Writes a scenario whose node timeout comes from configuration files.
@@ -173,7 +173,7 @@ fn resumes_folders_of_format_1_with_a_note() {
         stderr.contains("gave a different result") && stderr.contains("mixes two experiments"),
         "{stderr}"
     );
-    let report = || fs::read_to_string(out.join("report.txt")).expect("a report");
+    let report = || unwrapped(&fs::read_to_string(out.join("report.txt")).expect("a report"));
     assert!(report().contains("mixes two experiments"), "{}", report());
     // All trials are from before the change, so they are not mixed.
     fs::write(&rows, &all).expect("a file");
@@ -185,4 +185,17 @@ fn resumes_folders_of_format_1_with_a_note() {
     );
     let stderr = stderr_of(0, &["merge", &out.display().to_string()]);
     assert!(stderr.contains("1 of 1 folders: written by an older version"), "{stderr}");
+}
+
+#[test]
+fn stored_reports_do_not_depend_on_the_language() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let [english, chinese] = ["en", "zh"].map(|lang| {
+        let out = dir.path().join(lang);
+        let words = ["two-replicas", "--trials", "1", "--set", "masters=4", "--lang", lang];
+        lab(&[&words[..], &["--out", &out.display().to_string()]].concat(), &[]);
+        let names = ["experiment.json", "trials-0-of-1.jsonl", "report.txt", "report.html"];
+        names.map(|name| fs::read_to_string(out.join(name)).expect(name))
+    });
+    assert_eq!(english, chinese);
 }

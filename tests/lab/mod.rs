@@ -2,6 +2,8 @@
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // processes run on real time
 
+mod charts;
+mod compare;
 mod folder;
 mod interrupted;
 mod model;
@@ -19,6 +21,11 @@ const SCENARIO: &str = "title = \"t\"\nend = \"1s\"\n[cluster]\nmasters = 3\nrep
 
 fn lab(words: &[&str], env: &[(&str, &str)]) -> Output {
     program(["lab"]).args(words).envs(env.iter().copied()).output().expect("slotscope runs")
+}
+
+/// Returns a report with all its words on one line.
+fn unwrapped(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 fn scenario(dir: &Path) -> String {
@@ -63,7 +70,10 @@ fn prints_only_the_metrics_that_were_asked_for() {
     let printed =
         lab(&[&scenario(dir.path()), "--trials", "2", "--metric", "n_failovers"], &[]).stdout;
     let text = String::from_utf8(printed).expect("text");
-    assert!(text.contains("n_failovers") && text.lines().count() == 3, "{text}");
+    assert!(
+        text.contains("\n  failovers  ") && !text.contains("bus") && !text.contains("outage"),
+        "{text}"
+    );
 }
 
 #[test]

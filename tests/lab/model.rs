@@ -42,7 +42,11 @@ fn digest(run: &str) -> u64 {
         precision: None,
     };
     let experiment = Experiment::new(&source.dir, identity).unwrap_or_else(|e| panic!("{e}"));
-    let row = serde_json::to_vec(&experiment.trial(0, 0)).expect("a row");
+    let mut row = experiment.trial(0, 0);
+    // Stored trials of this model may lack the metrics of single clients.
+    row.metrics
+        .retain(|name, _| !name.starts_with("lost_writes") && !name.starts_with("longest_gap"));
+    let row = serde_json::to_vec(&row).expect("a row");
     Crc::<u64>::new(&CRC_64_XZ).checksum(&row)
 }
 

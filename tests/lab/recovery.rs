@@ -6,27 +6,28 @@ use std::path::Path;
 use serde_json::Value;
 use slotscope::base::Rng;
 
+use super::unwrapped;
 use crate::support::program::{Output, output, program};
 
-const CLUSTER: &str = "title = 't'\n[cluster]\nmasters = 3\nreplicas-per-master = 1\n\
+pub(super) const CLUSTER: &str = "title = 't'\n[cluster]\nmasters = 3\nreplicas-per-master = 1\n\
     form = 'nodes.conf'\nconfig = { cluster-node-timeout = 1000 }\n";
-const SENTINELS: &str = "title = 't'\n[replication]\nreplicas = 2\n\
+pub(super) const SENTINELS: &str = "title = 't'\n[replication]\nreplicas = 2\n\
     [sentinel]\nsentinels = 3\ndown-after-milliseconds = 1000\nfailover-timeout = 3000\n";
-const APP: &str = "[[client]]\nkind = 'app'\nname = 'app'\nrate = 5\ntimeout = '1s'\n";
-const KILL: &str = "[[step]]\nat = '1s'\ndo.kill = 'n1'\n";
+pub(super) const APP: &str = "[[client]]\nkind = 'app'\nname = 'app'\nrate = 5\ntimeout = '1s'\n";
+pub(super) const KILL: &str = "[[step]]\nat = '1s'\ndo.kill = 'n1'\n";
 
 /// Runs `slotscope lab` in a folder in which `t.toml` has this text.
-fn lab_in(dir: &Path, scenario: &str, words: &str) -> Output {
+pub(super) fn lab_in(dir: &Path, scenario: &str, words: &str) -> Output {
     std::fs::write(dir.join("t.toml"), scenario).expect("a file");
     let words = shlex::split(words).expect("balanced quotes");
     output(program(["lab"]).args(words).current_dir(dir))
 }
 
-fn lab(scenario: &str, words: &str) -> Output {
+pub(super) fn lab(scenario: &str, words: &str) -> Output {
     lab_in(tempfile::tempdir().expect("a folder").path(), scenario, words)
 }
 
-fn json(text: &str) -> Value {
+pub(super) fn json(text: &str) -> Value {
     serde_json::from_str(text).unwrap_or_else(|e| panic!("{e}: {text}"))
 }
 
@@ -52,8 +53,8 @@ fn check_random_ends(name: &str, scenario: &str, last_step_ms: u64, within_ms: u
     for (end, metrics) in summary.as_object().expect("points").iter().filter(|p| p.0 != LATE) {
         for (metric, seen) in metrics.as_object().expect("metrics") {
             let is_total = TOTALS.iter().any(|suffix| metric.ends_with(suffix));
-            if is_total || ["recovered", "outage_at_least", "n_writes_unknown"].contains(&&**metric)
-            {
+            let is_bound = metric.contains("_at_least");
+            if is_total || is_bound || ["recovered", "n_writes_unknown"].contains(&&**metric) {
                 continue;
             }
             for statistic in ["min", "p10", "median", "p90", "p99", "max", "mean"] {
@@ -72,17 +73,19 @@ fn check_random_ends(name: &str, scenario: &str, last_step_ms: u64, within_ms: u
     }
     assert!(exact > 0 && bounds > 0, "{name}: {exact} exact, {bounds} bounds\n{}", printed.out);
 
-    // In the tables, the late end is the last row.
-    for table in printed.out.split("\n\n").skip(1) {
-        let rows: Vec<Vec<&str>> =
-            table.lines().skip(2).map(|row| row.split_whitespace().collect()).collect();
-        let late = rows.last().expect("rows");
-        for row in rows.iter().filter(|row| row.len() > 3) {
-            // The median, p90, p99 and maximum.
-            for column in [3, 7, 8, 9] {
-                let is_right = row[column].starts_with('≥') || row.get(column) == late.get(column);
-                assert!(is_right, "{name}, column {column}:\n{table}");
-            }
+    // In the table, the late end is the last row.
+    let table = lab_in(dir.path(), scenario, "merge out --metric outage").out;
+    let table = table.split("\n\n").nth(1).expect("a table");
+    let cells = |row: &'_ str| -> Vec<String> {
+        row.split("  ").map(str::trim).filter(|cell| !cell.is_empty()).map(String::from).collect()
+    };
+    let rows: Vec<Vec<String>> = table.lines().skip(2).map(cells).collect();
+    let late = rows.last().expect("rows");
+    for row in &rows {
+        // The median, p99 and maximum.
+        for column in 1..=3 {
+            let is_right = row[column].starts_with(['≥', '-']) || row[column] == late[column];
+            assert!(is_right, "{name}, column {column}:\n{table}");
         }
     }
 }
@@ -139,10 +142,13 @@ fn trials_without_an_end_run_until_they_recover() {
     let scenario = slow_failover().replace("masters = 3", "masters = 6");
     let words = "t.toml --trials 4 --sweep cluster-node-timeout=4000,9000";
     let unlimited = lab(&scenario, words);
-    unlimited.has(&["8 trials, all recovered"]);
-    assert_eq!(unlimited.out, lab(&scenario, &format!("{words} --set end=40s")).out);
+    unlimited.lacks(&["recover", "≥"]);
+    let late = lab(&scenario, &format!("{words} --set end=40s")).out;
+    assert_eq!(unlimited.out, late.replace("end=40s, ", "").replace(" --set end=40s", ""));
+    let without_end = lab(&format!("end = '11s'\n{scenario}"), &format!("{words} --set end=off"));
+    without_end.lacks(&["recover", "≥"]);
     lab(&scenario, &format!("{words} --set end=11s"))
-        .has(&["4 of 8 trials did not recover before the scenario's `end`", "≥10000"]);
+        .has(&["4 of 8 trials did not recover before the scenario's `end`", "≥10 s"]);
 }
 
 #[test]
@@ -162,7 +168,7 @@ fn every_format_shows_the_trials_that_did_not_recover() {
     let read = |name: &str| std::fs::read_to_string(dir.path().join("out").join(name)).expect(name);
     for report in [read("report.txt"), read("report.html"), lab_in(dir.path(), "", "merge out").out]
     {
-        assert!(report.contains(warning) && report.contains("≥3000"), "{report}");
+        assert!(unwrapped(&report).contains(warning) && report.contains("≥3 s"), "{report}");
     }
     let outage = &json(&read("report.json"))["summary"]["t"]["slots_served"];
     assert!(outage["max"].is_null() && outage["not_recovered"] == 3, "{outage}");
@@ -174,27 +180,28 @@ fn a_trial_that_cannot_recover_ends_at_the_limit() {
     let scenario = format!("{CLUSTER}{KILL}[[step]]\nat = '1s'\ndo.kill = 'n4'\n");
     // 10 s after the last step, 2 s to detect the failure, four attempts of 4 s, and a minute.
     lab(&scenario, "t.toml --trials 1")
-        .has(&["1 of 1 trial did not recover within the time limit", "≥88000"]);
+        .has(&["1 of 1 trial did not recover within the time limit", "≥88 s"]);
 }
 
 #[test]
 fn a_dead_replica_is_no_outage() {
     let printed = lab(&format!("{CLUSTER}{APP}{}", KILL.replace("n1", "n4")), "t.toml --trials 2");
-    printed.has(&["2 trials, all recovered"]);
-    printed.lacks(&["slots_served", "≥"]);
+    printed.has(&["No failover happened. No acknowledged write was lost."]);
+    printed.lacks(&["outage", "recover", "≥"]);
 }
 
 #[test]
 fn a_late_reply_on_a_congested_network_is_no_outage() {
     let network = "[network]\nlatency = { p50 = '100ms', p90 = '300ms', max = '400ms' }\n";
-    lab(&format!("end = '3s'\n{CLUSTER}{network}"), "t.toml --trials 30").has(&["all recovered"]);
+    lab(&format!("end = '3s'\n{CLUSTER}{network}"), "t.toml --trials 30 --metric recovered")
+        .has(&["30 of 30 trials"]);
 }
 
 #[test]
 fn a_manual_failover_recovers_at_once() {
     let command = "[[step]]\nat = '1s'\ndo.command = { node = 'n4', run = 'CLUSTER FAILOVER' }\n";
     let scenario = format!("end = '4s'\n{}{command}", CLUSTER.replace("= 1000", "= 3000"));
-    lab(&scenario, "t.toml --trials 20").has(&["all recovered"]);
+    lab(&scenario, "t.toml --trials 20 --metric recovered").has(&["20 of 20 trials"]);
 }
 
 #[test]
@@ -303,7 +310,9 @@ fn exit_code_1_comes_with_its_reason_in_every_format() {
     for options in ["", "--format json", "--format csv", "--sweep hz=10,20", "--metric won"] {
         let printed = lab(&scenario, &format!("t.toml --trials 2 {options}"));
         assert_eq!(printed.code, Some(1), "{}", printed.text());
-        printed.has(&["FAILED: ", "expectation not met: n4 is a master", "first with seed 1"]);
+        let words = unwrapped(&printed.text());
+        assert!(words.contains("seed 1") || words.contains("a master 2 1"), "{words}");
+        printed.has(&["FAILED: ", "expected that n4 is a master"]);
     }
     let unbroken = lab(&format!("breaks = ['one-vote-per-epoch']\n{CLUSTER}"), "t.toml --trials 1");
     assert_eq!(unbroken.code, Some(1));
@@ -321,14 +330,15 @@ fn an_unexpected_violation_is_named() {
     let printed =
         lab(&lines.collect::<Vec<_>>().join("\n"), &format!("t.toml --trials 1 --seed {seed}"));
     assert_eq!(printed.code, Some(1));
-    printed.has(&[&format!("invariant violated: {check} (1 trial, with seed {seed})")]);
+    let reason = format!("invariant violated: {check} 1 {seed}");
+    assert!(unwrapped(&printed.out).contains(&reason), "{}", printed.out);
 }
 
 #[test]
 fn a_wrong_metric_is_rejected_before_any_trial() {
     for (scenario, metric, help) in [
-        (CLUSTER, "outage", "its outage is called `slots_served`"),
-        (SENTINELS, "slots_served", "its outage is called `new_master`"),
+        (CLUSTER, "outgae", "did you mean `outage`?"),
+        (SENTINELS, "won", "the metrics are `outage`, `phase: PHASE`"),
         (CLUSTER, "pfail_frist", "did you mean `pfail_first`?"),
         (CLUSTER, "'phase: vote'", "did you mean `phase: votes`?"),
         (CLUSTER, "n_writes_lost", "it needs a [[client]]"),
@@ -336,7 +346,7 @@ fn a_wrong_metric_is_rejected_before_any_trial() {
         let dir = tempfile::tempdir().expect("a folder");
         let printed = lab_in(dir.path(), scenario, &format!("t.toml --out out --metric {metric}"));
         assert_eq!(printed.code, Some(2), "{metric}");
-        printed.has(&[help, "n_failovers"]);
+        printed.has(&[help]);
         assert!(printed.out.is_empty() && !dir.path().join("out").exists(), "{metric}");
     }
 }

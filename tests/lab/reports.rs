@@ -60,13 +60,13 @@ fn an_interrupted_run_reports_its_progress() {
     assert_eq!(output.status.code(), Some(130));
     let (text, error) =
         (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    let far = text.split_once(';').expect("a first line").0;
+    let far = text.split(['(', ')']).nth(1).expect("the number of trials");
     assert!(
         far.ends_with(" of 1,000,000 trials") && error.contains(&format!("stopped after {far}")),
         "{text}{error}"
     );
     let read = |name: &str| fs::read_to_string(out.join(name)).expect("a report");
-    assert!(read("report.html").contains(far) && read("report.txt").starts_with(far));
+    assert!(read("report.html").contains(far) && read("report.txt").contains(far));
     let json: serde_json::Value = serde_json::from_str(&read("report.json")).expect("JSON");
     assert_eq!(json["planned"], 1_000_000);
     assert_eq!(json["finished"].as_u64(), json["trials"].as_array().map(|all| all.len() as u64));

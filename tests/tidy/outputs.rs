@@ -5,10 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
+use syn::visit::{self, Visit};
 
 use super::library::Library;
 use super::shape::{Reader, Row};
-use super::source::doc;
 use super::{no_mistakes, page, read};
 use crate::released::fields::{Fields, of_output};
 use crate::released::{lists::fields_of, versions};
@@ -248,6 +248,44 @@ fn facts<'a>(library: &'a Library, reader: &mut Reader<'a>) -> Vec<Row> {
     all.into_values().collect()
 }
 
+/// The string literals of each `Definition { .. }` in a file.
+#[derive(Default)]
+struct Definitions {
+    all: Vec<Vec<String>>,
+    literals: Vec<String>,
+}
+
+impl Visit<'_> for Definitions {
+    fn visit_expr_struct(&mut self, definition: &syn::ExprStruct) {
+        self.literals.clear();
+        visit::visit_expr_struct(self, definition);
+        self.all.push(self.literals.clone());
+    }
+
+    fn visit_lit_str(&mut self, literal: &syn::LitStr) {
+        self.literals.push(literal.value());
+    }
+}
+
+fn metrics() -> String {
+    let source = syn::parse_file(&read("src/lab/metric/definitions.rs")).expect("Rust");
+    let mut definitions = Definitions::default();
+    definitions.visit_file(&source);
+    let mut text = String::from(
+        "\n## Metrics\n\nThe metrics of a trial of `lab`, except for scenarios that repeat a \
+         recording. Times are in milliseconds. If the\ndeployment has not recovered, times that \
+         could still change have no value.\n\n`outage`, `longest_gap` and `failed` are names \
+         for `--metric`. JSON and CSV have `slots_served` or `new_master`,\nthe gap of each \
+         client, and `ok` instead. `--metric` also accepts `lost_writes` and \
+         `failovers`.\n\n| metric | meaning |\n| --- | --- |\n",
+    );
+    for definition in definitions.all {
+        let [name, _, _, meaning, _] = &definition[..] else { panic!("{definition:?}") };
+        text.push_str(&format!("| `{name}` | {meaning} |\n"));
+    }
+    text
+}
+
 #[test]
 fn the_page_of_outputs_is_up_to_date() {
     let (library, all) = (Library::read(), outputs());
@@ -273,14 +311,7 @@ fn the_page_of_outputs_is_up_to_date() {
          Durations are in microseconds unless the name ends in another unit.\n\n",
     );
     text.push_str(&table(&facts(&library, &mut reader)));
-    let measure = syn::parse_file(&read("src/lab/measure.rs")).expect("Rust");
-    let about = doc(&measure.attrs);
-    let (_, metrics) = about.split_once("\n\n").expect("the table of metrics");
-    text.push_str(&format!(
-        "\n## Metrics\n\nThe metrics of a trial, except for scenarios that repeat a \
-         recording.\n\n{}\n",
-        metrics.trim()
-    ));
+    text.push_str(&metrics());
     no_mistakes("Machine-readable output:", &reader.mistakes);
     page("book/src/reference/outputs.md", &text);
 }

@@ -8,7 +8,7 @@ use crate::base::tr;
 use crate::files;
 use crate::lab::bounds::{Sample, Value};
 use crate::lab::parallel::set_threads;
-use crate::lab::report::{chart::Chart, spark::Glyphs};
+use crate::lab::report::chart::Chart;
 use crate::report::Report;
 use crate::scenario::{self, Scenario};
 
@@ -166,9 +166,4 @@ fn quantiles_json(sample: &Sample, quantiles: &[(&str, f64)]) -> serde_json::Val
         }
     }
     json
-}
-
-/// Returns the chart glyphs that this terminal supports.
-pub(in crate::cli) fn glyphs() -> Glyphs {
-    if std::env::var("TERM").is_ok_and(|t| t == "dumb") { Glyphs::Ascii } else { Glyphs::Unicode }
 }

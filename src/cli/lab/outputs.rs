@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use super::{Format, glyphs, wrote};
+use super::{Format, wrote};
 use crate::base::{Lang, tr};
 use crate::cli::output;
 use crate::files;
@@ -13,7 +13,7 @@ use crate::lab::remaining::RESAMPLES;
 use crate::lab::report::experiment::{Results, full_text, mark_older_trials, older_trials_note};
 use crate::lab::report::rows::{self, TrialRow};
 use crate::lab::report::verdict::{self, Failures};
-use crate::lab::report::{html, json, plots, spark::Glyphs, study::Study, terminal};
+use crate::lab::report::{html, json, plots, study::Study, terminal};
 
 /// File names of the reports in an experiment's folder.
 const REPORTS: [&str; 4] = ["report.json", "trials.csv", "report.txt", "report.html"];
@@ -113,7 +113,7 @@ impl Outputs {
             output::warn(warning);
         }
         if let Some(failures) = Failures::of(study) {
-            output::warn(format!("{}\n{}", failures.summary, failures.reasons(REASONS).join("\n")));
+            output::warn(format!("{}\n{}", failures.summary, failures.lines(REASONS).join("\n")));
         }
         printed
     }
@@ -121,7 +121,7 @@ impl Outputs {
 
 fn show(study: &Study<'_>, written: &[&Path]) -> Result<(), String> {
     let mut report = output::report();
-    terminal::describe(&mut report, study, glyphs());
+    terminal::describe(&mut report, study);
     for path in written {
         report.aside(wrote(path));
     }
@@ -143,8 +143,7 @@ fn store(study: &Study<'_>, dir: &Path) -> Vec<String> {
     if let Err(error) = rendered {
         return vec![error.to_string()];
     }
-    let contents =
-        [json, csv, full_text(study, Glyphs::Unicode).into(), html::render(study).into()];
+    let contents = [json, csv, full_text(study).into(), html::render(study).into()];
     let files = REPORTS.iter().zip(contents);
     files.filter_map(|(name, bytes)| files::write_whole(&dir.join(name), &bytes).err()).collect()
 }

@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::{path::Path, process::ExitCode, sync::Arc};
 
 use crate::base::{Lang, tr};
-use crate::cli::lab::{Format, glyphs};
+use crate::cli::lab::Format;
 use crate::cli::{Job, output, part};
 use crate::fidelity::cluster::{SCENARIOS, Setup, Trial};
 use crate::fidelity::compare::{Comparison, Options, compare_recording};
@@ -194,9 +194,11 @@ impl Repeat<'_> {
                 text::describe(c, None, &mut report);
                 output::show(&report)
             }
-            (Format::Text, None) => output::print(|out| {
-                write!(out, "{}", rows::summary_text(samples, &summary, glyphs()))
-            }),
+            (Format::Text, None) => {
+                let mut report = output::report();
+                rows::describe_summary(&mut report, samples, &summary);
+                output::show(&report)
+            }
             (Format::Json, Some(c)) => output::json(c),
             (Format::Json, None) => output::json_by(|out| {
                 rows::write_json(out, rows, &summary)?;

@@ -35,7 +35,7 @@ pub(super) const METRICS: &[Definition] = &[
         label: localized("outage", "不可用时间"),
         meaning: localized(
             "The time from the fault until clients can write to the slots again, in the first \
-             failover. Stored as `slots_served` or `new_master`.",
+             failover.",
             "第一次故障转移中，从故障发生到客户端能再次写入这些槽的时间。",
         ),
     },
@@ -193,7 +193,7 @@ pub(super) const METRICS: &[Definition] = &[
         label: localized("longest gap", "最长写入间隔"),
         meaning: localized(
             "The longest time for which any client had no successful write. An `app` counts \
-             each shard separately. Not stored.",
+             each shard separately.",
             "任一客户端没有成功写入的最长时间。`app` 客户端按分片分别计算。",
         ),
     },
@@ -343,7 +343,7 @@ pub(super) const METRICS: &[Definition] = &[
         needs: Needs::Report,
         label: localized("failed trials", "未通过的试验"),
         meaning: localized(
-            "Whether the trial missed an expectation or violated an invariant. Stored as `ok`.",
+            "Whether the trial missed an expectation or violated an invariant.",
             "试验未满足预期，或违反了不变量。",
         ),
     },

@@ -41,28 +41,12 @@ pub(crate) const LOST_OF: &str = "lost_writes: ";
 pub(crate) const GAP_OF: &str = "longest_gap: ";
 pub(crate) const GAP_AT_LEAST: &str = "longest_gap_at_least: ";
 
-/// The phases of all kinds of failovers, in order.
-pub(crate) const PHASES: &[&str] = &[
-    "silence",
-    "agreement",
-    "failed attempt",
-    "election delay",
-    "request",
-    "offset",
-    "catch-up",
-    "start",
-    "votes",
-    "command",
-    "epoch",
-    "election",
-    "selection",
-    "order",
-    "promotion",
-    "reconfiguration",
-    "switch",
-    "first write",
-    "propagation",
-];
+/// Returns what follows [`PHASE`] in the metrics of all kinds of failovers, in order.
+pub(crate) fn phase_keys() -> Vec<&'static str> {
+    let mut keys: Vec<_> = Phase::ALL.iter().flat_map(|p| [p.key(false), p.key(true)]).collect();
+    keys.dedup();
+    keys
+}
 
 /// How a metric depends on the end of the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -108,7 +92,7 @@ pub(crate) fn is_of_client(metric: &str) -> bool {
 }
 
 /// Returns the name under which a trial stores a metric.
-pub(crate) fn stored<'a>(metrics: &Metrics, name: &'a str) -> &'a str {
+fn stored<'a>(metrics: &Metrics, name: &'a str) -> &'a str {
     match name {
         OUTAGE if metrics.contains_key(NEW_MASTER) => NEW_MASTER,
         OUTAGE => SLOTS_SERVED,
@@ -270,8 +254,7 @@ fn names(scenario: &Scenario) -> Vec<String> {
         names.extend(Mechanism::NAMES.map(|name| format!("{MECHANISM}{name}")));
     }
     if applies(Needs::Failovers) {
-        let keys = Phase::ALL.into_iter().flat_map(|phase| [phase.key(false), phase.key(true)]);
-        names.extend(keys.map(|key| format!("{PHASE}{key}")));
+        names.extend(phase_keys().iter().map(|key| format!("{PHASE}{key}")));
     }
     if applies(Needs::Clients) {
         names.extend(Cause::ALL.map(|cause| format!("{LOST_BY}{}", cause.name())));

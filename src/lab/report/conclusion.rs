@@ -219,21 +219,30 @@ impl Comparison<'_> {
         }
         let gain = self.high.value.low() - self.low.value.low();
         let gain = format!("{}{}", self.high.value.mark(), Scale::Time.exact(gain));
-        let text = if self.measured.len() > 2 && self.is_exact() {
-            localized(
-                "The {0} ranges from {2} with {1} to {4} with {3}.",
-                "{0}：最低是 {1} 的 {2}，最高是 {3} 的 {4}。",
-            )
-        } else if scale(self.metric) == Scale::Time && self.low.value.exact().is_some() {
-            localized(
+        let is_time = scale(self.metric) == Scale::Time && self.low.value.exact().is_some();
+        // The variant that comes first is the one that the other is compared with.
+        let is_rise = self.low.point < self.high.point;
+        let text = match (is_time, is_rise) {
+            _ if self.measured.len() > 2 && self.is_exact() => localized(
+                "The {0} ranges from {2} ({1}) to {4} ({3}).",
+                "{0}最低为 {2}（{1}），最高为 {4}（{3}）。",
+            ),
+            (true, true) => localized(
+                "The {0} is {5} longer with {3} ({4}) than with {1} ({2}).",
+                "{0}：{3} 为 {4}，比 {1} 的 {2} 长 {5}。",
+            ),
+            (true, false) => localized(
                 "The {0} is {5} shorter with {1} ({2}) than with {3} ({4}).",
                 "{0}：{1} 为 {2}，比 {3} 的 {4} 短 {5}。",
-            )
-        } else {
-            localized(
+            ),
+            (false, true) => localized(
+                "The {0} is higher with {3} ({4}) than with {1} ({2}).",
+                "{0}：{3} 为 {4}，高于 {1} 的 {2}。",
+            ),
+            (false, false) => localized(
                 "The {0} is lower with {1} ({2}) than with {3} ({4}).",
                 "{0}：{1} 为 {2}，低于 {3} 的 {4}。",
-            )
+            ),
         };
         say(text, &[&quantity(self.study, self.metric), &better, &low, &worse, &high, &gain])
     }
@@ -243,9 +252,13 @@ impl Comparison<'_> {
         let [key] = &self.study.keys()[..] else { return None };
         let mut along = Vec::new();
         for (point, _) in self.study.numeric(0)?.values {
-            along.push(
-                self.measured.iter().find(|at| at.point == point && at.value.exact().is_some())?,
-            );
+            along.push(self.measured.iter().find(|at| at.point == point)?);
+        }
+        // Lower bounds only fit a trend if they are its highest values.
+        let is_hidden =
+            |at: &&Measured| at.value.exact().is_none() && at.value.low() < self.high.value.low();
+        if along.iter().any(is_hidden) || !self.is_exact() && self.high.value.exact().is_some() {
+            return None;
         }
         let steps = || along.windows(2).map(|pair| pair[1].value.low() - pair[0].value.low());
         let text = if steps().all(|step| step >= 0.0) {

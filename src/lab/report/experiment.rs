@@ -14,7 +14,7 @@ use crate::lab::provenance::Provenance;
 use crate::lab::samples::Samples;
 use crate::lab::stats::{Bootstrap, Summary};
 use crate::lab::{parallel::par_filter_map, remaining::Progress};
-use crate::report::{Detail, Report, Screen};
+use crate::report::{Detail, Report, Screen, ascii};
 
 /// The results of an experiment.
 #[derive(Debug)]
@@ -196,12 +196,13 @@ pub(crate) fn older_trials_note(marked: usize) -> Option<String> {
 /// contains all confidence intervals.
 pub fn text(r: &Results<'_>, asked: &[String], _: Bootstrap, glyphs: Glyphs) -> String {
     let provenance = Provenance::from(r.grid.identity.clone());
-    full_text(&Study::new(r, &provenance, asked), glyphs)
+    let text = full_text(&Study::new(r, &provenance, asked));
+    if glyphs == Glyphs::Ascii { ascii(&text) } else { text }
 }
 
-pub(crate) fn full_text(study: &Study<'_>, glyphs: Glyphs) -> String {
+pub(crate) fn full_text(study: &Study<'_>) -> String {
     let mut report = Report::new(Detail::Full);
-    terminal::describe(&mut report, study, glyphs);
+    terminal::describe(&mut report, study);
     report.render(Screen::PLAIN)
 }
 

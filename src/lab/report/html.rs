@@ -41,7 +41,7 @@ pub(crate) fn render(study: &Study<'_>) -> String {
         page.element("p", "warning", warning);
     }
     page.figure(&plots::chart(study, &main.metric, main.sentence.clone()), &main.metric);
-    page.sheet(&sheets::overview(study, usize::MAX, None));
+    page.sheet(&sheets::overview(study, usize::MAX, false));
     if let Some(remark) = verdict::waiting_clients(study) {
         page.element("p", "aside", &remark);
     }
@@ -51,9 +51,7 @@ pub(crate) fn render(study: &Study<'_>) -> String {
     }
     if let Some(failures) = &failures {
         page.element("h2", "", &tr!("Why trials failed", "未通过的原因"));
-        for reason in failures.reasons(usize::MAX) {
-            page.element("p", "", &capitalised(&reason));
-        }
+        page.sheet(&failures.sheet(tr!("reason", "原因"), usize::MAX));
     }
     sections(&mut page, study, &main.metric);
     appendix(&mut page, study);

@@ -9,7 +9,7 @@ use super::sheets::usual_phases;
 use super::study::{Numeric, Study, scale};
 use crate::base::tr;
 use crate::lab::bounds::Value;
-use crate::lab::metric::{GAP, GAP_OF, Kind, LOST, LOST_OF, OUTAGE};
+use crate::lab::metric::{GAP, GAP_OF, Kind, LOST, LOST_OF};
 use crate::lab::stats::wilson;
 use crate::report::wrap::width;
 
@@ -66,14 +66,18 @@ fn caption(study: &Study<'_>, metric: &str, plot: &Plot) -> String {
         Plot::Bars(_) => {
             tr!("Bars: {centre}. Whiskers: {spread}.", "条形：{centre}。横线：{spread}。")
         }
-        Plot::Grid(_) => tr!("{}: {centre}.", "{}：{centre}。", axis(study, metric).title),
+        Plot::Grid(_) if study.points().iter().any(|&point| study.not_recovered(point) > 0) => tr!(
+            "Cells: {centre}. Orange corners: some trials did not recover.",
+            "格内数字：{centre}。橙色角标：有试验未恢复。"
+        ),
+        Plot::Grid(_) => tr!("Cells: {centre}.", "格内数字：{centre}。"),
     }
 }
 
 fn axis(study: &Study<'_>, metric: &str) -> Axis {
     let label = study.label(metric);
     let title = match Kind::of(metric) {
-        Kind::Count => tr!("{label} per trial", "每次试验的{label}"),
+        Kind::Count => tr!("{label} per trial", "{label}（每次试验）"),
         _ => label,
     };
     Axis { title: capitalised(&title), scale: scale(metric) }
@@ -234,10 +238,8 @@ pub(super) fn phases(study: &Study<'_>) -> Option<Chart> {
             None => Some(0.0),
         };
         let parts: Option<Vec<f64>> = phases.iter().map(length).collect();
-        let is_known =
-            !usual.is_empty() && study.typical(point, OUTAGE).is_some_and(|v| v.exact().is_some());
         bars.push(match parts {
-            Some(parts) if is_known => {
+            Some(parts) if !usual.is_empty() => {
                 let total = Estimate::of(Value::Exact(parts.iter().sum()));
                 Bar { parts, ..Bar::new(label, Some(total)) }
             }

@@ -1,12 +1,12 @@
 //! The tables of an experiment's report, for the terminal and for the web page.
 
 use super::spark::{Glyphs, spark};
-use super::study::{Study, is_averaged, scale};
+use super::study::{Study, scale};
 use super::{Scale, verdict::trials};
 use crate::base::{Lang, tr};
-use crate::lab::bounds::Sample;
+use crate::lab::bounds::{Sample, Value};
 use crate::lab::metric::{self, FAILED, FAILOVERS, GAP, GAP_OF, Kind, LOST, LOST_OF};
-use crate::lab::metric::{NEW_MASTER, OUTAGE, PHASE};
+use crate::lab::metric::{NEW_MASTER, OUTAGE, PHASE, SLOTS_SERVED};
 use crate::lab::remaining::RESAMPLES;
 use crate::lab::stats::{Interval, Summary};
 use crate::report::{Column, Table, grouped};
@@ -25,7 +25,7 @@ pub(super) struct Sheet {
 }
 
 impl Sheet {
-    fn new(labels: Vec<String>, numbers: Vec<String>) -> Sheet {
+    pub fn new(labels: Vec<String>, numbers: Vec<String>) -> Sheet {
         let count = labels.len();
         Sheet { titles: [labels, numbers].concat(), labels: count, rows: Vec::new(), omitted: 0 }
     }
@@ -72,24 +72,29 @@ fn interval(interval: Interval, scale: Scale) -> String {
 }
 
 /// Returns the main table, with about `most` rows at most.
-pub(super) fn overview(study: &Study<'_>, most: usize, glyphs: Option<Glyphs>) -> Sheet {
-    if study.is_comparison() { variants(study, most) } else { distributions(study, most, glyphs) }
+pub(super) fn overview(study: &Study<'_>, most: usize, has_sparks: bool) -> Sheet {
+    if study.is_comparison() {
+        variants(study, most)
+    } else {
+        distributions(study, most, has_sparks)
+    }
 }
 
 /// Lists the main metrics of an experiment without sweeps.
-fn distributions(study: &Study<'_>, most: usize, glyphs: Option<Glyphs>) -> Sheet {
+fn distributions(study: &Study<'_>, most: usize, has_sparks: bool) -> Sheet {
     let mut titles = vec![median_title(), "p90".into(), max_title()];
-    titles.extend(glyphs.map(|_| String::new()));
+    titles.extend(has_sparks.then(String::new));
     let mut sheet = Sheet::new(vec![String::new()], titles);
     for (label, metric) in main_rows(study, most) {
         let sample = study.sample(0, &metric);
         let mut row = vec![label];
         row.extend(quantiles(&sample, scale(&metric), &[0.5, 0.9, 1.0]));
-        if let (Some(glyphs), [low, .., high]) = (glyphs, sample.exact())
+        if has_sparks
+            && let [low, .., high] = sample.exact()
             && low < high
             && !metric.starts_with(PHASE)
         {
-            row.push(spark(sample.exact(), *low, *high, SPARK, glyphs));
+            row.push(spark(sample.exact(), *low, *high, SPARK, Glyphs::Unicode));
         }
         sheet.rows.push(row);
     }
@@ -106,11 +111,14 @@ fn main_rows(study: &Study<'_>, most: usize) -> Vec<(String, String)> {
     let mut rows = Vec::new();
     if study.has(OUTAGE) {
         rows.push(row(OUTAGE));
-        let phases = usual_phases(study, 0).into_iter();
-        rows.extend(phases.map(|(phase, metric)| (format!("  {}", phase.name()), metric)));
+    }
+    for (phase, metric) in usual_phases(study, 0) {
+        rows.push((format!("  {}", phase.name()), metric));
     }
     let failovers = study.sample(0, FAILOVERS);
-    if failovers.quantile(0.0) != failovers.quantile(1.0) || failovers.exact().last() > Some(&1.0) {
+    if let [fewest, .., most] = failovers.exact()
+        && (fewest < most || *most > 1.0)
+    {
         rows.push(row(FAILOVERS));
     }
     let clients = study.clients();
@@ -126,8 +134,12 @@ fn main_rows(study: &Study<'_>, most: usize) -> Vec<(String, String)> {
 }
 
 /// Returns the phases of the outage that most failovers of a point have, each with its metric.
+/// Empty unless the median outage is known.
 pub(super) fn usual_phases(study: &Study<'_>, point: usize) -> Vec<(Phase, String)> {
-    let by_sentinels = study.trials(point).iter().any(|row| row.metrics.contains_key(NEW_MASTER));
+    if study.typical(point, OUTAGE).and_then(Value::exact).is_none() {
+        return Vec::new();
+    }
+    let by_sentinels = study.has_sentinels(point);
     let outages = study.sample(point, OUTAGE).exact().len();
     let mut phases = Vec::new();
     for phase in Phase::ALL.into_iter().filter(|phase| phase.is_part_of_outage()) {
@@ -153,14 +165,14 @@ impl Statistic {
             Statistic::Typical(metric) => {
                 let label = study.label(metric);
                 match Kind::of(metric) {
-                    Kind::Time | Kind::Total => tr!("median {label}", "{label}中位数"),
-                    Kind::Count => tr!("mean {label}", "平均{label}"),
+                    Kind::Time | Kind::Total => format!("{label}\n{}", median_title()),
+                    Kind::Count => tr!("{label}\nmean", "{label}\n平均"),
                     Kind::Flag => label,
                 }
             }
             Statistic::Quantile(_, 1.0) => max_title(),
             Statistic::Quantile(_, q) => format!("p{:.0}", q * 100.0),
-            Statistic::NotRecovered => tr!("not recovered", "未恢复"),
+            Statistic::NotRecovered => tr!("not\nrecovered", "未恢复"),
             Statistic::Failed => tr!("failed", "未通过"),
         }
     }
@@ -234,29 +246,26 @@ fn variants(study: &Study<'_>, most: usize) -> Sheet {
     for point in points {
         let mut labels = study.values_at(point);
         let mut cells: Vec<String> = columns.iter().map(|c| c.cell(study, point)).collect();
-        if clients.is_empty() {
-            sheet.rows.push([labels.clone(), cells.clone()].concat());
+        let mut own = clients.clone();
+        own.retain(|client| study.typical(point, &format!("{LOST_OF}{client}")).is_some());
+        if own.is_empty() {
+            labels.resize(sheet.labels, "-".into());
+            sheet.rows.push([labels, cells].concat());
+            continue;
         }
-        for client in clients.iter().filter(|client| has_client(study, point, client)) {
+        for client in own {
             for (cell, column) in cells.iter_mut().zip(&columns) {
                 if let Some(metric) = column.of_client(client) {
                     *cell = Statistic::Typical(metric).cell(study, point);
                 }
             }
-            sheet.rows.push([labels.clone(), vec![client.to_string()], cells.clone()].concat());
+            sheet.rows.push([&labels[..], &[client.into()], &cells].concat());
             // Only the first row of a variant has what its clients share.
             labels.fill(String::new());
             cells.fill(String::new());
         }
-        if !clients.is_empty() && !clients.iter().any(|client| has_client(study, point, client)) {
-            sheet.rows.push([labels, vec!["-".into()], cells].concat());
-        }
     }
     sheet
-}
-
-fn has_client(study: &Study<'_>, point: usize, client: &str) -> bool {
-    study.typical(point, &format!("{LOST_OF}{client}")).is_some()
 }
 
 /// Returns the name that `--metric` takes or, in Chinese, the label.
@@ -269,8 +278,10 @@ fn name_or_label(study: &Study<'_>, metric: &str) -> String {
 
 /// Returns an empty table for rows of [`all_statistics`].
 pub(super) fn statistics_sheet(labels: Vec<String>) -> Sheet {
-    let titles = ["n".into(), median_title(), interval_title(), "p90".into(), "p99".into()];
-    Sheet::new(labels, [&titles[..], &[max_title()]].concat())
+    Sheet::new(
+        labels,
+        vec!["n".into(), median_title(), interval_title(), "p90".into(), max_title()],
+    )
 }
 
 pub(super) fn all_statistics(
@@ -278,7 +289,7 @@ pub(super) fn all_statistics(
     summary: Option<&Summary>,
     scale: Scale,
 ) -> Vec<String> {
-    let mut cells = quantiles(sample, scale, &[0.5, 0.9, 0.99, 1.0]);
+    let mut cells = quantiles(sample, scale, &[0.5, 0.9, 1.0]);
     cells.insert(1, summary.map_or("-".into(), |s| interval(s.median_interval, scale)));
     cells.insert(0, grouped(sample.exact().len()));
     cells
@@ -286,19 +297,20 @@ pub(super) fn all_statistics(
 
 fn statistics_at(study: &Study<'_>, point: usize, metric: &str) -> Vec<String> {
     let sample = study.sample(point, metric);
-    let computed;
-    let summary = match study.results.summary_of(point, metric) {
-        Some(summary) => Some(summary),
-        None if metric == OUTAGE => {
-            let stored = [metric::SLOTS_SERVED, NEW_MASTER];
-            stored.iter().find_map(|name| study.results.summary_of(point, name))
-        }
-        None => {
-            computed = sample.summary(metric, study.trials(point).len(), RESAMPLES);
-            computed.as_ref()
-        }
+    let summary = match study.results.summary_of(point, stored_name(study, point, metric)) {
+        Some(summary) => Some(summary.clone()),
+        None => sample.summary(metric, study.trials(point).len(), RESAMPLES),
     };
-    all_statistics(&sample, summary, scale(metric))
+    all_statistics(&sample, summary.as_ref(), scale(metric))
+}
+
+/// Returns the name of a metric in JSON. It seeds the bootstrap, so both get the same intervals.
+fn stored_name<'m>(study: &Study<'_>, point: usize, metric: &'m str) -> &'m str {
+    match metric {
+        OUTAGE if study.has_sentinels(point) => NEW_MASTER,
+        OUTAGE => SLOTS_SERVED,
+        _ => metric,
+    }
 }
 
 /// Lists these metrics of an experiment without sweeps. None of them is a flag.
@@ -351,9 +363,7 @@ pub(super) fn differences(study: &Study<'_>, metric: &str) -> Sheet {
     let scale = scale(metric);
     for point in study.points().into_iter().filter(|&point| point > 0 && scale != Scale::Share) {
         let label = &study.results.grid.points[point].label;
-        let stored =
-            study.trials(point).first().map_or(metric, |row| metric::stored(&row.metrics, metric));
-        let name = format!("paired {stored} {label}");
+        let name = format!("paired {} {label}", stored_name(study, point, metric));
         if let Some(difference) = study.differences(point, 0, metric).summary(&name, RESAMPLES) {
             let sign = if difference.median > 0.0 { "+" } else { "" };
             let median = format!("{sign}{}", scale.exact(difference.median));
@@ -371,11 +381,10 @@ pub(super) fn typical_values(study: &Study<'_>, most: usize) -> Sheet {
     let names = points.iter().map(|&point| study.short_name(point)).collect();
     let mut sheet = Sheet::new(vec![study.keys().join(" / ")], names);
     for metric in study.metrics() {
-        let label = if is_averaged(&metric) && Kind::of(&metric) != Kind::Flag {
-            Statistic::Typical(metric.clone()).title(study)
-        } else {
-            study.label(&metric)
-        };
+        let mut label = study.label(&metric);
+        if Kind::of(&metric) == Kind::Count {
+            label = tr!("mean {label}", "{label}（平均）");
+        }
         let cells = points.iter().map(|&point| scale(&metric).cell(study.typical(point, &metric)));
         sheet.rows.push([label].into_iter().chain(cells).collect());
     }

@@ -86,6 +86,11 @@ impl<'a> Study<'a> {
         self.trials[point].iter().filter_map(|row| value(row, metric)).collect()
     }
 
+    /// Returns whether the failovers of a point are those of sentinels.
+    pub(super) fn has_sentinels(&self, point: usize) -> bool {
+        self.trials[point].iter().any(|row| row.metrics.contains_key(metric::NEW_MASTER))
+    }
+
     pub(super) fn not_recovered(&self, point: usize) -> usize {
         super::verdict::not_recovered(self.trials[point])
     }
@@ -203,7 +208,7 @@ impl<'a> Study<'a> {
         indices.map(|(sweep, &index)| self.values(sweep).swap_remove(index)).collect()
     }
 
-    /// Names a point by its values: `5 s, off`.
+    /// Names a point by its values: `5 s / off`.
     pub(super) fn short_name(&self, point: usize) -> String {
         self.values_at(point).join(" / ")
     }
@@ -260,7 +265,7 @@ pub(super) fn paired(
 }
 
 /// Returns whether a metric is compared by its mean. The median of a rare count is always 0.
-pub(super) fn is_averaged(metric: &str) -> bool {
+fn is_averaged(metric: &str) -> bool {
     matches!(Kind::of(metric), Kind::Count | Kind::Flag)
 }
 
@@ -268,7 +273,6 @@ pub(super) fn scale(metric: &str) -> Scale {
     match Kind::of(metric) {
         Kind::Time => Scale::Time,
         Kind::Flag => Scale::Share,
-        Kind::Total if metric::is_bound(metric) => Scale::Time,
         Kind::Count | Kind::Total => Scale::Number,
     }
 }

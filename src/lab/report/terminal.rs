@@ -1,22 +1,22 @@
 //! The report of an experiment on a terminal.
 
 use super::conclusion::Conclusion;
+use super::format::capitalised;
 use super::rows::TrialRow;
-use super::spark::Glyphs;
+use super::sheets::{self, Sheet};
 use super::study::{Study, value};
 use super::verdict::{self, Failures, trials};
-use super::{format::capitalised, sheets};
 use crate::base::tr;
 use crate::lab::metric::{self, FAILED, GAP, Kind, LOST, OUTAGE};
 use crate::report::{DEFAULT_WIDTH, Report, Tone, wrap::wrap};
 
 /// The numbers of rows and of reasons for failures that fit on one screen with the rest.
 const ROWS: usize = 10;
-const REASONS: usize = 2;
+const REASONS: usize = 3;
 /// The number of variants whose other metrics `-v` lists.
 pub(super) const VARIANTS: usize = 12;
 
-pub(crate) fn describe(report: &mut Report, study: &Study<'_>, glyphs: Glyphs) {
+pub(crate) fn describe(report: &mut Report, study: &Study<'_>) {
     let conclusion = Conclusion::of(study);
     let failures = Failures::of(study);
     let lines = if failures.is_some() { 2 } else { 3 };
@@ -30,12 +30,8 @@ pub(crate) fn describe(report: &mut Report, study: &Study<'_>, glyphs: Glyphs) {
     report.blank();
 
     let is_verbose = report.is_verbose();
-    let overview =
-        sheets::overview(study, if is_verbose { usize::MAX } else { ROWS }, Some(glyphs));
-    report.table(overview.table());
-    if overview.omitted > 0 {
-        report.item(tr!("and {} more", "还有 {} 行", overview.omitted));
-    }
+    let most = |limit: usize| if is_verbose { usize::MAX } else { limit };
+    table(report, &sheets::overview(study, most(ROWS), true));
     if !study.is_comparison() {
         let mut flags = study.asked.clone();
         flags.retain(|metric| Kind::of(metric) == Kind::Flag);
@@ -49,16 +45,25 @@ pub(crate) fn describe(report: &mut Report, study: &Study<'_>, glyphs: Glyphs) {
     }
     remarks(report, study);
     if let Some(failures) = &failures {
-        report.text(tr!("Reasons for exit code 1:", "退出码为 1 的原因："));
-        for reason in failures.reasons(if is_verbose { usize::MAX } else { REASONS }) {
-            report.item(reason);
-        }
+        report.blank();
+        let title = tr!("reason for exit code 1", "退出码为 1 的原因");
+        table(report, &failures.sheet(title, most(REASONS)));
     }
     if is_verbose {
         details(report, study);
     }
     report.blank();
-    replay(report, study, &conclusion.main.metric);
+    if let Some((intro, command)) = worst_trial(study, &conclusion.main.metric) {
+        report.text(intro);
+        report.command(command);
+    }
+}
+
+fn table(report: &mut Report, sheet: &Sheet) {
+    report.table(sheet.table());
+    if let Some(more) = verdict::more(sheet.omitted) {
+        report.item(more);
+    }
 }
 
 /// Adds what the reader must know in order to read the table correctly.
@@ -136,13 +141,6 @@ fn details(report: &mut Report, study: &Study<'_>) {
 
 pub(super) fn all_metrics_heading() -> String {
     tr!("All metrics (medians, unless stated)", "全部指标（未注明的是中位数）")
-}
-
-fn replay(report: &mut Report, study: &Study<'_>, main: &str) {
-    if let Some((intro, command)) = worst_trial(study, main) {
-        report.text(intro);
-        report.command(command);
-    }
 }
 
 /// Returns the command that replays the worst trial, after the words that introduce it.

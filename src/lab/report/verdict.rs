@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::experiment::Results;
 use super::rows::TrialRow;
+use super::sheets::Sheet;
 use super::study::Study;
 use crate::base::{listed, tr};
 use crate::lab::experiment::run_length_with;
@@ -80,8 +81,18 @@ pub(super) fn waiting_clients(study: &Study<'_>) -> Option<String> {
 pub(crate) struct Failures {
     /// How many did.
     pub summary: String,
-    /// The most frequent first, each with a trial that shows it.
-    reasons: Vec<String>,
+    /// The most frequent first.
+    reasons: Vec<Cause>,
+    keys: Vec<String>,
+}
+
+/// One reason for failures, and the first trial that shows it.
+struct Cause {
+    text: String,
+    count: usize,
+    seed: u64,
+    /// The values of the sweeps in that trial.
+    values: Vec<String>,
 }
 
 impl Failures {
@@ -120,19 +131,53 @@ impl Failures {
         };
         let mut by_reason: Vec<_> = by_reason.into_iter().collect();
         by_reason.sort_by_key(|(_, rows)| std::cmp::Reverse(rows.len()));
-        let reasons = by_reason.iter().map(|(reason, rows)| reason.describe(study, rows)).collect();
-        Some(Failures { summary, reasons })
+        let cause = |(reason, rows): &(Reason<'_>, Vec<(usize, &TrialRow)>)| {
+            let (point, first) = rows[0];
+            let values = study.values_at(point);
+            Cause { text: reason.text(study), count: rows.len(), seed: first.seed, values }
+        };
+        Some(Failures {
+            summary,
+            reasons: by_reason.iter().map(cause).collect(),
+            keys: study.keys(),
+        })
     }
 
-    /// Returns at most this many reasons, and then how many are left out.
-    pub fn reasons(&self, most: usize) -> Vec<String> {
-        let mut reasons = self.reasons.clone();
-        if reasons.len() > most.saturating_add(1) {
-            let more = reasons.drain(most..).count();
-            reasons.push(tr!("and {more} more", "还有 {more} 条"));
+    /// Lists at most this many reasons under a title.
+    pub(super) fn sheet(&self, title: String, most: usize) -> Sheet {
+        let mut first = tr!("first seed", "首个种子");
+        if !self.keys.is_empty() {
+            first = tr!("first case", "首例");
         }
-        reasons
+        let mut sheet = Sheet::new(vec![title], vec![tr!("trials", "次数"), first]);
+        for cause in self.reasons.iter().take(most) {
+            let mut case = cause.seed.to_string();
+            if !self.keys.is_empty() {
+                case = tr!("{}, seed {case}", "{}，种子 {case}", cause.values.join(" / "));
+            }
+            sheet.rows.push(vec![cause.text.clone(), grouped(cause.count), case]);
+        }
+        sheet.omitted = self.reasons.len().saturating_sub(most);
+        sheet
     }
+
+    /// Lists at most this many reasons as sentences.
+    pub fn lines(&self, most: usize) -> Vec<String> {
+        let line = |Cause { text, count, seed, values }: &Cause| {
+            let mut case = vec![tr!("seed {seed}", "种子 {seed}")];
+            case.extend(self.keys.iter().zip(values).map(|(key, value)| format!("{key} {value}")));
+            let case = case.join(&tr!(", ", "，"));
+            tr!("{text} ({}, first {case})", "{text}（{}，首例：{case}）", trials(*count))
+        };
+        let mut lines: Vec<String> = self.reasons.iter().take(most).map(line).collect();
+        lines.extend(more(self.reasons.len().saturating_sub(most)));
+        lines
+    }
+}
+
+/// Says that a list has been cut short, if it has.
+pub(super) fn more(omitted: usize) -> Option<String> {
+    (omitted > 0).then(|| tr!("and {omitted} more", "还有 {omitted} 行"))
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -144,11 +189,11 @@ enum Reason<'a> {
 }
 
 impl Reason<'_> {
-    fn describe(&self, study: &Study<'_>, rows: &[(usize, &TrialRow)]) -> String {
-        let what = match self {
+    fn text(&self, study: &Study<'_>) -> String {
+        match self {
             Reason::Violated(name) => tr!("invariant violated: {name}", "违反不变量：{name}"),
             Reason::Missed(text) => {
-                tr!("expectation not met: {}", "未满足预期：{}", study.expectation(text))
+                tr!("expected that {}", "未满足预期：{}", study.expectation(text))
             }
             Reason::NotViolated(name) => tr!(
                 "{name} held, although `breaks` expects a violation",
@@ -157,17 +202,7 @@ impl Reason<'_> {
             Reason::NotStored => {
                 tr!("an older version did not store the reason", "旧版本没有保存原因")
             }
-        };
-        let (point, TrialRow { seed, .. }) = rows[0];
-        let mut example = tr!("seed {seed}", "种子 {seed}");
-        if study.is_comparison() {
-            example = tr!("seed {seed} with {}", "{} 的种子 {seed}", study.name(point));
         }
-        let trials = trials(rows.len());
-        if rows.len() == 1 {
-            return tr!("{what} ({trials}: {example})", "{what}（{trials}：{example}）");
-        }
-        tr!("{what} ({trials}, first {example})", "{what}（{trials}，例如：{example}）")
     }
 }
 

@@ -53,7 +53,7 @@ impl Saved {
             found.scenario(first_run, &scenario::write(&with_all_faults.scenario(now.first_seed))?);
         }
         self.compare_known(&now.known, &mut found);
-        refuse_if_different(dir, "search", &found.sentences)?;
+        refuse_if_different(dir, &tr!("search", "搜索"), &found.sentences)?;
 
         let note = tr!(
             "{} was written by an older version, which did not save --known and --verify. The \

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::results::{Results, Row, names};
 use super::{Hunt, report, search::Options};
+use crate::base::tr;
 use crate::files;
 use crate::lab::provenance::{Differences, Files, read_saved, refuse_if_different, settings_of};
 use crate::lab::{journal::Journal, report::pretty};
@@ -76,7 +77,7 @@ impl Provenance {
         let orders = |p: &Provenance| if p.tries_orders { "on" } else { "off" };
         let mut found = Differences::then_and_now();
         found.model(self.model, now.model);
-        found.values("the first seed", self.first_seed, now.first_seed);
+        found.values(&tr!("the first seed", "第一个种子"), self.first_seed, now.first_seed);
         found.words("--faults", &self.faults, &now.faults);
         found.values("--orders", orders(self), orders(now));
         found.words("--check", &self.checks, &now.checks);
@@ -117,7 +118,8 @@ impl Store {
         if !dir.join(JOURNAL).exists() {
             read()?;
         }
-        let (journal, lines) = Journal::open(&dir.join(JOURNAL), "Wait until it has ended")?;
+        let (journal, lines) =
+            Journal::open(&dir.join(JOURNAL), &tr!("wait until it has ended", "请等它结束"))?;
         let (results, notes, mut rows) = match read()? {
             Some((results, mut notes)) => {
                 let (rows, damaged) = lines.parse::<Row>("seed")?;
@@ -181,6 +183,6 @@ fn read_results(
         return old.migrate(dir, now, hunt, options).map(Some);
     }
     let saved: Saved = read_saved(&path, FORMAT)?;
-    refuse_if_different(dir, "search", &saved.provenance.differences(now).sentences)?;
+    refuse_if_different(dir, &tr!("search", "搜索"), &saved.provenance.differences(now).sentences)?;
     Ok(Some((saved.results, Vec::new())))
 }

@@ -87,7 +87,8 @@ impl Bars {
             let warning = estimate.warning().unwrap_or_default();
             room = room.max(value + Font::new(SMALL, WARNING).width(&warning) + 36.0);
         }
-        Ruler::new(&self.axis, (0.0, high), (area.left, area.right - room))
+        let length = area.right - area.left;
+        Ruler::new(&self.axis, (0.0, high * length / (length - room)), (area.left, area.right))
     }
 
     fn draw_bar(&self, canvas: &Canvas<'_, '_>, ruler: &Ruler, bar: &Bar, row: Row) {
@@ -96,7 +97,7 @@ impl Bars {
             return canvas.text("-", Font::new(size, SOFT), (ruler.at(0.0) + 14.0, y));
         };
         // A pale bar is only a lower bound.
-        let opacity = if estimate.value.exact().is_some() { 1.0 } else { 0.4 };
+        let opacity = if estimate.value.exact().is_some() { 0.8 } else { 0.3 };
         let fill = |from: f64, to: f64, series: usize| {
             let right = ruler.at(to).max(ruler.at(0.0) + 3.0);
             let corner = (ruler.at(from), y - thickness / 2.0);

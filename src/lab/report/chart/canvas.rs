@@ -187,7 +187,7 @@ impl<'a, 'b> Canvas<'a, 'b> {
                 x = area.left;
                 y += 30.0;
             }
-            self.rectangle((x, y - 9.0), (x + 18.0, y + 9.0), colour(i).to_rgba());
+            self.rectangle((x, y - 9.0), (x + 18.0, y + 9.0), colour(i).mix(0.9));
             self.text(&name, font, (x + 28.0, y));
             x += needed + 30.0;
         }

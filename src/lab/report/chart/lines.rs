@@ -5,6 +5,7 @@ use plotters::style::{Color as _, RGBColor, WHITE};
 use super::canvas::{Area, Canvas, Font, Ruler, SMALL, TEXT, WARNING, Xy, colour, fit};
 use super::{Axis, Estimate};
 use crate::lab::report::charts::{COLOURS, INK, SOFT};
+use crate::report::wrap::wrap;
 
 /// Each line needs a colour of its own.
 pub(crate) const MAX_LINES: usize = COLOURS.len();
@@ -50,7 +51,9 @@ impl Lines {
                 high = high.max(*y);
             }
         }
-        let y = canvas.y_axis(&mut area, &self.y, high * 1.1);
+        // Leave room for the labels above the highest point.
+        let headroom = if self.has_open_points() { 1.3 } else { 1.1 };
+        let y = canvas.y_axis(&mut area, &self.y, high * headroom);
 
         let mut xs: Vec<f64> = self.points().map(|(x, _)| *x).collect();
         xs.sort_by(f64::total_cmp);
@@ -79,8 +82,10 @@ impl Lines {
                 let size = if room > 100.0 { TEXT } else { SMALL };
                 canvas.text(&value, Font::new(size, INK).bold().centred(), (left, top - 30.0));
                 let font = Font::new(SMALL, WARNING).centred();
-                if let Some(warning) = estimate.warning().filter(|text| font.width(text) < room) {
-                    canvas.text(&warning, font, (left, top - 55.0));
+                let warning =
+                    wrap(&estimate.warning().unwrap_or_default(), font.columns(room - 8.0));
+                for (i, line) in warning.iter().rev().enumerate() {
+                    canvas.text(line, font, (left, top - 55.0 - 20.0 * i as f64));
                 }
             }
         }

@@ -118,7 +118,12 @@ impl Chart {
             font = Font::new(25.0, INK).bold();
         }
         let mut top = 54.0;
-        for line in wrap(&self.title, font.columns(ROOM)) {
+        // Lines of similar length look better than a full one and a single word.
+        let most = font.columns(ROOM);
+        let count = wrap(&self.title, most).len();
+        let columns =
+            (most * 2 / 3..most).find(|&columns| wrap(&self.title, columns).len() == count);
+        for line in wrap(&self.title, columns.unwrap_or(most)) {
             canvas.text(&line, font, (MARGIN, top));
             top += font.size * 1.3;
         }

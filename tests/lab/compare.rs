@@ -1,0 +1,133 @@
+//! The conclusions of comparisons: of settings, of their absence, of files and of clients.
+
+use super::recovery::{APP, CLUSTER, KILL, SENTINELS, json, lab, lab_in};
+
+/// A master and its client are cut off for long enough that it is replaced.
+pub(super) fn partition() -> String {
+    let cluster = CLUSTER.replace("per-master = 1", "per-master = 2");
+    format!(
+        "end = '7s'\n{cluster}{APP}node = 'n1'\n\
+         [[step]]\nat = '1s'\ndo.cut = {{ from = ['n1', 'app'] }}\n\
+         [[step]]\nat = '4500ms'\ndo.heal = 'all'\n"
+    )
+}
+
+#[test]
+fn one_scenario_begins_with_its_outage_and_ends_with_its_slowest_trial() {
+    let scenario = format!("end = '6s'\n{CLUSTER}{APP}{KILL}");
+    let words = "t.toml --trials 5 --seed 3 --set hz=20";
+    let report = json(&lab(&scenario, &format!("{words} --format json")).out);
+    let outage = &report["summary"]["t"]["slots_served"];
+    let seconds = |name: &str| outage[name].as_f64().expect("a time") / 1000.0;
+    let mut trials = report["trials"].as_array().expect("trials").iter();
+    let slowest = trials.find(|trial| trial["metrics"]["slots_served"] == outage["max"]);
+    let seed = &slowest.expect("a trial")["seed"];
+
+    let printed = lab(&scenario, words);
+    let first = format!(
+        "The median outage is {:.2} s, and the longest is {:.2} s.",
+        seconds("median"),
+        seconds("max")
+    );
+    assert!(printed.out.starts_with(&first), "{first}\n{}", printed.out);
+    printed.has(&["    election delay", &format!("play t.toml --seed {seed} --set hz=20\n")]);
+    printed.lacks(&["pfail_first"]);
+    lab(&scenario, &format!("{words} -v")).has(&["pfail_first", "95% interval"]);
+}
+
+#[test]
+fn the_outage_has_one_name_and_its_old_ones() {
+    for deployment in [CLUSTER, SENTINELS] {
+        let scenario = format!("end = '6s'\n{deployment}{KILL}");
+        let report = |name| lab(&scenario, &format!("t.toml --trials 1 --metric {name}")).out;
+        let outage = report("outage");
+        assert!(outage.starts_with("The median outage is "), "{outage}");
+        assert_eq!([report("slots_served"), report("new_master")], [outage.clone(), outage]);
+        assert!(report("'phase: votes'").starts_with("The median time in the phase \"votes\" is"));
+    }
+}
+
+#[test]
+fn a_setting_is_compared_with_its_absence_in_a_sweep_or_in_two_files() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let run = |words: &str| lab_in(dir.path(), &partition(), words);
+    let sweep = run("t.toml --trials 8 --sweep client.wait=off,1");
+    sweep.has(&["client.wait=1 loses no writes, while client.wait=off loses "]);
+
+    let careful = partition().replace("node = 'n1'", "node = 'n1'\nwait = { replicas = 1 }");
+    std::fs::write(dir.path().join("wait.toml"), &careful).expect("a file");
+    let files = run("t.toml wait.toml --trials 8 --out out");
+    let renamed = sweep.out.replace("client.wait=1", "wait").replace("client.wait=off", "t");
+    assert_eq!(files.out.lines().next(), renamed.lines().next());
+    assert_eq!(run("merge out").out, files.out);
+
+    std::fs::write(dir.path().join("wait.toml"), careful.replace("rate = 5", "rate = 6"))
+        .expect("a file");
+    run("t.toml wait.toml --trials 8 --out out --resume").has(&["`rate = 5` then, `rate = 6` now"]);
+    run("t.toml t.toml").has(&["a scenario is named twice"]);
+    run("t.toml --sweep scenario=a,b").has(&["slotscope lab a.toml b.toml"]);
+}
+
+#[test]
+fn a_difference_is_only_claimed_if_it_is_significant() {
+    let scenario = format!("end = '7s'\n{CLUSTER}{KILL}");
+    let answer = |words: &str| lab(&scenario, &format!("t.toml -q {words}"));
+    answer("--trials 10 --sweep cluster-node-timeout=1500ms,500,1s").has(&[
+        "outage grows with cluster-node-timeout, from ",
+        " at 500 ms to ",
+        " at 1.50 s.",
+    ]);
+    answer("--trials 8 --sweep cluster-node-timeout=2s,500")
+        .has(&["shorter with cluster-node-timeout=500 (", "than with cluster-node-timeout=2s ("]);
+    answer("--trials 3 --sweep cluster-node-timeout=2s,500").has(&["too few"]);
+    answer("--trials 10 --sweep hz=10,11").has(&["no significant difference"]);
+    answer("--trials 2 --sweep repl-timeout=60,61").has(&["in each case"]);
+    // Neither variant recovers, so the bounds say nothing about which is better.
+    answer("--trials 8 --set cluster-node-timeout=9s --sweep end=3s,4s").has(&["cannot be ranked"]);
+}
+
+#[test]
+fn each_client_has_its_own_lost_writes_and_longest_gap() {
+    let others = "[[client]]\nkind = 'app'\nname = 'app-eu'\nnode = 'n2'\nrate = 5\ncount = 2\n";
+    let scenario = format!("{}{others}", partition());
+    let metrics = json(&lab(&scenario, "t.toml --trials 1 --format jsonl").out)["metrics"].take();
+    assert!(metrics["lost_writes: app"].as_f64() > Some(0.0), "{metrics}");
+    assert_eq!(metrics["lost_writes: app"], metrics["n_writes_lost"]);
+    assert_eq!(metrics["lost_writes: app-eu"], 0.0);
+    let gap = |client: &str| metrics[format!("longest_gap: {client}")].as_f64().expect("a gap");
+    assert!(gap("app") > gap("app-eu"), "{metrics}");
+    lab(&scenario, "t.toml --trials 1").has(&["lost writes of app-eu", "longest gap of app "]);
+    lab(&scenario, "t.toml --trials 1 --sweep hz=10,20").has(&["  client  ", "  app-eu  "]);
+
+    let csv = lab(&scenario, "t.toml --trials 1 --format csv").out;
+    let added = ",won,longest_gap: app,longest_gap: app-eu,lost_writes: app,lost_writes: app-eu\n";
+    assert!(csv.contains(added), "{csv}");
+}
+
+#[test]
+fn a_gap_that_never_ends_is_a_lower_bound() {
+    // The new master has no replica, so it confirms no WAIT.
+    let scenario = format!("end = '9s'\n{CLUSTER}{APP}node = 'n1'\nwait.replicas = 1\n{KILL}");
+    lab(&scenario, "t.toml --trials 2 --metric longest_gap")
+        .has(&["The median longest gap is ≥8", "2 trials ended during the longest gap of app"]);
+}
+
+#[test]
+fn version_applies_to_all_nodes() {
+    let plain = format!("end = '5s'\n{CLUSTER}{KILL}");
+    let mixed = format!("{plain}[[node]]\nname = 'n4'\nversion = 'redis-7.0'\n");
+    let row = |scenario: &str, option: &str| {
+        lab(scenario, &format!("t.toml --trials 1 --format jsonl {option}valkey-9.1")).out
+    };
+    assert_eq!(row(&mixed, "--version "), row(&plain, "--set version="));
+    assert_ne!(row(&mixed, "--version "), row(&mixed, "--set version="));
+    lab(&plain, "t.toml --trials 1 --version valkey-9.1").has(&["--seed 1 --version valkey-9.1"]);
+}
+
+#[test]
+fn an_unknown_setting_gets_the_name_that_was_meant() {
+    let printed = lab(CLUSTER, "t.toml --sweep node-timeout=5000");
+    let expected =
+        "error: unknown setting `node-timeout`\n  help: did you mean `cluster-node-timeout`?\n";
+    assert_eq!((printed.code, printed.err.as_str()), (Some(2), expected));
+}
