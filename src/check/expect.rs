@@ -370,7 +370,7 @@ pub(super) fn event(pattern: &Pattern, wording: Wording) -> String {
 fn happened(what: &Pattern, times: Count, since: Option<Dur>, wording: Wording) -> String {
     let (stored, text) = match times {
         Count::Exactly(0) | Count::AtMost(0) => {
-            ("never: {0}", localized("it never happens that {0}", "不会出现“{0}”"))
+            ("never: {0}", localized("\"{0}\" never happens", "不会出现“{0}”"))
         }
         Count::AtLeast(1) => ("{0}", localized("{0}", "{0}")),
         Count::Exactly(1) => ("{0}, {1} times", localized("{0} (once)", "{0}（1 次）")),

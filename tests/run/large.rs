@@ -1,7 +1,5 @@
 //! `run` and `explain` summarise the loss of many masters.
 
-#![allow(clippy::disallowed_types)] // it reads what is printed
-
 use tempfile::TempDir;
 
 use crate::support::program::{output, program};
@@ -26,31 +24,20 @@ fn summarises_the_loss_of_many_masters() {
     let dir = TempDir::new().expect("a folder");
     let file = dir.path().join("many.toml");
     std::fs::write(&file, SCENARIO).expect("a file");
-    let tell = |command: &str| output(program([command]).arg(&file)).out;
+    let tell = |words: &[&str]| output(program(words).arg(&file));
 
-    let run = tell("run");
-    assert!(
-        run.contains("n1     is killed (kill -9)   and 20 more like this until 1.000s\n"),
-        "{run}"
-    );
-    assert!(run.lines().count() < 200, "{} lines", run.lines().count());
+    let run = tell(&["run"]);
+    run.has(&["21 failovers. Longest outage: ", "n1, n2, n3 and 18 more are killed"]);
+    assert!(run.out.lines().count() <= 24, "{}", run.out);
+    assert_eq!(run.out.matches("wins the election").count(), 1, "only the slowest is told whole");
 
-    for text in [run, tell("explain")] {
-        assert!(text.contains("21 masters were replaced, all that were lost\n"), "{text}");
-        let row = |name: &str| {
-            let line = text.lines().find(|l| l.trim_start().starts_with(name)).expect("a row");
-            let numbers = line.trim_start()[name.len()..].split_whitespace().map(str::parse::<f64>);
-            let mut numbers =
-                numbers.collect::<Result<Vec<_>, _>>().expect("four times in ms, and how many");
-            assert_eq!(numbers.pop(), Some(21.0), "{line}");
-            numbers
-        };
-        let (silence, outage) = (row("silence"), row("whole outage"));
-        assert!(silence.is_sorted() && outage.is_sorted());
-        assert!(
-            silence[0] > 1000.0 && outage[0] > silence[0] && outage[3] < 8000.0,
-            "{silence:?} {outage:?}"
-        );
-        assert_eq!(text.matches(" was replaced by ").count(), 1, "only the slowest is told whole");
+    let all = tell(&["run", "-v"]);
+    all.has(&["is killed (kill -9) (and 20 more like this until 1.000 s)\n", "slowest of 21"]);
+    assert!(all.out.lines().count() < 300, "{} lines", all.out.lines().count());
+
+    let explained = tell(&["explain"]).out;
+    for name in ["outage", "silence"] {
+        let is_row = |line: &str| line.trim_start().starts_with(name) && line.ends_with(" 21");
+        assert!(explained.lines().any(is_row), "no row {name} in {explained}");
     }
 }

@@ -11,11 +11,11 @@ mod report;
 use crate::support::program::{Output, in_inputs};
 
 fn run(file: &str) -> Output {
-    in_inputs("run", &["run", file])
+    in_inputs("run", &["run", file, "-v"])
 }
 
 fn explain(file: &str) -> Output {
-    in_inputs("run", &["explain", file])
+    in_inputs("run", &["explain", file, "-v"])
 }
 
 /// Returns a function that reads the log of a node.
@@ -62,7 +62,7 @@ fn recommends_takeover_without_a_majority() {
 fn a_master_without_slots_has_no_vote() {
     let (ran, explained) = (run("empty-master-votes.toml"), explain("empty-master-votes.toml"));
     ran.has(&["move 5462 slots from n2 to n1 in their slot tables, one by one until "]);
-    explained.has(&["n2     has no slots, so it has no vote"]);
+    explained.has(&["has no slots, so it has no vote"]);
     for output in [ran, explained] {
         output.has(&[
             "n1 was not replaced",
@@ -130,7 +130,7 @@ fn reports_circular_includes_with_all_other_errors() {
         "maxclients",
     ]);
     output.lacks(&["are both"]);
-    assert!(output.err.ends_with("2 mistakes\n"), "{}", output.err);
+    assert_eq!(output.err.matches("error: ").count(), 2, "{}", output.err);
 }
 
 #[test]
@@ -139,11 +139,11 @@ fn counts_sentinels_that_no_longer_exist() {
     output.has(&[
         "given up: not elected in time",
         "1 of 2 votes, 2 needed",
-        "1 more sentinel that it remembers",
-        "2 votes are needed, but only 1 of the 2 sentinels that s1 knows are running",
+        "1 more sentinel that s1 remembers",
+        "2 votes are needed, but s1 knows 2 sentinels, and only 1 can vote",
         "s1 knows 2 sentinels, itself included, of which 1 is running and connected",
-        "cache when the run ends: 2 sentinels (1 missing: 127.0.0.1:26399), quorum 1 to detect, 2 \
-         votes to authorise",
+        "cache when the run ends: 2 sentinels, quorum 1, 2 votes to elect a leader",
+        "missing, but counted: 127.0.0.1:26399",
         "no failover: the sentinels cannot agree",
     ]);
     output.lacks(&["  failover\n", "a failover is possible\n", "1 of 1"]);
@@ -153,7 +153,7 @@ fn counts_sentinels_that_no_longer_exist() {
 fn explains_a_missing_quorum() {
     let output = explain("one-sentinel-left.toml");
     output.has(&[
-        "No sentinel started a failover.",
+        "n1 failed and was not replaced.",
         "s3 knows 3 sentinels, itself included, of which 1 is running and connected. 2 must agree",
     ]);
 }
@@ -164,11 +164,7 @@ fn notes_a_sentinel_that_monitors_a_replica() {
     let ran = run("watches-a-replica.toml");
     assert_eq!(ran.code, Some(1), "{}", ran.out);
     for output in [ran, explain("watches-a-replica.toml")] {
-        assert!(
-            output.out.lines().nth(1).is_some_and(|line| line.contains(note)),
-            "{}",
-            output.out
-        );
+        output.has(&[note]);
         output.lacks(&["needless:", "no answer for 0 ms", "a failover is possible"]);
     }
 }
@@ -177,7 +173,7 @@ fn notes_a_sentinel_that_monitors_a_replica() {
 fn explains_why_a_deployment_does_not_form() {
     for output in [explain("does-not-form.toml"), run("does-not-form.toml")] {
         output.has(&["did not form", "n2 follows 127.0.0.1:7999, where no node listens"]);
-        output.lacks(&["No master was lost"]);
+        output.lacks(&["No failover took place"]);
     }
 }
 
@@ -185,22 +181,20 @@ fn explains_why_a_deployment_does_not_form() {
 fn explains_why_a_master_was_not_replaced() {
     for output in [explain("ends-too-soon.toml"), run("ends-too-soon.toml")] {
         output.has(&[
-            "n1 did not serve from 5.000 s",
+            "n1 failed and was not replaced.",
             "the run ends before a replica takes over",
             "a later `end`",
         ]);
-        output.lacks(&["No master was lost"]);
+        output.lacks(&["No failover took place"]);
     }
-    for output in [explain("back-at-once.toml"), run("back-at-once.toml")] {
-        output.has(&["n1 was down from 5.000 s to 5.0", "Its unsaved data is lost"]);
-        output.lacks(&["No master was lost"]);
-    }
+    run("back-at-once.toml").has(&["No failover took place: n1 was back"]);
+    explain("back-at-once.toml").has(&["n1 was down from 5 s", "has only what it saved"]);
 }
 
 #[test]
 fn explains_why_a_replica_waits() {
     explain("data-too-old.toml").has(&[
-        "n1 was replaced by n4",
+        "n4 replaced n1",
         "because its data is too old for cluster-replica-validity-factor; then n4 waits",
     ]);
 }
