@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use super::{finish, output};
 use crate::base::{Lang, tr};
-use crate::files::{shell_quote, write_new};
+use crate::files::{path_error, shell_quote, write_new};
 use crate::params::{did_you_mean, nearest};
 use crate::report::{Cell, Column, Report, Table, Tone, counted, with_help};
 use crate::scenario::library::{self, FOLDERS};
@@ -157,7 +157,7 @@ fn save(source: &Source, files: &[Named], dir: &Path) -> Result<(), String> {
     }
     for (path, text) in &copies {
         let folder = path.parent().unwrap_or(dir);
-        std::fs::create_dir_all(folder).map_err(|e| format!("{}: {e}", folder.display()))?;
+        std::fs::create_dir_all(folder).map_err(|e| path_error(folder, &e))?;
         write_new(path, text.as_bytes())?;
     }
     let main = main.display().to_string();

@@ -80,6 +80,12 @@ pub(crate) fn os_error(error: &io::Error) -> String {
     tr!("{english}", "{chinese}")
 }
 
+/// Like [`os_error`], with the path that the error is about.
+#[cfg(any(feature = "lab", feature = "terminal"))]
+pub(crate) fn path_error(path: &std::path::Path, error: &io::Error) -> String {
+    format!("{}: {}", path.display(), os_error(error))
+}
+
 /// Quotes a word for a POSIX shell if necessary.
 pub fn shell_quote(word: &str) -> Cow<'_, str> {
     // Shell arguments cannot contain NUL.

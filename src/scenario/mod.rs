@@ -149,7 +149,7 @@ impl Scenario {
         if ignored.is_empty() || self.lesson.is_some() {
             return self.warning(lang);
         }
-        self.warning(lang).or(Some(ignored.join("; ")))
+        self.warning(lang).or(Some(ignored.join(localized("; ", "；").get(lang))))
     }
 
     /// Returns a warning if the run was saved with a different version of the simulation model.

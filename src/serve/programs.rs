@@ -349,9 +349,11 @@ impl Programs {
 /// Returns all parse errors, one per line. If there are none, reports the first directive that
 /// `serve` does not support.
 pub fn read_conf(sentinel: bool, name: &str, text: &str) -> Result<ConfFile, String> {
-    let read = if sentinel { parse_sentinel_conf(name, text) } else { parse_conf(name, text) };
-    let read =
-        read.map_err(|errors| errors.iter().map(|e| e.to_string()).collect::<Vec<_>>().join("\n"))?;
+    // The errors are the output of a simulated server, which is always in English.
+    let read = crate::base::Lang::En.scope(|| {
+        let read = if sentinel { parse_sentinel_conf(name, text) } else { parse_conf(name, text) };
+        read.map_err(|errors| errors.iter().map(|e| e.to_string()).collect::<Vec<_>>().join("\n"))
+    })?;
     check_sockets(&read.config).map(|()| read)
 }
 

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use crate::base::tr;
-use crate::files::lock_within;
+use crate::files::{lock_within, path_error};
 
 /// The file that holds the control port and the secret. The deployment keeps it locked while
 /// running.
@@ -43,7 +43,7 @@ impl Claim {
     /// # Errors
     /// Fails if another deployment is using the directory, or if the directory is not writable.
     pub fn new(dir: &Path) -> Result<Claim, String> {
-        let fail = |e: io::Error| format!("{}: {e}", dir.display());
+        let fail = |e: io::Error| path_error(dir, &e);
         make_private(dir).map_err(fail)?;
         let file = private(&dir.join(ADDRESS)).map_err(fail)?;
         if !lock_within(&file, Duration::from_secs(1)) {
@@ -78,7 +78,7 @@ impl Drop for Claim {
 /// # Errors
 /// The deployment does not start.
 pub fn find(dir: &Path, start: &mut dyn FnMut() -> io::Result<()>) -> Result<Address, String> {
-    let fail = |e: io::Error| format!("{}: {e}", dir.display());
+    let fail = |e: io::Error| path_error(dir, &e);
     make_private(dir).map_err(fail)?;
     let start_lock = private(&dir.join(START)).map_err(fail)?;
     let begin = Instant::now();

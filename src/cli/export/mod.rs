@@ -13,7 +13,7 @@ use crate::base::tr;
 use crate::fidelity::real::files::{SCRIPT, are_secret, homes, script, starts_once};
 use crate::fidelity::real::loopback::{left_out, own_ports, placed};
 use crate::fidelity::real::servers::write_home;
-use crate::files::{check_writable, shell_quote, write_whole};
+use crate::files::{check_writable, path_error, shell_quote, write_whole};
 use crate::report::{Report, Tone, counted, grouped, with_help};
 use crate::scenario::{self, Scenario, Source, lesson::Lang};
 use crate::tui::html;
@@ -174,7 +174,7 @@ fn site(
             tr!("run book/engine.sh and reinstall", "运行 book/engine.sh，然后重新安装"),
         ));
     };
-    fs::create_dir_all(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
+    fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
     for (name, text) in &files {
         write_whole(&dir.join(name), text.as_bytes())?;
     }
@@ -212,7 +212,7 @@ fn explain_missing_engine(source: &Source) {
 }
 
 fn deploy(dir: &Path, s: &Scenario, seed: u64, report: &mut Report) -> Result<(), String> {
-    let fail = |path: &Path, e: std::io::Error| format!("{}: {e}", path.display());
+    let fail = |path: &Path, e: std::io::Error| path_error(path, &e);
     let script_path = dir.join(SCRIPT);
     if script_path.exists() {
         return Err(with_help(

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::{Format, finish, milliseconds, one_error, output};
 use crate::base::{Dur, Lang, tr};
-use crate::files::{Output, check_writable, write_by};
+use crate::files::{Output, check_writable, path_error, write_by};
 use crate::production::ingest::{self, ALWAYS, Analysis, Blow, Fault, Known, LogFile};
 use crate::production::ingest::{incident::Incident, outage::Sign};
 use crate::trace::{phase::PhaseTime, read::clock};
@@ -120,7 +120,7 @@ fn files(path: &Path) -> Result<Vec<PathBuf>, String> {
     }
     let shown = path.display();
     let inside = |folder: &Path| -> Result<Vec<PathBuf>, String> {
-        let inside = std::fs::read_dir(folder).map_err(|e| format!("{}: {e}", folder.display()))?;
+        let inside = std::fs::read_dir(folder).map_err(|e| path_error(folder, &e))?;
         let mut inside: Vec<PathBuf> = inside.flatten().map(|entry| entry.path()).collect();
         inside.sort();
         Ok(inside)

@@ -15,7 +15,7 @@ use super::{Format, finish, output, overrides::Overrides};
 use crate::base::{Lang, tr};
 use crate::check::{self, Finding, Outcome, Verdict};
 use crate::explain::{self, Failover};
-use crate::files::{check_writable, write_by};
+use crate::files::{check_writable, path_error, write_by};
 use crate::scenario::Scenario;
 use crate::trace::{Level, MODEL};
 use crate::world::World;
@@ -66,7 +66,7 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, String> {
     let scenario = args.overrides.load(&args.file)?;
     args.trace.as_deref().map_or(Ok(()), check_writable)?;
     if let Some(dir) = &args.log {
-        fs::create_dir_all(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
+        fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
         for node in &scenario.plan.nodes {
             check_writable(&dir.join(logs::name(&node.name)))?;
         }

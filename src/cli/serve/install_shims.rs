@@ -7,7 +7,7 @@ use std::{fs, process::ExitCode};
 use super::shim::NAMES;
 use crate::base::{listed, tr};
 use crate::cli::{finish, output};
-use crate::files::shell_quote;
+use crate::files::{path_error, shell_quote};
 use crate::report::{Tone, with_help};
 
 #[derive(clap::Args, Debug)]
@@ -43,10 +43,10 @@ pub fn run(args: &InstallShimsArgs) -> ExitCode {
 pub(super) fn install(dir: &Path) -> Result<(), String> {
     let own = std::env::current_exe()
         .map_err(|e| tr!("cannot locate this program: {e}", "找不到本程序的位置：{e}"))?;
-    fs::create_dir_all(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
+    fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
     for name in NAMES {
         let path = dir.join(name);
-        let fail = |e: std::io::Error| format!("{}: {e}", path.display());
+        let fail = |e: std::io::Error| path_error(&path, &e);
         match fs::read_link(&path) {
             Ok(to) if to.file_name() == own.file_name() => fs::remove_file(&path).map_err(fail)?,
             _ if fs::symlink_metadata(&path).is_ok() => {

@@ -8,7 +8,7 @@ use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
 
 use super::input::End;
 use crate::base::tr;
-use crate::files::{Utf16, table::SAMPLE_BYTES};
+use crate::files::{Utf16, path_error, table::SAMPLE_BYTES};
 use crate::text::paste::{clean_verbatim, is_around};
 
 pub type Input = Box<dyn Read + Send>;
@@ -18,8 +18,8 @@ pub fn open(path: &Path) -> Result<(Input, Option<u64>), String> {
     if path.as_os_str() == "-" {
         return Ok((Box::new(io::stdin()), None));
     }
-    let file = File::open(path).map_err(|e| format!("{}: {e}", path.display()))?;
-    let meta = file.metadata().map_err(|e| format!("{}: {e}", path.display()))?;
+    let file = File::open(path).map_err(|e| path_error(path, &e))?;
+    let meta = file.metadata().map_err(|e| path_error(path, &e))?;
     if meta.is_dir() {
         return Err(tr!(
             "{}: is a directory, not a list of keys",

@@ -5,7 +5,7 @@ use std::{fs, path::Path, sync::atomic::AtomicBool};
 
 use super::{script, servers::Program};
 use crate::check::Invariant;
-use crate::files::{printable, write_whole};
+use crate::files::{path_error, printable, write_whole};
 use crate::lab::hunt::report;
 use crate::scenario::{self, Scenario};
 
@@ -19,7 +19,7 @@ pub(crate) fn write(
     trials: u64,
     stop: &AtomicBool,
 ) -> Result<bool, String> {
-    fs::create_dir_all(folder).map_err(|e| format!("{}: {e}", folder.display()))?;
+    fs::create_dir_all(folder).map_err(|e| path_error(folder, &e))?;
     report::remove_leftovers(folder);
     let write = |name: &str, text: &str| write_whole(&folder.join(name), text.as_bytes());
     write("scenario.toml", &scenario::write(s)?)?;

@@ -16,7 +16,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use super::files::{self, Home};
 use super::scratch::Scratch;
 use crate::base::tr;
-use crate::files::write_soon;
+use crate::files::{path_error, write_soon};
 use crate::production::ingest::Log;
 use crate::redis::{release::Release, rules::Version};
 use crate::resp::{ReplyReader, Value, encode_command};
@@ -311,7 +311,7 @@ impl Servers {
                 let _ = fs::remove_dir_all(&path);
             }
             let path = node.home.join(node.file);
-            fs::write(&path, &node.conf).map_err(|e| format!("{}: {e}", path.display()))?;
+            fs::write(&path, &node.conf).map_err(|e| path_error(&path, &e))?;
         }
         let said = File::options().create(true).append(true).open(node.home.join("said.txt"));
         let said = said.map_err(|e| format!("{}: {e}", node.home.display()))?;
@@ -325,7 +325,7 @@ impl Servers {
         std::os::unix::process::CommandExt::process_group(&mut command, 0);
         let err = said.try_clone().map_err(|e| e.to_string())?;
         command.stdin(Stdio::null()).stdout(said).stderr(err);
-        let child = command.spawn().map_err(|e| format!("{}: {e}", self.program.display()))?;
+        let child = command.spawn().map_err(|e| path_error(&self.program, &e))?;
         self.dir.record(&child);
         node.process = Some(Process(child));
         Ok(())
@@ -410,7 +410,7 @@ impl Servers {
     /// If it fails or takes too long, or if `stop` is set.
     pub fn redis_cli(&self, words: &[String], stop: &AtomicBool) -> Result<(), String> {
         let path = self.dir.path().join("redis-cli.txt");
-        let said = File::create(&path).map_err(|e| format!("{}: {e}", path.display()))?;
+        let said = File::create(&path).map_err(|e| path_error(&path, &e))?;
         let err = said.try_clone().map_err(|e| e.to_string())?;
         let mut command = tied("redis-cli");
         std::os::unix::process::CommandExt::process_group(&mut command, 0);
@@ -447,7 +447,7 @@ impl Servers {
             let path = n.home.join("redis.log");
             let mut bytes = Vec::new();
             if path.exists() {
-                let fail = |e: std::io::Error| format!("{}: {e}", path.display());
+                let fail = |e: std::io::Error| path_error(&path, &e);
                 let file = File::open(&path).map_err(fail)?;
                 file.take(MAX_LOG_BYTES).read_to_end(&mut bytes).map_err(fail)?;
             }
@@ -473,7 +473,7 @@ impl Node {
 /// # Errors
 /// If writing fails. The message contains the path.
 pub fn write_home(path: &Path, home: &Home) -> Result<(), String> {
-    fs::create_dir_all(path).map_err(|e| format!("{}: {e}", path.display()))?;
+    fs::create_dir_all(path).map_err(|e| path_error(path, &e))?;
     for (name, text) in &home.files {
         write_soon(&path.join(name), text.as_bytes())?;
     }

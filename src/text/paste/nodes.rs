@@ -31,7 +31,7 @@ pub fn nodes(name: &str, text: &str) -> Result<(NodesText, Option<String>), Vec<
         )
     });
     let notes: Vec<String> = more.into_iter().chain(note).collect();
-    Ok((last, (!notes.is_empty()).then(|| notes.join("; "))))
+    Ok((last, (!notes.is_empty()).then(|| notes.join(&tr!("; ", "；")))))
 }
 
 /// Like [`nodes`], but returns one table for each node that was queried, in order. If a node was
@@ -146,7 +146,7 @@ impl Read {
         });
         let out = first.map(|first| LeftOut { lines, first }.to_string());
         let notes: Vec<String> = [replaced, shortened, out].into_iter().flatten().collect();
-        (!notes.is_empty()).then(|| notes.join("; "))
+        (!notes.is_empty()).then(|| notes.join(&tr!("; ", "；")))
     }
 }
 

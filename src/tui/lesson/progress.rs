@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::{collections::BTreeMap, io, time::Duration};
 
-use crate::files::{lock_within, write_whole};
+use crate::files::{lock_within, path_error, write_whole};
 
 /// The learner's progress in one lesson.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -37,7 +37,7 @@ const PATIENCE: Duration = Duration::from_secs(2);
 /// # Errors
 /// Fails if the file cannot be read or written, in which case it is left unchanged.
 pub fn keep(path: &Path, lesson: &str, now: Mark) -> Result<(), String> {
-    let fail = |e: io::Error| format!("{}: {e}", path.display());
+    let fail = |e: io::Error| path_error(path, &e);
     if let Some(dir) = path.parent() {
         fs::create_dir_all(dir).map_err(fail)?;
     }

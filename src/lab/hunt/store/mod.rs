@@ -15,6 +15,7 @@ use super::results::{Results, Row, names};
 use super::{Hunt, report, search::Options};
 use crate::base::tr;
 use crate::files;
+use crate::files::path_error;
 use crate::lab::provenance::{Differences, Files, read_saved, refuse_if_different, settings_of};
 use crate::lab::{journal::Journal, report::pretty};
 use crate::scenario::{self, Source};
@@ -113,7 +114,7 @@ impl Store {
             files: settings_of(&scenario::named(source).map_err(|e| e.to_string())?),
         };
         let read = || read_results(dir, &provenance, hunt, options);
-        fs::create_dir_all(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
+        fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
         // Don't create a journal in a folder that is then refused.
         if !dir.join(JOURNAL).exists() {
             read()?;
