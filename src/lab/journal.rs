@@ -13,7 +13,7 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use super::lock::Lock;
 use crate::base::tr;
-use crate::files::os_error;
+use crate::files::path_error;
 use crate::report::{counted, with_help};
 
 /// A journal that this process has locked.
@@ -42,7 +42,7 @@ impl Journal {
     /// If the file can't be written, or if another process has locked it. In that case, the message
     /// names the process and ends with `advice`.
     pub fn open(path: &Path, advice: &str) -> Result<(Journal, Lines), String> {
-        let fail = |e: io::Error| failure(path, &e);
+        let fail = |e: io::Error| path_error(path, &e);
         let mut file =
             File::options().read(true).append(true).create(true).open(path).map_err(fail)?;
         let lock = Lock::take(&file, path).map_err(|refusal| with_help(refusal, advice))?;
@@ -71,7 +71,7 @@ impl Journal {
             return Err(why.clone());
         }
         if let Err(e) = writer.file.write_all(&line) {
-            let why = failure(&self.path, &e);
+            let why = path_error(&self.path, &e);
             // Remove the incomplete line. Otherwise, the next row would be appended to it once disk
             // space is freed.
             if writer.file.set_len(writer.whole).is_err() {
@@ -89,7 +89,7 @@ impl Journal {
     /// If the file can't be truncated.
     pub fn clear(&self) -> Result<(), String> {
         let mut writer = self.writer();
-        writer.file.set_len(0).map_err(|e| failure(&self.path, &e))?;
+        writer.file.set_len(0).map_err(|e| path_error(&self.path, &e))?;
         writer.whole = 0;
         Ok(())
     }
@@ -97,11 +97,6 @@ impl Journal {
     fn writer(&self) -> MutexGuard<'_, Writer> {
         self.writer.lock().unwrap_or_else(PoisonError::into_inner)
     }
-}
-
-/// Describes an error of the operating system, with the path that caused it.
-pub(super) fn failure(path: &Path, error: &io::Error) -> String {
-    format!("{}: {}", path.display(), os_error(error))
 }
 
 /// The complete lines of a journal.
@@ -122,7 +117,7 @@ impl Lines {
     /// # Errors
     /// If the file can't be read.
     pub fn read(path: &Path) -> Result<Lines, String> {
-        let bytes = fs::read(path).map_err(|e| failure(path, &e))?;
+        let bytes = fs::read(path).map_err(|e| path_error(path, &e))?;
         Ok(Lines::new(path, bytes))
     }
 

@@ -10,9 +10,9 @@ use std::{fmt::Display, path::Path};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use super::experiment::{FORMAT, Identity, Sweep};
-use super::journal::failure;
 use crate::base::{Lang, localized, rng::hash_name, tr};
 use crate::files;
+use crate::files::path_error;
 use crate::params::{Directive, Setting, parse_conf, parse_sentinel_conf};
 use crate::report::with_help;
 use crate::scenario::{Named, Source, library};
@@ -240,7 +240,7 @@ pub(super) fn read_saved<T: DeserializeOwned>(
         #[serde(default)]
         format: u32,
     }
-    let text = std::fs::read_to_string(path).map_err(|e| failure(path, &e))?;
+    let text = std::fs::read_to_string(path).map_err(|e| path_error(path, &e))?;
     let damaged = |e| tr!("{} is damaged: {e}", "{} 已损坏：`{e}`", path.display());
     let header: Header = serde_json::from_str(&text).map_err(damaged)?;
     if header.format > newest_format {

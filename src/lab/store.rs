@@ -9,12 +9,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::experiment::{Experiment, Identity, Shard};
-use super::journal::{Journal, Lines, failure};
+use super::journal::{Journal, Lines};
 use super::provenance::{Differences, Provenance, refuse_if_different, use_a_new_folder};
 use super::remaining::Progress;
 use super::report::{pretty, rows::TrialRow};
 use crate::base::{Lang, listed, tr};
 use crate::files;
+use crate::files::path_error;
 use crate::report::with_help;
 
 pub use super::remaining::missing;
@@ -72,7 +73,7 @@ impl Store {
         shard: Shard,
         resume: bool,
     ) -> Result<Opened, String> {
-        fs::create_dir_all(dir).map_err(|e| failure(dir, &e))?;
+        fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
         // If two processes race here, both read back whichever provenance was saved first.
         files::write_new(&dir.join(PROVENANCE), text(provenance)?.as_bytes())?;
         let saved = Provenance::read(&dir.join(PROVENANCE))?;
@@ -268,10 +269,10 @@ fn older_folder(dir: &Path, is_complete: bool, changed: &[&TrialRow], is_mixed: 
         )
     } else if is_mixed {
         tr!(
-            "Run again, {trials} gave a different result, so the folder now mixes two \
-             experiments. Use a new folder for --out.",
-            "重新运行后，{trials}得到了不同的结果，所以目录中现在混有两个实验。\
-             请给 --out 换一个新目录。"
+            "Run again, {trials} gave a different result, so the folder now mixes two experiments. \
+             Use a new folder for --out.",
+            "重新运行后，{trials}得到了不同的结果，所以目录中现在混有两个实验。请给 --out \
+             换一个新目录。"
         )
     } else {
         tr!(
@@ -288,7 +289,7 @@ fn text(provenance: &Provenance) -> Result<String, String> {
 
 /// Lists the trial files in the folder.
 fn parts(dir: &Path) -> Result<Vec<PathBuf>, String> {
-    let listing = fs::read_dir(dir).map_err(|e| failure(dir, &e))?;
+    let listing = fs::read_dir(dir).map_err(|e| path_error(dir, &e))?;
     let mut files: Vec<PathBuf> = listing.filter_map(|f| f.ok().map(|f| f.path())).collect();
     files.retain(|f| f.extension().is_some_and(|e| e == "jsonl"));
     files.sort();

@@ -39,7 +39,7 @@ pub(crate) fn choices(known: &[&str]) -> String {
     let quoted =
         |word: &&str| if word.contains(' ') { format!("`{word}`") } else { word.to_string() };
     let words: Vec<String> = known.iter().map(quoted).collect();
-    tr!("choose from {}", "可选：{}", words.join(&tr!(", ", "、")))
+    tr!("choose from {}", "可选的有 {}", words.join(&tr!(", ", "、")))
 }
 
 /// Returns the error for a word that is none of the `known` names of `what`, with help.
@@ -48,7 +48,10 @@ pub(crate) fn unknown(what: Localized, word: &str, known: &[&str]) -> String {
     if known.is_empty() {
         return with_help(message, tr!("the scenario has no {what}", "场景中没有任何{what}"));
     }
-    with_help(message, suggestion(word, known))
+    // `n9` is no typo of `n1`.
+    let stem = |name: &str| name.trim_end_matches(|c: char| c.is_ascii_digit()).to_string();
+    let near = nearest(word, known.iter().copied()).filter(|near| stem(near) != stem(word));
+    with_help(message, near.map_or_else(|| choices(known), did_you_mean))
 }
 
 /// Maximum word length. Longer words are not compared, to bound the running time.

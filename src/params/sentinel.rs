@@ -172,7 +172,7 @@ pub(super) fn read(lines: &[Line]) -> Result<SentinelConf, Vec<Mistake>> {
             }
             let place = word.and_then(|i| line.places.get(i)).copied().unwrap_or(line.whole);
             let help = known(&line.words[0]).map(|(name, _, args)| {
-                tr!("write `sentinel {name} {args}`", "写法：`sentinel {name} {args}`")
+                tr!("write `sentinel {name} {args}`", "应写成 `sentinel {name} {args}`")
             });
             mistakes.push((place, message, help));
         }

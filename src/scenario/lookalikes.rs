@@ -86,11 +86,19 @@ pub(super) fn blame_syntax(text: &str, problems: &mut Vec<Problem>) {
     problems.dedup();
 }
 
-/// Adds help to an error whose message quotes a lookalike, such as the name of a missing file.
-pub(super) fn add_help(problem: &mut Problem) {
-    let Some(found) = lookalike::first(&problem.message) else { return };
+/// Adds help to an error that quotes a word with a lookalike, such as the name of a missing file.
+/// `text` is the file with the error. Only its words count, because a Chinese message has
+/// full-width punctuation of its own.
+pub(super) fn add_help(problem: &mut Problem, text: &str) {
+    let marked = text.get(problem.span.clone()).unwrap_or_default();
+    let words = marked.split(|c: char| c.is_ascii_whitespace() || "\"':".contains(c));
+    let mut quoted = words.filter(|word| problem.message.contains(word));
+    let Some(found) = quoted.find_map(lookalike::first) else { return };
+    if problem.message.contains(&found.to_string()) {
+        return;
+    }
     problem.help = Some(match problem.help.take() {
-        Some(help) => tr!("{help}; or {}", "{help}；如果不是，{}", found.fix()),
+        Some(help) => tr!("{help}; or {}", "{help}；或者{}", found.fix()),
         None => found.fix(),
     });
 }

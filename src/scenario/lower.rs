@@ -73,7 +73,7 @@ pub(super) fn scenario(
     problems.sort_by_key(|p| (p.source != 0, p.source, p.span.start));
     problems.truncate(MAX_PROBLEMS);
     for problem in &mut problems {
-        lookalikes::add_help(problem);
+        lookalikes::add_help(problem, &sources[problem.source].1);
     }
     Err(Box::new(Diagnostics { sources, problems }))
 }
@@ -388,8 +388,12 @@ impl Lower {
             return;
         }
         let mut known: Vec<&str> = known.iter().map(String::as_str).collect();
-        if known.len() > MAX_LISTED && nearest(name.get_ref(), known.iter().copied()).is_none() {
-            known.splice(MAX_LISTED - 2..known.len() - 1, ["..."]);
+        if known.len() > MAX_LISTED {
+            // Keep the first names, the last one, and the one that may have been meant.
+            let near = nearest(name.get_ref(), known.iter().copied());
+            let left_out = MAX_LISTED - 3..known.len() - 1;
+            let near = near.filter(|near| known[left_out.clone()].contains(near));
+            known.splice(left_out, near.into_iter().chain(["..."]));
         }
         self.wrong(name.span(), unknown(what, name.get_ref(), &known), "");
     }

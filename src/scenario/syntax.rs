@@ -81,7 +81,8 @@ fn explained(message: &str) -> (String, Option<String>) {
     let what = message.split(", expected ").next().unwrap_or_default();
     let is_unclosed_string = what.starts_with("invalid") && what.ends_with(" string");
     let (message, help) = match what {
-        "string values must be quoted" | "missing opening quote" => (
+        // The parser takes an unquoted `n1` for the start of `nan`.
+        "string values must be quoted" | "missing opening quote" | "invalid float" => (
             tr!("this value needs quotes", "这个值需要加引号"),
             tr!(
                 "names, durations and other text go in quotes: `at = \"5s\"`",

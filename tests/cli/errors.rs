@@ -63,7 +63,8 @@ const BROKEN: &[(&str, &str, &str)] = &[
     (CLIENT, "key = 'k'", "a client of kind `app` does not take `key`"),
     (CLIENT, "library = 'mine'", "there is no library `mine`"),
     (STEP, "", "the step does nothing"),
-    (STEP, "do.kill = 'n9'", "there is no node `n9`"),
+    (STEP, "do.kill = 'n9'", "choose from n1, n2"),
+    (STEP, "do.kill = n1", "this value needs quotes"),
     (STEP, "do.kill = 'zone:a'", "the scenario has no zone"),
     (STEP, "do.busy = { node = 'n1' }", "add it, for example `time = \"3s\"`"),
     (STEP, "do.command = { node = 'n1', run = 'GET \"k' }", "unbalanced quotes"),
@@ -75,6 +76,7 @@ const BROKEN: &[(&str, &str, &str)] = &[
     (STEP, "expect.writes.lost = 'few'", "`few` is not a condition"),
     (STEP, "expect.happened.what = 'promotd'", "did you mean `promoted`?"),
     (CONF_FILE, "['gone.conf']", "gone.conf: cannot be read: No such file or directory"),
+    (CONF_FILE, "['name。conf']", "replace U+3002 (ideographic full stop) with `.`"),
     (CONF_FILE, "['value.conf']", "value.conf:1:12: argument must be 'yes' or 'no'"),
     (CONF_FILE, "['name.conf']", "did you mean `appendonly`?"),
     (CONF_FILE, "['quote.conf']", "close the quote"),
@@ -117,7 +119,10 @@ fn each_mistake_gets_one_error_in_either_language() {
         let is_excerpt = |line: &&str| line.starts_with("  | ");
         let prose: Vec<&str> = zh.lines().filter(|line| !is_excerpt(line)).collect();
         let fits = zh.lines().all(|line| line.width() <= 80);
-        if !zh.starts_with("错误：") || !fits || !english_in(&prose.join("\n")).is_empty() {
+        let is_chinese = zh.starts_with("错误：") && english_in(&prose.join("\n")).is_empty();
+        // The punctuation of a Chinese message must not be taken for the user's mistake.
+        let blames_the_same = zh.matches("U+").count() == en.err.matches("U+").count();
+        if !is_chinese || !fits || !blames_the_same {
             wrong.push(format!("{mistake}:\n{zh}"));
         }
     }
@@ -219,7 +224,8 @@ fn refusals_in_a_run_do_not_depend_on_the_language() {
     {
         let [en, zh] = ["en", "zh"].map(|lang| {
             let dir = tempfile::tempdir().expect("a folder");
-            let args = ["run", "--format", "json", "--trace", "trace", "--log", ".", "--lang", lang];
+            let args =
+                ["run", "--format", "json", "--trace", "trace", "--log", ".", "--lang", lang];
             let json = on_text(dir.path(), text, &args, "80");
             assert!(json.out.contains("\"digest\""), "{json:?}");
             let read = |name: &str| fs::read_to_string(dir.path().join(name)).expect("written");

@@ -115,7 +115,7 @@ impl Version {
             Some(near) => did_you_mean(near),
             None => tr!(
                 "choose from {}, or one of their patch releases",
-                "可选：{}，以及它们的补丁版本",
+                "可选的有 {}，以及它们的补丁版本",
                 names.join(&tr!(", ", "、"))
             ),
         })

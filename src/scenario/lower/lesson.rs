@@ -112,7 +112,8 @@ impl Lower {
         let node = say.node.as_ref().and_then(|name| self.node_index(name));
         let speed = say.speed.as_ref().and_then(|speed| {
             let text = &speed.get_ref().0;
-            let help = tr!("choose a multiple of real time: {}", "可选的倍速：{}", shown::speeds());
+            let help =
+                tr!("choose a multiple of real time: {}", "可选的倍速有 {}", shown::speeds());
             shown::speed(text).or_else(|| {
                 self.reject(
                     speed.span(),

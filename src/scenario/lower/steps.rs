@@ -413,7 +413,7 @@ impl Lower {
                 let help = tr!(
                     "choose from {{{name}.id}}, {{{name}.ip}}, {{{name}.port}}, \
                      {{{name}.bus-port}}",
-                    "可选：{{{name}.id}}、{{{name}.ip}}、{{{name}.port}}、{{{name}.bus-port}}"
+                    "可选的有 {{{name}.id}}、{{{name}.ip}}、{{{name}.port}}、{{{name}.bus-port}}"
                 );
                 self.wrong(
                     run.span(),
