@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 
 use super::metric::{self, HELD, LOST_BY, MECHANISM, NEW_MASTER, NOT_VIOLATED, PHASE};
-use super::metric::{GAP_AT_LEAST, GAP_OF, LOST_OF};
+use super::metric::{FIRST_WRITE, GAP_AT_LEAST, GAP_OF, LOST_OF};
 use super::metric::{OUTAGE_AT_LEAST, RECOVERED, SLOTS_SERVED, VIOLATED};
 use super::recovery::{Recovery, recovery};
 use crate::base::{Dur, SimTime};
 use crate::check::{self, ledger};
-use crate::explain::sentinel::{Outcome, attempts};
+use crate::explain::sentinel::{Outcome, analyse};
 use crate::explain::{self, Failover, Phase, is_trouble};
+use crate::trace::phase::{self, Milestones};
 use crate::trace::{Fact, HostId, sentinel};
 use crate::world::World;
 use crate::world::plan::{Action, Plan};
@@ -203,14 +204,17 @@ fn is_final(w: &World, f: &Failover, name: &str, is_only_one: bool) -> bool {
 /// Adds the metrics of the sentinels' first successful failover. Returns how many attempts
 /// succeeded, and how many there were.
 fn sentinel_failovers(m: &mut Metrics, w: &World, state: Recovery) -> (usize, usize) {
-    let attempts = attempts(&w.trace, &w.names, &w.plan);
+    let attempts = analyse(&w.trace, &w.names, &w.plan);
     let done: Vec<_> =
-        attempts.iter().filter(|a| matches!(a.outcome, Outcome::Promoted(_))).collect();
+        attempts.iter().filter(|(a, _)| matches!(a.outcome, Outcome::Promoted(_))).collect();
     let is_promotion =
         |fact: &Fact| matches!(fact, Fact::Sentinel(e) if e.event == sentinel::Kind::Promoted);
-    if let Some(first) = done.first() {
+    if let Some((first, recap)) = done.first() {
         m.insert(NEW_MASTER.into(), first.outage().map(ms));
         phases(m, &first.phases);
+        if !w.plan.clients.is_empty() {
+            first_write(m, &recap.milestones, state);
+        }
         if state != Recovery::Complete {
             // These phases end when the last sentinel and the first client have followed.
             m.remove(&format!("{PHASE}switch"));
@@ -223,6 +227,17 @@ fn sentinel_failovers(m: &mut Metrics, w: &World, state: Recovery) -> (usize, us
         m.insert(NEW_MASTER.into(), None);
     }
     (done.len(), attempts.len())
+}
+
+/// Adds the outage that the clients of sentinels have, and its last phase.
+fn first_write(m: &mut Metrics, milestones: &Milestones, state: Recovery) {
+    let is_pending = milestones.writable.is_none() && state == Recovery::ClientsWaiting;
+    m.insert(FIRST_WRITE.into(), if is_pending { None } else { milestones.outage().map(ms) });
+    for time in milestones.phases() {
+        if time.phase == phase::Phase::FirstWrite {
+            m.insert(format!("{PHASE}{}", time.phase.key(true)), Some(ms(time.length())));
+        }
+    }
 }
 
 /// Adds the timings of failover `i`, counting from 0. For the first failover, also adds the phase

@@ -117,7 +117,7 @@ step("the page starts by itself, and the first kill leads to a failover", async 
   await page.keyboard.press("Escape");
   assert.ok(await isInSight(page, buttonNamed(page, "Lesson 18 explains this")));
   const phases = await page.locator(".phase b").allInnerTexts();
-  assert.deepEqual(phases, ["silence", "agreement", "delay", "vote", "first write"]);
+  assert.deepEqual(phases, ["silence", "agreement", "delay", "votes", "first write"]);
 
   // The timeline and both comparisons agree about the outage.
   await goToSecond(page, 60);

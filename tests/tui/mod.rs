@@ -9,6 +9,7 @@ mod keys;
 mod lesson;
 mod moments;
 mod outputs;
+mod phases;
 mod sandbox;
 mod screen;
 mod session;

@@ -25,7 +25,7 @@ fn stage(s: &Scenario) -> Model {
     m
 }
 
-fn built_in(name: &str) -> Model {
+pub fn built_in(name: &str) -> Model {
     stage(&scenario::load(Path::new(name)).unwrap_or_else(|e| panic!("{e}")))
 }
 
@@ -38,12 +38,12 @@ fn cluster(replicas: u32, more: &str) -> Model {
     stage(&scenario::parse("test", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}")))
 }
 
-fn resize(m: &mut Model, (width, height): (u16, u16)) {
+pub fn resize(m: &mut Model, (width, height): (u16, u16)) {
     update(m, Msg::Term(Event::Resize(width, height)));
     settle(m);
 }
 
-fn screen(m: &Model) -> String {
+pub fn screen(m: &Model) -> String {
     rows(&draw(m)).join("\n")
 }
 
@@ -123,7 +123,7 @@ fn the_phases_of_a_failover_add_up_to_its_outage() {
         let time: String = row.split(name).nth(1).expect(name).split_whitespace().take(2).collect();
         Dur::parse(&time).expect(row).0
     };
-    let phases = ["silence", "agreement", "delay", "vote", "first write"].map(|p| after(names, p));
+    let phases = ["silence", "agreement", "delay", "votes", "first write"].map(|p| after(names, p));
     assert!(phases.iter().sum::<u64>().abs_diff(after(bar, "n1→n4")) < 30_000, "{}", screen(&m));
     // The bar is to scale: the silence is longer than the rest, and the vote is a single column.
     let widths: Vec<usize> = bar.split('╋').map(|part| part.matches('━').count()).collect();

@@ -51,13 +51,25 @@ pub(super) const METRICS: &[Definition] = &[
         ),
     },
     Definition {
+        name: "first_write",
+        needs: Needs::Sentinels,
+        label: localized("outage", "不可用时间"),
+        meaning: localized(
+            "The outage with sentinels and clients. It ends when the new master accepts its \
+             first write or, if no client writes to it, with `new_master`.",
+            "有客户端时哨兵部署的不可用时间：到新的主节点接受第一次写入为止；\
+             没有客户端向它写入时，与 `new_master` 相同。",
+        ),
+    },
+    Definition {
         name: "new_master",
         needs: Needs::Sentinels,
         label: localized("outage", "不可用时间"),
         meaning: localized(
-            "The outage with sentinels. It ends when the leader sees the promotion, and names \
-             the new master to clients.",
-            "哨兵部署的不可用时间：到领头的哨兵确认提升完成、开始把新的主节点告诉客户端为止。",
+            "From the fault until the leader sees the promotion, and names the new master to \
+             clients. Without clients, this is the outage.",
+            "从故障发生到领头哨兵确认提升完成、开始把新的主节点告诉客户端。\
+             没有客户端时，这就是不可用时间。",
         ),
     },
     Definition {

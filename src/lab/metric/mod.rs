@@ -16,7 +16,8 @@ use crate::trace::phase::Phase;
 use definitions::{METRICS, Needs};
 pub(crate) use definitions::{label, meaning, position};
 
-/// The outage of any deployment. It is stored as [`SLOTS_SERVED`] or [`NEW_MASTER`].
+/// The outage of any deployment. It is stored as [`SLOTS_SERVED`], [`FIRST_WRITE`] or
+/// [`NEW_MASTER`].
 pub(crate) const OUTAGE: &str = "outage";
 /// The longest gap of all clients. It is not stored.
 pub(crate) const GAP: &str = "longest_gap";
@@ -28,8 +29,10 @@ pub(crate) const RECOVERED: &str = "recovered";
 pub(crate) const OUTAGE_AT_LEAST: &str = "outage_at_least";
 /// The outage in a cluster.
 pub(crate) const SLOTS_SERVED: &str = "slots_served";
-/// The outage with sentinels.
+/// The outage with sentinels, but without clients.
 pub(crate) const NEW_MASTER: &str = "new_master";
+/// The outage with sentinels and clients.
+pub(crate) const FIRST_WRITE: &str = "first_write";
 
 pub(crate) const PHASE: &str = "phase: ";
 pub(crate) const MECHANISM: &str = "mechanism: ";
@@ -86,14 +89,18 @@ pub(crate) fn is_bound(metric: &str) -> bool {
     metric == OUTAGE_AT_LEAST || metric.starts_with(GAP_AT_LEAST)
 }
 
-/// Returns whether a metric is about one client. Trials of earlier releases have none of these.
-pub(crate) fn is_of_client(metric: &str) -> bool {
+/// Returns whether trials of earlier releases lack a metric: those of single clients, and those of
+/// the first write after a promotion by sentinels.
+pub(crate) fn is_recent(metric: &str) -> bool {
     [LOST_OF, GAP_OF, GAP_AT_LEAST].iter().any(|prefix| metric.starts_with(prefix))
+        || metric == FIRST_WRITE
+        || metric.strip_prefix(PHASE) == Some(Phase::FirstWrite.key(true))
 }
 
 /// Returns the name under which a trial stores a metric.
 fn stored<'a>(metrics: &Metrics, name: &'a str) -> &'a str {
     match name {
+        OUTAGE if metrics.contains_key(FIRST_WRITE) => FIRST_WRITE,
         OUTAGE if metrics.contains_key(NEW_MASTER) => NEW_MASTER,
         OUTAGE => SLOTS_SERVED,
         _ => name,
@@ -126,7 +133,11 @@ pub(crate) fn value(metrics: &Metrics, name: &str) -> Option<Value> {
     // The election is part of the outage, so an outage without a winner is a bound for both.
     let is_bounded =
         [SLOTS_SERVED, NEW_MASTER, "won"].contains(&name) && metrics.contains_key(name);
-    let bound = if is_bounded { get(metrics, OUTAGE_AT_LEAST) } else { None };
+    let bound = match name {
+        FIRST_WRITE => get(metrics, NEW_MASTER).or(get(metrics, OUTAGE_AT_LEAST)),
+        _ if is_bounded => get(metrics, OUTAGE_AT_LEAST),
+        _ => None,
+    };
     let is_open = !has_recovered(metrics);
     // An election may still get a winner, and a lost write another cause.
     let may_shrink = name == "n_elections_without_winner" || name.starts_with(LOST_BY);
@@ -154,7 +165,7 @@ pub(crate) fn phase_of(metric: &str) -> Option<Phase> {
 /// Returns the metric that a name on the command line means.
 pub(crate) fn canonical(name: &str, has_sentinels: bool) -> String {
     match (name, phase_of(name)) {
-        (SLOTS_SERVED | NEW_MASTER | "downtime", _) => OUTAGE.into(),
+        (SLOTS_SERVED | NEW_MASTER | FIRST_WRITE | "downtime", _) => OUTAGE.into(),
         ("lost_writes", _) => LOST.into(),
         ("failovers", _) => FAILOVERS.into(),
         (_, Some(phase)) if phase != Phase::FirstWrite => {
@@ -167,8 +178,9 @@ pub(crate) fn canonical(name: &str, has_sentinels: bool) -> String {
 /// Returns the name that people are shown for a stored metric. [`canonical`] accepts it.
 pub(crate) fn shown(metric: &str) -> String {
     match (metric, phase_of(metric)) {
-        (SLOTS_SERVED | NEW_MASTER, _) => OUTAGE.into(),
-        (_, Some(phase)) => format!("{PHASE}{}", phase.name().en),
+        (SLOTS_SERVED | NEW_MASTER | FIRST_WRITE, _) => OUTAGE.into(),
+        // With sentinels, two metrics measure the first write.
+        (_, Some(phase)) if phase != Phase::FirstWrite => format!("{PHASE}{}", phase.name().en),
         _ => metric.into(),
     }
 }

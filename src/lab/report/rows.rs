@@ -12,7 +12,7 @@ use super::sheets::{all_statistics, statistics_sheet};
 use super::{Scale, spark::Glyphs, verdict::trials};
 use crate::base::tr;
 use crate::lab::bounds::Value;
-use crate::lab::metric::is_of_client;
+use crate::lab::metric::is_recent;
 use crate::lab::samples::{Samples, Unit, VariantSamples};
 use crate::lab::stats::{Bootstrap, Summary};
 use crate::lab::{parallel::par_filter_map, remaining::Progress};
@@ -40,11 +40,11 @@ pub struct TrialRow {
 }
 
 impl TrialRow {
-    /// Returns whether two rows have the same results. Earlier releases did not measure single
-    /// clients, so one row may lack those metrics.
+    /// Returns whether two rows have the same results. Earlier releases measured less, so one
+    /// row may lack some metrics.
     pub(crate) fn agrees_with(&self, other: &TrialRow) -> bool {
         let is_in = |row: &TrialRow, (name, value): (&String, &Option<f64>)| {
-            row.metrics.get(name).map_or(is_of_client(name), |theirs| theirs == value)
+            row.metrics.get(name).map_or(is_recent(name), |theirs| theirs == value)
         };
         (self.trial, self.seed, self.ok) == (other.trial, other.seed, other.ok)
             && (&self.variant, &self.digest) == (&other.variant, &other.digest)
@@ -147,7 +147,7 @@ pub fn write_csv(out: &mut impl Write, trials: &[TrialRow]) -> io::Result<()> {
     let metrics: BTreeSet<&String> = trials.iter().flat_map(|t| t.metrics.keys()).collect();
     // The columns of earlier releases keep their positions.
     let mut metrics: Vec<&String> = metrics.into_iter().collect();
-    metrics.sort_by_key(|metric| is_of_client(metric));
+    metrics.sort_by_key(|metric| is_recent(metric));
     write!(out, "trial,seed,variant,ok,digest")?;
     for metric in &metrics {
         write!(out, ",{}", field(metric))?;

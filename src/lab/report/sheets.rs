@@ -6,7 +6,7 @@ use super::{Scale, verdict::trials};
 use crate::base::{Lang, tr};
 use crate::lab::bounds::{Sample, Value};
 use crate::lab::metric::{self, FAILED, FAILOVERS, GAP, GAP_OF, Kind, LOST, LOST_OF};
-use crate::lab::metric::{NEW_MASTER, OUTAGE, PHASE, SLOTS_SERVED};
+use crate::lab::metric::{FIRST_WRITE, NEW_MASTER, OUTAGE, PHASE, SLOTS_SERVED};
 use crate::lab::remaining::RESAMPLES;
 use crate::lab::stats::{Interval, Summary};
 use crate::report::{Column, Table, grouped};
@@ -307,6 +307,7 @@ fn statistics_at(study: &Study<'_>, point: usize, metric: &str) -> Vec<String> {
 /// Returns the name of a metric in JSON. It seeds the bootstrap, so both get the same intervals.
 fn stored_name<'m>(study: &Study<'_>, point: usize, metric: &'m str) -> &'m str {
     match metric {
+        OUTAGE if study.results.summary_of(point, FIRST_WRITE).is_some() => FIRST_WRITE,
         OUTAGE if study.has_sentinels(point) => NEW_MASTER,
         OUTAGE => SLOTS_SERVED,
         _ => metric,

@@ -1,0 +1,98 @@
+//! The stage, the details behind Tab, `explain` and `lab` show the same outage and phases.
+
+#![allow(clippy::disallowed_types)] // metrics are floats
+
+use std::path::Path;
+
+use ratatui::crossterm::event::KeyCode;
+use slotscope::base::Dur;
+use slotscope::lab::measure::measure;
+use slotscope::player::text::about;
+use slotscope::scenario;
+
+use super::futures::{go, key};
+use super::stage::{built_in, resize, screen};
+use crate::support::program::slotscope;
+
+/// A phase's name in `explain`, its key in `lab`, and its label in pictures.
+type Names = (&'static str, &'static str, &'static str);
+
+const CLUSTER: &[Names] = &[
+    ("silence", "silence", "silence"),
+    ("agreement", "agreement", "agreement"),
+    ("failed attempt", "failed attempt", "failed attempt"),
+    ("election delay", "election delay", "delay"),
+    ("request", "request", "hand-over"),
+    ("offset", "offset", "hand-over"),
+    ("catch-up", "catch-up", "hand-over"),
+    ("start", "start", "hand-over"),
+    ("votes", "votes", "votes"),
+    ("first write", "first write", "first write"),
+];
+
+const SENTINEL: &[Names] = &[
+    ("silence", "silence", "silence"),
+    ("agreement", "agreement", "agreement"),
+    ("election delay", "epoch", "delay"),
+    ("start", "command", "start"),
+    ("votes", "election", "votes, promotion"),
+    ("selection", "selection", "votes, promotion"),
+    ("instruction", "order", "votes, promotion"),
+    ("promotion", "promotion", "votes, promotion"),
+    ("first write", "first write after promotion", "first write"),
+];
+
+/// Checks a scenario with one failover. `outage` is the metric that stores its outage.
+fn assert_same_numbers(name: &str, names: &[Names], outage: &str) {
+    let s = scenario::load(Path::new(name)).unwrap_or_else(|e| panic!("{e}"));
+    let metrics = measure(&s.run(s.seed, s.explained_at()));
+    let time = |metric: &str| Some(Dur((metrics.get(metric).copied()?? * 1000.0).round() as u64));
+    let outage = time(outage).expect("an outage");
+
+    let (_, explained) = slotscope(["explain", name]);
+    let verdict = explained.lines().next().unwrap_or_default();
+    assert!(verdict.contains(&format!(" {}.", about(outage))), "{name}: {outage}\n{explained}");
+    let mut drawn: Vec<(&str, Dur)> = Vec::new();
+    for (phase, key, label) in names {
+        let length = time(&format!("phase: {key}")).unwrap_or(Dur::ZERO);
+        if length == Dur::ZERO {
+            continue;
+        }
+        let row = explained.lines().find_map(|line| line.strip_prefix(&format!("  {phase}  ")));
+        let is_same = row.is_some_and(|row| row.trim_start().starts_with(&about(length)));
+        assert!(is_same, "{name}: {phase} {length}\n{explained}");
+        match drawn.last_mut() {
+            Some((last, sum)) if last == label => *sum += length,
+            _ => drawn.push((label, length)),
+        }
+    }
+    assert_eq!(drawn.iter().map(|(_, length)| length.0).sum::<u64>(), outage.0, "{name}");
+
+    let mut m = built_in(name);
+    resize(&mut m, (240, 60));
+    go(&mut m, s.script.end.0 / 1000);
+    let stage = screen(&m);
+    key(&mut m, KeyCode::Tab);
+    let details = screen(&m);
+    assert!(stage.contains(&format!(": {} ", about(outage))), "{name}: {outage}\n{stage}");
+    let totals = ["outage", "took"].map(|word| format!("{word} {}", about(outage)));
+    assert!(totals.iter().any(|total| details.contains(total)), "{name}: {outage}\n{details}");
+    for (label, length) in drawn {
+        let text = format!("{label} {}", about(length));
+        assert!(stage.contains(&text), "{name}: {text}\n{stage}");
+        assert!(details.contains(&text), "{name}: {text}\n{details}");
+    }
+}
+
+#[test]
+fn a_failover_in_a_cluster_has_the_same_numbers_everywhere() {
+    for name in ["chapter-cluster", "two-replicas", "frozen-master"] {
+        assert_same_numbers(name, CLUSTER, "slots_served");
+    }
+}
+
+#[test]
+fn a_failover_by_sentinels_has_the_same_numbers_everywhere() {
+    assert_same_numbers("sentinel/split-vote", SENTINEL, "new_master");
+    assert_same_numbers("13-sentinel", SENTINEL, "first_write");
+}
