@@ -3,7 +3,7 @@
 use super::story::{Index, Story, failed_node, is_candidacy, stops};
 use super::votes::{ballots, losers};
 use super::{Failover, Times, mechanism::mechanisms, recap::Recap, steps};
-use crate::base::SimTime;
+use crate::base::{SimTime, tr};
 use crate::redis::registry::Registry;
 use crate::trace::{Event, Fact, FactId, FailoverKind, HostId, NodeId, Trace};
 use crate::world::{World, plan::Plan};
@@ -196,6 +196,10 @@ fn build(s: Story<'_>, b: Begun, end: Option<(FactId, HostId)>, to: SimTime) -> 
     let rules = f.rules(s.trace, s.plan);
     let costly = f.mechanisms.iter().filter(|mechanism| mechanism.is_costly());
     recap.remarks = costly.map(|mechanism| mechanism.text_by(s.names, &rules)).collect();
+    if f.winner.is_none() {
+        let losers = f.losers.iter().map(|loser| loser.text(s.names));
+        recap.remarks.extend(losers.map(|loser| tr!("{loser}.", "{loser}。")));
+    }
     (f, recap)
 }
 

@@ -70,7 +70,12 @@ fn replica(w: &World, h: HostId, server: &Server) -> Option<String> {
     let of = w.names.host(of);
     if let Some(trouble) = w.trouble_of(h) {
         let wrong = !asked.is_empty() && server.conf.masterauth != *asked;
-        let trouble = tr!("{name} has {trouble}", "{name} {trouble}");
+        let error = server.repl.last_error.as_deref().unwrap_or_default();
+        let trouble = if w.closed_to(master, h).is_some() {
+            tr!("{name} has {trouble}", "{name} 连不上 {of}：它只监听回环地址（`bind`）")
+        } else {
+            tr!("{name} has {trouble}", "{name} 无法与 {of} 同步：`{error}`")
+        };
         if !wrong {
             return Some(trouble);
         }

@@ -36,10 +36,14 @@ pub(crate) struct Recap {
     pub votes_needed: Option<u32>,
     /// Whether `milestones.writable` is the time of a write.
     pub has_first_write: bool,
+    /// Whether the new master spent most of the time before its first write with the cluster down.
+    pub stayed_down: bool,
     /// The client whose write reached the new master first.
     pub client: Option<String>,
     /// When the old master became a replica.
     pub rejoined: Option<SimTime>,
+    /// How an attempt without a promotion ended.
+    pub ending: Option<KeyMoment>,
     /// Sentences about what went wrong, such as a split vote.
     pub remarks: Vec<String>,
     /// What determined the length of each phase, in more words than the table of phases has.
@@ -77,6 +81,11 @@ impl Recap {
             tr!(
                 "{new} replaced {old} by command. Outage: {outage}.",
                 "{new} 按命令接替了 {old}，不可用时间 {outage}。"
+            )
+        } else if self.has_first_write {
+            tr!(
+                "{new} took over from {old} by command. Its first write came after {outage}.",
+                "{new} 按命令接替了 {old}，{outage} 后接受第一次写入。"
             )
         } else {
             tr!(
@@ -159,6 +168,9 @@ impl Recap {
             Phase::Instruction => tr!("{} is told to take over", "通知 {} 接替", new?),
             Phase::Promotion if is_given_up => tr!("the promotion times out", "提升超时"),
             Phase::Promotion => tr!("INFO shows {} as a master", "INFO 显示 {} 已是主节点", new?),
+            Phase::FirstWrite if self.stayed_down => {
+                tr!("the cluster is still down", "集群仍不可用")
+            }
             Phase::FirstWrite => match &self.client {
                 Some(client) => tr!("{client} reaches {}", "{client} 写入 {}", new?),
                 None => tr!("{} serves the data", "{} 开始提供服务", new?),
@@ -187,6 +199,7 @@ impl Recap {
         ];
         let known = all.into_iter().filter_map(|(at, text)| at.zip(text));
         let mut moments: Vec<KeyMoment> = known.map(|(at, text)| KeyMoment { at, text }).collect();
+        moments.extend(self.ending.clone());
         moments.sort_by_key(|moment| moment.at);
         moments
     }

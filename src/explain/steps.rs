@@ -21,6 +21,7 @@ pub(super) fn recap(s: Story<'_>, f: &Failover) -> Recap {
     };
     if let Some((winner, won)) = f.winner.zip(f.times.won) {
         recap.client = f.times.slots_served.and_then(|at| s.client_of_write(winner, at));
+        recap.stayed_down = f.times.slots_served.is_some_and(|at| stayed_down(s, winner, won, at));
         recap.rejoined = s.demotion(f.victim, won);
     }
     match f.kind {
@@ -57,6 +58,12 @@ pub(super) fn recap(s: Story<'_>, f: &Failover) -> Recap {
     recap
 }
 
+/// Returns whether the cluster came up in the second half of the time from `won` to `served`.
+fn stayed_down(s: Story<'_>, winner: HostId, won: SimTime, served: SimTime) -> bool {
+    let halfway = won + Dur(served.since(won).0 / 2 + 1);
+    s.events(halfway, served).any(|e| e.host == winner && e.fact == Fact::StateChanged { ok: true })
+}
+
 fn milestones(s: Story<'_>, f: &Failover) -> Milestones {
     let times = &f.times;
     let common = Milestones {
@@ -77,7 +84,12 @@ fn milestones(s: Story<'_>, f: &Failover) -> Milestones {
             ..common
         };
     }
-    let time_of = |test: fn(&Fact) -> bool| first(s, f, test).map(|event| event.at);
+    let time_of = |test: fn(&Fact) -> bool| {
+        // Other shards may be handing over at the same time.
+        let is_own = |e: &&Event| e.host == f.victim || Some(e.host) == f.winner;
+        let mut own = s.events(f.injected_at, times.election_start.or(times.won)?).filter(is_own);
+        own.find(|e| test(&e.fact)).map(|e| e.at)
+    };
     Milestones {
         is_manual: true,
         paused: time_of(|fact| matches!(fact, Fact::ManualRequested { .. })),

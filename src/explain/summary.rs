@@ -19,9 +19,9 @@ use super::story::stops;
 use super::{
     Absence, Failover, absences, analyse, by_command, last_owners, lost_master, sentinel, waits_for,
 };
-use crate::base::{SimTime, listed, tr};
+use crate::base::{Id as _, SimTime, listed, tr};
 use crate::report::{Report, Tone, counted};
-use crate::trace::{HostId, NodeId};
+use crate::trace::{Event, Fact, HostId, NodeId};
 use crate::world::World;
 
 /// The number of names from which on a list ends with "and N more".
@@ -94,6 +94,7 @@ impl Summary {
         for lost in unexplained(w, &all, &away) {
             self.add_lost(Some(lost));
         }
+        away.extend(all.iter().filter(|f| f.winner.is_none()).filter_map(|f| restart_of(w, f)));
         self.add_restarts(w, &away);
         let (owners, free) = last_owners(w);
         if !owners.is_empty() && !free.is_empty() {
@@ -125,7 +126,17 @@ impl Summary {
         }
         let mut away = absences(&w.trace, &w.names, &w.plan, &[]);
         away.retain(|absence| !self.was_replaced(w, absence));
-        self.lost = sentinel::lost_masters(w);
+        for lost in sentinel::lost_masters(w) {
+            let master = &lost.masters[0];
+            if self.has_running_successor(w, master) {
+                self.remarks.push(tr!(
+                    "When the run ends, a sentinel still names {master} as the master.",
+                    "运行结束时，仍有哨兵把 {master} 当作主节点。"
+                ));
+            } else {
+                self.lost.push(lost);
+            }
+        }
         self.add_restarts(w, &away);
         self.remarks.extend(sentinel::strays(w));
     }
@@ -135,6 +146,17 @@ impl Summary {
         self.failovers.iter().any(|recap| {
             recap.master == w.names.host_name(absence.host)
                 && absence.to.is_none_or(|to| recap.milestones.began <= Some(to))
+        })
+    }
+
+    /// Returns whether the last failover that involved a master replaced it with a node that still
+    /// runs as a master.
+    fn has_running_successor(&self, w: &World, master: &String) -> bool {
+        let involves = |r: &&Recap| r.master == *master || r.successor.as_ref() == Some(master);
+        let last = self.failovers.iter().rfind(involves).filter(|recap| recap.master == *master);
+        let successor = last.and_then(|recap| w.host(recap.successor.as_ref()?));
+        successor.is_some_and(|host| {
+            w.hosts[host].is_active() && w.server(host).is_some_and(|s| !s.repl.is_replica())
         })
     }
 
@@ -242,6 +264,11 @@ impl Summary {
                 "{} 曾被判定下线，但没有被接替。",
                 attempt.master
             ),
+            ([restart], _) if restart.from == restart.to => tr!(
+                "No failover took place: {} restarted at once.",
+                "没有发生故障转移：{} 立即重启了。",
+                restart.master
+            ),
             ([restart], _) => tr!(
                 "No failover took place: {} was back after {}.",
                 "没有发生故障转移：{} 在 {} 后恢复运行。",
@@ -260,19 +287,16 @@ impl Summary {
     pub fn key_moments(&self) -> Vec<KeyMoment> {
         let recaps = self.failovers.iter().chain(&self.attempts);
         let mut moments: Vec<KeyMoment> = recaps.flat_map(Recap::key_moments).collect();
-        let mut add = |at: SimTime, text: String| {
-            if moments.iter().all(|moment| moment.at != at) {
-                moments.push(KeyMoment { at, text });
+        let restarted = self.restarts.iter().map(|restart| (&restart.master, Some(restart.from)));
+        let lost = self.lost.iter().map(|lost| (&lost.masters[0], lost.since));
+        for (master, since) in restarted.chain(lost) {
+            // The moments of a failover include its fault.
+            if let Some(at) = since.filter(|at| moments.iter().all(|moment| moment.at != *at)) {
+                moments.push(KeyMoment { at, text: tr!("{master} goes down", "{master} 下线") });
             }
-        };
-        for Restart { master, from, to } in &self.restarts {
-            add(*from, tr!("{master} goes down", "{master} 下线"));
-            add(*to, tr!("{master} restarts as a master", "{master} 重启，仍是主节点"));
         }
-        for lost in &self.lost {
-            let Some(since) = lost.since else { continue };
-            let first = &lost.masters[0];
-            add(since, tr!("{first} goes down", "{first} 下线"));
+        for Restart { master, to, .. } in &self.restarts {
+            moments.push(KeyMoment { at: *to, text: tr!("{master} restarts", "{master} 重启") });
         }
         moments.sort_by_key(|moment| moment.at);
         moments.dedup();
@@ -352,6 +376,14 @@ pub(crate) fn unexplained(w: &World, told: &[Failover], away: &[Absence]) -> Vec
         grouped.add_lost(Lost::of(w, host, node, since));
     }
     grouped.lost
+}
+
+/// Returns the time for which the master of an unsuccessful failover was down, if it restarted.
+fn restart_of(w: &World, f: &Failover) -> Option<Absence> {
+    let since = &w.trace.events[f.injected?.index()..];
+    let starts = |e: &&Event| e.host == f.victim && matches!(e.fact, Fact::Started { .. });
+    let to = since.iter().find(starts)?.at;
+    Some(Absence { host: f.victim, from: f.injected_at, to: Some(to) })
 }
 
 /// Returns when a host stopped or froze, unless it is running.

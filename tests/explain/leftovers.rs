@@ -3,6 +3,7 @@
 
 use tempfile::TempDir;
 
+use super::sentinel::verdict;
 use crate::support::program::{Output, output, program};
 
 const MONITOR: &str = "port 26379\nsentinel monitor stock 10.9.0.1 6379 2\nsentinel \
@@ -46,17 +47,17 @@ const SAME_PORT: &str = "config = { port = 6379 }";
 #[test]
 fn sentinels_run_with_a_replica_or_sentinel_that_is_gone() {
     let replica = "sentinel known-replica stock 10.9.0.8 6379";
-    let (text, _) = with_lines("explain", SAME_PORT, [replica, replica, ""]);
+    let (text, _) = with_lines("explain -v", SAME_PORT, [replica, replica, ""]);
     text.has(&["s1 and s2 remember 10.9.0.8:6379 as a replica of stock", "n2 is the new master"]);
     let gone = format!("sentinel known-sentinel stock 10.9.1.9 26379 {}", "7".repeat(40));
-    let (text, _) = with_lines("explain", SAME_PORT, ["", &gone, ""]);
+    let (text, _) = with_lines("explain -v", SAME_PORT, ["", &gone, ""]);
     text.has(&["s2 remembers a sentinel at 10.9.1.9:26379", "n2 is the new master"]);
 }
 
 #[test]
 fn sentinels_run_with_a_copied_id() {
     let id = |digit: &str| format!("sentinel myid {}", digit.repeat(40));
-    let (text, _) = with_lines("explain", SAME_PORT, [&id("5"), &id("5"), &id("6")]);
+    let (text, _) = with_lines("explain -v", SAME_PORT, [&id("5"), &id("5"), &id("6")]);
     text.has(&["s1 and s2 have the same myid", "stock (n1)"]);
 }
 
@@ -64,21 +65,19 @@ fn sentinels_run_with_a_copied_id() {
 fn sentinels_with_a_copied_id_do_not_count_each_other() {
     let id = |digit: &str| format!("sentinel myid {}", digit.repeat(40));
     let (text, _) = with_lines_and_loss(
-        "explain",
+        "explain -v",
         SAME_PORT,
         [&id("5"), &id("5"), &id("6")],
         "[\"n1\", \"s3\"]",
     );
-    text.has(&[
-        "s1 and s2 have the same myid, so neither knows the other: each knows 2 sentinels",
-        "n1, s3                           2  no      no         no failover",
-    ]);
+    text.has(&["s1 and s2 have the same myid, so neither knows the other: each knows 2 sentinels"]);
+    assert!(verdict(&text, "none").starts_with("no failover"));
 }
 
 #[test]
 fn leaves_out_other_masters() {
     let basket = "sentinel monitor basket 10.9.5.1 6379 2\nsentinel failover-timeout basket 5000";
-    let (text, _) = with_lines("explain", SAME_PORT, [basket; 3]);
+    let (text, _) = with_lines("explain -v", SAME_PORT, [basket; 3]);
     text.has(&[
         "`basket` is left out: the scenario has no master at 10.9.5.1:6379",
         "n2 is the new master",
@@ -88,7 +87,7 @@ fn leaves_out_other_masters() {
 #[test]
 fn says_that_ports_count_up() {
     let replica = "sentinel known-replica stock 10.9.0.2 6379";
-    let (text, _) = with_lines("explain", "base-port = 6379", [replica; 3]);
+    let (text, _) = with_lines("explain -v", "base-port = 6379", [replica; 3]);
     text.has(&[
         "n2 listens on port 6380 there",
         "config = { port = 6379 }",
@@ -98,7 +97,7 @@ fn says_that_ports_count_up() {
 
 #[test]
 fn a_sentinel_without_a_master_does_not_stop_the_others() {
-    let (text, _) = with_lines("run", SAME_PORT, ["-", "", ""]);
+    let (text, _) = with_lines("run -v", SAME_PORT, ["-", "", ""]);
     text.has(&[
         "s1 watches no master: there is no `sentinel monitor` line",
         "switches the master of stock",
@@ -115,7 +114,7 @@ fn budget_works_with_leftovers() {
 
 #[test]
 fn recognises_a_configuration_file() {
-    let (_, folder) = with_lines("explain", SAME_PORT, [""; 3]);
+    let (_, folder) = with_lines("explain -v", SAME_PORT, [""; 3]);
     let explain = |file: &str| output(program(["explain", file]).current_dir(folder.path()));
     explain("0.conf").has(&["this is a sentinel.conf", "`conf-files` in the `[sentinel]` table"]);
     std::fs::write(folder.path().join("redis.conf"), "port 7000\nsave \"\"\n").expect("written");

@@ -20,7 +20,7 @@ fn explain(version: &str, network: &str) -> Output {
     );
     std::fs::write(folder.path().join("s.conf"), SENTINEL).expect("written");
     std::fs::write(&file, text).expect("written");
-    output(&mut program(["explain".as_ref(), file.as_os_str()]))
+    output(&mut program(["explain".as_ref(), file.as_os_str(), "-v".as_ref()]))
 }
 
 #[test]
@@ -29,10 +29,10 @@ fn names_that_vanish_prevent_a_failover_or_cause_tilt() {
         .has(&["host names resolve here even while their node is down", "is the new master"]);
     explain("redis-7.0", "lost-names = \"0s\"").has(&["is the new master"]);
     explain("redis-6.2.5", "lost-names = \"0s\"")
-        .has(&["No sentinel started", "stock-0 does not resolve any more"]);
+        .has(&["n1 failed and was not replaced.", "stock-0 does not resolve any more"]);
     explain("redis-7.0", "lost-names = \"5s\"").has(&[
-        "No sentinel started",
+        "n1 failed and was not replaced.",
         "in TILT",
-        "blocks a sentinel for 5s",
+        "blocks a sentinel for 5 s",
     ]);
 }

@@ -1,16 +1,18 @@
 //! Outages that last until the end of the run: `explain` names the reason and the least drastic
 //! command that helps.
 
+use slotscope::base::Dur;
+
 use crate::support::program::{Output, output, program};
 
 /// Runs a subcommand with a scenario: three masters with a replica each, and these settings and
 /// steps.
-fn with_cluster(command: &[&str], settings: &str, steps: &[(&str, &str)]) -> Output {
+pub fn with_cluster(command: &[&str], settings: &str, steps: &[(&str, &str)]) -> Output {
     let cluster = format!("[cluster]\nconfig = {{ cluster-node-timeout = 2000 }}\n{settings}");
     with_scenario(command, &cluster, steps)
 }
 
-fn with_scenario(command: &[&str], deployment: &str, steps: &[(&str, &str)]) -> Output {
+pub fn with_scenario(command: &[&str], deployment: &str, steps: &[(&str, &str)]) -> Output {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("outage.toml");
     let steps = steps.iter().map(|(at, action)| format!("[[step]]\nat = \"{at}\"\ndo.{action}\n"));
@@ -19,7 +21,7 @@ fn with_scenario(command: &[&str], deployment: &str, steps: &[(&str, &str)]) -> 
     output(program(command).arg(file))
 }
 
-const SAVED: &str = "form = \"nodes.conf\"\nips = \"10.0.0.N\"";
+pub const SAVED: &str = "form = \"nodes.conf\"\nips = \"10.0.0.N\"";
 
 #[test]
 fn a_dead_master_that_a_command_replaced_is_no_lasting_outage() {
@@ -29,8 +31,8 @@ fn a_dead_master_that_a_command_replaced_is_no_lasting_outage() {
         let steps = [("5s", "kill = \"n1\""), ("5.5s", &failover), ("20s", "start = \"n1\"")];
         for steps in [&steps[..2], &steps] {
             let explained = with_cluster(&["explain"], SAVED, steps);
-            explained.has(&["n1 was replaced by n4"]);
-            explained.lacks(&["did not serve", "no replica replaced it", "what helps"]);
+            explained.has(&["n4 replaced n1 by command. Outage: "]);
+            explained.lacks(&["not replaced", "without being replaced", "what helps"]);
         }
     }
 }
@@ -55,7 +57,7 @@ fn recommends_meet_if_all_nodes_have_moved() {
     steps.extend(ips.iter().map(|step| ("8s", step.as_str())));
     let output = with_cluster(&["explain"], SAVED, &steps);
     output.has(&[
-        "n1, n2, n3 did not serve from 5.0",
+        "n1, n2 and n3 failed and were not replaced.",
         "each still connects to the old ones",
         "run CLUSTER MEET",
     ]);
@@ -66,14 +68,19 @@ fn recommends_meet_if_all_nodes_have_moved() {
         })
         .collect();
     steps.extend(meet.iter().map(|step| ("20s", step.as_str())));
-    with_cluster(&["run"], SAVED, &steps).lacks(&["did not serve", "unhealthy"]);
+    with_cluster(&["run"], SAVED, &steps).lacks(&["not replaced", "unhealthy"]);
 }
 
 #[test]
 fn says_that_nobody_watches_a_plain_master() {
     let output =
         with_scenario(&["explain"], "[replication]\nreplicas = 1", &[("5s", "kill = \"n1\"")]);
-    output.has(&["n1 did not serve from 5.000 s", "nobody watches n1", "REPLICAOF NO ONE on n2"]);
+    output.has(&[
+        "n1 failed and was not replaced.",
+        "5 s  n1 goes down",
+        "nobody watches n1",
+        "REPLICAOF NO ONE on n2",
+    ]);
     output.lacks(&["a later `end`"]);
 }
 
@@ -92,8 +99,8 @@ fn budget_explains_a_missing_failover() {
 fn names_the_master_of_each_replica_if_it_depends_on_the_seed() {
     let steps = [("5s", "cut = { from = \"n1\", to = \"n4\" }"), ("9s", "kill = \"n1\"")];
     let output = with_cluster(&["explain"], "", &steps);
-    output.has(&["depends on the seed", "with this seed: n4 follows n"]);
-    with_cluster(&["explain"], SAVED, &steps).lacks(&["depends on the seed", "with this seed"]);
+    output.has(&["depends on the seed", "With this seed, n4 follows n"]);
+    with_cluster(&["explain"], SAVED, &steps).lacks(&["depends on the seed", "With this seed"]);
     // If all nodes are treated alike, it does not matter.
     with_cluster(&["explain"], "", &[("5s", "kill = \"n1\"")]).lacks(&["depends on the seed"]);
 }
@@ -111,23 +118,23 @@ fn explains_who_stands_in_the_way() {
         (
             vec![("5s", "kill = [\"n1\", \"n4\"]"), ("15s", "start-empty = \"n1\"")],
             ["n1 was started with an empty disk", "what helps: start n1 with its old files"],
-            "it is back",
+            "No failover",
         ),
         // n2 and n3 are fine, although they cannot reach n1.
         (
             vec![("5s", cut), ("6s", "kill = \"n4\"")],
             ["n4, its replica", "what helps: connect n1"],
-            "n2, n3",
+            "n2 and n3",
         ),
         (
             vec![("5s", "kill = \"all\"")],
-            ["n1, n2, n3 did not serve", "start the nodes of these slots again"],
+            ["n1, n2 and n3 failed", "start the nodes of these slots again"],
             "watches",
         ),
         (
             vec![("5s", "command = { node = \"n1\", run = \"CLUSTER DELSLOTS 5\" }")],
-            ["No master owns these slots when the run ends: 5\n", "CLUSTER ADDSLOTS"],
-            "was lost",
+            ["No master owns these slots when the run ends: 5.", "CLUSTER ADDSLOTS"],
+            "not replaced",
         ),
     ] {
         let output = with_cluster(&["explain"], SAVED, &steps);
@@ -144,8 +151,8 @@ fn a_failover_after_a_delay_is_measured_from_the_delay() {
         [with_cluster(&["explain"], SAVED, &slow), with_scenario(&["explain"], sentinels, &slow)]
     {
         let silence = output.out.lines().find(|line| line.starts_with("  silence"));
-        let whole_ms = |word: &str| word.split_once('.')?.0.parse::<u32>().ok();
-        let ms = silence.and_then(|line| line.split(' ').find_map(whole_ms));
-        assert!(ms.is_some_and(|ms| (1900..4000).contains(&ms)), "{}", output.out);
+        let words: Vec<&str> = silence.expect("a phase").split_whitespace().collect();
+        let length = Dur::parse(&words[1..3].concat()).expect("a time");
+        assert!((Dur::ms(1900)..Dur::secs(4)).contains(&length), "{}", output.out);
     }
 }

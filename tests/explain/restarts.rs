@@ -66,7 +66,7 @@ fn explained(deployment: &str, disk: Disk, steps: &[(&str, &str)]) -> String {
     let folder = tempfile::tempdir().expect("a folder");
     let text = scenario_text(deployment, disk, steps);
     std::fs::write(folder.path().join("s.toml"), text).expect("written");
-    output(program(["explain", "s.toml"]).current_dir(folder.path())).out
+    output(program(["explain", "s.toml", "-v"]).current_dir(folder.path())).out
 }
 
 /// Returns the lines of advice without their labels.
@@ -198,8 +198,8 @@ fn check(deployment: &str, disk: Disk, steps: &[(&str, &str)]) -> bool {
         warns_first(&output.out);
         output.out
     };
-    let explained = report(&["explain", "s.toml"]);
-    let run = report(&["run", "s.toml", "--log", "logs"]);
+    let explained = report(&["explain", "s.toml", "-v"]);
+    let run = report(&["run", "s.toml", "-v", "--log", "logs"]);
     report(&["ingest", "--brief", "--node-timeout", "1000", "logs"]);
     assert!(!advice(&explained).is_empty(), "{text}\n{explained}");
     assert!(deployment.contains("[sentinel]") || advice(&run) == advice(&explained), "{run}");
@@ -373,9 +373,9 @@ fn a_failover_in_progress_is_not_reported_as_stuck() {
             (at, r#"command = { node = "s3", run = "SENTINEL FAILOVER mymaster" }"#),
         ];
         let report = explained(SENTINEL, Disk::Nothing, &steps);
-        assert!(!report.contains("no failover follows"), "{report}");
+        assert!(!report.contains("what helps"), "{report}");
         if report.contains("not over when the run ended") {
-            let is_confirmed = report.contains("  promotion ");
+            let is_confirmed = report.contains("  promotion  ");
             confirmed += usize::from(is_confirmed);
             unconfirmed += usize::from(!is_confirmed);
         }

@@ -11,28 +11,28 @@ fn explain(scenario: &str, more: &[&str]) -> String {
 
 #[test]
 fn explains_a_failover() {
-    insta::assert_snapshot!("chapter", explain("chapter-sentinel", &[]));
+    insta::assert_snapshot!("chapter", explain("chapter-sentinel", &["-v"]));
 }
 
 #[test]
 fn explains_a_split_vote() {
     let text = explain("split-vote", &[]);
-    assert!(text.contains("seen here: split vote"), "{text}");
+    assert!(text.contains("Split vote: s1, s2 and s3 started within"), "{text}");
     insta::assert_snapshot!("split_vote", text);
 }
 
 #[test]
 fn explains_an_unnecessary_failover() {
     let text = explain("needless-second-failover", &[]);
-    assert!(text.contains("seen here: needless"), "{text}");
+    assert!(text.contains("Unnecessary failover: n3 was running"), "{text}");
     assert!(text.contains("answers about the old master"), "{text}");
     insta::assert_snapshot!("needless", text);
 }
 
 #[test]
 fn explains_a_missing_majority() {
-    let text = explain("quorum-without-majority", &[]);
-    assert!(text.contains("seen here: no majority"), "{text}");
+    let text = explain("quorum-without-majority", &["-v"]);
+    assert!(text.contains("No majority: 3 votes are needed"), "{text}");
     insta::assert_snapshot!("no_majority", text);
 }
 
@@ -58,7 +58,7 @@ fn explain_steps(settings: &str, steps: &[(&str, &str)]) -> Output {
     }
     let file = folder.path().join("steps.toml");
     std::fs::write(&file, text).expect("written");
-    output(&mut program(["explain".as_ref(), file.as_os_str()]))
+    output(&mut program(["explain".as_ref(), file.as_os_str(), "-v".as_ref()]))
 }
 
 #[test]
@@ -70,13 +70,13 @@ fn explains_a_reset_while_the_master_is_down() {
     steps.extend(resets.iter().map(|reset| ("2s", reset.as_str())));
     let text = explain_steps("", &steps);
     text.has(&[
-        "s1, s2 and s3 forgot the other sentinels and all replicas at SENTINEL RESET, 2.0 s after \
+        "s1, s2 and s3 forgot the other sentinels and all replicas at SENTINEL RESET, 2 s after \
          the start",
         "run REPLICAOF NO ONE on n2, and REPLICAOF 10.0.0.2 6379 on n3",
         "run SENTINEL REMOVE mymaster and SENTINEL MONITOR mymaster 10.0.0.2 6379 2",
         "SENTINEL SET mymaster: auth-user, auth-pass",
-        "n1                               3  no      no         no failover",
     ]);
+    assert!(verdict(&text, "none").starts_with("no failover"));
     // One sentinel without memory does not prevent a failover.
     explain_steps("", &steps[..2]).has(&["is the new master"]);
 }
@@ -129,14 +129,15 @@ fn says_who_made_the_master_a_replica() {
             ("27s", "command = { node = \"s1\", run = \"PING\" }"),
         ],
     );
-    text.has(&["A command made n1 a replica of n2 at 2.0 s."]);
+    text.has(&["A command made n1 a replica of n2 at 2 s."]);
 }
 
 /// Returns the verdict for the loss of these hosts.
-fn verdict(report: &Output, lost: &str) -> String {
-    let (_, table) = report.out.split_once("lost hosts").expect("a table");
-    let row = table.lines().find(|row| row.get(..26).is_some_and(|name| name.trim() == lost));
-    row.unwrap_or_else(|| panic!("no row `{lost}`:\n{table}")).into()
+pub fn verdict(report: &Output, lost: &str) -> String {
+    let (_, table) = report.out.split_once("if these hosts fail").expect("a table");
+    let mut rows = table.lines().filter_map(|row| row.trim().split_once("  "));
+    let row = rows.find(|(hosts, _)| hosts.split(", ").any(|hosts| hosts == lost));
+    row.unwrap_or_else(|| panic!("no row `{lost}`:\n{table}")).1.trim().into()
 }
 
 #[test]
@@ -145,15 +146,22 @@ fn nodes_that_are_gone_are_no_candidates() {
     let cut = format!("cut = {{ from = \"n2\", to = {others} }}");
     for fault in ["kill = \"n2\"", "crash = \"n2\"", "pause = \"n2\"", &cut] {
         let report = explain_steps("", &[("1s", fault)]);
-        assert!(verdict(&report, "n1").ends_with(" failover"), "{fault}");
-        let both = if report.out.contains("n1, n3 ") { "n1, n3" } else { "n3, n1" };
+        assert_eq!(verdict(&report, "n1"), "failover", "{fault}");
+        let both = if report.out.contains("n1+n3") { "n1+n3" } else { "n3+n1" };
         assert!(verdict(&report, both).ends_with("no replica can be promoted"), "{fault}");
     }
     let cut = r#"cut = { from = "s3", to = ["s1", "s2"] }"#;
     for fault in ["kill = \"s3\"", "pause = \"s3\"", cut] {
         let report = explain_steps("", &[("1s", fault)]);
-        assert!(verdict(&report, "n1, s1").ends_with("the sentinels cannot agree"), "{fault}");
+        assert!(verdict(&report, "n1+s1").ends_with("the sentinels cannot agree"), "{fault}");
     }
     let report = explain_steps("", &[("1s", "kill = [\"n1\", \"s1\", \"s2\"]")]);
     assert!(verdict(&report, "none").ends_with("the sentinels cannot agree"));
+}
+
+#[test]
+fn a_host_that_is_down_cannot_fail_again() {
+    let text = explain("chapter-sentinel", &["-v"]);
+    let (_, table) = text.split_once("if these hosts fail").expect("a table");
+    assert!(table.contains("n3+n2") && !table.contains("n1"), "{table}");
 }

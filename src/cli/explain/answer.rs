@@ -1,18 +1,18 @@
 //! The default report: the outage and its largest share, the phases, and what would shorten it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::{Dur, SimTime, tr};
 use crate::explain::recap::Recap;
-use crate::explain::summary::Summary;
+use crate::explain::summary::{Summary, some_names};
 use crate::report::{Column, Report, Table, counted, percent};
-use crate::trace::phase::Phase;
+use crate::trace::phase::{Phase, PhaseTime};
 use crate::world::World;
 
 /// The number of failovers up to which each has a row. More are summarised by phase.
 const MOST_ROWS: usize = 5;
 /// The number of moments that tell the story of a run without a failover.
-const MOST_MOMENTS: usize = 4;
+const MOST_MOMENTS: usize = 5;
 
 /// A part of an outage that has one cause, and one remedy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -40,13 +40,16 @@ pub(super) fn add(report: &mut Report, w: &World, summary: &Summary, scenario: &
         Some(slowest) if has_room => {
             add_failovers(report, w, summary, slowest);
             add_causes(report, summary, slowest);
-            add_remedy(report, w, slowest, scenario);
+            // A lower timeout would cause more failovers without a fault.
+            if summary.failovers.iter().all(|recap| recap.trigger.is_some()) {
+                add_remedy(report, w, slowest, scenario);
+            }
         }
-        Some(_) => {}
-        None => add_moments(report, w, summary),
+        None if summary.lost.len() <= 1 || report.is_verbose() => add_moments(report, w, summary),
+        _ => {}
     }
     report.blank();
-    add_restarts(report, w, summary);
+    add_restarts(report, summary);
     summary.add_obstacles(report);
 }
 
@@ -57,11 +60,16 @@ fn headline(recap: &Recap) -> Option<String> {
     let outage = recap.outage()?;
     let (share, length) = largest_share(recap)?;
     let total = outage.rounded();
-    let first = if recap.milestones.is_planned() {
+    // If the first write comes late, the promotion was much earlier than the end of the outage.
+    let is_late = length_of(recap, Phase::FirstWrite).0 * 10 > outage.0;
+    let first = if is_late || recap.milestones.is_manual {
         recap.sentence()
     } else {
         tr!("{new} replaced {old} after {total}.", "{new} 在 {total} 后接替了 {old}。")
     };
+    if share == Share::FirstWrite && recap.milestones.is_planned() {
+        return Some(first);
+    }
     let what = match share {
         Share::Command => tr!("Waiting for the command", "等待命令"),
         Share::Detection => tr!("Detecting the failure", "发现故障"),
@@ -73,6 +81,11 @@ fn headline(recap: &Recap) -> Option<String> {
     };
     let percent = percent(length.0, outage.0);
     Some(tr!("{first} {what} took {percent} of that.", "{first}其中 {percent} 的时间用于{what}。"))
+}
+
+fn length_of(recap: &Recap, phase: Phase) -> Dur {
+    let time = recap.milestones.phases().into_iter().find(|time| time.phase == phase);
+    time.map_or(Dur::ZERO, PhaseTime::length)
 }
 
 fn largest_share(recap: &Recap) -> Option<(Share, Dur)> {
@@ -159,8 +172,8 @@ fn add_causes(report: &mut Report, summary: &Summary, slowest: &Recap) {
         Some(_) if report.is_verbose() => {}
         Some(recap) => report.text(recap.remarks[..recap.remarks.len().min(2)].join(&tr!(" ", ""))),
         None if slowest.is_cluster_down => report.text(tr!(
-            "During the election delay, all masters refused writes.",
-            "在选举前等待期间，所有主节点都拒绝写入。"
+            "During the election delay, the other masters refused all writes.",
+            "在选举前等待期间，其他主节点拒绝一切写入。"
         )),
         None => {}
     }
@@ -181,6 +194,21 @@ fn add_remedy(report: &mut Report, w: &World, recap: &Recap, scenario: &str) {
         }
         _ => return,
     };
+    // Reports take up to a timeout to go around, and nodes send them about once per second.
+    let usual = Dur::ms(ms) + Dur::secs(1);
+    if share == Share::Detection && length_of(recap, Phase::Agreement) > usual {
+        return report.text(if recap.milestones.by_sentinels {
+            tr!(
+                "For longer than the timeout, too few sentinels reported the failure.",
+                "报告故障的哨兵一直不够，持续时间超过了超时本身。"
+            )
+        } else {
+            tr!(
+                "For longer than the timeout, too few masters reported the failure.",
+                "报告故障的主节点一直不够，持续时间超过了超时本身。"
+            )
+        });
+    }
     let now = Dur::ms(ms).rounded();
     if setting == "failover-timeout" {
         return report.text(tr!(
@@ -207,18 +235,25 @@ fn add_moments(report: &mut Report, w: &World, summary: &Summary) {
         table.row([String::new(), tr!("and {} more", "另有 {} 条", moments.len() - most)]);
     }
     report.table(table);
+    // The obstacles explain the masters that are still lost, and the details have all remarks.
+    if summary.lost.is_empty() && !report.is_verbose() {
+        report.blank();
+        for remark in summary.attempts.iter().flat_map(|attempt| &attempt.remarks).take(2) {
+            report.text(remark);
+        }
+    }
 }
 
-fn add_restarts(report: &mut Report, w: &World, summary: &Summary) {
-    let most = if report.is_verbose() { summary.restarts.len() } else { 1 };
-    for restart in summary.restarts.iter().take(most) {
+/// Says what a restart without a failover does to the data.
+fn add_restarts(report: &mut Report, summary: &Summary) {
+    let masters: BTreeSet<&String> =
+        summary.restarts.iter().map(|restart| &restart.master).collect();
+    if !masters.is_empty() {
         report.text(tr!(
-            "{} was down from {} to {}, and no replica replaced it. A master that restarts has only \
-             what it saved, and its replicas copy that.",
-            "{} 从 {} 到 {} 处于下线状态，没有从节点接替。重启的主节点只有已保存的数据，从节点会照搬这些数据。",
-            restart.master,
-            clock(w, restart.from),
-            clock(w, restart.to)
+            "{} restarted without being replaced. A master then has only the data that it saved, \
+             and any replicas copy that.",
+            "{} 没有被接替就重启了。这样的主节点只剩下已保存的数据，如果它有从节点，从节点也会照搬这些数据。",
+            some_names(&Vec::from_iter(masters))
         ));
     }
 }

@@ -1,8 +1,14 @@
 //! Finds the failover attempts in a trace and analyses each of them.
 
-use super::{Attempt, Outcome, Vote, clocks::clocks, mechanism::mechanisms, steps, votes::ledger};
-use crate::base::{SimTime, address};
-use crate::explain::recap::Recap;
+use super::{
+    Attempt, Outcome, Vote,
+    clocks::clocks,
+    mechanism::{harmful, mechanisms},
+    steps,
+    votes::ledger,
+};
+use crate::base::{SimTime, address, tr};
+use crate::explain::recap::{KeyMoment, Recap};
 use crate::explain::story::{Index, Story};
 use crate::redis::registry::Registry;
 use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote, Watched};
@@ -141,7 +147,12 @@ fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<(Attempt, Recap)> {
     }
     let mut recap = steps::recap(&scene, &votes, manual);
     recap.trigger = injected.and_then(|id| s.trigger(id));
-    recap.remarks = mechanisms(&scene, &votes, host);
+    let mechanisms = mechanisms(&scene, &votes, host);
+    recap.remarks = harmful(&scene, &mechanisms);
+    if recap.successor.is_none() && outcome != Outcome::Unfinished {
+        let text = tr!("attempt of {}: {}", "{} 的尝试：{}", scene.name(by), outcome.text());
+        recap.ending = Some(KeyMoment { at: ended, text });
+    }
     let attempt = Attempt {
         by,
         epoch,
@@ -154,7 +165,7 @@ fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<(Attempt, Recap)> {
         phases: steps::described_phases(&scene, &recap),
         choice: choice(&scene),
         clocks: clocks(&scene),
-        mechanisms: recap.remarks.clone(),
+        mechanisms,
         known: known(&scene, &votes),
         votes,
         outcome,

@@ -1,6 +1,8 @@
 //! Explains unusual Sentinel failover attempts, such as those with rival candidates, too few votes
 //! or TILT mode.
 
+use std::collections::BTreeSet;
+
 use super::Vote;
 use super::attempt::{
     Scene, called, candidate, epoch_of, event, is_down, known, node_at, says_replica, thought,
@@ -17,9 +19,38 @@ const NEARLY: Dur = Dur::ms(200);
 /// sentinelAskMasterStateToOtherSentinels @7.0.15
 const REMEMBERED: Dur = Dur::secs(5);
 
+/// Returns a sentence for each unusual circumstance.
 pub(super) fn mechanisms(c: &Scene<'_>, votes: &[Vote], master: Option<HostId>) -> Vec<String> {
     let all = [needless(c, master), rivals(c), too_few(c, votes), tilted(c), hangs(c), loading(c)];
     all.into_iter().flatten().collect()
+}
+
+/// Returns the sentences about what did harm. Rivals do none if one of them is elected.
+pub(super) fn harmful(c: &Scene<'_>, mechanisms: &[String]) -> Vec<String> {
+    let harmless = leader(c).and_then(|_| rivals(c));
+    let others = mechanisms.iter().filter(|sentence| Some(*sentence) != harmless.as_ref());
+    others.cloned().chain(left_tilt(c)).collect()
+}
+
+/// Returns the sentinel that was elected while the attempt or one of its rivals was under way.
+fn leader(c: &Scene<'_>) -> Option<HostId> {
+    let from = SimTime(c.began.0.saturating_sub(NEARLY.0));
+    c.s.events(from, c.ended).find(|e| c.event(e, Kind::Elected).is_some()).map(|e| e.host)
+}
+
+/// Names the sentinels that left TILT mode between the first suspicion and the attempt.
+fn left_tilt(c: &Scene<'_>) -> Option<String> {
+    let &(_, suspected, _) = c.seen_down.first()?;
+    let leaves = |e: &&Event| event(e).is_some_and(|x| x.event == Kind::TiltOver);
+    let names: BTreeSet<String> =
+        c.s.events(suspected, c.began).filter(leaves).map(|e| c.name(e.host)).collect();
+    let names = listed(&Vec::from_iter(names));
+    (!names.is_empty()).then(|| {
+        tr!(
+            "While in TILT, {names} could not report the failure.",
+            "{names} 处于 TILT 模式期间无法报告这次故障。"
+        )
+    })
 }
 
 /// Explains why sentinels replaced a master that was running and reachable. Returns `None` if the
@@ -185,12 +216,11 @@ fn rivals(c: &Scene<'_>) -> Option<String> {
     let mut names: Vec<String> = attempts.iter().map(|e| c.name(e.host)).collect();
     names.sort();
     let names = listed(&names);
-    let is_elected = |e: &&Event| c.event(e, Kind::Elected).is_some();
-    Some(match c.s.events(first.at, c.ended).find(is_elected) {
+    Some(match leader(c) {
         Some(leader) => tr!(
             "{names} started within {apart}, but {} still got enough votes.",
             "{names} 在 {apart} 之内先后发起，但 {} 仍得到了足够的票。",
-            c.name(leader.host)
+            c.name(leader)
         ),
         None => tr!(
             "Split vote: {names} started within {apart}, and each voted for itself.",
