@@ -2,7 +2,7 @@
 //! only English, and it cannot wrap Chinese. So both are laid out here, from clap's definitions.
 
 use std::error::Error as _;
-use std::num::{ParseFloatError, ParseIntError};
+use std::num::{IntErrorKind, ParseFloatError, ParseIntError};
 
 use clap::builder::PossibleValue;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
@@ -29,7 +29,7 @@ pub(super) fn help(command: &Command, groups: &[Group], is_long: bool) -> Report
     report.text(tr!("Usage: {}", "用法：{}", usage(command)));
 
     let names = command.get_subcommands().map(|below| below.get_name().to_string());
-    let all = [(tr!("Commands", "命令"), names.collect())];
+    let all = [(tr!("Commands", "命令"), names.filter(|name| name != "help").collect())];
     for (title, names) in if groups.is_empty() { &all } else { groups } {
         let found = names.iter().filter_map(|name| command.find_subcommand(name));
         let rows = found.filter(|below| !below.is_hide_set()).map(|below| {
@@ -195,8 +195,14 @@ fn problem(error: &clap::Error) -> String {
 /// Returns the message of a value's parser. Those of clap and the standard library are reworded.
 fn why_invalid(error: &clap::Error) -> String {
     let Some(source) = error.source() else { return String::new() };
-    if source.is::<ParseIntError>() {
-        return tr!("expected a whole number within its range", "应为范围内的整数");
+    if let Some(error) = source.downcast_ref::<ParseIntError>() {
+        if *error.kind() == IntErrorKind::PosOverflow {
+            return tr!("the number is too large", "数字太大");
+        }
+        if *error.kind() == IntErrorKind::Zero {
+            return tr!("must be at least 1", "不能小于 1");
+        }
+        return tr!("expected a whole number", "应为整数");
     }
     if source.is::<ParseFloatError>() {
         return tr!("expected a number", "应为数字");

@@ -19,9 +19,6 @@ use crate::text::{MAX_TEXT_BYTES, check_limits};
 use crate::trace::MODEL;
 use crate::tui::theme::Palette;
 
-#[macro_use]
-mod output;
-
 #[doc(hidden)]
 pub use crate::deprecated::cli::*;
 
@@ -34,6 +31,7 @@ pub mod lab;
 pub mod lessons;
 pub mod limits;
 mod new;
+mod output;
 mod overrides;
 pub mod play;
 pub mod run;

@@ -17,14 +17,6 @@ use crate::tui::theme::Palette;
 /// Reports are not fitted to fewer columns than this.
 const NARROWEST: usize = 40;
 
-/// Writes a line to stderr and ignores errors.
-macro_rules! complain {
-    ($($text:tt)*) => {{
-        use std::io::Write as _;
-        let _ = writeln!(std::io::stderr(), "{}", $crate::files::printable(&format!($($text)*)));
-    }};
-}
-
 /// The options that apply to the output of every command.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Preferences {

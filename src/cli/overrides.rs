@@ -1,9 +1,10 @@
 //! `--set` and `--version`, which every command that runs a scenario accepts.
 
-use std::path::Path;
+use std::{path::Path, sync::Arc};
 
 use super::output;
 use crate::base::tr;
+use crate::files::shell_quote;
 use crate::redis::rules::Version;
 use crate::scenario::{self, Scenario, Source, vary::Setting, vary::varied_text, vary::vary};
 
@@ -58,9 +59,9 @@ impl Overrides {
 
     /// Returns the scenario and the options as words of a command that the user can copy.
     pub fn words(&self, file: &Path) -> String {
-        let mut words = crate::files::shell_quote(&file.to_string_lossy()).into_owned();
+        let mut words = shell_quote(&file.to_string_lossy()).into_owned();
         for setting in &self.set {
-            words += &format!(" --set {}", crate::files::shell_quote(&setting.to_string()));
+            words += &format!(" --set {}", shell_quote(&setting.to_string()));
         }
         if let Some(version) = self.version {
             words += &format!(" --version {version}");
@@ -73,7 +74,7 @@ impl Overrides {
         let mut scenario = scenario::load_with(file, &self.settings())?;
         if let Some(version) = self.version {
             // Also nodes that have a version of their own.
-            std::sync::Arc::make_mut(&mut scenario.plan).follow(version);
+            Arc::make_mut(&mut scenario.plan).follow(version);
         }
         Ok(scenario)
     }

@@ -70,8 +70,8 @@ fn words(line: &str) -> Box<dyn Iterator<Item = Word<'_>> + '_> {
     Box::new(words.into_iter())
 }
 
-/// Keeps paths and addresses whole, a number with its unit, and a last Chinese character with the
-/// one before it.
+/// Keeps paths and addresses whole, a number with its unit, a label such as `[默认：` with its
+/// bracket, and a last Chinese character with the one before it.
 fn may_break(before: &str, after: &str) -> bool {
     let is_between_words =
         before.ends_with(' ') || before.ends_with(is_wide) || after.starts_with(is_wide);
@@ -84,7 +84,8 @@ fn may_break(before: &str, after: &str) -> bool {
         && ["s", "ms", "µs", "min", "B", "kB", "MB"].iter().any(is_unit);
     let is_last_character =
         after.starts_with(is_wide) && !after.chars().skip(1).any(char::is_alphanumeric);
-    is_between_words && !splits_a_quantity && !is_last_character
+    let splits_a_label = before.trim_end_matches(is_wide).ends_with('[') && !before.ends_with('：');
+    is_between_words && !splits_a_quantity && !splits_a_label && !is_last_character
 }
 
 #[cfg(test)]
