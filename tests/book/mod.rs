@@ -8,12 +8,12 @@ mod session;
 
 use std::env::var_os;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use rayon::prelude::*;
 use similar::TextDiff;
 
-use crate::support::program::PROGRAM;
+use crate::support::program::{PROGRAM, optimised};
 use crate::tidy::{book_pages, no_mistakes, read, root};
 use page::Page;
 use session::{Session, can_run};
@@ -97,8 +97,7 @@ fn pages_follow_the_rules() {
 #[test]
 #[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
 fn commands_print_what_the_pages_quote() {
-    let program = var_os("SLOTSCOPE_BIN").map_or(PROGRAM.into(), PathBuf::from);
-    let program = root().join(program).canonicalize().expect("SLOTSCOPE_BIN is a file");
+    let program = optimised();
     let bless = var_os("SLOTSCOPE_BLESS").is_some_and(|value| value == "1");
     let check = |path: &String| {
         let markdown = read(path);

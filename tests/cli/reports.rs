@@ -9,6 +9,7 @@ use slotscope::tui::lesson::wrap::width;
 
 use crate::support::english::english_in;
 use crate::support::program::{Output, PROGRAM, optimised, output};
+use crate::tidy::files_ending;
 
 const COLUMNS: usize = 80;
 /// The lines of a report without its commands to copy.
@@ -43,7 +44,8 @@ impl Case<'_> {
         flaws
     }
 
-    fn flaws_of_report(&self) -> Vec<String> {
+    /// `codes` are the exit codes that the command may have.
+    fn flaws_of_report(&self, codes: &[i32]) -> Vec<String> {
         let mut flaws = Vec::new();
         for lang in LANGUAGES {
             let report = self.run(lang, &[]);
@@ -51,7 +53,7 @@ impl Case<'_> {
             let mut flag = |what: &str| {
                 flaws.push(format!("{} ({lang}): {what}:\n{}", self.line, report.text()));
             };
-            if !matches!(report.code, Some(0 | 1 | 3)) {
+            if !report.code.is_some_and(|code| codes.contains(&code)) {
                 flag("it fails");
             }
             if report.out.lines().filter(|line| !is_command(line)).count() > MOST_LINES {
@@ -89,19 +91,20 @@ fn assert_none(flaws: &[String]) {
 
 #[test]
 #[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
-fn optimised_every_scenario_has_readable_reports() {
+fn optimised_every_scenario_passes_with_readable_reports() {
     let program = optimised();
     let folder = tempfile::tempdir().expect("a folder");
     let mut cases = Vec::new();
-    for path in slotscope::scenario::library::paths() {
+    for path in files_ending("scenarios", ".toml") {
+        let name = path.trim_start_matches("scenarios/").trim_end_matches(".toml");
         for command in ["run", "explain"] {
-            let line = format!("{command} {path}");
+            let line = format!("{command} {name}");
             cases.push(Case { program: &program, folder: folder.path(), line });
         }
     }
     assert!(cases.len() > 200, "only {} cases", cases.len());
     let check = |case: &Case<'_>| {
-        let mut flaws = case.flaws_of_report();
+        let mut flaws = case.flaws_of_report(&[0]);
         flaws.extend(case.flaws_of_data("json"));
         flaws
     };
@@ -159,7 +162,7 @@ fn optimised_every_command_has_a_readable_report() {
         }
     }
     for (line, formats) in SAMPLES {
-        flaws.extend(case(line).flaws_of_report());
+        flaws.extend(case(line).flaws_of_report(&[0, 1, 3]));
         flaws.extend(formats.iter().filter_map(|format| case(line).flaws_of_data(format)));
         for lang in LANGUAGES {
             flaws.extend(case(line).flaws_of_text(lang, &case(line).run(lang, &["-v"]).text()));

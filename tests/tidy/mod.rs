@@ -48,7 +48,7 @@ fn files(below: &str) -> Vec<String> {
 }
 
 /// Returns the files with this ending.
-fn files_ending(below: &str, ending: &str) -> Vec<String> {
+pub fn files_ending(below: &str, ending: &str) -> Vec<String> {
     files(below).into_iter().filter(|f| f.ends_with(ending)).collect()
 }
 
