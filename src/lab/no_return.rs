@@ -40,7 +40,7 @@ pub(crate) const CERTAIN: f64 = 0.95;
 /// this fraction of it.
 const STEEP: f64 = 0.6;
 /// Bisection stops once the interval is this short.
-const CLOSE: Dur = Dur::ms(1);
+pub(crate) const CLOSE: Dur = Dur::ms(1);
 /// Maximum number of events to list as possible causes of a jump in the outcome's probability.
 const NAMED: usize = 8;
 

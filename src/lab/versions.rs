@@ -7,21 +7,20 @@
 //!
 //! Start with [`figures`], then [`causes`].
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use super::bounds::{Differences, Sample, Value};
 use super::measure::{down_for, measure};
 use super::metric::{self, NEW_MASTER, PHASE};
 use super::recovery::{Recovery, RunLength, recovery};
-use super::stats::Bootstrap;
+use super::report::conclusion::SIGNIFICANCE;
 use super::{budget::Trials, formed::Formed, parallel::try_par_map};
 use crate::redis::rules::{Rule, Rules, Version, all};
 use crate::scenario::Scenario;
 use crate::trace::{Fact, Level, phase::Phase};
 use crate::world::plan::Action;
 
-/// With fewer pairs of trials, no difference is significant at the 5% level, even if all agree.
-const FEWEST_PAIRS: usize = 6;
 /// The number of seeds that tell whether rules have any effect. A cause must change the outage of
 /// three seeds in four, so the chance that it changes none of these is below 0.4%.
 const PROBES: u64 = 4;
@@ -77,8 +76,9 @@ impl Figures {
         (agree * 4 >= pairs.len() * 3).then_some(median)
     }
     /// Returns how much longer the median outage is than in `other`, in ms, if that is significant.
-    pub(crate) fn change_since(&self, other: &Figures) -> Option<f64> {
-        significant_change(&self.by_seed, &other.by_seed)
+    /// `tests` is the number of such comparisons that are made.
+    pub(crate) fn change_since(&self, other: &Figures, tests: usize) -> Option<f64> {
+        significant_change(&self.by_seed, &other.by_seed, tests)
     }
     /// Returns the smallest change of the outage that is worth an explanation, in ms.
     pub(crate) fn noticeable(&self) -> f64 {
@@ -90,7 +90,7 @@ impl Figures {
         let mut changed = Vec::new();
         for (phase, mine) in &self.phases {
             if let Some(theirs) = other.phases.get(phase)
-                && let Some(change) = significant_change(mine, theirs)
+                && let Some(change) = significant_change(mine, theirs, self.phases.len())
                 && change.abs() >= self.noticeable()
             {
                 changed.push((*phase, change));
@@ -115,15 +115,13 @@ fn differences(mine: &BySeed, theirs: &BySeed) -> Differences {
     pairs
 }
 
-/// Returns the difference of the medians, if the 95% interval of the differences between runs with
-/// the same seed lies on the same side of zero.
-fn significant_change(mine: &BySeed, theirs: &BySeed) -> Option<f64> {
+/// Returns the difference of the medians, if a sign test of the runs with the same seed confirms
+/// it. The more `tests` there are, the stricter each one is.
+fn significant_change(mine: &BySeed, theirs: &BySeed, tests: usize) -> Option<f64> {
     let median = |all: &BySeed| all.iter().copied().flatten().collect::<Sample>().quantile(0.5);
     let change = median(mine)?.exact()? - median(theirs)?.exact()?;
-    let pairs = differences(mine, theirs);
-    let interval = pairs.summary("versions", Bootstrap::default())?.interval;
-    let nearest_to_zero = if change > 0.0 { interval.low } else { interval.high };
-    (pairs.len() >= FEWEST_PAIRS && nearest_to_zero * change > 0.0).then_some(change)
+    let pairs = if change > 0.0 { differences(mine, theirs) } else { differences(theirs, mine) };
+    (change != 0.0 && pairs.sign_test() < SIGNIFICANCE / tests as f64).then_some(change)
 }
 
 /// A rule that explains the difference between two versions.
@@ -198,12 +196,14 @@ pub(crate) fn figures_of_length(
     let by_seed: BySeed = all.iter().map(|run| run.outage).collect();
     let outages: Sample = by_seed.iter().copied().flatten().collect();
     let by_seed_of = |phase| all.iter().map(|run| run.phases.get(&phase).copied()).collect();
+    let phases = all.iter().flat_map(|run| run.phases.keys().copied());
+    let phases: BTreeSet<Phase> = phases.collect();
     let replaced: usize = all.iter().map(|run| run.replaced).sum();
     Some(Figures {
         unserved: all.len() - outages.exact().len(),
         outage: outages.exact().to_vec(),
         by_seed,
-        phases: Phase::ALL.into_iter().map(|phase| (phase, by_seed_of(phase))).collect(),
+        phases: phases.into_iter().map(|phase| (phase, by_seed_of(phase))).collect(),
         length,
         losses: all.iter().filter_map(|run| run.lost).collect(),
         not_recovered: all.iter().filter(|run| !run.has_recovered).count(),
@@ -285,11 +285,12 @@ impl Upgrade<'_> {
         let newer = Rules::of(self.newer);
         let changed: Vec<&Rule> = all().filter(|r| older.value(r) != newer.value(r)).collect();
         let mut found = Vec::new();
-        for rule in self.with_effect(&changed)? {
+        let suspects = self.with_effect(&changed)?;
+        for &rule in &suspects {
             let without = self.without(&[rule], self.trials.count)?;
             if let Some(worth) = without.longer_than(self.usual)
                 && worth.abs() >= least
-                && without.change_since(self.usual).is_some()
+                && without.change_since(self.usual, suspects.len()).is_some()
             {
                 let cause =
                     Cause { key: rule.key, from: older.value(rule), to: newer.value(rule), worth };

@@ -125,7 +125,7 @@ const SAMPLES: &[(&str, &[&str])] = &[
     ("lab budget small.toml --trials 4 --max-outage 10s", &["json"]),
     ("lab versions small.toml --trials 4 --versions redis-7.0,valkey-9.1", &["json"]),
     ("lab no-return long-pause n_failovers>0 --futures 4", &["json"]),
-    ("hunt small.toml --seeds 1..4", &["json"]),
+    ("hunt small.toml --seeds 1..4", &[]),
     ("what-if inputs/what-if/hostnames.nodes", &["json"]),
     ("what-if inputs/what-if/one-master-down.nodes", &["json"]),
     (

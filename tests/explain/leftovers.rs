@@ -108,8 +108,8 @@ fn a_sentinel_without_a_master_does_not_stop_the_others() {
 #[test]
 fn budget_works_with_leftovers() {
     let replica = "sentinel known-replica stock 10.9.0.8 6379";
-    let (text, _) = with_lines("budget --trials 1 --timeouts 2000", SAME_PORT, [replica; 3]);
-    text.has(&["down-after-milliseconds 2000 ms"]);
+    let (text, _) = with_lines("budget --trials 1 --timeouts 2000 -v", SAME_PORT, [replica; 3]);
+    text.has(&["down-after-milliseconds 2000\n"]);
 }
 
 #[test]

@@ -125,7 +125,7 @@ fn every_option_that_changes_the_results_is_compared() {
     let dir = Workdir::new();
     let same = format!("{PAIR} --seeds 6..7 --known known.txt");
     let first = dir.hunt(&same);
-    first.has(&["2 seeds run\n1 of them with a known violation", "nothing found"]);
+    first.has(&["No new violation was found in 2 seeds", "1 seed with a known violation"]);
     fs::write(dir.path("other.txt"), "epoch-grows: n1 went from 2 to 1").expect("written");
     for (words, difference) in [
         (
@@ -136,6 +136,7 @@ fn every_option_that_changes_the_results_is_compared() {
         (same.replace("6..7", "5..7"), "the first seed: 6 then, 5 now"),
         (same.replace("force,restart", "kill"), "--faults: force restart then, kill now"),
         (format!("{same} --check epoch-grows"), "--check: none then, epoch-grows now"),
+        (format!("{same} --version redis-7.2"), "redis-7.2"),
         (format!("{same} --orders"), "--orders: off then, on now"),
     ] {
         dir.refuses(&words, &["out belongs to another search:\n", difference]);
@@ -173,7 +174,7 @@ fn the_files_of_the_scenario_are_compared() {
                     form = \"nodes.conf\"\nconf-files = [\"a.conf\"]\n";
     fs::write(dir.path("own.toml"), scenario).expect("written");
     let words = "own.toml --faults pause --seeds 1..1";
-    dir.hunt(words).has(&["1 seed run"]);
+    dir.hunt(words).has(&["in 1 seed."]);
     assert!(dir.files().values().all(|text| !text.contains("hunter2")));
     dir.edit("common.conf", "1000", "2000");
     dir.refuses(words, &["a.conf: `cluster-node-timeout 1000` then, `cluster-node-timeout 2000`"]);
@@ -217,7 +218,7 @@ fn a_stopped_search_keeps_its_finished_seeds() {
         let stopped = stop(child, signal);
         let kept = dir.saved_seeds().len();
         assert_eq!(stopped.code, Some(130), "{}", stopped.text());
-        let lines = [format!("(seeds 1 to {kept})"), format!("\n{} orders of messages", 2 * kept)];
+        let lines = [format!("seeds 1 to {kept})"), format!("Tried {} orders", 2 * kept)];
         stopped.has(&[&lines[0], &lines[1], &format!("stopped after {kept} seeds")]);
         dir.hunt("failover.toml --orders --for 1us").has(&[&lines[0], &lines[1]]);
     }
@@ -229,7 +230,7 @@ fn a_finding_is_mentioned_even_if_its_report_was_interrupted() {
     let mut child = dir.start(&format!("{PAIR} --threads 1 --seeds 1..20"));
     wait_until(&mut child, || dir.saved_seeds().contains(&7));
     let stopped = stop(child, Signal::INT);
-    stopped.lacks(&["nothing found"]);
+    stopped.lacks(&["No invariant"]);
     // On a busy machine, the signal may arrive after the report is complete.
     if !stopped.out.contains("report.md") {
         stopped.has(&["Seed 7 violates one-win-per-epoch", "stopped after 7 of 20 seeds"]);
@@ -240,12 +241,16 @@ fn a_finding_is_mentioned_even_if_its_report_was_interrupted() {
 fn the_heading_names_the_seeds_in_the_table() {
     let dir = Workdir::new();
     let search = |more: &str| dir.hunt(&format!("{PAIR} {more}"));
-    search("--seeds 0..5 --for 1us").has(&["(no seeds)", "\n0 of 6 seeds run"]);
-    search("--seeds 0..0").has(&["(seed 0)", "\n1 seed run"]);
+    search("--seeds 0..5 --for 1us").has(&[
+        "no seeds)",
+        "nothing was checked",
+        "after 0 of 6 seeds",
+    ]);
+    search("--seeds 0..0").has(&["seed 0)", "in 1 seed."]);
     let all = search("--seeds 0..5");
-    all.has(&["(seeds 0 to 5)", "\n6 seeds run"]);
+    all.has(&["seeds 0 to 5)", "in 6 seeds."]);
     assert_eq!(search("--seeds 0..1").text(), all.text());
-    search("--seeds 0..9 --for 1us").has(&["(seeds 0 to 5)", "\n6 of 10 seeds run"]);
+    search("--seeds 0..9 --for 1us").has(&["seeds 0 to 5)", "after 6 of 10 seeds"]);
 }
 
 #[test]
@@ -253,9 +258,18 @@ fn an_extended_search_equals_one_that_ran_at_once() {
     let [extended, whole] = [(); 2].map(|()| Workdir::new());
     let words = |seeds: &str| format!("{PAIR} --known known.txt --seeds {seeds}");
     let expected = whole.hunt(&words("1..8")).text();
-    extended.hunt(&words("1..3 --threads 1")).has(&["\n3 seeds run"]);
+    extended.hunt(&words("1..3 --threads 1")).has(&["in 3 seeds."]);
     assert_eq!(extended.hunt(&words("1..8 --threads 3")).text(), expected);
     assert_eq!(extended.files(), whole.files());
+}
+
+#[test]
+fn a_folder_does_not_depend_on_the_language() {
+    let [mixed, english] = [(); 2].map(|()| Workdir::new());
+    let words = |seeds: &str| format!("{PAIR} --seeds {seeds}");
+    mixed.hunt(&words("7..7 --lang zh")).has(&["不变量"]);
+    assert_eq!(mixed.hunt(&words("7..8")).text(), english.hunt(&words("7..8")).text());
+    assert_eq!(mixed.files(), english.files());
 }
 
 #[test]
@@ -268,11 +282,11 @@ fn the_journal_is_used_only_for_its_own_search_and_only_once() {
     let journal = [&row(2), &row(4), "damaged\n", &row(4), &row(5)[..12]].concat();
     fs::write(dir.path("out/seeds.jsonl"), journal).expect("written");
     let resumed = dir.hunt(&words("1..5"));
-    resumed.has(&["\n4 of 5 seeds run", "panicked: seeds [4]\n", "skipped 1 damaged line:"]);
+    resumed.has(&["in 4 seeds.", "panicked: 4\n", "skipped 1 damaged line:"]);
 
     fs::write(dir.path("out/seeds.jsonl"), row(1)).expect("written");
     fs::remove_file(dir.path("out/search.json")).expect("removed");
-    dir.hunt(&words("1..2")).has(&["\n2 seeds run"]);
+    dir.hunt(&words("1..2")).has(&["in 2 seeds."]);
 }
 
 #[test]
@@ -300,9 +314,9 @@ fn the_largest_seeds_are_searched_or_rejected() {
             let mut command = program(["hunt", "failover.toml", "--seeds"]);
             output(command.arg(format!("{first}..{max}")).args(more).current_dir(dir.path("")))
         };
-        search(max).has(&[&format!("(seed {max})"), "\n1 seed run"]);
-        search(max - 1).has(&[&format!("(seeds {} to {max})", max - 1), "\n2 seeds run"]);
-        search(0).has(&["more than 10000000 seeds"]);
+        search(max).has(&[&format!("seed {max})"), "in 1 seed."]);
+        search(max - 1).has(&[&format!("seeds {} to {max})", max - 1), "in 2 seeds."]);
+        search(0).has(&["more than 10,000,000 seeds"]);
     }
     // A scenario's seed is a signed number, so these searches could not save what they find.
     let signed = i64::MAX as u64;
@@ -324,15 +338,15 @@ fn a_folder_in_format_1_is_continued() {
         return old.refuses(&words, &["the version of the model: 9 then"]);
     }
     let opened = old.hunt(&format!("{words} --for 1us"));
-    opened.has(&["(seeds 3 to 10)", "older version, which did not save --known"]);
+    opened.has(&["seeds 3 to 10)", "older version, which did not save --known"]);
     let new = Workdir::new();
     assert_eq!(old.hunt(&words).text(), new.hunt(&words).text());
     old.refuses(&format!("{PAIR} --seeds 3..12"), &["a second time` only then"]);
 
     let with_report = Workdir::format1("with-report").hunt(&format!("{PAIR} --seeds 1..21"));
-    with_report.has(&["\n21 seeds run", "1 seed shows out/one-win-per-epoch-7/report.md"]);
+    with_report.has(&["in 21 seeds.", "out/one-win-per-epoch-7/report.md"]);
     let with_orders = Workdir::format1("with-orders").hunt("failover.toml --orders --seeds 1..3");
-    with_orders.has(&["\n3 seeds run", "\nat least 2 orders of messages"]);
+    with_orders.has(&["in 3 seeds.", "at least 2 orders"]);
 }
 
 #[test]

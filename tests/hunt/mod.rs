@@ -16,7 +16,7 @@ use slotscope::scenario::{self, Scenario};
 use slotscope::trace::Fact;
 use slotscope::world::plan::{Action, Step};
 
-use crate::support::program::slotscope;
+use crate::support::program::{output, program, slotscope};
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -180,13 +180,10 @@ fn an_order_of_messages_shows_a_defect_of_a_plain_failover() {
     std::fs::write(&file, text).expect("written");
     assert!(hunt::run(&load(Path::new(&file))).ok());
     let (code, text) = slotscope(["hunt", &file, "--orders", "--save", &saved]);
-    assert!(
-        code == Some(3) && text.contains("after = { what = \"promoted\", on = \"n2\""),
-        "{text}"
-    );
+    assert!(code == Some(3) && text.contains("the event `promoted on n2`"), "{text}");
     assert!(shows(&load(Path::new(&saved)), &["replicas-follow-owner"]), "{text}");
     let (code, text) = slotscope(["hunt", "scenarios/hunt/sentinel.toml", "--orders"]);
-    assert!(code == Some(2) && text.contains("no cluster"), "{text}");
+    assert!(code == Some(2) && text.contains("not a cluster"), "{text}");
 }
 
 #[test]
@@ -249,12 +246,31 @@ fn known_violations_are_only_counted() {
     )
     .expect("written");
     let (code, text) = slotscope(words);
-    assert!(code == Some(0) && text.contains("1 of them with a known violation"), "{text}");
+    assert!(code == Some(0) && text.contains("1 seed with a known violation"), "{text}");
     std::fs::write(&file, "one-win-per-epoch: n4 and n6 both won epoch 7\n").expect("written");
     assert_eq!(slotscope(words).0, Some(3), "another violation of the same check is new");
     std::fs::write(&file, "one-win: n4\n").expect("written");
     let (code, text) = slotscope(words);
-    assert!(code == Some(2) && text.contains("no check `one-win`"), "{text}");
+    assert!(code == Some(2) && text.contains("no invariant `one-win`"), "{text}");
+}
+
+#[test]
+fn lists_only_violations_and_says_which_are_expected() {
+    let words = ["hunt", "hunt/cluster", "--seeds", "1..1", "--faults", "move-slot"];
+    let found = output(&mut program(words));
+    assert!(found.out.starts_with("1 invariant was violated in 1 seed."), "{}", found.text());
+    found.has(&["Seed 1 violates no-ghost-keys", "send `CLUSTER SETSLOT ", "--save found.toml"]);
+    found.lacks(&["expect", "epoch-grows"]);
+
+    let known = ["hunt", "ghost-keys", "--seeds", "1..1", "--faults", "bump-epoch", "-v"];
+    let found = output(&mut program(known));
+    found.has(&["already expects violations of no-ghost-keys", "epoch-grows"]);
+    // The line that it offers for --known silences this violation.
+    let line = found.out.lines().find(|line| line.contains("`no-ghost-keys: ")).expect("a line");
+    let dir = tempfile::tempdir().expect("a folder");
+    let file = dir.path().join("known.txt");
+    std::fs::write(&file, line).expect("written");
+    output(program(known).arg("--known").arg(&file)).has(&["No new violation"]);
 }
 
 #[test]
@@ -311,7 +327,7 @@ fn lists_checks_and_rejects_wrong_arguments() {
         (&["hunt", file, "--seeds", "9..1"][..], "larger"),
         (&["hunt", file, "--faults", "flood"][..], "flood"),
         (&["hunt", file, "--save", "nowhere/x.toml"][..], "nowhere"),
-        (&["hunt"][..], "FILE"),
+        (&["hunt"][..], "`slotscope hunt hunt/cluster`"),
     ] {
         let (code, text) = slotscope(words);
         assert!(code == Some(2) && text.contains(reason), "{words:?}: {text}");
@@ -321,7 +337,7 @@ fn lists_checks_and_rejects_wrong_arguments() {
 #[test]
 #[cfg(target_os = "linux")]
 fn an_interrupted_search_says_how_far_it_got() {
-    use crate::support::program::{interrupt, program};
+    use crate::support::program::interrupt;
     use std::process::Stdio;
     let three =
         concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios/lessons/18-automatic-failover.toml");
@@ -332,7 +348,7 @@ fn an_interrupted_search_says_how_far_it_got() {
         ),
         (
             &["no-return", three, "n_failovers > 0", "--futures", "100000"][..],
-            " of 3,100,000 futures",
+            " of 3,100,000 branches",
         ),
         (&["budget", three, "--trials", "1000000"][..], " of 6,000,000 trials"),
     ] {

@@ -249,7 +249,7 @@ fn versions_counts_the_runs_that_did_not_recover() {
     let five = CLUSTER.replace("masters = 3", "masters = 5");
     let early = format!("end = '6s'\n{five}{KILL}[[step]]\nat = '5500ms'\ndo.kill = 'n2'\n");
     assert_eq!(outage(&early), (None, Some(2)));
-    lab(&early, words).has(&["2 of 2 runs did not recover", "≥"]);
+    lab(&early, words).has(&["2 of 2 trials did not recover", "≥"]);
 }
 
 #[test]
@@ -266,24 +266,25 @@ fn budget_recommends_no_timeout_whose_runs_stay_down() {
     let scenario = format!("{CLUSTER}{KILL}[[step]]\nat = '5s'\ndo.kill = 'n4'\n");
     let words = "budget t.toml --trials 2 --timeouts 500,5000 --pauses '9 p50=3s p90=3s' --limit 0";
     let printed = lab(&scenario, words);
-    printed.has(&["4 of 4 runs did not recover", "No timeout is recommended"]);
+    printed.has(&["4 of 4 trials did not recover", "No timeout is recommended"]);
 }
 
 #[test]
 fn budget_admits_what_it_does_not_know() {
     let words = "budget t.toml --trials 2 --timeouts 1000 --pauses '100 p50=600ms'";
-    lab(&format!("{CLUSTER}{KILL}"), words).has(&["(0 of 2 pauses", "could be as high as"]);
+    let printed = lab(&format!("{CLUSTER}{KILL}"), &format!("{words} -v"));
+    printed.has(&[" 0 of 2 pauses", "could be as high as"]);
     // The replica takes over, but this client never finds it.
     let stuck = lab(&format!("{CLUSTER}{APP}library = 'lettuce'\n{KILL}"), words);
     assert_eq!(stuck.code, Some(0), "{}", stuck.text());
-    stuck.has(&["not recovered: 2 of 2 runs", "the p99 outage is unknown"]);
+    stuck.has(&["2 of 2 trials did not recover", "the p99 outage is unknown"]);
 }
 
 #[test]
 fn no_return_does_not_decide_what_ended_too_early() {
     let words = "no-return t.toml 'n_failovers > 0' --futures 4 --moments 3";
     let unlimited = lab(&slow_failover(), words);
-    unlimited.has(&["It was certain from the start"]);
+    unlimited.has(&["A failover was certain from the start"]);
     let cut = lab(&format!("end = '4s'\n{}", slow_failover()), words);
     assert_eq!(cut.code, Some(2));
     cut.has(&["before it has recovered", "a later `end`"]);
@@ -296,8 +297,8 @@ fn no_return_does_not_decide_what_ended_too_early() {
     let words =
         format!("no-return t.toml 'n_failovers > 0' --futures 12 --moments 3 --seed {seed}");
     let mixed = lab(&scenario, &words);
-    mixed.has(&["futures did not recover", "≥", "the point of no return is unknown"]);
-    mixed.lacks(&["It was certain"]);
+    mixed.has(&["branches did not recover", "≥", "the point of no return is unknown"]);
+    mixed.lacks(&["was certain"]);
     let words = format!("no-return t.toml 'slots_served > 2500' --seed {seed}");
     lab(&scenario, &words).has(&["of the seeds 1 to 100 end undecided"]);
 }

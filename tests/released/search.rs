@@ -18,8 +18,8 @@ fn hunt(dir: &Path, options: &[&str]) -> Output {
 
 /// Returns the number of seeds in the report of a search.
 fn seeds_run(report: &Output) -> Option<u32> {
-    let total = report.out.lines().find(|line| line.ends_with(" seeds run"))?;
-    total.split(' ').next()?.parse().ok()
+    let (_, last_seed) = report.out.split_once("seeds 1 to ")?;
+    last_seed.split(')').next()?.parse().ok()
 }
 
 /// The search ran out of time after 47 of its 60 seeds.
@@ -54,7 +54,7 @@ fn reads_a_list_of_known_violations() {
     for version in versions_with("known.txt") {
         let report = hunt(copied(&version).path(), &["--seeds", "52..52"]);
         assert_eq!(report.code, Some(0), "{}", report.text());
-        let counts_it = |line: &str| line.starts_with("1 ") && line.contains("known");
+        let counts_it = |line: &str| line.contains(" 1 seed ") && line.contains("known");
         assert!(report.out.lines().any(counts_it), "{}", report.text());
     }
 }

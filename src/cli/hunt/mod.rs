@@ -230,8 +230,8 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
         return Err(with_help(
             tr!("hunt needs a scenario to inject faults into", "hunt 需要一个用来注入故障的场景"),
             tr!(
-                "name a file, or try `slotscope hunt hunt/cluster` or `slotscope hunt hunt/sentinel`",
-                "请指定一个文件，或试试 `slotscope hunt hunt/cluster`、`slotscope hunt hunt/sentinel`"
+                "name a file, or try `slotscope hunt hunt/cluster`",
+                "请指定一个文件，或试试 `slotscope hunt hunt/cluster`"
             ),
         ));
     };

@@ -5,7 +5,7 @@ use std::path::Path;
 use super::HuntArgs;
 use crate::base::{Lang, listed, tr};
 use crate::check::invariant::{INVARIANTS, Kind};
-use crate::check::{Invariant, reword};
+use crate::check::{Finding, Held, Invariant, reword};
 use crate::files::shell_quote;
 use crate::lab::hunt::results::Results;
 use crate::lab::hunt::search::{Hit, Search};
@@ -60,7 +60,7 @@ impl Summary<'_> {
         }
         report.blank();
         if let Some(reduced) = &self.reduced {
-            reduced.write(report);
+            reduced.write(report, shown(report, &violated));
         }
         if let Some(dir) = &self.args.report {
             self.bug_reports(report, dir);
@@ -151,10 +151,14 @@ impl Summary<'_> {
         if !self.results.panicked.is_empty() {
             let count = counted(self.results.panicked.len(), "seed", "个种子");
             let shown = shown(report, &self.results.panicked);
-            let seeds = listed(&shown.iter().map(u64::to_string).collect::<Vec<_>>());
+            let mut seeds: Vec<String> = shown.iter().map(u64::to_string).collect();
+            if seeds.len() < self.results.panicked.len() {
+                seeds.push(tr!("more (-v)", "其他（-v）"));
+            }
             report.warning(tr!(
-                "left out {count} in which the simulator panicked, beginning with {seeds}",
-                "有 {count}使模拟器崩溃，未计入结果，最先是 {seeds}"
+                "left out {count} in which the simulator panicked: {}",
+                "有 {count}使模拟器崩溃，未计入结果：{}",
+                listed(&seeds)
             ));
         }
     }
@@ -283,7 +287,8 @@ impl Summary<'_> {
 }
 
 impl Reduced {
-    fn write(&self, report: &mut Report) {
+    /// Describes the reduced run. `examples` are the violations that the report has shown already.
+    fn write(&self, report: &mut Report, examples: &[Tally]) {
         let seed = self.found.seed;
         let broken = names(&self.broken);
         let plan = &self.small.plan;
@@ -311,6 +316,7 @@ impl Reduced {
         let mut findings = hunt::run(&self.small).findings;
         if !report.is_verbose() {
             findings.retain(|f| self.broken.iter().any(|i| i.name == f.invariant.name));
+            findings.retain(|f| !examples.iter().any(|t| is_example(t, f)));
         }
         for finding in findings.iter().filter(|f| f.is_broken()) {
             report.text(finding.to_string());
@@ -362,6 +368,11 @@ pub(super) fn catalogue(report: &mut Report) {
     }
     report.heading(tr!("Faults (--faults)", "故障（--faults）"));
     report.table(table);
+}
+
+fn is_example(tally: &Tally, finding: &Finding) -> bool {
+    let Held::No { seen, .. } = &finding.held else { return false };
+    tally.first.as_ref().is_some_and(|(_, example)| example == seen)
 }
 
 fn names(invariants: &[&'static Invariant]) -> String {

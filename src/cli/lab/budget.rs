@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 
 use super::{quantiles_json, write_chart};
 use crate::base::{Dur, Lang, tr};
-use crate::cli::{Format, Job, explain::no_takeover, finish, output, overrides::Overrides, part};
+use crate::cli::{Format, Job, finish, milliseconds, output, part};
+use crate::cli::{explain::no_takeover, overrides::Overrides};
 use crate::files::check_writable;
 use crate::lab::bounds::Sample;
 use crate::lab::budget::{Cost, Detector, Measured, Pauses, TIMEOUTS, Trials};
@@ -98,14 +99,11 @@ const LISTED: usize = 10;
 
 /// Parses a time with a unit, or a number of milliseconds.
 fn time(text: &str) -> Result<Dur, String> {
-    match text.parse::<u32>() {
-        Ok(ms) => Ok(Dur::ms(ms.into())),
-        Err(_) => Dur::parse(text),
-    }
+    Ok(Dur(milliseconds(text)?.saturating_mul(1000)))
 }
 
 fn timeout(text: &str) -> Result<u64, String> {
-    let ms = time(text)?.as_ms();
+    let ms = milliseconds(text)?;
     if TIMEOUTS.contains(&ms) {
         return Ok(ms);
     }
@@ -311,7 +309,7 @@ impl Budget<'_> {
             let trials = counted(trials, "trial", "次试验");
             report.warning(tr!(
                 "{} of {trials} did not recover within the time limit; ≥ marks a lower bound",
-                "{trials}中有 {} 次未在时限内恢复；≥ 表示下限",
+                "{trials}中有 {} 次未在时限内恢复；带 ≥ 的数字只是下界",
                 grouped(not_recovered)
             ));
         }
@@ -335,11 +333,14 @@ impl Budget<'_> {
                 "不可用时间计算到从节点被提升为止，客户端跟上可能还需要一些时间。"
             ));
         }
-        report.aside(self.assumption());
         report.aside(tr!(
-            "Describe your own pauses with --pauses. The phases of each failover: -v",
-            "用 --pauses 描述你自己的暂停情况。故障转移的各个阶段：-v"
+            "{} Describe your own pauses with --pauses.",
+            "{}用 --pauses 可以描述你自己的暂停情况。",
+            self.assumption()
         ));
+        if !report.is_verbose() {
+            report.aside(tr!("The phases of the failover: -v", "故障转移的各个阶段：-v"));
+        }
     }
 
     /// Says what the recommended timeout costs in unnecessary failovers, where the verdict doesn't.
@@ -367,9 +368,11 @@ impl Budget<'_> {
     fn assumption(&self) -> String {
         let Pauses { per_week, length } = self.args.pauses;
         let times = Scale::Number.exact(per_week);
+        let how_often = if times == "1" { "once".into() } else { format!("{times} times") };
         let [median, p99, max] = [length.p50(), length.p99(), length.max()].map(Dur::rounded);
         tr!(
-            "Assumed pauses per master and week: {times} (median {median}, p99 {p99}, max {max}).",
+            "This assumes that each master pauses {how_often} a week (median {median}, p99 {p99}, \
+             at most {max}).",
             "假设每个主节点每周暂停 {times} 次（中位数 {median}，p99 {p99}，最长 {max}）。"
         )
     }

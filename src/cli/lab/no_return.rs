@@ -10,7 +10,7 @@ use crate::check::reword;
 use crate::cli::{Format, Job, finish, output, overrides::Overrides, part};
 use crate::files::check_writable;
 use crate::lab::experiment::run_length;
-use crate::lab::no_return::{Answer, CERTAIN, Ending, Leap, Moment, Question};
+use crate::lab::no_return::{Answer, CERTAIN, CLOSE, Ending, Leap, Moment, Question};
 use crate::lab::no_return::{UnfinishedAt, examine_runs_of_length, turning_events};
 use crate::lab::report::{Scale, odds, verdict::recovery_warning};
 use crate::lab::steps::{is_fault, step_in_words};
@@ -203,6 +203,14 @@ impl Odds<'_> {
             );
         }
         let time = at.rounded();
+        let before = self.answer.moments.iter().rfind(|m| m.at_us < at.0);
+        let earlier = before.map(|m| Dur(m.at_us).rounded()).unwrap_or_default();
+        if before.is_some_and(|m| at.0 - m.at_us > CLOSE.0) && earlier != time {
+            return tr!(
+                "{outcome} became certain between {earlier} and {time}.",
+                "{outcome}在 {earlier} 到 {time} 之间成为定局。"
+            );
+        }
         let plan = &self.question.scenario.plan;
         let first_fault = plan.scheduled().find(|(_, step, _)| is_fault(&step.action));
         // The time of a step with a trigger is only its earliest.

@@ -189,10 +189,12 @@ fn measure(
             else {
                 break;
             };
-            let change = rows.last().and_then(|before| figures.change_since(&before.figures));
+            let tests = versions.len() - 1;
+            let change = rows.last().and_then(|row| figures.change_since(&row.figures, tests));
             let mut causes = None;
             if let Some(before) = rows.last()
-                && change.is_some_and(|change| change.abs() >= figures.noticeable())
+                // Changes of two phases may cancel each other out.
+                && (change.is_some() || !figures.changed_phases(&before.figures).is_empty())
             {
                 let older = before.version;
                 let usual = &figures;
@@ -242,35 +244,40 @@ impl Row {
         self.causes.iter().flatten().map(|(cause, _)| cause)
     }
 
+    fn has_causes(&self) -> bool {
+        self.causes().next().is_some()
+    }
+
     /// Returns the mean number of elections, unless runs that did not recover could change it.
     fn elections(&self) -> Option<f64> {
         (self.figures.not_recovered == 0).then_some(self.figures.elections)
     }
 
     /// Says which phases differ from `before`, and whether a rule is responsible.
-    fn reason(&self, before: &Row) -> Option<String> {
-        let change = self.change?;
+    fn write_reason(&self, report: &mut Report, before: &Row) {
         let version = self.version;
         let phases = phase_changes(&self.figures, &before.figures);
-        let mut sentences = Vec::new();
         if !phases.is_empty() {
-            sentences.push(tr!(
+            report.text(tr!(
                 "Phases that differ with {version}: {phases}.",
                 "{version} 中有变化的阶段：{phases}。"
             ));
         }
-        if change.abs() < self.figures.noticeable() {
-            sentences.push(tr!(
+        let Some(change) = self.change else { return };
+        if self.causes().any(|cause| -cause.worth * change > 0.0) {
+            return;
+        }
+        report.text(if change.abs() < self.figures.noticeable() {
+            tr!(
                 "The change with {version} is too small to trace to a rule.",
                 "{version} 的变化太小，无法归因到某条规则。"
-            ));
-        } else if self.causes.is_some() && !self.causes().any(|c| -c.worth * change > 0.0) {
-            sentences.push(tr!(
+            )
+        } else {
+            tr!(
                 "In these trials, no single rule explains the change with {version}.",
                 "在这些试验中，没有哪一条规则能单独解释 {version} 的变化。"
-            ));
-        }
-        (!sentences.is_empty()).then(|| sentences.join(&tr!(" ", "")))
+            )
+        });
     }
 }
 
@@ -330,14 +337,14 @@ impl Case {
         self.write_table(report);
         report.blank();
         let pairs = self.rows.iter().zip(self.rows.iter().skip(1));
-        let mut pairs: Vec<_> = pairs.filter(|(_, row)| row.change.is_some()).collect();
+        let mut pairs: Vec<_> = pairs.filter(|(_, row)| row.causes.is_some()).collect();
         if !report.is_verbose() {
             let size = |row: &Row| row.change.unwrap_or_default().abs();
             pairs.sort_by(|(_, a), (_, b)| size(b).total_cmp(&size(a)));
             pairs.truncate(1);
         }
         for (before, row) in pairs {
-            report.text(row.reason(before).unwrap_or_default());
+            row.write_reason(report, before);
         }
         self.write_causes(report);
         let remarks = self.without_failover(trials);
@@ -398,8 +405,8 @@ impl Case {
             } else {
                 String::new()
             }),
-            Column::left(tr!("rule that causes it", "造成差异的规则")),
-            Column::right(tr!("outage", "不可用时间")),
+            Column::left(tr!("changed rule", "改变的规则")),
+            Column::right(tr!("effect on the outage", "对不可用时间的影响")),
             Column::left(tr!("mostly in", "主要阶段")),
         ]);
         let mut causes = Vec::new();
@@ -517,15 +524,15 @@ impl Comparison<'_> {
                 "The other values of --killed, and all details: -v",
                 "--killed 的其他取值和全部细节：-v"
             )
-        } else if self.last().rows.iter().any(|row| row.causes().next().is_some()) {
+        } else if self.last().rows.iter().any(|row| row.change.is_some() && row.has_causes()) {
             tr!(
                 "Each rule was switched back on its own, with the same seeds. Details: -v",
                 "每条规则都在相同的种子下单独换回旧值验证过。细节：-v"
             )
         } else {
             tr!(
-                "More --trials can show smaller effects. Details: -v",
-                "增加 --trials 可以发现更小的影响。细节：-v"
+                "More --trials can tell smaller differences from chance. Details: -v",
+                "增加 --trials 可以分辨更小的差异。细节：-v"
             )
         });
     }
@@ -575,7 +582,7 @@ impl Comparison<'_> {
             for remark in case.without_failover(self.args.trials) {
                 writeln!(out, "\n{remark}")?;
             }
-            if case.rows.iter().any(|row| row.causes().next().is_some()) {
+            if case.rows.iter().any(Row::has_causes) {
                 writeln!(out)?;
             }
             for row in &case.rows {

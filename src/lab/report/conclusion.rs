@@ -12,7 +12,7 @@ use crate::lab::metric::{FAILOVERS, GAP, Kind, LOST, OUTAGE};
 use crate::report::{grouped, wrap::width};
 
 /// A difference is significant if its p-value is below this.
-const SIGNIFICANCE: f64 = 0.01;
+pub(crate) const SIGNIFICANCE: f64 = 0.01;
 /// A variant with a longer name is only named by its values.
 const LONGEST_NAME: usize = 34;
 

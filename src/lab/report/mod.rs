@@ -6,7 +6,7 @@
 
 pub(crate) mod chart;
 pub mod charts;
-mod conclusion;
+pub(crate) mod conclusion;
 pub mod experiment;
 mod format;
 pub mod html;

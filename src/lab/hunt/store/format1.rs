@@ -87,7 +87,7 @@ impl Saved {
     /// Adds the differences in known violations that the results reveal.
     fn compare_known(&self, known: &[String], found: &mut Differences) {
         if self.results.known > 0 && known.is_empty() {
-            found.values("--known", "given", "none");
+            found.values("--known", tr!("given", "已设置"), tr!("none", "未设置"));
         }
         for t in self.results.tally().into_iter().filter(|t| t.kind != Kind::Sometimes) {
             let Some((_, seen)) = t.first else { continue };

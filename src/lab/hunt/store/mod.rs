@@ -75,7 +75,8 @@ struct Provenance {
 impl Provenance {
     /// Compares the provenance of a folder with that of the search that is about to start.
     fn differences(&self, now: &Provenance) -> Differences<'static> {
-        let orders = |p: &Provenance| if p.tries_orders { "on" } else { "off" };
+        let orders =
+            |p: &Provenance| if p.tries_orders { tr!("on", "开") } else { tr!("off", "关") };
         let mut found = Differences::then_and_now();
         found.model(self.model, now.model);
         found.values(&tr!("the first seed", "第一个种子"), self.first_seed, now.first_seed);
