@@ -71,7 +71,6 @@ const FILES: &[(&str, &str)] = files! {
 };
 
 /// The scenarios for comparisons with real servers and recordings. They are in no menu.
-#[cfg(feature = "lab")]
 const COMPARISONS: &[(&str, &str)] = files! {
     "verify":
         "cluster-cut.toml" "cluster-force.toml" "cluster-kill.toml" "cluster-kill-return.toml"
@@ -84,8 +83,6 @@ const COMPARISONS: &[(&str, &str)] = files! {
         "S4.toml" "S5.toml" "S6.toml" "S7.toml" "S8.toml" "S9.toml" "S10.toml" "S11.toml" "T1.toml"
         "T2.toml" "T3.toml" "T4.toml" "T5.toml" "T6.toml" "T7.toml" "T8.toml" "T9.toml" "T10.toml";
 };
-#[cfg(not(feature = "lab"))]
-const COMPARISONS: &[(&str, &str)] = &[];
 
 /// Further names of scenarios. They take precedence over the names of files.
 const ALIASES: [(&str, &str); 2] =

@@ -155,7 +155,12 @@ fn optimised_every_command_has_a_readable_report() {
     let case = |line: &str| Case { program: &program, folder, line: line.into() };
 
     let mut flaws = Vec::new();
-    for line in ["new small.toml", "new sentinel.toml --sentinel"] {
+    for line in [
+        "new small.toml",
+        "new sentinel.toml --sentinel",
+        "new compose.toml --from inputs/new/sentinel.yaml",
+        "new nodes.toml --from inputs/what-if/one-master-down.nodes",
+    ] {
         for lang in LANGUAGES {
             let _ = std::fs::remove_file(folder.join(line.split(' ').nth(1).expect("a file")));
             flaws.extend(case(line).flaws_of_text(lang, &case(line).run(lang, &[]).text()));

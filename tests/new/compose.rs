@@ -167,13 +167,14 @@ fn follows_the_usual_forms_of_shell_scripts() {
         "echo 'repl-timeout 7' > r.conf",
         "printf '%s %s\\n' hz 10 repl-timeout 7 | tee r.conf",
         "T=7; cat <<EOF > r.conf\nrepl-timeout $T\nEOF",
-        "cat > t <<'EOF'\n  repl-timeout ${T}\nEOF\nexport T=$((1 + 2 * 3))\nenvsubst < t > r.conf",
+        "cat > t <<'EOF'\n  repl-timeout ${T}\nEOF\nexport T=$((1 + 2 * (4 - 1)))\nenvsubst < t > r.conf",
         "{ echo hz 10; echo repl-timeout \"${T:-7}\"; } > r.conf 2>/dev/null",
         "echo 'repl-timeout 1' > t; sed -i 's/^repl-timeout .*/repl-timeout 7/' t; cp t r.conf",
         "if [ \"$ROLE\" = master ]; then T=1; elif [ -z \"$NONE\" ]; then T=7; else T=2; fi\n\
          echo repl-timeout $T > r.conf",
         "case $ROLE in\n master) T=1 ;;\n slave|rep*) T=7 ;;\n *) T=2 ;;\nesac\n\
          echo repl-timeout $T > r.conf",
+        "for n in 6 7 8; do [ $n -lt 8 ] && echo repl-timeout $n > r.conf; done",
         "add() { echo \"$1 $2\" >> r.conf; }\nadd repl-timeout 7",
         "[ -f r.conf ] || echo repl-timeout 7 > r.conf # it's new\n\
          [ ! -f r.conf ] && echo repl-timeout 1 > r.conf",

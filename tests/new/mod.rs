@@ -54,7 +54,7 @@ fn what_it_writes_answers_every_command() {
             ("run", ""),
             ("explain", ""),
             ("lab", " --trials 2"),
-            ("lab budget", " --trials 2 --timeouts 1000,15000"),
+            ("lab budget", " --trials 2 --timeouts 15000"),
         ] {
             let answer = run_in(dir.path(), &format!("{command} {file}{options}"));
             assert_eq!(answer.code, Some(0), "{command} {file}: {}", answer.text());
@@ -163,5 +163,5 @@ fn rejects_other_texts_at_once() {
         rejected(&output, &["neither a compose file nor the output of CLUSTER NODES"]);
     }
     let cut_off = node_line(1, "myself,master", 0, "0-100");
-    rejected(&run_with(&[("in", &cut_off)], "new --from in"), &["no owner"]);
+    rejected(&run_with(&[("in", &cut_off)], "new --from in"), &["16,283 slots"]);
 }

@@ -430,7 +430,7 @@ fn nothing_found(containers: &[Container<'_>], all: &[Process<'_>], input: &Inpu
     hosts.dedup();
     let guessed = all.iter().map(|process| process.container);
     let known = containers.iter().filter(|container| container.image.is_known());
-    let unknown = guessed.chain(known).find(|container| container.servers.is_empty());
+    let unknown = guessed.chain(known).find(|c| c.servers.is_empty() || c.is_uncertain);
     let hosts = some_names(&hosts);
     let message = if let Some(service) = input.service {
         tr!(

@@ -154,3 +154,61 @@ impl Budget {
         self.0.get() == 0
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::base::fuzz;
+
+    const SAMPLE: &str = r#"
+x-base: &base
+  image: "redis:${TAG:-7.2}"
+services:
+  all:
+    <<: *base
+    entrypoint: [bash, -c]
+    command:
+      - |
+        conf() { printf '%s\n' "port $$1" "hz $$((5 * 2))" > "$$1.conf"; }
+        for port in {7000..7001} `seq 7002 7002`; do
+          conf $$port && sed -i 's/^hz .*/cluster-enabled yes/' $$port.conf
+          case $$port in 1|2) exit ;; *) (redis-server $$port.conf &) ;; esac
+        done
+        if [ -z "$${X:=}" ]; then cat <<'EOF' | sh 2>&1
+        redis-cli --cluster create localhost:7000 localhost:7001 localhost:7002
+        EOF
+        fi
+"#;
+
+    fn translate(text: &str) -> Result<Draft, String> {
+        let dir = tempfile::tempdir().expect("a folder");
+        read(&Input {
+            name: "sample",
+            text,
+            dir: dir.path(),
+            environment: BTreeMap::new(),
+            service: None,
+            version: None,
+        })
+    }
+
+    #[test]
+    fn translates_the_sample() {
+        assert_eq!(translate(SAMPLE).map(|draft| draft.summary()), Ok("3 masters, 0 replicas".into()));
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(fuzz::cases(300)))]
+
+        #[test]
+        fn mutated_files_give_a_scenario_or_a_reason(changes in fuzz::changes()) {
+            let text = fuzz::mutate(SAMPLE.as_bytes(), &changes);
+            match translate(&String::from_utf8_lossy(&text)) {
+                Ok(draft) => prop_assert_eq!(draft.text("draft").err(), None),
+                Err(reason) => prop_assert!(!reason.is_empty()),
+            }
+        }
+    }
+}

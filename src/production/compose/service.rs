@@ -172,7 +172,7 @@ impl Reader<'_> {
 
     fn program(&self, service: &mut Service, own: &Yaml) {
         if let Some(image) = own.get("image").text() {
-            service.image = image.into();
+            service.image = image.replace(' ', "");
         }
         let build = own.get("build");
         if *build != Yaml::Null {

@@ -187,6 +187,7 @@ impl<'c, 'a> Shell<'c, 'a> {
             ("for", [_, name, _, values @ ..]) => {
                 let mut printed = String::new();
                 for value in self.fields(values) {
+                    self.container.is_uncertain |= is_unknown(&value);
                     self.container.variables.set(name, value);
                     printed += &self.sequence(inside).printed;
                 }
@@ -230,7 +231,7 @@ impl<'c, 'a> Shell<'c, 'a> {
     fn case(&mut self, word: &str, inside: &[Command]) -> Outcome {
         let value = without_unset(&self.word(word));
         for (head, body) in sections(inside, &[PATTERN]) {
-            let patterns = self.fields(&head.words[1..]);
+            let patterns = self.fields(head.words.get(1..).unwrap_or_default());
             if is_unknown(&value) {
                 self.given(None, |shell| shell.sequence(body));
             } else if patterns.iter().any(|p| glob_match(p.as_bytes(), value.as_bytes(), false)) {

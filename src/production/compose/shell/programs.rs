@@ -242,6 +242,15 @@ impl Shell<'_, '_> {
             ["-f" | "-e" | "-s" | "-r", path] => self.container.has(path),
             [left, "=" | "==" | "-eq", right] => left == right,
             [left, "!=" | "-ne", right] => left != right,
+            [left, comparison @ ("-lt" | "-le" | "-gt" | "-ge"), right] => {
+                let order = left.parse::<i64>().ok()?.cmp(&right.parse().ok()?);
+                match comparison {
+                    "-lt" => order.is_lt(),
+                    "-le" => order.is_le(),
+                    "-gt" => order.is_gt(),
+                    _ => order.is_ge(),
+                }
+            }
             _ => return None,
         };
         Some(holds != is_negated)

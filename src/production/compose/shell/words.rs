@@ -137,10 +137,22 @@ impl Shell<'_, '_> {
         self.script(script).printed.trim_end().into()
     }
 
+    /// Calculates an expression with `+`, `-`, `*` and parentheses.
+    fn calculate(&mut self, expression: &str) -> Option<i64> {
+        let mut text = self.document(expression);
+        while let Some((before, rest)) = text.rsplit_once('(')
+            && self.spend(text.len())
+        {
+            let (inner, after) = rest.split_once(')')?;
+            text = format!("{before}{}{after}", self.sum(inner)?);
+        }
+        self.sum(&text)
+    }
+
     /// Calculates a sum of products, such as `7000 + i * 2`.
-    fn calculate(&mut self, sum: &str) -> Option<i64> {
+    fn sum(&self, text: &str) -> Option<i64> {
         let mut total: i64 = 0;
-        for term in self.document(sum).replace('-', "+-1*").split('+') {
+        for term in text.replace('-', "+-1*").split('+') {
             let mut product: i64 = 1;
             for factor in term.split('*').map(str::trim) {
                 let value = self.container.variables.get(factor).unwrap_or(factor);
