@@ -167,7 +167,8 @@ fn follows_the_usual_forms_of_shell_scripts() {
         "echo 'repl-timeout 7' > r.conf",
         "printf '%s %s\\n' hz 10 repl-timeout 7 | tee r.conf",
         "T=7; cat <<EOF > r.conf\nrepl-timeout $T\nEOF",
-        "cat > t <<'EOF'\n  repl-timeout ${T}\nEOF\nexport T=$((1 + 2 * (4 - 1)))\nenvsubst < t > r.conf",
+        "cat > t <<'EOF'\n  repl-timeout ${T}\nEOF\nexport T=$((1 + 2 * (4 - 1)))\n\
+         envsubst < t > r.conf",
         "{ echo hz 10; echo repl-timeout \"${T:-7}\"; } > r.conf 2>/dev/null",
         "echo 'repl-timeout 1' > t; sed -i 's/^repl-timeout .*/repl-timeout 7/' t; cp t r.conf",
         "if [ \"$ROLE\" = master ]; then T=1; elif [ -z \"$NONE\" ]; then T=7; else T=2; fi\n\

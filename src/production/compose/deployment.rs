@@ -4,26 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Input;
 use super::container::Container;
+use super::process::{Process, name_words, processes};
+use super::reasons::nothing_found;
 use super::server::{Address, Server};
-use crate::base::{listed, tr};
+use crate::base::tr;
 use crate::explain::summary::some_names;
-use crate::params::{did_you_mean, nearest};
-use crate::report::{counted, grouped, with_help};
-use crate::scenario::MAX_NODES;
+use crate::report::counted;
 use crate::scenario::draft::Remarks;
-
-/// One running server or sentinel.
-#[derive(Clone)]
-pub(super) struct Process<'a> {
-    /// The name of its service, with a number if that has several containers.
-    pub host: String,
-    pub container: &'a Container<'a>,
-    pub server: &'a Server,
-    port: Option<u16>,
-    master: Option<Address>,
-    /// Its other host names and addresses.
-    pub names: Vec<&'a str>,
-}
 
 #[derive(Clone, Default)]
 pub(super) struct Deployment<'a> {
@@ -47,12 +34,6 @@ impl<'a> Deployment<'a> {
         self.processes().any(|process| process.container.service.name == service)
     }
 }
-
-/// What stands in for the server of a container whose program is unknown.
-static UNKNOWN_SERVER: Server =
-    Server { lines: Vec::new(), is_sentinel: false, is_incomplete: true };
-static UNKNOWN_SENTINEL: Server =
-    Server { lines: Vec::new(), is_sentinel: true, is_incomplete: true };
 
 /// Returns the deployment that the user has asked for, or else the largest one.
 pub(super) fn choose<'a>(
@@ -99,61 +80,6 @@ pub(super) fn choose<'a>(
         ));
     }
     Ok(chosen)
-}
-
-fn processes<'a>(containers: &'a [Container<'a>], file: &str) -> Result<Vec<Process<'a>>, String> {
-    let mut all = Vec::new();
-    for container in containers {
-        let service = container.service;
-        let mut servers: Vec<&Server> = container.servers.iter().collect();
-        if servers.is_empty() && container.creations.is_empty() {
-            servers.extend(by_name(container));
-        }
-        let copies = service.copies.unwrap_or(1);
-        if copies.saturating_mul(servers.len()).saturating_add(all.len()) > MAX_NODES {
-            let most = grouped(MAX_NODES);
-            return Err(tr!(
-                "{file} has more than {most} servers",
-                "{file} 中的服务器超过了 {most} 个"
-            ));
-        }
-        for server in servers {
-            let mut names: Vec<&str> = service.addresses.iter().map(String::as_str).collect();
-            for name in ["cluster-announce-ip", "cluster-announce-hostname", "replica-announce-ip"]
-            {
-                names.extend(server.value(name).and_then(<[String]>::first).map(String::as_str));
-            }
-            let port = server.port();
-            for copy in 1..=copies {
-                let name = &service.name;
-                let host = if copies == 1 { name.clone() } else { format!("{name}-{copy}") };
-                container.project.budget.spend(names.len() + server.cost());
-                let names = names.clone();
-                all.push(Process { host, container, server, port, master: server.master(), names });
-            }
-        }
-    }
-    Ok(all)
-}
-
-/// Returns the words of a service's name, without numbers.
-fn name_words(name: &str) -> Vec<String> {
-    let words = name.split(|c: char| !c.is_alphabetic()).filter(|word| word.len() > 1);
-    words.map(str::to_lowercase).collect()
-}
-
-/// Guesses from its name what a container runs whose image or script is unknown.
-fn by_name(container: &Container<'_>) -> Option<&'static Server> {
-    const WORDS: [&str; 9] =
-        ["redis", "valkey", "sentinel", "master", "primary", "slave", "replica", "node", "cluster"];
-    let words = name_words(&container.service.name);
-    let is_about_redis = |text: &str| WORDS[..3].iter().any(|word| text.contains(word));
-    let is_opaque = !container.image.is_known() || !container.missing.is_empty();
-    let is_server = is_opaque
-        && words.iter().all(|word| WORDS.contains(&word.as_str()))
-        && (is_about_redis(&container.service.name) || is_about_redis(&container.image.name));
-    let is_sentinel = words.iter().any(|word| word == "sentinel");
-    is_server.then_some(if is_sentinel { &UNKNOWN_SENTINEL } else { &UNKNOWN_SERVER })
 }
 
 struct Finder<'a> {
@@ -376,91 +302,4 @@ fn guess(process: &Process<'_>, address: Option<Address>, is_chain: bool, master
             "名字像从节点的服务是 {master} 的从节点。"
         ),
     }
-}
-
-/// Explains why there is nothing to translate.
-fn nothing_found(containers: &[Container<'_>], all: &[Process<'_>], input: &Input<'_>) -> String {
-    let file = input.name;
-    let names = || containers.iter().map(|container| container.service.name.as_str());
-    if let Some(service) = input.service
-        && !names().any(|name| name == service)
-    {
-        let help = match nearest(service, names()) {
-            Some(near) => did_you_mean(near),
-            None => tr!("it has {}", "其中有 {}", listed(&names().collect::<Vec<_>>())),
-        };
-        return with_help(
-            tr!("{file} has no service `{service}`", "{file} 中没有服务 `{service}`"),
-            help,
-        );
-    }
-    let by_options = tr!(
-        "describe the deployment with options, such as --masters 3 or --sentinel",
-        "请改用选项描述部署，例如 --masters 3 或 --sentinel"
-    );
-    let missing = missing_files(all.iter().map(|process| process.container));
-    if !missing.is_empty() {
-        let missing = some_names(&missing);
-        return with_help(
-            tr!(
-                "the roles of the servers in {file} are unknown without {missing}",
-                "缺少 {missing}，无法确定 {file} 中各服务器的角色"
-            ),
-            tr!("put these files in place, or {by_options}", "请补上这些文件；或者，{by_options}"),
-        );
-    }
-    let mut sentinels = all.iter().filter(|process| process.server.is_sentinel);
-    let monitored = sentinels.find_map(|process| process.server.sentinel_lines("monitor").next());
-    if let Some([_, host, port, ..]) = monitored
-        && input.service.is_none()
-    {
-        let address = Address::new(host, port).shown();
-        return with_help(
-            tr!(
-                "the sentinels monitor `{address}`, which is no server of {file}",
-                "哨兵监控的 `{address}` 不是 {file} 中的服务器"
-            ),
-            tr!(
-                "if it is in another file, pipe `docker compose -f A -f B config` into `--from -`",
-                "如果它在另一个文件中，请把 `docker compose -f A -f B config` 的输出交给 `--from -`"
-            ),
-        );
-    }
-    let mut hosts: Vec<&str> = all.iter().map(|process| process.host.as_str()).collect();
-    hosts.dedup();
-    let guessed = all.iter().map(|process| process.container);
-    let known = containers.iter().filter(|container| container.image.is_known());
-    let unknown = guessed.chain(known).find(|c| c.servers.is_empty() || c.is_uncertain);
-    let hosts = some_names(&hosts);
-    let message = if let Some(service) = input.service {
-        tr!(
-            "`{service}` belongs to no cluster, and to no master with replicas",
-            "`{service}` 既不属于集群，也不属于主从部署"
-        )
-    } else if let Some(container) = unknown {
-        let service = &container.service.name;
-        tr!(
-            "cannot tell which servers the service `{service}` in {file} starts",
-            "无法判断 {file} 中的服务 `{service}` 会启动哪些服务器"
-        )
-    } else if all.is_empty() {
-        tr!(
-            "no service in {file} starts Redis or Valkey",
-            "{file} 中没有启动 Redis 或 Valkey 的服务"
-        )
-    } else {
-        tr!(
-            "{file} has no cluster and no master with replicas, only {hosts}",
-            "{file} 中既没有集群，也没有主从部署，只有 {hosts}"
-        )
-    };
-    with_help(message, by_options)
-}
-
-/// Returns the files that the containers need and that were not found.
-pub(super) fn missing_files<'a>(
-    containers: impl Iterator<Item = &'a Container<'a>>,
-) -> Vec<&'a str> {
-    let all: BTreeSet<&str> = containers.flat_map(|c| &c.missing).map(String::as_str).collect();
-    all.into_iter().collect()
 }

@@ -10,6 +10,8 @@ mod container;
 mod deployment;
 mod dockerfile;
 mod images;
+mod process;
+mod reasons;
 mod server;
 mod service;
 mod shell;
@@ -196,7 +198,10 @@ services:
 
     #[test]
     fn translates_the_sample() {
-        assert_eq!(translate(SAMPLE).map(|draft| draft.summary()), Ok("3 masters, 0 replicas".into()));
+        assert_eq!(
+            translate(SAMPLE).map(|draft| draft.summary()),
+            Ok("3 masters, 0 replicas".into())
+        );
     }
 
     proptest! {

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use super::deployment::{Deployment, Process, missing_files};
+use super::deployment::Deployment;
+use super::process::Process;
+use super::reasons::missing_files;
 use super::server::Server;
 use super::variables::{is_unknown, shown};
 use crate::base::{address, tr};
@@ -13,9 +15,10 @@ use crate::params::{
 use crate::redis::rules::Version;
 use crate::scenario::draft::{Directives, Draft, Node, Remarks, Sentinels};
 
-/// Parts of the names of directives that only say where a server runs and who may connect.
-const ABOUT_ACCESS: [&str; 9] =
-    ["port", "bind", "announce-", "protected", "enable", "replicaof", "endpoint", "log", "tls-"];
+/// Words in the names of directives that only say where a server runs and who may connect.
+const ABOUT_ACCESS: [&str; 6] = ["port", "bind", "announce", "protected", "endpoint", "enable"];
+/// Directives whose meaning the scenario has in another form.
+const IMPLIED: [&str; 3] = ["cluster-enabled", "replicaof", "loglevel"];
 const DAY_MS: i64 = 86_400_000;
 
 /// `wanted` replaces the versions of all images.
@@ -131,7 +134,7 @@ fn directives(
             }
             continue;
         };
-        if is_about_access(known) {
+        if is_about_access(known) || IMPLIED.contains(&known.name) {
             continue;
         }
         let value = words.join(" ");
@@ -159,7 +162,7 @@ fn has_effect(name: &str, value: &str) -> bool {
 fn is_about_access(directive: &Directive) -> bool {
     matches!(directive.kind, Kind::Text(_))
         || directive.is_sensitive()
-        || ABOUT_ACCESS.iter().any(|part| directive.name.replace("backlog", "").contains(part))
+        || directive.name.split('-').any(|word| ABOUT_ACCESS.contains(&word))
 }
 
 /// Says why the value of a setting cannot be used.

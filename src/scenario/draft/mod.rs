@@ -75,7 +75,7 @@ impl Sentinels {
 }
 
 impl Draft {
-    /// Returns a cluster of masters that all have the same number of replicas or, without `masters`,
+    /// Returns a cluster whose masters all have the same number of replicas or, without `masters`,
     /// a single master with replicas.
     pub fn regular(masters: Option<usize>, replicas: usize) -> Draft {
         Draft { masters, replicas, ..Draft::default() }
@@ -142,8 +142,7 @@ impl Draft {
         ))
     }
 
-    /// Returns how long a master may be silent before it is suspected, unless a node has a timeout of
-    /// its own.
+    /// Returns how long a master may be silent before it is suspected. Nodes may have their own.
     pub fn timeout(&self) -> Dur {
         if let Some(sentinels) = &self.sentinels {
             return Dur::ms(sentinels.monitor.down_after_ms.unsigned_abs());

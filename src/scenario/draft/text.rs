@@ -14,8 +14,8 @@ use crate::scenario::write::{list, quoted, time};
 /// The column of comments that follow a key.
 const COMMENT_COLUMN: usize = 34;
 const FAULT_AT: Dur = Dur::secs(5);
-/// The time that extra replicas get to become known, and to copy their masters.
-const TIME_TO_JOIN: Dur = Dur::secs(25);
+/// Extra replicas need time to become known, and to copy their masters.
+const LATE_FAULT_AT: Dur = Dur::secs(30);
 /// The shortest time between the fault and the last step.
 const SHORTEST_WATCH: Dur = Dur::secs(30);
 
@@ -175,10 +175,9 @@ fn join_extra(out: &mut Toml, draft: &Draft) {
 }
 
 fn steps(out: &mut Toml, draft: &Draft) {
-    let mut fault_at = FAULT_AT;
+    let fault_at = if draft.extra.is_empty() { FAULT_AT } else { LATE_FAULT_AT };
     if !draft.extra.is_empty() {
         join_extra(out, draft);
-        fault_at = fault_at + TIME_TO_JOIN;
     }
     out.table("[[step]]", "");
     out.key("at", time(fault_at), "");

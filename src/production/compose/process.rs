@@ -1,0 +1,85 @@
+//! The servers and sentinels of all containers, with the names by which they are reached.
+
+use super::container::Container;
+use super::server::{Address, Server};
+use crate::base::tr;
+use crate::report::grouped;
+use crate::scenario::MAX_NODES;
+
+/// One running server or sentinel.
+#[derive(Clone)]
+pub(super) struct Process<'a> {
+    /// The name of its service, with a number if that has several containers.
+    pub host: String,
+    pub container: &'a Container<'a>,
+    pub server: &'a Server,
+    pub port: Option<u16>,
+    pub master: Option<Address>,
+    /// Its other host names and addresses.
+    pub names: Vec<&'a str>,
+}
+
+/// What stands in for the server of a container whose program is unknown.
+static UNKNOWN_SERVER: Server =
+    Server { lines: Vec::new(), is_sentinel: false, is_incomplete: true };
+static UNKNOWN_SENTINEL: Server =
+    Server { lines: Vec::new(), is_sentinel: true, is_incomplete: true };
+
+/// Lists the servers of each copy of each container.
+pub(super) fn processes<'a>(
+    containers: &'a [Container<'a>],
+    file: &str,
+) -> Result<Vec<Process<'a>>, String> {
+    let mut all = Vec::new();
+    for container in containers {
+        let service = container.service;
+        let mut servers: Vec<&Server> = container.servers.iter().collect();
+        if servers.is_empty() && container.creations.is_empty() {
+            servers.extend(by_name(container));
+        }
+        let copies = service.copies.unwrap_or(1);
+        if copies.saturating_mul(servers.len()).saturating_add(all.len()) > MAX_NODES {
+            let most = grouped(MAX_NODES);
+            return Err(tr!(
+                "{file} has more than {most} servers",
+                "{file} 中的服务器超过了 {most} 个"
+            ));
+        }
+        for server in servers {
+            let mut names: Vec<&str> = service.addresses.iter().map(String::as_str).collect();
+            for name in ["cluster-announce-ip", "cluster-announce-hostname", "replica-announce-ip"]
+            {
+                names.extend(server.value(name).and_then(<[String]>::first).map(String::as_str));
+            }
+            let port = server.port();
+            for copy in 1..=copies {
+                let name = &service.name;
+                let host = if copies == 1 { name.clone() } else { format!("{name}-{copy}") };
+                container.project.budget.spend(names.len() + server.cost());
+                let names = names.clone();
+                all.push(Process { host, container, server, port, master: server.master(), names });
+            }
+        }
+    }
+    Ok(all)
+}
+
+/// Returns the words of a service's name, without numbers.
+pub(super) fn name_words(name: &str) -> Vec<String> {
+    let words = name.split(|c: char| !c.is_alphabetic()).filter(|word| word.len() > 1);
+    words.map(str::to_lowercase).collect()
+}
+
+/// Guesses from its name what a container runs whose image or script is unknown.
+fn by_name(container: &Container<'_>) -> Option<&'static Server> {
+    const WORDS: [&str; 9] =
+        ["redis", "valkey", "sentinel", "master", "primary", "slave", "replica", "node", "cluster"];
+    let words = name_words(&container.service.name);
+    let is_about_redis = |text: &str| WORDS[..3].iter().any(|word| text.contains(word));
+    let is_opaque = !container.image.is_known() || !container.missing.is_empty();
+    let is_server = is_opaque
+        && words.iter().all(|word| WORDS.contains(&word.as_str()))
+        && (is_about_redis(&container.service.name) || is_about_redis(&container.image.name));
+    let is_sentinel = words.iter().any(|word| word == "sentinel");
+    is_server.then_some(if is_sentinel { &UNKNOWN_SENTINEL } else { &UNKNOWN_SERVER })
+}
