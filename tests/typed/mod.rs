@@ -198,7 +198,7 @@ fn leaves_out_line_numbers_below_a_table() {
     let master_last: String = NODES.lines().rev().map(|line| format!("{line}\n")).collect();
     for numbers in ["1\n2\n3\n4\n5\n6\n", "1 2 3 4 5 6\n"] {
         let output = run_on(&format!("{WHAT_IF} -"), format!("{master_last}{numbers}"));
-        accepted(output, &["6 nodes on 6 hosts", "left out"]);
+        accepted(output, &["6 nodes on 6 hosts", "note: ignored"]);
     }
 }
 

@@ -22,11 +22,11 @@ fn respelled(name: &str) -> String {
 #[test]
 fn a_comment_may_touch_a_host() {
     for name in ["h1#note", "h1＃注释", "h1#2", "h1#the old one", "\"h1\"#note"] {
-        accepted(with_hosts(respelled(name)), &["FATAL  host h1 ", "is read as a comment"]);
+        accepted(with_hosts(respelled(name)), &["failure of host h1.", "is read as a comment"]);
     }
     let numbered = with_hosts(HOSTS.replace(" h", " box#"));
     numbered.lacks(&["comment"]);
-    accepted(numbered, &["5 hosts", "FATAL  host box#1 "]);
+    accepted(numbered, &["5 hosts", "failure of host box#1."]);
 }
 
 #[test]
@@ -55,7 +55,7 @@ fn a_gate_does_not_pass_over_an_ignored_column() {
     rejected(gated("node,host,rack,机房"), &["column `机房` of the host map is ignored", "--gate"]);
     rejected(gated("node,host"), &["columns 3 and 4 of the host map are ignored"]);
     assert_eq!(gated("node,host,rack,zone").code, Some(1));
-    accepted(gated("node,host,rack,note"), &["No single loss is fatal"]);
+    accepted(gated("node,host,rack,note"), &["survive any single failure"]);
     accepted(with_hosts(format!("node,host,rack,site\n{rows}")), &["column `site`"]);
 }
 

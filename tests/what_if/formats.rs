@@ -21,7 +21,7 @@ fn json(args: &[&str]) -> Value {
     serde_json::from_str(&what_if(&[args, &["--format", "json"]].concat()).out).expect("JSON")
 }
 
-/// Returns the names of the fatal single losses.
+/// Returns the names of the fatal single failures.
 fn fatal(all: &Value) -> Vec<&str> {
     let cases = all["single"].as_array().expect("cases").iter().filter(|c| c["class"] == "fatal");
     cases.map(|c| c["lost"][0]["name"].as_str().expect("a name")).collect()
@@ -33,7 +33,7 @@ fn skips_text_around_cluster_nodes() {
         ["nodes-with-prompt.txt", "nodes-in-fence.txt", "nodes-quoted.txt", "nodes-of-session.txt"]
     {
         let output = what_if(&[file]);
-        output.has(&["6 nodes on 6 hosts", "left out", SURVIVES]);
+        output.has(&["6 nodes on 6 hosts", "note: ignored", SURVIVES]);
     }
 }
 

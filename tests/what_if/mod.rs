@@ -214,7 +214,7 @@ fn rejects_wrong_input_with_line_and_reason() {
         (nodes.replacen("master -", "master,bogus -", 1), ":1:69: not a flag"),
         (sentinels().replace("slave\n", "bogus\n"), "flags `bogus`"),
         (sentinels().replace("\"2\"\n", ""), "-:"),
-        ("M: abc 10.0.0.1:7000\n".into(), "line 1"),
+        ("M: abc 10.0.0.1:7000\n".into(), "not the output of CLUSTER NODES"),
         (String::new(), "no node"),
     ];
     for (text, reason) in cases {

@@ -5,11 +5,9 @@ use super::compare::most_credible;
 use super::places::{Key, places_of, reject_twins};
 pub use super::places::{Place, places};
 use super::read::{is_failing, read};
-use crate::base::tr;
 use crate::files::{lookalike, shell_quote};
 use crate::redis::rules::Version;
-use crate::report::with_help;
-use crate::text::{NodeFlags, NodeLine, NodesText, check_limits, paste};
+use crate::text::{NodeFlags, NodeLine, NodesText, paste};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Member {
@@ -81,11 +79,7 @@ impl Layout {
         text: &str,
     ) -> Result<(Layout, Vec<NodesText>, usize), Vec<String>> {
         let explain = |errors| lookalike::explain(errors, name, text);
-        let (views, note) = match paste::views(name, text) {
-            Ok(read) => read,
-            Err(_) if is_unknown_text(text) => return Err(explain(vec![not_a_table(name)])),
-            Err(errors) => return Err(explain(errors)),
-        };
+        let (views, note) = paste::views(name, text).map_err(explain)?;
         let believed = most_credible(&views);
         let mut table = views.get(believed).cloned().unwrap_or_default();
         // Each node lists only its own open slots, so collect them from all tables.
@@ -141,30 +135,6 @@ impl Layout {
     pub fn replicas(&self, master: usize) -> impl Iterator<Item = usize> + '_ {
         (0..self.members.len()).filter(move |&k| self.members[k].master == Some(master))
     }
-}
-
-/// Returns whether the text is of no known kind, and has nothing that looks like a node id.
-fn is_unknown_text(text: &str) -> bool {
-    let is_id = |word: &str| word.bytes().take_while(u8::is_ascii_hexdigit).count() >= 8;
-    check_limits(text.as_bytes()).is_ok()
-        && !text.lines().any(|line| line.starts_with("M: "))
-        && !text.split_whitespace().any(is_id)
-        && paste::kind(&paste::clean(text).text).is_none()
-}
-
-fn not_a_table(name: &str) -> String {
-    with_help(
-        tr!(
-            "{name}: this is not the output of CLUSTER NODES",
-            "{name}: 这不是 CLUSTER NODES 的输出"
-        ),
-        tr!(
-            "pass the output of `redis-cli cluster nodes`, or a sentinel's replies to SENTINEL \
-             MASTERS, REPLICAS and SENTINELS",
-            "请提供 `redis-cli cluster nodes` 的输出，或哨兵对 SENTINEL MASTERS、REPLICAS 和 \
-             SENTINELS 的回复"
-        ),
-    )
 }
 
 #[cfg(test)]
