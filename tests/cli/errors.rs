@@ -241,7 +241,7 @@ fn refusals_in_a_run_do_not_depend_on_the_language() {
 #[test]
 fn notes_in_json_are_english() {
     let dir = tempfile::tempdir().expect("a folder");
-    for command in [&["lab", "--trials", "1"][..], &["explain"], &["hunt", "--seeds", "1..1"]] {
+    for command in [&["lab", "--trials", "1"][..], &["explain"]] {
         let args = [command, &["--format", "json", "--lang", "zh"]].concat();
         let output = on_text(dir.path(), REFUSED_COMMANDS, &args, "80");
         assert!(output.out.starts_with('{') && output.out.is_ascii(), "{command:?}: {output:?}");

@@ -51,7 +51,8 @@ fn written_scenarios_give_the_same_run() {
             Ok(text) => text,
             // Their sentinels have settings that a scenario file cannot express.
             Err(e) if OWN_CONF_FILES.iter().any(|f| name.ends_with(f)) => {
-                assert!(e.to_string().contains("of s1 has no words in a scenario"), "{name}: {e}");
+                let e = e.to_string();
+                assert!(e.contains("cannot express") && e.ends_with("of s1"), "{name}: {e}");
                 continue;
             }
             Err(e) => panic!("{name}: {e}"),

@@ -59,7 +59,7 @@ fn reads_scenarios_and_configurations_in_every_encoding() {
     let dir = tempfile::tempdir().expect("a folder");
     let files: Vec<(&str, &str)> = CONFS.into_iter().chain([("s.toml", SCENARIO)]).collect();
     files.iter().for_each(|(name, text)| fs::write(dir.path().join(name), text).expect("written"));
-    let (code, plain, errors) = slotscope(dir.path(), &["run", "s.toml"]);
+    let (code, plain, errors) = slotscope(dir.path(), &["run", "-v", "s.toml"]);
     assert!(code == Some(0) && !plain.contains("read as"), "{plain}{errors}");
     for way in 0..5 {
         let mut encoding = "";
@@ -68,7 +68,7 @@ fn reads_scenarios_and_configurations_in_every_encoding() {
             fs::write(dir.path().join(name), bytes).expect("written");
             encoding = its;
         }
-        let (code, got, errors) = slotscope(dir.path(), &["run", "s.toml"]);
+        let (code, got, errors) = slotscope(dir.path(), &["run", "-v", "s.toml"]);
         assert_eq!(code, Some(0), "{way}: {errors}");
         let (notes, rest): (Vec<&str>, Vec<&str>) =
             got.lines().partition(|l| l.contains("read as"));

@@ -105,7 +105,7 @@ fn reads_owners_from_every_list_of_nodes() {
     output.has(&[
         "12182  10.0.0.2:7000",
         "5061  10.0.0.1:7000",
-        "left out: `root@host:/# redis-cli --cluster check",
+        "ignored line 1: `root@host:/# redis-cli --cluster check",
     ]);
     let output = in_inputs("what-if", &["slot", "--nodes", "tls-only.nodes", "foo"]);
     output.has(&["10.0.0.3:7000"]);

@@ -4,7 +4,7 @@
 use std::{net::Ipv4Addr, sync::Arc};
 
 use super::{list, put, put_if, put_some, quoted, signed, table, time};
-use crate::base::{Dur, Quantiles, address};
+use crate::base::{Dur, Quantiles, address, tr};
 use crate::params::{Config, DIRECTIVES, ReplicaOf, SENTINEL_PORT, SentinelConf, directive};
 use crate::redis::tools::clients::workload::{Load, Spread};
 use crate::redis::tools::clients::{AppSpec, ClientSpec, ReadFrom, Rules, sentinel::Preset};
@@ -25,7 +25,12 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), String> {
     let data: Vec<&NodeSpec> = plan.nodes.iter().filter(|n| n.sentinel.is_none()).collect();
     let (deployed, extra): (Vec<&NodeSpec>, Vec<&NodeSpec>) =
         data.iter().partition(|n| n.start.is_by_itself());
-    let Some(first) = deployed.first() else { return Err("a deployment without nodes".into()) };
+    let Some(first) = deployed.first() else {
+        return Err(tr!(
+            "cannot be written: the deployment has no nodes",
+            "无法写成场景文件：部署中没有节点"
+        ));
+    };
     let standalone = !first.conf.cluster_enabled;
     let common = common(&deployed);
     let head = Head { plan, deployed: &deployed, common: &common };
@@ -99,9 +104,17 @@ impl Head<'_> {
                 (masters as usize, (n / (masters as usize).max(1)).saturating_sub(1), "nodes.conf")
             }
             Formation::None => (n, 0, "none"),
-            Formation::Seats(_) => return Err("cannot be written: a layout of its own".into()),
+            Formation::Seats(_) => {
+                return Err(tr!(
+                    "cannot be written: the cluster has a custom layout",
+                    "无法写成场景文件：集群使用了自定义的布局"
+                ));
+            }
             Formation::Replicas | Formation::Sentinel => {
-                return Err("cannot be written: a cluster that forms as replicas".into());
+                return Err(tr!(
+                    "cannot be written: cluster nodes are set up with REPLICAOF",
+                    "无法写成场景文件：集群节点是用 REPLICAOF 组建的"
+                ));
             }
         };
         out.push_str("\n[cluster]\n");
@@ -284,7 +297,10 @@ fn write_node(out: &mut String, n: &NodeSpec, lines: &str) {
 fn write_sentinels(out: &mut String, all: &[&NodeSpec], first: &NodeSpec) -> Result<(), String> {
     let conf: &Arc<SentinelConf> = first.sentinel.as_ref().ok_or("a sentinel without masters")?;
     let [m] = conf.masters.as_slice() else {
-        return Err("cannot be written: sentinels that watch several masters".into());
+        return Err(tr!(
+            "cannot be written: the sentinels monitor several masters",
+            "无法写成场景文件：哨兵监控着多个主节点"
+        ));
     };
     out.push_str("\n[sentinel]\n");
     put(out, "sentinels", all.len());
@@ -334,8 +350,9 @@ fn client(out: &mut String, plan: &Plan, c: &crate::world::plan::ClientPlan) -> 
         ClientSpec::App(_) => ("app", None),
         ClientSpec::Sentinel(_) => ("sentinel-writer", None),
         ClientSpec::Outside(_) => {
-            return Err(format!(
-                "cannot be written: {} is a recorded session, a file of its own",
+            return Err(tr!(
+                "cannot be written: {} replays a recorded session, which is a separate file",
+                "无法写成场景文件：{} 重放的是录制的会话，它是一个单独的文件",
                 c.name
             ));
         }
@@ -348,7 +365,13 @@ fn client(out: &mut String, plan: &Plan, c: &crate::world::plan::ClientPlan) -> 
     }
     if let Some((at, key, every)) = single {
         let node = plan.nodes.iter().find(|n| n.addr() == *at);
-        let node = node.ok_or_else(|| format!("cannot be written: {} writes to nobody", c.name))?;
+        let node = node.ok_or_else(|| {
+            tr!(
+                "cannot be written: {} writes to an address without a node",
+                "无法写成场景文件：{} 写入的地址上没有节点",
+                c.name
+            )
+        })?;
         put(out, "node", quoted(&node.name));
         put(out, "key", quoted(key));
         put(out, "rate", 1_000_000 / every.0.max(1));

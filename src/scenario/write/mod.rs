@@ -14,7 +14,7 @@ pub(crate) use steps::step_text;
 pub use steps::{action_text, command_line};
 
 use super::{Scenario, lower::EPOCH_US, parse};
-use crate::base::{Dur, Lang};
+use crate::base::{Dur, Lang, tr};
 use crate::check::Script;
 use crate::world::plan::{NodeSpec, Plan};
 
@@ -41,11 +41,14 @@ pub fn write(s: &Scenario) -> Result<String, String> {
         put_if(&mut out, !o.variants.is_empty(), "variants", list(&o.variants));
     }
     steps::write(&mut out, s)?;
-    let again =
-        parse(&s.name, &out, Path::new("")).map_err(|e| format!("cannot be written: {e}"))?;
+    let again = parse(&s.name, &out, Path::new(""))
+        .map_err(|e| tr!("cannot be written: {e}", "无法写成场景文件：{e}"))?;
     match differs(s, &again) {
         None => Ok(out),
-        Some(what) => Err(format!("cannot be written: {what} has no words in a scenario")),
+        Some(what) => Err(tr!(
+            "cannot be written: a scenario file cannot express {what}",
+            "无法写成场景文件：它无法表达 `{what}`"
+        )),
     }
 }
 
