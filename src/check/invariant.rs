@@ -89,7 +89,8 @@ invariants! {
     OneSuccessor Always "one-successor" "A failed master is replaced only once, as long as its successor is healthy."
         "只要继任者正常，下线的主节点只会被取代一次。"
     NeededElection Always "no-needless-election" "A replica of a dead master needs only one election if it has no rival, a majority of the masters runs, and the last fault is a node timeout ago."
-        "如果没有竞争者、多数主节点在运行，且距上次故障已超过节点超时时间，从节点只需一次选举就能取代宕机的主节点。"
+        "如果没有竞争者、多数主节点在运行，且距上次故障已超过节点超时时间，\
+         从节点只需一次选举就能取代宕机的主节点。"
     PromotedHasData Always "promoted-has-data" "A replica that takes over without force has been in sync with its shard."
         "非强制接管的从节点一定与所在分片同步过。"
     MovedSlotsStay Always "moved-slots-stay" "A failover does not take back slots that have moved to another shard."

@@ -85,7 +85,8 @@ descriptions! {
         "{0} selected {1}, which had not synchronised since it started",
         "{0} 选中了启动后从未同步过的 {1}";
     OLDER_WON "{0}, which has epoch {1}, gave slots up to {2}, which has {3}" =>
-        "{0} (epoch {1}) gave slots to {2} (epoch {3})", "{0}（纪元 {1}）把槽让给了 {2}（纪元 {3}）";
+        "{0} (epoch {1}) gave slots to {2} (epoch {3})",
+        "{0}（纪元 {1}）把槽让给了 {2}（纪元 {3}）";
     SHARED_SLOTS "{0} and {1} share slots under epoch {2}" =>
         "{0} and {1} claim the same slots in epoch {2}", "{0} 和 {1} 在纪元 {2} 声称负责相同的槽";
     FEW_REPORTS "{0} marked {1} with {2} of {3} masters suspecting it" =>

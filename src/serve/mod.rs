@@ -681,7 +681,8 @@ fn check_addresses(plan: &Plan) -> Result<(), String> {
             return Err(tr!(
                 "{} would be reachable at {} without a password: set one (config = {{ requirepass \
                  = \"...\" }}), or leave out its address",
-                "{} 没有密码，却能通过 {} 访问：请设置密码（config = {{ requirepass = \"...\" }}），\
+                "{} 没有密码，却能通过 {} 访问：\
+                 请设置密码（config = {{ requirepass = \"...\" }}），\
          或去掉它的地址",
                 node.name,
                 node.ip

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use clap::{ArgGroup, Args};
 
 use super::{Receipt, check_out, length, write_out};
-use crate::base::{Dur, Id, SimTime, localized, tr};
+use crate::base::{Dur, Id, Localized, SimTime, localized, tr};
 use crate::cli::play::{model, moment, palette, parse_size, press_all};
 use crate::cli::{finish, lessons, output, overrides::Overrides};
 use crate::files;
@@ -20,6 +20,8 @@ use crate::tui::theme::{Depth, Palette, Theme};
 use crate::tui::{Model, Msg, panel::Panel, picture, text, update};
 use crate::tui::{home::Offers, library::Library, session::Catalog};
 use crate::world::probe::view::Observer;
+
+const HEADING: Localized = localized("Pictures and recordings", "图片和录像");
 
 #[derive(Args, Debug)]
 #[command(about = tr!(
@@ -50,7 +52,7 @@ pub struct ShotArgs {
 }
 
 #[derive(Args, Debug)]
-#[command(next_help_heading = localized("Pictures and recordings", "图片和录像").get(Lang::current()))]
+#[command(next_help_heading = HEADING.get(Lang::current()))]
 #[command(group(ArgGroup::new("moving").multiple(true).args(["cast", "animation"])))]
 pub(super) struct PictureArgs {
     #[arg(long, value_name = "OUT.svg", help = tr!(
