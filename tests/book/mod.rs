@@ -28,6 +28,8 @@ struct Outcome {
     stale_quotes: Vec<(usize, String)>,
     /// The page with all quotes brought up to date.
     corrected: String,
+    /// The pictures that the page both writes and shows, as file names and contents.
+    pictures: Vec<(String, String)>,
 }
 
 fn run(markdown: &str, program: &Path) -> Outcome {
@@ -62,6 +64,8 @@ fn run(markdown: &str, program: &Path) -> Outcome {
         }
     }
     outcome.corrected = lines.concat();
+    outcome.pictures = session.pictures();
+    outcome.pictures.retain(|(name, _)| markdown.contains(&format!("images/{name})")));
     outcome
 }
 
@@ -105,6 +109,14 @@ fn commands_print_what_the_pages_quote() {
             return Vec::new();
         }
         let mut outcome = run(&markdown, &program);
+        for (name, picture) in &outcome.pictures {
+            let file = root().join("book/src/images").join(name);
+            if bless {
+                fs::write(file, picture).expect("the picture is writable");
+            } else if fs::read_to_string(file).ok().as_ref() != Some(picture) {
+                outcome.failures.push((0, format!("images/{name} is out of date")));
+            }
+        }
         if !bless {
             outcome.failures.append(&mut outcome.stale_quotes);
         } else if outcome.corrected != markdown {

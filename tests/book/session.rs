@@ -80,6 +80,18 @@ impl Session {
         (read("code").trim().parse().ok(), read("out"))
     }
 
+    /// Returns the names and contents of the SVG files that the commands have written.
+    pub fn pictures(&self) -> Vec<(String, String)> {
+        let mut pictures = Vec::new();
+        for entry in fs::read_dir(self.path("work")).expect("the page's folder").flatten() {
+            let name = entry.file_name().to_string_lossy().into_owned();
+            if name.ends_with(".svg") {
+                pictures.push((name, fs::read_to_string(entry.path()).expect("a text file")));
+            }
+        }
+        pictures
+    }
+
     fn path(&self, name: &str) -> PathBuf {
         self.scratch.path().join(name)
     }
