@@ -292,7 +292,7 @@ fn the_page_of_outputs_is_up_to_date() {
     let mut reader = reader(&library, &all);
     let mut text = String::from(
         "<!-- Generated from the printed structs and tests/tidy/outputs.toml by \
-         tests/tidy/outputs.rs. Do not edit. -->\n# Machine-readable output\n\nThe fields of \
+         tests/tidy/outputs.rs. Do not edit. -->\n# Output formats\n\nThe fields of \
          JSON, JSON lines and CSV. `rows[].n` is the field `n` of each element of `rows`. Names \
          in `<>` are\nplaceholders. New versions may add fields, but never remove them or change \
          their meaning.\n",

@@ -294,7 +294,7 @@ fn suggestion(near: Option<&str>) -> String {
 /// Generates the manual's page on faults and checks.
 pub fn reference_markdown() -> String {
     let mut out = String::from(
-        "# Faults and checks\n\n`slotscope hunt` injects random faults, heals them all, and then \
+        "# Faults and invariants\n\n`slotscope hunt` injects random faults, heals them, and then \
          verifies the checks below. Each seed gives\ndifferent faults. All other commands verify \
          the checks of the kinds `always` and `eventually` too. A scenario\nwith `breaks = [...]` \
          demonstrates a known bug. Checks of the kind `sometimes` never fail. They show which \

@@ -407,8 +407,8 @@ pub fn reference_markdown() -> String {
          `valkey-unstable` is Valkey 9.1 with those changes of its development branch that are \
          listed here. They are taken from pull requests, and have not been compared with a \
          server. `rules` changes single rules, and so do `--set` and `--sweep` of `slotscope \
-         lab`:\n\n```sh\nslotscope lab chapter-cluster --sweep \
-         version=redis-7.0,valkey-9.1\nslotscope lab chapter-cluster --sweep \
+         lab`:\n\n```sh\nslotscope lab failover --sweep \
+         version=redis-7.0,valkey-9.1\nslotscope lab failover --sweep \
          election.delay=fixed,scaled\n```\n\nEach release inherits the rules of its predecessor, \
          except for the changes listed here. Valkey is a fork of Redis 7.2.4. The last column \
          names pull requests and functions.\n\n| rule | description | values | value since | \
