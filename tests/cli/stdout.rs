@@ -122,7 +122,7 @@ fn escapes_control_characters_in_scenarios() {
     };
     for words in [
         &["run", file][..],
-        &["explain", file],
+        &["explain", file, "-v"],
         &["hunt", file, "--seeds", "1..2"],
         &["no-return", file, "won never", "--futures", "2", "--moments", "2"],
     ] {

@@ -32,7 +32,7 @@ fn web_sites_and_pages_need_the_engine_to_run() {
 #[test]
 fn exported_files_carry_the_changed_scenario() {
     let dir = tempfile::tempdir().expect("a folder");
-    let changes = ["--set", "cluster-node-timeout=1234", "--set", "end=1s", "--set", "title=Mine"];
+    let changes = ["--set", "cluster-node-timeout=1234", "--set", "end=5s", "--set", "title=Mine"];
     let mut export = program(["export", "hunt/cluster", "--deploy", "real", "--html", "page.html"]);
     output(export.args(changes).current_dir(dir.path())).has(&["Wrote 6 nodes to real."]);
     let read = |name: &str| std::fs::read_to_string(dir.path().join(name)).expect("a file");

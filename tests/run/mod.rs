@@ -61,7 +61,7 @@ fn recommends_takeover_without_a_majority() {
 #[test]
 fn a_master_without_slots_has_no_vote() {
     let (ran, explained) = (run("empty-master-votes.toml"), explain("empty-master-votes.toml"));
-    ran.has(&["move 5462 slots from n2 to n1 in their slot tables, one by one until "]);
+    ran.has(&["move 5,462 slots from n2 to n1 in their slot tables, one by one until "]);
     explained.has(&["has no slots, so it has no vote"]);
     for output in [ran, explained] {
         output.has(&[

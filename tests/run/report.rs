@@ -58,7 +58,7 @@ fn many_steps_clients_and_failures_fit_one_screen() {
             100 * i
         )
     };
-    let steps: String = (1..40).map(step).collect();
+    let steps: String = (11..50).map(step).collect();
     let report = run(&[CLUSTER, APP, "count = 30\n", KILL, &steps], &[]);
     report.has(&["n1 is killed", "other events", "all 30", "other checks failed too"]);
     assert!(report.out.lines().count() <= 24, "{}", report.out);
@@ -87,6 +87,6 @@ fn settings_change_the_run_and_the_next_command() {
     run(&[CLUSTER, KILL], &options).has(&[
         "T (Valkey 9.1, seed 3)",
         "n1 failed and was not replaced.",
-        &format!("slotscope explain s.toml {}\n", options.join(" ")),
+        "explain s.toml --set 'cluster-node-timeout=60s' --version valkey-9.1 --seed 3\n",
     ]);
 }

@@ -65,7 +65,7 @@ impl Drop for Piped {
 fn prints_each_fault_and_failover_once() {
     for words in [
         &["--set", "cluster-node-timeout=1s"][..],
-        &["--sentinels", "3", "--set", "down-after-milliseconds=1000"],
+        &["--sentinels", "3", "--set", "down-after-milliseconds=3000"],
     ] {
         let mut served = Piped::start(words, "C.UTF-8");
         for line in ["kill n1", "step 8s", "start n1", "step 2s"] {

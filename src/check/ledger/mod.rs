@@ -192,12 +192,13 @@ impl Cause {
             Cause::EmptyRestart => localized(
                 "set appendonly yes, or have a replica replace the master before its process is \
                  back",
-                "设置 appendonly yes，或在主节点的进程恢复之前，先让从节点取代它",
+                "设置 `appendonly yes`，或在主节点的进程恢复之前，先让从节点取代它",
             ),
             Cause::OldFile => localized(
                 "set appendonly yes and appendfsync always, or have a replica replace the master \
                  before its process is back",
-                "设置 appendonly yes 和 appendfsync always，或在主节点的进程恢复之前，先让从节点取代它",
+                "设置 `appendonly yes` 和 `appendfsync always`，或在主节点的进程恢复之前，\
+                 先让从节点取代它",
             ),
             Cause::Deleted => localized("restore a backup", "从备份恢复"),
             Cause::Overtaken => localized(

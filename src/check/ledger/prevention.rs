@@ -96,17 +96,17 @@ impl Book {
             return if has_replicas { PROMOTE_FIRST } else { add_replica };
         }
         if has_aof {
-            return localized("set appendfsync always", "设置 appendfsync always");
+            return localized("set appendfsync always", "设置 `appendfsync always`");
         }
         if syncs_always {
-            return localized("set appendonly yes", "设置 appendonly yes");
+            return localized("set appendonly yes", "设置 `appendonly yes`");
         }
         if has_replicas {
             return cause.advice();
         }
         localized(
             "set appendonly yes, and appendfsync always to survive a power loss",
-            "设置 appendonly yes；要经得起断电，再设置 appendfsync always",
+            "设置 `appendonly yes`；要经得起断电，再设置 `appendfsync always`",
         )
     }
 }
