@@ -277,9 +277,12 @@ fn chain(
     // none, with the last suspicion.
     let last = promoted.or_else(|| {
         let mine = |id: FactId| failed_node(s.trace, id).is_none_or(|n| n == f.victim_node);
-let known = |x: &Fact| matches!(x, Fact::FailQuorum { node, .. } | Fact::Pfail { node } if *node == f.victim_node);
-let mut all = s.between(f.injected_at, s.end());
-let plan = all.clone().rev().find(|(id, e)| is_candidacy(&e.fact) && mine(*id));
+        let known = |x: &Fact| match *x {
+            Fact::FailQuorum { node, .. } | Fact::Pfail { node } => node == f.victim_node,
+            _ => false,
+        };
+        let mut all = s.between(f.injected_at, s.end());
+        let plan = all.clone().rev().find(|(id, e)| is_candidacy(&e.fact) && mine(*id));
         plan.or_else(|| all.rfind(|(_, e)| known(&e.fact))).map(|(id, _)| id)
     });
     let mut out = last.map(|id| s.trace.chain(id)).unwrap_or_default();

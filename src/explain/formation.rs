@@ -121,7 +121,8 @@ fn sentinel(w: &World, h: HostId, lack: &Lack) -> String {
                 only_on_loopback(name, &server)
             } else if wrong {
                 tr!(
-                    "{name} cannot reach {server}, which wants another password (`sentinel auth-pass`)",
+                    "{name} cannot reach {server}, which wants another password (`sentinel \
+                     auth-pass`)",
                     "{name} 连不上 {server}：密码不对（`sentinel auth-pass`）"
                 )
             } else {

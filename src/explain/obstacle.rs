@@ -121,12 +121,14 @@ impl Cure {
             Cure::Force => localized(
                 "run CLUSTER FAILOVER {0} on {1}. The masters can still vote, and the replica then \
                  serves the data that it has",
-                "在 {1} 上执行 CLUSTER FAILOVER {0}。主节点仍能投票，随后从节点用自己现有的数据提供服务",
+                "在 {1} 上执行 CLUSTER FAILOVER {0}。主节点仍能投票，\
+                 随后从节点用自己现有的数据提供服务",
             ),
             _ => localized(
                 "run CLUSTER FAILOVER {0} on {1}. TAKEOVER needs no votes, and the replica then \
                  serves the data that it has",
-                "在 {1} 上执行 CLUSTER FAILOVER {0}。TAKEOVER 不需要投票，随后从节点用自己现有的数据提供服务",
+                "在 {1} 上执行 CLUSTER FAILOVER {0}。TAKEOVER 不需要投票，\
+                 随后从节点用自己现有的数据提供服务",
             ),
         };
         Some(text.with(Lang::current(), &[&self.option()?, &replicas]))
@@ -170,7 +172,8 @@ impl Obstacle {
                 tr!(
                     "{master} is marked noaddr, because another node answers at its address, and \
                      only {since} or later marks it FAIL then",
-                    "{master} 被标记为 noaddr，因为它的地址上是另一个节点在应答；只有 {since} 及以后的版本会在这时把它标记为 FAIL"
+                    "{master} 被标记为 noaddr，因为它的地址上是另一个节点在应答；\
+                     只有 {since} 及以后的版本会在这时把它标记为 FAIL"
                 )
             }
             Obstacle::NoReplica { master } => tr!("{master} has no replica", "{master} 没有从节点"),

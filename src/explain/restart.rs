@@ -209,16 +209,21 @@ impl Advice {
         if files == Files::Unknown {
             self.then(about(
                 "check on its host that {0} is really down. If it is running, it is only \
-                 unreachable: repair that and promote nothing, because a second master loses writes",
+                 unreachable: repair that and promote nothing, because a second master loses \
+                 writes",
                 "check on their hosts that {0} are really down. If one is running, it is only \
-                 unreachable: repair that and promote nothing, because a second master loses writes",
-                "到主机上确认 {0} 确实已停止。如果仍在运行，那只是网络不通：请修复网络，不要提升任何节点，因为出现第二个主节点会丢失写入",
+                 unreachable: repair that and promote nothing, because a second master loses \
+                 writes",
+                "到主机上确认 {0} 确实已停止。如果仍在运行，那只是网络不通：请修复网络，\
+                 不要提升任何节点，因为出现第二个主节点会丢失写入",
             ));
             self.then(tr!(
                 "check with DBSIZE that the replica to promote has the data. Of several, take the \
                  one with the highest slave_repl_offset in INFO replication. If none has the \
                  data, look for it in the files of the master and of any former master",
-                "用 DBSIZE 确认要提升的从节点存有数据。如果有多个，选 INFO replication 中 slave_repl_offset 最大的。如果都没有数据，就到主节点和以前的主节点的文件里找"
+                "用 DBSIZE 确认要提升的从节点存有数据。如果有多个，\
+                 选 INFO replication 中 slave_repl_offset 最大的。如果都没有数据，\
+                 就到主节点和以前的主节点的文件里找"
             ));
         }
         self.steps.extend(promotion.steps);
@@ -297,7 +302,8 @@ impl Files {
             Files::Diverged => localized(
                 "Here, its files have the newest data. A node that missed a failover has older \
                  writes that they lack, so copy that node's data if you need them",
-                "这里，它的文件有最新的数据。一个错过了故障转移的节点上还有这些文件缺少的较早写入，如有需要，请从该节点复制",
+                "这里，它的文件有最新的数据。一个错过了故障转移的节点上还有这些文件缺少的较早写入，\
+                 如有需要，请从该节点复制",
             ),
             Files::Behind => localized(
                 "Here, that would erase data that only another node has",

@@ -165,7 +165,8 @@ fn election_delay(s: Story<'_>, f: &Failover, is_cluster_down: bool) -> Option<S
         reason = tr!(
             "{winner} may not ask for {} ms, because its data is too old for \
              cluster-replica-validity-factor; then {reason}",
-            "{winner} 有 {} ms 不能请求投票：数据对 cluster-replica-validity-factor 来说太旧；然后 {reason}",
+            "{winner} 有 {} ms 不能请求投票：数据对 cluster-replica-validity-factor 来说太旧；\
+             然后 {reason}",
             held.0 / 1000
         );
     }

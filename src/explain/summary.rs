@@ -101,7 +101,8 @@ impl Summary {
             self.remarks.push(tr!(
                 "No master owns these slots when the run ends: {free}. Run CLUSTER ADDSLOTS on the \
                  master that has their keys.",
-                "运行结束时，这些槽没有主节点负责：{free}。请在存有这些键的主节点上执行 CLUSTER ADDSLOTS。"
+                "运行结束时，这些槽没有主节点负责：{free}。\
+                 请在存有这些键的主节点上执行 CLUSTER ADDSLOTS。"
             ));
         }
     }
@@ -352,7 +353,8 @@ impl Lost {
             return vec![tr!(
                 "the run ends before a replica takes over, and no obstacle was found. Set a later \
                  `end` to see whether a failover follows",
-                "从节点接替之前运行就结束了，没有发现障碍。把 `end` 设得晚一些，看看随后是否发生故障转移"
+                "从节点接替之前运行就结束了，没有发现障碍。把 `end` 设得晚一些，\
+                 看看随后是否发生故障转移"
             )];
         }
         [&self.causes[..], &self.advice].concat()

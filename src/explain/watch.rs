@@ -177,7 +177,8 @@ pub(crate) fn monitor_again(group: &str, at: &str, quorum: &str, sentinels: &str
         tr!(
             "restore what REMOVE forgets with SENTINEL SET {group}: auth-user, auth-pass, \
              down-after-milliseconds, failover-timeout, parallel-syncs and any scripts",
-            "用 SENTINEL SET {group} 恢复被 REMOVE 清除的设置：auth-user、auth-pass、down-after-milliseconds、failover-timeout、parallel-syncs 以及各个脚本"
+            "用 SENTINEL SET {group} 恢复被 REMOVE 清除的设置：auth-user、auth-pass、\
+             down-after-milliseconds、failover-timeout、parallel-syncs 以及各个脚本"
         ),
     ]
 }
@@ -267,8 +268,11 @@ impl Watch {
         let lost =
             self.lost_name.as_ref().filter(|lost| !lost.is_recognised && self.sentinels.len() > 1);
         if let Some(LostName { name, .. }) = lost {
-            out.push(tr!("{name} does not resolve any more. Asked about it, the other sentinels answer \
-                 that they do not know this master (fixed in Redis 6.2.7)", "{name} 已无法解析。被问到它时，其他哨兵都回答不认识这个主节点（Redis 6.2.7 已修复）"
+            out.push(tr!(
+                "{name} does not resolve any more. Asked about it, the other sentinels answer \
+                 that they do not know this master (fixed in Redis 6.2.7)",
+                "{name} 已无法解析。被问到它时，其他哨兵都回答不认识这个主节点\
+                 （Redis 6.2.7 已修复）"
             ));
         }
         if best.succeeds() {
@@ -290,9 +294,12 @@ impl Watch {
         } else if !best.authorises() {
             let (by, votes, needed) = (&best.by.name, best.votes, best.needed);
             let are = if votes == 1 { "is" } else { "are" };
-            out.push(tr!("{by} knows {known} sentinels, itself included, of which {votes} {are} running \
+            out.push(tr!(
+                "{by} knows {known} sentinels, itself included, of which {votes} {are} running \
                  and connected. {quorum} must agree that {master} is down, and {needed} must vote \
-                 for a leader", "{by} 知道 {known} 个哨兵（包括它自己），其中 {votes} 个在运行且连得上。认定 {master} 下线需要 {quorum} 个哨兵同意，选出领头哨兵需要 {needed} 票"
+                 for a leader",
+                "{by} 知道 {known} 个哨兵（包括它自己），其中 {votes} 个在运行且连得上。\
+                 认定 {master} 下线需要 {quorum} 个哨兵同意，选出领头哨兵需要 {needed} 票"
             ));
         }
         let tilted = those(&|s| s.tilt);

@@ -11,7 +11,8 @@ pub fn why(fact: &Fact) -> Option<&'static str> {
         Fact::Pfail { .. } => localized(
             "A node suspects another when a ping stays unanswered for cluster-node-timeout and it \
              hears nothing else from it. That is only an opinion: nothing changes yet.",
-            "PING 在 cluster-node-timeout 内得不到回应，也收不到对方的其他消息，节点就会怀疑对方。这只是它自己的看法，还不会改变什么。",
+            "PING 在 cluster-node-timeout 内得不到回应，也收不到对方的其他消息，节点就会怀疑对方。\
+             这只是它自己的看法，还不会改变什么。",
         ),
         Fact::Reported { .. } => localized(
             "Gossip carries opinions. Only those of masters count as failure reports, with or \
@@ -21,7 +22,8 @@ pub fn why(fact: &Fact) -> Option<&'static str> {
         Fact::FailQuorum { .. } => localized(
             "It suspects the node itself and, by the reports of the last 2 x cluster-node-timeout, \
              so does a majority of the masters. It tells everybody at once that the node is FAIL.",
-            "它自己怀疑该节点，而且根据最近 2 倍 cluster-node-timeout 内的报告，多数主节点也在怀疑。它立即通知所有节点：该节点已是 FAIL。",
+            "它自己怀疑该节点，而且根据最近 2 倍 cluster-node-timeout 内的报告，\
+             多数主节点也在怀疑。它立即通知所有节点：该节点已是 FAIL。",
         ),
         Fact::FailMessage { .. } => localized(
             "A node believes a FAIL message without a second opinion.",
@@ -31,7 +33,8 @@ pub fn why(fact: &Fact) -> Option<&'static str> {
             "Each replica of a failed master waits 500 ms for the news to spread, a random 0 to \
              500 ms so that they do not collide, and 1000 ms for each other replica with newer \
              data.",
-            "故障主节点的每个从节点先等 500 ms 让消息传开，再随机等 0 到 500 ms 以免冲突；每有一个数据更新的从节点，再多等 1000 ms。",
+            "故障主节点的每个从节点先等 500 ms 让消息传开，再随机等 0 到 500 ms 以免冲突；\
+             每有一个数据更新的从节点，再多等 1000 ms。",
         ),
         Fact::RankUpdated { .. } => localized(
             "Replicas of one master tell each other their offsets when they plan an election.",
@@ -45,7 +48,8 @@ pub fn why(fact: &Fact) -> Option<&'static str> {
             "A master votes once per epoch, only for a replica of a failed master, and for \
              replicas of the same master only once within 2 x cluster-node-timeout. Masters \
              without slots have no vote.",
-            "主节点每个纪元只投一票，只投给故障主节点的从节点；对同一主节点的从节点，2 倍 cluster-node-timeout 内只投一次。没有槽的主节点没有投票权。",
+            "主节点每个纪元只投一票，只投给故障主节点的从节点；对同一主节点的从节点，\
+             2 倍 cluster-node-timeout 内只投一次。没有槽的主节点没有投票权。",
         ),
         Fact::ElectionWon { .. } => localized(
             "It has the votes of a majority of all masters with slots, the dead one counted too.",
@@ -84,7 +88,8 @@ pub fn why_by(fact: &Fact, rules: &Rules, node_timeout: u64) -> Option<String> {
     Some(match fact {
         Fact::Reported { .. } if cluster.only_voters_count => {
             tr!(
-                "Gossip carries opinions. Only those of masters with slots count as failure reports.",
+                "Gossip carries opinions. Only those of masters with slots count as failure \
+                 reports.",
                 "gossip 传递各节点的看法。只有持有槽的主节点的看法才算故障报告。"
             )
         }
@@ -102,7 +107,9 @@ pub fn why_by(fact: &Fact, rules: &Rules, node_timeout: u64) -> Option<String> {
                 "Each replica of a failed master waits {fixed} ms for the news to spread, a \
                  random 0 to {random} ms so that they do not collide, and {per_rank} ms for each \
                  other replica with newer data.",
-                "故障主节点的每个从节点先等 {fixed} ms 让消息传开，再随机等 0 到 {random} ms 以免冲突；每有一个数据更新的从节点，再多等 {per_rank} ms。"
+                "故障主节点的每个从节点先等 {fixed} ms 让消息传开，\
+                 再随机等 0 到 {random} ms 以免冲突；每有一个数据更新的从节点，\
+                 再多等 {per_rank} ms。"
             );
             if cluster.rank_tie == RankTie::NodeId {
                 text += &tr!(
@@ -190,7 +197,8 @@ impl Mechanism {
             Mechanism::Retry { host, waited } => tr!(
                 "{} asked again {} later. After an election without a majority, a replica waits \
                  for 4 x cluster-node-timeout (at least 4 s).",
-                "{} 在 {} 后再次请求投票。选举没有得到多数票时，从节点要等 4 倍 cluster-node-timeout（至少 4 s）。",
+                "{} 在 {} 后再次请求投票。选举没有得到多数票时，\
+                 从节点要等 4 倍 cluster-node-timeout（至少 4 s）。",
                 names.host(*host),
                 waited.rounded()
             ),
@@ -198,44 +206,52 @@ impl Mechanism {
                 "{} is a replica and was the first to see that a majority of the masters agreed. \
                  Replicas count the reports of masters, too, and their FAIL message is believed \
                  like any other.",
-                "最先发现多数主节点意见一致的是从节点 {}。从节点同样统计主节点的报告，它发出的 FAIL 消息也同样被采信。",
+                "最先发现多数主节点意见一致的是从节点 {}。从节点同样统计主节点的报告，\
+                 它发出的 FAIL 消息也同样被采信。",
                 names.host(*host)
             ),
             Mechanism::StateBlip { hosts } => tr!(
                 "The cluster recovered, went down again when the missing master was marked FAIL, \
                  and recovered after its failover (seen on {}).",
-                "集群先是恢复，在缺席的主节点被标记为 FAIL 后再次不可用，故障转移之后才重新恢复（见于 {}）。",
+                "集群先是恢复，在缺席的主节点被标记为 FAIL 后再次不可用，\
+                 故障转移之后才重新恢复（见于 {}）。",
                 list(hosts, names)
             ),
             Mechanism::CoverageBlip { hosts, longest } => tr!(
                 "{} reported cluster_state:fail for {} after the failover. The old master was seen \
                  as a replica before the new one's claim arrived, so nobody owned the slots.",
-                "故障转移之后，{} 有 {} 报告 cluster_state:fail：新主节点的声明到达之前，旧主节点已被看作从节点，这些槽一时无人负责。",
+                "故障转移之后，{} 有 {} 报告 cluster_state:fail：新主节点的声明到达之前，\
+                 旧主节点已被看作从节点，这些槽一时无人负责。",
                 list(hosts, names),
                 longest.rounded()
             ),
             Mechanism::RankUpdated { host, rank, added_ms } => tr!(
                 "{} learned while it waited that another replica has newer data: its rank became \
                  {rank}, its delay {added_ms} ms longer.",
-                "{} 在等待时得知另一个从节点的数据更新：它的排名变为 {rank}，要多等 {added_ms} ms。",
+                "{} 在等待时得知另一个从节点的数据更新：它的排名变为 {rank}，\
+                 要多等 {added_ms} ms。",
                 names.host(*host)
             ),
             Mechanism::StaleReplica { host } => tr!(
                 "{} did not try: it had been cut off from its master for longer than \
                  cluster-replica-validity-factor x cluster-node-timeout + \
                  repl-ping-replica-period.",
-                "{} 没有参选：它与主节点断开的时间超过了 cluster-replica-validity-factor × cluster-node-timeout + repl-ping-replica-period。",
+                "{} 没有参选：\
+                 它与主节点断开的时间超过了 cluster-replica-validity-factor × \
+                 cluster-node-timeout + repl-ping-replica-period。",
                 names.host(*host)
             ),
             Mechanism::Migration { host, to } => tr!(
                 "{} left its master, which has other replicas, for {}, which had none \
                  (cluster-migration-barrier).",
-                "{} 离开了还有其他从节点的主节点，改为跟随没有从节点的 {}（cluster-migration-barrier）。",
+                "{} 离开了还有其他从节点的主节点，\
+                 改为跟随没有从节点的 {}（cluster-migration-barrier）。",
                 names.host(*host),
                 names.host(*to)
             ),
             Mechanism::DelayedAck { late, of, longest } => tr!(
-                "Nagle's algorithm held back the new master's announcement for up to {}, on its way \
+                "Nagle's algorithm held back the new master's announcement for up to {}, on its \
+                 way \
                  to {} of {of} nodes.",
                 "Nagle 算法使新主节点的通告最多延迟了 {}，{of} 个节点中有 {} 个受到影响。",
                 longest.rounded(),

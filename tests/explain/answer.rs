@@ -1,4 +1,4 @@
-//! The first lines of `explain`: a verdict that is true for the run, and advice only where it helps.
+//! The first lines of `explain`: a true verdict, and advice only where it helps.
 
 use super::outages::{SAVED, with_cluster, with_scenario};
 use crate::support::program::{output, program};

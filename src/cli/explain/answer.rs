@@ -252,7 +252,8 @@ fn add_restarts(report: &mut Report, summary: &Summary) {
         report.text(tr!(
             "{} restarted without being replaced. A master then has only the data that it saved, \
              and any replicas copy that.",
-            "{} 没有被接替就重启了。这样的主节点只剩下已保存的数据，如果它有从节点，从节点也会照搬这些数据。",
+            "{} 没有被接替就重启了。这样的主节点只剩下已保存的数据，如果它有从节点，\
+             从节点也会照搬这些数据。",
             some_names(&Vec::from_iter(masters))
         ));
     }

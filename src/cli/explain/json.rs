@@ -54,8 +54,11 @@ fn failover_json(f: &Failover, recap: &Recap, w: &World) -> Value {
     let at = |t: SimTime| ms(f.since(t));
     let event = |id| {
         w.trace.get(id).map(|e| {
-        json!({ "at": at(e.at), "host": name(e.host), "what": headline(&e.fact, &w.names), "why": why(w, f, e) })
-    })
+            json!({
+                "at": at(e.at), "host": name(e.host), "what": headline(&e.fact, &w.names),
+                "why": why(w, f, e),
+            })
+        })
     };
     let phases = f
         .phases
@@ -63,9 +66,13 @@ fn failover_json(f: &Failover, recap: &Recap, w: &World) -> Value {
         .map(|p| json!({ "name": p.name, "from": at(p.from), "to": at(p.to), "what": p.what }));
     let ballots = f.ballots.iter().map(|b| {
         json!({
-            "candidate": name(b.candidate), "epoch": b.epoch, "started": at(b.started), "won": b.won,
-            "granted": b.granted.iter().map(|&(h, t)| json!({ "by": name(h), "at": at(t) })).collect::<Vec<_>>(),
-            "denied": b.denied.iter().map(|r| json!({ "by": name(r.by), "at": at(r.at), "why": denied(&r.why) }))
+            "candidate": name(b.candidate), "epoch": b.epoch, "started": at(b.started),
+            "won": b.won,
+            "granted": b.granted.iter()
+                .map(|&(h, t)| json!({ "by": name(h), "at": at(t) }))
+                .collect::<Vec<_>>(),
+            "denied": b.denied.iter()
+                .map(|r| json!({ "by": name(r.by), "at": at(r.at), "why": denied(&r.why) }))
                 .collect::<Vec<_>>(),
             "silent": b.silent.iter().map(|&h| name(h)).collect::<Vec<_>>(),
         })
@@ -98,7 +105,8 @@ fn sentinel_json(w: &World) -> Value {
         let hosts: serde_json::Map<String, Value> =
             p.hosts.iter().map(|(host, what)| (host.clone(), json!(what))).collect();
         json!({
-            "group": p.group, "sentinels": p.sentinels, "gone": p.gone, "quorum": p.quorum, "votes_needed": p.needed,
+            "group": p.group, "sentinels": p.sentinels, "gone": p.gone, "quorum": p.quorum,
+            "votes_needed": p.needed,
             "hosts": hosts, "rows": rows.collect::<Vec<_>>(),
         })
     };
@@ -114,26 +122,32 @@ fn attempt_json(a: &Attempt, recap: &Recap, w: &World) -> Value {
         |p: &Phase| json!({ "name": p.name, "from": at(p.from), "to": at(p.to), "what": p.what });
     let votes = a.votes.iter().map(|v| {
         json!({
-            "of": name(v.of), "at": v.at.map(at), "granted": v.granted, "heard": v.heard.map(at), "why": v.why,
+            "of": name(v.of), "at": v.at.map(at), "granted": v.granted, "heard": v.heard.map(at),
+            "why": v.why,
         })
     });
     let choice = a.choice.iter().map(|r| {
         json!({
-            "address": format!("{}:{}", address::shown(r.at.ip), r.at.port), "priority": r.priority, "offset": r.offset,
+            "address": format!("{}:{}", address::shown(r.at.ip), r.at.port), "priority": r.priority,
+            "offset": r.offset,
             "runid": r.runid, "not_possible": r.unfit.map(|u| u.text()),
         })
     });
     let clocks = a.clocks.iter().map(|c| {
         json!({
-            "host": name(c.host), "name": c.name, "from": at(c.from), "due": at(c.due), "ended": at(c.ended),
+            "host": name(c.host), "name": c.name, "from": at(c.from), "due": at(c.due),
+            "ended": at(c.ended),
             "struck": c.struck(), "what": c.what,
         })
     });
     json!({
-        "group": a.group, "by": name(a.by), "epoch": a.epoch, "manual": a.manual, "master": a.master,
+        "group": a.group, "by": name(a.by), "epoch": a.epoch, "manual": a.manual,
+        "master": a.master,
         "cause": cause.map(|e| format!("{} {}", name(e.host), headline(&e.fact, &w.names))),
-        "began": at(a.began), "ended": at(a.ended), "outcome": a.outcome.word(), "result": a.outcome.text(),
-        "phases": a.phases.iter().map(phase).collect::<Vec<_>>(), "votes": votes.collect::<Vec<_>>(),
+        "began": at(a.began), "ended": at(a.ended), "outcome": a.outcome.word(),
+        "result": a.outcome.text(),
+        "phases": a.phases.iter().map(phase).collect::<Vec<_>>(),
+        "votes": votes.collect::<Vec<_>>(),
         "replicas": choice.collect::<Vec<_>>(), "clocks": clocks.collect::<Vec<_>>(),
         "seen_here": a.mechanisms, "outage": outage(recap),
     })

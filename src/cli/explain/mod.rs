@@ -44,7 +44,10 @@ pub struct ExplainArgs {
     seed: Option<u64>,
     #[command(flatten)]
     overrides: Overrides,
-    #[arg(long, value_enum, default_value_t = Format::Text, help = tr!("Output format", "输出格式"))]
+    #[arg(long, value_enum, default_value_t = Format::Text, help = tr!(
+        "Output format",
+        "输出格式"
+    ))]
     format: Format,
     #[arg(long, value_name = "DIR", conflicts_with = "format", help = tr!(
         "Write a bug report instead, as `hunt --report` does: a page, the scenario, and a script \

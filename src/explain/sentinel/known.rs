@@ -205,7 +205,8 @@ pub(crate) fn strays(w: &World) -> Vec<String> {
         tr!(
             "{name} runs at {here} as a master that no sentinel knows. {command} makes it a \
              replica of {of}.",
-            "{name} 作为主节点运行在 {here}，但没有哨兵知道它。执行 {command} 可以让它成为 {of} 的从节点。"
+            "{name} 作为主节点运行在 {here}，但没有哨兵知道它。\
+             执行 {command} 可以让它成为 {of} 的从节点。"
         )
     };
     w.servers()

@@ -67,7 +67,8 @@ fn needless(c: &Scene<'_>, master: Option<HostId>) -> Option<String> {
         return Some(tr!(
             "{name} is running, but it is a replica. A master that reports to be a replica for \
              longer than down-after-milliseconds + 2 x 10 s is seen as down. {}",
-            "{name} 在运行，但它是从节点。主节点自称从节点的时间超过 down-after-milliseconds + 2 × 10 s，就会被判定下线。{}",
+            "{name} 在运行，但它是从节点。\
+             主节点自称从节点的时间超过 down-after-milliseconds + 2 × 10 s，就会被判定下线。{}",
             demoted(c, host, at)
         ));
     }
@@ -198,7 +199,8 @@ fn loading(c: &Scene<'_>) -> Option<String> {
     let last = c.s.events(SimTime::ZERO, sent).rfind(starts)?;
     matches!(last.fact, Fact::Started { .. }).then(|| {
         tr!(
-            "{} was loading its dump and answered LOADING to REPLICAOF NO ONE, so it stayed a replica.",
+            "{} was loading its dump and answered LOADING to REPLICAOF NO ONE, so it stayed a \
+             replica.",
             "{} 正在加载快照，对 REPLICAOF NO ONE 回复了 LOADING，所以仍是从节点。",
             c.name(host)
         )
@@ -237,7 +239,11 @@ fn too_few(c: &Scene<'_>, votes: &[Vote]) -> Option<String> {
     let up = votes.iter().filter(|v| running.contains(&v.of)).count();
     let needed = candidate(c)?.1 as usize;
     (up < needed).then(|| {
-        tr!("No majority: {needed} votes are needed, but {1} knows {0} sentinels, and only {up} can vote. Those that are gone count until SENTINEL RESET.", "达不到多数：需要 {needed} 票，但 {1} 知道的 {0} 个哨兵中只有 {up} 个能投票。已经不在的哨兵在 SENTINEL RESET 之前仍计入总数。",
+        tr!(
+            "No majority: {needed} votes are needed, but {1} knows {0} sentinels, and only {up} \
+             can vote. Those that are gone count until SENTINEL RESET.",
+            "达不到多数：需要 {needed} 票，但 {1} 知道的 {0} 个哨兵中只有 {up} 个能投票。\
+             已经不在的哨兵在 SENTINEL RESET 之前仍计入总数。",
             known(c, votes),
             c.name(c.by)
         )
@@ -258,7 +264,8 @@ fn tilted(c: &Scene<'_>) -> Option<String> {
     let names: Vec<String> = tilt.iter().map(|&h| c.name(h)).collect();
     (!names.is_empty()).then(|| {
         tr!(
-            "TILT: {} only watched. In TILT a sentinel answers that no master is down, but it still votes.",
+            "TILT: {} only watched. In TILT a sentinel answers that no master is down, but it \
+             still votes.",
             "TILT：{} 只观察，不行动。处于 TILT 模式的哨兵总是回答主节点没有下线，但仍会投票。",
             listed(&names)
         )
@@ -275,7 +282,8 @@ fn hangs(c: &Scene<'_>) -> Option<String> {
         "The new master went down {} after its promotion: while it is down the failover does not \
          end, not even by failover-timeout. Sentinels that already know it as the master start \
          the next failover.",
-        "新的主节点在提升后 {} 下线。只要它不恢复，这次故障转移就不会结束，failover-timeout 也不起作用。已经认它为主节点的哨兵会发起下一次故障转移。",
+        "新的主节点在提升后 {} 下线。只要它不恢复，这次故障转移就不会结束，\
+         failover-timeout 也不起作用。已经认它为主节点的哨兵会发起下一次故障转移。",
         died.at.since(promoted).rounded()
     ))
 }
