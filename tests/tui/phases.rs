@@ -69,7 +69,8 @@ fn assert_same_numbers(name: &str, names: &[Names], outage: &str) {
     assert_eq!(drawn.iter().map(|(_, length)| length.0).sum::<u64>(), outage.0, "{name}");
 
     let mut m = built_in(name);
-    resize(&mut m, (240, 60));
+    // The chart leaves out labels that have no room.
+    resize(&mut m, (420, 60));
     go(&mut m, s.script.end.0 / 1000);
     let stage = screen(&m);
     key(&mut m, KeyCode::Tab);
