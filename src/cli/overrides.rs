@@ -48,7 +48,7 @@ impl Overrides {
             }
         }
         // An error then names the settings, instead of only a line that the user did not write.
-        vary(&source.name, &source.text, &source.dir, &settings)?;
+        vary(&source.shown, &source.text, &source.dir, &settings)?;
         source.text = varied_text(&source.name, &source.text, &settings)?;
         if scenario::library::has(&source.shown) {
             // The text is not the built-in one any more.

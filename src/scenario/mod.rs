@@ -186,7 +186,8 @@ pub(crate) fn load_with(path: &Path, settings: &[vary::Setting]) -> Result<Scena
         return load(path).map_err(|errors| errors.to_string());
     }
     let (source, notes) = read_source(path).map_err(|errors| errors.to_string())?;
-    let mut scenario = vary::vary(&source.name, &source.text, &source.dir, settings)?;
+    let mut scenario = vary::vary(&source.shown, &source.text, &source.dir, settings)?;
+    scenario.name = source.name;
     scenario.notes.extend(notes);
     Ok(scenario)
 }
