@@ -53,7 +53,8 @@ impl<T: AsRef<str>> From<T> for Cell {
     }
 }
 
-/// Rows of cells. If no column has a title, there is no header. A newline in a title starts a new line.
+/// Rows of cells. If no column has a title, there is no header. A newline in a title starts a
+/// new line.
 #[derive(Clone, Debug)]
 pub(crate) struct Table {
     columns: Vec<Column>,

@@ -374,6 +374,11 @@ impl<'a> Listing<'a> {
 
     /// Whether programs that use this line of an earlier release still compile.
     fn has(&self, line: &str) -> bool {
+        // Callers cannot tell `mut self` from `self`.
+        self.has_exactly(line) || self.has_exactly(&line.replace("(mut self", "(self"))
+    }
+
+    fn has_exactly(&self, line: &str) -> bool {
         let (name, ty) = split(line);
         let (kind, path) = name.split_once(' ').unwrap_or_default();
         let any = |kinds: &[&str]| {

@@ -181,12 +181,16 @@ fn finds_every_kind_of_import() {
     assert_eq!(down("src/slot/mod.rs", "use crate::deprecated::slot::Old;"), 1);
 }
 
+fn declared_module(line: &str) -> Option<&str> {
+    line.trim_start_matches("pub ").strip_prefix("mod ")?.strip_suffix(';')
+}
+
 #[test]
 fn the_layer_table_has_every_module_in_order() {
     let table = table();
     let lib = read("src/lib.rs");
     let declared: Vec<&str> =
-        lib.lines().filter_map(|line| line.strip_prefix("pub mod ")?.strip_suffix(';')).collect();
+        lib.lines().filter_map(declared_module).filter(|name| *name != DEPRECATED).collect();
     let mut listed: Vec<&str> = table.iter().map(|row| row.module.as_str()).collect();
     assert!(table.is_sorted_by_key(|row| &row.layer), "the table goes from L0 to L6");
     listed.sort_unstable();
@@ -203,7 +207,7 @@ fn layers_up_to_l4_enable_the_determinism_lint() {
     for row in table().iter().filter(|row| row.layer.as_str() <= "L4") {
         let at = lines
             .iter()
-            .position(|l| *l == format!("pub mod {};", row.module))
+            .position(|line| declared_module(line) == Some(&row.module))
             .expect("in the table");
         if lines[at - 1] != "#[deny(clippy::disallowed_types, clippy::disallowed_methods)]" {
             mistakes.push(format!("{} ({})", row.module, row.layer));

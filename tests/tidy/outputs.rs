@@ -91,7 +91,9 @@ fn allowed(row: &Row) -> Vec<(String, BTreeSet<&str>)> {
         let (own, inner) =
             kind.split_once(" of ").map_or((kind, None), |(own, inner)| (own, Some(inner)));
         let kinds = own.split(" or ").map(|k| if k == "integer" { "number" } else { k });
-        found.push((path.clone(), kinds.collect()));
+        // In `array of string or null`, the array may be null.
+        let null = kind.ends_with(" or null").then_some("null");
+        found.push((path.clone(), kinds.chain(null).collect()));
         let Some(inner) = inner else { return found };
         path.push_str(if own == "array" { "[]" } else { ".<name>" });
         kind = inner;

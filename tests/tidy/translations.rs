@@ -126,6 +126,18 @@ fn walk(path: &str, tokens: TokenStream, mistakes: &mut Vec<String>) -> usize {
                 found += pairs(path, g.stream(), mistakes);
                 name.clear();
             }
+            // The compiler checks the placeholders of `tr!`. `either` has a text for JSON beside
+            // the translated one.
+            TokenTree::Group(g) if name == "tr" || name == "either" => {
+                let mut texts = Vec::new();
+                literals(g.stream(), &mut texts);
+                if texts.iter().any(|text| text.contains(|c: char| c > '\u{2e80}')) {
+                    found += 1;
+                } else if name == "tr" && texts.iter().any(|text| is_english(text)) {
+                    mistakes.push(format!("{path}: the translation is not Chinese: {texts:?}"));
+                }
+                name.clear();
+            }
             TokenTree::Group(g) if NOT_SHOWN.contains(&name.as_str()) => {
                 if g.delimiter() == Delimiter::Brace {
                     name.clear();
@@ -170,6 +182,7 @@ fn finds_missing_translations() {
         "fn f() { format!(\"{n} of {m}, not yet done\") }",
         "fn f() { localized(\"it is so\", \"it is so\"); }",
         "fn f() { localized(\"{0} is so\", \"如此\"); }",
+        "fn f() { tr!(\"it is so\", \"it is so\"); }",
         "localized! { A: \"it is so\", \"是\"; B: \"\", \"是\"; }",
     ];
     for text in wrong {
@@ -185,7 +198,7 @@ fn finds_missing_translations() {
 }
 
 /// Functions of other files that make texts for the screens.
-const MADE: [(&str, &[&str]); 8] = [
+const MADE: [(&str, &[&str]); 9] = [
     ("src/world/probe/view.rs", &["health", "view_of", "true_view", "no_view"]),
     ("src/world/probe/no_cluster.rs", &["watched_health"]),
     ("src/world/probe/health.rs", &["described_in", "text"]),
@@ -193,10 +206,14 @@ const MADE: [(&str, &[&str]); 8] = [
         "src/world/probe/inspect.rs",
         &["link_state", "inspect_node_in", "inspect_server", "inspect_bus"],
     ),
-    ("src/explain/anatomy.rs", &["phases", "automatic", "by_command"]),
-    ("src/explain/sentinel/attempt.rs", &["phases"]),
-    ("src/check/expect.rs", &["text"]),
-    ("src/check/judge.rs", &["answer", "each", "tool", "slots", "failover", "order", "agreement"]),
+    ("src/trace/phase.rs", &["name"]),
+    ("src/explain/steps.rs", &["recap", "detection", "election_delay", "hand_over"]),
+    ("src/explain/sentinel/steps.rs", &["recap", "detection", "promotion", "chosen"]),
+    ("src/check/expect.rs", &["text", "worded", "happened", "clause"]),
+    (
+        "src/check/judge.rs",
+        &["answer", "writes", "each", "tool", "slots", "failover", "order", "agreement"],
+    ),
 ];
 
 /// Checks the string literals in functions with these names. Returns the number of translated

@@ -1,10 +1,10 @@
 //! `slotscope slot`: the hash slots of keys, and reports on lists of keys.
 //!
 //! For a report, `source` opens the list and `form` detects its format. `input`, `sheet`,
-//! `replies`, `terminal`, `quoted` and `dumped` count the keys of each format. `report` computes the
-//! result, with statistics from `chance` and heat maps from `heat`, and `summary` words it. `keys`
-//! shows single keys, `groups` finds commands that cross slots, `braces` suggests hash tags, and
-//! `odd` notes keys that may have been garbled. `speed` reports on the benchmark in `bench`.
+//! `replies`, `terminal`, `quoted` and `dumped` count the keys of each format. `report` computes
+//! the result, with statistics from `chance` and heat maps from `heat`, and `summary` words it.
+//! `keys` shows single keys, `groups` finds commands that cross slots, `braces` suggests hash tags,
+//! and `odd` notes keys that may have been garbled. `speed` reports on the benchmark in `bench`.
 
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};

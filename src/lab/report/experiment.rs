@@ -30,8 +30,8 @@ pub struct Results<'a> {
     pub notes: Vec<String>,
 }
 
-/// The metrics that get their own table in a detailed report, if they have any values. Bus traffic is only
-/// shown if there is no outage, because it depends on how long the run goes on after one.
+/// The metrics that get their own table in a detailed report, if they have any values. Bus traffic
+/// is only shown if there is no outage, because it depends on how long the run goes on after one.
 pub const MAIN: &[&str] = &[
     "slots_served",
     "new_master",

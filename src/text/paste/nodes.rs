@@ -18,8 +18,8 @@ use crate::text::{
 /// shortened ids.
 ///
 /// # Errors
-/// Returns the first errors with their positions or, if the input is some other kind of text, a single
-/// error saying so. Each error is prefixed with `name`.
+/// Returns the first errors with their positions or, if the input is some other kind of text, a
+/// single error saying so. Each error is prefixed with `name`.
 pub fn nodes(name: &str, text: &str) -> Result<(NodesText, Option<String>), Vec<String>> {
     let (mut views, note) = views(name, text).map_err(|e| lookalike::explain(e, name, text))?;
     let last = views.pop().unwrap_or_default();
