@@ -395,7 +395,7 @@ pub fn rule(key: &str) -> Option<&'static Rule> {
     all().find(|r| r.key == key)
 }
 
-/// Generates the book's "Rules of versions" page.
+/// Generates the book's "Version rules" page.
 pub fn reference_markdown() -> String {
     let versions: Vec<String> = Version::ALL.iter().map(|v| format!("`{v}`")).collect();
     let mut out = format!(
