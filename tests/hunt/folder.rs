@@ -139,7 +139,7 @@ fn every_option_that_changes_the_results_is_compared() {
         (format!("{same} --version redis-7.2"), "redis-7.2"),
         (format!("{same} --orders"), "--orders: off then, on now"),
     ] {
-        dir.refuses(&words, &["out belongs to another search:\n", difference]);
+        dir.refuses(&words, &["out belongs to another search\n", difference]);
     }
 
     // None of this changes the results.
