@@ -203,8 +203,8 @@ pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
     for dir in dirs {
         let provenance = Provenance::read(&dir.join(PROVENANCE))?;
         for (other, found) in &provenances {
-            let here = tr!("in {}", " {} 中", dir.display());
-            let there = tr!("in {}", " {} 中", other.display());
+            let here = tr!("in {}", "目录 {} 中", dir.display());
+            let there = tr!("in {}", "目录 {} 中", other.display());
             let differ = provenance.differences(found, Differences::new(&here, &there));
             if !differ.is_empty() {
                 let message = tr!("these are different experiments", "这些目录属于不同的实验");

@@ -14,7 +14,7 @@ use std::{path::Path, str::FromStr};
 
 use toml::{Table, Value};
 
-use super::{Diagnostics, Scenario, parse, schema::TABLES};
+use super::{Scenario, parse, schema::TABLES};
 use crate::base::{Dur, tr};
 use crate::params::{
     DIRECTIVES, Directive, Kind, LATER, Number, Unit, did_you_mean, directive, later, nearest,
@@ -80,16 +80,19 @@ pub fn vary(name: &str, text: &str, dir: &Path, settings: &[Setting]) -> Result<
     }
     let changed = varied_text(name, text, settings)?;
     parse(name, &changed, dir).map_err(|errors| {
+        let Some(first) = errors.problems.first() else { return errors.to_string() };
+        // Only the file itself has the line numbers that its author sees.
+        if let Err(own) = parse(name, text, dir)
+            && own.problems.iter().any(|problem| problem.message == first.message)
+        {
+            return own.to_string();
+        }
         let shown: Vec<String> = settings.iter().map(Setting::to_string).collect();
         let shown = shown.join(" ");
-        match parse(name, text, dir) {
-            // The file's own errors have the line numbers that its author sees.
-            Err(own) if messages(&own) == messages(&errors) => own.to_string(),
-            _ => {
-                let intro =
-                    tr!("the scenario is not valid with {shown}", "设置 {shown} 后，场景无效");
-                format!("{intro}\n\n{errors}")
-            }
+        let message = tr!("{name} with {shown}: {}", "{name} 设置 {shown} 后：{}", first.message);
+        match &first.help {
+            Some(help) => with_help(message, help),
+            None => message,
         }
     })
 }
@@ -125,10 +128,6 @@ pub(super) fn check_key(key: &str, is_standalone: bool, has_sentinels: bool) -> 
 
 const TOP: &[&str] = &["seed", "end", "title"];
 const LISTS: &[&str] = &["client", "node", "step"];
-
-fn messages(errors: &Diagnostics) -> Vec<&str> {
-    errors.problems.iter().map(|problem| problem.message.as_str()).collect()
-}
 
 fn apply(file: &mut Table, setting: &Setting) -> Result<(), String> {
     let explain = |why: String| tr!("cannot set {setting}: {why}", "无法设置 {setting}：{why}");
