@@ -83,7 +83,9 @@ impl Provenance {
             || if library::find(&name).is_some() { name.clone() } else { format!("{name}.toml") };
         let shown = self.paths.get(index).cloned().unwrap_or_else(guess);
         let other = index.checked_sub(1).and_then(|i| self.other_texts.get(i));
-        let dir = Path::new(&shown).parent().unwrap_or(Path::new("")).into();
+        // The configuration files of a built-in scenario are next to it in the library.
+        let path = library::find(&shown).unwrap_or_else(|| shown.clone());
+        let dir = Path::new(&path).parent().unwrap_or(Path::new("")).into();
         Source { name, shown, text: other.unwrap_or(&self.identity.text).clone(), dir }
     }
 

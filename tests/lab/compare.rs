@@ -14,7 +14,7 @@ pub(super) fn partition() -> String {
 
 #[test]
 fn one_scenario_begins_with_its_outage_and_ends_with_its_slowest_trial() {
-    let scenario = format!("end = '6s'\n{CLUSTER}{APP}{KILL}");
+    let scenario = format!("{CLUSTER}{APP}{KILL}");
     let words = "t.toml --trials 5 --seed 3 --set hz=20";
     let report = json(&lab(&scenario, &format!("{words} --format json")).out);
     let outage = &report["summary"]["t"]["slots_served"];
@@ -122,6 +122,11 @@ fn version_applies_to_all_nodes() {
     assert_eq!(row(&mixed, "--version "), row(&plain, "--set version="));
     assert_ne!(row(&mixed, "--version "), row(&mixed, "--set version="));
     lab(&plain, "t.toml --trials 1 --version valkey-9.1").has(&["--seed 1 --version valkey-9.1"]);
+}
+
+#[test]
+fn a_built_in_scenario_with_configuration_files_has_its_chinese_title() {
+    lab("", "chapter-sentinel --trials 1 --lang zh").has(&["三个哨兵"]);
 }
 
 #[test]

@@ -60,7 +60,11 @@ fn check_random_ends(name: &str, scenario: &str, last_step_ms: u64, within_ms: u
             for statistic in ["min", "p10", "median", "p90", "p99", "max", "mean"] {
                 let truth = summary[LATE][metric][statistic].as_f64();
                 let place = format!("{name}, {end}: {statistic} of {metric}");
-                if let Some(value) = seen[statistic].as_f64() {
+                // A slow client's longest gap can be between two ordinary writes, at any time.
+                let is_gap = metric.starts_with("longest_gap");
+                if is_gap && let Some(value) = seen[statistic].as_f64() {
+                    assert!(Some(value - 1e-6) <= truth, "{place}: {value}");
+                } else if let Some(value) = seen[statistic].as_f64() {
                     assert_eq!(Some(value), truth, "{place}");
                     exact += 1;
                 } else {
