@@ -146,7 +146,7 @@ impl History {
         }
         let o = &mut self.outages[part];
         if ok {
-            if let Some(last) = o.last_ok {
+            if let Some(last) = o.last_ok.or(o.first_failure) {
                 o.longest = o.longest.max(now.since(last));
             }
             o.last_ok = Some(now);
