@@ -140,6 +140,9 @@ fn single(study: &Study<'_>, metric: &str, typical: Value) -> String {
         );
     }
     let text = match scale {
+        Scale::Time if metric.starts_with(GAP) => {
+            localized("The {0} is {1}, and the maximum is {2}.", "{0}是 {1}，最长 {2}。")
+        }
         Scale::Time => {
             localized("The {0} is {1}, and the longest is {2}.", "{0}是 {1}，最长 {2}。")
         }
