@@ -37,7 +37,8 @@ pub(super) struct Outputs {
         "把报告写成网页"
     ))]
     pub html: Option<PathBuf>,
-    #[arg(long, value_enum, default_value_t = Format::Text, help = tr!("Output format", "输出格式"))]
+    #[arg(long, value_enum, default_value_t = Format::Text)]
+    #[arg(help = tr!("Output format", "输出格式"))]
     pub format: Format,
 }
 

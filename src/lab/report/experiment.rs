@@ -187,7 +187,8 @@ pub(crate) fn older_trials_note(marked: usize) -> Option<String> {
         tr!(
             "an older version stored {trials} without a finished failover, which count as not \
              recovered. Repeat the experiment in a new folder to measure them",
-            "旧版本保存的 {trials}没有完成故障转移，按未恢复计算。要测量它们，请换一个新目录重做实验"
+            "旧版本保存的 {trials}没有完成故障转移，按未恢复计算。\
+             要测量它们，请换一个新目录重做实验"
         )
     })
 }

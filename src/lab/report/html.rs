@@ -151,7 +151,8 @@ impl Page {
         let name = name.replace(|c: char| !c.is_alphanumeric(), "-");
         let _ = writeln!(
             self.0,
-            "<figure>{}<figcaption><a download=\"{name}.svg\" href=\"{}\">{}</a></figcaption></figure>",
+            "<figure>{}<figcaption><a download=\"{name}.svg\" href=\"{}\">{}</a>\
+             </figcaption></figure>",
             chart.svg_without_title().trim(),
             data_url(&chart.svg()),
             tr!("Save for a slide (SVG)", "保存为幻灯片用图（SVG）")
