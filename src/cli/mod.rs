@@ -228,11 +228,8 @@ fn arguments() -> ArgMatches {
             exit(&error, &words);
         }
         let help = if is_scenario {
-            tr!(
-                "this is a scenario: `slotscope play {}`",
-                "这是一个场景：`slotscope play {}`",
-                shell_quote(word)
-            )
+            let command = format!("slotscope play {}", shell_quote(word));
+            tr!("this is a scenario. Play it:\n  {command}", "这是一个场景，播放它：\n  {command}")
         } else if let Some(near) = library::nearest(word) {
             tr!("did you mean `slotscope play {near}`?", "是不是想用 `slotscope play {near}`？")
         } else {

@@ -60,10 +60,10 @@ fn a_run_that_another_model_saved_has_a_note() {
     let dir = tempfile::tempdir().expect("a folder");
     for (saved, has_note) in [(MODEL, false), (MODEL + 1, true), (1, true)] {
         let path = scenario(dir.path(), "saved", &format!("model = {saved}\n{SMALL}"));
-        let run = output(&mut program([OsStr::new("run"), path.as_os_str()]));
+        let run = output(program([OsStr::new("run"), path.as_os_str()]).arg("-v"));
         assert_eq!(run.code, Some(0), "{}", run.err);
         assert_eq!(run.out.contains("the same seed may give"), has_note, "{}", run.out);
-        assert!(run.out.trim_end().ends_with(&format!("  model {MODEL}")), "{}", run.out);
+        assert!(run.out.contains(&format!(", model {MODEL}\n")), "{}", run.out);
     }
 }
 
@@ -73,8 +73,8 @@ fn names_the_version_whose_rules_apply() {
     let text = SMALL.replace("[cluster]", "[cluster]\nversion = \"redis-8.2.3\"");
     let path = scenario(dir.path(), "new", &text);
     for command in ["run", "explain"] {
-        let output = output(&mut program([OsStr::new(command), path.as_os_str()]));
-        assert!(output.out.starts_with("t   (seed 1, redis-8.2)\n"), "{command}: {}", output.out);
+        let output = output(program([OsStr::new(command), path.as_os_str()]).arg("-v"));
+        assert!(output.out.contains("t (Redis 8.2, seed 1)\n"), "{command}: {}", output.out);
     }
 }
 
@@ -99,9 +99,13 @@ fn suggests_play_for_a_scenario_without_a_command() {
 /// Lessons can be opened by number, with or without `play`. A file with that name takes precedence.
 #[test]
 fn a_number_opens_a_lesson() {
-    for words in [&["20"][..], &["play", "20"], &["--lang", "zh", "20", "--seed", "4"]] {
+    for (words, expected) in [
+        (&["20"][..], "`play` needs a terminal"),
+        (&["play", "20"], "`play` needs a terminal"),
+        (&["--lang", "zh", "20", "--seed", "4"], "`play` 需要终端"),
+    ] {
         let (code, text) = slotscope(words);
-        assert!(code == Some(2) && text.contains("`play` needs a terminal"), "{words:?}: {text}");
+        assert!(code == Some(2) && text.contains(expected), "{words:?}: {text}");
     }
     for words in [&["99"][..], &["play", "99"]] {
         assert!(slotscope(words).1.contains("the lessons are numbered 1 to 23"), "{words:?}");

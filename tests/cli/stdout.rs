@@ -157,9 +157,8 @@ fn quotes_suggested_commands_for_the_shell() {
     let printed = String::from_utf8_lossy(&out.stderr);
     let proposed = printed
         .lines()
-        .find_map(|l| l.split_once("is a scenario: "))
-        .unwrap_or_else(|| panic!("{printed}"))
-        .1;
+        .find(|line| line.starts_with("  slotscope "))
+        .unwrap_or_else(|| panic!("{printed}"));
     let script = format!("slotscope() {{ printf '%s\\n' \"$@\"; }}; {proposed}");
     let heard_by_shell = Command::new("sh").args(["-c", &script]).output().expect("a shell");
     assert_eq!(
