@@ -264,7 +264,7 @@ pub fn causes(
     tick: &(dyn Fn() -> bool + Sync),
 ) -> Option<Vec<Cause>> {
     let upgrade = Upgrade { s, older, newer, usual, trials, tick };
-    Some(upgrade.causes(least)?.into_iter().map(|(cause, _)| cause).collect())
+    Some(upgrade.causes(least)?.into_iter().map(|effect| effect.cause).collect())
 }
 
 /// A change of versions whose effect on a scenario is to be explained.
@@ -278,9 +278,17 @@ pub(crate) struct Upgrade<'a> {
     pub tick: &'a (dyn Fn() -> bool + Sync),
 }
 
+/// What one changed rule does to the outage.
+pub(crate) struct Effect {
+    pub cause: Cause,
+    /// The measurement of the newer version without the rule.
+    pub without: Figures,
+    pub is_significant: bool,
+}
+
 impl Upgrade<'_> {
-    /// Like [`causes`], with the measurement of the newer version without each rule.
-    pub(crate) fn causes(&self, least: f64) -> Option<Vec<(Cause, Figures)>> {
+    /// Like [`causes`], with the evidence for each.
+    pub(crate) fn causes(&self, least: f64) -> Option<Vec<Effect>> {
         let older = Rules::of(self.older);
         let newer = Rules::of(self.newer);
         let changed: Vec<&Rule> = all().filter(|r| older.value(r) != newer.value(r)).collect();
@@ -290,14 +298,14 @@ impl Upgrade<'_> {
             let without = self.without(&[rule], self.trials.count)?;
             if let Some(worth) = without.longer_than(self.usual)
                 && worth.abs() >= least
-                && without.change_since(self.usual, suspects.len()).is_some()
             {
                 let cause =
                     Cause { key: rule.key, from: older.value(rule), to: newer.value(rule), worth };
-                found.push((cause, without));
+                let is_significant = without.change_since(self.usual, suspects.len()).is_some();
+                found.push(Effect { cause, without, is_significant });
             }
         }
-        found.sort_by(|(a, _), (b, _)| b.worth.abs().total_cmp(&a.worth.abs()));
+        found.sort_by(|a, b| b.cause.worth.abs().total_cmp(&a.cause.worth.abs()));
         Some(found)
     }
 

@@ -16,7 +16,7 @@ use crate::lab::experiment::run_length;
 use crate::lab::recovery::RunLength;
 use crate::lab::report::chart::{Axis, Bar, Bars, Chart, Estimate, MAX_BARS, Plot};
 use crate::lab::report::{Scale, verdict::recovery_warning};
-use crate::lab::versions::{Cause, Figures, Upgrade, figures_of_length, killing};
+use crate::lab::versions::{Cause, Effect, Figures, Upgrade, figures_of_length, killing};
 use crate::redis::rules::{Rules, Version, rule};
 use crate::report::{Column, Report, Table, Tone, counted, grouped, with_help};
 use crate::scenario::Scenario;
@@ -191,18 +191,20 @@ fn measure(
             };
             let tests = versions.len() - 1;
             let change = rows.last().and_then(|row| figures.change_since(&row.figures, tests));
-            let mut causes = None;
+            let longer = rows.last().and_then(|row| figures.longer_than(&row.figures));
+            let differs = longer.is_some_and(|ms| ms.abs() >= figures.noticeable());
+            let mut effects = None;
             if let Some(before) = rows.last()
                 // Changes of two phases may cancel each other out.
-                && (change.is_some() || !figures.changed_phases(&before.figures).is_empty())
+                && (differs || change.is_some() || !figures.changed_phases(&before.figures).is_empty())
             {
                 let older = before.version;
                 let usual = &figures;
                 let upgrade =
                     Upgrade { s, older, newer: version, usual, trials, tick: &tick_extra };
-                causes = upgrade.causes(figures.noticeable());
+                effects = upgrade.causes(figures.noticeable());
             }
-            rows.push(Row { version, figures, change, causes });
+            rows.push(Row { version, figures, change, differs, effects });
         }
         cases.push(Case { killed: *killed, rows });
     }
@@ -219,6 +221,9 @@ struct Comparison<'a> {
     is_stopped: bool,
 }
 
+/// Returns the text of a column for a row.
+type CellOf = fn(&Row) -> String;
+
 /// The results for one value of `--killed`, or for the unmodified scenario.
 struct Case {
     killed: Option<usize>,
@@ -231,8 +236,10 @@ struct Row {
     figures: Figures,
     /// The change of the median outage in ms, if it is significant.
     change: Option<f64>,
-    /// The rules behind it, each with the results without it. `None` if there was no search.
-    causes: Option<Vec<(Cause, Figures)>>,
+    /// Whether the outage differs noticeably in most seeds, even if they are too few for a test.
+    differs: bool,
+    /// The rules that change the outage. `None` if there was no search.
+    effects: Option<Vec<Effect>>,
 }
 
 impl Row {
@@ -240,8 +247,15 @@ impl Row {
         self.figures.outages().quantile(quantile)
     }
 
+    /// Returns the rules for JSON and Markdown, which list them without a test.
     fn causes(&self) -> impl Iterator<Item = &Cause> {
-        self.causes.iter().flatten().map(|(cause, _)| cause)
+        let effects = if self.differs { self.effects.as_deref() } else { None };
+        effects.into_iter().flatten().map(|effect| &effect.cause)
+    }
+
+    /// Returns the rules that the report names.
+    fn significant(&self) -> impl Iterator<Item = &Effect> {
+        self.effects.iter().flatten().filter(|effect| effect.is_significant)
     }
 
     fn has_causes(&self) -> bool {
@@ -264,7 +278,7 @@ impl Row {
             ));
         }
         let Some(change) = self.change else { return };
-        if self.causes().any(|cause| -cause.worth * change > 0.0) {
+        if self.significant().any(|effect| -effect.cause.worth * change > 0.0) {
             return;
         }
         report.text(if change.abs() < self.figures.noticeable() {
@@ -337,7 +351,7 @@ impl Case {
         self.write_table(report);
         report.blank();
         let pairs = self.rows.iter().zip(self.rows.iter().skip(1));
-        let mut pairs: Vec<_> = pairs.filter(|(_, row)| row.causes.is_some()).collect();
+        let mut pairs: Vec<_> = pairs.filter(|(_, row)| row.effects.is_some()).collect();
         if !report.is_verbose() {
             let size = |row: &Row| row.change.unwrap_or_default().abs();
             pairs.sort_by(|(_, a), (_, b)| size(b).total_cmp(&size(a)));
@@ -360,7 +374,7 @@ impl Case {
     }
 
     fn write_table(&self, report: &mut Report) {
-        let mut columns: Vec<(String, fn(&Row) -> String)> = vec![
+        let mut columns: Vec<(String, CellOf)> = vec![
             (tr!("median outage", "不可用时间中位数"), |row| {
                 Scale::Time.cell(row.outage(0.5))
             }),
@@ -411,8 +425,7 @@ impl Case {
         ]);
         let mut causes = Vec::new();
         for row in &self.rows {
-            causes
-                .extend(row.causes.iter().flatten().map(|(cause, without)| (row, cause, without)));
+            causes.extend(row.significant().map(|effect| (row, &effect.cause, &effect.without)));
         }
         causes.sort_by(|a, b| b.1.worth.abs().total_cmp(&a.1.worth.abs()));
         let count = if report.is_verbose() { causes.len() } else { LISTED_RULES };
@@ -524,7 +537,12 @@ impl Comparison<'_> {
                 "The other values of --killed, and all details: -v",
                 "--killed 的其他取值和全部细节：-v"
             )
-        } else if self.last().rows.iter().any(|row| row.change.is_some() && row.has_causes()) {
+        } else if self
+            .last()
+            .rows
+            .iter()
+            .any(|row| row.change.is_some() && row.significant().next().is_some())
+        {
             tr!(
                 "Each rule was switched back on its own, with the same seeds. Details: -v",
                 "每条规则都在相同的种子下单独换回旧值验证过。细节：-v"
