@@ -149,6 +149,7 @@ fn reads_host_maps_from_spreadsheets() {
             "what-if",
             "nodes.txt",
             "--single",
+            "-v",
             "--trials",
             "1",
             "--node-timeout",

@@ -29,7 +29,7 @@ fn totals_beyond_the_limits_are_rejected() {
     let populate = "do.command = { node = 'n1', run = 'DEBUG POPULATE 100 key 500000000' }";
     for (part, reason) in [
         (format!("{app}count = 1000\nworkers = 10000"), "10000000 workers, more than 1000000"),
-        (format!("{app}count = 999\n{app}count = 999"), "more than 1000 clients"),
+        (format!("{app}count = 999\n{app}count = 999"), "at most 1000 clients"),
         (format!("{app}workers = 10000\n{large_values}"), "more than 4 GiB"),
         (format!("{app}rate = 100000\n{large_values}"), "more than 4 GiB"),
         (format!("[[step]]\nat = '1s'\n{populate}"), "more than 4 GiB"),

@@ -115,7 +115,7 @@ fn notes_each_unsupported_valkey_directive_once() {
 fn asks_to_enable_cluster_mode_in_a_default_file() {
     let refused = run("cluster-off.toml");
     assert_eq!(refused.code, Some(2));
-    refused.has(&["does not enable the cluster", "config = { cluster-enabled = \"yes\" }"]);
+    refused.has(&["does not enable cluster mode", "config = { cluster-enabled = \"yes\" }"]);
     assert_eq!(run("cluster-on.toml").code, Some(0));
 }
 
@@ -187,7 +187,7 @@ fn explains_why_a_master_was_not_replaced() {
         ]);
         output.lacks(&["No failover took place"]);
     }
-    run("back-at-once.toml").has(&["No failover took place: n1 was back"]);
+    run("back-at-once.toml").has(&["No failover took place: n1 restarted at once"]);
     explain("back-at-once.toml").has(&["n1 was down from 5 s", "has only what it saved"]);
 }
 

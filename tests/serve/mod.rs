@@ -144,7 +144,7 @@ fn a_failover_takes_seconds_and_loses_nothing() {
     };
     let (first, second) = (run(), run());
     assert_eq!(first, second);
-    assert!(first.contains("n1 was replaced by n4"), "{first}");
+    assert!(first.contains("n4 replaced n1"), "{first}");
 }
 
 #[test]

@@ -173,7 +173,7 @@ fn reports_configuration_errors_and_used_ports() {
     };
     let wrong = printed(&["--port", &port, "--cluster-enable", "yes"]);
     assert!(
-        wrong.contains("FATAL CONFIG FILE ERROR") && wrong.contains("'cluster-enabled'"),
+        wrong.contains("FATAL CONFIG FILE ERROR") && wrong.contains("`cluster-enabled`"),
         "{wrong}"
     );
     let wrong = printed(&["--port", &port, "--tls-port", "7"]);

@@ -188,6 +188,6 @@ fn suggests_no_moves_if_one_slot_holds_too_much() {
         .chain((0..300).map(|i| format!("s:{i}\n")))
         .collect();
     let output = of_text(&keys, &[]);
-    output.has(&["alone holds 62% of the load", "Use several hash tags instead of {main}"]);
+    output.has(&["alone holds 63% of the load", "Use several hash tags instead of {main}"]);
     output.lacks(&["--cluster reshard"]);
 }
