@@ -26,7 +26,8 @@ struct Case<'a> {
 impl Case<'_> {
     fn run(&self, lang: &str, more: &[&str]) -> Output {
         let mut command = Command::new(self.program);
-        command.args(self.line.split(' ')).args(["--lang", lang]).args(more);
+        let words = shlex::split(&self.line).expect("closed quotes");
+        command.args(words).args(["--lang", lang]).args(more);
         output(command.current_dir(self.folder).env_remove("COLUMNS"))
     }
 
@@ -124,7 +125,7 @@ const SAMPLES: &[(&str, &[&str])] = &[
     ("lab budget small.toml --trials 4", &["json"]),
     ("lab budget small.toml --trials 4 --max-outage 10s", &["json"]),
     ("lab versions small.toml --trials 4 --versions redis-7.0,valkey-9.1", &["json"]),
-    ("lab no-return long-pause n_failovers>0 --futures 4", &["json"]),
+    ("lab no-return long-pause 'n_failovers > 0' --branches 4 --points 3", &["json"]),
     ("hunt small.toml --seeds 1..4", &[]),
     ("what-if inputs/what-if/hostnames.nodes", &["json"]),
     ("what-if inputs/what-if/one-master-down.nodes", &["json"]),

@@ -1,7 +1,9 @@
 //! Finds English in text that should be Chinese.
 
-/// A command runs from one of these words to the next Chinese character or the end of its line.
-const PROGRAMS: [&str; 4] = ["slotscope ", "redis-cli ", "valkey-cli ", "sentinel monitor "];
+/// A command, or a reply of Redis, runs from one of these words to the next Chinese character or
+/// the end of its line.
+const VERBATIM: [&str; 5] =
+    ["slotscope ", "redis-cli ", "valkey-cli ", "sentinel monitor ", "CLUSTERDOWN "];
 
 /// Returns the lines that have two English words in a row. Commands, names and text in backticks do
 /// not count.
@@ -23,7 +25,7 @@ pub fn english_in(text: &str) -> Vec<String> {
 }
 
 fn has_english(text: &str) -> bool {
-    let command = PROGRAMS.iter().filter_map(|program| text.find(program)).min();
+    let command = VERBATIM.iter().filter_map(|start| text.find(start)).min();
     let words: Vec<&str> = text[..command.unwrap_or(text.len())].split(' ').collect();
     let is_lowercase = |word: &str| word.len() > 1 && word.bytes().all(|b| b.is_ascii_lowercase());
     words.windows(2).any(|pair| {
