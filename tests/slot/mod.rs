@@ -247,7 +247,7 @@ fn reads_lists_saved_by_editors() {
     let groups = with_input(&["--groups", "-"], &utf_16("{a}1 {a}2\r\n{b}1 {b}2\r\n"));
     assert_eq!(
         (groups.status.code(), text(&groups)),
-        (Some(0), "None of 2 groups crosses slots.\n".into())
+        (Some(0), "No group crosses slots (2 groups checked).\n".into())
     );
 }
 

@@ -170,6 +170,6 @@ fn notes_decoration_around_keys() {
     }
     let fenced = run_on("slot --groups {}", "```\n{a}1 {a}2\n```\n");
     fenced.lacks(&["quotes"]);
-    accepted(fenced, &["1 groups", "fences"]);
+    accepted(fenced, &["1 group checked", "fences"]);
     run_on("slot --groups {}", "1. {a}1 {a}2\n2. {b}1 {b}2\n").has(&["line numbers"]);
 }

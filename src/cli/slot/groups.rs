@@ -250,7 +250,7 @@ impl<'a, R: Read> Groups<'a, R> {
         let crossing = grouped(self.crossing.get());
         match self.crossing.get() {
             0 => report
-                .answer(Tone::Good, tr!("None of {groups} crosses slots.", "{groups}都没有跨槽。")),
+                .answer(Tone::Good, tr!("No group crosses slots ({groups} checked).", "{groups}都没有跨槽。")),
             1 => report
                 .answer(Tone::Bad, tr!("1 of {groups} crosses slots.", "{groups}中有 1 组跨槽。")),
             _ => report.answer(

@@ -56,6 +56,10 @@ impl Scene<'_> {
                 .now()
                 .max(failover.began + if failover.is_manual { Dur::ZERO } else { SHORTEST });
         }
+        if phases.is_empty() {
+            // TAKEOVER takes no time at all.
+            phases.push(span(Phase::Start, Dur::ZERO, true));
+        }
         let victim = self.name(failover.victim);
         let title = match failover.winner {
             Some(winner) if failover.current.is_some() => {
