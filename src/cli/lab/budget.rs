@@ -349,8 +349,9 @@ impl Budget<'_> {
         let cost = per_week(choice.cost.false_per_week);
         if choice.cost.false_per_week > limit {
             return report.warning(tr!(
-                "this costs {cost}, more than --limit {limit}",
-                "代价是{cost}，超过了 --limit {limit}"
+                "with the pauses assumed below, this costs {cost}, which is more than --limit \
+                 {limit} accepts",
+                "按下面假设的暂停情况，代价是{cost}，超过了 --limit {limit} 允许的范围"
             ));
         }
         if self.args.max_outage.is_some() {

@@ -504,6 +504,12 @@ impl Comparison<'_> {
     }
 
     fn verdict(&self) -> String {
+        if self.is_stopped {
+            return tr!(
+                "Stopped: the comparison is incomplete, so it has no verdict.",
+                "已停止：比较尚未完成，没有结论。"
+            );
+        }
         let verdict = self.last().verdict();
         match self.last().name() {
             Some(name) => tr!("{name}. {verdict}", "{name}。{verdict}"),

@@ -202,7 +202,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "longest_gap",
         needs: Needs::Clients,
-        label: localized("longest gap", "最长写入间隔"),
+        label: localized("longest gap", "最长中断"),
         meaning: localized(
             "The longest time for which any client had no successful write. An `app` counts \
              each shard separately.",
@@ -212,7 +212,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "longest_gap: CLIENT",
         needs: Needs::Clients,
-        label: localized("longest gap of {0}", "{0} 的最长写入间隔"),
+        label: localized("longest gap of {0}", "{0} 的最长中断"),
         meaning: localized(
             "The longest gap of one client. Clients with a `count` are measured together.",
             "单个客户端没有成功写入的最长时间。用 `count` 生成的客户端合并计算。",
@@ -221,10 +221,10 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "longest_gap_at_least: CLIENT",
         needs: Needs::Clients,
-        label: localized("lower bound of the longest gap of {0}", "{0} 的最长写入间隔的下界"),
+        label: localized("lower bound of the longest gap of {0}", "{0} 的最长中断的下界"),
         meaning: localized(
             "A lower bound, if the gap was not over or the trial had not recovered.",
-            "间隔尚未结束或试验未恢复时，最长写入间隔的下界。",
+            "间隔尚未结束或试验未恢复时，最长中断的下界。",
         ),
     },
     Definition {

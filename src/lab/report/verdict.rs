@@ -73,7 +73,7 @@ pub(super) fn waiting_clients(study: &Study<'_>) -> Option<String> {
     let trials = trials(count);
     Some(tr!(
         "{trials} ended during the longest gap of {who}, which is then a lower bound (≥).",
-        "有 {trials}结束时，{who} 仍未恢复写入，其最长写入间隔只是下界（≥）。"
+        "有 {trials}结束时，{who} 仍未恢复写入，其最长中断只是下界（≥）。"
     ))
 }
 

@@ -178,7 +178,7 @@ rules! {
         "valkey 2512: clusterProcessGossipSection";
     reconnect_limited: bool = false, { "valkey-9.0": true },
         "link.reconnect-limited",
-        "Whether a node waits a twentieth of the node timeout between two attempts to connect to a node that is not connected to it either.",
+        "Whether a node that has no link to or from a peer waits a twentieth of the node timeout between attempts to reconnect.",
         "valkey 2154: clusterNodeCronHandleReconnect, maxConnectionAttemptsPerCron";
     election_delay: ElectionDelay = ElectionDelay::Fixed, { "valkey-9.0": ElectionDelay::Scaled },
         "election.delay",

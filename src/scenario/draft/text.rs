@@ -183,6 +183,23 @@ fn steps(out: &mut Toml, draft: &Draft) {
     out.key("at", time(fault_at), "");
     let others = tr!("or do.crash, do.pause, do.stop", "也可以是 do.crash、do.pause、do.stop");
     out.key("do.kill", quoted("n1"), &others);
+    out.comment(
+        &tr!(
+            "Or cut the network, which can lose writes: do.cut.from = [\"n1\", \"app\"]",
+            "也可以制造网络分区（可能丢失写入）：do.cut.from = [\"n1\", \"app\"]"
+        ),
+        "",
+    );
+    if let Some(zone) = draft.places.zones.first() {
+        let zone = quoted(&format!("zone:{zone}"));
+        out.comment(
+            &tr!(
+                "Or let a whole zone lose power: do.crash = {zone}",
+                "也可以让整个可用区断电：do.crash = {zone}"
+            ),
+            "",
+        );
+    }
 
     // A cluster needs up to one and a half timeouts to agree that a master has failed.
     let watch = Dur::secs((draft.timeout().as_ms() * 3 / 2).div_ceil(1000)).max(SHORTEST_WATCH);

@@ -21,7 +21,11 @@ use crate::text::{
 /// Returns the first errors with their positions or, if the input is some other kind of text, a
 /// single error saying so. Each error is prefixed with `name`.
 pub fn nodes(name: &str, text: &str) -> Result<(NodesText, Option<String>), Vec<String>> {
-    let (mut views, note) = views(name, text).map_err(|e| lookalike::explain(e, name, text))?;
+    let (mut views, note) = views(name, text).map_err(|errors| match kind(text) {
+        // Its title and comments may have any punctuation.
+        Some(Kind::Scenario) => errors,
+        _ => lookalike::explain(errors, name, text),
+    })?;
     let last = views.pop().unwrap_or_default();
     let more = (!views.is_empty()).then(|| {
         tr!(
