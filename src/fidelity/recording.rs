@@ -328,15 +328,7 @@ impl Recording {
 
 impl fmt::Display for RecordingError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.file)?;
-        if let Some((line, column)) = self.at {
-            write!(f, ":{line}:{column}")?;
-        }
-        let mut message = format!(": {}", self.what);
-        if let Some(near) = &self.near {
-            message += &tr!(" (near `{near}`)", "（在 `{near}` 附近）");
-        }
-        f.write_str(&with_help(message, &self.help))
+        write!(f, "{}; {}{}", self.problem(), self.help, self.surroundings())
     }
 }
 
@@ -352,6 +344,23 @@ fn outline() -> String {
 }
 
 impl RecordingError {
+    /// Returns the error in the form that the program prints.
+    pub(crate) fn message(&self) -> String {
+        with_help(self.problem() + &self.surroundings(), &self.help)
+    }
+
+    fn problem(&self) -> String {
+        match self.at {
+            Some((line, column)) => format!("{}:{line}:{column}: {}", self.file, self.what),
+            None => format!("{}: {}", self.file, self.what),
+        }
+    }
+
+    fn surroundings(&self) -> String {
+        let Some(near) = &self.near else { return String::new() };
+        tr!(" (near `{near}`)", "（在 `{near}` 附近）")
+    }
+
     fn new(file: &str, what: String, help: &str) -> RecordingError {
         RecordingError { file: file.to_owned(), at: None, what, help: help.to_owned(), near: None }
     }

@@ -43,8 +43,7 @@ impl Repeat<'_> {
                 "只有带 `[oracle]` 表的场景才能重现录制结果，例如内置场景 `S1`"
             ));
         };
-        let recording =
-            self.recording.map(Recording::read).transpose().map_err(|e| e.to_string())?;
+        let recording = self.recording.map(Recording::read).transpose().map_err(|e| e.message())?;
         self.report.map_or(Ok(()), files::check_writable)?;
         let mut scenario = scenario.clone();
         let release = recording.as_ref().and_then(|r| r.release);

@@ -137,7 +137,7 @@ impl Page {
     /// Adds an element with text. Words in backticks become code.
     fn element(&mut self, tag: &str, class: &str, text: &str) {
         let mut html = escape(text);
-        if tag != "pre" && html.matches('`').count() % 2 == 0 {
+        if tag != "pre" && html.matches('`').count().is_multiple_of(2) {
             while html.contains('`') {
                 html = html.replacen('`', "<code>", 1).replacen('`', "</code>", 1);
             }

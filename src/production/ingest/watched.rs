@@ -252,7 +252,7 @@ impl Reader<'_> {
             _ => {}
         }
         if let Detail::Agree { count, .. } = e.detail {
-            view.agreeing = u32::try_from(count).ok();
+            view.agreeing = Some(count);
         }
         let is_master = about.kind == Watched::Master;
         if is_master && group.master.is_empty() {

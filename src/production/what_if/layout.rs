@@ -224,7 +224,7 @@ pub(super) mod tests {
                 all.clone() + &line('b', &format!("slave {} 0 0 2 connected", id('c'))),
                 "not in the text",
             ),
-            (all.clone() + &line('b', "master,bogus - 0 0 2 connected"), "line 2"),
+            (all.clone() + &line('b', "master,bogus - 0 0 2 connected"), "n:2:"),
         ] {
             let e = Layout::read("n", text.as_bytes()).unwrap_err().join("\n");
             assert!(e.contains(says), "{e}");
