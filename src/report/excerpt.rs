@@ -20,7 +20,7 @@ pub(crate) fn excerpt(line: &str, start: usize, length: usize) -> String {
 
     let mut from = 0;
     let mut head = "";
-    if columns(&chars) > ROOM && columns(&chars[..start]) > ROOM / 2 + CUT.len() {
+    if columns(&chars) >= ROOM && columns(&chars[..start]) > ROOM / 2 + CUT.len() {
         from = start - fitting(chars[..start].iter().rev(), ROOM / 2);
         head = CUT;
     }

@@ -25,7 +25,7 @@ pub(crate) fn wrap(text: &str, room: usize) -> Vec<String> {
 
 /// Wraps text, with `first` before its first line and `others` before the rest. A word that is
 /// longer than a line stays whole, because it is a path or a name that the reader may copy.
-pub(super) fn hang(text: &str, room: usize, first: &str, others: &str) -> Vec<String> {
+pub(crate) fn hang(text: &str, room: usize, first: &str, others: &str) -> Vec<String> {
     let options = options(room).initial_indent(first).subsequent_indent(others);
     lines(text, options.break_words(false))
 }

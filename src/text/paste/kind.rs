@@ -229,7 +229,7 @@ fn begins_with_slots(words: &mut dyn Iterator<Item = &str>) -> bool {
     false
 }
 
-fn is_id(word: &str) -> bool {
+pub(super) fn is_id(word: &str) -> bool {
     NodeName::new(word).is_some()
 }
 

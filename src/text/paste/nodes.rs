@@ -2,6 +2,7 @@
 
 use std::{borrow::Cow, collections::BTreeMap};
 
+use super::kind::is_id;
 use super::table::{Table, tables};
 use super::{Kind, LeftOut, Pasted, are_line_numbers, clean, kind, mistaken};
 use crate::base::tr;
@@ -63,7 +64,8 @@ fn messages(name: &str, text: &str, errors: &[TextError]) -> Vec<String> {
     // Every line of a table has a link state, even if its id is damaged.
     let has_link_state =
         text.split_whitespace().any(|word| matches!(word, "connected" | "disconnected"));
-    if kind(text).is_none() && !has_link_state {
+    let starts_with_id = text.split_whitespace().next().is_some_and(is_id);
+    if kind(text).is_none() && !has_link_state && !starts_with_id {
         let command = Kind::ClusterNodes.command().unwrap_or_default();
         let message = tr!(
             "{name}: this is not the output of CLUSTER NODES",

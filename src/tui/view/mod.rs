@@ -36,7 +36,7 @@ use super::theme::{Ink, Theme};
 use super::words::{self, Localized, localized};
 use super::{panel::Panel, stage, text::seconds};
 use crate::files::acts;
-use crate::report::wrap::padded;
+use crate::report::wrap::{hang, padded};
 use crate::world::probe::view::{HealthLevel, Observer};
 
 /// Draws the whole screen.
@@ -493,7 +493,7 @@ fn popup(t: Theme, frame: &mut Frame<'_>, area: Rect, size: (u16, u16), name: &s
 
 /// Breaks text into lines of at most `width` columns. A longer word gets its own line.
 pub fn wrap(text: &str, width: usize) -> Vec<String> {
-    wrap_any(&text.split_whitespace().collect::<Vec<_>>().join(" "), width)
+    hang(&text.split_whitespace().collect::<Vec<_>>().join(" "), width, "", "")
 }
 
 /// Truncates text to at most `cells` columns, ending it with an ellipsis if anything was cut.
