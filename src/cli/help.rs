@@ -127,6 +127,9 @@ fn description(arg: &Arg, is_long: bool) -> String {
     if !defaults.is_empty() && !arg.is_hide_default_value_set() {
         text += &tr!(" [default: {}]", " [默认：{}]", defaults.join(","));
     }
+    for alias in arg.get_visible_aliases().unwrap_or_default() {
+        text += &tr!("\n\n[alias: --{alias}]", "\n\n[别名：--{alias}]");
+    }
     for value in &values {
         if is_long && let Some(help) = value.get_help() {
             text += &tr!("\n\n{}: {help}", "\n\n{}：{help}", value.get_name());

@@ -125,7 +125,7 @@ fn every_option_that_changes_the_results_is_compared() {
     let dir = Workdir::new();
     let same = format!("{PAIR} --seeds 6..7 --known known.txt");
     let first = dir.hunt(&same);
-    first.has(&["No new violation was found in 2 seeds", "1 seed with a known violation"]);
+    first.has(&["2 seeds run: no new violation was found", "1 seed with a known violation"]);
     fs::write(dir.path("other.txt"), "epoch-grows: n1 went from 2 to 1").expect("written");
     for (words, difference) in [
         (

@@ -259,7 +259,7 @@ fn known_violations_are_only_counted() {
 fn lists_only_violations_and_says_which_are_expected() {
     let words = ["hunt", "hunt/cluster", "--seeds", "1..1", "--faults", "move-slot"];
     let found = output(&mut program(words));
-    assert!(found.out.starts_with("3 invariants were violated in 1 seed."), "{}", found.text());
+    assert!(found.out.starts_with("1 seed run: 3 invariants were violated."), "{}", found.text());
     found.has(&["Seed 1 violates newer-claim", "send `CLUSTER SETSLOT ", "--save found.toml"]);
     found.lacks(&["expect", "epoch-grows"]);
 

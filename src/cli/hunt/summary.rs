@@ -94,14 +94,14 @@ impl Summary<'_> {
                 tr!("{targets} was not violated in {seeds}.", "在 {seeds}中，{targets} 未被违反。")
             }
         } else if count == 0 && self.results.known > 0 {
-            tr!("No new violation was found in {seeds}.", "在 {seeds}中，没有发现新的违反。")
+            tr!("{seeds} run: no new violation was found.", "在 {seeds}中，没有发现新的违反。")
         } else if count == 0 {
-            tr!("No invariant was violated in {seeds}.", "在 {seeds}中，没有不变量被违反。")
+            tr!("{seeds} run: no invariant was violated.", "在 {seeds}中，没有不变量被违反。")
         } else if count == 1 {
-            tr!("1 invariant was violated in {seeds}.", "在 {seeds}中，有 1 个不变量被违反。")
+            tr!("{seeds} run: 1 invariant was violated.", "在 {seeds}中，有 1 个不变量被违反。")
         } else {
             tr!(
-                "{count} invariants were violated in {seeds}.",
+                "{seeds} run: {count} invariants were violated.",
                 "在 {seeds}中，有 {count} 个不变量被违反。"
             )
         };
@@ -137,7 +137,7 @@ impl Summary<'_> {
         if self.results.known > 0 {
             let known = counted(self.results.known, "seed", "个种子");
             report.text(tr!(
-                "Left out: {known} with a known violation.",
+                "{known} with a known violation did not count.",
                 "有 {known}出现了已知的违反，未计入结果。"
             ));
         }
@@ -337,7 +337,7 @@ impl Reduced {
 
 /// Lists the invariants, the rare events and the kinds of faults.
 pub(super) fn catalogue(report: &mut Report) {
-    let columns = || [Column::left(""), Column::left("")];
+    let columns = || [Column::fixed(""), Column::left(""), Column::left("")];
     let count = INVARIANTS.iter().filter(|i| i.kind != Kind::Sometimes).count();
     report.answer(
         Tone::Strong,
@@ -357,14 +357,14 @@ pub(super) fn catalogue(report: &mut Report) {
     ] {
         let mut table = Table::new(columns());
         for invariant in INVARIANTS.iter().filter(|i| i.kind == kind) {
-            table.row([invariant.name, invariant.meaning().get(Lang::current())]);
+            table.row([kind.name(), invariant.name, invariant.meaning().get(Lang::current())]);
         }
         report.heading(heading);
         report.table(table);
     }
     let mut table = Table::new(columns());
     for fault in FAULTS {
-        table.row([fault.name, fault.description()]);
+        table.row(["fault", fault.name, fault.description()]);
     }
     report.heading(tr!("Faults (--faults)", "故障（--faults）"));
     report.table(table);

@@ -105,8 +105,8 @@ impl ExperimentArgs {
 ))]
 pub struct MergeArgs {
     #[arg(value_name = "DIR", required = true, help = tr!(
-        "Folders written by `slotscope lab --out`",
-        "`slotscope lab --out` 写入的目录"
+        "Folders written by `slotscope lab --out`, one for each --shard",
+        "`slotscope lab --out` 写入的目录，每个 --shard 一个"
     ))]
     dirs: Vec<PathBuf>,
     #[command(flatten)]

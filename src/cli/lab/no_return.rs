@@ -47,7 +47,7 @@ pub struct NoReturnArgs {
     seed: Option<u64>,
     #[arg(
         long,
-        alias = "futures",
+        visible_alias = "futures",
         value_name = "N",
         default_value_t = 40,
         value_parser = clap::value_parser!(u32).range(2..=100_000),
@@ -56,7 +56,7 @@ pub struct NoReturnArgs {
     branches: u32,
     #[arg(
         long,
-        alias = "moments",
+        visible_alias = "moments",
         value_name = "N",
         default_value_t = 31,
         value_parser = clap::value_parser!(u32).range(2..=10_000),

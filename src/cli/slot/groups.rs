@@ -43,7 +43,8 @@ struct GroupRow {
 
 impl GroupRow {
     fn describe(&self, file: &str, report: &mut Report) {
-        let (line, slots) = (self.line, self.slots.len());
+        let line = self.line;
+        let slots = self.slots.len();
         report.heading(if self.masters.len() == 1 {
             tr!(
                 "{file}:{line}: CROSSSLOT: {slots} slots, rejected although one master has them all",
@@ -249,8 +250,10 @@ impl<'a, R: Read> Groups<'a, R> {
         let groups = counted(self.seen.get(), "group", "组键");
         let crossing = grouped(self.crossing.get());
         match self.crossing.get() {
-            0 => report
-                .answer(Tone::Good, tr!("No group crosses slots ({groups} checked).", "{groups}都没有跨槽。")),
+            0 => report.answer(
+                Tone::Good,
+                tr!("No group crosses slots ({groups} checked).", "{groups}都没有跨槽。"),
+            ),
             1 => report
                 .answer(Tone::Bad, tr!("1 of {groups} crosses slots.", "{groups}中有 1 组跨槽。")),
             _ => report.answer(

@@ -308,7 +308,8 @@ impl Distribution {
             Column::left(tr!("slots", "槽")),
         ]);
         for row in &plan.moves {
-            let (load, count) = (grouped(row.load), grouped(row.count));
+            let load = grouped(row.load);
+            let count = grouped(row.count);
             table.row([&row.from, &row.to, &load, &count, &row.slots]);
         }
         report.table(table);

@@ -85,7 +85,7 @@ pub struct VerifyArgs {
         "在两侧同时修改场景中的一项设置。可重复使用"
     ))]
     set: Vec<Setting>,
-    #[arg(long, alias = "redis-version", value_name = "VERSION")]
+    #[arg(long, visible_alias = "redis-version", value_name = "VERSION")]
     #[arg(value_parser = output::read_version)]
     #[arg(help = tr!(
         "Version to simulate, such as redis-7.4 or valkey-9.1 [default: the server's]",

@@ -67,7 +67,7 @@ pub(crate) fn describe(c: &Comparison, server: Option<String>, report: &mut Repo
 
 fn trials_text(simulated: usize, real: usize) -> String {
     tr!(
-        "Trials: {simulated} simulated, {real} real",
+        "Trials: {simulated} simulated, {real} recorded",
         "试验次数：模拟 {simulated} 次，真实 {real} 次"
     )
 }
@@ -106,7 +106,8 @@ fn list_headlines(c: &Comparison, report: &mut Report) {
             _ => String::new(),
         };
         let why = if c.passes { None } else { row.notes.first().cloned() };
-        let (simulated, real) = (middle(row, &row.simulated), middle(row, &row.recorded));
+        let simulated = middle(row, &row.simulated);
+        let real = middle(row, &row.recorded);
         table.row([name, simulated, real, difference, why.unwrap_or_default()]);
     }
     report.blank();
@@ -146,7 +147,8 @@ fn list_all(c: &Comparison, report: &mut Report) {
         report.text(tr!("Never happened on either side: {}", "两侧都没有发生：{}", listed(&names)));
     }
     let Options { alpha, relative, absolute_ms, .. } = c.options;
-    let (tests, share) = (counted(c.tests, "test", "项检验"), relative * 100.0);
+    let tests = counted(c.tests, "test", "项检验");
+    let share = relative * 100.0;
     report.aside(tr!(
         "A metric differs if it has p < {alpha} after Holm's correction for {tests}, or if its \
          medians are more than {share}% and {absolute_ms} ms apart and the interval of their \
