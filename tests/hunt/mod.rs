@@ -271,7 +271,7 @@ fn lists_only_violations_and_says_which_are_expected() {
     let dir = tempfile::tempdir().expect("a folder");
     let file = dir.path().join("known.txt");
     std::fs::write(&file, line).expect("written");
-    output(program(known).arg("--known").arg(&file)).has(&["No new violation"]);
+    output(program(known).arg("--known").arg(&file)).has(&["no new violation"]);
 }
 
 #[test]

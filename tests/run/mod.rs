@@ -188,7 +188,7 @@ fn explains_why_a_master_was_not_replaced() {
         output.lacks(&["No failover took place"]);
     }
     run("back-at-once.toml").has(&["No failover took place: n1 restarted at once"]);
-    explain("back-at-once.toml").has(&["n1 was down from 5 s", "has only what it saved"]);
+    explain("back-at-once.toml").has(&["5 s  n1 goes down", "only the data that it saved"]);
 }
 
 #[test]
