@@ -1,6 +1,6 @@
 //! Supported languages and localised strings.
 //!
-//! Reports, help and errors are written with [`tr!`], in the thread's current language. Screens can
+//! Reports, help and errors are written with `tr!`, in the thread's current language. Screens can
 //! switch their language at any time, so they keep [`Localized`] strings.
 
 use std::fmt::{self, Display};

@@ -542,11 +542,7 @@ mod tests {
             assert!(whole_number(text.as_bytes()).is_err(), "{text}");
         }
         assert!(whole_number(b"1,23457E+12").unwrap_err().contains("has rounded it"));
-        assert!(
-            whole_number(b"1,234")
-                .unwrap_err()
-                .contains("could be 1234, or 1 and a fraction")
-        );
+        assert!(whole_number(b"1,234").unwrap_err().contains("could be 1234, or 1 and a fraction"));
     }
 
     proptest! {

@@ -294,7 +294,10 @@ mod tests {
         let texts: Vec<String> = (1..=20).map(|n| format!("include {n}\n")).collect();
         let chain: Vec<(&str, &str)> =
             names.iter().zip(&texts).map(|(n, t)| (n.as_str(), t.as_str())).collect();
-        assert_eq!(follow(&chain).mistakes[0].message, "includes are nested more than 16 levels deep");
+        assert_eq!(
+            follow(&chain).mistakes[0].message,
+            "includes are nested more than 16 levels deep"
+        );
     }
 
     #[test]

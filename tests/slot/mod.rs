@@ -203,10 +203,7 @@ fn reads_csv_from_rdb_tools() {
 fn rejects_wrong_csv_with_the_line() {
     for (text, reason) in [
         ("key,count\nfoo,1\n\"bar,2\nbaz,3\n", "line 3: the quote that opens here is never closed"),
-        (
-            "key;bytes\nfoo;1,200\n",
-            "line 2: '1,200' could be 1200, or 1 and a fraction",
-        ),
+        ("key;bytes\nfoo;1,200\n", "line 2: '1,200' could be 1200, or 1 and a fraction"),
         ("key;bytes\nfoo;12,5\n", "line 2: '12,5' should be a whole number"),
     ] {
         let out = with_input(&["--keys", "-", "--csv"], text.as_bytes());

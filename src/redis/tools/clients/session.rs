@@ -236,7 +236,10 @@ mod tests {
         assert_eq!((session.0.len(), session.text().as_str()), (4, text));
         let wrong =
             |line: &str| Session::read(&format!("{HEAD}\n2.000000 1 -\n{line}\n")).unwrap_err();
-        assert_eq!(wrong("1.000000 1 -"), (3, "the time is earlier than in the line before".into()));
+        assert_eq!(
+            wrong("1.000000 1 -"),
+            (3, "the time is earlier than in the line before".into())
+        );
         for line in [
             "3.0 1 -",
             "3.000000 1 > ",
