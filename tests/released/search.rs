@@ -54,7 +54,7 @@ fn reads_a_list_of_known_violations() {
     for version in versions_with("known.txt") {
         let report = hunt(copied(&version).path(), &["--seeds", "52..52"]);
         assert_eq!(report.code, Some(0), "{}", report.text());
-        let counts_it = |line: &str| line.contains(" 1 seed ") && line.contains("known");
+        let counts_it = |line: &str| line.starts_with("1 ") && line.contains("known");
         assert!(report.out.lines().any(counts_it), "{}", report.text());
     }
 }
