@@ -174,7 +174,7 @@ fn the_files_of_the_scenario_are_compared() {
                     form = \"nodes.conf\"\nconf-files = [\"a.conf\"]\n";
     fs::write(dir.path("own.toml"), scenario).expect("written");
     let words = "own.toml --faults pause --seeds 1..1";
-    dir.hunt(words).has(&["in 1 seed."]);
+    dir.hunt(words).has(&["1 seed run:"]);
     assert!(dir.files().values().all(|text| !text.contains("hunter2")));
     dir.edit("common.conf", "1000", "2000");
     dir.refuses(words, &["a.conf: `cluster-node-timeout 1000` then, `cluster-node-timeout 2000`"]);
@@ -246,9 +246,9 @@ fn the_heading_names_the_seeds_in_the_table() {
         "nothing was checked",
         "after 0 of 6 seeds",
     ]);
-    search("--seeds 0..0").has(&["seed 0)", "in 1 seed."]);
+    search("--seeds 0..0").has(&["seed 0)", "1 seed run:"]);
     let all = search("--seeds 0..5");
-    all.has(&["seeds 0 to 5)", "in 6 seeds."]);
+    all.has(&["seeds 0 to 5)", "6 seeds run:"]);
     assert_eq!(search("--seeds 0..1").text(), all.text());
     search("--seeds 0..9 --for 1us").has(&["seeds 0 to 5)", "after 6 of 10 seeds"]);
 }
@@ -258,7 +258,7 @@ fn an_extended_search_equals_one_that_ran_at_once() {
     let [extended, whole] = [(); 2].map(|()| Workdir::new());
     let words = |seeds: &str| format!("{PAIR} --known known.txt --seeds {seeds}");
     let expected = whole.hunt(&words("1..8")).text();
-    extended.hunt(&words("1..3 --threads 1")).has(&["in 3 seeds."]);
+    extended.hunt(&words("1..3 --threads 1")).has(&["3 seeds run:"]);
     assert_eq!(extended.hunt(&words("1..8 --threads 3")).text(), expected);
     assert_eq!(extended.files(), whole.files());
 }
@@ -282,11 +282,11 @@ fn the_journal_is_used_only_for_its_own_search_and_only_once() {
     let journal = [&row(2), &row(4), "damaged\n", &row(4), &row(5)[..12]].concat();
     fs::write(dir.path("out/seeds.jsonl"), journal).expect("written");
     let resumed = dir.hunt(&words("1..5"));
-    resumed.has(&["in 4 seeds.", "panicked: 4\n", "skipped 1 damaged line:"]);
+    resumed.has(&["4 seeds run:", "panicked: 4\n", "skipped 1 damaged line:"]);
 
     fs::write(dir.path("out/seeds.jsonl"), row(1)).expect("written");
     fs::remove_file(dir.path("out/search.json")).expect("removed");
-    dir.hunt(&words("1..2")).has(&["in 2 seeds."]);
+    dir.hunt(&words("1..2")).has(&["2 seeds run:"]);
 }
 
 #[test]
@@ -314,8 +314,8 @@ fn the_largest_seeds_are_searched_or_rejected() {
             let mut command = program(["hunt", "failover.toml", "--seeds"]);
             output(command.arg(format!("{first}..{max}")).args(more).current_dir(dir.path("")))
         };
-        search(max).has(&[&format!("seed {max})"), "in 1 seed."]);
-        search(max - 1).has(&[&format!("seeds {} to {max})", max - 1), "in 2 seeds."]);
+        search(max).has(&[&format!("seed {max})"), "1 seed run:"]);
+        search(max - 1).has(&[&format!("seeds {} to {max})", max - 1), "2 seeds run:"]);
         search(0).has(&["more than 10,000,000 seeds"]);
     }
     // A scenario's seed is a signed number, so these searches could not save what they find.
@@ -344,9 +344,9 @@ fn a_folder_in_format_1_is_continued() {
     old.refuses(&format!("{PAIR} --seeds 3..12"), &["a second time` only then"]);
 
     let with_report = Workdir::format1("with-report").hunt(&format!("{PAIR} --seeds 1..21"));
-    with_report.has(&["in 21 seeds.", "out/one-win-per-epoch-7/report.md"]);
+    with_report.has(&["21 seeds run:", "out/one-win-per-epoch-7/report.md"]);
     let with_orders = Workdir::format1("with-orders").hunt("failover.toml --orders --seeds 1..3");
-    with_orders.has(&["in 3 seeds.", "at least 2 orders"]);
+    with_orders.has(&["3 seeds run:", "at least 2 orders"]);
 }
 
 #[test]
