@@ -319,8 +319,9 @@ step("every lesson runs as in the terminal", async () => {
       const found = ask({ do: "digest" });
       return [found.digest, found.events];
     }, `lessons/${name}`);
-    const said = execFileSync(program, ["run", `lessons/${name}`], { encoding: "utf8" });
-    assert.match(said, new RegExp(`^digest ${digest}  ${events} events`, "m"), name);
+    const json = execFileSync(program, ["run", `lessons/${name}`, "--format", "json"], { encoding: "utf8" });
+    const report = JSON.parse(json);
+    assert.deepEqual([report.digest, report.events], [digest, events], name);
   }
   console.log(`  ${lessons.length} lessons`);
   await page.close();
