@@ -160,7 +160,8 @@ impl FromStr for Seeds {
         let bad = || tr!("expected a range of seeds such as 1..1000", "应为种子范围，例如 1..1000");
         let (a, b) = text.split_once("..").ok_or_else(bad)?;
         let number = |t: &str| t.trim().parse::<u64>().map_err(|_| bad());
-        let (first, last) = (number(a)?, number(b.trim_start_matches('='))?);
+        let first = number(a)?;
+        let last = number(b.trim_start_matches('='))?;
         if first > last {
             return Err(tr!("the first seed is larger than the last", "第一个种子比最后一个大"));
         }

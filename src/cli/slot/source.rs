@@ -68,10 +68,8 @@ impl<'a> List<'a> {
         };
         let text = Utf16::new(Cursor::new(start).chain(rest), encoding, true);
         let (start, rest) = sampled(text)?;
-        let (whole, notes) = (
-            start.len() < SAMPLE_BYTES,
-            vec![tr!("read as {}", "按 {} 编码读取", encoding.name())],
-        );
+        let whole = start.len() < SAMPLE_BYTES;
+        let notes = vec![tr!("read as {}", "按 {} 编码读取", encoding.name())];
         Ok(List { start, rest: Box::new(rest), whole, marked: false, notes })
     }
 

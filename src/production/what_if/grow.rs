@@ -132,7 +132,8 @@ fn quiet_host(l: &Layout, master: usize) -> String {
 }
 
 fn newcomer(l: &mut Layout, number: usize, master: Option<usize>, host: String) -> usize {
-    let (id, addr) = (format!("{number:z>40}"), tr!("new node {number}", "新节点 {number}"));
+    let id = format!("{number:z>40}");
+    let addr = tr!("new node {number}", "新节点 {number}");
     l.members.push(Member { id, addr, master, host, ..Member::default() });
     l.members.len() - 1
 }

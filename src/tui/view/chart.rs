@@ -267,7 +267,9 @@ fn bars(m: &Model, frame: &mut Frame<'_>, area: Rect, f: &FailoverPhases, scale:
         );
     }
     let Some((first, last)) = phases.first().zip(phases.last()) else { return };
-    if let Some(x) = scale.column(last.to).filter(|_| f.won.is_some()) {
+    if f.won.is_some()
+        && let Some(x) = scale.column(last.to)
+    {
         put(frame, Rect { x: area.x + x, width: 1, ..area }, 0, "┫", m.theme.style(Ink::Good));
     }
     outside_labels(frame, area, beside, (scale.clamped(first.from), scale.clamped(last.to)));
