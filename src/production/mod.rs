@@ -4,5 +4,6 @@
 
 pub(crate) mod cluster_nodes;
 pub(crate) mod compose;
+pub(crate) mod evidence;
 pub mod ingest;
 pub mod what_if;

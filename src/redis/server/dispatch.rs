@@ -25,6 +25,8 @@ enum Outcome {
     Postponed,
 }
 
+pub(crate) const NOREPLICAS: &str = "NOREPLICAS Not enough good replicas to write.";
+
 impl Server {
     /// Returns the CPU time needed to process an input, in ns, excluding any that its handler adds
     /// with [`Cx::busy`].
@@ -297,9 +299,8 @@ impl Server {
         props: Props,
     ) -> Option<&'static str> {
         let (write, replica) = (props.has(prop::WRITE), self.repl.is_replica());
-        let (min, lag) = (self.conf.min_replicas_to_write as usize, self.conf.min_replicas_max_lag);
-        if write && !replica && lag > 0 && self.good_replicas < min {
-            return Some("NOREPLICAS Not enough good replicas to write.");
+        if write && !replica && self.lacks_good_replicas() {
+            return Some(NOREPLICAS);
         }
         if write && replica && self.conf.replica_read_only {
             return Some("READONLY You can't write against a read only replica.");
@@ -321,6 +322,26 @@ impl Server {
             return Some("ERR Replica can't interact with the keyspace");
         }
         None
+    }
+
+    fn lacks_good_replicas(&self) -> bool {
+        self.conf.min_replicas_max_lag > 0
+            && self.good_replicas < self.conf.min_replicas_to_write as usize
+    }
+
+    /// Returns the error with which this master would reject a write to its own slots, if any.
+    pub(crate) fn write_error(&self, texts: &Texts) -> Option<&'static str> {
+        if self.bus.as_ref().is_some_and(|bus| !bus.state_ok) {
+            Some("CLUSTERDOWN The cluster is down")
+        } else if self.is_out_of_memory() {
+            Some(super::memory::OOM)
+        } else if let Some(error) = self.disk_error() {
+            Some(error)
+        } else if self.lacks_good_replicas() {
+            Some(NOREPLICAS)
+        } else {
+            self.loading.then_some(texts.loading_error)
+        }
     }
 
     /// Returns whether this replica has lost its link to the master and is configured not to serve
