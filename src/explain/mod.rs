@@ -29,6 +29,7 @@ mod anatomy;
 mod by_command;
 mod copies;
 mod formation;
+pub(crate) mod gate;
 mod lost;
 mod mechanism;
 pub(crate) mod obstacle;
