@@ -1,10 +1,19 @@
 //! What is known about a real deployment: what each of its processes has replied, or how it has
 //! failed to reply. What no reply shows stays unknown.
 
+mod read;
+mod records;
+mod roll;
+mod trouble;
+
 use std::collections::BTreeMap;
 use std::fmt;
 
-use crate::text::NodesText;
+use crate::base::tr;
+use crate::text::paste::host_and_port;
+use crate::text::{NodeLine, NodeName, NodesText};
+pub(crate) use read::{Reading, is_about_sentinels, not_answers};
+pub(crate) use records::Record;
 
 /// The fields of a reply, by name.
 pub(crate) type Fields = BTreeMap<String, String>;
@@ -17,6 +26,60 @@ pub(crate) struct Evidence {
     /// The lines that report trouble which the witnesses do not record, such as
     /// `[ERR] Nodes don't agree about configuration!`.
     pub complaints: Vec<Complaint>,
+    /// The words that the text has in place of node ids, such as `m1` or `07c37dfe...`.
+    pub words: BTreeMap<NodeName, String>,
+}
+
+impl Evidence {
+    /// Reads the replies in the file `name`, with or without the prompts and commands around them.
+    ///
+    /// # Errors
+    /// Returns the mistakes in a reply, or one error if the text is something else.
+    pub fn read(name: &str, text: &str) -> Result<Evidence, Vec<String>> {
+        Ok(Reading::of(name, text)?.evidence)
+    }
+
+    /// Returns a node's id as the text has it.
+    pub fn shown_id(&self, id: NodeName) -> String {
+        self.words.get(&id).cloned().unwrap_or_else(|| id.to_string())
+    }
+
+    /// Says why the first silent process gave no reply.
+    pub fn first_silence(&self) -> Option<String> {
+        self.witnesses.iter().find_map(|witness| {
+            let who = witness.address.as_ref().map(Address::to_string);
+            Some(witness.silence.as_ref()?.describe(&who.unwrap_or(tr!("the process", "该进程"))))
+        })
+    }
+}
+
+/// What a process is, which decides what it is asked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Asked<'a> {
+    ClusterNode,
+    /// A sentinel, about the master with this name.
+    Sentinel(&'a str),
+    /// A master or replica that sentinels monitor.
+    Server,
+}
+
+/// Returns the commands whose replies are evidence, as lists of words. They are read-only, and
+/// their replies contain no password.
+pub(crate) fn questions(asked: Asked<'_>) -> Vec<Vec<&str>> {
+    let info = vec!["info"];
+    let min_replicas = vec!["config", "get", "min-replicas-*"];
+    match asked {
+        Asked::ClusterNode => {
+            vec![vec!["cluster", "nodes"], info, vec!["config", "get", "cluster-*"], min_replicas]
+        }
+        Asked::Sentinel(group) => vec![
+            vec!["sentinel", "master", group],
+            vec!["sentinel", "replicas", group],
+            vec!["sentinel", "sentinels", group],
+            info,
+        ],
+        Asked::Server => vec![info, min_replicas],
+    }
 }
 
 /// A process that was asked.
@@ -35,6 +98,15 @@ pub(crate) struct Witness {
     pub fields: Fields,
     /// The entries of SENTINEL MASTER, MASTERS, REPLICAS and SENTINELS.
     pub records: Vec<Fields>,
+    /// The line on which each of `records` begins.
+    pub record_lines: Vec<usize>,
+}
+
+impl Witness {
+    /// Returns whether any reply of the process is known.
+    pub fn has_replied(&self) -> bool {
+        self.table.is_some() || !self.fields.is_empty() || !self.records.is_empty()
+    }
 }
 
 /// Why a process gave no usable reply.
@@ -52,6 +124,22 @@ pub(crate) enum Silence {
     Error(String),
 }
 
+impl Silence {
+    /// Returns a sentence about the silent process `who`.
+    pub fn describe(&self, who: &str) -> String {
+        match self {
+            Silence::Refused => tr!("{who} refused the connection", "{who} 拒绝了连接"),
+            Silence::Hung => tr!(
+                "{who} accepted the connection, but did not reply",
+                "{who} 接受了连接，但没有回复"
+            ),
+            Silence::Unreachable => tr!("the connection to {who} failed", "无法连接到 {who}"),
+            Silence::TimedOut => tr!("{who} did not reply", "{who} 没有回复"),
+            Silence::Error(error) => tr!("{who} refused: {error}", "{who} 拒绝了请求：`{error}`"),
+        }
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Complaint {
     /// Starts at 1.
@@ -64,6 +152,28 @@ pub(crate) struct Address {
     /// A name or an IP address, without brackets.
     pub host: String,
     pub port: u16,
+}
+
+impl Address {
+    /// Parses `host:port`.
+    pub fn parse(text: &str) -> Option<Address> {
+        host_and_port(text).map(|(host, port)| Address { host, port })
+    }
+
+    /// Returns the address in a line of CLUSTER NODES, if it has one.
+    pub fn of_node(node: &NodeLine) -> Option<Address> {
+        Address::parse(&format!("{}:{}", node.ip, node.client_port().0))
+    }
+
+    /// Returns the address in an entry of a sentinel's reply.
+    pub fn of_record(record: &Fields) -> Option<Address> {
+        Address::parse(&format!("{}:{}", record.get("ip")?, record.get("port")?))
+    }
+
+    pub fn is_loopback(&self) -> bool {
+        self.host == "localhost"
+            || self.host.parse::<std::net::IpAddr>().is_ok_and(|ip| ip.is_loopback())
+    }
 }
 
 impl fmt::Display for Address {

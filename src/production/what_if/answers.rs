@@ -1,15 +1,15 @@
 //! Builds a deployment (one master, its replicas and its sentinels) from a sentinel's replies, with
 //! notes about anything unusual.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::places::is_loopback;
-use super::records::{Record, records};
 use super::sentinels::{ASKED, Part, Process, Watch};
 use crate::base::tr;
+use crate::files::lookalike;
+use crate::production::evidence::{Address, Fields, Reading, Record, Witness, not_answers};
 use crate::redis::rules::Version;
-use crate::text::check_limits;
-use crate::text::paste::{Kind, Pasted, clean, mistaken};
+use crate::text::paste::clean;
 
 /// The default `failover-timeout` in ms.
 const FAILOVER_TIMEOUT: i64 = 180_000;
@@ -22,28 +22,67 @@ const FRESH: i64 = 10_000;
 /// redis: sentinel.c sentinelSelectSlave @7.0.15
 const STALE: i64 = 10;
 
-/// The input formats that `read` can parse.
-pub(super) const ANSWERS: [Kind; 3] =
-    [Kind::SentinelMasters, Kind::SentinelReplicas, Kind::SentinelSentinels];
-
-type Fields = BTreeMap<String, String>;
-
-/// Parses a sentinel's replies to SENTINEL MASTER, REPLICAS and SENTINELS.
+/// Reads the replies to SENTINEL MASTER, REPLICAS and SENTINELS. Of several sentinels, it believes
+/// the first one that has the newest configuration and has given all three replies.
 ///
 /// # Errors
 /// Returns every error found, with its line.
 pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
-    check_limits(text.as_bytes()).map_err(|why| vec![format!("{file}: {why}")])?;
-    let pasted = clean(text);
-    let records = records(&pasted).map_err(|e| match mistaken(&pasted.text, &ANSWERS) {
-        Some(says) => {
-            vec![tr!(
-                "{file}: {says}, then the same with `replicas NAME` and `sentinels NAME`",
-                "{file}: {says}，再分别用 `replicas NAME` 和 `sentinels NAME` 各查询一次"
-            )]
+    let Reading { evidence, left_out, .. } = Reading::of(file, text)?;
+    let sentinels = evidence.witnesses.iter().filter(|witness| !witness.records.is_empty());
+    let (mut sentinels, partial): (Vec<&Witness>, Vec<&Witness>) =
+        sentinels.partition(|witness| record_of(witness, Part::Master).is_some());
+    sentinels.sort_by_key(|witness| {
+        let master = record_of(witness, Part::Master);
+        Reverse(master.and_then(|master| get(master, "config-epoch").parse::<u64>().ok()))
+    });
+    if sentinels.is_empty() {
+        sentinels.extend(partial.first());
+    }
+    let mut first_errors = None;
+    for sentinel in sentinels {
+        let mut records = numbered_records(sentinel);
+        let mut address = sentinel.address.as_ref();
+        // The prompts may not show that the three replies are from the same sentinel.
+        for other in &partial {
+            let is_new = |new: &Fields| records.iter().all(|(_, old)| part(old) != part(new));
+            if other.records.iter().all(is_new) {
+                records.extend(numbered_records(other));
+                address = address.or(other.address.as_ref());
+            }
         }
-        None => vec![format!("{file}:{e}")],
-    })?;
+        match watch(file, &records) {
+            Ok(mut watch) => {
+                watch.notes.extend(left_out.map(|lines| lines.to_string()));
+                watch.add_asked(address.and_then(remote_ip));
+                return Ok(watch);
+            }
+            Err(errors) => first_errors = first_errors.or(Some(errors)),
+        }
+    }
+    let errors = first_errors.unwrap_or_else(|| match evidence.first_silence() {
+        Some(silence) => vec![format!("{file}: {silence}")],
+        None => vec![not_answers(file, &clean(text).text)],
+    });
+    Err(lookalike::explain(errors, file, text))
+}
+
+fn record_of(witness: &Witness, wanted: Part) -> Option<&Fields> {
+    witness.records.iter().find(|record| part(record) == Some(wanted))
+}
+
+fn numbered_records(witness: &Witness) -> Vec<Record> {
+    witness.record_lines.iter().copied().zip(witness.records.iter().cloned()).collect()
+}
+
+/// Returns the host of an address if it is an IP address by which other hosts can know it.
+fn remote_ip(address: &Address) -> Option<String> {
+    let is_ip = address.host.parse::<std::net::IpAddr>().is_ok();
+    (is_ip && !address.is_loopback()).then(|| address.host.clone())
+}
+
+/// Builds the deployment from the records of one sentinel, without that sentinel itself.
+fn watch(file: &str, records: &[Record]) -> Result<Watch, Vec<String>> {
     let mut wrong = Vec::new();
     let masters: Vec<&Record> =
         records.iter().filter(|(_, r)| part(r) == Some(Part::Master)).collect();
@@ -51,10 +90,7 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
         let unknown = records.iter().find(|(_, r)| part(r).is_none());
         return Err(vec![match unknown {
             Some((line, r)) => no_part(file, *line, r),
-            None => tr!(
-                "{file}: no master: the reply to SENTINEL MASTERS is missing",
-                "{file}: 没有主节点：缺少 SENTINEL MASTERS 的回复"
-            ),
+            None => not_answers(file, ""),
         }]);
     };
     if let Some((line, second)) = masters.get(1) {
@@ -105,7 +141,7 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
     };
     let others = number("num-other-sentinels").max(0) as usize;
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
-    for (line, r) in &records {
+    for (line, r) in records {
         let Some(part) = part(r) else {
             wrong.push(no_part(file, *line, r));
             continue;
@@ -155,24 +191,7 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
             get(master, "ip")
         ));
     }
-    watch.notes.extend(pasted.note());
-    watch.add_asked(asked_at(text, &pasted));
     Ok(watch)
-}
-
-/// Returns the IP address of the sentinel that replied, if the pasted prompt or command contains
-/// it.
-fn asked_at(text: &str, pasted: &Pasted<'_>) -> Option<String> {
-    let around = pasted.left_out.iter().flat_map(|l| l.lines.iter().copied());
-    let ip = |line: &str| {
-        let prompt = line.split_once('>').and_then(|(head, _)| head.trim().rsplit_once(':'));
-        let option = line.split_once("-cli ").and_then(|(_, rest)| rest.split_once("-h "));
-        let option = option.and_then(|(_, rest)| rest.split_ascii_whitespace().next());
-        let ip = prompt.map(|(ip, _)| ip).or(option)?.trim_matches(['[', ']']);
-        let is_ip = ip.parse::<std::net::IpAddr>().is_ok() && !is_loopback(ip);
-        is_ip.then(|| ip.to_string())
-    };
-    around.filter_map(|number| text.lines().nth(number - 1)).find_map(ip)
 }
 
 fn get<'a>(r: &'a Fields, key: &str) -> &'a str {

@@ -6,6 +6,7 @@ use super::places::{Key, places_of, reject_twins};
 pub use super::places::{Place, places};
 use super::read::{is_failing, read};
 use crate::files::{lookalike, shell_quote};
+use crate::production::evidence::Reading;
 use crate::redis::rules::Version;
 use crate::text::{NodeFlags, NodeLine, NodesText, paste};
 
@@ -79,7 +80,14 @@ impl Layout {
         text: &str,
     ) -> Result<(Layout, Vec<NodesText>, usize), Vec<String>> {
         let explain = |errors| lookalike::explain(errors, name, text);
-        let (views, note) = paste::views(name, text).map_err(explain)?;
+        let Reading { evidence, views, left_out } = Reading::of(name, text)?;
+        let (views, note) = views.latest(left_out);
+        if views.is_empty() {
+            return Err(match evidence.first_silence() {
+                Some(silence) => vec![format!("{name}: {silence}")],
+                None => paste::not_nodes(name, &paste::clean(text).text),
+            });
+        }
         let believed = most_credible(&views);
         let mut table = views.get(believed).cloned().unwrap_or_default();
         // Each node lists only its own open slots, so collect them from all tables.

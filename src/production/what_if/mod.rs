@@ -20,7 +20,6 @@ pub(crate) mod now;
 mod places;
 pub(crate) mod read;
 pub mod rearrange;
-mod records;
 pub mod sentinels;
 pub(crate) mod shards;
 pub(crate) mod survey;

@@ -2,24 +2,23 @@
 //! failures it survives.
 //!
 //! The input is redis-cli output for SENTINEL MASTERS, REPLICAS and SENTINELS for one master, in
-//! any format (see `records`). The queried sentinel does not list itself, so it is given the
+//! any format (see `evidence`). The queried sentinel does not list itself, so it is given the
 //! placeholder name [`ASKED`].
 
 use std::{collections::BTreeSet, net::Ipv4Addr, sync::Arc};
 
-use super::answers::{ANSWERS, read};
+use super::answers::read;
 use super::loss::{Class, Kind as UnitKind, Placed, Reason, Unit, units_of};
 use super::now::Present;
 use super::places::{Key, places_of, reject_twins};
-use super::records::records;
 use crate::base::{Dur, tr};
 use crate::explain::restart::{Advice, Condition, Files, Promotion, Step};
 use crate::explain::watch::{failover_on, promote_by_hand, votes_needed};
-use crate::files::{lookalike, shell_quote};
+use crate::files::shell_quote;
 use crate::params::{Config, MonitorConf, ReplicaOf, SentinelConf};
+use crate::production::evidence::is_about_sentinels;
 use crate::redis::rules::{Rules, Version};
 use crate::report::counted;
-use crate::text::paste::{Kind, clean, kind};
 use crate::trace::{HostId, Level};
 use crate::world::plan::{Action, Formation, NodeSpec, Plan, Start};
 use crate::world::{World, net::NetModel};
@@ -105,16 +104,7 @@ struct Survivors {
 /// Returns whether the text looks like output from a SENTINEL command, or like a sentinel's INFO or
 /// configuration file.
 pub fn is_sentinel(text: &str) -> bool {
-    let pasted = clean(text);
-    let has_masters = || pasted.text.lines().any(|line| line.starts_with("sentinel_masters:"));
-    let is_read = || {
-        records(&pasted).is_ok_and(|all| all.first().is_some_and(|(_, r)| r.contains_key("flags")))
-    };
-    match kind(&pasted.text) {
-        Some(Kind::Info) if has_masters() => true,
-        Some(kind) if ANSWERS.contains(&kind) || kind == Kind::SentinelConf => true,
-        _ => is_read(),
-    }
+    is_about_sentinels(text)
 }
 
 impl Process {
@@ -130,7 +120,7 @@ impl Watch {
     /// # Errors
     /// Returns all errors, with their line numbers.
     pub fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
-        let watch = read(file, text).map_err(|errors| lookalike::explain(errors, file, text))?;
+        let watch = read(file, text)?;
         reject_twins(file, watch.processes.iter().map(|p| p.host.as_str()))?;
         Ok(watch)
     }
@@ -576,7 +566,9 @@ pub(super) mod tests {
             let e = Watch::read("s", &t.replace(from, to)).unwrap_err().join("\n");
             assert!(e.contains(says), "{from}: {e}");
         }
-        let e = Watch::read("s", &(t.clone() + &t)).unwrap_err().join("\n");
+        let e = Watch::read("s", &(t.clone() + &t.replace("mymaster", "other")))
+            .unwrap_err()
+            .join("\n");
         assert!(e.contains("`sentinel replicas mymaster`"), "{e}");
     }
 

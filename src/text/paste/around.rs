@@ -55,12 +55,13 @@ fn is_duration(line: &str) -> bool {
 
 /// If the line starts with a prompt, returns the (possibly empty) command after it.
 pub(super) fn prompt(line: &str) -> Option<&str> {
-    prompt_of_cli(line).or_else(|| prompt_of_shell(line))
+    prompt_of_cli(line).map(|(_, command)| command).or_else(|| prompt_of_shell(line))
 }
 
-/// Strips a redis-cli prompt: `127.0.0.1:7000> `, `[::1]:7000[2]> `, `10.0.0.1:7000(TX)> `,
+/// Returns the place in a redis-cli prompt, and the command after it. Such prompts are
+/// `127.0.0.1:7000> `, `[::1]:7000[2]> `, `10.0.0.1:7000(TX)> `,
 /// `not connected> `, `redis /run/redis.sock> `. redis: redis-cli.c cliRefreshPrompt @7.0.15
-fn prompt_of_cli(line: &str) -> Option<&str> {
+pub(super) fn prompt_of_cli(line: &str) -> Option<(&str, &str)> {
     let (head, command) = line.split_once('>')?;
     if !command.is_empty() && !command.starts_with(' ') {
         return None;
@@ -75,13 +76,13 @@ fn prompt_of_cli(line: &str) -> Option<&str> {
     let place = !head.contains(char::is_whitespace)
         && (head.starts_with('/')
             || head.rsplit_once(':').is_some_and(|(h, port)| !h.is_empty() && is_number(port)));
-    (place || head == "not connected").then(|| command.trim_start())
+    (place || head == "not connected").then(|| (head, command.trim_start()))
 }
 
 /// Strips a shell prompt: `$ `, `root@host:/data# `, `[ops@db1 ~]$ `, `bash-5.1$ `, `/data # `,
 /// `PS C:\> `, `C:\redis>`. A bare `#` or `%` is a prompt only if redis-cli follows, because
 /// comments and INFO section titles also start with `#`.
-fn prompt_of_shell(line: &str) -> Option<&str> {
+pub(super) fn prompt_of_shell(line: &str) -> Option<&str> {
     if line.starts_with("PS ") || line.as_bytes().get(1..3) == Some(b":\\") {
         return line.split_once('>').map(|(_, command)| command.trim_start());
     }
@@ -105,14 +106,7 @@ fn prompt_of_shell(line: &str) -> Option<&str> {
 
 /// Returns whether the command runs redis-cli, valkey-cli or keydb-cli, directly or with a tool
 /// such as `docker` or `sudo`.
-fn runs_cli(command: &str) -> bool {
-    let is_cli = |word: &str| {
-        let name = word.rsplit(['/', '\\']).next().unwrap_or(word);
-        matches!(
-            name.strip_suffix(".exe").unwrap_or(name),
-            "redis-cli" | "valkey-cli" | "keydb-cli"
-        )
-    };
+pub(super) fn runs_cli(command: &str) -> bool {
     const WRAPPERS: &str =
         "sudo docker docker-compose podman nerdctl kubectl oc ssh watch timeout time for while";
     let mut words =
@@ -121,20 +115,30 @@ fn runs_cli(command: &str) -> bool {
     is_cli(first) || WRAPPERS.split(' ').any(|wrapper| wrapper == first) && words.any(is_cli)
 }
 
+pub(super) fn is_cli(word: &str) -> bool {
+    let name = word.rsplit(['/', '\\']).next().unwrap_or(word);
+    matches!(name.strip_suffix(".exe").unwrap_or(name), "redis-cli" | "valkey-cli" | "keydb-cli")
+}
+
 pub(super) fn without_password(command: &str) -> Cow<'_, str> {
     let gives = |word: &str| matches!(word, "-a" | "--pass") || word.eq_ignore_ascii_case("auth");
-    if !command.split(' ').any(|w| gives(w) || w.starts_with("REDISCLI_AUTH=")) {
-        return command.into();
-    }
-    let mut hidden = false;
+    let mut hidden = 0;
     let words = command.split(' ').map(|word| {
-        let shown = match word {
-            _ if hidden => "***",
-            _ if word.starts_with("REDISCLI_AUTH=") => "REDISCLI_AUTH=***",
-            _ => word,
-        };
-        hidden = gives(word);
-        shown
+        if hidden > 0 && !word.is_empty() {
+            hidden -= 1;
+            return "***".to_string();
+        }
+        if gives(word) {
+            // AUTH may have a user before the password.
+            hidden = if word.starts_with('-') { 1 } else { 2 };
+        }
+        if let Some((name, _)) = word.split_once("CLI_AUTH=") {
+            return format!("{name}CLI_AUTH=***");
+        }
+        match (word.split_once("://"), word.rsplit_once('@')) {
+            (Some((scheme, _)), Some((_, place))) => format!("{scheme}://***@{place}"),
+            _ => word.to_string(),
+        }
     });
     words.collect::<Vec<_>>().join(" ").into()
 }

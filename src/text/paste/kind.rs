@@ -157,7 +157,7 @@ pub fn mistaken(text: &str, wanted: &[Kind]) -> Option<String> {
 
 /// Guesses the kind of text from a single line. Returns `None` if the line is not characteristic of
 /// any kind.
-fn kind_of_line(line: &str) -> Option<Kind> {
+pub(crate) fn kind_of_line(line: &str) -> Option<Kind> {
     let mut words = line.split_ascii_whitespace();
     let (first, second) = (words.next()?, words.next().unwrap_or_default());
     let kind = match first {

@@ -24,13 +24,16 @@ mod kind;
 pub mod log;
 mod nodes;
 mod table;
+mod transcript;
 
 use std::{borrow::Cow, fmt};
 
 pub use around::is_around;
+pub(crate) use kind::kind_of_line;
 pub use kind::{Kind, kind, mistaken};
 pub use nodes::nodes;
-pub(crate) use nodes::views;
+pub(crate) use nodes::{Views, has_nodes, joined, not_nodes};
+pub(crate) use transcript::{Exchange, Question, Transcript, host_and_port};
 
 use crate::base::tr;
 use crate::files::{lookalike, printable};
@@ -81,6 +84,21 @@ impl Pasted<'_> {
         numbered.filter(move |&(number, _)| left_out.next_if_eq(&number).is_none())
     }
 
+    /// Returns the removed lines, together with the lines `more` and without the lines `used`,
+    /// which are in ascending order.
+    pub(crate) fn left_out_with(&self, more: &[usize], used: &[usize]) -> Option<LeftOut> {
+        let mut lines = more.to_vec();
+        lines.extend(self.left_out.iter().flat_map(|removed| &removed.lines));
+        lines.retain(|line| used.binary_search(line).is_err());
+        lines.sort_unstable();
+        let line = *lines.first()?;
+        let first = match &self.left_out {
+            Some(removed) if removed.lines.first() == Some(&line) => removed.first.clone(),
+            _ => self.text.lines().nth(line - 1).unwrap_or_default().into(),
+        };
+        Some(LeftOut { lines, first })
+    }
+
     /// Returns a note about the removed lines.
     pub fn note(&self) -> Option<String> {
         self.left_out.as_ref().map(LeftOut::to_string)
@@ -90,10 +108,14 @@ impl Pasted<'_> {
 /// Strips prompts, tool messages, `>` quote prefixes, code fences, line numbers and colour codes
 /// from pasted text. Invisible characters are removed, and full-width ones become ASCII.
 pub fn clean(text: &str) -> Pasted<'_> {
+    join(text, &cleaned_lines(text))
+}
+
+fn cleaned_lines(text: &str) -> Vec<Line<'_>> {
     let mut lines = without_clutter(lines(text).map(|line| plain(without_colours(line))));
     leave_out_line_numbers(&mut lines);
     leave_out_alternating_numbers(&mut lines);
-    join(text, &lines)
+    lines
 }
 
 /// Like [`clean`], for text with Redis keys or prose. The remaining lines keep their characters,

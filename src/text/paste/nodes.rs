@@ -1,10 +1,10 @@
 //! Extracts cluster node tables from arbitrary pasted output.
 
-use std::{borrow::Cow, collections::BTreeMap};
+use std::collections::BTreeMap;
 
 use super::kind::is_id;
-use super::table::{Table, tables};
-use super::{Kind, LeftOut, Pasted, are_line_numbers, clean, kind, mistaken};
+use super::table::{Table, Words, find_row, long_id, tables};
+use super::{Kind, LeftOut, are_line_numbers, clean, kind, mistaken};
 use crate::base::tr;
 use crate::files::lookalike;
 use crate::report::first_few;
@@ -39,25 +39,75 @@ pub fn nodes(name: &str, text: &str) -> Result<(NodesText, Option<String>), Vec<
     Ok((last, (!notes.is_empty()).then(|| notes.join(&tr!("; ", "；")))))
 }
 
-/// Like [`nodes`], but returns one table for each node that was queried, in order. If a node was
-/// queried more than once, its last reply wins.
-pub(crate) fn views(
-    name: &str,
-    text: &str,
-) -> Result<(Vec<NodesText>, Option<String>), Vec<String>> {
+/// Like [`nodes`], but returns one table for each node that was queried, in order.
+fn views(name: &str, text: &str) -> Result<(Vec<NodesText>, Option<String>), Vec<String>> {
     check_limits(text.as_bytes()).map_err(|why| vec![format!("{name}: {why}")])?;
     let pasted = clean(text);
-    let text = in_quotes(&pasted.text).map_or(Cow::Borrowed(&*pasted.text), Cow::Owned);
-    let mut read = Read::default();
-    for lines in by_host(&text) {
-        read.add(&lines).map_err(|errors| messages(name, &text, &errors))?;
+    let mut views = Views::default();
+    views.add(name, &pasted.lines().collect::<Vec<_>>())?;
+    let left_out = pasted.left_out_with(&views.left_out, &[]);
+    Ok(views.latest(left_out))
+}
+
+/// Returns whether the lines have a table of nodes, even if it is damaged.
+pub(crate) fn has_nodes(lines: &[(usize, &str)]) -> bool {
+    let is_node = |line: &str| {
+        let first = line.split_ascii_whitespace().next().unwrap_or_default();
+        let is_listed = line.starts_with("M: ") || line.starts_with("S: ");
+        is_listed || is_id(first) && line.contains(':') || find_row(line).is_some()
+    };
+    lines.iter().any(|(_, line)| is_node(line) || host(line).is_some_and(|(_, rest)| is_node(rest)))
+}
+
+/// Returns the errors for a cleaned text in which no table of nodes was found.
+pub(crate) fn not_nodes(name: &str, text: &str) -> Vec<String> {
+    let errors = messages(name, text, &parse_nodes(text).err().unwrap_or_default());
+    if errors.is_empty() || text.trim().is_empty() {
+        return vec![tr!(
+            "{name}: no node; expected the output of CLUSTER NODES, or a nodes.conf",
+            "{name}: 没有节点；这里应是 CLUSTER NODES 的输出或 nodes.conf"
+        )];
     }
-    let note = read.note(&pasted);
-    Ok((read.views, note))
+    errors
+}
+
+/// Returns the name of the text's format, if it is one that no Redis command prints.
+fn foreign_format(text: &str) -> Option<&'static str> {
+    let is_content = |line: &&str| !line.is_empty() && !line.starts_with('#') && *line != "---";
+    let lines: Vec<&str> = text.lines().map(str::trim).filter(is_content).collect();
+    let first = lines.first()?;
+    let is_key = |line: &str| {
+        let word = line.split(' ').next().unwrap_or_default();
+        word.len() > 2 && word.ends_with(':')
+    };
+    let opens_block = |line: &&str| is_key(line) && !line.contains(' ');
+    if is_key(first) && lines.iter().any(opens_block) {
+        Some("YAML")
+    } else if first.starts_with("<?xml") || first.to_lowercase().starts_with("<!doctype") {
+        Some("XML/HTML")
+    } else if first.starts_with('{') && serde_json::from_str::<serde_json::Value>(text).is_ok() {
+        Some("JSON")
+    } else {
+        None
+    }
 }
 
 /// Words the errors of a text. If it is not a table of nodes at all, one error says so.
 fn messages(name: &str, text: &str, errors: &[TextError]) -> Vec<String> {
+    if let Some(format) = foreign_format(text) {
+        let command = Kind::ClusterNodes.command().unwrap_or_default();
+        let message = tr!(
+            "{name}: this is {format}, not the reply of a running node or sentinel",
+            "{name}: 这是 {format} 文件，不是运行中的节点或哨兵的回复"
+        );
+        let help = tr!(
+            "pass the output of `{command}`, or run `slotscope what-if redis://HOST:PORT` with the \
+             address of a node or a sentinel",
+            "请提供 `{command}` 的输出，或用某个节点或哨兵的地址运行 \
+             `slotscope what-if redis://HOST:PORT`"
+        );
+        return vec![with_help(message, help)];
+    }
     if let Some(says) = mistaken(text, &[Kind::ClusterNodes, Kind::ClusterCheck]) {
         return vec![format!("{name}: {says}")];
     }
@@ -79,81 +129,120 @@ fn messages(name: &str, text: &str, errors: &[TextError]) -> Vec<String> {
     first_few(errors.iter().map(|error| error.in_file(name)), MAX_TEXT_ERRORS)
 }
 
-#[derive(Default)]
-struct Read {
-    views: Vec<NodesText>,
-    /// Number of tables ignored because they were invalid or superseded by a later one.
-    replaced: usize,
-    /// Line numbers of the text outside all tables.
-    left_out: Vec<usize>,
-    shortened: bool,
+pub(crate) struct View {
+    pub table: NodesText,
+    /// Whether the table is from `redis-cli --cluster check`.
+    pub is_check: bool,
 }
 
-impl Read {
-    fn add(&mut self, lines: &[(usize, &str)]) -> Result<(), Vec<TextError>> {
-        let text = || lines.iter().map(|(_, line)| *line).collect::<Vec<_>>().join("\n");
+/// The tables of nodes in a text.
+#[derive(Default)]
+pub(crate) struct Views {
+    pub all: Vec<View>,
+    /// Number of invalid tables that were ignored because a later one is valid.
+    pub invalid: usize,
+    /// Line numbers of the text outside all tables.
+    pub left_out: Vec<usize>,
+    /// The words that the text has in place of node ids.
+    pub words: Words,
+}
+
+impl Views {
+    /// Adds the tables in some numbered lines of the file `name`.
+    pub fn add(&mut self, name: &str, lines: &[(usize, &str)]) -> Result<(), Vec<String>> {
+        let mut text = joined(lines);
+        let mut numbered: Vec<(usize, &str)> = Vec::new();
+        if let Some(unquoted) = in_quotes(&text) {
+            text = unquoted;
+            numbered.extend((lines.first().map_or(1, |first| first.0)..).zip(text.lines()));
+        } else {
+            for &(number, line) in lines {
+                // A removed line ends a table.
+                if numbered.last().is_some_and(|last| last.0 + 1 < number) {
+                    numbered.push((number - 1, ""));
+                }
+                numbered.push((number, line));
+            }
+        }
+        for lines in by_host(&numbered) {
+            self.add_host(&lines).map_err(|errors| messages(name, &text, &errors))?;
+        }
+        Ok(())
+    }
+
+    fn add_host(&mut self, lines: &[(usize, &str)]) -> Result<(), Vec<TextError>> {
         let numbers = || lines.iter().map(|(number, _)| *number).collect::<Vec<_>>();
         if lines.iter().any(|(_, line)| is_check(line)) {
-            self.views = vec![parse_check(text()).map_err(|e| at_lines(e, &numbers()))?];
+            let rows: Vec<String> = lines.iter().map(|(_, line)| self.with_long_id(line)).collect();
+            let table = parse_check(rows.join("\n")).map_err(|e| at_lines(e, &numbers()))?;
+            self.all.push(View { table, is_check: true });
             return Ok(());
         }
         let Some(found) = tables(lines) else {
-            self.views = vec![parse_nodes(text()).map_err(|e| at_lines(e, &numbers()))?];
+            let table = parse_nodes(joined(lines)).map_err(|e| at_lines(e, &numbers()))?;
+            self.all.push(View { table, is_check: false });
             return Ok(());
         };
         self.left_out.extend(found.left_out);
-        self.shortened |= found.shortened;
+        self.words.extend(found.words);
         let parse = |t: &Table| parse_nodes(t.rows.join("\n")).map_err(|e| at_lines(e, &t.lines));
         let last = found.tables.len() - 1;
         for (i, table) in found.tables.iter().enumerate() {
             match parse(table) {
-                Ok(view) => self.view(view),
+                Ok(table) => self.all.push(View { table, is_check: false }),
                 Err(wrong) if i == last => return Err(wrong),
-                Err(_) => self.replaced += 1,
+                Err(_) => self.invalid += 1,
             }
         }
         Ok(())
     }
 
-    /// Adds one node's table, replacing any earlier ones from that node. A table with no `myself`
-    /// row replaces all earlier tables, and is itself replaced by the next one.
-    fn view(&mut self, view: NodesText) {
-        let asked = |view: &NodesText| view.myself().map(|me| me.name);
-        let before = self.views.len();
-        self.views.retain(|other| {
-            asked(other).is_some() && asked(&view).is_some() && asked(other) != asked(&view)
-        });
-        self.replaced += before - self.views.len();
-        self.views.push(view);
+    /// Replaces a word that stands for a node id in a line of `redis-cli --cluster check`.
+    fn with_long_id(&mut self, line: &str) -> String {
+        match line.split_ascii_whitespace().collect::<Vec<_>>()[..] {
+            [role @ ("M:" | "S:"), id, address] if !is_id(id) => {
+                format!("{role} {} {address}", long_id(id, &mut self.words))
+            }
+            ["replicates", id] if !is_id(id) => {
+                format!("   replicates {}", long_id(id, &mut self.words))
+            }
+            _ => line.into(),
+        }
     }
 
-    /// Returns a note about removed lines, replaced tables and shortened ids.
-    fn note(&self, pasted: &Pasted<'_>) -> Option<String> {
-        let around = pasted.left_out.as_ref();
-        let mut lines = self.left_out.clone();
-        lines.extend(around.iter().flat_map(|l| &l.lines));
-        lines.sort();
-        let first = lines.first().map(|&line| match around {
-            Some(around) if around.lines.first() == Some(&line) => around.first.clone(),
-            _ => pasted.text.lines().nth(line - 1).unwrap_or_default().into(),
-        });
-        let replaced = (self.replaced > 0).then(|| {
-            tr!(
-                "there are {} tables of nodes, and only the last one is used",
-                "有 {} 张节点表，只采用最后一张",
-                self.replaced + self.views.len()
-            )
-        });
-        let shortened = self.shortened.then(|| {
-            tr!(
+    /// Returns the last table of each node, and a note about removed lines, replaced tables and
+    /// shortened ids. A table with no `myself` row replaces all earlier tables, and is itself
+    /// replaced by the next one.
+    pub fn latest(self, left_out: Option<LeftOut>) -> (Vec<NodesText>, Option<String>) {
+        let asked = |table: &NodesText| table.myself().map(|me| me.name);
+        let count = self.all.len() + self.invalid;
+        let mut latest: Vec<NodesText> = Vec::new();
+        for View { table, .. } in self.all {
+            let own = asked(&table);
+            latest.retain(|other| own.is_some() && asked(other).is_some_and(|id| Some(id) != own));
+            latest.push(table);
+        }
+        let mut notes = Vec::new();
+        if latest.len() < count {
+            notes.push(tr!(
+                "there are {count} tables of nodes, and only the last one is used",
+                "有 {count} 张节点表，只采用最后一张"
+            ));
+        }
+        if !self.words.is_empty() {
+            notes.push(tr!(
                 "node ids are shortened: complete those that contain `xxx` before you use them",
                 "节点 id 不完整：含有 `xxx` 的 id 要先补全再使用"
-            )
-        });
-        let out = first.map(|first| LeftOut { lines, first }.to_string());
-        let notes: Vec<String> = [replaced, shortened, out].into_iter().flatten().collect();
-        (!notes.is_empty()).then(|| notes.join(&tr!("; ", "；")))
+            ));
+        }
+        notes.extend(left_out.map(|lines| lines.to_string()));
+        (latest, (!notes.is_empty()).then(|| notes.join(&tr!("; ", "；"))))
     }
+}
+
+/// Returns the text of numbered lines.
+pub(crate) fn joined(lines: &[(usize, &str)]) -> String {
+    lines.iter().map(|(_, line)| *line).collect::<Vec<_>>().join("\n")
 }
 
 /// Maps the errors' line numbers back to the original input. `lines` holds the original number of
@@ -163,13 +252,12 @@ fn at_lines(mut errors: Vec<TextError>, lines: &[usize]) -> Vec<TextError> {
     errors
 }
 
-/// Splits the text into numbered lines. If a tool such as pdsh prefixed every line with a host
-/// name, groups the lines by host and strips the prefixes.
-fn by_host(text: &str) -> Vec<Vec<(usize, &str)>> {
-    let numbered = || (1..).zip(text.lines());
+/// If a tool such as pdsh prefixed every line with a host name, groups the lines by host and strips
+/// the prefixes.
+fn by_host<'a>(lines: &[(usize, &'a str)]) -> Vec<Vec<(usize, &'a str)>> {
     let mut labelled = Vec::new();
-    for (number, line) in numbered().filter(|(_, line)| !line.trim().is_empty()) {
-        let Some((host, rest)) = host(line) else { return vec![numbered().collect()] };
+    for &(number, line) in lines.iter().filter(|(_, line)| !line.trim().is_empty()) {
+        let Some((host, rest)) = host(line) else { return vec![lines.to_vec()] };
         labelled.push((host, number, rest));
     }
     if are_line_numbers(labelled.iter().map(|(label, ..)| *label)) {

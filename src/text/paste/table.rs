@@ -25,9 +25,11 @@ pub(super) struct Tables {
     pub tables: Vec<Table>,
     /// Line numbers of the text outside all tables.
     pub left_out: Vec<usize>,
-    /// Whether the text contains shortened node ids. In `tables`, they are padded with `x`.
-    pub shortened: bool,
+    /// The shortened ids and other words that stand for node ids, by their ids in `tables`.
+    pub words: Words,
 }
+
+pub(crate) type Words = BTreeMap<NodeName, String>;
 
 /// A row that has not been assigned to a table yet.
 struct Row {
@@ -42,7 +44,9 @@ struct Row {
 pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
     let width = lines.iter().map(|(_, l)| l.chars().count()).max()?;
     let (mut rows, mut left_out): (Vec<Row>, Vec<usize>) = (Vec::new(), Vec::new());
-    let (mut block, mut before, mut shortened) = (0, "", false);
+    let mut block = 0;
+    let mut before = "";
+    let mut words = Words::new();
     // Whether the previous line was part of the most recent row.
     let mut open = false;
     for (i, &(number, full)) in lines.iter().enumerate() {
@@ -54,8 +58,7 @@ pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
         let begins = is_short
             || whole && (line.contains(':') || last.as_ref().is_none_or(|r| is_whole(&r.text)));
         if begins {
-            shortened |= is_short;
-            let text = if is_short { with_long_id(line) } else { line.to_string() };
+            let text = if is_short { with_long_ids(line, &mut words) } else { line.to_string() };
             block += usize::from(!open || prefix != before);
             rows.push(Row { line: number, id: id(&text), text, block });
             (open, before) = (true, prefix);
@@ -74,11 +77,7 @@ pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
             }
         }
     }
-    rows.iter().any(|row| row.id.is_some()).then(|| Tables {
-        tables: split(rows),
-        left_out,
-        shortened,
-    })
+    rows.iter().any(|row| row.id.is_some()).then(|| Tables { tables: split(rows), left_out, words })
 }
 
 /// Splits rows into tables. If a node reappears in a later block of consecutive rows, that block
@@ -144,7 +143,14 @@ fn is_row(line: &str) -> bool {
     let (Some(id), Some(addr), Some(flags)) = (words.next(), words.next(), words.next()) else {
         return false;
     };
-    addr.contains(':') && is_flags(flags) && (id.len() >= ID || short(id).is_some())
+    let is_named = || id.len() >= ID || short(id).is_some() || is_alias(id) && is_whole(line);
+    addr.contains(':') && is_flags(flags) && is_named()
+}
+
+/// Returns whether a person may have written the word in place of a node id. A long word that
+/// consists mostly of hexadecimal digits is a damaged id.
+fn is_alias(word: &str) -> bool {
+    word != "-" && word.len() < ID && word.bytes().filter(u8::is_ascii_hexdigit).count() <= SHORT
 }
 
 /// If the word is a shortened node id, such as `07c37dfe` or `07c37dfe...`, returns it without the
@@ -156,14 +162,40 @@ fn short(word: &str) -> Option<&str> {
     .then_some(start)
 }
 
-/// Pads a row's shortened node and master ids to full length with `x`, which never occurs in a real
-/// id.
-fn with_long_id(line: &str) -> String {
-    let long = |(i, word): (usize, &str)| match short(word) {
-        Some(start) if matches!(i, 0 | 3) => format!("{start:x<ID$}"),
-        _ => word.to_string(),
+/// Replaces the words that stand for node ids in a row: its own, its master's, and those in open
+/// slots.
+fn with_long_ids(line: &str, words: &mut Words) -> String {
+    let mut row = Vec::new();
+    for (i, word) in line.split_ascii_whitespace().enumerate() {
+        let arrow = word.find("->-").or_else(|| word.find("-<-"));
+        row.push(match (arrow, word.strip_suffix(']')) {
+            _ if i == 0 || i == 3 => long_id(word, words),
+            (Some(at), Some(open)) => {
+                let (slot, node) = open.split_at(at + "->-".len());
+                format!("{slot}{}]", long_id(node, words))
+            }
+            _ => word.into(),
+        });
+    }
+    row.join(" ")
+}
+
+/// Returns the id that a word stands for, and records it in `words`. The id is padded with `x`,
+/// which never occurs in a real one.
+pub(super) fn long_id(word: &str, words: &mut Words) -> String {
+    let id = match short(word) {
+        Some(start) => format!("{start:x<ID$}"),
+        None if is_alias(word) => {
+            let letters = word.chars().filter(char::is_ascii_alphanumeric).take(SHORT);
+            let start = letters.collect::<String>().to_lowercase();
+            let hash =
+                word.bytes().fold(0_u64, |sum, b| sum.wrapping_mul(257).wrapping_add(b.into()));
+            format!("{start:x<24}{hash:016x}")
+        }
+        None => return word.into(),
     };
-    line.split_ascii_whitespace().enumerate().map(long).collect::<Vec<_>>().join(" ")
+    words.extend(NodeName::new(&id).map(|name| (name, word.to_string())));
+    id
 }
 
 /// Returns whether a row has all the fields that precede the slots.

@@ -1,4 +1,4 @@
-//! Parses the replies of a sentinel into records, in any output format of redis-cli.
+//! Parses the replies of a sentinel, and other lists, in any output format of redis-cli.
 //!
 //! - terminal: `1) 1) "name"`, and `2) "cache"` on the next line
 //! - terminal, `-3`: `1# "name" => "cache"`
@@ -8,14 +8,19 @@
 //! - `--json`: `"name":"cache"`
 //! - the same, `-2`: `"name","cache"`
 
+use super::Fields;
 use crate::base::tr;
 use crate::files::lookalike::plain;
 use crate::resp::split_words;
-use crate::text::paste::Pasted;
+use crate::text::paste::{Kind, joined, kind};
 use std::collections::BTreeMap;
 
 /// The line number on which a process's record starts, and its fields keyed by name.
-pub(super) type Record = (usize, BTreeMap<String, String>);
+pub(crate) type Record = (usize, Fields);
+
+/// The kinds of text that consist of records.
+pub(super) const ANSWERS: [Kind; 3] =
+    [Kind::SentinelMasters, Kind::SentinelReplicas, Kind::SentinelSentinels];
 
 /// The first field of every record.
 const FIRST: &str = "name";
@@ -33,24 +38,47 @@ enum Said {
     Nothing,
 }
 
-/// Parses all records in `text`.
+/// Returns whether the lines look like the reply of a sentinel.
+pub(super) fn has_records(lines: &[(usize, &str)]) -> bool {
+    let has_flags = |all: Vec<Record>| all.first().is_some_and(|(_, r)| r.contains_key("flags"));
+    kind(&joined(lines)).is_some_and(|kind| ANSWERS.contains(&kind))
+        || records(lines).is_ok_and(has_flags)
+}
+
+/// Parses the reply to CONFIG GET.
+pub(super) fn settings(lines: &[(usize, &str)]) -> Result<Fields, String> {
+    // The empty line for the last value may be missing.
+    let lines = [lines, &[(0, "")]].concat();
+    let mut found = parse(&lines, Records(vec![Record::default()]))?;
+    Ok(found.swap_remove(0).1)
+}
+
+/// Returns the strings and numbers in a reply, without its structure.
+pub(super) fn words(lines: &[(usize, &str)]) -> Vec<String> {
+    let words = lines.iter().map(|(_, line)| unquoted(without_numbers(line.trim())));
+    words.filter(|word| !word.is_empty()).collect()
+}
+
+/// Parses all records in some numbered lines.
 ///
 /// # Errors
 /// Returns the first error, with its line number.
-pub(super) fn records(text: &Pasted<'_>) -> Result<Vec<Record>, String> {
-    let mut found = Records(Vec::new());
-    if text.text.trim_start().starts_with(['[', '{']) {
-        found.json(&text.text)?;
+pub(super) fn records(lines: &[(usize, &str)]) -> Result<Vec<Record>, String> {
+    parse(lines, Records(Vec::new()))
+}
+
+fn parse(lines: &[(usize, &str)], mut found: Records) -> Result<Vec<Record>, String> {
+    let text = joined(lines);
+    if text.trim_start().starts_with(['[', '{']) {
+        found.json(&text, lines)?;
         return Ok(found.0);
     }
     // A key whose value has not been read yet.
     let mut open: Option<(usize, String, bool)> = None;
     // Whether lines have the form `key value`, in which case a key on its own has an empty value.
     let mut is_spaced = false;
-    for (number, line) in text.lines() {
-        for said in
-            said(line, open.is_none(), &mut is_spaced).map_err(|why| format!("{number}: {why}"))?
-        {
+    for &(number, line) in lines {
+        for said in said(line, open.is_none(), &mut is_spaced) {
             match (said, open.take()) {
                 (Said::Nothing, None) => {}
                 (Said::Nothing, Some((at, key, shown))) if shown => open = Some((at, key, shown)),
@@ -85,39 +113,32 @@ fn cut_off(line: usize, key: &str) -> String {
 
 /// Parses the keys and values in a line. `at_key` is true if a key comes next. Sets `is_spaced` if
 /// the line shows that keys and values are separated by spaces.
-fn said(line: &str, at_key: bool, is_spaced: &mut bool) -> Result<Vec<Said>, String> {
+fn said(line: &str, at_key: bool, is_spaced: &mut bool) -> Vec<Said> {
     let line = line.trim();
     let rest = without_numbers(line);
     if line.is_empty() {
-        return Ok(vec![Said::Nothing]);
-    }
-    if rest.starts_with("(error) ") || rest.starts_with("ERR ") {
-        return Err(tr!(
-            "the sentinel refused: {}",
-            "哨兵拒绝了请求：{}",
-            rest.trim_start_matches("(error) ")
-        ));
+        return vec![Said::Nothing];
     }
     if rest.starts_with("(empty") || rest == "(nil)" {
-        return Ok(Vec::new());
+        return Vec::new();
     }
     let word = |text: String| Said::Word { text, shown: true };
     if rest.starts_with('"') && rest.ends_with('"') && rest.contains(CSV) {
         let cells = rest[1..rest.len() - 1].split(CSV).map(|cell| unquoted(&format!("\"{cell}\"")));
-        return Ok(cells.map(word).collect());
+        return cells.map(word).collect();
     }
     if let Some((key, value)) = rest.split_once(" => ") {
-        return Ok(vec![Said::Field(unquoted(key), unquoted(value))]);
+        return vec![Said::Field(unquoted(key), unquoted(value))];
     }
     if rest.starts_with('"') || rest != line {
-        return Ok(vec![word(unquoted(rest))]);
+        return vec![word(unquoted(rest))];
     }
     let (key, value) = line.split_once(' ').unwrap_or((line, ""));
     *is_spaced |= at_key && key == FIRST && !value.is_empty();
     if *is_spaced {
-        return Ok(vec![Said::Field(key.into(), value.into())]);
+        return vec![Said::Field(key.into(), value.into())];
     }
-    Ok(vec![Said::Word { text: line.into(), shown: false }])
+    vec![Said::Word { text: line.into(), shown: false }]
 }
 
 /// Removes redis-cli's item numbers from the start of a line, such as `1) 2)` in `1) 2) "ip"`, or
@@ -173,14 +194,16 @@ impl Records {
     }
 
     /// Parses the output of `redis-cli --json`.
-    fn json(&mut self, text: &str) -> Result<(), String> {
+    fn json(&mut self, text: &str, lines: &[(usize, &str)]) -> Result<(), String> {
+        let number = |index: usize| lines.get(index).map_or(0, |line| line.0);
         let mut values = serde_json::Deserializer::from_str(text).into_iter::<serde_json::Value>();
         loop {
             let from = text.len() - text[values.byte_offset()..].trim_start().len();
-            let line = 1 + text[..from].matches('\n').count();
+            let line = number(text[..from].matches('\n').count());
             let Some(value) = values.next() else { return Ok(()) };
-            let value =
-                value.map_err(|e| tr!("{}: not JSON: {e}", "{}: 不是有效的 JSON", e.line()))?;
+            let value = value.map_err(|e| {
+                tr!("{}: not JSON: {e}", "{}: 不是有效的 JSON", number(e.line().saturating_sub(1)))
+            })?;
             self.value(line, &value)?;
         }
     }
@@ -216,10 +239,13 @@ impl Records {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::text::paste::clean;
+
+    fn read(text: &str) -> Result<Vec<Record>, String> {
+        records(&(1..).zip(text.lines()).collect::<Vec<_>>())
+    }
 
     fn shown(text: &str) -> String {
-        let records = records(&clean(text)).unwrap_or_else(|e| panic!("{e}\n{text}"));
+        let records = read(text).unwrap_or_else(|e| panic!("{e}\n{text}"));
         let fields = |(_, r): &Record| {
             r.iter().map(|(k, v)| format!("{k}={v}")).collect::<Vec<_>>().join(" ")
         };
@@ -259,12 +285,8 @@ mod tests {
             ("name\na\nflags\nx\nflags\ny\n", "5: `flags` is there twice"),
             ("1) \"name\"\n", "1: `name` has no value"),
             ("[{\"name\":\n", "not JSON"),
-            (
-                "\n(error) ERR No such master with that name\n",
-                "2: the sentinel refused: ERR No such master",
-            ),
         ] {
-            let e = records(&clean(text)).unwrap_err();
+            let e = read(text).unwrap_err();
             assert!(e.contains(says), "{e}");
         }
     }

@@ -1,0 +1,340 @@
+//! Reads evidence from text: finds the replies in it, and passes each to the reader of its format.
+
+use super::records::{self, ANSWERS, Record, has_records};
+use super::roll::{Roll, Source};
+use super::trouble::{Trouble, shown, sounds_bad, trouble};
+use super::{Address, Complaint, Evidence, Fields, Silence};
+use crate::base::tr;
+use crate::files::lookalike;
+use crate::text::paste::{Exchange, Kind, LeftOut, Question, Transcript, Views};
+use crate::text::paste::{has_nodes, kind_of_line, mistaken, not_nodes};
+use crate::text::{check_limits, parse_info};
+
+/// A line with its number.
+type Line<'a> = (usize, &'a str);
+
+/// The commands that have a reply of at least one line.
+const ALWAYS_ANSWERED: [&str; 8] = [
+    "cluster nodes",
+    "cluster info",
+    "info",
+    "dbsize",
+    "role",
+    "ping",
+    "sentinel master",
+    "sentinel masters",
+];
+
+/// The commands whose reply is a list of records, which may be empty.
+const LISTS: [&str; 3] = ["sentinel replicas", "sentinel slaves", "sentinel sentinels"];
+
+/// Evidence, with what only reports about the text itself need.
+pub(crate) struct Reading {
+    pub evidence: Evidence,
+    /// The tables of nodes, in the order of the text.
+    pub views: Views,
+    /// The lines that were not used.
+    pub left_out: Option<LeftOut>,
+}
+
+impl Reading {
+    /// # Errors
+    /// Returns the mistakes in a reply, or one error if the text has no reply at all.
+    pub fn of(name: &str, text: &str) -> Result<Reading, Vec<String>> {
+        check_limits(text.as_bytes()).map_err(|why| vec![format!("{name}: {why}")])?;
+        read(name, &Transcript::new(text)).map_err(|errors| lookalike::explain(errors, name, text))
+    }
+}
+
+fn read(name: &str, transcript: &Transcript<'_>) -> Result<Reading, Vec<String>> {
+    let pasted = &transcript.pasted;
+    let exchanges = transcript.exchanges();
+    let mut reader = Reader { name, ..Reader::default() };
+    for exchange in &exchanges {
+        reader.exchange(exchange)?;
+    }
+    let Reader { roll, views, mut complaints, unused, broken_table, .. } = reader;
+    if let Some(errors) = broken_table {
+        return Err(errors);
+    }
+    let witnesses = roll.finish(&mut complaints);
+    let has_reply = witnesses.iter().any(|witness| witness.has_replied());
+    if witnesses.is_empty() || !has_reply && !unused.is_empty() && exchanges.len() == 1 {
+        if is_sentinel_conf(&pasted.text) {
+            return Err(vec![not_answers(name, &pasted.text)]);
+        }
+        return Err(not_nodes(name, &pasted.text));
+    }
+    for (line, text) in pasted.lines() {
+        if unused.binary_search(&line).is_ok() && sounds_bad(text) {
+            complaints.push(Complaint { line, text: shown(text) });
+        }
+    }
+    complaints.sort_by_key(|complaint| complaint.line);
+    // Prompts that tell the replies of several processes apart have not been ignored.
+    let mut prompts = Vec::new();
+    if witnesses.iter().any(|witness| !witness.fields.is_empty()) && witnesses.len() > 1 {
+        prompts.extend(exchanges.iter().map(|exchange| exchange.line));
+    }
+    let left_out = pasted.left_out_with(&unused, &prompts);
+    let evidence = Evidence { witnesses, complaints, words: views.words.clone() };
+    Ok(Reading { evidence, views, left_out })
+}
+
+fn is_sentinel_conf(text: &str) -> bool {
+    crate::text::paste::kind(text) == Some(Kind::SentinelConf)
+}
+
+/// Returns the error for a text without the replies of a sentinel.
+pub(crate) fn not_answers(name: &str, text: &str) -> String {
+    match mistaken(text, &ANSWERS) {
+        Some(says) => tr!(
+            "{name}: {says}, then the same with `replicas NAME` and `sentinels NAME`",
+            "{name}: {says}，再分别用 `replicas NAME` 和 `sentinels NAME` 各查询一次"
+        ),
+        None => tr!(
+            "{name}: no master: the reply to SENTINEL MASTERS is missing",
+            "{name}: 没有主节点：缺少 SENTINEL MASTERS 的回复"
+        ),
+    }
+}
+
+/// Returns whether the text has a question to a sentinel, its reply, its INFO or its configuration
+/// file.
+pub(crate) fn is_about_sentinels(text: &str) -> bool {
+    let transcript = Transcript::new(text);
+    let is_sentinel = |exchange: &Exchange<'_>| {
+        let mut lines = exchange.output.clone();
+        lines.retain(|(_, line)| trouble(line).is_none());
+        let info = take_info(&exchange.question, &mut lines);
+        exchange.question.is("sentinel") && !has_nodes(&lines)
+            || info.iter().any(|fields| fields.contains_key("sentinel_masters"))
+            || has_records(&lines)
+    };
+    transcript.exchanges().iter().any(is_sentinel) || is_sentinel_conf(&transcript.pasted.text)
+}
+
+#[derive(Default)]
+struct Reader<'a> {
+    name: &'a str,
+    roll: Roll,
+    views: Views,
+    complaints: Vec<Complaint>,
+    /// The lines that no reader understands.
+    unused: Vec<usize>,
+    /// The mistakes in the latest table of nodes. They do not matter if a good table follows.
+    broken_table: Option<Vec<String>>,
+}
+
+impl Reader<'_> {
+    fn exchange(&mut self, exchange: &Exchange<'_>) -> Result<(), Vec<String>> {
+        let question = &exchange.question;
+        let source = Source::of(question);
+        let expects_reply = ALWAYS_ANSWERED.iter().any(|command| question.is(command));
+        let is_list = LISTS.iter().any(|command| question.is(command));
+        let mut lines = exchange.output.clone();
+        let had_trouble = self.take_trouble(exchange, expects_reply || is_list, &mut lines);
+        let info = take_info(question, &mut lines);
+        let is_empty = lines.iter().all(|(_, line)| line.trim().is_empty());
+        if is_empty && info.is_empty() && expects_reply && !had_trouble && !question.is_filtered {
+            self.roll.silence(&source, exchange.line, Silence::TimedOut);
+        }
+        if !is_empty {
+            let has_list = is_list || question.is("sentinel master");
+            self.reply(question, has_list && !question.is_filtered, &lines)?;
+        }
+        for (index, fields) in info.into_iter().enumerate() {
+            // INFO without a prompt of its own may be from any process.
+            let is_own = question.is("info") || fields.contains_key("cluster_state");
+            if index == 0 && is_own {
+                self.roll.fields(&source, fields);
+            } else {
+                self.roll.fields(&Source::default(), fields);
+            }
+        }
+        Ok(())
+    }
+
+    /// Records and removes the lines that report trouble. Returns whether there were any.
+    fn take_trouble(
+        &mut self,
+        exchange: &Exchange<'_>,
+        is_question: bool,
+        lines: &mut Vec<Line<'_>>,
+    ) -> bool {
+        let question = &exchange.question;
+        let source = Source::of(question);
+        let mut found = false;
+        let mut follows_trouble = false;
+        for (line, text) in std::mem::take(lines) {
+            let Some(trouble) = trouble(text) else {
+                // In the raw format, an empty line follows an error.
+                if !follows_trouble || !text.trim().is_empty() {
+                    lines.push((line, text));
+                }
+                follows_trouble = false;
+                continue;
+            };
+            follows_trouble = true;
+            found |= !matches!(trouble, Trouble::Harmless);
+            match trouble {
+                Trouble::Harmless => {}
+                Trouble::NoConnection(address, silence) => {
+                    self.roll.silence(&source.at(address), line, silence);
+                }
+                Trouble::NoReply(Silence::Error(error)) if question.is("config get") => {
+                    self.roll.refused_settings(&source, line, error);
+                }
+                Trouble::NoReply(silence) if is_question || question.is("config get") => {
+                    self.roll.silence(&source, line, silence);
+                }
+                Trouble::NoReply(silence) if question.command.is_empty() => {
+                    self.roll.silence(&Source::default(), line, silence);
+                }
+                Trouble::NoReply(_) | Trouble::Complaint => {
+                    self.complaints.push(Complaint { line, text: shown(text) });
+                }
+            }
+        }
+        found
+    }
+
+    /// Reads a reply other than INFO.
+    fn reply(
+        &mut self,
+        question: &Question,
+        expects_records: bool,
+        lines: &[Line<'_>],
+    ) -> Result<(), Vec<String>> {
+        let name = self.name;
+        let in_file = |error: String| vec![format!("{name}:{error}")];
+        let source = Source::of(question);
+        if has_nodes(lines) {
+            self.tables(&source, lines);
+        } else if expects_records || has_records(lines) {
+            self.records(&source, records::records(lines).map_err(in_file)?);
+        } else if let Some(fields) = short_reply(question, lines) {
+            self.roll.fields(&source, fields);
+        } else {
+            let unused = lines.iter().filter(|(_, text)| !text.trim().is_empty());
+            self.unused.extend(unused.map(|(line, _)| *line));
+        }
+        Ok(())
+    }
+
+    fn tables(&mut self, source: &Source, lines: &[Line<'_>]) {
+        let known = self.views.all.len();
+        let outcome = self.views.add(self.name, lines);
+        self.unused.append(&mut self.views.left_out);
+        self.unused.sort_unstable();
+        self.views.invalid += usize::from(self.broken_table.is_some());
+        self.broken_table = outcome.err();
+        let added = &self.views.all[known..];
+        for view in added {
+            let source = match checked_node(lines) {
+                Some(address) => source.at(address),
+                None if added.len() == 1 => source.clone(),
+                None => Source::default(),
+            };
+            self.roll.table(&source, view.table.clone(), view.is_check);
+        }
+    }
+
+    /// Adds records. If a master appears again, the replies of another sentinel begin.
+    fn records(&mut self, source: &Source, records: Vec<Record>) {
+        let mut source = source.clone();
+        let mut own: Vec<Record> = Vec::new();
+        for record in records {
+            let is_same = |(_, other): &Record| other.get("name") == record.1.get("name");
+            if record.1.contains_key("quorum") && own.iter().any(is_same) {
+                self.roll.records(&source, std::mem::take(&mut own));
+                source = Source::default();
+            }
+            own.push(record);
+        }
+        self.roll.records(&source, own);
+    }
+}
+
+/// Returns the node that `redis-cli --cluster check` has asked.
+fn checked_node(lines: &[Line<'_>]) -> Option<Address> {
+    let (_, rest) = lines.iter().rev().find_map(|(_, line)| line.split_once("(using node "))?;
+    Address::parse(rest.trim_end().strip_suffix(')')?)
+}
+
+/// Removes the replies to INFO and CLUSTER INFO from `lines`, and returns the fields of each.
+fn take_info(question: &Question, lines: &mut Vec<Line<'_>>) -> Vec<Fields> {
+    let is_asked = question.is("info") || question.is("cluster info");
+    let mut replies: Vec<Fields> = Vec::new();
+    let mut is_inside = false;
+    for (number, text) in std::mem::take(lines) {
+        let line = text.trim();
+        let begins = is_asked || matches!(kind_of_line(line), Some(Kind::Info | Kind::ClusterInfo));
+        let sections = if is_inside || begins { parse_info(line).ok() } else { None };
+        is_inside = sections.is_some() && !line.starts_with(['"', '{', '[']);
+        if !is_inside {
+            lines.push((number, text));
+            continue;
+        }
+        for section in sections.into_iter().flatten() {
+            if section.title == "Keyspace"
+                && let Some(fields) = replies.last_mut()
+            {
+                // INFO omits empty databases.
+                fields.entry("db0".into()).or_insert_with(|| "keys=0".into());
+            }
+            for (name, value) in section.fields {
+                let is_repeated = |fields: &Fields| {
+                    fields.contains_key(&name) && name != "module" && name != "db0"
+                };
+                if replies.last().is_none_or(is_repeated) {
+                    replies.push(Fields::new());
+                }
+                let last = replies.len() - 1;
+                replies[last].insert(name, value);
+            }
+        }
+    }
+    if replies.is_empty() && question.is("info keyspace") && is_inside {
+        replies.push(Fields::from([("db0".into(), "keys=0".into())]));
+    }
+    replies
+}
+
+/// Reads the reply to CONFIG GET, DBSIZE, ROLE or PING as the fields that INFO would have.
+fn short_reply(question: &Question, lines: &[Line<'_>]) -> Option<Fields> {
+    if question.is("config get") {
+        let mut settings = records::settings(lines).ok()?;
+        settings.retain(|name, _| !name.contains("pass") && !name.ends_with("auth"));
+        return Some(settings);
+    }
+    let words = records::words(lines);
+    let words: Vec<&str> = words.iter().map(String::as_str).collect();
+    let keys;
+    let pairs = match (question.command.first()?.as_str(), &words[..]) {
+        ("ping", ["PONG"]) => Vec::new(),
+        ("dbsize", [count]) => {
+            keys = format!("keys={}", count.parse::<u64>().ok()?);
+            vec![("db0", keys.as_str())]
+        }
+        ("role", ["master", offset, ..]) => {
+            vec![("role", "master"), ("master_repl_offset", offset)]
+        }
+        ("role", ["slave", host, port, state, offset]) => {
+            let mut pairs = vec![
+                ("role", "slave"),
+                ("master_host", host),
+                ("master_port", port),
+                ("master_link_status", if *state == "connected" { "up" } else { "down" }),
+            ];
+            // Without a link, the offset is -1.
+            if *state == "connected" {
+                pairs.push(("slave_repl_offset", offset));
+            }
+            pairs
+        }
+        ("role", ["sentinel", ..]) => vec![("redis_mode", "sentinel")],
+        _ => return None,
+    };
+    Some(pairs.into_iter().map(|(name, value)| (name.into(), value.into())).collect())
+}

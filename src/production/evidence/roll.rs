@@ -1,0 +1,278 @@
+//! Decides which replies come from the same process, and merges them into one witness.
+
+use std::collections::BTreeSet;
+
+use super::records::Record;
+use super::{Address, Complaint, Fields, Silence, Witness};
+use crate::text::paste::Question;
+use crate::text::{NodeName, NodesText};
+
+/// What a prompt says about the process that replied. The default says nothing.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Source {
+    address: Option<Address>,
+    /// See [`Question::route`].
+    route: Option<String>,
+}
+
+impl Source {
+    pub fn of(question: &Question) -> Source {
+        let address = question.address.clone().map(|(host, port)| Address { host, port });
+        Source { address, route: Some(question.route.clone()) }
+    }
+
+    /// Returns the source of a line that names an address of its own.
+    pub fn at(&self, address: Address) -> Source {
+        if self.address.as_ref() == Some(&address) {
+            return self.clone();
+        }
+        Source { address: Some(address), route: None }
+    }
+}
+
+#[derive(Default)]
+struct Entry {
+    witness: Witness,
+    /// The addresses and routes by which the process was asked, or that it gave as its own.
+    sources: Vec<Source>,
+    /// The line that shows the witness's silence.
+    silent_in: usize,
+    /// The line and text of an error in reply to CONFIG GET.
+    refused_settings: Option<(usize, String)>,
+    /// When the process was last mentioned.
+    turn: usize,
+}
+
+impl Entry {
+    fn id(&self) -> Option<NodeName> {
+        Some(self.witness.table.as_ref()?.myself()?.name)
+    }
+
+    fn answers_to(&self, source: &Source) -> bool {
+        self.sources.iter().any(|known| match &source.address {
+            Some(_) => known.address == source.address,
+            None => source.route.is_some() && known.route == source.route,
+        })
+    }
+
+    /// Adds the later replies of the same process.
+    fn absorb(&mut self, later: Entry) {
+        let witness = &mut self.witness;
+        if later.witness.has_replied() || later.witness.silence.is_some() {
+            witness.silence = later.witness.silence;
+            self.silent_in = later.silent_in;
+        }
+        if later.witness.table.is_some() {
+            witness.table = later.witness.table;
+            witness.is_check = later.witness.is_check;
+        }
+        witness.fields.extend(later.witness.fields);
+        let lines = later.witness.record_lines;
+        replace_records(witness, lines.into_iter().zip(later.witness.records).collect());
+        self.sources.extend(later.sources);
+        self.turn = self.turn.max(later.turn);
+    }
+}
+
+/// The processes that have been asked so far.
+#[derive(Default)]
+pub(super) struct Roll {
+    entries: Vec<Entry>,
+    /// The error replies of processes that went on to answer other questions.
+    passed_errors: Vec<Complaint>,
+    turn: usize,
+}
+
+impl Roll {
+    pub fn silence(&mut self, source: &Source, line: usize, silence: Silence) {
+        let at = self.find(source, |_| false);
+        self.entries[at].witness.silence = Some(silence);
+        self.entries[at].silent_in = line;
+    }
+
+    pub fn refused_settings(&mut self, source: &Source, line: usize, error: String) {
+        let at = self.find(source, |_| false);
+        self.entries[at].refused_settings = Some((line, error));
+    }
+
+    pub fn fields(&mut self, source: &Source, fields: Fields) {
+        let run_id = fields.get("run_id").cloned();
+        let own = |entry: &Entry| entry.witness.fields.get("run_id").cloned();
+        let at = self.find(source, |entry| differ(own(entry), run_id.clone()));
+        let witness = self.replied(at);
+        // A new reply to INFO REPLICATION also replaces the fields that it lacks.
+        if fields.contains_key("connected_slaves") {
+            witness
+                .fields
+                .retain(|name, _| !name.starts_with("master_") && !is_replica_field(name));
+        }
+        witness.fields.extend(fields);
+        if run_id.is_some() {
+            self.merge(at, |entry| own(entry) == run_id);
+        }
+    }
+
+    pub fn table(&mut self, source: &Source, table: NodesText, is_check: bool) {
+        let id = table.myself().map(|me| me.name);
+        let own_address = table.myself().and_then(Address::of_node);
+        let mut source = source.clone();
+        if source.address.is_none() && source.route.is_none() {
+            source.address.clone_from(&own_address);
+        }
+        let at = self.find(&source, |entry| differ(entry.id(), id));
+        let witness = self.replied(at);
+        if !is_check || witness.table.is_none() || witness.is_check {
+            witness.table = Some(table);
+            witness.is_check = is_check;
+        }
+        let own = Source { address: own_address, route: None };
+        let is_remote = own.address.as_ref().is_some_and(|address| !address.is_loopback());
+        self.entries[at].sources.push(own.clone());
+        self.merge(at, |entry| match entry.id() {
+            Some(other) => Some(other) == id,
+            None => is_remote && entry.answers_to(&own),
+        });
+    }
+
+    pub fn records(&mut self, source: &Source, records: Vec<Record>) {
+        let at = self.find(source, |_| false);
+        replace_records(self.replied(at), records);
+    }
+
+    /// Returns the witnesses, and adds the errors that they do not record to `complaints`.
+    pub fn finish(mut self, complaints: &mut Vec<Complaint>) -> Vec<Witness> {
+        complaints.append(&mut self.passed_errors);
+        self.identify_by_records();
+        let mut witnesses = Vec::new();
+        for Entry { mut witness, sources, refused_settings, .. } in self.entries {
+            let mut addresses: Vec<Address> =
+                sources.into_iter().filter_map(|s| s.address).collect();
+            addresses.sort_by_key(Address::is_loopback);
+            witness.address = addresses.into_iter().next();
+            if !witness.has_replied() && witness.silence.is_none() {
+                witness.silence = refused_settings.map(|(_, error)| Silence::Error(error));
+            }
+            if witness.has_replied() || witness.silence.is_some() || witness.address.is_some() {
+                witnesses.push(witness);
+            }
+        }
+        witnesses
+    }
+
+    /// Identifies the processes without an address: by the run ids that sentinels list, and by a
+    /// sentinel's list of the other sentinels, which lacks only the sentinel itself.
+    fn identify_by_records(&mut self) {
+        let mut at = 0;
+        while at < self.entries.len() {
+            let entry = &self.entries[at];
+            let count = self.entries.len();
+            if entry.sources.iter().filter_map(|s| s.address.as_ref()).all(Address::is_loopback) {
+                let own_peers = peers(&entry.witness);
+                let is_nameless = entry.sources.iter().all(|source| source.address.is_none());
+                let listed = Source { address: self.listed_address(&entry.witness), route: None };
+                let is_new = listed.address.is_some() && !entry.answers_to(&listed);
+                if is_new {
+                    self.entries[at].sources.push(listed.clone());
+                }
+                self.merge(at, |other| {
+                    is_new && other.answers_to(&listed)
+                        || is_nameless && own_peers.len() > 1 && peers(&other.witness) == own_peers
+                });
+            }
+            if self.entries.len() == count {
+                at += 1;
+            }
+        }
+    }
+
+    fn listed_address(&self, witness: &Witness) -> Option<Address> {
+        let run_id = witness.fields.get("run_id")?;
+        let mut records = self.entries.iter().flat_map(|entry| &entry.witness.records);
+        Address::of_record(records.find(|record| record.get("runid") == Some(run_id))?)
+    }
+
+    /// Returns the index of the process that `source` most recently referred to, or of a new one.
+    /// `is_other` tells that a reply cannot be from a process. A loopback address may stand for
+    /// many processes. At any other address, a process has replaced the earlier one.
+    fn find(&mut self, source: &Source, is_other: impl Fn(&Entry) -> bool) -> usize {
+        let known = (0..self.entries.len()).filter(|&at| self.entries[at].answers_to(source));
+        let is_unique = source.address.as_ref().is_some_and(|address| !address.is_loopback());
+        let at = match known.max_by_key(|&at| self.entries[at].turn) {
+            Some(at) if is_unique || !is_other(&self.entries[at]) => at,
+            _ => {
+                self.entries.push(Entry::default());
+                self.entries.len() - 1
+            }
+        };
+        self.turn += 1;
+        let entry = &mut self.entries[at];
+        entry.turn = self.turn;
+        if !entry.sources.iter().any(|s| s.address == source.address && s.route == source.route) {
+            entry.sources.push(source.clone());
+        }
+        at
+    }
+
+    /// Ends the silence of a process.
+    fn replied(&mut self, at: usize) -> &mut Witness {
+        let entry = &mut self.entries[at];
+        if let Some(Silence::Error(text)) = entry.witness.silence.take() {
+            self.passed_errors.push(Complaint { line: entry.silent_in, text });
+        }
+        &mut entry.witness
+    }
+
+    /// Merges an entry with another one that is the same process.
+    fn merge(&mut self, at: usize, is_same: impl Fn(&Entry) -> bool) {
+        let same = (0..self.entries.len()).find(|&i| i != at && is_same(&self.entries[i]));
+        let Some(other) = same else { return };
+        let mut later = self.entries.remove(at.max(other));
+        let kept = &mut self.entries[at.min(other)];
+        if later.turn < kept.turn {
+            std::mem::swap(kept, &mut later);
+        }
+        kept.absorb(later);
+    }
+}
+
+fn differ<T: PartialEq>(a: Option<T>, b: Option<T>) -> bool {
+    a.is_some() && b.is_some() && a != b
+}
+
+/// Returns whether a field of INFO is like `slave0` or `slave_repl_offset`.
+fn is_replica_field(name: &str) -> bool {
+    name.starts_with("slave") && !name.contains('-')
+}
+
+/// Returns the addresses of the other sentinels that a sentinel lists.
+fn peers(witness: &Witness) -> BTreeSet<Address> {
+    let sentinels = witness.records.iter().filter(|record| list_of(record) == List::Sentinels);
+    sentinels.filter_map(Address::of_record).collect()
+}
+
+/// The reply that a record is part of.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum List {
+    Master(Option<String>),
+    Replicas,
+    Sentinels,
+}
+
+fn list_of(record: &Fields) -> List {
+    if record.contains_key("quorum") {
+        List::Master(record.get("name").cloned())
+    } else if record.get("flags").is_some_and(|flags| flags.contains("sentinel")) {
+        List::Sentinels
+    } else {
+        List::Replicas
+    }
+}
+
+/// Adds records, in place of those from earlier replies to the same commands.
+fn replace_records(witness: &mut Witness, new: Vec<Record>) {
+    let lists: BTreeSet<List> = new.iter().map(|(_, record)| list_of(record)).collect();
+    let old = witness.record_lines.drain(..).zip(witness.records.drain(..));
+    let mut all: Vec<Record> = old.filter(|(_, old)| !lists.contains(&list_of(old))).collect();
+    all.extend(new);
+    (witness.record_lines, witness.records) = all.into_iter().unzip();
+}

@@ -1,0 +1,75 @@
+//! Recognises the lines in which redis-cli, a server or a collector reports trouble.
+
+use super::{Address, Silence};
+use crate::files::printable;
+
+/// The line that collectors write for a process that accepts a connection, but does not reply.
+pub(crate) const HUNG: &str = "Connected, but no reply in time";
+
+/// The error codes with which a process refuses to answer a question.
+const REFUSALS: &str = "ERR NOAUTH WRONGPASS NOPERM DENIED LOADING BUSY MASTERDOWN MISCONF";
+/// The error codes that say something about the deployment.
+const OTHER_ERRORS: &str = "CLUSTERDOWN NOQUORUM NOGOODSLAVE NOREPLICAS READONLY OOM INPROG";
+/// Parts of words by which a line of unknown format reports trouble.
+const SIGNS: &str = "error fail fatal warning refused denied unreachable timeout cannot can't";
+
+pub(super) enum Trouble {
+    /// There was no connection to this address.
+    NoConnection(Address, Silence),
+    /// The process that was asked gave no usable reply.
+    NoReply(Silence),
+    Complaint,
+    /// A line that only looks like trouble.
+    Harmless,
+}
+
+/// Recognises the messages of redis-cli and the error replies of servers.
+pub(super) fn trouble(line: &str) -> Option<Trouble> {
+    let line = line.trim();
+    if let Some(rest) = line.strip_prefix("Could not connect to ") {
+        return Some(no_connection(rest).unwrap_or(Trouble::Complaint));
+    }
+    if line == HUNG {
+        return Some(Trouble::NoReply(Silence::Hung));
+    }
+    if line == "^C" || line.contains("called without any password configured") {
+        return Some(Trouble::Harmless);
+    }
+    if let Some(why) = line.strip_prefix("Error: ") {
+        let is_late = why.contains("timed out") || why.contains("temporarily unavailable");
+        let silence = if is_late { Silence::TimedOut } else { Silence::Unreachable };
+        return Some(Trouble::NoReply(silence));
+    }
+    if ["[ERR]", "[WARNING]", "*** "].iter().any(|mark| line.starts_with(mark)) {
+        return Some(Trouble::Complaint);
+    }
+    let error = line.trim_start_matches("(error) ").trim_start_matches("AUTH failed: ");
+    let (code, _) = error.trim_start_matches('-').split_once(' ')?;
+    let is_in = |codes: &str| codes.split(' ').any(|known| known == code);
+    if is_in(REFUSALS) {
+        return Some(Trouble::NoReply(Silence::Error(shown(error))));
+    }
+    (is_in(OTHER_ERRORS) || error != line).then_some(Trouble::Complaint)
+}
+
+/// Parses `Redis at 10.0.0.1:6379: Connection refused`.
+fn no_connection(text: &str) -> Option<Trouble> {
+    let (_, rest) = text.split_once(" at ")?;
+    let (address, why) = rest.split_once(": ")?;
+    let is_refused = why.starts_with("Connection refused") || why.contains("actively refused");
+    let silence = if is_refused { Silence::Refused } else { Silence::Unreachable };
+    Some(Trouble::NoConnection(Address::parse(address)?, silence))
+}
+
+/// Returns whether a line that no reader understands seems to report trouble.
+pub(super) fn sounds_bad(line: &str) -> bool {
+    let line = line.to_lowercase();
+    line.contains("timed out") || SIGNS.split(' ').any(|sign| line.contains(sign))
+}
+
+/// Returns a line in a form that can be printed. A server repeats the arguments of an unknown
+/// command, which may be a password.
+pub(super) fn shown(line: &str) -> String {
+    let line = line.split(", with args beginning with").next().unwrap_or_default();
+    printable(line.trim()).to_string()
+}

@@ -1,0 +1,190 @@
+//! Splits the text of a terminal into commands and what they printed.
+
+use super::around::{is_cli, prompt_of_cli, prompt_of_shell, runs_cli};
+use super::{Line, Pasted, cleaned_lines, join};
+use crate::resp::split_words;
+
+const DEFAULT_PORT: u16 = 6379;
+
+/// The options of redis-cli that take a value, other than the address.
+const WITH_VALUE: &str = "-a -n -r -i -s -t -d -D --user --pass --sni --cacert --cacertdir --cert \
+                          --key --tls-ciphers --tls-ciphersuites";
+
+/// A command and its output.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Exchange<'a> {
+    /// The line of the prompt. 0 for the text before the first prompt.
+    pub line: usize,
+    pub question: Question,
+    /// The output, with line numbers.
+    pub output: Vec<(usize, &'a str)>,
+}
+
+/// What a prompt and its command say about who was asked what.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Question {
+    /// The host and port, if the line names a host.
+    pub address: Option<(String, u16)>,
+    /// Whatever else selects the process: the shell's host, `kubectl exec POD`, or a port alone.
+    pub route: String,
+    /// The Redis command in lower case. Empty if it is not known.
+    pub command: Vec<String>,
+    /// Whether the reply went through a pipe or to a file, so that it may be missing.
+    pub is_filtered: bool,
+}
+
+impl Question {
+    /// Returns whether the command begins with `words`.
+    pub fn is(&self, words: &str) -> bool {
+        let mut command = self.command.iter();
+        words.split(' ').all(|word| command.next().is_some_and(|own| own == word))
+    }
+}
+
+/// Cleaned text, with the commands that cleaning has removed.
+pub(crate) struct Transcript<'a> {
+    pub pasted: Pasted<'a>,
+    questions: Vec<(usize, Question)>,
+}
+
+impl<'a> Transcript<'a> {
+    pub fn new(text: &'a str) -> Transcript<'a> {
+        let lines = cleaned_lines(text);
+        Transcript { questions: questions(&lines), pasted: join(text, &lines) }
+    }
+
+    /// Returns the text before the first prompt, and then one exchange for each prompt.
+    pub fn exchanges(&self) -> Vec<Exchange<'_>> {
+        let mut all = vec![Exchange::default()];
+        for (line, question) in &self.questions {
+            all.push(Exchange { line: *line, question: question.clone(), output: Vec::new() });
+        }
+        for (number, text) in self.pasted.lines() {
+            let after = all.partition_point(|exchange| exchange.line < number);
+            all[after - 1].output.push((number, text));
+        }
+        all
+    }
+}
+
+fn questions(lines: &[Line<'_>]) -> Vec<(usize, Question)> {
+    let mut found = Vec::new();
+    let mut removed = (1..).zip(lines).filter(|(_, line)| line.out);
+    while let Some((number, line)) = removed.next() {
+        let mut text = line.text.trim().to_string();
+        while text.ends_with('\\')
+            && let Some((_, next)) = removed.next()
+        {
+            text.pop();
+            text += next.text.trim().trim_start_matches("> ");
+        }
+        found.extend(question(&text).map(|question| (number, question)));
+    }
+    found
+}
+
+/// Parses a line with a prompt or a call of redis-cli.
+fn question(line: &str) -> Option<Question> {
+    if let Some((place, command)) = prompt_of_cli(line) {
+        return Some(Question {
+            address: host_and_port(place),
+            route: place.into(),
+            command: command.split_ascii_whitespace().map(str::to_lowercase).collect(),
+            is_filtered: false,
+        });
+    }
+    if runs_cli(line) {
+        return Some(shell_question("", line));
+    }
+    let command = prompt_of_shell(line)?;
+    let prompt = &line[..line.len() - command.len()];
+    let after_user = prompt.split_once('@').map_or("", |(_, rest)| rest);
+    let machine = after_user.split([':', ' ', ']']).next().unwrap_or_default();
+    Some(shell_question(machine, command))
+}
+
+fn shell_question(machine: &str, line: &str) -> Question {
+    let words: Vec<String> = match split_words(line.as_bytes()) {
+        Ok(words) => words.iter().map(|w| String::from_utf8_lossy(&w.bytes).into()).collect(),
+        Err(_) => line.split_ascii_whitespace().map(String::from).collect(),
+    };
+    let mut calls = Vec::new();
+    for (at, word) in words.iter().enumerate() {
+        if is_cli(word) {
+            calls.push(call(&words[at + 1..]));
+        }
+    }
+    let Some(mut first) = calls.first().cloned() else { return Question::default() };
+    let is_loop = words.iter().any(|word| word == "do" || word == "xargs");
+    if is_loop || calls.iter().any(|call| call.route != first.route) {
+        first.address = None;
+        first.route = line.into();
+    }
+    if calls.iter().any(|call| call.command != first.command) {
+        first.command.clear();
+    }
+    let wrapper = words.iter().take_while(|word| !is_cli(word)).map(String::as_str);
+    first.route = format!("{machine} {} {}", wrapper.collect::<Vec<_>>().join(" "), first.route);
+    first
+}
+
+/// Parses the arguments of redis-cli.
+fn call(arguments: &[String]) -> Question {
+    let mut question = Question::default();
+    let mut host = String::new();
+    let mut port = DEFAULT_PORT.to_string();
+    let mut words = arguments.iter().map(String::as_str);
+    while let Some(word) = words.next() {
+        let is_option = question.command.is_empty() && word.starts_with('-');
+        match word {
+            "&&" | "||" | ";" => break,
+            _ if word.starts_with(['|', '>']) => {
+                question.is_filtered = true;
+                break;
+            }
+            _ if word.starts_with("2>") => {}
+            "--cluster" => question.command.push(word.into()),
+            "-h" if is_option => host = words.next().unwrap_or_default().into(),
+            "-p" if is_option => port = words.next().unwrap_or_default().into(),
+            "-u" if is_option => {
+                if let Some(address) = words.next().and_then(address_in_url) {
+                    host = address.0;
+                    port = address.1.to_string();
+                }
+            }
+            _ if is_option && WITH_VALUE.split(' ').any(|option| option == word) => {
+                words.next();
+            }
+            _ if is_option => {}
+            _ => question.command.push(word.trim_end_matches(';').to_lowercase()),
+        }
+        if word.ends_with(';') {
+            break;
+        }
+    }
+    question.route = format!("{host}:{port}");
+    if !host.contains(['$', '{', '`']) {
+        question.address = host_and_port(&question.route);
+    }
+    question
+}
+
+/// Returns the host and port of `redis://user:password@host:port/0`.
+pub(crate) fn address_in_url(url: &str) -> Option<(String, u16)> {
+    let (_, rest) = url.split_once("://")?;
+    let place = rest.rsplit('@').next()?.split('/').next()?;
+    if place.ends_with(']') || !place.contains(':') {
+        return host_and_port(&format!("{place}:{DEFAULT_PORT}"));
+    }
+    host_and_port(place)
+}
+
+/// Parses `host:port`. An IPv6 address may have brackets.
+pub(crate) fn host_and_port(text: &str) -> Option<(String, u16)> {
+    let (host, port) = text.rsplit_once(':')?;
+    let host = host.trim_matches(['[', ']']);
+    if host.is_empty() {
+        return None;
+    }
+    Some((host.into(), port.parse().ok()?))
+}
