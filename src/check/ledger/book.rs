@@ -8,11 +8,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use smallvec::SmallVec;
-
 use super::owners::{Move, Owners, Process};
+use super::page::Page;
 use super::{Cause, Ledger, WriteSet, clients};
-use crate::base::{SimTime, SparseVec};
+use crate::base::SimTime;
 use crate::check::shards::Shards;
 use crate::redis::data::keyspace::Object;
 use crate::redis::tools::clients::history::{History, version};
@@ -20,29 +19,6 @@ use crate::redis::tools::clients::{App, Client, ClientSpec, Outcome, sentinel::S
 use crate::slot::key_slot;
 use crate::trace::{Fact, HostId};
 use crate::world::{World, host::Program};
-
-/// The writes to a key that are already settled, that is, known to be kept or lost.
-#[derive(Clone, Copy, Debug, Default)]
-struct Settled {
-    /// Acknowledged writes up to this write number are settled.
-    upto: u32,
-    /// The number of the last write that the current owner had when it took over the slot.
-    base: u32,
-}
-
-/// Bookkeeping for one client's writes.
-#[derive(Clone, Debug, Default)]
-struct Page {
-    keys: SparseVec<Settled>,
-    /// Ranges of lost writes for each key. `(a, b)` excludes write `a` and includes write `b`.
-    lost: BTreeMap<u32, Vec<(u32, u32)>>,
-    lost_by_cause: BTreeMap<Cause, u64>,
-    unserved: u64,
-    /// For each key, the writes in [`History::changes`] and the nodes that acknowledged them.
-    changes: SparseVec<SmallVec<[(u32, HostId); 1]>>,
-    /// Number of entries of [`History::changes`] processed so far.
-    changes_read: usize,
-}
 
 /// Slots that moved from one owner to another at the same time.
 #[derive(Clone, Debug)]
@@ -86,6 +62,9 @@ pub struct Book {
     /// slots since.
     forced: Vec<HostId>,
     promoted: Vec<HostId>,
+    /// The hosts on which `redis-cli --cluster fix` is running. It changes the owner of a slot
+    /// before it moves the keys, so until it ends, keys on any master count.
+    fixing: BTreeSet<HostId>,
     /// Promoted replicas that did not have their shard's data.
     strangers: Vec<HostId>,
     shards: Shards,
@@ -115,6 +94,8 @@ impl Book {
         }
         let (mut deleted, mut given_up, mut moved) = (false, false, false);
         let mut synced = false;
+        let mut fixes_started = Vec::new();
+        let mut fixes_ended = Vec::new();
         for e in &events[self.seen..] {
             if !self.shards.see(w, e) {
                 self.strangers.push(e.host);
@@ -137,6 +118,8 @@ impl Book {
                 Fact::Command { text, .. } => deleted |= may_delete(text),
                 Fact::DirtySlotsDeleted { .. } => given_up = true,
                 Fact::Moved { .. } => moved = true,
+                Fact::ToolStarted { line } if is_fix(line) => fixes_started.push(e.host),
+                Fact::ToolEnded { .. } => fixes_ended.push(e.host),
                 Fact::Started { boot: 2.., .. } => {
                     self.restarted.insert(e.host);
                 }
@@ -162,6 +145,15 @@ impl Book {
         } else if !moves.is_empty() {
             self.cut(w, &moves);
         }
+        // Writes are settled before `fix` closes a slot, and again before the owner has to have
+        // all keys.
+        let has_fixed = fixes_ended.iter().any(|host| self.fixing.contains(host));
+        if self.begun && (has_fixed || !fixes_started.is_empty()) {
+            self.verify(w, Cause::LeftBehind);
+        }
+        self.fixing.extend(fixes_started);
+        self.fixing.retain(|host| !fixes_ended.contains(host));
+        given_up |= has_fixed;
         if deleted && self.begun {
             self.verify(w, Cause::Deleted);
         }
@@ -228,8 +220,10 @@ impl Book {
                 if r.issued > 0
                     && let Some(c) = groups.iter().find(of)
                 {
-                    self.settle(&mut page, &app.history, n, c.from, Some(c.to.host));
-                    let has = holds(w, c.to, app, n);
+                    self.settle(w, &mut page, &app.history, n, c.from, Some(c.to.host));
+                    page.recover(&app.history, n, version_on(w, c.to.host, app, n));
+                    page.keys.entry(n).era += 1;
+                    let has = self.holds(w, c.to, app, n);
                     if c.cause == Cause::DiedFirst && has < r.acked {
                         let is_other = |host| c.from.is_none_or(|from| from.host != host);
                         let replicas =
@@ -339,6 +333,7 @@ impl Book {
     /// owner already had them when it became the owner.
     fn settle(
         &self,
+        w: &World,
         page: &mut Page,
         h: &History,
         key: u32,
@@ -351,7 +346,8 @@ impl Book {
             return;
         }
         for (from, to, by) in page.runs(key, s.upto, acked) {
-            let stale = owner.is_none_or(|o| o.host != by) && next != Some(by);
+            let is_owner = |o: Process| o.host == by || self.is_being_merged(w, by, o.host);
+            let stale = !owner.is_some_and(is_owner) && next != Some(by);
             // Writes up to `base` are safe, because the current owner already had them when it
             // became the owner.
             let from = from.max(s.base);
@@ -360,6 +356,27 @@ impl Book {
             }
         }
         page.keys.entry(key).upto = acked;
+    }
+
+    /// Returns whether `redis-cli --cluster fix` may be about to move keys from a node to an owner.
+    fn is_being_merged(&self, w: &World, node: HostId, owner: HostId) -> bool {
+        !self.fixing.is_empty()
+            && w.hosts.get(node).is_some_and(|host| host.is_active())
+            && w.claimed(node).is_some()
+            && !w.net.is_cut(node, owner)
+    }
+
+    /// Returns the number of the last write to a key that its owner has, or zero if there is none.
+    /// Keys that are being moved to or from the owner count as well.
+    fn holds(&self, w: &World, owner: Process, app: &App, key: u32) -> u32 {
+        let at = |host| version_on(w, host, app, key);
+        let slot = app.history.register(key).slot;
+        let has = at(owner.host).max(importer(w, owner, slot).map_or(0, at));
+        if self.fixing.is_empty() {
+            return has;
+        }
+        let others = w.node_hosts().filter(|&node| self.is_being_merged(w, node, owner.host));
+        others.map(at).fold(has, u32::max)
     }
 
     /// Compares every key with the data of its slot's owner. Missing writes count as lost due to
@@ -375,10 +392,11 @@ impl Book {
                 }
                 let owner = self.owners.of(r.slot);
                 let importer = owner.and_then(|owner| importer(w, owner, r.slot));
-                self.settle(&mut page, &app.history, n, owner, importer);
+                self.settle(w, &mut page, &app.history, n, owner, importer);
                 match owner.filter(|&o| self.owners.serves(w, o)) {
                     Some(o) => {
-                        let has = holds(w, o, app, n);
+                        page.recover(&app.history, n, version_on(w, o.host, app, n));
+                        let has = self.holds(w, o, app, n);
                         // An unacknowledged write can arrive after newer, acknowledged ones and
                         // replace them.
                         let late = has > 0 && app.history.acked_between(n, has - 1, has) == 0;
@@ -497,9 +515,10 @@ impl Book {
         let mut set = WriteSet::default();
         for (host, c) in clients(w) {
             if let (Some(app), Some(page)) = (c.app(), self.pages.get(&host)) {
-                for (&key, ranges) in &page.lost {
-                    for &(a, b) in ranges {
-                        set.add(host, key, (a, b), app.history.acked_between(key, a, b));
+                for (&key, losses) in &page.lost {
+                    for loss in losses {
+                        let acked = app.history.acked_between(key, loss.from, loss.to);
+                        set.add(host, key, (loss.from, loss.to), acked);
                     }
                 }
             }
@@ -558,89 +577,6 @@ impl Book {
     }
 }
 
-impl Page {
-    /// Reads the new entries of the client's history.
-    fn read(&mut self, w: &World, app: &App) {
-        for c in &app.history.changes[self.changes_read..] {
-            let addr = app.topology.nodes[usize::from(c.node)];
-            let host = w.last_host_at(addr).unwrap_or(HostId(u32::MAX));
-            self.changes.entry(c.key).push((c.version, host));
-        }
-        self.changes_read = app.history.changes.len();
-    }
-
-    /// Groups the writes after `from`, up to and including `to`, by the node that acknowledged
-    /// them.
-    fn runs(&self, key: u32, from: u32, to: u32) -> SmallVec<[(u32, u32, HostId); 1]> {
-        let changes = self.changes.get(key).map_or(&[][..], SmallVec::as_slice);
-        let mut out = SmallVec::new();
-        for (i, &(version, by)) in changes.iter().enumerate() {
-            let end = changes.get(i + 1).map_or(u32::MAX, |next| next.0 - 1);
-            let (first, last) = (from.max(version - 1), to.min(end));
-            if first < last {
-                out.push((first, last, by));
-            }
-        }
-        out
-    }
-
-    /// Marks the key's acknowledged writes as lost if they do not survive an ownership change. The
-    /// new owner has all writes up to number `has`. `back` is set if a former owner regained the
-    /// slot without an orderly handover.
-    fn cut(&mut self, h: &History, key: u32, has: u32, c: &Cut, back: bool) {
-        let acked = h.register(key).acked;
-        let by = self.runs(key, 0, u32::MAX).iter().rfind(|r| r.0 < has).map(|r| r.2);
-        if back && by == Some(c.to.host) {
-            // The returning owner has the writes that it accepted itself, but none that others
-            // accepted in the meantime.
-            let base = self.keys.entry(key).base;
-            for (from, to, by) in self.runs(key, base, has.min(acked)) {
-                if by != c.to.host {
-                    self.lose(h, key, from, to, c.cause);
-                }
-            }
-        }
-        self.lose(h, key, has, acked, c.cause);
-        *self.keys.entry(key) = Settled { upto: acked, base: has };
-    }
-
-    /// Marks the writes in the range `(from, to]` as lost. Returns the number of newly marked
-    /// writes.
-    fn lose(&mut self, h: &History, key: u32, from: u32, to: u32, cause: Cause) -> u64 {
-        if from >= to {
-            return 0;
-        }
-        let before = self.lost.get(&key).map_or(&[][..], Vec::as_slice);
-        let mut n = h.acked_between(key, from, to);
-        for &(a, b) in before {
-            n -= h.acked_between(key, a.max(from), b.min(to));
-        }
-        if n == 0 {
-            return 0;
-        }
-        *self.lost_by_cause.entry(cause).or_default() += n;
-        let list = self.lost.entry(key).or_default();
-        list.push((from, to));
-        list.sort_unstable();
-        let mut merged: Vec<(u32, u32)> = Vec::new();
-        for &(a, b) in list.iter() {
-            match merged.last_mut() {
-                Some(last) if a <= last.1 => last.1 = last.1.max(b),
-                _ => merged.push((a, b)),
-            }
-        }
-        *list = merged;
-        n
-    }
-
-    /// Returns the number of acknowledged writes to the key that are not lost.
-    fn held(&self, h: &History, key: u32) -> u64 {
-        let lost =
-            self.lost.get(&key).into_iter().flatten().map(|&(a, b)| h.acked_between(key, a, b));
-        h.acked_between(key, 0, u32::MAX) - lost.sum::<u64>()
-    }
-}
-
 /// Returns the largest number of running replicas that follow the same master.
 fn most_replicas(w: &World) -> usize {
     let mut counts = BTreeMap::new();
@@ -652,15 +588,6 @@ fn most_replicas(w: &World) -> usize {
 
 fn apps(w: &World) -> impl Iterator<Item = (HostId, &App)> {
     clients(w).filter_map(|(host, c)| Some((host, c.app()?)))
-}
-
-/// Returns the number of the write that produced the key's value on this node. If the slot is being
-/// migrated and the target node has a later write, returns the number of that write. Zero if the
-/// key does not exist.
-fn holds(w: &World, p: Process, app: &App, key: u32) -> u32 {
-    let at = |host| version_on(w, host, app, key);
-    let slot = app.history.register(key).slot;
-    at(p.host).max(importer(w, p, slot).map_or(0, at))
 }
 
 /// Returns the node to which the owner is migrating a slot. It accepts writes after ASK.
@@ -682,6 +609,12 @@ fn write_number(value: Option<&Object>) -> u32 {
 /// Returns the key's values in the memory of running nodes and in the files of stopped ones.
 fn copies<'a>(w: &'a World, key: &'a [u8]) -> impl Iterator<Item = &'a Object> {
     w.node_hosts().filter_map(move |host| w.dataset(host).data?.get(key))
+}
+
+/// Returns whether the arguments of redis-cli contain `--cluster fix`.
+fn is_fix(line: &str) -> bool {
+    let words: Vec<&str> = line.split(' ').collect();
+    words.windows(2).any(|pair| pair == ["--cluster", "fix"])
 }
 
 /// Returns whether an operator's command may change data.

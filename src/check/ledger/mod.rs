@@ -4,13 +4,15 @@
 //! A write is **kept** as long as the owner of its slot has it. It is **lost** when a replica
 //! without it is promoted, when its master restarts with less data, when its key is deleted, or
 //! when the node that acknowledged it no longer owned the slot. It stays lost even if a later write
-//! restores the same value.
+//! restores the same value, but not if the owner gets the write itself back, for example because a
+//! replica that still has it is promoted.
 //!
 //! [`Book`] watches a run for such events. Most clients number their writes to a key, so it
 //! compares two numbers instead of storing every write. Start with [`Cause`], then `book`.
 
 mod book;
 mod owners;
+mod page;
 mod prevention;
 mod write_set;
 

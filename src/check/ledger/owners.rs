@@ -1,6 +1,6 @@
 //! Determines which node's data is authoritative for each slot.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use crate::base::{Id as _, address};
@@ -27,8 +27,8 @@ struct Claim {
 
 /// The owner of each slot. A slot belongs to the running master that claims it with the highest
 /// configEpoch. Without cluster mode, all slots belong to the master that the sentinels have chosen
-/// or, if there are no sentinels, to the first running master. A slot that no running master claims
-/// stays with its last owner.
+/// or that an operator has promoted, or else to the first running master. A slot that no running
+/// master claims stays with its last owner.
 #[derive(Clone, Debug, Default)]
 pub struct Owners {
     claims: Vec<Claim>,
@@ -37,6 +37,10 @@ pub struct Owners {
     won: Vec<(Process, SlotSet)>,
     /// The replica outside a cluster that was last made a master.
     last_promoted: Option<Process>,
+    /// The nodes that an operator has promoted since the last failover by sentinels.
+    promoted_by_hand: BTreeSet<HostId>,
+    /// The master that an operator promoted while clients could not reach the owner.
+    successor: Option<HostId>,
 }
 
 /// Slots that moved from one owner to another.
@@ -60,6 +64,31 @@ impl Owners {
     /// Records that a replica outside a cluster was made a master.
     pub fn note_promotion(&mut self, w: &World, host: HostId) {
         self.last_promoted = Some(Process { host, boots: w.hosts[host].boots });
+        if is_being_promoted(w, host) {
+            self.promoted_by_hand.clear();
+            self.successor = None;
+            return;
+        }
+        self.promoted_by_hand.insert(host);
+        if self.of(0).is_some_and(|owner| !self.serves(w, owner) || is_out_of_reach(w, owner.host))
+        {
+            self.successor = Some(host);
+        }
+    }
+
+    /// Returns the claim of a master that an operator has put in the place of another. It counts
+    /// even if the old master returns, unless the sentinels send clients only to that one.
+    fn claim_by_hand(&self, w: &World, claims: &[Claim]) -> Option<Claim> {
+        let owner = self.of(0).map(|owner| owner.host);
+        let host = self.successor.or(owner.filter(|host| self.promoted_by_hand.contains(host)))?;
+        let claim = claims.iter().find(|c| c.process.host == host)?;
+        let mut named = Vec::new();
+        for sentinel in w.node_hosts().filter(|&h| w.hosts[h].is_active()) {
+            let Some(s) = w.sentinel(sentinel) else { continue };
+            named.extend(s.order.iter().filter_map(|&group| w.host_at(s.master(group).addr)));
+        }
+        let has_rival = claims.iter().any(|c| named.contains(&c.process.host));
+        (named.contains(&host) || !has_rival).then_some(*claim)
     }
 
     /// Returns the claim of the master that counts in a deployment with sentinels. A replaced
@@ -90,8 +119,13 @@ impl Owners {
         };
         let mut claims: Vec<Claim> =
             w.servers().filter(|(_, s)| !s.loading).filter_map(claim).collect();
-        if claims.iter().all(|c| c.slots.is_none()) && w.plan.has_sentinels() {
-            claims = self.watched_claim(w, &claims).into_iter().collect();
+        if claims.iter().all(|c| c.slots.is_none()) {
+            self.successor.take_if(|host| claims.iter().all(|c| c.process.host != *host));
+            if let Some(claim) = self.claim_by_hand(w, &claims) {
+                claims = vec![claim];
+            } else if w.plan.has_sentinels() {
+                claims = self.watched_claim(w, &claims).into_iter().collect();
+            }
         }
         if claims == self.claims {
             return Vec::new();
@@ -141,6 +175,13 @@ impl Owners {
         moves.sort_unstable_by_key(|m| *m.slots.start());
         moves
     }
+}
+
+/// Returns whether a node is paused, or cut off from a client.
+fn is_out_of_reach(w: &World, node: HostId) -> bool {
+    let is_client = |&h: &HostId| w.client(h).is_some() || w.sentinel_client(h).is_some();
+    let is_cut = |client| w.net.is_cut(client, node) || w.net.is_cut(node, client);
+    !w.hosts[node].is_active() || w.hosts.ids().filter(is_client).any(is_cut)
 }
 
 /// Returns the master of each group, according to the sentinel with the newest configuration. A

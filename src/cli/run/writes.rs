@@ -67,8 +67,9 @@ impl Writes {
         let mut losses = Vec::new();
         for (&cause, &writes) in &all.lost_by_cause {
             let prevention = outcome.book.prevention(w, cause);
-            let passed_over =
-                if cause == Cause::DiedFirst { outcome.book.on_other_replica } else { 0 };
+            // Some of the writes on another replica may have come back.
+            let on_other_replica = outcome.book.on_other_replica.min(writes);
+            let passed_over = if cause == Cause::DiedFirst { on_other_replica } else { 0 };
             losses.push(Loss {
                 writes: writes - passed_over,
                 cause: cause.explanation(),

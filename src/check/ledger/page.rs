@@ -1,0 +1,151 @@
+//! The record of one application's writes: which node acknowledged them, and which are lost.
+
+use std::collections::BTreeMap;
+
+use smallvec::SmallVec;
+
+use super::Cause;
+use super::book::Cut;
+use crate::base::SparseVec;
+use crate::redis::tools::clients::{App, history::History};
+use crate::trace::HostId;
+use crate::world::World;
+
+/// The writes to a key that are already settled, that is, known to be kept or lost.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Settled {
+    /// Acknowledged writes up to this write number are settled.
+    pub upto: u32,
+    /// The number of the last write that the current owner had when it took over the slot.
+    pub base: u32,
+    /// How often the key has changed owner.
+    pub era: u32,
+}
+
+/// Lost writes to a key: those after number `from`, up to and including `to`.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Loss {
+    pub from: u32,
+    pub to: u32,
+    cause: Cause,
+    /// The key's [`Settled::era`] at the time of the loss.
+    era: u32,
+}
+
+/// Bookkeeping for one client's writes.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Page {
+    pub keys: SparseVec<Settled>,
+    /// The losses of each key, in ascending order and without overlaps.
+    pub lost: BTreeMap<u32, Vec<Loss>>,
+    pub lost_by_cause: BTreeMap<Cause, u64>,
+    pub unserved: u64,
+    /// For each key, the writes in [`History::changes`] and the nodes that acknowledged them.
+    changes: SparseVec<SmallVec<[(u32, HostId); 1]>>,
+    /// Number of entries of [`History::changes`] processed so far.
+    changes_read: usize,
+}
+
+impl Page {
+    /// Reads the new entries of the client's history.
+    pub fn read(&mut self, w: &World, app: &App) {
+        for c in &app.history.changes[self.changes_read..] {
+            let addr = app.topology.nodes[usize::from(c.node)];
+            let host = w.last_host_at(addr).unwrap_or(HostId(u32::MAX));
+            self.changes.entry(c.key).push((c.version, host));
+        }
+        self.changes_read = app.history.changes.len();
+    }
+
+    /// Groups the writes after `from`, up to and including `to`, by the node that acknowledged
+    /// them.
+    pub fn runs(&self, key: u32, from: u32, to: u32) -> SmallVec<[(u32, u32, HostId); 1]> {
+        let changes = self.changes.get(key).map_or(&[][..], SmallVec::as_slice);
+        let mut out = SmallVec::new();
+        for (i, &(version, by)) in changes.iter().enumerate() {
+            let end = changes.get(i + 1).map_or(u32::MAX, |next| next.0 - 1);
+            let (first, last) = (from.max(version - 1), to.min(end));
+            if first < last {
+                out.push((first, last, by));
+            }
+        }
+        out
+    }
+
+    /// Marks the key's acknowledged writes as lost if they do not survive an ownership change. The
+    /// new owner has all writes up to number `has`. `back` is set if a former owner regained the
+    /// slot without an orderly handover.
+    pub fn cut(&mut self, h: &History, key: u32, has: u32, c: &Cut, back: bool) {
+        let acked = h.register(key).acked;
+        let by = self.runs(key, 0, u32::MAX).iter().rfind(|r| r.0 < has).map(|r| r.2);
+        if back && by == Some(c.to.host) {
+            // The returning owner has the writes that it accepted itself, but none that others
+            // accepted in the meantime.
+            let base = self.keys.entry(key).base;
+            for (from, to, by) in self.runs(key, base, has.min(acked)) {
+                if by != c.to.host {
+                    self.lose(h, key, from, to, c.cause);
+                }
+            }
+        }
+        self.lose(h, key, has, acked, c.cause);
+        let settled = self.keys.entry(key);
+        settled.upto = acked;
+        settled.base = has;
+    }
+
+    /// Marks the writes in the range `(from, to]` as lost. Returns the number of newly marked
+    /// writes.
+    pub fn lose(&mut self, h: &History, key: u32, from: u32, to: u32, cause: Cause) -> u64 {
+        if from >= to {
+            return 0;
+        }
+        let mut gaps = Vec::new();
+        let mut next = from;
+        for loss in self.lost.get(&key).into_iter().flatten() {
+            gaps.push((next, loss.from.min(to)));
+            next = next.max(loss.to);
+        }
+        gaps.push((next, to));
+        gaps.retain(|&(from, to)| from < to && h.acked_between(key, from, to) > 0);
+        if gaps.is_empty() {
+            return 0;
+        }
+        let era = self.keys.entry(key).era;
+        let list = self.lost.entry(key).or_default();
+        list.extend(gaps.iter().map(|&(from, to)| Loss { from, to, cause, era }));
+        list.sort_unstable_by_key(|loss| loss.from);
+        let count = gaps.iter().map(|&(from, to)| h.acked_between(key, from, to)).sum();
+        *self.lost_by_cause.entry(cause).or_default() += count;
+        count
+    }
+
+    /// Records that the owner of a key has write number `has`. If that write was lost, it is back,
+    /// and so are the earlier ones that were lost along with it.
+    pub fn recover(&mut self, h: &History, key: u32, has: u32) {
+        let Some(list) = self.lost.get_mut(&key) else { return };
+        let Some(found) = list.iter().find(|loss| loss.from < has && has <= loss.to) else {
+            return;
+        };
+        // An unacknowledged write may have arrived late, without its predecessors.
+        if h.acked_between(key, has - 1, has) == 0 {
+            return;
+        }
+        let era = found.era;
+        for loss in list.iter_mut().filter(|loss| loss.era == era && loss.from < has) {
+            let end = loss.to.min(has);
+            *self.lost_by_cause.entry(loss.cause).or_default() -=
+                h.acked_between(key, loss.from, end);
+            loss.from = end;
+        }
+        list.retain(|loss| loss.from < loss.to);
+        self.lost_by_cause.retain(|_, count| *count > 0);
+    }
+
+    /// Returns the number of acknowledged writes to the key that are not lost.
+    pub fn held(&self, h: &History, key: u32) -> u64 {
+        let losses = self.lost.get(&key).into_iter().flatten();
+        let lost = losses.map(|loss| h.acked_between(key, loss.from, loss.to));
+        h.acked_between(key, 0, u32::MAX) - lost.sum::<u64>()
+    }
+}
