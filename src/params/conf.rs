@@ -197,12 +197,12 @@ const DEPRECATED: [&str; 3] =
 
 /// Directives with special parsing: (name, minimum arguments, maximum arguments, why it is not
 /// modelled).
-const SPECIAL: [(&str, usize, usize, &str); 5] = [
-    ("include", 1, 1, effect::NO_INCLUDE.en),
-    ("rename-command", 2, 2, effect::NO_RENAMING.en),
-    ("user", 1, usize::MAX, effect::NO_USERS.en),
-    ("role", 1, usize::MAX, effect::NO_USERS.en),
-    ("loadmodule", 1, usize::MAX, effect::NO_MODULES.en),
+const SPECIAL: [(&str, usize, usize, Option<&str>); 5] = [
+    ("include", 1, 1, Some(effect::NO_INCLUDE.en)),
+    ("rename-command", 2, 2, None),
+    ("user", 1, usize::MAX, Some(effect::SOME_USERS.en)),
+    ("role", 1, usize::MAX, Some(effect::NO_ROLES.en)),
+    ("loadmodule", 1, usize::MAX, Some(effect::NO_MODULES.en)),
 ];
 
 /// Setting name prefixes of the modules that ship with Redis 8. Settings of other modules contain a
@@ -338,7 +338,10 @@ impl<'a> Reader<'a> {
         const BAD: &str = "Bad directive or wrong number of arguments";
         let of_module = is_of_module(name);
         let why = match SPECIAL.iter().find(|special| special.0 == name) {
-            Some(&(_, least, most, why)) if (least..=most).contains(&values.len()) => why,
+            Some(&(_, least, most, why)) if (least..=most).contains(&values.len()) => {
+                let Some(why) = why else { return Ok(()) };
+                why
+            }
             Some(&(_, least, most, _)) => {
                 return Err((place, BAD, Some(takes_arguments(name, least, most))));
             }
@@ -625,7 +628,6 @@ mod tests {
                 ("loadmodule", 8),
                 ("user", 9),
                 ("m.x", 10),
-                ("rename-command", 11),
                 ("lua-replicate-commands", 12)
             ]
         );

@@ -21,9 +21,12 @@ const NO_SCRIPTS: Localized = localized(
     "不会运行脚本，只记录对它的调用",
 );
 pub(super) const NO_INCLUDE: Localized = localized("the file is not read", "不会读取这个文件");
-pub(super) const NO_RENAMING: Localized = localized("commands keep their names", "命令保持原名");
-pub(super) const NO_USERS: Localized =
-    localized("users and their rights are not modelled", "不模拟用户及其权限");
+pub(super) const NO_ROLES: Localized = localized("roles are not modelled", "不模拟角色");
+pub(super) const SOME_USERS: Localized = localized(
+    "only where it has unknown rules, disables the default user, or gives it a password other \
+     than `requirepass`",
+    "仅限于含有未知规则、禁用默认用户，或给默认用户设置 `requirepass` 以外的密码的情况",
+);
 pub(super) const NO_MODULES: Localized = localized("modules are not modelled", "不模拟模块");
 pub(super) const OBSOLETE: Localized =
     localized("accepted and ignored by Redis too", "Redis 同样会忽略它");
@@ -37,8 +40,8 @@ const REASONS: [Localized; 9] = [
     NO_EVICTION,
     NO_SCRIPTS,
     NO_INCLUDE,
-    NO_RENAMING,
-    NO_USERS,
+    NO_ROLES,
+    SOME_USERS,
     NO_MODULES,
     OBSOLETE,
     SENTINEL_MODE,
@@ -67,7 +70,7 @@ pub(crate) fn ignored(name: &str, value: &str) -> Option<Unmodelled> {
 }
 
 /// Like [`ignored`], for an option of a master that sentinels monitor.
-pub(super) fn ignored_by_sentinel(option: &str) -> Option<Unmodelled> {
+pub(crate) fn ignored_by_sentinel(option: &str) -> Option<Unmodelled> {
     let option = option.to_ascii_lowercase();
     if option != "notification-script" && option != "client-reconfig-script" {
         return None;

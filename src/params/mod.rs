@@ -34,7 +34,7 @@ pub use conf::{
     Unmodelled, parse_conf, parse_sentinel_conf,
 };
 pub use effect::without_effect;
-pub(crate) use effect::{ignored, ignored_in_command, is_about_ignored};
+pub(crate) use effect::{ignored, ignored_by_sentinel, ignored_in_command, is_about_ignored};
 pub use field::{
     AppendFsync, DisklessLoad, EndpointType, LocalAction, LogLevel, MaxmemoryPolicy, OutputLimit,
     OutputLimits, ReplicaOf, SavePoint,
@@ -297,6 +297,14 @@ impl Config {
         if let Some(field) = field {
             (field.set)(self, value);
         }
+    }
+
+    /// Returns whether a new ACL user may use all channels.
+    pub(crate) fn grants_all_channels(&self, release: Release) -> bool {
+        if self.is_decided("acl-pubsub-default") {
+            return self.acl_pubsub_default == "allchannels";
+        }
+        !release.has("Redis 7.0")
     }
 
     fn is_decided(&self, name: &str) -> bool {

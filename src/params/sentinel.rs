@@ -171,15 +171,24 @@ pub(super) fn read(lines: &[Line]) -> Result<SentinelConf, Vec<Mistake>> {
                 continue;
             }
             let place = word.and_then(|i| line.places.get(i)).copied().unwrap_or(line.whole);
-            let help = known(&line.words[0]).map(|(name, _, args)| {
-                tr!("write `sentinel {name} {args}`", "应写成 `sentinel {name} {args}`")
-            });
-            mistakes.push((place, message, help));
+            mistakes.push((place, message, help(&line.words[0], message)));
         }
     }
     // Report the errors in file order.
     mistakes.sort_by_key(|(place, ..)| place.start);
     if mistakes.is_empty() { Ok(conf) } else { Err(mistakes) }
+}
+
+/// Returns the help for an error in a line with this option.
+fn help(option: &str, message: &str) -> Option<String> {
+    if message == UNRESOLVED {
+        return Some(tr!(
+            "write an IP address, or allow host names with `sentinel resolve-hostnames yes`",
+            "请写 IP 地址，或加上 `sentinel resolve-hostnames yes` 以允许使用主机名"
+        ));
+    }
+    let (name, _, args) = known(option)?;
+    Some(tr!("write `sentinel {name} {args}`", "应写成 `sentinel {name} {args}`"))
 }
 
 fn known(name: &str) -> Option<&'static Known> {
@@ -203,6 +212,59 @@ pub const BAD_PORT: &str = "Invalid port number.";
 type Wrong = (Option<usize>, &'static str);
 
 impl SentinelConf {
+    /// Applies a line of a scenario's `conf-lines`, given as the words after `sentinel`. Unlike in
+    /// a file, `monitor` may change a known master, and an empty `auth-pass` removes the password.
+    ///
+    /// # Errors
+    /// Returns Sentinel's message, and help.
+    pub(crate) fn amend(&mut self, words: &[String]) -> Result<(), (&'static str, Option<String>)> {
+        let option = words.first().ok_or((UNKNOWN, None))?;
+        match self.line(words) {
+            Ok(()) => {}
+            Err((_, DUPLICATE_MASTER)) => {
+                for master in self.masters.iter_mut().filter(|m| m.name == words[1]) {
+                    master.host.clone_from(&words[2]);
+                    master.port = atoi(&words[3]) as u16;
+                    master.quorum = atoi(&words[4]);
+                }
+            }
+            Err((_, message)) => return Err((message, help(option, message))),
+        }
+        for master in &mut self.masters {
+            master.auth_pass.take_if(|password| password.is_empty());
+        }
+        Ok(())
+    }
+
+    /// Returns the lines with which [`SentinelConf::amend`] turns `base` into this configuration.
+    /// `base` may have only the settings of a scenario's `[sentinel]` table.
+    pub(crate) fn amendments(&self, base: &SentinelConf) -> Vec<String> {
+        let given = base.to_text();
+        let mut lines: Vec<String> = self.to_text().lines().map(str::to_string).collect();
+        lines.retain(|line| {
+            let is_zero_epoch = line.ends_with(" 0") && line.contains("-epoch ");
+            !is_zero_epoch && !given.lines().any(|other| other == line)
+        });
+        // A saved file leaves out default values.
+        for (own, base) in self.masters.iter().zip(&base.masters) {
+            let name = &own.name;
+            let usual = MonitorConf::new("", "", 0, 0);
+            let numbers =
+                |m: &MonitorConf| [m.down_after_ms, m.failover_timeout_ms, m.parallel_syncs];
+            let options = ["down-after-milliseconds", "failover-timeout", "parallel-syncs"];
+            for (i, option) in options.into_iter().enumerate() {
+                let value = numbers(own)[i];
+                if value == numbers(&usual)[i] && value != numbers(base)[i] {
+                    lines.push(format!("sentinel {option} {name} {value}"));
+                }
+            }
+            if own.auth_pass.is_none() && base.auth_pass.is_some() {
+                lines.push(format!("sentinel auth-pass {name} \"\""));
+            }
+        }
+        lines
+    }
+
     /// Applies a line.
     ///
     /// redis: sentinel.c sentinelHandleConfiguration @7.0.15

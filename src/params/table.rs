@@ -377,10 +377,10 @@ directives! {
             "Per class of client: hard limit, soft limit, and seconds above the soft limit until it is closed.";
         "proto-max-bulk-len" => proto_max_bulk_len: u64, mem(1048576, LONG).unit(Unit::Bytes), "536870912", NO_EFFECT,
             "Largest argument of a request.";
+        "acl-pubsub-default" => acl_pubsub_default: String, choice(&["allchannels", "resetchannels"]), "resetchannels", RUNTIME,
+            "Channels a new user may use. Before Redis 7.0, the default is `allchannels`.";
     }
     known {
-        "acl-pubsub-default" => choice(&["allchannels", "resetchannels"]), "resetchannels", RUNTIME,
-            "Channels a new user may use.";
         "aclfile" => TEXT, "", IMMUTABLE, "File of users and their rights.";
         "acllog-max-len" => int(0, LONG), "128", RUNTIME, "Entries of the log of refused commands.";
         "active-defrag-cycle-max" => int(1, 99), "25", RUNTIME, "Most processor time for defragmentation, in percent.";
@@ -488,5 +488,5 @@ directives! {
 }
 
 /// Directives that have a typed field, and whose defaults depend on the version.
-pub(super) const BY_VERSION: [&str; 3] =
-    ["repl-backlog-size", "repl-diskless-sync", "replica-lazy-flush"];
+pub(super) const BY_VERSION: [&str; 4] =
+    ["acl-pubsub-default", "repl-backlog-size", "repl-diskless-sync", "replica-lazy-flush"];

@@ -1,9 +1,13 @@
-//! Access control for servers and sentinels: protected mode and passwords.
+//! Access control for servers and sentinels: protected mode, passwords, permissions and renamed
+//! commands.
 
 use std::net::Ipv4Addr;
 
+use super::renamed::Renamed;
+use super::request::request;
+use super::server::command::{find, prop};
 use super::users::{DEFAULT, Users};
-use crate::base::{Bytes, address};
+use crate::base::{Bytes, Release, address};
 use crate::params::{Config, Setting};
 use crate::resp::Value;
 
@@ -17,7 +21,14 @@ pub struct Access {
     /// then accepted.
     pub has_more_users: bool,
     pub users: Users,
+    pub renamed: Renamed,
+    /// The words of the `user` and `rename-command` lines that have been applied, in their order.
+    pub lines: Vec<Vec<String>>,
 }
+
+/// The directives that [`Access::apply`] reads.
+pub const USER: &str = "user";
+pub const RENAME_COMMAND: &str = "rename-command";
 
 pub const NOAUTH: &str = "NOAUTH Authentication required.";
 pub const HELLO_NOAUTH: &str = "NOAUTH HELLO must be called with the client already \
@@ -42,10 +53,70 @@ const DENIED: &str = "DENIED Redis is running in protected mode because protecte
 
 impl Access {
     /// Extracts the access control settings from the lines of a configuration file.
-    pub fn of(lines: &[Setting]) -> Access {
-        let has = |names: &[&str]| lines.iter().any(|line| names.contains(&line.name.as_str()));
-        let (protected, has_more_users) = (has(&["protected-mode"]), has(&["user", "aclfile"]));
-        Access { protected, has_more_users, users: Users::default() }
+    ///
+    /// # Errors
+    /// Returns an invalid `rename-command` line with Redis's message.
+    pub fn of(lines: &[Setting]) -> Result<Access, (&Setting, String)> {
+        let mut access = Access::default();
+        for line in lines {
+            match line.name.as_str() {
+                "protected-mode" => access.protected = true,
+                "aclfile" => access.has_more_users = true,
+                // A rule may be about the commands of a module, which only a real server knows.
+                USER => access.has_more_users |= access.apply(USER, &line.words).is_err(),
+                RENAME_COMMAND => {
+                    access.apply(RENAME_COMMAND, &line.words).map_err(|why| (line, why))?;
+                }
+                _ => {}
+            }
+        }
+        Ok(access)
+    }
+
+    /// Applies a `user` or `rename-command` line. Users take effect in [`Access::at_start`].
+    ///
+    /// # Errors
+    /// Returns the message with which Redis refuses to start.
+    pub fn apply(&mut self, directive: &str, words: &[String]) -> Result<(), String> {
+        match (directive, words) {
+            (RENAME_COMMAND, [old, new]) => self.renamed.rename(old, new)?,
+            (USER, [name, rules @ ..]) => Users::default().declare(name, rules, false)?,
+            _ => return Err("Bad directive or wrong number of arguments".into()),
+        }
+        self.lines.push([&[directive.to_string()], words].concat());
+        Ok(())
+    }
+
+    /// Returns the state of a process that has just started. What its `user` lines mean depends on
+    /// its release.
+    ///
+    /// redis: acl.c ACLLoadConfiguredUsers @7.0.15
+    pub fn at_start(&self, conf: &Config, release: Release) -> Access {
+        let mut access = self.clone();
+        for line in self.lines.iter().filter(|line| line[0] == USER) {
+            // If only this release rejects the line, the user stays as it was.
+            let _ = access.users.declare(&line[1], &line[2..], conf.grants_all_channels(release));
+        }
+        access
+    }
+
+    /// Returns whether the permissions of a user allow a request to a server, including its keys
+    /// and channels. The command has its original name.
+    pub fn allows(&self, user: &str, words: &[&str]) -> bool {
+        let words = request(words);
+        let Some(found) = find(&words) else { return false };
+        if !self.users.names().any(|name| name == user) {
+            return self.has_more_users;
+        }
+        let is_complete = found.takes(words.len(), Release::default());
+        let keys = if is_complete { found.spec.key_flags(&words) } else { Vec::new() };
+        found.spec.is(prop::NO_AUTH)
+            || self.users.denial(user, &found.full_name(), &words, &keys).is_none()
+    }
+
+    /// Returns whether a user may both publish and subscribe to a channel.
+    pub fn allows_channel(&self, user: &str, channel: &str) -> bool {
+        self.allows(user, &["SUBSCRIBE", channel]) && self.allows(user, &["PUBLISH", channel, ""])
     }
 
     /// Returns whether protected mode rejects a client connecting from `from` to the server address

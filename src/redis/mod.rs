@@ -24,6 +24,7 @@ pub mod machine;
 pub mod pubsub;
 pub mod registry;
 pub mod release;
+pub mod renamed;
 pub mod repl;
 pub mod request;
 #[cfg(test)]

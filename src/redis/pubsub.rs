@@ -70,6 +70,11 @@ impl PubSub {
     pub fn listens(&self, conn: ConnId) -> bool {
         self.clients.contains_key(&conn)
     }
+    /// Returns all subscriptions of a client.
+    pub fn subscriptions(&self, conn: ConnId) -> impl Iterator<Item = (Table, &Bytes)> {
+        let lists = Table::ALL.into_iter().zip(self.clients.get(&conn).into_iter().flatten());
+        lists.flat_map(|(table, names)| names.iter().map(move |name| (table, name)))
+    }
     /// The client's subscription counts by kind, as shown in CLIENT LIST.
     pub fn counts(&self, conn: ConnId) -> [usize; 3] {
         self.clients.get(&conn).map_or([0; 3], |own| own.each_ref().map(Vec::len))

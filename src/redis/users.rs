@@ -4,11 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::catalog::Entry;
+use super::pubsub::{PubSub, Table};
 use super::sentinel::commands::CATALOG as OF_SENTINEL;
 use super::server::commands::{absent::is_absent, catalog::CATALOG, shown};
 use crate::base::{Bytes, Release};
 use crate::params::Config;
 use crate::resp::{Value, glob_match};
+use crate::trace::ConnId;
 
 /// The user for clients that authenticate without a user name.
 pub const DEFAULT: &str = "default";
@@ -81,7 +83,7 @@ impl Default for Users {
     fn default() -> Users {
         let mut users = Users { all: Arc::default(), limited: false };
         let rules = ["on", "nopass", "~*", "&*", "+@all"].map(Bytes::from);
-        users.set(DEFAULT, &rules).expect("valid rules");
+        users.set(DEFAULT, &rules, false).expect("valid rules");
         users
     }
 }
@@ -135,22 +137,65 @@ impl Users {
         denials.collect::<Option<Vec<Denial>>>()?.into_iter().max()
     }
 
-    /// Implements ACL SETUSER. The user is left unchanged if any rule is invalid.
+    /// Implements ACL SETUSER. The user is left unchanged if any rule is invalid. With
+    /// `all_channels`, new users and selectors may use every channel.
     ///
     /// # Errors
     /// Returns Redis's error message for an invalid name or rule.
-    pub fn set(&mut self, name: &str, rules: &[Bytes]) -> Result<(), String> {
+    pub fn set(&mut self, name: &str, rules: &[Bytes], all_channels: bool) -> Result<(), String> {
         if name.contains([' ', '\0']) {
             return Err("Usernames can't contain spaces or null characters".into());
         }
-        let mut user = self.all.get(name).cloned().unwrap_or_default();
+        let mut user = self.all.get(name).cloned().unwrap_or_else(|| User::new(all_channels));
         for rule in joined(rules)? {
-            user.apply(&rule)
+            user.apply(&rule, all_channels)
                 .map_err(|why| format!("Error in ACL SETUSER modifier '{rule}': {why}"))?;
         }
         Arc::make_mut(&mut self.all).insert(name.into(), user);
         self.limited = self.all.values().any(|user| !user.permissions.is_unlimited());
         Ok(())
+    }
+
+    /// Defines a user from a `user` line of a scenario.
+    ///
+    /// redis: acl.c ACLAppendUserForLoading @7.0.15
+    /// deviates: the default user stays enabled and has no password but `requirepass`, because a
+    /// scenario's clients know no other. A line that leaves it disabled is ignored.
+    ///
+    /// # Errors
+    /// Returns Redis's message for an invalid rule.
+    pub fn declare(
+        &mut self,
+        name: &str,
+        rules: &[String],
+        all_channels: bool,
+    ) -> Result<(), String> {
+        let rules = std::iter::once("reset").chain(rules.iter().map(String::as_str));
+        let rules: Vec<Bytes> = rules.map(Bytes::from).collect();
+        let mut users = self.clone();
+        users.set(name, &rules, all_channels).map_err(|why| {
+            // The rule that the message quotes may be a password.
+            let why = why.rsplit_once("': ").map_or(&*why, |(_, reason)| reason);
+            format!("Error in user declaration '{name}': {why}")
+        })?;
+        if name == DEFAULT {
+            users.set(name, &["nopass".into()], all_channels)?;
+        }
+        if users.all[DEFAULT].on {
+            *self = users;
+        }
+        Ok(())
+    }
+
+    /// Returns whether a client has a subscription that its user may not have.
+    ///
+    /// redis: acl.c ACLKillPubsubClientsIfNeeded @7.0.15
+    pub fn forbids_subscriptions(&self, user: Option<&str>, pubsub: &PubSub, conn: ConnId) -> bool {
+        let Some(user) = self.all.get(user.unwrap_or(DEFAULT)) else { return false };
+        pubsub.subscriptions(conn).any(|(table, name)| {
+            let mut all = std::iter::once(&user.permissions).chain(&user.selectors);
+            !all.any(|permissions| permissions.has_channel(name, table == Table::Patterns))
+        })
     }
 
     /// Returns the reply to ACL GETUSER.
@@ -192,7 +237,7 @@ impl Users {
     ///
     /// # Errors
     /// Returns the number of the first invalid line and the reason.
-    pub fn load(&mut self, text: &str) -> Result<(), String> {
+    pub fn load(&mut self, text: &str, all_channels: bool) -> Result<(), String> {
         for (i, line) in text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty()) {
             let words: Vec<&str> = line.split_whitespace().collect();
             let done = match words[..] {
@@ -200,7 +245,7 @@ impl Users {
                     let rules: Vec<Bytes> = rules.iter().map(|&rule| rule.into()).collect();
                     // A line in the file replaces any existing definition of the user.
                     Arc::make_mut(&mut self.all).remove(name);
-                    self.set(name, &rules)
+                    self.set(name, &rules, all_channels)
                 }
                 _ => Err("should start with user keyword followed by the username".into()),
             };
@@ -211,14 +256,18 @@ impl Users {
 }
 
 impl User {
+    fn new(all_channels: bool) -> User {
+        User { permissions: Permissions::new(all_channels), ..User::default() }
+    }
+
     /// Applies one rule. The error message omits the prefix that all rule errors share.
-    fn apply(&mut self, rule: &str) -> Result<(), String> {
+    fn apply(&mut self, rule: &str, all_channels: bool) -> Result<(), String> {
         match (rule.to_ascii_lowercase().as_str(), rule.split_at_checked(1)) {
             ("on", _) => self.on = true,
             ("off", _) => self.on = false,
             ("nopass", _) => (self.any_password, self.passwords) = (true, BTreeSet::new()),
             ("resetpass", _) => (self.any_password, self.passwords) = (false, BTreeSet::new()),
-            ("reset", _) => *self = User::default(),
+            ("reset", _) => *self = User::new(all_channels),
             ("sanitize-payload" | "skip-sanitize-payload", _) => {}
             ("clearselectors", _) => self.selectors.clear(),
             (_, Some((sign @ (">" | "#" | "<" | "!"), password))) => {
@@ -239,7 +288,7 @@ impl User {
                 }
             }
             (_, Some(("(", rules))) => {
-                let mut selector = Permissions::default();
+                let mut selector = Permissions::new(all_channels);
                 rules
                     .trim_end_matches(')')
                     .split_whitespace()
@@ -253,6 +302,22 @@ impl User {
 }
 
 impl Permissions {
+    /// redis: acl.c ACLCreateSelector @7.0.15
+    fn new(all_channels: bool) -> Permissions {
+        let channels = if all_channels { vec!["*".into()] } else { Vec::new() };
+        Permissions { channels, ..Permissions::default() }
+    }
+
+    /// Returns whether a channel is allowed. A pattern must be listed literally.
+    ///
+    /// redis: acl.c ACLCheckChannelAgainstList @7.0.15
+    fn has_channel(&self, name: &Bytes, is_pattern: bool) -> bool {
+        if is_pattern {
+            return self.has_all_channels() || self.channels.contains(name);
+        }
+        self.channels.iter().any(|pattern| glob_match(pattern, name, false))
+    }
+
     fn is_unlimited(&self) -> bool {
         self.commands == Commands::All && self.has_all_keys() && self.has_all_channels()
     }
@@ -335,16 +400,11 @@ impl Permissions {
             return Some(Denial::Key(at));
         }
         let channels = match command {
-            "publish" | "spublish" => &words[1..2],
+            "publish" | "spublish" => words.get(1..2).unwrap_or_default(),
             "subscribe" | "ssubscribe" | "psubscribe" => &words[1..],
             _ => &[],
         };
-        let may_hear = |channel: &Bytes| {
-            self.channels.iter().any(|pattern| match command {
-                "psubscribe" => pattern == channel || *pattern == *b"*",
-                _ => glob_match(pattern, channel, false),
-            })
-        };
+        let may_hear = |channel| self.has_channel(channel, command == "psubscribe");
         channels.iter().position(|channel| !may_hear(channel)).map(|i| Denial::Channel(i + 1))
     }
 
@@ -455,7 +515,7 @@ mod tests {
             users.accepts(conf, name.as_bytes(), password.as_bytes())
         };
         let set = |users: &mut Users, name: &str, rules: &str| {
-            users.set(name, &rules.split(' ').map(Bytes::from).collect::<Vec<_>>())
+            users.set(name, &rules.split(' ').map(Bytes::from).collect::<Vec<_>>(), false)
         };
         assert_eq!(auth(&users, &conf, "ann", "a"), None);
         assert_eq!(set(&mut users, "ann", ">a +@all ~*"), Ok(()));
@@ -484,7 +544,7 @@ mod tests {
         let (mut users, conf) = (Users::default(), Config::default());
         let hash = "2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b";
         let text = format!("user default off\n\nuser ann on #{hash} ~* +@all (~a +get)\n");
-        assert_eq!(users.load(&text), Ok(()));
+        assert_eq!(users.load(&text, false), Ok(()));
         assert!(!users.is_open(&conf) && users.names().eq(["ann", DEFAULT]));
         assert_eq!(
             ["secret", "x"].map(|p| users.accepts(&conf, b"ann", p.as_bytes())),
@@ -492,7 +552,7 @@ mod tests {
         );
         assert!(
             users
-                .load("user ann on\nann on")
+                .load("user ann on\nann on", false)
                 .is_err_and(|why| why.starts_with("2: should start with user"))
         );
     }

@@ -1,11 +1,13 @@
 //! Converts a parsed scenario to a plan and a script. Collects all errors, and returns a plan only
 //! if there are none.
 
+mod access;
 mod bug;
 mod clients;
 mod deploy;
 mod expect;
 mod ignored;
+mod layout;
 mod leftovers;
 mod lesson;
 mod names;
@@ -32,7 +34,7 @@ use crate::check::invariant::{INVARIANTS, Invariant, Kind};
 use crate::check::{Expectation, Script};
 use crate::params::{Unmodelled, nearest, unknown};
 use crate::redis::rules::Rules;
-use crate::world::plan::{ClientPlan, Formation, NodeSpec, Plan, Step};
+use crate::world::plan::{ClientPlan, Formation, NodeLayout, NodeSpec, Plan, Step};
 
 pub(super) use clients::CLIENT_KINDS;
 pub use clients::{MAX_CLIENTS, MAX_SESSION_BYTES};
@@ -109,8 +111,10 @@ struct Lower {
     /// Nodes whose configuration file could not be read. Checks that depend on it are skipped.
     unread: Vec<String>,
     clients: Vec<ClientPlan>,
-    /// Number of masters in the cluster. They come first in `nodes`.
-    masters: usize,
+    /// The slots and masters of a cluster's nodes when it is formed.
+    layout: Vec<NodeLayout>,
+    /// The nodes to which a step gives another address.
+    moving: Vec<String>,
     /// Whether cluster mode is disabled on the nodes.
     standalone: bool,
     /// The rules of the deployment's version.
@@ -213,12 +217,13 @@ impl Lower {
         plan.formations = formations.map_or(plan.usual_formations(), |n| n as u64);
         if plan.has_random_pairs() {
             let names = |i: usize| &plan.nodes[i].name;
+            let masters = self.layout.iter().filter(|node| node.master.is_none()).count();
             self.notes.push(tr!(
                 "which master a replica follows depends on the seed. With form = \"nodes.conf\" in \
                  [cluster], {} always follows {}",
                 "从节点跟随哪个主节点取决于种子。在 [cluster] 中设置 `form = \"nodes.conf\"` 后，\
                  {} 总是跟随 {}",
-                names(self.masters),
+                names(masters),
                 names(0)
             ));
         }

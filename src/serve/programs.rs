@@ -173,8 +173,10 @@ impl Server {
         let letter = if asks.sentinel { 's' } else { 'n' };
         let conf = Arc::new(conf);
         let file = Some(PathBuf::from(asks.file)).filter(|file| !file.as_os_str().is_empty());
-        let access =
-            Access { users: read_users(&conf, &read.settings)?, ..Access::of(&read.settings) };
+        let mut access = Access::of(&read.settings).map_err(|(_, why)| why)?;
+        // Real clients know the passwords of all users, so the lines apply as they are.
+        access.users = read_users(&conf, &read.settings, asks.version)?;
+        access.lines.clear();
         let (folder, disk) = Folder::open(file, conf.clone(), &mut self.world.names)?;
         let node = NodeSpec {
             ip,
@@ -359,16 +361,17 @@ pub fn read_conf(sentinel: bool, name: &str, text: &str) -> Result<ConfFile, Str
 
 /// Reads the ACL users in the configuration and in its `aclfile`. redis: acl.c
 /// ACLLoadUsersAtStartup @7.0.15
-fn read_users(conf: &Config, settings: &[Setting]) -> Result<Users, String> {
+fn read_users(conf: &Config, settings: &[Setting], version: Version) -> Result<Users, String> {
+    let all_channels = conf.grants_all_channels(version.release());
     let mut users = Users::default();
     for setting in settings.iter().filter(|setting| setting.name == "user") {
-        users.load(&format!("user {}", setting.words.join(" ")))?;
+        users.load(&format!("user {}", setting.words.join(" ")), all_channels)?;
     }
     if let Some(name) = conf.value("aclfile").filter(|name| !name.is_empty()) {
         let file = Path::new(&conf.dir).join(name);
         let text = fs::read_to_string(&file)
             .map_err(|e| format!("Error loading ACLs, opening file '{}': {e}", file.display()))?;
-        users.load(&text).map_err(|why| {
+        users.load(&text, all_channels).map_err(|why| {
             format!("Aborting Redis startup because of ACL errors: {}:{why}", file.display())
         })?;
     }

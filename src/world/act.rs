@@ -227,7 +227,7 @@ impl World {
         tool
     }
 
-    /// Replaces placeholders such as `{n3.id}` in the word with the node's cluster id.
+    /// Replaces placeholders such as `{n3.id}` and `{n3.ip}` in the word.
     pub(crate) fn fill_ids(&self, word: &str) -> String {
         let fill = |part: &str| {
             let (before, name) = part.split_at(part.find('{').unwrap_or(part.len()));
@@ -236,8 +236,13 @@ impl World {
         word.split_inclusive('}').map(fill).collect()
     }
 
-    /// Replaces a word such as `{n3.id}` with the node id of n3. Returns other words unchanged.
+    /// Replaces a word such as `{n3.id}` or `{n3.ip}` with the current node id or address of n3.
+    /// Returns other words unchanged.
     fn with_ids(&self, word: &str) -> String {
+        let name = word.strip_prefix('{').and_then(|w| w.strip_suffix(".ip}"));
+        if let Some(host) = name.and_then(|name| self.host(name)) {
+            return crate::base::address::shown(self.hosts[host].ip);
+        }
         let name = word.strip_prefix('{').and_then(|w| w.strip_suffix(".id}"));
         let id = name.and_then(|n| self.host(n)).and_then(|h| self.node_id(h));
         id.map_or_else(|| word.to_string(), |id| self.names.node_name(id).to_string())

@@ -48,14 +48,15 @@ impl World {
             None => {
                 let spec = &plan.nodes[host.index()];
                 let conf = disk.conf.as_ref().unwrap_or(&spec.conf).clone();
+                let access = spec.access.at_start(&conf, cx.release());
                 if let Some(watched) = &spec.sentinel {
                     let mut sentinel = Sentinel::boot(&mut cx, conf, watched, &disk, h.pid);
-                    sentinel.access = spec.access.clone();
+                    sentinel.access = access;
                     h.program = Some(Program::Sentinel(Box::new(sentinel)));
                     self.listeners.insert(spec.addr().number(), (host, false));
                 } else {
                     let mut server = Server::boot(&mut cx, conf, &disk, h.pid);
-                    server.sessions.access = spec.access.clone();
+                    server.sessions.access = access;
                     if self.copies.is_some() {
                         server.persist.aof.keep_commands();
                     }

@@ -22,15 +22,6 @@ fn rejects_unwritable_paths_before_the_work() {
         &["play", long, "--picture", nowhere, "--at", "600h"],
         &[&["no-return", long, "won never", "--svg", nowhere][..], &many[..]].concat(),
         &["hunt", long, "--seeds", "1..10000000", "--save", dir.path().to_str().expect("a path")],
-        // This scenario's sentinels have settings that a scenario file cannot express.
-        &[
-            "hunt",
-            "sentinel/chapter-sentinel",
-            "--seeds",
-            "1..10000000",
-            "--save",
-            &format!("{long}.new"),
-        ],
     ] {
         let (code, text) = slotscope(words);
         assert_eq!(code, Some(2), "{words:?}: {text}");

@@ -38,25 +38,12 @@ fn files() -> Vec<PathBuf> {
     found
 }
 
-/// Scenarios that cannot be written yet.
-const OWN_CONF_FILES: [&str; 2] =
-    ["lessons/14-sentinel-config.toml", "sentinel/chapter-sentinel.toml"];
-
 #[test]
 fn written_scenarios_give_the_same_run() {
     for file in files() {
         let name = file.display().to_string();
         let s = load(&file);
-        let text = match scenario::write(&s) {
-            Ok(text) => text,
-            // Their sentinels have settings that a scenario file cannot express.
-            Err(e) if OWN_CONF_FILES.iter().any(|f| name.ends_with(f)) => {
-                let e = e.to_string();
-                assert!(e.contains("cannot express") && e.ends_with("of s1"), "{name}: {e}");
-                continue;
-            }
-            Err(e) => panic!("{name}: {e}"),
-        };
+        let text = scenario::write(&s).unwrap_or_else(|e| panic!("{name}: {e}"));
         let again = scenario::parse(&s.name, &text, Path::new(""))
             .unwrap_or_else(|e| panic!("{name}: {e}"));
         assert_eq!(scenario::write(&again).as_ref(), Ok(&text), "{name}: written twice");

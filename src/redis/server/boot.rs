@@ -19,7 +19,9 @@ fn set_defaults(conf: &mut Arc<Config>, release: Release, rules: &Replication) {
     }
     let backlog = u64::from(rules.backlog_mib) << 20;
     let yes_no = |yes| if yes { "yes" } else { "no" };
+    let channels = if conf.grants_all_channels(release) { "allchannels" } else { "resetchannels" };
     for (name, value) in [
+        ("acl-pubsub-default", channels),
         ("repl-backlog-size", &*backlog.to_string()),
         ("repl-diskless-sync", yes_no(rules.diskless)),
         ("replica-lazy-flush", yes_no(rules.lazy_flush)),

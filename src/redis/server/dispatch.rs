@@ -11,6 +11,7 @@ use super::{
 };
 use crate::base::Release;
 use crate::params::{LocalAction, LogLevel};
+use crate::redis::renamed::Renamed;
 use crate::redis::users::{DEFAULT, Denial};
 use crate::redis::{Input, machine::Machine, pubsub::subscriber_error, rules::Texts};
 use crate::resp::{Protocol, quote_if_odd};
@@ -72,14 +73,26 @@ impl Server {
     /// Executes a client's request and sends the reply, unless the reply is deferred.
     ///
     /// redis: processCommandAndResetClient, resetClient @7.0.15
-    pub(super) fn execute(&mut self, cx: &mut Cx<'_>, conn: ConnId, args: &Command) {
-        let Some(name) = args.first() else { return };
+    pub(super) fn execute(&mut self, cx: &mut Cx<'_>, conn: ConnId, sent: &Command) {
+        if sent.is_empty() {
+            return;
+        }
+        let renamed = &self.sessions.access.renamed;
+        let resolved;
+        let known = if renamed.is_empty() {
+            Some(sent)
+        } else {
+            resolved = renamed.resolve(sent);
+            resolved.as_ref()
+        };
+        let args = known.unwrap_or(sent);
+        let name = &args[0];
         if cx.trace.keeps(Level::Packet) {
             self.note_request(cx, conn, args);
         }
-        let found = find(args).filter(|found| found.is_in(cx.rules.version));
+        let found = known.and_then(|args| find(args)).filter(|found| found.is_in(cx.rules.version));
         let effects = cx.out.len();
-        let outcome = self.process(cx, conn, found, args);
+        let outcome = self.process(cx, conn, found, args, sent);
         let offset = self.repl.offset;
         if let Some(c) = self.client_mut(conn) {
             if matches!(outcome, Outcome::Ran(_)) {
@@ -138,6 +151,7 @@ impl Server {
     }
 
     /// Runs a command if it passes the checks, which are made in the same order as in Redis.
+    /// `sent` differs from `args` only if the command has been renamed.
     ///
     /// redis: processCommand @7.0.15
     fn process(
@@ -146,6 +160,7 @@ impl Server {
         conn: ConnId,
         found: Option<Found>,
         args: &Command,
+        sent: &Command,
     ) -> Outcome {
         let unix = cx.now.unix();
         let (mut asking, mut readonly, mut in_multi, mut known, mut db) =
@@ -158,7 +173,10 @@ impl Server {
             db = c.db;
         }
         self.db.select(db);
-        let Some(found) = found else { return self.reject(conn, None, unknown_command(cx, args)) };
+        let Some(found) = found else {
+            let error = unknown_command(cx, &self.sessions.access.renamed, sent);
+            return self.reject(conn, None, error);
+        };
         let spec = found.spec;
         let refusal = if !found.takes(args.len(), cx.release()) {
             Some(wrong_arity(cx, &found, args))
@@ -226,7 +244,7 @@ impl Server {
             return self.reject(conn, Some(spec), refusal);
         }
         if self.is_paused(cx.now.ms()) && self.has_to_wait(cx.now.ms(), conn, props) {
-            self.postpone(conn, args);
+            self.postpone(conn, sent);
             return Outcome::Postponed;
         }
         if in_multi
@@ -554,14 +572,14 @@ impl Props {
 
 /// redis: commandCheckExistence @7.0.15
 #[cold]
-fn unknown_command(cx: &Cx<'_>, args: &Command) -> Value {
-    let container = lookup(&args[0]).filter(|spec| !spec.subs.is_empty()).zip(args.get(1));
-    let text = if let Some(name) = absent(args, cx.release()) {
+fn unknown_command(cx: &Cx<'_>, renamed: &Renamed, args: &Command) -> Value {
+    let Some(resolved) = renamed.resolve(args) else { return error(&unknown(args)) };
+    let is_container = lookup(&resolved[0]).is_some_and(|spec| !spec.subs.is_empty());
+    let text = if let Some(name) = absent(&resolved, cx.release()) {
         format!("{} has the command '{name}', this simulator does not", cx.release().title())
-    } else if let Some((container, name)) = container {
-        let shown = clip(name, 128);
-        let text =
-            format!("unknown subcommand '{shown}'. Try {} HELP.", container.name.to_uppercase());
+    } else if is_container && let Some(name) = args.get(1) {
+        let container = clip(&args[0], 128).to_uppercase();
+        let text = format!("unknown subcommand '{}'. Try {container} HELP.", clip(name, 128));
         if cx.rules.texts.one_error_for_words { old_subcommand_error(args) } else { text }
     } else {
         unknown(args)

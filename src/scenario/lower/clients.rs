@@ -10,7 +10,6 @@ use super::{A_NODE, Lower, out_of_range, span, too_many};
 use crate::base::{Dur, Localized, localized, tr};
 use crate::files;
 use crate::params::unknown;
-use crate::redis::tools::cli::master_range;
 use crate::redis::tools::clients::sentinel::{Preset, SentinelClientSpec};
 use crate::redis::tools::clients::workload::{Keys, Load, Spread};
 use crate::redis::tools::clients::{AppSpec, ClientSpec, ReadFrom, Rules, session::Session};
@@ -338,13 +337,9 @@ impl Lower {
     /// none.
     fn key_of(&self, node: usize) -> String {
         let key = |i: u32| format!("k{i}");
-        if node >= self.masters {
+        let Some(own) = self.layout.get(node).filter(|own| !own.slots.is_empty()) else {
             return key(0);
-        }
-        let (first, last) = master_range(node as u32, self.masters as u32);
-        (0..)
-            .map(key)
-            .find(|k| (first..=last).contains(&key_slot(k.as_bytes())))
-            .unwrap_or_default()
+        };
+        (0..).map(key).find(|k| own.slots.contains(key_slot(k.as_bytes()))).unwrap_or_default()
     }
 }

@@ -7,20 +7,22 @@ use serde_spanned::Spanned;
 
 use super::super::schema::{self, Form, Latency, Named, Setting, StartWord, Words};
 use super::super::units;
-use super::{Lower, MAX_NODES, Problem, span, too_many};
+use super::layout::role_key;
+use super::{Lower, MAX_NODES, Problem, access, span, too_many};
 use crate::base::{Dur, Localized, Quantiles, address, localized, tr};
 use crate::files;
 use crate::files::lookalike::strays;
 use crate::params::{
     ConfError, ConfFile, Config, DIRECTIVES, MAX_CONF_BYTES, Source, Unmodelled, ascii_comments,
-    did_you_mean, directive, follow_includes, ignored, later, nearest, parse_conf, without_effect,
+    did_you_mean, directive, follow_includes, ignored, later, nearest, parse_conf,
 };
 use crate::redis::Addr;
-use crate::redis::access::{Access, is_loopback_only};
+use crate::redis::access::{Access, RENAME_COMMAND, is_loopback_only};
 use crate::report::counted;
 use crate::scenario::lookalikes::kept;
 use crate::world::net::NetModel;
 use crate::world::plan::{Formation, NodeSpec, Place, Start};
+use crate::world::probe::even_layout;
 
 /// Unless they start together, nodes start at random times within this window.
 const START_WINDOW: Dur = Dur::secs(1);
@@ -41,10 +43,6 @@ pub(super) fn files_for_nodes(files: usize, nodes: usize) -> String {
     )
 }
 
-fn is_protected_mode(name: &Spanned<String>) -> bool {
-    name.get_ref().eq_ignore_ascii_case("protected-mode")
-}
-
 impl Lower {
     /// Creates the nodes and returns the method used to form the cluster.
     pub(super) fn deployment(
@@ -55,10 +53,16 @@ impl Lower {
         let place = c.masters.as_ref().map_or(0..0, Spanned::span);
         let most = MAX_NODES as i64 - 1;
         let replicas = self.number(&c.replicas_per_master, 0..=most, "replicas-per-master");
-        let replicas = replicas.unwrap_or(i64::from(c.replicas_per_master.is_none())) as usize;
-        let form = c.form.unwrap_or(Form::RedisCli);
+        let has_default_replica = c.replicas_per_master.is_none() && c.nodes.is_none();
+        let replicas = replicas.unwrap_or(i64::from(has_default_replica)) as usize;
+        let custom = span(&c.nodes).map(|place| ("nodes", place));
+        let custom = custom.or(overrides.iter().find_map(|node| role_key(node.get_ref())));
+        let form = self.form(c, custom.clone());
         let confs = self.conf_files(c);
         let masters = match (&c.masters, &confs) {
+            _ if c.nodes.is_some() => {
+                self.number(&c.nodes, 1..=MAX_NODES as i64, "nodes").unwrap_or(3) as usize
+            }
             (None, Some(files)) => files.len() / (replicas + 1),
             _ => self.number(&c.masters, 1..=MAX_NODES as i64, "masters").unwrap_or(3) as usize,
         };
@@ -94,15 +98,44 @@ impl Lower {
                 help,
             );
         }
-        self.masters = if form == Form::None { 0 } else { masters };
+        if form != Form::None {
+            self.layout = even_layout(masters as u32, total.min(MAX_NODES) as u32);
+        }
         self.make_nodes(c, confs, total.min(MAX_NODES));
         self.overrides(overrides);
         self.check_nodes(c);
+        if let Some((_, place)) = custom {
+            self.custom_layout(overrides, place);
+            return Formation::Seats(self.layout.clone());
+        }
         match form {
             Form::RedisCli => Formation::RedisCli { replicas: replicas as u32 },
             Form::NodesConf => Formation::NodesConf { masters: masters as u32 },
             Form::None => Formation::None,
         }
+    }
+
+    /// Returns how the cluster is formed. `custom` is a key that asks for a custom layout.
+    fn form(&mut self, c: &schema::Cluster, custom: Option<(&str, Range<usize>)>) -> Form {
+        let Some((key, place)) = custom else { return c.form.unwrap_or(Form::RedisCli) };
+        for (other, value) in
+            [("masters", &c.masters), ("replicas-per-master", &c.replicas_per_master)]
+        {
+            if c.nodes.is_some() && value.is_some() {
+                self.conflict(place.clone(), "nodes", other);
+            }
+        }
+        if c.form.is_some_and(|form| form != Form::NodesConf) {
+            self.wrong(
+                place,
+                tr!(
+                    "`{key}` needs `form = \"nodes.conf\"`",
+                    "`{key}` 需要 `form = \"nodes.conf\"`"
+                ),
+                tr!("change or remove `form` in [cluster]", "请修改或删除 [cluster] 中的 `form`"),
+            );
+        }
+        Form::NodesConf
     }
 
     /// Reads the redis.conf files, if any are listed. A file with errors yields a `None` entry.
@@ -140,8 +173,7 @@ impl Lower {
         let node = format!("n{}", self.files);
         let (shown, read) = self.read_conf(name, |file, text| parse_conf(file, text))?;
         self.file_asks(&shown, &read, &node);
-        self.notes.extend(without_effect(&shown, &read.unmodelled, noted));
-        let access = Access::of(&read.settings);
+        let access = self.file_access(name, &shown, &read, noted)?;
         Some((read.config, access))
     }
 
@@ -269,8 +301,7 @@ impl Lower {
                     (conf, Access::default())
                 }
             };
-            self.settings(&mut conf, &c.config, i == 0);
-            access.protected |= c.config.iter().any(|(name, _)| is_protected_mode(name));
+            self.settings(&mut conf, &mut access, &c.config, i == 0);
             self.nodes.push(NodeSpec {
                 ip: ips.get(i).copied().unwrap_or(Ipv4Addr::LOCALHOST),
                 place: Place {
@@ -346,9 +377,21 @@ impl Lower {
 
     /// Applies `settings` to `conf`. Errors are reported only if `report` is set, to avoid
     /// duplicates.
-    fn settings(&mut self, conf: &mut Config, settings: &Named<Setting>, report: bool) {
+    fn settings(
+        &mut self,
+        conf: &mut Config,
+        access: &mut Access,
+        settings: &Named<Setting>,
+        report: bool,
+    ) {
         for (name, value) in settings {
-            match set(conf, name, value) {
+            access.protected |= name.get_ref().eq_ignore_ascii_case("protected-mode");
+            let outcome = if access::has_lines(name.get_ref()) {
+                access::set(access, conf, name.get_ref(), value)
+            } else {
+                set(conf, name, value)
+            };
+            match outcome {
                 Ok(ignored) if report => self.ignored.extend(ignored),
                 Err(problem) if report => self.problems.push(problem),
                 _ => {}
@@ -462,9 +505,22 @@ impl Lower {
         text.clone()
     }
 
-    fn change_node(&mut self, index: usize, node: &schema::Node) {
+    pub(super) fn change_node(&mut self, index: usize, node: &schema::Node) {
+        if let Some((key, place)) = role_key(node)
+            && self.standalone
+        {
+            let help = tr!(
+                "in [replication], set a node's master with `config.replicaof`",
+                "在 [replication] 中，请用 `config.replicaof` 设置节点的主节点"
+            );
+            self.wrong(place, tr!("`{key}` needs [cluster]", "`{key}` 只能用于 [cluster]"), help);
+        }
+        for line in &node.conf_lines {
+            self.sentinel_line(index, line);
+        }
         let mut conf = (*self.nodes[index].conf).clone();
-        self.settings(&mut conf, &node.config, true);
+        let mut access = self.nodes[index].access.clone();
+        self.settings(&mut conf, &mut access, &node.config, true);
         self.asks(&node.config, node.name.as_ref().map(|name| name.get_ref().as_str()));
         let ip = node.ip.as_ref().and_then(|ip| self.ip(ip));
         let rules = self.nodes[index].rules.clone();
@@ -477,7 +533,7 @@ impl Lower {
         let spec = &mut self.nodes[index];
         spec.conf = Arc::new(conf);
         spec.rules = rules;
-        spec.access.protected |= node.config.iter().any(|(name, _)| is_protected_mode(name));
+        spec.access = access;
         spec.ip = ip.unwrap_or(spec.ip);
         let Place { host, rack, zone } = &mut spec.place;
         for (mine, given) in [(host, &node.host), (rack, &node.rack), (zone, &node.zone)] {
@@ -659,7 +715,14 @@ fn set(
 ) -> Result<Option<Unmodelled>, Problem> {
     let name = key.get_ref();
     let Some(known) = directive(name).or(later(name).map(|later| &**later)) else {
+        if ["include", "loadmodule", "role", "sentinel"].contains(&name.as_str()) {
+            let message =
+                tr!("`{name}` cannot be set in `config`", "`{name}` 不能写在 `config` 中");
+            let help = tr!("put it in a file of `conf-files`", "请把它写在 `conf-files` 的文件中");
+            return Err(Problem::new(key.span(), &message, Some(help)));
+        }
         let names = DIRECTIVES.iter().flat_map(|d| [Some(d.name), d.alias]).flatten();
+        let names = names.chain([RENAME_COMMAND]);
         let message =
             tr!("redis.conf has no directive `{name}`", "redis.conf 中没有配置项 `{name}`");
         return Err(Problem::new(key.span(), &message, nearest(name, names).map(did_you_mean)));

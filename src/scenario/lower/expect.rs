@@ -290,7 +290,7 @@ impl Lower {
 
 /// Parses slots such as `0-5460 5462`, separated by spaces or commas. An empty string means no
 /// slots.
-fn slot_set(text: &str) -> Option<SlotSet> {
+pub(super) fn slot_set(text: &str) -> Option<SlotSet> {
     let mut set = SlotSet::EMPTY;
     for part in text.split([' ', ',']).filter(|p| !p.is_empty()) {
         let (first, last) = part.split_once('-').unwrap_or((part, part));

@@ -10,10 +10,11 @@ use super::{Lower, MAX_NODES, deploy::Read, span};
 use crate::base::{Dur, address, tr};
 use crate::explain::sentinel::watched_replicas;
 use crate::params::{
-    Config, MonitorConf, SENTINEL_PORT, SentinelConf, parse_sentinel_conf, without_effect,
+    Config, MonitorConf, SENTINEL_PORT, SentinelConf, ignored_by_sentinel, parse_sentinel_conf,
 };
 use crate::redis::access::Access;
-use crate::report::with_help;
+use crate::report::{reported_by, with_help};
+use crate::resp::split_args;
 use crate::world::plan::{Formation, NodeSpec, Place, Start};
 
 const NAME: &str = "mymaster";
@@ -118,21 +119,40 @@ impl Lower {
                 self.node(name);
                 continue;
             };
-            let place = [&n.host, &n.rack, &n.zone].into_iter().any(Option::is_some);
-            if n.extra || place || n.ip.is_some() || n.clock.is_some() || !n.config.is_empty() {
-                let help = tr!(
-                    "set everything else in [sentinel], for all sentinels",
-                    "其他设置请写在 [sentinel] 中，对所有哨兵生效"
+            if n.extra {
+                self.wrong(
+                    o.span(),
+                    tr!("a sentinel cannot be an extra node", "哨兵不能是额外的节点"),
+                    tr!("remove `extra`", "请删除 `extra`"),
                 );
-                let message = tr!(
-                    "{} is a sentinel, so [[node]] can set only its `version` and `rules`",
-                    "{} 是哨兵，[[node]] 只能设置它的 `version` 和 `rules`",
-                    name.get_ref()
-                );
-                self.wrong(o.span(), message, help);
             }
-            let rules = self.nodes[index].rules.clone();
-            self.nodes[index].rules = self.server_rules(&rules, n.version.as_ref(), &n.rules);
+            self.change_node(index, n);
+        }
+    }
+
+    /// Applies one of a node's `conf-lines`.
+    pub(super) fn sentinel_line(&mut self, index: usize, line: &Spanned<String>) {
+        let words = split_args(line.get_ref()).unwrap_or_default();
+        let words: Vec<String> = words.iter().map(|w| String::from_utf8_lossy(w).into()).collect();
+        let is_for_sentinel = words.first().is_some_and(|w| w.eq_ignore_ascii_case("sentinel"));
+        match &mut self.nodes[index].sentinel {
+            Some(conf) if is_for_sentinel => match Arc::make_mut(conf).amend(&words[1..]) {
+                Ok(()) => self.ignored.extend(ignored_by_sentinel(&words[1])),
+                Err((why, help)) => {
+                    self.wrong(line.span(), reported_by("Redis", why), help.unwrap_or_default());
+                }
+            },
+            _ => self.wrong(
+                line.span(),
+                tr!(
+                    "`conf-lines` takes only the `sentinel` lines of a sentinel",
+                    "`conf-lines` 只接受哨兵的 `sentinel` 配置行"
+                ),
+                tr!(
+                    "close all quotes, and set other directives in `config`",
+                    "引号必须成对；其他配置项请写在 `config` 中"
+                ),
+            ),
         }
     }
 
@@ -167,8 +187,7 @@ impl Lower {
         noted: &mut Vec<String>,
     ) -> Option<(Read, SentinelConf)> {
         let (shown, read) = self.read_conf(name, |file, text| parse_sentinel_conf(file, text))?;
-        self.notes.extend(without_effect(&shown, &read.unmodelled, noted));
-        let access = Access::of(&read.settings);
+        let access = self.file_access(name, &shown, &read, noted)?;
         Some(((read.config, access), read.sentinel.unwrap_or_default()))
     }
 

@@ -21,6 +21,7 @@ impl Lower {
         if let Some(first) = list.get(MAX_STEPS) {
             self.wrong(first.span(), too_many(localized("steps", "步骤"), MAX_STEPS), "");
         }
+        self.note_moves(list);
         let mut last = Dur::ZERO;
         let (mut waiting, mut latest) = (Vec::new(), None);
         let line_ends: Vec<usize> = memchr::memchr_iter(b'\n', self.text.as_bytes()).collect();
@@ -56,6 +57,21 @@ impl Lower {
         // trigger must come first.
         self.steps.append(&mut waiting);
         self.steps.sort_by_key(|step| step.at);
+    }
+
+    /// Records the nodes whose address is not known until a step runs.
+    fn note_moves(&mut self, list: &[Spanned<schema::Step>]) {
+        // Errors are reported when the steps are converted.
+        let problems = self.problems.len();
+        for step in list.iter().take(MAX_STEPS) {
+            if let Some(Do::Restart(restart)) = step.get_ref().r#do.as_ref().map(Spanned::get_ref)
+                && let (Some(nodes), Some(_)) = (&restart.node, &restart.ip)
+            {
+                let nodes = self.group(nodes, false);
+                self.moving.extend(nodes);
+            }
+        }
+        self.problems.truncate(problems);
     }
 
     /// Converts a step's `after` key to a trigger.
@@ -383,7 +399,12 @@ impl Lower {
                 out += &self.placeholder(name.to_string(), run);
             } else if let Some(node) = self.node_index(&Spanned::new(run.span(), inner.to_string()))
             {
-                out += &self.nodes[node].addr().to_string();
+                let node = &self.nodes[node];
+                if self.moving.contains(&node.name) {
+                    out += &format!("{{{}.ip}}:{}", node.name, node.conf.port);
+                } else {
+                    out += &node.addr().to_string();
+                }
             }
         }
         out
@@ -398,7 +419,7 @@ impl Lower {
     }
 
     /// Expands `{n3.ip}`, `{n3.port}` and `{n3.bus-port}`. `{n3.id}` is left until the command is
-    /// sent.
+    /// sent, and so is the address of a node that moves.
     fn placeholder(&mut self, word: String, run: &Spanned<String>) -> String {
         let inner = word.strip_prefix('{').and_then(|w| w.strip_suffix('}'));
         let Some((name, what)) = inner.and_then(|w| w.split_once('.')) else { return word };
@@ -406,6 +427,7 @@ impl Lower {
         let Some(node) = node.map(|i| &self.nodes[i]) else { return word };
         match what {
             "id" => word,
+            "ip" if self.moving.contains(&node.name) => word,
             "ip" => address::shown(node.ip),
             "port" => node.conf.port.to_string(),
             "bus-port" => node.cport().to_string(),

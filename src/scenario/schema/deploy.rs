@@ -10,10 +10,12 @@ table! {
     masters: Option<Spanned<i64>> = "1 to 2000", "3",
         "Number of masters. With `conf-files`, it follows from the number of files.";
     replicas_per_master: Option<Spanned<i64>> = "0 to 1999", "1", "Number of replicas per master.";
+    nodes: Option<Spanned<i64>> = "1 to 2000", "none",
+        "Number of nodes, instead of the two keys above. Each is a master, unless its `[[node]]` has `replica-of`.";
     base_port: Option<Spanned<i64>> = "port", "7000",
         "The port of n1. The other nodes have the following ports. The bus port is 10000 higher.";
     config: Named<Setting> = "table", "none",
-        "Directives of redis.conf for all nodes, with Redis's names and units; see the [directives](directives.md).";
+        "Directives of redis.conf for all nodes, with Redis's names and units; see the [directives](directives.md). `rename-command` and `user` take one line of text for each command or user.";
     conf_files: Option<Spanned<Vec<Spanned<String>>>> = "list of paths", "none",
         "One redis.conf per node, relative to the scenario. Directives without effect are listed in a note. `config` overrides them.";
     ips: Option<Spanned<Words>> = "address, or list", "127.0.0.1",
@@ -108,12 +110,18 @@ table! {
 }
 
 table! {
-    Node = "[[node]]", "Settings of an individual node. Sentinels (s1, s2, ...) only support `version` and `rules`.";
+    Node = "[[node]]", "Settings of an individual node. It may be a sentinel (s1, s2, ...).";
     name: Option<Spanned<String>> = NODE, "required", "The node: n1, n2, and so on. With `extra`, a new name.";
     extra: bool = "true or false", "false",
         "Whether this is an additional node that does not join the cluster at first and waits for `do.start`. It has the configuration of n1 and the next free port.";
     ip: Option<Spanned<String>> = "address", "the cluster's", "Its address.";
-    config: Named<Setting> = "table", "none", "Directives of redis.conf for this node.";
+    config: Named<Setting> = "table", "none", "Directives of redis.conf for this node, such as its `port`.";
+    slots: Option<Spanned<String>> = "slots", "a share of the rest",
+        "Makes it a master with these slots, such as `0-5460 9000`, or `\"\"` for none. Masters without this key share the other slots evenly. Implies `form = \"nodes.conf\"`.";
+    replica_of: Option<Spanned<String>> = NODE, "the cluster's",
+        "Makes it a replica of this master of a cluster. Implies `form = \"nodes.conf\"`.";
+    conf_lines: Vec<Spanned<String>> = "list of texts", "none",
+        "For a sentinel: lines of sentinel.conf that override `[sentinel]`, such as `sentinel auth-pass mymaster secret`. An empty `auth-pass` removes the password.";
     host: Option<String> = "name", "the cluster's", "Its machine.";
     rack: Option<String> = "name", "the cluster's", "Its rack.";
     zone: Option<String> = "name", "the cluster's", "Its zone.";

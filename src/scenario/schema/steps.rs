@@ -107,7 +107,7 @@ table! {
     Command = "do.command", "";
     node: Option<Words> = NODE, "required", "The node. It receives the command from a client on the same machine.";
     run: Option<Spanned<String>> = "text", "required",
-        "The command. `{n3.id}`, `{n3.ip}`, `{n3.port}` and `{n3.bus-port}` are replaced by the values of n3.";
+        "The command. `{n3.id}`, `{n3.ip}`, `{n3.port}` and `{n3.bus-port}` are replaced by the values that n3 has when the step runs.";
 }
 
 table! {

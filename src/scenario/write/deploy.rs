@@ -5,12 +5,16 @@ use std::{net::Ipv4Addr, sync::Arc};
 
 use super::{list, put, put_if, put_some, quoted, signed, table, time};
 use crate::base::{Dur, Quantiles, address, tr};
-use crate::params::{Config, DIRECTIVES, ReplicaOf, SENTINEL_PORT, SentinelConf, directive};
+use crate::params::{
+    Config, DIRECTIVES, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf, directive,
+};
+use crate::redis::access::{RENAME_COMMAND, USER};
 use crate::redis::tools::clients::workload::{Load, Spread};
 use crate::redis::tools::clients::{AppSpec, ClientSpec, ReadFrom, Rules, sentinel::Preset};
 use crate::redis::{Addr, rules as versions};
+use crate::resp::quote_if_needed;
 use crate::world::net::NetModel;
-use crate::world::plan::{Formation, NodeSpec, Place, Plan, Start};
+use crate::world::plan::{Formation, NodeLayout, NodeSpec, Place, Plan, Start};
 
 /// The settings that a node inherits. Only overrides need to be written.
 struct Base {
@@ -18,6 +22,8 @@ struct Base {
     rules: Arc<versions::Rules>,
     ip: Ipv4Addr,
     place: Place,
+    /// The number of `user` and `rename-command` lines.
+    access_lines: usize,
 }
 
 pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), String> {
@@ -39,29 +45,51 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), String> {
     } else {
         head.cluster(out)?
     }
-    if let Some(first) = sentinels.first() {
-        write_sentinels(out, &sentinels, first)?;
-        rules(out, &first.rules, &deployed[0].rules);
-    }
+    let watched = write_sentinels(out, plan, &sentinels, first)?;
     network(out, &plan.network);
     for (i, n) in deployed.iter().enumerate() {
-        let conf = head.given(i);
-        let rules = first.rules.clone();
-        node(out, n, &Base { conf, rules, ip: n.ip, place: given_place(&deployed, n) }, false);
+        let base = Base {
+            conf: head.given(i),
+            rules: first.rules.clone(),
+            ip: n.ip,
+            place: given_place(&deployed, n),
+            access_lines: 0,
+        };
+        let role = match &plan.formation {
+            Formation::Seats(layout) => layout.get(i).map(|own| role(own, &deployed)),
+            _ => None,
+        };
+        node(out, n, &base, role.unwrap_or_default());
     }
     let mut before: Vec<&NodeSpec> = deployed.clone();
     for n in extra {
         let mut conf = (*first.conf).clone();
         conf.port = before.iter().map(|n| n.conf.port).max().unwrap_or(6999).wrapping_add(1);
-        let rules = first.rules.clone();
-        let base = Base { conf, rules, ip: Ipv4Addr::UNSPECIFIED, place: Place::default() };
-        node(out, n, &base, true);
+        let base = Base {
+            conf,
+            rules: first.rules.clone(),
+            ip: Ipv4Addr::UNSPECIFIED,
+            place: Place::default(),
+            access_lines: first.access.lines.len(),
+        };
+        node(out, n, &base, "extra = true\n".into());
         before.push(n);
     }
-    for n in &sentinels {
-        let mut own = String::new();
-        rules(&mut own, &n.rules, &sentinels[0].rules);
-        write_node(out, n, &own);
+    for (i, n) in sentinels.iter().enumerate() {
+        let mut conf = Config::default();
+        let neighbours = sentinels[..i].iter().filter(|other| other.ip == n.ip).count();
+        conf.port = sentinels[0].conf.port.saturating_add(neighbours as u16);
+        let base = Base {
+            conf,
+            rules: sentinels[0].rules.clone(),
+            ip: n.ip,
+            place: given_place(&sentinels, n),
+            access_lines: 0,
+        };
+        let lines = n.sentinel.as_ref().map_or(Vec::new(), |own| own.amendments(&watched));
+        let mut text = String::new();
+        put_if(&mut text, !lines.is_empty(), "conf-lines", list(&lines));
+        node(out, n, &base, text);
     }
     plan.clients.iter().try_for_each(|c| {
         out.push_str("\n[[client]]\n");
@@ -72,18 +100,48 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), String> {
 /// The directives that specify a sentinel's file locations.
 const PLACES: [&str; 3] = ["dir", "logfile", "pidfile"];
 
-/// Returns whether two nodes have the same settings. For sentinels, file locations and settings
-/// that have no effect are ignored, because scenarios cannot express them.
+/// Returns whether a directive of a node is written. A sentinel's file locations and its settings
+/// without effect are not.
+fn is_written(n: &NodeSpec, name: &str) -> bool {
+    let acts = directive(name).is_some_and(|d| d.is_modelled()) && !PLACES.contains(&name);
+    n.sentinel.is_none() || acts
+}
+
+/// Returns whether two nodes have the same settings, as far as they are written.
 pub(super) fn same_conf(a: &NodeSpec, b: &NodeSpec) -> bool {
-    let all = |n: &NodeSpec| [n.conf.changed(), n.conf.of_versions()].concat();
-    let acts = |n: &NodeSpec| {
-        let mut all = all(n);
-        let acts =
-            |name| directive(name).is_some_and(|d| d.is_modelled()) && !PLACES.contains(&name);
-        all.retain(|&(name, _)| acts(name));
+    let all = |n: &NodeSpec| {
+        let mut all = [n.conf.changed(), n.conf.of_versions(), access_settings(n, 0)].concat();
+        all.retain(|(name, _)| is_written(n, name) || [USER, RENAME_COMMAND].contains(name));
         all
     };
-    if a.sentinel.is_some() { acts(a) == acts(b) } else { all(a) == all(b) }
+    all(a) == all(b)
+}
+
+/// Returns a node's `user` and `rename-command` lines as values for `config`, without the first
+/// `inherited` ones.
+fn access_settings(n: &NodeSpec, inherited: usize) -> Vec<(&'static str, String)> {
+    let mut settings = Vec::new();
+    for name in [RENAME_COMMAND, USER] {
+        let mut lines = Vec::new();
+        for line in n.access.lines.iter().skip(inherited).filter(|line| line[0] == name) {
+            let words: Vec<_> = line[1..].iter().map(|word| quote_if_needed(word)).collect();
+            lines.push(words.join(" "));
+        }
+        if !lines.is_empty() {
+            settings.push((name, lines.join("\n")));
+        }
+    }
+    settings
+}
+
+/// Returns the line of a `[[node]]` table that sets the node's slots or its master.
+fn role(own: &NodeLayout, nodes: &[&NodeSpec]) -> String {
+    let mut line = String::new();
+    match own.master.and_then(|master| nodes.get(master as usize)) {
+        Some(master) => put(&mut line, "replica-of", quoted(&master.name)),
+        None => put(&mut line, "slots", quoted(&own.slots.to_string())),
+    }
+    line
 }
 
 /// The data needed to write the `[cluster]` or `[replication]` table.
@@ -104,12 +162,7 @@ impl Head<'_> {
                 (masters as usize, (n / (masters as usize).max(1)).saturating_sub(1), "nodes.conf")
             }
             Formation::None => (n, 0, "none"),
-            Formation::Seats(_) => {
-                return Err(tr!(
-                    "cannot be written: the cluster has a custom layout",
-                    "无法写成场景文件：集群使用了自定义的布局"
-                ));
-            }
+            Formation::Seats(_) => (n, 0, "nodes.conf"),
             Formation::Replicas | Formation::Sentinel => {
                 return Err(tr!(
                     "cannot be written: cluster nodes are set up with REPLICAOF",
@@ -118,8 +171,12 @@ impl Head<'_> {
             }
         };
         out.push_str("\n[cluster]\n");
-        put(out, "masters", masters);
-        put(out, "replicas-per-master", replicas);
+        if matches!(self.plan.formation, Formation::Seats(_)) {
+            put(out, "nodes", n);
+        } else {
+            put(out, "masters", masters);
+            put(out, "replicas-per-master", replicas);
+        }
         put(out, "form", quoted(form));
         put_if(
             out,
@@ -165,9 +222,10 @@ impl Head<'_> {
             let _ = conf.set(name, &[value], crate::params::Source::File);
         }
         if !conf.cluster_enabled && i > 0 && self.plan.formation != Formation::None {
-            let master = self.deployed[if self.chain() { i - 1 } else { 0 }];
-            conf.replicaof =
-                Some(ReplicaOf { host: address::shown(master.ip), port: master.conf.port });
+            let master = if self.chain() { i - 1 } else { 0 };
+            let host = address::shown(self.deployed[master].ip);
+            let port = self.deployed[0].conf.port.saturating_add(master as u16);
+            conf.replicaof = Some(ReplicaOf { host, port });
         }
         conf
     }
@@ -255,21 +313,31 @@ fn places(out: &mut String, nodes: &[&NodeSpec]) {
     }
 }
 
-/// Writes a `[[node]]` table if the node differs from `base` or is an extra node.
-fn node(out: &mut String, n: &NodeSpec, base: &Base, extra: bool) {
+/// Writes a `[[node]]` table if the node differs from `base` or if there is a `text` for it.
+fn node(out: &mut String, n: &NodeSpec, base: &Base, mut text: String) {
     let mut own: Vec<(&'static str, String)> = Vec::new();
     for d in DIRECTIVES.iter() {
         let has = n.conf.value(d.name).filter(|has| Some(has) != base.conf.value(d.name).as_ref());
         own.extend(has.map(|value| (d.name, value)));
     }
-    let given = base.conf.of_versions();
-    own.extend(n.conf.of_versions().into_iter().filter(|pair| !given.contains(pair)));
+    // Some directives count as set even if they have their default value.
+    let given = [base.conf.changed(), base.conf.of_versions()].concat();
+    for pair in [n.conf.changed(), n.conf.of_versions()].concat() {
+        if !given.contains(&pair) && !own.contains(&pair) {
+            own.push(pair);
+        }
+    }
+    own.retain(|(name, _)| is_written(n, name));
+    for (name, value) in &mut own {
+        if *name == "replicaof" && value.is_empty() {
+            *value = "no one".into();
+        }
+    }
+    own.extend(access_settings(n, base.access_lines));
     // Protected mode only takes effect if the scenario sets it explicitly.
     if n.access.protected && n.conf.protected_mode {
         own.push(("protected-mode", "yes".into()));
     }
-    let mut text = String::new();
-    put_if(&mut text, extra, "extra", true);
     put_if(&mut text, n.ip != base.ip, "ip", quoted(&address::shown(n.ip)));
     put_if(&mut text, !own.is_empty(), "config", settings(&own));
     rules(&mut text, &n.rules, &base.rules);
@@ -284,22 +352,25 @@ fn node(out: &mut String, n: &NodeSpec, base: &Base, extra: bool) {
         let drift = c.drift_ppm.to_string();
         put(&mut text, "clock", table(&[("offset", Some(offset)), ("drift-ppm", Some(drift))]));
     }
-    write_node(out, n, &text);
-}
-
-/// Writes a `[[node]]` table containing `lines`. Writes nothing if `lines` is empty.
-fn write_node(out: &mut String, n: &NodeSpec, lines: &str) {
-    if !lines.is_empty() {
-        *out += &format!("\n[[node]]\nname = {}\n{lines}", quoted(&n.name));
+    if !text.is_empty() {
+        *out += &format!("\n[[node]]\nname = {}\n{text}", quoted(&n.name));
     }
 }
 
-fn write_sentinels(out: &mut String, all: &[&NodeSpec], first: &NodeSpec) -> Result<(), String> {
-    let conf: &Arc<SentinelConf> = first.sentinel.as_ref().ok_or("a sentinel without masters")?;
-    let [m] = conf.masters.as_slice() else {
+/// Writes `[sentinel]` if there are sentinels, and returns the configuration that they inherit from
+/// it. `n1` is the first server.
+fn write_sentinels(
+    out: &mut String,
+    plan: &Plan,
+    all: &[&NodeSpec],
+    n1: &NodeSpec,
+) -> Result<SentinelConf, String> {
+    let Some(first) = all.first() else { return Ok(SentinelConf::default()) };
+    let Some(m) = first.sentinel.as_ref().and_then(|conf| conf.masters.first()) else {
         return Err(tr!(
-            "cannot be written: the sentinels monitor several masters",
-            "无法写成场景文件：哨兵监控着多个主节点"
+            "cannot be written: {} monitors no master",
+            "无法写成场景文件：{} 没有监控任何主节点",
+            first.name
         ));
     };
     out.push_str("\n[sentinel]\n");
@@ -310,8 +381,17 @@ fn write_sentinels(out: &mut String, all: &[&NodeSpec], first: &NodeSpec) -> Res
     put(out, "failover-timeout", m.failover_timeout_ms);
     put(out, "parallel-syncs", m.parallel_syncs);
     put_if(out, first.conf.port != SENTINEL_PORT, "base-port", first.conf.port);
+    put_if(out, plan.formation == Formation::Replicas, "form", quoted("replicas"));
     places(out, all);
-    Ok(())
+    rules(out, &first.rules, &n1.rules);
+    let master = MonitorConf {
+        down_after_ms: m.down_after_ms,
+        failover_timeout_ms: m.failover_timeout_ms,
+        parallel_syncs: m.parallel_syncs,
+        auth_pass: Some(n1.conf.requirepass.clone()).filter(|password| !password.is_empty()),
+        ..MonitorConf::new(&m.name, address::shown(n1.ip), n1.conf.port, m.quorum)
+    };
+    Ok(SentinelConf { masters: vec![master], ..SentinelConf::default() })
 }
 
 fn network(out: &mut String, n: &NetModel) {

@@ -22,8 +22,8 @@ use crate::world::plan::{NodeSpec, Plan};
 /// its other text.
 ///
 /// # Errors
-/// Fails if part of the scenario cannot be expressed in a file, such as a different layout for each
-/// node.
+/// Fails if part of the scenario cannot be expressed in a file, such as a client that replays a
+/// recorded session.
 pub fn write(s: &Scenario) -> Result<String, String> {
     let mut out = String::new();
     put(&mut out, "title", told(&s.plan, &s.title));

@@ -8,10 +8,10 @@ use super::replies::{format_number, from_reply};
 use super::state::{spend, with};
 use crate::base::Bytes;
 use crate::redis::server::command::{Caller, Found, Spec, find, prop};
-use crate::resp::{self, Protocol};
-use crate::slot::key_slot;
 use crate::redis::server::{Server, commands::absent::absent, dispatch::Props, memory::OOM};
 use crate::redis::{Cx, request::Command, users::Denial};
+use crate::resp::{self, Protocol};
+use crate::slot::key_slot;
 
 /// The cost charged for running a Redis command, measured in Lua instructions.
 const COMMAND_COST: u64 = 20;
@@ -49,9 +49,17 @@ impl RunCtx<'_, '_> {
     /// deviates: MIGRATE is refused, because it would have to block.
     fn run(&mut self, words: Command) -> std::result::Result<resp::Value, String> {
         let (release, whose) = (self.cx.release(), self.cx.rules.texts.command_of_whom);
+        let renamed = &self.server.sessions.access.renamed;
+        let words = if renamed.is_empty() { Some(words) } else { renamed.resolve(&words) };
+        let Some(words) = words else {
+            return refuse(&format!("Unknown{whose} command called from script"));
+        };
         let Some(found) = find(&words).filter(|found| found.is_in(self.cx.rules.version)) else {
             return match absent(&words, release) {
-                Some(_) => refuse(&format!("{} has this command, this simulator does not", release.title())),
+                Some(_) => refuse(&format!(
+                    "{} has this command, this simulator does not",
+                    release.title()
+                )),
                 None => refuse(&format!("Unknown{whose} command called from script")),
             };
         };
@@ -95,9 +103,10 @@ impl RunCtx<'_, '_> {
     /// redis: scriptVerifyWriteCommandAllow @7.0.15
     fn check_write(&self) -> std::result::Result<(), String> {
         let s = &self.server;
-let props = Props::own(prop::WRITE | prop::STALE | prop::LOADING);
-let state = s.refusal(&self.cx.rules.texts, self.caller.conn, props);
-        let why = if s.repl.is_replica() { state.or(s.disk_error()) } else { s.disk_error().or(state) };
+        let props = Props::own(prop::WRITE | prop::STALE | prop::LOADING);
+        let state = s.refusal(&self.cx.rules.texts, self.caller.conn, props);
+        let why =
+            if s.repl.is_replica() { state.or(s.disk_error()) } else { s.disk_error().or(state) };
         why.map_or(Ok(()), |why| Err(why.to_string()))
     }
 
@@ -121,7 +130,8 @@ let state = s.refusal(&self.cx.rules.texts, self.caller.conn, props);
         let client = self.server.client(self.caller.conn);
         let (asking, readonly) = client.map_or((false, false), |c| (c.asking, c.readonly));
         let one = std::iter::once((spec, &**words));
-        let redirect = self.server.redirect(self.cx, spec, one, Props::own(spec.props), asking, readonly);
+        let redirect =
+            self.server.redirect(self.cx, spec, one, Props::own(spec.props), asking, readonly);
         if let Some(resp::Value::Error(why)) = redirect {
             return Err(match why.strip_prefix("CLUSTERDOWN The cluster is down") {
                 Some("") => "ERR Script attempted to execute a command while the cluster is down",
@@ -134,7 +144,8 @@ let state = s.refusal(&self.cx.rules.texts, self.caller.conn, props);
         }
         match spec.keys_of(words).next().map(|key| key_slot(key)) {
             Some(slot) if !self.cross_slot && *self.slot.get_or_insert(slot) != slot => {
-                Err("ERR Script attempted to access keys that do not hash to the same slot".to_string())
+                Err("ERR Script attempted to access keys that do not hash to the same slot"
+                    .to_string())
             }
             _ => Ok(()),
         }

@@ -39,11 +39,18 @@ pub const ACL: &[Spec] = &[
     cmd("load", 2, not_simulated).metadata("server 6.0.0 O(N)"),
     cmd("log", -2, not_simulated).metadata("server 6.0.0 O(N) | [operation(count#|RESET)]"),
     cmd("save", 2, not_simulated).metadata("server 6.0.0 O(N)"),
-    cmd("setuser", -3, |s, _, _, words| {
-        s.access
-            .users
-            .set(&text(&words[2]), &words[3..])
-            .map_or_else(refuse, |()| Some(Value::ok()))
+    cmd("setuser", -3, |s, cx, conn, words| {
+        let all_channels = s.conf.grants_all_channels(cx.release());
+        if let Err(why) = s.access.users.set(&text(&words[2]), &words[3..], all_channels) {
+            return refuse(why);
+        }
+        let mut gone = Vec::new();
+        for (&other, client) in &s.clients {
+            if s.access.users.forbids_subscriptions(client.user.as_deref(), &s.pubsub, other) {
+                gone.push(other);
+            }
+        }
+        s.close_clients(cx, conn, &gone, Value::ok())
     }),
     cmd("users", 2, |s, _, _, _| Some(Value::bulks(s.access.users.names()))),
     cmd("whoami", 2, |s, _, conn, _| {

@@ -120,7 +120,14 @@ const SENTINEL: &[Spec] = &[
 impl Sentinel {
     /// Executes a command and sends the reply. redis: processCommand @7.0.15
     pub(super) fn request(&mut self, cx: &mut Cx<'_>, conn: ConnId, words: &Words) {
-        if let Some(reply) = self.answer(cx, conn, words) {
+        let reply = if self.access.renamed.is_empty() || words.is_empty() {
+            self.answer(cx, conn, words)
+        } else if let Some(words) = self.access.renamed.resolve(words) {
+            self.answer(cx, conn, &words)
+        } else {
+            refuse(unknown(words))
+        };
+        if let Some(reply) = reply {
             cx.send(conn, Message::Reply(reply));
         }
     }

@@ -37,13 +37,21 @@ pub const SUBS: &[Spec] = &[
     help_sub(ANY, "server 6.0.0 O(1)"),
 ];
 
-/// ACL SETUSER name \[rule...\]
-fn setuser(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    s.sessions
-        .access
-        .users
-        .set(&shown(&args[2]), &args[3..])
-        .map_or_else(refuse, |()| Some(Value::ok()))
+/// ACL SETUSER name \[rule...\] Also disconnects subscribers that lose a channel.
+fn setuser(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let all_channels = s.conf.grants_all_channels(cx.release());
+    if let Err(why) = s.sessions.access.users.set(&shown(&args[2]), &args[3..], all_channels) {
+        return refuse(why);
+    }
+    let mut gone = Vec::new();
+    for (&conn, client) in s.each_client() {
+        let users = &s.sessions.access.users;
+        if users.forbids_subscriptions(client.user.as_deref(), &s.sessions.pubsub, conn) {
+            gone.push(conn);
+        }
+    }
+    part_with(s, cx, caller, gone);
+    Some(Value::ok())
 }
 
 /// ACL DRYRUN name command \[argument...\]
@@ -52,7 +60,9 @@ fn dryrun(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     if users.names().all(|name| name != user) {
         return refuse(format!("User '{user}' not found"));
     }
-    let Some(found) = find(words).filter(|found| found.is_in(cx.rules.version)) else {
+    let resolved = s.sessions.access.renamed.resolve(words);
+    let found = resolved.and_then(|words| find(&words));
+    let Some(found) = found.filter(|found| found.is_in(cx.rules.version)) else {
         return refuse(format!("Command '{}' not found", shown(&words[0])));
     };
     let command = found.full_name();
