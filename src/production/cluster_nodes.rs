@@ -3,12 +3,11 @@
 use super::what_if::Layout;
 use crate::base::tr;
 use crate::explain::summary::some_names;
-use crate::report::percent;
 use crate::scenario::draft::{Directives, Draft, Node, Remarks};
-use crate::slot::SLOTS;
+use crate::slot::{SLOTS, SlotSet};
 
 /// The masters' shares count as equal if they differ by at most one part in this many.
-const TOLERANCE: u32 = 20;
+const TOLERANCE: u16 = 20;
 
 /// Returns the working masters and replicas of a cluster, with their hosts.
 pub(crate) fn draft(layout: &Layout) -> Draft {
@@ -38,7 +37,25 @@ pub(crate) fn draft(layout: &Layout) -> Draft {
     }
     let mut draft = Draft::of_nodes(nodes, true);
     draft.remarks = remarks(layout, &masters, &left_out);
+    let mut free = SlotSet::from_range(0..=SLOTS - 1);
+    let mut shares = Vec::new();
+    for &master in &masters {
+        let ranges = members[master].slots.iter();
+        let mut slots: SlotSet = ranges.flat_map(|&(first, last)| first..=last).collect();
+        slots.keep_all(&free);
+        free.remove_all(&slots);
+        shares.push(slots);
+    }
+    if !is_even(&shares) {
+        draft.slots = shares;
+    }
     draft
+}
+
+fn is_even(shares: &[SlotSet]) -> bool {
+    let least = shares.iter().map(SlotSet::len).min().unwrap_or(0);
+    let most = shares.iter().map(SlotSet::len).max().unwrap_or(0);
+    most - least <= (most / TOLERANCE).max(1)
 }
 
 fn remarks(layout: &Layout, masters: &[usize], left_out: &[&str]) -> Remarks {
@@ -57,15 +74,6 @@ fn remarks(layout: &Layout, masters: &[usize], left_out: &[&str]) -> Remarks {
         remarks.assume(tr!(
             "All masters work at the start, including {masters}.",
             "开始时所有主节点都正常，包括 {masters}。"
-        ));
-    }
-    let least = masters().map(|master| master.owned()).min().unwrap_or(0);
-    let most = masters().map(|master| master.owned()).max().unwrap_or(0);
-    if most - least > (most / TOLERANCE).max(1) {
-        let [least, most] = [least, most].map(|slots| percent(slots.into(), SLOTS.into()));
-        remarks.assume(tr!(
-            "The slots are divided evenly. The real masters have from {least} to {most}.",
-            "槽是平均分配的，而实际上各主节点分别负责 {least} 到 {most}。"
         ));
     }
     remarks.assume(tr!(

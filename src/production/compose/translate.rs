@@ -12,7 +12,7 @@ use crate::explain::summary::some_names;
 use crate::params::{
     Config, DIRECTIVES, Directive, Kind, MonitorConf, Source, directive, ignored, later, nearest,
 };
-use crate::redis::rules::Version;
+use crate::redis::{access::RENAME_COMMAND, renamed::Renamed, rules::Version};
 use crate::scenario::draft::{Directives, Draft, Node, Remarks, Sentinels};
 
 /// Words in the names of directives that only say where a server runs and who may connect.
@@ -119,9 +119,23 @@ fn directives(
     remarks: &mut Remarks,
 ) -> Directives {
     let mut config = Config::default();
+    let mut renamed = Renamed::default();
+    let mut disabled = Vec::new();
     for line in &server.lines {
         let name = line[0].as_str();
         let words: Vec<&str> = line[1..].iter().map(String::as_str).collect();
+        if name == RENAME_COMMAND {
+            match words[..] {
+                [command, ""] if renamed.rename(command, "").is_ok() => {
+                    disabled.push(format!("{command} \"\""));
+                }
+                _ => remarks.leave_out(tr!(
+                    "The new names of renamed commands, which may be secrets.",
+                    "被重命名的命令的新名字，因为它们可能是保密的。"
+                )),
+            }
+            continue;
+        }
         let Some(known) = directive(name).or(later(name).map(|later| &**later)) else {
             // Any other word may be part of a password.
             if let Some(near) = nearest(name, DIRECTIVES.iter().map(|known| known.name)) {
@@ -129,7 +143,7 @@ fn directives(
                     "`{name}` is not a known directive. Did you mean `{near}`?",
                     "`{name}` 不是已知的配置项。是不是想写 `{near}`？"
                 ));
-            } else if ["loadmodule", "rename-command"].contains(&name) {
+            } else if name == "loadmodule" {
                 without_effect.insert(name.into());
             }
             continue;
@@ -145,6 +159,9 @@ fn directives(
         }
     }
     let mut directives = Directives::new();
+    if !disabled.is_empty() {
+        directives.insert(RENAME_COMMAND.into(), disabled.join("\n"));
+    }
     for (name, value) in [config.changed(), config.of_versions()].concat() {
         if has_effect(name, &value) {
             directives.insert(name.into(), value);

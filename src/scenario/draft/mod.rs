@@ -12,6 +12,7 @@ use crate::base::{Dur, tr};
 use crate::params::{Config, MonitorConf};
 use crate::redis::rules::Version;
 use crate::report::{counted, grouped};
+use crate::slot::SlotSet;
 pub(crate) use remarks::Remarks;
 
 const NODE_TIMEOUT: &str = "cluster-node-timeout";
@@ -27,8 +28,10 @@ pub(crate) struct Draft {
     pub masters: Option<usize>,
     /// The number of replicas that every master has.
     pub replicas: usize,
-    /// The master of each further replica. These come last, and join the cluster in steps.
+    /// The master of each further replica. These come last.
     extra: Vec<usize>,
+    /// The slots of each master. Empty if they are divided evenly.
+    pub slots: Vec<SlotSet>,
     pub sentinels: Option<Sentinels>,
     pub version: Version,
     /// The directives of all nodes.
@@ -127,6 +130,14 @@ impl Draft {
 
     fn node_count(&self) -> usize {
         self.regular_count() + self.extra.len()
+    }
+
+    /// Returns the index of a node's master, if it is a replica.
+    fn master_of(&self, node: usize) -> Option<usize> {
+        if let Some(extra) = node.checked_sub(self.regular_count()) {
+            return self.extra.get(extra).copied();
+        }
+        (node >= self.master_count()).then(|| node % self.master_count())
     }
 
     /// Checks that a scenario may have this many nodes.

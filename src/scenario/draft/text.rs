@@ -5,7 +5,6 @@ use std::fmt::Display;
 use super::{Directives, Draft, NODE_TIMEOUT, Places, Sentinels};
 use crate::base::{Dur, tr};
 use crate::files::printable;
-use crate::params::Config;
 use crate::redis::rules::Version;
 use crate::report::DEFAULT_WIDTH;
 use crate::report::wrap::{padded, width, wrap};
@@ -14,8 +13,6 @@ use crate::scenario::write::{list, quoted, time};
 /// The column of comments that follow a key.
 const COMMENT_COLUMN: usize = 34;
 const FAULT_AT: Dur = Dur::secs(5);
-/// Extra replicas need time to become known, and to copy their masters.
-const LATE_FAULT_AT: Dur = Dur::secs(30);
 /// The shortest time between the fault and the last step.
 const SHORTEST_WATCH: Dur = Dur::secs(30);
 
@@ -52,15 +49,21 @@ pub(super) fn write(draft: &Draft) -> String {
 fn cluster(out: &mut Toml, draft: &Draft, masters: usize) {
     out.table("[cluster]", "");
     out.key("version", quoted(&draft.version.name()), "");
-    out.key("masters", masters, &range('n', 1, masters));
-    out.key("replicas-per-master", draft.replicas, &range('n', masters + 1, draft.regular_count()));
-    let first = masters + 1;
-    let form = match draft.replicas {
-        0 => tr!("starts as an existing cluster", "以已建好的集群启动"),
-        _ => tr!("n{first} is always a replica of n1", "n{first} 总是 n1 的从节点"),
-    };
+    let mut form = tr!("starts as an existing cluster", "以已建好的集群启动");
+    if draft.extra.is_empty() {
+        let first = masters + 1;
+        out.key("masters", masters, &range('n', 1, masters));
+        out.key("replicas-per-master", draft.replicas, &range('n', first, draft.node_count()));
+        if draft.replicas > 0 {
+            form = tr!("n{first} is always a replica of n1", "n{first} 总是 n1 的从节点");
+        }
+    } else {
+        let roles =
+            tr!("masters, except those with replica-of", "除设置了 replica-of 的以外都是主节点");
+        out.key("nodes", draft.node_count(), &roles);
+    }
     out.key("form", quoted("nodes.conf"), &form);
-    places(out, &draft.places, draft.regular_count());
+    places(out, &draft.places, draft.node_count());
     let mut config = draft.config.clone();
     config.entry(NODE_TIMEOUT.into()).or_insert(draft.timeout().as_ms().to_string());
     directives(out, "[cluster.config]", &config);
@@ -93,22 +96,20 @@ fn sentinel(out: &mut Toml, sentinels: &Sentinels, of_nodes: Version) {
 
 /// Writes the table of a node, if it needs one.
 fn node(out: &mut Toml, draft: &Draft, index: usize) {
-    let is_extra = index >= draft.regular_count();
+    let master = if draft.extra.is_empty() { None } else { draft.master_of(index) };
+    let slots = draft.slots.get(index);
     let version = draft.own_versions.get(&index);
-    let mut config = draft.own_configs.get(&index).cloned().unwrap_or_default();
-    if !is_extra && version.is_none() && config.is_empty() {
+    let config = draft.own_configs.get(&index).cloned().unwrap_or_default();
+    if master.is_none() && slots.is_none() && version.is_none() && config.is_empty() {
         return;
     }
     out.table("[[node]]", "");
     out.key("name", quoted(&format!("n{}", index + 1)), "");
-    if is_extra {
-        out.key("extra", true, &tr!("joins in the first steps", "在开头几步中加入集群"));
-        out.key("host", quoted(&draft.places.hosts[index]), "");
-        // It starts with the configuration of n1.
-        for name in draft.own_configs[&0].keys() {
-            let usual = Config::default().value(name);
-            config.entry(name.clone()).or_insert(usual.unwrap_or_default());
-        }
+    if let Some(master) = master {
+        out.key("replica-of", quoted(&format!("n{}", master + 1)), "");
+    }
+    if let Some(slots) = slots {
+        out.key("slots", quoted(&slots.to_string()), "");
     }
     if let Some(version) = version {
         out.key("version", quoted(&version.name()), "");
@@ -157,30 +158,9 @@ fn client(out: &mut Toml, draft: &Draft) {
     }
 }
 
-/// Makes the extra replicas follow their masters.
-fn join_extra(out: &mut Toml, draft: &Draft) {
-    let first = draft.regular_count() + 1;
-    let names: Vec<String> = (first..=draft.node_count()).map(|n| format!("n{n}")).collect();
-    out.table("[[step]]", "");
-    out.key("at", time(Dur::ZERO), "");
-    out.names("do.start", &names);
-    for (at, command) in [(1, "CLUSTER MEET {nM.ip} {nM.port}"), (3, "CLUSTER REPLICATE {nM.id}")] {
-        for (name, master) in names.iter().zip(&draft.extra) {
-            let run = quoted(&command.replace("nM", &format!("n{}", master + 1)));
-            out.table("[[step]]", "");
-            out.key("at", time(Dur::secs(at)), "");
-            out.key("do.command", format!("{{ node = {}, run = {run} }}", quoted(name)), "");
-        }
-    }
-}
-
 fn steps(out: &mut Toml, draft: &Draft) {
-    let fault_at = if draft.extra.is_empty() { FAULT_AT } else { LATE_FAULT_AT };
-    if !draft.extra.is_empty() {
-        join_extra(out, draft);
-    }
     out.table("[[step]]", "");
-    out.key("at", time(fault_at), "");
+    out.key("at", time(FAULT_AT), "");
     let others = tr!("or do.crash, do.pause, do.stop", "也可以是 do.crash、do.pause、do.stop");
     out.key("do.kill", quoted("n1"), &others);
     out.comment(
@@ -207,7 +187,7 @@ fn steps(out: &mut Toml, draft: &Draft) {
         "[[step]]",
         &tr!("a run ends 10 s after its last step", "运行在最后一步的 10 s 后结束"),
     );
-    out.key("at", time(fault_at + watch), "");
+    out.key("at", time(FAULT_AT + watch), "");
     out.key("expect.writes.client", quoted("app"), "");
     let comment = tr!("otherwise, the exit code is 1", "不满足时退出码为 1");
     out.key("expect.writes.acked", quoted("> 0"), &comment);
