@@ -47,7 +47,8 @@ const FILES: &[(&str, &str)] = files! {
         "tilt.toml" "tilt-too-long.toml" "reboot-without-data.toml" "reboot-with-data.toml" "priorities.toml"
         "priority-zero-everywhere.toml" "offsets.toml" "manual-failover.toml" "client-libraries.toml"
         "parallel-syncs-one.toml" "parallel-syncs-many.toml" "flapping.toml" "phantom-sentinels.toml"
-        "never-synced-replica.toml" "needless-second-failover.toml" "stuck-failover.toml";
+        "never-synced-replica.toml" "needless-second-failover.toml" "stuck-failover.toml"
+        "renamed-command.toml" "denied-channel.toml";
     "hunt":
         "cluster.toml" "sentinel.toml";
     "debates":

@@ -3,6 +3,7 @@
 mod invariants;
 mod migration;
 mod owners;
+mod repairs;
 mod sentinel_clients;
 
 use std::collections::BTreeMap;

@@ -1,10 +1,12 @@
 //! Scenarios with configuration files. `run` and `explain` must agree.
 
+mod access;
 mod addresses;
 mod after;
 mod clients;
 mod encodings;
 mod large;
+mod layouts;
 mod memory;
 mod report;
 

@@ -69,7 +69,7 @@ table! {
     acked: Option<Number> = COUNT, "any", "Acknowledged.";
     kept: Option<Number> = COUNT, "any", "Acknowledged, and present on the node that now serves the slot.";
     lost: Option<Number> = COUNT, "any",
-        "Acknowledged but missing there, now or at any time since.";
+        "Acknowledged but missing there, even if a later write has replaced the value.";
     lost_by: Named<Number> = "table of counts", "any", "Lost writes by [cause](#causes-of-lost-writes).";
     refused: Option<Number> = COUNT, "any", "Rejected with an error, or never sent.";
     unknown: Option<Number> = COUNT, "any", "Never answered, so possibly executed.";

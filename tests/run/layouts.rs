@@ -1,0 +1,132 @@
+//! Irregular deployments can be described, written and read back.
+
+use std::path::Path;
+
+use slotscope::scenario::{self, Scenario};
+use slotscope::trace::Level;
+use slotscope::world::plan::Formation;
+
+pub(super) fn parse(text: &str) -> Result<Scenario, String> {
+    scenario::parse("t", &format!("title = 't'\n{text}"), Path::new("")).map_err(|e| e.to_string())
+}
+
+/// Checks that the scenario meets its expectations, and that its written form gives the same run.
+#[track_caller]
+pub(super) fn check(text: &str) -> Scenario {
+    let s = parse(text).unwrap_or_else(|e| panic!("{e}"));
+    let outcome = s.run(1, Level::Headline);
+    assert!(outcome.world.formed_at.is_some(), "{text}");
+    for verdict in &outcome.verdicts {
+        assert!(verdict.ok, "{text}\n{verdict}");
+    }
+    let written = scenario::write(&s).unwrap_or_else(|e| panic!("{e}"));
+    let again = scenario::parse("t", &written, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
+    let world = again.run(1, Level::Headline).world;
+    assert_eq!(world.dispatched(), outcome.world.dispatched(), "{written}");
+    s
+}
+
+#[test]
+fn masters_have_any_slots_and_replicas() {
+    let s = check(
+        r#"
+        end = "1s"
+        cluster = { nodes = 6, config.repl-diskless-sync-delay = 0 }
+        node = [
+            { name = "n1", replica-of = "n3", ip = "10.1.2.3", config.port = 6379 },
+            { name = "n2", slots = "0-99 16383" },
+            { name = "n4", slots = "" },
+            { name = "n6", replica-of = "n3" },
+        ]
+        "#,
+    );
+    let Formation::Seats(layout) = &s.plan.formation else { panic!("a regular layout") };
+    let slots: Vec<String> = layout.iter().map(|node| node.slots.to_string()).collect();
+    assert_eq!(slots, ["", "0-99 16383", "100-8240", "", "8241-16382", ""]);
+    let masters: Vec<Option<u32>> = layout.iter().map(|node| node.master).collect();
+    assert_eq!(masters, [Some(2), None, None, None, None, Some(2)]);
+}
+
+#[test]
+fn sentinels_have_their_own_settings() {
+    let s = check(
+        r#"
+        end = "1s"
+        [replication]
+        config = { requirepass = "a b", masterauth = "a b", repl-diskless-sync-delay = 0 }
+        [sentinel]
+        down-after-milliseconds = 5000
+        [[node]]
+        name = "n1"
+        config.replicaof = "10.2.0.9 6400"
+        [[node]]
+        name = "n2"
+        ip = "10.2.0.9"
+        config = { port = 6400, replicaof = "no one" }
+        [[node]]
+        name = "s1"
+        conf-lines = ["sentinel monitor mymaster 10.2.0.9 6400 2"]
+        [[node]]
+        name = "s2"
+        ip = "10.3.0.1"
+        config.port = 5000
+        conf-lines = [
+            "sentinel monitor mymaster 10.2.0.9 6400 1",
+            "sentinel down-after-milliseconds mymaster 30000",
+        ]
+        [[node]]
+        name = "s3"
+        conf-lines = ["sentinel monitor mymaster 10.2.0.9 6400 3"]
+        "#,
+    );
+    let master = &s.plan.nodes[3].sentinel.as_ref().expect("s2").masters[0];
+    assert_eq!((master.quorum, master.down_after_ms), (1, 30000));
+    assert_eq!(master.auth_pass.as_deref(), Some("a b"));
+}
+
+#[test]
+fn a_placeholder_follows_a_node_to_its_new_address() {
+    let s = check(
+        r#"
+        end = "3s"
+        replication = { ips = "10.0.0.N", config.repl-diskless-sync-delay = 0 }
+        step = [
+            { at = "0s", do.command = { node = "n2", run = "ECHO {n1.ip}" } },
+            { at = "1s", do.restart = { node = "n1", ip = "10.0.1.1" } },
+            { at = "2s", do.command = { node = "n2", run = "ECHO {n1.ip}" } },
+            { at = "2s", do.redis-cli.run = "--cluster info {n1}" },
+        ]
+        "#,
+    );
+    let world = s.run(1, Level::Headline).world;
+    assert!(world.replies[0].2.contains("10.0.0.1") && world.replies[1].2.contains("10.0.1.1"));
+    assert!(format!("{:?}", world.trace.events).contains("--cluster info 10.0.1.1:7000"));
+}
+
+#[test]
+fn mistakes_are_explained() {
+    let cluster = "cluster = { nodes = 2 }";
+    let sentinels = "replication = {}\nsentinel = {}";
+    for (deployment, nodes, error) in [
+        (cluster, "{ name = 'n1', slots = '9-1' }", "not a list of slots"),
+        (cluster, "{ name = 'n1', slots = '0-9' }, { name = 'n2', slots = '9' }", "too: 9"),
+        (cluster, "{ name = 'n1', slots = '1-16383' }, { name = 'n2', slots = '' }", "slots: 0"),
+        (cluster, "{ name = 'n1', replica-of = 'n1' }", "not a master"),
+        (cluster, "{ name = 'n1', replica-of = 'n9' }", "n9"),
+        (cluster, "{ name = 'n1', replica-of = 'n2', slots = '1' }", "cannot be used with"),
+        (cluster, "{ name = 'x', extra = true, slots = '1' }", "cannot be used with `extra`"),
+        ("cluster = { nodes = 2, masters = 2 }", "", "cannot be used with `masters`"),
+        ("cluster = { nodes = 3, form = 'redis-cli' }", "", "needs `form"),
+        (sentinels, "{ name = 'n2', replica-of = 'n1' }", "config.replicaof"),
+        (sentinels, "{ name = 'n1', conf-lines = ['sentinel myid 1'] }", "only the `sentinel`"),
+        (sentinels, "{ name = 's1', conf-lines = ['sentinel'] }", "Unrecognized"),
+        (
+            sentinels,
+            "{ name = 's1', conf-lines = ['sentinel monitor m db1 6379 1'] }",
+            "sentinel resolve-hostnames yes",
+        ),
+    ] {
+        let said = parse(&format!("{deployment}\nnode = [{nodes}]")).err().unwrap_or_default();
+        assert!(said.contains(error), "{nodes}: {said}");
+    }
+}
