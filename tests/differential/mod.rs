@@ -10,6 +10,7 @@ mod admin;
 mod data;
 mod files;
 mod lines;
+mod live;
 mod persist;
 mod proxy;
 mod real;

@@ -183,9 +183,11 @@ fn names_other_output_and_the_right_command() {
 #[test]
 fn rejects_an_unknown_text_with_one_error() {
     let compose = "services:\n  db:\n    image: redis:7.4\n    command: redis-server\n";
-    let (code, text) = super::what_if(&["-"], compose);
-    assert_eq!((code, text.lines().count()), (Some(2), 2), "{text}");
-    assert!(text.starts_with("error: -: this is not the output of CLUSTER NODES"), "{text}");
+    for (input, says) in [(compose, "YAML"), ("one\ntwo\n", "not the output of CLUSTER NODES")] {
+        let (code, text) = super::what_if(&["-"], input);
+        assert_eq!((code, text.lines().count()), (Some(2), 2), "{text}");
+        assert!(text.starts_with(&format!("error: -: this is {says}")), "{text}");
+    }
 }
 
 #[test]

@@ -3,6 +3,7 @@
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // processes run on real time
 
 mod formats;
+mod live;
 mod trouble;
 
 use std::io::Write as _;
@@ -214,7 +215,7 @@ fn rejects_wrong_input_with_line_and_reason() {
         (nodes.replacen("master -", "master,bogus -", 1), ":1:69: not a flag"),
         (sentinels().replace("slave\n", "bogus\n"), "flags `bogus`"),
         (sentinels().replace("\"2\"\n", ""), "-:"),
-        ("M: abc 10.0.0.1:7000\n".into(), "not the output of CLUSTER NODES"),
+        (format!("M: {} 10.0.0.1:7000\n", "a".repeat(39)), "not the output of CLUSTER NODES"),
         (String::new(), "no node"),
     ];
     for (text, reason) in cases {

@@ -1,6 +1,9 @@
 //! `slotscope what-if`: finds which node, host, rack and zone failures a real cluster survives, and
 //! suggests commands that remove single points of failure.
 
+use std::collections::BTreeSet;
+use std::io::Write as _;
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -9,18 +12,22 @@ use serde_json::{Value, json};
 use super::{Format, Job, finish, milliseconds, one_error, output, read_paste};
 use crate::base::tr;
 use crate::lab::stats::quantile;
+use crate::production::evidence::{Address, Evidence};
 use crate::production::what_if::{host_map, sentinels::is_sentinel, survey::Observer};
 use crate::redis::rules::Version;
+use crate::report::with_help;
 use gate::Gate;
+use live::Target;
 use report::Summary;
 
 mod cluster;
 mod gate;
+mod live;
 mod report;
 mod rows;
 mod sentinels;
 
-#[derive(clap::Args, Debug)]
+#[derive(clap::Args, Clone, Debug)]
 #[command(
     about = tr!(
         "Find the failures that your cluster would not survive",
@@ -37,14 +44,29 @@ mod sentinels;
     )
 )]
 pub struct WhatIfArgs {
-    #[arg(value_name = "NODES", help = tr!(
-        "File with the output of CLUSTER NODES or `redis-cli --cluster check`, a nodes.conf, or \
-         the replies to SENTINEL MASTERS, REPLICAS and SENTINELS for one master; `-` reads \
-         standard input",
-        "文件，内容可以是 CLUSTER NODES 或 `redis-cli --cluster check` 的输出、nodes.conf，\
-         或针对一个主节点的 SENTINEL MASTERS、REPLICAS 和 SENTINELS 回复；`-` 表示标准输入"
+    #[arg(value_name = "NODES", required_unless_present = "collect", help = tr!(
+        "The address of a node or a sentinel, as `redis://HOST:PORT`, to ask all processes with \
+         read-only commands. The password is read from REDISCLI_AUTH. Or a file with the output of \
+         CLUSTER NODES or `redis-cli --cluster check`, a nodes.conf, or the replies to SENTINEL \
+         MASTERS, REPLICAS and SENTINELS for one master; `-` reads standard input",
+        "某个节点或哨兵的地址，写成 `redis://HOST:PORT`，将用只读命令询问所有进程，密码取自 \
+         REDISCLI_AUTH。也可以是文件，内容为 CLUSTER NODES 或 `redis-cli --cluster check` 的输出、\
+         nodes.conf，或针对一个主节点的 SENTINEL MASTERS、REPLICAS 和 SENTINELS 回复；\
+         `-` 表示标准输入"
     ))]
-    nodes: PathBuf,
+    nodes: Option<PathBuf>,
+    #[arg(long, help = tr!(
+        "Print a shell script that asks all processes with redis-cli, for pods or TLS. NODES is \
+         the first address to ask [default: 127.0.0.1:6379]",
+        "输出一个用 redis-cli 询问所有进程的 shell 脚本，适用于 pod 或 TLS。NODES \
+         是首先询问的地址 [默认：127.0.0.1:6379]"
+    ))]
+    collect: bool,
+    #[arg(long, value_name = "NAME", help = tr!(
+        "The master to ask about, if the sentinels monitor several",
+        "哨兵监控多个主节点时，指定要询问哪一个"
+    ))]
+    master: Option<String>,
     #[arg(long, value_name = "FILE", help = tr!(
         "File that says where each node runs: lines of `NODE HOST [RACK [ZONE]]`, or a table with \
          these columns. The queried sentinel is called `asked` [default: nodes with the same \
@@ -53,11 +75,14 @@ pub struct WhatIfArgs {
          被询问的哨兵写作 `asked` [默认：地址相同的节点在同一台主机上]"
     ))]
     hosts: Option<PathBuf>,
-    #[arg(long, value_name = "TIME", default_value_t = NODE_TIMEOUT_MS, value_parser = node_timeout)]
-    #[arg(help = tr!(
-        "The cluster's cluster-node-timeout, such as 5s or 5000",
-        "集群的 cluster-node-timeout，例如 5s 或 5000"
+    #[arg(long = "node-timeout", value_name = "TIME", value_parser = node_timeout, help = tr!(
+        "The cluster's cluster-node-timeout, such as 5s or 5000 [default: the nodes' setting if \
+         the input has it, or 15s]",
+        "集群的 cluster-node-timeout，例如 5s 或 5000 [默认：输入中节点的设置，否则为 15s]"
     ))]
+    given_node_timeout: Option<u64>,
+    /// The timeout to simulate, which is set once the input has been read.
+    #[arg(skip)]
     node_timeout: u64,
     #[arg(long, value_name = "N", default_value_t = 20)]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=10_000), help = tr!(
@@ -103,6 +128,8 @@ impl WhatIfArgs {
 
 /// The default of `cluster-node-timeout`.
 const NODE_TIMEOUT_MS: u64 = 15_000;
+/// The values of `cluster-node-timeout` that can be simulated.
+const NODE_TIMEOUTS_MS: RangeInclusive<u64> = 100..=600_000;
 
 /// Maximum number of suggested moves or, with Sentinel, changes. A change may take several
 /// commands.
@@ -110,7 +137,7 @@ const MOST_MOVES: usize = 200;
 
 fn node_timeout(text: &str) -> Result<u64, String> {
     let ms = milliseconds(text)?;
-    if !(100..=600_000).contains(&ms) {
+    if !NODE_TIMEOUTS_MS.contains(&ms) {
         return Err(tr!(
             "the timeout must be between 100 ms and 10 min",
             "超时必须在 100 毫秒到 10 分钟之间"
@@ -129,6 +156,59 @@ impl Input {
     fn read(path: &Path) -> Result<Input, String> {
         Ok(Input { name: path.display().to_string(), text: read_paste(path)? })
     }
+
+    /// Reads the replies from a file, or asks the deployment if NODES is a URL.
+    fn replies(args: &WhatIfArgs) -> Result<Input, String> {
+        let path = args.nodes.clone().unwrap_or_default();
+        let name = path.to_string_lossy();
+        if name.contains("://") {
+            let target = Target::parse(&name)?;
+            let text = live::collect(&target, args.master.as_deref())?;
+            return Ok(Input { name: target.address.to_string(), text });
+        }
+        if args.master.is_some() {
+            output::warn(tr!("--master has no effect on a file", "--master 对文件不起作用"));
+        }
+        Input::read(&path).map_err(|error| match Address::parse(&name) {
+            Some(address) if !path.exists() => with_help(
+                error,
+                tr!(
+                    "to ask this process, write `redis://{address}`",
+                    "要询问这个进程，请写成 `redis://{address}`"
+                ),
+            ),
+            _ => error,
+        })
+    }
+
+    /// Returns the nodes' `cluster-node-timeout` in ms. If they differ, it warns and returns the
+    /// longest.
+    fn node_timeout(&self) -> Option<u64> {
+        const SETTING: &str = "cluster-node-timeout";
+        if !self.text.contains(SETTING) || is_sentinel(&self.text) {
+            return None;
+        }
+        let mut timeouts = BTreeSet::new();
+        for witness in Evidence::read(&self.name, &self.text).ok()?.witnesses {
+            timeouts.extend(witness.fields.get(SETTING).and_then(|ms| ms.parse::<u64>().ok()));
+        }
+        let shortest = *timeouts.first()?;
+        let longest = *timeouts.last()?;
+        let simulated = longest.clamp(*NODE_TIMEOUTS_MS.start(), *NODE_TIMEOUTS_MS.end());
+        if shortest != longest {
+            output::warn(tr!(
+                "the nodes' {SETTING} ranges from {shortest} to {longest}, but {simulated} is \
+                 simulated for all",
+                "各节点的 {SETTING} 从 {shortest} 到 {longest} 不等，模拟时统一使用 {simulated}"
+            ));
+        } else if simulated != longest {
+            output::warn(tr!(
+                "the nodes' {SETTING} is {longest}, but {simulated} is simulated, which is the limit",
+                "节点的 {SETTING} 是 {longest}，超出了可模拟的范围，模拟时使用 {simulated}"
+            ));
+        }
+        Some(simulated)
+    }
 }
 
 pub fn run(args: &WhatIfArgs) -> ExitCode {
@@ -136,7 +216,13 @@ pub fn run(args: &WhatIfArgs) -> ExitCode {
 }
 
 fn try_run(args: &WhatIfArgs) -> Result<ExitCode, String> {
-    let paste = Input::read(&args.nodes)?;
+    if args.collect {
+        return print_script(args);
+    }
+    let paste = Input::replies(args)?;
+    let node_timeout = args.given_node_timeout.or_else(|| paste.node_timeout());
+    let args =
+        &WhatIfArgs { node_timeout: node_timeout.unwrap_or(NODE_TIMEOUT_MS), ..args.clone() };
     let hosts = args.hosts.as_deref().map(Input::read).transpose()?;
     if let Some(Input { name, text }) = &hosts
         && !args.gate.is_empty()
@@ -148,6 +234,14 @@ fn try_run(args: &WhatIfArgs) -> Result<ExitCode, String> {
     } else {
         cluster::run(args, &paste, hosts.as_ref())
     }
+}
+
+fn print_script(args: &WhatIfArgs) -> Result<ExitCode, String> {
+    let target =
+        args.nodes.as_ref().map(|url| Target::parse(&url.to_string_lossy())).transpose()?;
+    let script = live::script(target.as_ref(), args.master.as_deref());
+    output::print(|out| out.write_all(script.as_bytes()))?;
+    Ok(ExitCode::SUCCESS)
 }
 
 fn start_job() -> Job {

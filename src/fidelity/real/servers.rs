@@ -2,8 +2,8 @@
 //! killed, they end with it or, without `setpriv`, when the next run cleans up.
 
 use std::fs::{self, File};
-use std::io::{Read, Write};
-use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
+use std::io::Read;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -17,9 +17,10 @@ use super::files::{self, Home};
 use super::scratch::Scratch;
 use crate::base::tr;
 use crate::files::{path_error, write_soon};
+use crate::production::evidence::Connection;
 use crate::production::ingest::Log;
 use crate::redis::{release::Release, rules::Version};
-use crate::resp::{ReplyReader, Value, encode_command};
+use crate::resp::Value;
 use crate::world::plan::Plan;
 
 /// The version that the simulator models by default.
@@ -259,7 +260,7 @@ struct Node {
     /// an empty disk.
     conf: String,
     home: PathBuf,
-    conn: Option<Conn>,
+    conn: Option<Connection>,
     process: Option<Process>,
 }
 
@@ -380,11 +381,12 @@ impl Servers {
     /// If the node doesn't reply.
     pub fn ask(&mut self, i: usize, words: &[&str]) -> Result<Value, String> {
         let node = &mut self.nodes[i];
-        let conn = match node.conn.take() {
+        let mut conn = match node.conn.take() {
             Some(conn) => conn,
-            None => Conn::open(node.port)?,
+            None => Connection::open(SocketAddr::from((Ipv4Addr::LOCALHOST, node.port)), REPLY)
+                .map_err(|e| format!("port {}: {e}", node.port))?,
         };
-        let (conn, answer) = conn.ask(words)?;
+        let answer = conn.ask(words).map_err(|e| format!("{}: {e}", words.join(" ")))?;
         node.conn = Some(conn);
         Ok(answer)
     }
@@ -478,50 +480,6 @@ pub fn write_home(path: &Path, home: &Home) -> Result<(), String> {
         write_soon(&path.join(name), text.as_bytes())?;
     }
     Ok(())
-}
-
-/// A connection to a server that sends one command at a time.
-#[derive(Debug)]
-struct Conn {
-    stream: TcpStream,
-    reader: ReplyReader,
-}
-
-impl Conn {
-    fn open(port: u16) -> Result<Conn, String> {
-        let to = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-        let open = || -> std::io::Result<TcpStream> {
-            let stream = TcpStream::connect_timeout(&to, REPLY)?;
-            stream.set_read_timeout(Some(REPLY))?;
-            stream.set_write_timeout(Some(REPLY))?;
-            stream.set_nodelay(true)?;
-            Ok(stream)
-        };
-        let stream = open().map_err(|e| format!("port {port}: {e}"))?;
-        Ok(Conn { stream, reader: ReplyReader::default() })
-    }
-
-    /// Sends a command and returns the connection with the reply. On error, the connection is
-    /// dropped as unusable.
-    fn ask(mut self, words: &[&str]) -> Result<(Conn, Value), String> {
-        let fail = |e: &dyn std::fmt::Display| format!("{}: {e}", words.join(" "));
-        let mut request = Vec::new();
-        encode_command(words, &mut request);
-        self.stream.write_all(&request).map_err(|e| fail(&e))?;
-        let mut bytes = [0; 16_384];
-        loop {
-            if let Some(value) = self.reader.next_reply().map_err(|e| fail(&e))? {
-                return Ok((self, value));
-            }
-            match self.stream.read(&mut bytes) {
-                Ok(n) if n > 0 => self.reader.feed(&bytes[..n]),
-                Ok(_) => {
-                    return Err(fail(&tr!("the server closed the connection", "服务器关闭了连接")));
-                }
-                Err(e) => return Err(fail(&e)),
-            }
-        }
-    }
 }
 
 #[cfg(test)]

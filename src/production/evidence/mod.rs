@@ -1,19 +1,25 @@
 //! What is known about a real deployment: what each of its processes has replied, or how it has
 //! failed to reply. What no reply shows stays unknown.
 
+mod connection;
 mod read;
 mod records;
 mod roll;
+#[cfg(test)]
+mod tests;
 mod trouble;
 
 use std::collections::BTreeMap;
 use std::fmt;
 
+use super::what_if::is_loopback;
 use crate::base::tr;
 use crate::text::paste::host_and_port;
 use crate::text::{NodeLine, NodeName, NodesText};
+pub(crate) use connection::Connection;
 pub(crate) use read::{Reading, is_about_sentinels, not_answers};
 pub(crate) use records::Record;
+pub(crate) use trouble::HUNG;
 
 /// The fields of a reply, by name.
 pub(crate) type Fields = BTreeMap<String, String>;
@@ -44,12 +50,21 @@ impl Evidence {
         self.words.get(&id).cloned().unwrap_or_else(|| id.to_string())
     }
 
-    /// Says why the first silent process gave no reply.
-    pub fn first_silence(&self) -> Option<String> {
-        self.witnesses.iter().find_map(|witness| {
-            let who = witness.address.as_ref().map(Address::to_string);
-            Some(witness.silence.as_ref()?.describe(&who.unwrap_or(tr!("the process", "该进程"))))
-        })
+    /// Returns an error about the first silence or complaint in the file `name`, which may explain
+    /// why a reply is missing.
+    pub fn first_trouble(&self, name: &str) -> Option<String> {
+        for witness in &self.witnesses {
+            if let Some(silence) = &witness.silence {
+                let address = witness.address.as_ref().map(Address::to_string);
+                let who = address.unwrap_or_else(|| tr!("the process", "该进程"));
+                return Some(format!("{name}: {}", silence.describe(&who)));
+            }
+        }
+        let Complaint { line, text } = self.complaints.first()?;
+        Some(tr!(
+            "{name}:{line}: an error in place of a reply: {text}",
+            "{name}:{line}: 这里是错误信息，而不是回复：`{text}`"
+        ))
     }
 }
 
@@ -170,9 +185,13 @@ impl Address {
         Address::parse(&format!("{}:{}", record.get("ip")?, record.get("port")?))
     }
 
+    /// Returns whether the host is an IP address by which other hosts can know the process.
+    pub fn is_remote_ip(&self) -> bool {
+        self.host.parse::<std::net::IpAddr>().is_ok() && !self.is_loopback()
+    }
+
     pub fn is_loopback(&self) -> bool {
-        self.host == "localhost"
-            || self.host.parse::<std::net::IpAddr>().is_ok_and(|ip| ip.is_loopback())
+        is_loopback(&self.host)
     }
 }
 

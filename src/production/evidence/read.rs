@@ -3,11 +3,11 @@
 use super::records::{self, ANSWERS, Record, has_records};
 use super::roll::{Roll, Source};
 use super::trouble::{Trouble, shown, sounds_bad, trouble};
-use super::{Address, Complaint, Evidence, Fields, Silence};
+use super::{Address, Complaint, Evidence, Fields, Silence, Witness};
 use crate::base::tr;
 use crate::files::lookalike;
-use crate::text::paste::{Exchange, Kind, LeftOut, Question, Transcript, Views};
-use crate::text::paste::{has_nodes, kind_of_line, mistaken, not_nodes};
+use crate::text::paste::{Exchange, Kind, LeftOut, Pasted, Question, Transcript, Views};
+use crate::text::paste::{has_nodes, kind, kind_of_line, mistaken, not_nodes};
 use crate::text::{check_limits, parse_info};
 
 /// A line with its number.
@@ -53,36 +53,38 @@ fn read(name: &str, transcript: &Transcript<'_>) -> Result<Reading, Vec<String>>
     for exchange in &exchanges {
         reader.exchange(exchange)?;
     }
-    let Reader { roll, views, mut complaints, unused, broken_table, .. } = reader;
+    let Reader { roll, views, mut complaints, mut unused, broken_table, .. } = reader;
     if let Some(errors) = broken_table {
         return Err(errors);
     }
     let witnesses = roll.finish(&mut complaints);
-    let has_reply = witnesses.iter().any(|witness| witness.has_replied());
+    let has_reply = witnesses.iter().any(Witness::has_replied);
     if witnesses.is_empty() || !has_reply && !unused.is_empty() && exchanges.len() == 1 {
         if is_sentinel_conf(&pasted.text) {
             return Err(vec![not_answers(name, &pasted.text)]);
         }
         return Err(not_nodes(name, &pasted.text));
     }
+    unused.sort_unstable();
     for (line, text) in pasted.lines() {
         if unused.binary_search(&line).is_ok() && sounds_bad(text) {
             complaints.push(Complaint { line, text: shown(text) });
         }
     }
     complaints.sort_by_key(|complaint| complaint.line);
-    // Prompts that tell the replies of several processes apart have not been ignored.
-    let mut prompts = Vec::new();
-    if witnesses.iter().any(|witness| !witness.fields.is_empty()) && witnesses.len() > 1 {
-        prompts.extend(exchanges.iter().map(|exchange| exchange.line));
-    }
-    let left_out = pasted.left_out_with(&unused, &prompts);
+    // Only the prompts tell whose INFO or settings follow, so they have not been ignored.
+    let has_fields = |witness: &Witness| witness.address.is_some() && !witness.fields.is_empty();
+    let left_out = if exchanges.len() > 2 && witnesses.iter().any(has_fields) {
+        Pasted { text: pasted.text.as_ref().into(), left_out: None }.left_out_with(&unused)
+    } else {
+        pasted.left_out_with(&unused)
+    };
     let evidence = Evidence { witnesses, complaints, words: views.words.clone() };
     Ok(Reading { evidence, views, left_out })
 }
 
 fn is_sentinel_conf(text: &str) -> bool {
-    crate::text::paste::kind(text) == Some(Kind::SentinelConf)
+    kind(text) == Some(Kind::SentinelConf)
 }
 
 /// Returns the error for a text without the replies of a sentinel.
@@ -183,7 +185,7 @@ impl Reader<'_> {
                     self.roll.silence(&source.at(address), line, silence);
                 }
                 Trouble::NoReply(Silence::Error(error)) if question.is("config get") => {
-                    self.roll.refused_settings(&source, line, error);
+                    self.roll.refused_settings(&source, error);
                 }
                 Trouble::NoReply(silence) if is_question || question.is("config get") => {
                     self.roll.silence(&source, line, silence);
@@ -226,7 +228,6 @@ impl Reader<'_> {
         let known = self.views.all.len();
         let outcome = self.views.add(self.name, lines);
         self.unused.append(&mut self.views.left_out);
-        self.unused.sort_unstable();
         self.views.invalid += usize::from(self.broken_table.is_some());
         self.broken_table = outcome.err();
         let added = &self.views.all[known..];

@@ -37,8 +37,8 @@ struct Entry {
     sources: Vec<Source>,
     /// The line that shows the witness's silence.
     silent_in: usize,
-    /// The line and text of an error in reply to CONFIG GET.
-    refused_settings: Option<(usize, String)>,
+    /// The error in reply to CONFIG GET.
+    refused_settings: Option<String>,
     /// When the process was last mentioned.
     turn: usize,
 }
@@ -90,9 +90,9 @@ impl Roll {
         self.entries[at].silent_in = line;
     }
 
-    pub fn refused_settings(&mut self, source: &Source, line: usize, error: String) {
+    pub fn refused_settings(&mut self, source: &Source, error: String) {
         let at = self.find(source, |_| false);
-        self.entries[at].refused_settings = Some((line, error));
+        self.entries[at].refused_settings = Some(error);
     }
 
     pub fn fields(&mut self, source: &Source, fields: Fields) {
@@ -125,7 +125,9 @@ impl Roll {
             witness.table = Some(table);
             witness.is_check = is_check;
         }
-        let own = Source { address: own_address, route: None };
+        // A node that has moved may still give its old address as its own.
+        let is_placed = source.address.as_ref().is_some_and(Address::is_remote_ip);
+        let own = Source { address: if is_placed { None } else { own_address }, route: None };
         let is_remote = own.address.as_ref().is_some_and(|address| !address.is_loopback());
         self.entries[at].sources.push(own.clone());
         self.merge(at, |entry| match entry.id() {
@@ -147,10 +149,10 @@ impl Roll {
         for Entry { mut witness, sources, refused_settings, .. } in self.entries {
             let mut addresses: Vec<Address> =
                 sources.into_iter().filter_map(|s| s.address).collect();
-            addresses.sort_by_key(Address::is_loopback);
+            addresses.sort_by_key(|address| (address.is_loopback(), !address.is_remote_ip()));
             witness.address = addresses.into_iter().next();
             if !witness.has_replied() && witness.silence.is_none() {
-                witness.silence = refused_settings.map(|(_, error)| Silence::Error(error));
+                witness.silence = refused_settings.map(Silence::Error);
             }
             if witness.has_replied() || witness.silence.is_some() || witness.address.is_some() {
                 witnesses.push(witness);
@@ -159,14 +161,14 @@ impl Roll {
         witnesses
     }
 
-    /// Identifies the processes without an address: by the run ids that sentinels list, and by a
+    /// Identifies the processes without an IP address: by the run ids that sentinels list, and by a
     /// sentinel's list of the other sentinels, which lacks only the sentinel itself.
     fn identify_by_records(&mut self) {
         let mut at = 0;
         while at < self.entries.len() {
             let entry = &self.entries[at];
             let count = self.entries.len();
-            if entry.sources.iter().filter_map(|s| s.address.as_ref()).all(Address::is_loopback) {
+            if !entry.sources.iter().filter_map(|s| s.address.as_ref()).any(Address::is_remote_ip) {
                 let own_peers = peers(&entry.witness);
                 let is_nameless = entry.sources.iter().all(|source| source.address.is_none());
                 let listed = Source { address: self.listed_address(&entry.witness), route: None };

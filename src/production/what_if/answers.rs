@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::sentinels::{ASKED, Part, Process, Watch};
 use crate::base::tr;
 use crate::files::lookalike;
-use crate::production::evidence::{Address, Fields, Reading, Record, Witness, not_answers};
+use crate::production::evidence::{Fields, Reading, Record, Witness, not_answers};
 use crate::redis::rules::Version;
 use crate::text::paste::clean;
 
@@ -54,15 +54,15 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
         match watch(file, &records) {
             Ok(mut watch) => {
                 watch.notes.extend(left_out.map(|lines| lines.to_string()));
-                watch.add_asked(address.and_then(remote_ip));
+                let address = address.filter(|address| address.is_remote_ip());
+                watch.add_asked(address.map(|address| address.host.clone()));
                 return Ok(watch);
             }
             Err(errors) => first_errors = first_errors.or(Some(errors)),
         }
     }
-    let errors = first_errors.unwrap_or_else(|| match evidence.first_silence() {
-        Some(silence) => vec![format!("{file}: {silence}")],
-        None => vec![not_answers(file, &clean(text).text)],
+    let errors = first_errors.unwrap_or_else(|| {
+        vec![evidence.first_trouble(file).unwrap_or_else(|| not_answers(file, &clean(text).text))]
     });
     Err(lookalike::explain(errors, file, text))
 }
@@ -73,12 +73,6 @@ fn record_of(witness: &Witness, wanted: Part) -> Option<&Fields> {
 
 fn numbered_records(witness: &Witness) -> Vec<Record> {
     witness.record_lines.iter().copied().zip(witness.records.iter().cloned()).collect()
-}
-
-/// Returns the host of an address if it is an IP address by which other hosts can know it.
-fn remote_ip(address: &Address) -> Option<String> {
-    let is_ip = address.host.parse::<std::net::IpAddr>().is_ok();
-    (is_ip && !address.is_loopback()).then(|| address.host.clone())
 }
 
 /// Builds the deployment from the records of one sentinel, without that sentinel itself.

@@ -83,8 +83,8 @@ impl Layout {
         let Reading { evidence, views, left_out } = Reading::of(name, text)?;
         let (views, note) = views.latest(left_out);
         if views.is_empty() {
-            return Err(match evidence.first_silence() {
-                Some(silence) => vec![format!("{name}: {silence}")],
+            return Err(match evidence.first_trouble(name) {
+                Some(trouble) => vec![trouble],
                 None => paste::not_nodes(name, &paste::clean(text).text),
             });
         }

@@ -27,3 +27,4 @@ pub mod trial;
 
 pub use layout::{Layout, Member};
 pub use loss::{Class, Loss, Verdict};
+pub(crate) use places::is_loopback;

@@ -227,7 +227,7 @@ fn folded(name: &str) -> String {
 
 /// Returns whether the address is loopback or unspecified (`0.0.0.0`), so it does not identify a
 /// host.
-pub(super) fn is_loopback(ip: &str) -> bool {
+pub(crate) fn is_loopback(ip: &str) -> bool {
     let is_here = |ip: IpAddr| ip.is_loopback() || ip.is_unspecified();
     ip.eq_ignore_ascii_case("localhost") || ip.parse().is_ok_and(is_here)
 }

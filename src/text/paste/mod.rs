@@ -33,7 +33,7 @@ pub(crate) use kind::kind_of_line;
 pub use kind::{Kind, kind, mistaken};
 pub use nodes::nodes;
 pub(crate) use nodes::{Views, has_nodes, joined, not_nodes};
-pub(crate) use transcript::{Exchange, Question, Transcript, host_and_port};
+pub(crate) use transcript::{Exchange, Question, Transcript, address_in_url, host_and_port};
 
 use crate::base::tr;
 use crate::files::{lookalike, printable};
@@ -84,12 +84,10 @@ impl Pasted<'_> {
         numbered.filter(move |&(number, _)| left_out.next_if_eq(&number).is_none())
     }
 
-    /// Returns the removed lines, together with the lines `more` and without the lines `used`,
-    /// which are in ascending order.
-    pub(crate) fn left_out_with(&self, more: &[usize], used: &[usize]) -> Option<LeftOut> {
+    /// Returns the removed lines, together with the lines `more`.
+    pub(crate) fn left_out_with(&self, more: &[usize]) -> Option<LeftOut> {
         let mut lines = more.to_vec();
         lines.extend(self.left_out.iter().flat_map(|removed| &removed.lines));
-        lines.retain(|line| used.binary_search(line).is_err());
         lines.sort_unstable();
         let line = *lines.first()?;
         let first = match &self.left_out {

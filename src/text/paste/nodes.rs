@@ -45,7 +45,7 @@ fn views(name: &str, text: &str) -> Result<(Vec<NodesText>, Option<String>), Vec
     let pasted = clean(text);
     let mut views = Views::default();
     views.add(name, &pasted.lines().collect::<Vec<_>>())?;
-    let left_out = pasted.left_out_with(&views.left_out, &[]);
+    let left_out = pasted.left_out_with(&views.left_out);
     Ok(views.latest(left_out))
 }
 

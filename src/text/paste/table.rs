@@ -297,7 +297,7 @@ mod tests {
             nodes().replace(&"a".repeat(40), "aaaaaaaa").replace(&"b".repeat(40), "bbbbbbbb...");
         let found = read(&short);
         assert!(
-            found.shortened && found.tables[0].rows[1].contains(" slave aaaaaaaaxxxx"),
+            !found.words.is_empty() && found.tables[0].rows[1].contains(" slave aaaaaaaaxxxx"),
             "{short}"
         );
     }

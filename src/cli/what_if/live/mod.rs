@@ -1,0 +1,391 @@
+//! Collects evidence from a running deployment: asks one process, and then all that the replies
+//! name. The result is a transcript, as if an operator had asked each of them with redis-cli.
+//!
+//! [`script`] returns a shell script that does the same.
+
+use std::collections::BTreeSet;
+use std::sync::Mutex;
+
+use super::output;
+use crate::base::{Lang, listed, tr};
+use crate::files::{printable, shell_quote};
+use crate::production::evidence::questions;
+use crate::production::evidence::{Address, Asked, Evidence, Fields, HUNG, Silence, Witness};
+use crate::report::with_help;
+use crate::text::{MAX_TEXT_BYTES, NodeFlags, subfields};
+pub(super) use target::Target;
+use target::can_be_asked;
+use visit::{Login, visit};
+
+mod target;
+mod visit;
+
+/// The timeout for a connection and for each reply, in seconds.
+const PATIENCE_S: u64 = 3;
+/// Maximum number of processes to ask.
+const MOST_PROCESSES: usize = 250;
+/// Maximum number of processes to ask at the same time.
+const AT_ONCE: usize = 100;
+
+/// Returns a shell script that writes the same transcript as [`collect`].
+pub(super) fn script(target: Option<&Target>, group: Option<&str>) -> String {
+    const GROUP: &str = "\"$group\"";
+    let commands = |asked| {
+        let line = |words: Vec<&str>| {
+            let quoted = |word| if word == GROUP { GROUP.into() } else { shell_quote(word) };
+            format!("ask {}", words.into_iter().map(quoted).collect::<Vec<_>>().join(" "))
+        };
+        questions(asked).into_iter().map(line).collect::<Vec<_>>().join(" &&\n        ")
+    };
+    let address = target.map_or("127.0.0.1:6379".into(), |target| target.address.to_string());
+    let user = target.and_then(|target| target.user.as_deref());
+    let options = if target.is_some_and(|target| target.uses_tls) { "--tls" } else { "" };
+    let settings = [
+        ("first", address.as_str()),
+        ("group", group.unwrap_or_default()),
+        ("server_user", user.unwrap_or_default()),
+        ("options", options),
+        ("patience", &PATIENCE_S.to_string()),
+        ("most", &MOST_PROCESSES.to_string()),
+        ("hung", HUNG),
+    ]
+    .map(|(name, value)| format!("{name}={}", shell_quote(value)));
+    include_str!("collect.sh")
+        .replace(": questions for a node", &commands(Asked::ClusterNode))
+        .replace(": questions for a sentinel", &commands(Asked::Sentinel(GROUP)))
+        .replace(": questions for a server", &commands(Asked::Server))
+        .replace(
+            "first='' group='' server_user='' options='' patience='' most='' hung=''",
+            &settings.join("\n"),
+        )
+}
+
+/// Asks all processes of the deployment that `target` belongs to. `group` selects one of the
+/// masters that a sentinel monitors.
+///
+/// # Errors
+/// If the first process does not reply, or is neither a cluster node nor a sentinel.
+pub(super) fn collect(target: &Target, group: Option<&str>) -> Result<String, String> {
+    let address = &target.address;
+    if target.uses_tls {
+        return Err(with_help(
+            tr!("Slotscope cannot connect with TLS", "Slotscope 不支持 TLS 连接"),
+            use_script(&format!("rediss://{address}")),
+        ));
+    }
+    let logins = Logins::from_environment(target)?;
+    let probe = Reply::of(address, &logins.of(None), &[vec!["info"]]);
+    let info = &probe.usable()?.fields;
+    let name;
+    let asked = if info.contains_key("sentinel_masters") {
+        name = group_name(address, info, group)?;
+        Asked::Sentinel(&name)
+    } else if info.get("cluster_enabled").is_some_and(|value| value == "1") {
+        Asked::ClusterNode
+    } else {
+        return Err(with_help(
+            tr!(
+                "{address} is neither a cluster node nor a sentinel",
+                "{address} 既不是集群节点，也不是哨兵"
+            ),
+            tr!(
+                "if sentinels monitor it, pass the address of one of them, usually with port 26379",
+                "如果有哨兵监控它，请改用其中一个哨兵的地址，端口通常是 26379"
+            ),
+        ));
+    };
+    if asked == Asked::ClusterNode && group.is_some() {
+        output::warn(tr!("--master has no effect on a cluster", "--master 对集群不起作用"));
+    }
+    let first = Reply::of(address, &logins.of(Some(asked)), &questions(asked));
+    first.usable()?;
+    let replies = ask_the_others(first, asked, &logins);
+    let is_cut_off = |reply: &Reply| reply.witness.silence == Some(Silence::Unreachable);
+    if replies.len() > 1 && replies[1..].iter().all(is_cut_off) {
+        output::warn(with_help(
+            tr!(
+                "only {address} can be reached from here. The others may be on another network",
+                "从这里只能连上 {address}，其他进程可能在另一个网络中"
+            ),
+            use_script(&address.to_string()),
+        ));
+    }
+    Ok(replies.into_iter().map(|reply| reply.transcript).collect())
+}
+
+fn use_script(target: &str) -> String {
+    tr!(
+        "`slotscope what-if --collect {}` prints a script that asks with redis-cli, \
+         also with TLS or inside a pod",
+        "`slotscope what-if --collect {}` 会输出一个脚本，它用 redis-cli 查询，\
+         支持 TLS，也可以在 pod 中运行",
+        shell_quote(target)
+    )
+}
+
+/// Returns the name of the master to ask about, from a sentinel's INFO.
+fn group_name(sentinel: &Address, info: &Fields, wanted: Option<&str>) -> Result<String, String> {
+    let mut names = Vec::new();
+    for value in info.iter().filter(|(key, _)| key.starts_with("master")).map(|(_, value)| value) {
+        names.extend(subfields(value).iter().find(|(key, _)| *key == "name").map(|field| field.1));
+    }
+    let all = printable(&listed(&names)).into_owned();
+    let problem = match (wanted, &names[..]) {
+        (Some(name), _) if names.contains(&name) => return Ok(name.into()),
+        (None, [name]) => return Ok((*name).into()),
+        (_, []) => {
+            return Err(tr!("{sentinel} monitors no master", "{sentinel} 没有监控任何主节点"));
+        }
+        (None, _) => tr!("{sentinel} monitors several masters", "{sentinel} 监控着多个主节点"),
+        (Some(name), _) => {
+            tr!("{sentinel} does not monitor `{name}`", "{sentinel} 没有监控 `{name}`")
+        }
+    };
+    let help = tr!("choose one with --master NAME: {all}", "请用 --master NAME 选择一个：{all}");
+    Err(with_help(problem, help))
+}
+
+struct Logins {
+    server: Option<Login>,
+    sentinel: Option<Login>,
+}
+
+impl Logins {
+    fn from_environment(target: &Target) -> Result<Logins, String> {
+        let var = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
+        let password = var("REDISCLI_AUTH").or_else(|| var("VALKEYCLI_AUTH"));
+        if target.user.is_some() && password.is_none() {
+            return Err(with_help(
+                tr!("the URL has a user, but no password is set", "URL 中有用户名，但没有设置密码"),
+                set_password(),
+            ));
+        }
+        let server = password.map(|password| Login { user: target.user.clone(), password });
+        let sentinel = match var("SENTINEL_PASSWORD") {
+            Some(password) => Some(Login { user: var("SENTINEL_USER"), password }),
+            None => server.clone(),
+        };
+        Ok(Logins { server, sentinel })
+    }
+
+    /// Returns the logins to try. `None` is a process of unknown kind.
+    fn of(&self, asked: Option<Asked<'_>>) -> Vec<&Login> {
+        let mut logins: Vec<&Login> = match asked {
+            None => self.sentinel.iter().chain(&self.server).collect(),
+            Some(Asked::Sentinel(_)) => self.sentinel.iter().collect(),
+            Some(_) => self.server.iter().collect(),
+        };
+        logins.dedup();
+        logins
+    }
+}
+
+fn set_password() -> String {
+    tr!(
+        "put the password in the environment variable REDISCLI_AUTH. If the sentinels have another \
+         one, put that in SENTINEL_PASSWORD",
+        "请把密码放在环境变量 REDISCLI_AUTH 中。如果哨兵的密码不同，请放在 SENTINEL_PASSWORD 中"
+    )
+}
+
+/// What one process has replied.
+struct Reply {
+    address: Address,
+    transcript: String,
+    witness: Witness,
+}
+
+impl Reply {
+    fn of(address: &Address, logins: &[&Login], questions: &[Vec<&str>]) -> Reply {
+        let transcript = Lang::En.scope(|| visit(address, logins, questions));
+        // A reply that cannot be read is reported with the whole transcript.
+        let witnesses = Evidence::read("", &transcript).unwrap_or_default().witnesses;
+        let witness = witnesses.into_iter().next().unwrap_or_default();
+        Reply { address: address.clone(), transcript, witness }
+    }
+
+    /// Returns the witness, or an error that says why the process has given no reply at all.
+    fn usable(&self) -> Result<&Witness, String> {
+        let silence = match &self.witness.silence {
+            Some(silence) if !self.witness.has_replied() => silence,
+            _ => return Ok(&self.witness),
+        };
+        let problem = silence.describe(&self.address.to_string());
+        let another = tr!(
+            "check the address, or pass that of another node or sentinel",
+            "请检查地址，或改用另一个节点或哨兵的地址"
+        );
+        Err(match silence {
+            Silence::Error(error) if error.starts_with("NOAUTH") || error.starts_with("WRONG") => {
+                with_help(problem, set_password())
+            }
+            Silence::Error(_) => problem,
+            Silence::Unreachable => {
+                let last_line = self.transcript.lines().last().unwrap_or_default();
+                let why = printable(last_line.split_once(": ").map_or("", |(_, why)| why));
+                let problem = tr!("{problem}: {why}", "{problem}：`{why}`");
+                with_help(problem, use_script(&self.address.to_string()))
+            }
+            _ => with_help(problem, another),
+        })
+    }
+
+    /// Returns the node id and the run id of the process.
+    fn ids(&self) -> impl Iterator<Item = String> {
+        let node = self.witness.table.as_ref().and_then(|table| table.myself());
+        let run_id = self.witness.fields.get("run_id").cloned();
+        node.map(|node| node.name.to_string()).into_iter().chain(run_id)
+    }
+
+    /// Returns the processes that the reply names. `first` is what the first process was asked.
+    fn leads<'a>(&self, first: Asked<'a>) -> Vec<Lead<'a>> {
+        let mut leads = Vec::new();
+        let mut add = |address: Option<Address>, id: Option<String>, asked| {
+            leads.extend(address.map(|address| Lead { address, id, asked }));
+        };
+        let Witness { table, records, fields, .. } = &self.witness;
+        for node in table.iter().flat_map(|table| &table.nodes) {
+            if !node.flags.has(NodeFlags::HANDSHAKE) && !node.flags.has(NodeFlags::NOADDR) {
+                add(Address::of_node(node), Some(node.name.to_string()), Asked::ClusterNode);
+            }
+        }
+        for record in records {
+            let is_sentinel = record.get("flags").is_some_and(|flags| flags.contains("sentinel"));
+            let asked = if is_sentinel { first } else { Asked::Server };
+            add(Address::of_record(record), record.get("runid").cloned(), asked);
+        }
+        if first != Asked::ClusterNode
+            && let Some(host) = fields.get("master_host")
+            && let Some(port) = fields.get("master_port")
+        {
+            add(Address::parse(&format!("{host}:{port}")), None, Asked::Server);
+        }
+        // Another host's loopback address would lead to this host.
+        leads.retain(|lead| self.address.is_loopback() || !lead.address.is_loopback());
+        leads.retain(|lead| can_be_asked(&lead.address));
+        leads
+    }
+}
+
+/// A process that a reply names.
+struct Lead<'a> {
+    address: Address,
+    /// Its node id or run id.
+    id: Option<String>,
+    asked: Asked<'a>,
+}
+
+/// Returns `first`, and the replies of the processes that it names directly or indirectly.
+fn ask_the_others(first: Reply, asked: Asked<'_>, logins: &Logins) -> Vec<Reply> {
+    // The replies of a cluster's nodes are about equally long, and must fit into one text.
+    let most = MOST_PROCESSES.min(MAX_TEXT_BYTES * 9 / 10 / first.transcript.len());
+    let first_id = first.witness.table.as_ref().and_then(|t| t.myself()).map(|me| me.name);
+    let mut addresses = BTreeSet::from([first.address.clone()]);
+    let mut replies = vec![first];
+    let mut followed = 0;
+    while followed < replies.len() {
+        let answered: BTreeSet<String> = replies.iter().flat_map(Reply::ids).collect();
+        let mut leads = Vec::new();
+        for reply in &replies[followed..] {
+            // A node of another cluster may have taken over an address.
+            let table = reply.witness.table.as_ref();
+            if table.zip(first_id).is_none_or(|(table, id)| table.node(id).is_some()) {
+                leads.extend(reply.leads(asked));
+            }
+        }
+        followed = replies.len();
+        leads.retain(|lead| lead.id.as_ref().is_none_or(|id| !answered.contains(id)));
+        leads.retain(|lead| addresses.insert(lead.address.clone()));
+        leads.truncate(most.saturating_sub(replies.len()));
+        replies.extend(ask_all(&leads, logins));
+    }
+    if replies.len() < addresses.len() {
+        output::warn(tr!(
+            "only {} of {} processes were asked, which is the limit",
+            "受数量上限的限制，只询问了 {} 个进程（共 {} 个）",
+            replies.len(),
+            addresses.len()
+        ));
+    }
+    replies
+}
+
+/// Asks processes in parallel, and returns their replies in order.
+fn ask_all(leads: &[Lead<'_>], logins: &Logins) -> Vec<Reply> {
+    let mut replies: Vec<Option<Reply>> = leads.iter().map(|_| None).collect();
+    let waiting = Mutex::new(leads.iter().zip(&mut replies));
+    let next = || waiting.lock().ok()?.next();
+    let work = || {
+        while let Some((Lead { address, asked, .. }, reply)) = next() {
+            *reply = Some(Reply::of(address, &logins.of(Some(*asked)), &questions(*asked)));
+        }
+    };
+    std::thread::scope(|scope| {
+        for _ in 1..leads.len().min(AT_ONCE) {
+            if std::thread::Builder::new().spawn_scoped(scope, work).is_err() {
+                break;
+            }
+        }
+        work();
+    });
+    replies.into_iter().flatten().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{Read, Write};
+    use std::net::TcpListener;
+
+    use super::*;
+    use crate::resp::{Protocol, Value};
+
+    /// Replies to the questions for a cluster node, on one connection.
+    fn answer(listener: &TcpListener, table: &str) {
+        let (mut stream, _) = listener.accept().unwrap();
+        let nothing = || Value::Array(Vec::new());
+        for reply in [Value::bulk(table), Value::bulk("role:master"), nothing(), nothing()] {
+            assert!(stream.read(&mut [0; 100]).unwrap() > 0);
+            stream.write_all(&reply.to_bytes(Protocol::Resp2)).unwrap();
+        }
+    }
+
+    #[test]
+    fn tells_running_stopped_and_hanging_nodes_apart() {
+        let mut listeners = Vec::from([(); 4].map(|()| TcpListener::bind("127.0.0.1:0").unwrap()));
+        let places: Vec<_> = listeners.iter().map(|l| l.local_addr().unwrap()).collect();
+        listeners.pop();
+        let table = |nodes: &[usize]| {
+            let row = |&n: &usize| {
+                let flags = if n == nodes[0] { "myself,master" } else { "master" };
+                format!("{n:040} {}@1 {flags} - 0 0 0 connected\n", places[n])
+            };
+            nodes.iter().map(row).collect::<String>()
+        };
+        let replies = std::thread::scope(|scope| {
+            // Only the second node knows the last two.
+            scope.spawn(|| answer(&listeners[0], &table(&[0, 1])));
+            scope.spawn(|| answer(&listeners[1], &table(&[1, 0, 2, 3])));
+            let address = Address::parse(&places[0].to_string()).unwrap();
+            let first = Reply::of(&address, &[], &questions(Asked::ClusterNode));
+            ask_the_others(first, Asked::ClusterNode, &Logins { server: None, sentinel: None })
+        });
+        let transcript: String = replies.into_iter().map(|reply| reply.transcript).collect();
+        let witnesses = Evidence::read("", &transcript).unwrap().witnesses;
+        let silences: Vec<_> = witnesses.into_iter().map(|witness| witness.silence).collect();
+        assert_eq!(silences, [None, None, Some(Silence::Hung), Some(Silence::Refused)]);
+    }
+
+    #[test]
+    fn does_not_follow_the_loopback_address_of_another_host() {
+        let text =
+            "a 10.0.0.2:1@2 master - 0 0 0 connected\nb 127.0.0.1:1@2 master - 0 0 0 connected";
+        let witness = Evidence::read("", text).unwrap().witnesses.remove(0);
+        let address = Address::parse("10.0.0.1:1").unwrap();
+        let reply = Reply { address, transcript: String::new(), witness };
+        let leads = reply.leads(Asked::ClusterNode);
+        assert_eq!(
+            leads.iter().map(|lead| lead.address.to_string()).collect::<Vec<_>>(),
+            ["10.0.0.2:1"]
+        );
+    }
+}

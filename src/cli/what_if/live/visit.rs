@@ -1,0 +1,109 @@
+//! Asks one process, and writes down what redis-cli would have shown.
+
+use std::io::{self, ErrorKind};
+use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
+use std::sync::mpsc;
+use std::time::Duration;
+
+use super::PATIENCE_S;
+use crate::production::evidence::{Address, Connection, HUNG};
+use crate::resp::Value;
+
+const PATIENCE: Duration = Duration::from_secs(PATIENCE_S);
+/// Maximum number of IP addresses to try for a name.
+const MOST_IPS: usize = 3;
+
+#[derive(Clone, PartialEq, Eq)]
+pub(super) struct Login {
+    pub user: Option<String>,
+    pub password: String,
+}
+
+/// Asks the process at `address`, and returns the transcript. It ends with the first question that
+/// gets no reply, or that needs a password which none of `logins` has.
+pub(super) fn visit(address: &Address, logins: &[&Login], questions: &[Vec<&str>]) -> String {
+    let mut transcript = String::new();
+    let mut connection = connect(address);
+    for (index, question) in questions.iter().enumerate() {
+        transcript += &format!("{address}> {}\n", question.join(" "));
+        let reply = match &mut connection {
+            Ok(connection) if index == 0 => ask_first(connection, logins, question),
+            Ok(connection) => connection.ask(question),
+            Err(why) => {
+                return transcript + &format!("Could not connect to Redis at {address}: {why}\n");
+            }
+        };
+        let reply = match reply {
+            Ok(reply) => reply,
+            Err(why) if why.kind() == ErrorKind::TimedOut => return transcript + HUNG + "\n",
+            Err(why) => return transcript + &format!("Error: {why}\n"),
+        };
+        transcript += &String::from_utf8_lossy(&reply.to_raw()).replace('\r', "");
+        transcript.push('\n');
+        if ["NOAUTH", "WRONGPASS", "DENIED"].iter().any(|code| is_error(&reply, code)) {
+            break;
+        }
+    }
+    transcript
+}
+
+/// Asks the first question on a connection. A password is only sent if the process asks for one, or
+/// if it belongs to a named user, who may be allowed more than the default user.
+fn ask_first(connection: &mut Connection, logins: &[&Login], words: &[&str]) -> io::Result<Value> {
+    if logins.iter().all(|login| login.user.is_none()) {
+        let reply = connection.ask(words)?;
+        if !is_error(&reply, "NOAUTH") {
+            return Ok(reply);
+        }
+    }
+    let mut is_wrong = false;
+    for login in logins {
+        let mut auth = vec!["auth"];
+        auth.extend(login.user.as_deref());
+        auth.push(&login.password);
+        is_wrong = connection.ask(&auth)?.is_error();
+        if !is_wrong {
+            break;
+        }
+    }
+    let reply = connection.ask(words)?;
+    if is_wrong && is_error(&reply, "NOAUTH") {
+        // The reply to AUTH is not passed on, because it may quote the password.
+        return Ok(Value::error("WRONGPASS invalid username-password pair or user is disabled."));
+    }
+    Ok(reply)
+}
+
+fn is_error(reply: &Value, code: &str) -> bool {
+    matches!(reply, Value::Error(text) if text.starts_with(code))
+}
+
+/// Connects to the first IP address that accepts. The error is a refusal only if no address that
+/// may be the process's has stayed silent.
+fn connect(address: &Address) -> io::Result<Connection> {
+    let mut errors = Vec::new();
+    for to in resolve(address)?.into_iter().take(MOST_IPS) {
+        match Connection::open(to, PATIENCE) {
+            Ok(connection) => return Ok(connection),
+            Err(why) => errors.push(why),
+        }
+    }
+    let weight = |why: &io::Error| match why.kind() {
+        ErrorKind::TimedOut | ErrorKind::HostUnreachable => 2,
+        ErrorKind::ConnectionRefused => 1,
+        _ => 0,
+    };
+    Err(errors.into_iter().max_by_key(weight).unwrap_or_else(|| ErrorKind::NotFound.into()))
+}
+
+/// Looks up a name in a thread of its own, because the system's resolver has no timeout.
+fn resolve(address: &Address) -> io::Result<Vec<SocketAddr>> {
+    if let Ok(ip) = address.host.parse::<IpAddr>() {
+        return Ok(vec![SocketAddr::new(ip, address.port)]);
+    }
+    let (sender, receiver) = mpsc::channel();
+    let place = (address.host.clone(), address.port);
+    std::thread::Builder::new()
+        .spawn(move || sender.send(place.to_socket_addrs().map(Vec::from_iter)).is_ok())?;
+    receiver.recv_timeout(PATIENCE).unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()))
+}
