@@ -7,6 +7,7 @@ use super::schema::{File, TABLES};
 use super::table::{Key, REQUIRED, Shape, Table};
 use crate::check::{happening::HAPPENINGS, invariant::INVARIANTS};
 use crate::params::{self, Directive, Kind};
+use crate::redis::access::{RENAME_COMMAND, USER};
 use crate::redis::rules::{self, Version};
 use crate::redis::tools::clients::{Rules, sentinel::Preset};
 use crate::world::net::NetModel;
@@ -146,6 +147,12 @@ fn directives() -> Value {
             description += " It has no effect in the simulator.";
         }
         property["description"] = json!(description.trim_start());
+        properties.insert(name.into(), property);
+    }
+    for name in [RENAME_COMMAND, USER] {
+        let mut property = of_shape(&Shape::Text);
+        property["description"] =
+            json!(format!("The arguments of `{name}`, with one line of text for each use."));
         properties.insert(name.into(), property);
     }
     closed(properties)

@@ -118,7 +118,12 @@ fn a_replica_is_promoted_by_hand_under_sentinels() {
 #[test]
 fn the_files_of_stopped_sentinels_do_not_undo_a_promotion() {
     let steps = [(1010, "kill = ['n1', 's1..s3']"), PROMOTE[0], PROMOTE[1], FAULTS[0][1]];
-    loses_nothing(&format!("{REPLICAS}{SENTINELS}"), &steps, &["n2"]);
+    let deployment = format!("{REPLICAS}{SENTINELS}");
+    let (ledger, missing) = run(&deployment, &steps, 900, &["n2"]);
+    assert_eq!((ledger.lost, missing), (0, 0), "{ledger:?}");
+    // Without sentinels, a client that goes on finds only the old master.
+    let (ledger, missing) = run(&deployment, &steps, 6500, &["n2"]);
+    assert!(missing > 0 && ledger.lost == missing, "{missing} are missing: {ledger:?}");
 }
 
 #[test]

@@ -130,3 +130,24 @@ fn mistakes_are_explained() {
         assert!(said.contains(error), "{nodes}: {said}");
     }
 }
+
+#[test]
+fn incidents_are_written_without_their_files() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let mut files = vec![
+        root.join("scenarios/lessons/14-sentinel-config.toml"),
+        root.join("scenarios/sentinel/chapter-sentinel.toml"),
+    ];
+    for folder in ["cluster", "sentinel"] {
+        let entries = std::fs::read_dir(root.join("tests/fixtures/incidents").join(folder));
+        files.extend(entries.expect("a folder").map(|entry| entry.expect("a file").path()));
+    }
+    // The sentinel.conf of `by-name` is wrong on purpose.
+    files.retain(|f| f.extension().is_some_and(|e| e == "toml") && !f.ends_with("by-name.toml"));
+    assert!(files.len() > 20);
+    for file in files {
+        let s = scenario::load(&file).unwrap_or_else(|e| panic!("{e}"));
+        let text = scenario::write(&s).unwrap_or_else(|e| panic!("{}: {e}", file.display()));
+        assert!(!text.contains("conf-files"), "{text}");
+    }
+}

@@ -310,7 +310,14 @@ impl Lower {
         if c.atomic && !words.iter().any(|w| w == ATOMIC) {
             words.push(ATOMIC.into());
         }
-        if let Err(why) = Line::parse(&words) {
+        // Any address will do to check the syntax.
+        let mut checked = words.clone();
+        for name in &self.moving {
+            for word in &mut checked {
+                *word = word.replace(&format!("{{{name}.ip}}"), "127.0.0.1");
+            }
+        }
+        if let Err(why) = Line::parse(&checked) {
             self.wrong(run.span(), why, "");
         }
         Some(Action::RedisCli { words, answers: c.answers.clone() })
