@@ -82,7 +82,7 @@ fn works_without_the_log_of_the_old_or_new_master() {
     output.has(&["r1 replaced aaaaaaaa~.", "The logs do not show when the master failed"]);
     with_fault.has(&["r1 replaced aaaaaaaa after 17.9 s."]);
     let (output, _) = without("r1.log", "d");
-    output.has(&["dddddddd~ replaced m1", "left no log"]);
+    output.has(&["do not show whether m1 was replaced", "Votes went to dddddddd~"]);
 }
 
 #[test]
@@ -259,7 +259,7 @@ fn explains_a_failed_failover_and_the_next_attempt() {
     let output = in_inputs("ingest", &["ingest", "not-elected.log"]);
     output.has(&[
         "cache (10.0.0.1:6379) was not replaced",
-        "was not elected: 1 vote from 3 known sentinels, 2 needed",
+        "was not elected: 1 vote, and it needed at least 2 (it knows at least 3 sentinels)",
     ]);
     output.has(&["next attempt at 10:07:00", "do not show when"]);
     assert_eq!(phases(&output.out)["votes"], 10_100);

@@ -4,7 +4,7 @@ use super::formats::ingest;
 
 /// Returns log lines of one process. Each line is given as seconds after 10:00 on 20 December 2026,
 /// mark and text.
-fn log(process: &str, lines: &[(&str, &str)]) -> String {
+pub(super) fn log(process: &str, lines: &[(&str, &str)]) -> String {
     lines
         .iter()
         .map(|(time, text)| format!("{process} 20 Dec 2026 10:00:{time} {text}\n"))
@@ -23,11 +23,7 @@ fn sentinels_that_disagree_leave_nobody_as_master() {
     let output = ingest(&[("s1.log", &s1), ("s2.log", &s2)], &["--brief"]);
     output.has(&["cache has no master", "10:00:12.000 to 10:00:20.000"]);
     output.has(&["10.0.0.2:6379 follows 10.0.0.1:6379, which s2 considers the master"]);
-    output.has(&[
-        "SENTINEL MONITOR cache 10.0.0.2 6379 QUORUM on s2",
-        "SENTINEL SET cache",
-        "REPLICAOF NO ONE on 10.0.0.2:6379",
-    ]);
+    output.has(&["Writes fail when the logs end.", "slotscope what-if redis://HOST:PORT"]);
     ingest(&[("s1.log", &s1)], &["--brief"]).lacks(&["has no master"]);
 }
 
@@ -50,16 +46,11 @@ fn sentinels_in_tilt_do_not_notice_that_the_master_is_gone() {
     output.has(&[
         "s1 and s2 are in TILT",
         "cache-0.test does not resolve any more",
-        "its replicas copy what it loaded",
-        "run REPLICAOF NO ONE on n2",
-        "start the master only after it has been replaced",
+        "First closed gate: suspicion.",
     ]);
     // Without a sentinel, too.
     let output = ingest(&[("n2.log", &replica)], &["--brief"]);
-    output.has(&[
-        "A master was not replaced",
-        "n2 does not reach its master, and no log of a sentinel says why",
-    ]);
+    output.has(&["n2 is not in sync with a master.", "> n2 10:00:50.000 Unable to connect"]);
     let found =
         replica + &log("3:S", &[("51.000", "* MASTER <-> REPLICA sync: Finished with success")]);
     ingest(&[("n2.log", &found)], &["--brief"]).has(&["No failover in these logs."]);
@@ -145,7 +136,7 @@ fn refused(replica: &[(&str, &str)], other: &[(&str, &str)]) -> [String; 3] {
 }
 
 #[test]
-fn a_replica_with_old_data_makes_no_further_attempt() {
+fn says_why_a_replica_does_not_take_over() {
     let denied =
         format!("# Failover auth denied to {}: slot 0 epoch (7) > reqEpoch (1)", "b".repeat(40));
     let asks = "# Starting a failover election for epoch 9.";
@@ -161,13 +152,9 @@ fn a_replica_with_old_data_makes_no_further_attempt() {
         "in epoch 9",
         "n3 refused: slot 0 is served under configEpoch 7",
     ]);
-    output.has(&["its data is too old", "CLUSTER FAILOVER TAKEOVER on n2"]);
-    output.lacks(&["next attempt"]);
-    of(&[("06.000", asks), ("30.000", old)], &[]).has(&["CLUSTER FAILOVER FORCE on n2"]);
-    of(&[("06.000", asks)], &[]).has(&["next attempt soon after"]);
-    let minority = "* Cluster is currently down: I am part of a minority partition.";
-    let output = of(&[("06.000", asks), ("30.000", old)], &[("40.000", minority)]);
-    output.has(&["too few masters are running", "CLUSTER FAILOVER TAKEOVER on n2"]);
+    output.has(&["The data of n2 is too old", "First closed gate: candidate."]);
+    output.has(&["Ask before you start a master."]);
+    of(&[("06.000", asks)], &[]).has(&["First closed gate: votes."]);
 }
 
 #[test]
@@ -192,9 +179,9 @@ fn a_cluster_that_stays_down_is_an_outage() {
     output.has(&[
         "The cluster is down",
         "10:00:13.000 to 10:00:40.000",
-        "n1 and n2 say cluster_state:fail",
+        "n1 and n2 report cluster_state:fail",
     ]);
-    output.has(&["CLUSTER MEET with the new address of each other node"]);
+    output.has(&["Check whether the addresses of the nodes have changed"]);
     of("* Cluster state changed: ok").has(&["No failover in these logs."]);
 }
 

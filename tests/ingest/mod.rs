@@ -2,7 +2,9 @@
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // processes run on real time
 
+mod broken;
 mod formats;
+mod incidents;
 mod lasting;
 mod lines;
 mod simulated;

@@ -14,17 +14,20 @@ use crate::production::ingest::{incident::Incident, outage::Sign};
 use crate::trace::{phase::PhaseTime, read::clock};
 
 mod report;
+mod verdict;
 
 #[derive(clap::Args, Debug)]
 #[command(
     about = tr!("Explain real failovers from your servers' logs", "根据服务器日志分析真实的故障转移"),
     long_about = tr!(
         "Explain real failovers from your servers' logs\n\n\
-         Shows where each failover spent its time. With -v, also merges the logs into one \
-         timeline. Reads logs of Redis 2.8 to 8, Valkey 7.2 to 9.1 and their sentinels from files, \
+         Shows where each failover spent its time, and whether clients can write when the logs \
+         end. With -v, also merges the logs into one timeline. \
+         Reads logs of Redis 2.8 to 8, Valkey 7.2 to 9.1 and their sentinels from files, \
          containers and journals: up to 16 GiB per log and two million events in total.",
         "根据服务器日志分析真实的故障转移\n\n\
-         显示每次故障转移的时间花在了哪里。加上 -v，还会把各份日志合并成一条时间线。\
+         显示每次故障转移的时间花在了哪里，以及日志结束时客户端能否写入。\
+         加上 -v，还会把各份日志合并成一条时间线。\
          支持 Redis 2.8 至 8、Valkey 7.2 至 9.1 及其哨兵的日志，来源可以是文件、容器或系统日志。\
          每份日志最大 16 GiB，事件总数最多两百万。"
     )
@@ -63,9 +66,8 @@ pub struct IngestArgs {
     #[arg(long, value_name = "TIME", default_value_t = 15_000, value_parser = milliseconds)]
     #[arg(help = tr!(
         "The nodes' cluster-node-timeout, such as 5s or 5000. Tells which log lines belong to a \
-         failure, and when the next election is due",
-        "节点的 cluster-node-timeout，例如 5s 或 5000。用于判断哪些日志属于同一次故障，\
-         以及下一次选举的时间"
+         failure",
+        "节点的 cluster-node-timeout，例如 5s 或 5000。用于判断哪些日志属于同一次故障"
     ))]
     node_timeout: u64,
     #[arg(long, value_name = "FILE", help = tr!(
@@ -178,6 +180,8 @@ fn to_json(analysis: &Analysis) -> Value {
     json!({
         "logs": analysis.logs,
         "outages": analysis.incidents.iter().map(incident_json).collect::<Vec<_>>(),
+        "verdict": verdict::to_json(analysis),
+        "warnings": verdict::warnings_json(analysis),
         "findings": analysis.all.findings,
         "notes": analysis.all.notes,
     })
@@ -200,6 +204,7 @@ fn incident_json(incident: &Incident) -> Value {
         "winner": recap.successor,
         "leader": recap.leader,
         "manual": recap.milestones.is_manual,
+        "option": incident.option,
         "from": report::moment(first),
         "to": report::moment(last),
         "evidence": evidence,
@@ -207,6 +212,6 @@ fn incident_json(incident: &Incident) -> Value {
         "votes": recap.votes,
         "phases": recap.milestones.outage_phases().into_iter().map(phase).collect::<Vec<_>>(),
         "remarks": incident.remarks,
-        "advice": incident.advice.sentences(),
+        "advice": incident.advice,
     })
 }

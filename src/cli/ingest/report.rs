@@ -1,18 +1,18 @@
 //! The report of `slotscope ingest`.
 
-use super::{IngestArgs, output};
+use super::{IngestArgs, output, verdict};
 use crate::base::{Dur, Lang, localized, tr};
 use crate::files::shell_quote;
+use crate::production::ingest::incident::{Incident, unresolved};
 use crate::production::ingest::outage::{Sign, time_of_day};
-use crate::production::ingest::{Analysis, Fault, Ingested, incident::Incident};
+use crate::production::ingest::{Analysis, Fault, Ingested};
 use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::trace::read::is_without_year;
 use crate::trace::text::{Topic, headline_in};
 use crate::trace::{Event, Fact, Level, log::Date};
 
-/// Without `-v`, the maximum number of incidents to list, and to describe in full.
+/// Without `-v`, the maximum number of incidents to list.
 const LISTED: usize = 4;
-const DESCRIBED: usize = 2;
 /// Without `-v`, the number of remarks to keep at each end of a long list.
 const REMARKS: usize = 3;
 /// The timeline is laid out in parts of this many rows, because it can have millions.
@@ -21,9 +21,11 @@ const TIMELINE_ROWS: usize = 10_000;
 pub(super) fn show(args: &IngestArgs, analysis: &Analysis) -> Result<(), String> {
     let mut report = output::report();
     let incidents = &analysis.incidents;
-    let unresolved = unresolved(incidents);
-    let tone = if unresolved.is_empty() { Tone::Strong } else { Tone::Bad };
-    report.answer(tone, verdict(incidents, &unresolved));
+    let unresolved: Vec<&Incident> = unresolved(incidents).iter().map(|&i| &incidents[i]).collect();
+    let is_wrong = verdict::add_headline(&mut report, &analysis.verdict);
+    if !is_wrong || !incidents.is_empty() {
+        report.answer(Tone::Strong, summary(incidents, &unresolved));
+    }
     let logs = counted(analysis.logs, "log", "份日志");
     report.aside(match analysis.span {
         Some(times) => tr!("{logs}, {}", "{logs}，{}", span(times)),
@@ -35,12 +37,15 @@ pub(super) fn show(args: &IngestArgs, analysis: &Analysis) -> Result<(), String>
         add_several(&mut report, incidents, &unresolved);
     }
     report.blank();
+    verdict::add_warnings(&mut report, analysis);
     for finding in &analysis.all.findings {
         report.text(finding);
     }
     let unused = args.fault.iter().filter(|fault| is_unused(fault, incidents));
     let notes = unused.map(unused_note).chain(analysis.all.notes.iter().cloned());
     report.notes(&notes.collect::<Vec<_>>());
+    report.blank();
+    verdict::add_ending(&mut report, analysis);
     report.blank();
     if !report.is_verbose() {
         report.aside(match incidents.len() {
@@ -68,22 +73,7 @@ pub(super) fn show(args: &IngestArgs, analysis: &Analysis) -> Result<(), String>
     output::show(&report)
 }
 
-/// Returns the last incident of each master, if the logs show no end to it.
-fn unresolved(incidents: &[Incident]) -> Vec<&Incident> {
-    let mut last: Vec<&Incident> = Vec::new();
-    for incident in incidents {
-        let is_same = |other: &Incident| {
-            other.recap.master == incident.recap.master && other.title == incident.title
-        };
-        last.retain(|earlier| !is_same(earlier));
-        if incident.recap.successor.is_none() && incident.ended.is_none() {
-            last.push(incident);
-        }
-    }
-    last
-}
-
-fn verdict(incidents: &[Incident], unresolved: &[&Incident]) -> String {
+fn summary(incidents: &[Incident], unresolved: &[&Incident]) -> String {
     if let Some(last) = unresolved.last() {
         return match unresolved.len() - 1 {
             0 => sentence(last),
@@ -102,9 +92,9 @@ fn verdict(incidents: &[Incident], unresolved: &[&Incident]) -> String {
         ([only], _) => sentence(only),
         (_, [only]) => sentence(only),
         (_, []) => tr!(
-            "{} ended without a failover.",
-            "有 {}，都没有经过故障转移就结束了。",
-            counted(incidents.len(), "outage", "次不可用")
+            "These logs show {}, but no completed failover.",
+            "这些日志中有 {}，但没有完成的故障转移。",
+            counted(incidents.len(), "incident", "次异常")
         ),
         _ => tr!("These logs show {failovers}.", "这些日志中有 {failovers}。"),
     }
@@ -113,14 +103,25 @@ fn verdict(incidents: &[Incident], unresolved: &[&Incident]) -> String {
 /// Says who replaced whom, and how long that took.
 fn sentence(incident: &Incident) -> String {
     if let Some(title) = &incident.title {
+        if incident.is_over() {
+            return tr!("{title}.", "{title}。");
+        }
         return tr!("{title} when the logs end.", "日志结束时，{title}。");
     }
     let recap = &incident.recap;
     let text = match (&recap.successor, incident.length()) {
+        (None, _) if incident.is_undecided => localized(
+            "The logs do not show whether {1} was replaced.",
+            "日志中看不出 {1} 是否被接替。",
+        ),
         (None, _) if !incident.is_master_known => {
             localized("A master was not replaced.", "有主节点没有被接替。")
         }
         (None, _) => localized("{1} was not replaced.", "{1} 没有被接替。"),
+        _ if incident.option.is_some() => localized(
+            "{0} took over from {1} by CLUSTER FAILOVER {3}.",
+            "{0} 通过 CLUSTER FAILOVER {3} 接替了 {1}。",
+        ),
         (Some(_), None) => localized("{0} replaced {1}.", "{0} 接替了 {1}。"),
         _ if recap.milestones.is_manual => localized(
             "{0} took over from {1} by command in {2}.",
@@ -133,7 +134,8 @@ fn sentence(incident: &Incident) -> String {
     };
     let new = recap.successor.as_deref().unwrap_or_default();
     let length = incident.length().map(Dur::rounded).unwrap_or_default();
-    text.with(Lang::current(), &[&new, &recap.master, &length])
+    let option = incident.option.unwrap_or_default();
+    text.with(Lang::current(), &[&new, &recap.master, &length, &option])
 }
 
 /// Lists the latest incidents, and describes those that matter most. `-v` describes all.
@@ -151,10 +153,7 @@ fn add_several(report: &mut Report, incidents: &[Incident], unresolved: &[&Incid
         report.blank();
         report.table(list);
         let longest = incidents.iter().max_by_key(|incident| incident.length());
-        described = match unresolved {
-            [] => Vec::from_iter(longest),
-            _ => unresolved[unresolved.len().saturating_sub(DESCRIBED)..].to_vec(),
-        };
+        described = Vec::from_iter(unresolved.last().copied().or(longest));
     }
     for incident in described {
         report.heading(sentence(incident));
@@ -191,8 +190,6 @@ fn add_incident(report: &mut Report, incident: &Incident) {
     for remark in remarks {
         report.item(remark);
     }
-    report.blank();
-    incident.advice.add_to(report);
 }
 
 /// Says what the beginning of the outage is based on. `None` if it is certain.
@@ -202,6 +199,7 @@ fn evidence(incident: &Incident) -> Option<String> {
     let node = master.split_once('(').map_or(master, |(_, at)| at.trim_end_matches(')'));
     let fault = format!("--fault {}=TIME", shell_quote(node));
     Some(match incident.sign {
+        None if incident.is_undecided => return None,
         None if !incident.is_master_known => tr!(
             "The logs do not show which master failed, or when.",
             "日志中看不出是哪个主节点故障，也看不出故障的时间。"

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::Known;
+use super::{Known, servers::Servers};
 use crate::base::Id;
 use crate::redis::registry::Registry;
 use crate::trace::{Event, Fact, FactId, HostId, NodeId};
@@ -25,18 +25,46 @@ pub(super) struct Causes {
     /// The master of each replica, if the user or the replica's log names it.
     follows: BTreeMap<HostId, NodeId>,
     /// The masters that each host replaced, in the order of its log. They are collected in advance,
-    /// because Valkey logs that an election was won before it names the old master.
-    told: BTreeMap<HostId, VecDeque<NodeId>>,
+    /// because the logs may name them later than the promotion.
+    told: BTreeMap<HostId, VecDeque<Option<NodeId>>>,
 }
 
 pub(super) fn node_of(host: HostId, names: &Registry) -> Option<NodeId> {
     (0..names.node_count()).map(NodeId::new).find(|&n| names.owner(n) == Some(host))
 }
 
+/// Returns the master that stepped down for `winner` soon after its promotion at `promoted`.
+fn stepped_down(
+    winner: HostId,
+    promoted: u64,
+    events: &[Event],
+    servers: Servers<'_>,
+) -> Option<NodeId> {
+    const EARLY: u64 = 1_000_000;
+    const LATE: u64 = 60_000_000;
+    let own = node_of(winner, servers.names);
+    let is_winner = |node: NodeId, at: u64| match own {
+        Some(own) => node == own && promoted <= at + EARLY,
+        None => {
+            let has_log = servers.names.owner(node).is_some_and(|h| servers.get(h).is_some());
+            !has_log && promoted <= at + EARLY && at <= promoted + LATE
+        }
+    };
+    events.iter().find_map(|e| match e.fact {
+        Fact::ReplacedReturned { node, by, .. } if is_winner(by, e.clock) => Some(node),
+        Fact::Reconfigured { master } if is_winner(master, e.clock) => {
+            let was_master = servers.get(e.host)?.demotions.contains(&(e.clock, master));
+            if was_master { node_of(e.host, servers.names) } else { None }
+        }
+        _ => None,
+    })
+}
+
 impl Causes {
     /// Pre-collects information that the logs reveal too late or not at all: each winner's old
     /// master, and any replica-to-master mappings supplied by the user.
-    pub(super) fn from(events: &[Event], known: &Known, names: &Registry) -> Causes {
+    pub(super) fn from(events: &[Event], known: &Known, servers: Servers<'_>) -> Causes {
+        let names = servers.names;
         let mut causes = Causes::default();
         for (replica, master) in &known.masters {
             let node = names.find_host(master).and_then(|master| node_of(master, names));
@@ -44,9 +72,11 @@ impl Causes {
                 causes.follows.insert(replica, node);
             }
         }
-        for e in events {
-            if let Fact::Promoted { from } = e.fact {
-                causes.told.entry(e.host).or_default().push_back(from);
+        for winner in servers.all() {
+            for (at, upstream) in &winner.promotions {
+                let old = servers.directory.master_node(upstream, names);
+                let old = old.or_else(|| stepped_down(winner.host, *at, events, servers));
+                causes.told.entry(winner.host).or_default().push_back(old);
             }
         }
         causes
@@ -62,12 +92,13 @@ impl Causes {
             Fact::Promoted { .. } => return Vec::new(),
             _ => return vec![fact],
         }
-        let told = self.told.get_mut(&host).and_then(VecDeque::pop_front);
+        let told = self.told.get_mut(&host).and_then(VecDeque::pop_front).flatten();
         let asked = || node_of(*self.asks.get(&host)?, names);
         let failed = self.failed.get(&host).map(|(_, node)| *node);
         let is_by_command = self.asked.contains_key(&host) || fact == Fact::TakingOver;
-        let follows = self.follows.get(&host).copied().filter(|_| is_by_command);
-        let from = told.or_else(asked).or(follows).or(failed);
+        // A command needs no failure, so a node that has failed may belong to another shard.
+        let likely = if is_by_command { self.follows.get(&host).copied() } else { failed };
+        let from = told.or_else(asked).or(likely);
         [Some(fact), from.map(|from| Fact::Promoted { from })].into_iter().flatten().collect()
     }
 
@@ -111,6 +142,8 @@ impl Causes {
             }
             Fact::Reconfigured { master } | Fact::MigratingTo { master } => {
                 self.follows.insert(host, master);
+                self.asked.remove(&host);
+                self.asks.remove(&host);
                 self.failed.remove(&host);
                 self.planned.remove(&host);
             }

@@ -3,12 +3,13 @@
 use super::causes::node_of;
 use super::incident::Incident;
 use super::outage::{Sign, Signs, time_of_day};
-use crate::base::{Dur, Id, Lang, SimTime, listed, tr};
+use super::process::Process;
+use super::servers::Servers;
+use super::shards::{self, History, Succession};
+use super::verdict::Verdict;
+use crate::base::{Dur, Id, Lang, SimTime, tr};
 use crate::explain::failed_node;
-use crate::explain::obstacle::{Cure, LostMaster, MEET, MasterState, Obstacle, Replica};
-use crate::explain::restart::{Advice, Condition, Files, Promotion};
 use crate::redis::registry::Registry;
-use crate::redis::rules::{Rules, Version};
 use crate::report::counted;
 use crate::trace::phase::Phase;
 use crate::trace::text::{denied_in, headline_in};
@@ -34,8 +35,10 @@ struct Watched {
 enum End {
     /// The node became reachable again.
     Back,
-    /// Another node serves its slots.
-    Replaced,
+    /// A node without a log serves its slots. `None` if the logs do not say which.
+    Replaced(Option<HostId>),
+    /// The slots are served again, but the logs do not show whether this node had any.
+    Undecided,
     /// The logs end before the outcome is known.
     Unknown,
 }
@@ -48,6 +51,12 @@ struct Said {
     timed_out: Option<u64>,
     /// When the node was told to take over by a command.
     asked: Option<u64>,
+    /// The option of that command, if it was FORCE or TAKEOVER.
+    option: Option<&'static str>,
+    /// The nodes that it has marked FAIL.
+    marked: BTreeSet<NodeId>,
+    /// Whether it reports `cluster_state:fail` because of one of these.
+    misses_slots: bool,
     /// In a manual failover, when the master paused writes, when its offset arrived, and when the
     /// node had caught up.
     paused: Option<u64>,
@@ -64,8 +73,8 @@ struct Said {
     votes: u32,
     /// The most recent reason the node logged for being unable to fail over.
     hindered: Option<CantFailover>,
-    /// How many times each master refused to vote for the node, and the most recent reason.
-    denied: BTreeMap<HostId, (u32, DenyReason)>,
+    /// The most recent reason for which each master refused to vote for the node.
+    denied: BTreeMap<HostId, DenyReason>,
     victim: Option<NodeId>,
     /// When the node failed or exited, and the evidence for that time.
     down: Option<(u64, Sign)>,
@@ -74,6 +83,7 @@ struct Said {
 struct Reader<'a> {
     trace: &'a Trace,
     names: &'a Registry,
+    servers: Servers<'a>,
     signs: &'a Signs,
     /// `cluster-node-timeout` in microseconds.
     node_timeout: u64,
@@ -82,17 +92,11 @@ struct Reader<'a> {
     voters: Voters,
     /// The cluster state that each node last reported. True means ok.
     states: BTreeMap<HostId, bool>,
-    /// When each running node began to report that the cluster is down.
-    failing: BTreeMap<HostId, u64>,
-    /// Whether the cluster is down because a node cannot reach a majority of the masters, according
-    /// to the latest report.
-    is_minority: bool,
-    /// When each process restarted.
-    restarted: BTreeMap<HostId, u64>,
     /// Times of faults that hit processes with neither a log nor a known node id.
     loose: Vec<u64>,
-    /// Time of the latest vote for a node without a log, and the id of that node.
-    granted: Option<(u64, NodeId)>,
+    history: History,
+    /// The masters that have been replaced, and have not been promoted since.
+    replaced: BTreeSet<HostId>,
     /// Nodes that won an election but do not serve the slots yet, with the index of the outage in
     /// `out`.
     waiting: BTreeMap<HostId, usize>,
@@ -116,43 +120,73 @@ fn voters(trace: &Trace, names: &Registry) -> Voters {
     voters
 }
 
-/// Returns the outages in the logs, which end at `end`. `timeout` is `cluster-node-timeout` in ms.
+/// Returns the outages in the logs, which end at `end`, and the verdict if any log is from a
+/// cluster. `timeout` is `cluster-node-timeout` in ms.
 pub(super) fn outages(
     trace: &Trace,
-    names: &Registry,
+    servers: Servers<'_>,
     signs: &Signs,
     timeout: u64,
     end: u64,
-) -> Vec<Incident> {
+) -> (Vec<Incident>, Option<Verdict>) {
+    if !servers.all().any(|server| server.is_cluster_node) {
+        return (Vec::new(), None);
+    }
+    let names = servers.names;
     let mut reader = Reader {
         trace,
         names,
+        servers,
         signs,
         node_timeout: timeout * 1000,
         nodes: BTreeMap::new(),
         hosts: BTreeMap::new(),
         voters: voters(trace, names),
         states: BTreeMap::new(),
-        failing: BTreeMap::new(),
-        is_minority: false,
-        restarted: BTreeMap::new(),
         loose: Vec::new(),
-        granted: None,
+        history: History::default(),
+        replaced: BTreeSet::new(),
         waiting: BTreeMap::new(),
         out: Vec::new(),
     };
     for (i, e) in trace.events.iter().enumerate() {
         reader.hear(FactId::new(i), e);
     }
-    let may_be_master = |node: &NodeId| !names.owner(*node).is_some_and(|h| signs.is_replica(h));
-    let still: Vec<NodeId> = reader.nodes.keys().copied().filter(may_be_master).collect();
-    still.into_iter().for_each(|node| reader.not_replaced(node, end, End::Unknown));
-    reader.unfinished(end);
-    reader.down(end);
-    reader.out
+    let (verdict, lost) = shards::judge(servers, &reader.history);
+    let is_lost = |node: &NodeId| names.owner(*node).is_some_and(|host| lost.contains(&host));
+    for node in reader.nodes.keys().copied().filter(is_lost).collect::<Vec<_>>() {
+        reader.not_replaced(node, end, End::Unknown);
+    }
+    if verdict.writable() == Some(false) {
+        reader.unfinished(end);
+        reader.down(end);
+    }
+    (reader.out, Some(verdict))
 }
 
 impl Said {
+    /// Says what a failover with FORCE or TAKEOVER has skipped. The master was marked FAIL at
+    /// `failed`.
+    fn forced(&self, name: &str, option: &str, failed: Option<u64>) -> Vec<String> {
+        let mut remarks = vec![tr!(
+            "{option} does not wait for the master's data, and the logs do not show how much of it \
+             {name} lacked",
+            "{option} 不等待主节点的数据，日志中看不出 {name} 缺少多少数据"
+        )];
+        let lost = self.lost.or(self.timed_out);
+        if let Some(before) = lost.and_then(|lost| self.asked?.checked_sub(lost)) {
+            let before = Dur(before).rounded();
+            remarks.push(tr!(
+                "{name} had lost its master {before} before the command",
+                "命令发出前 {before}，{name} 已与主节点断开"
+            ));
+        }
+        if let Some(at) = failed.map(time_of_day) {
+            remarks.push(tr!("the master was marked FAIL at {at}", "主节点在 {at} 被标记为 FAIL"));
+        }
+        remarks
+    }
+
     /// Describes the delay that the node announced for its election. Its parts are only known if
     /// the node follows Redis's formula.
     fn delay(&self, name: &str, is_like_redis: bool) -> Option<String> {
@@ -175,19 +209,16 @@ impl Said {
     }
 }
 
+fn refusal(voter: &str, why: &DenyReason) -> String {
+    tr!("{voter} refused: {}", "{voter} 拒绝投票：{}", denied_in(why, Lang::current()))
+}
+
 impl Reader<'_> {
     fn hear(&mut self, id: FactId, e: &Event) {
         let (host, now) = (e.host, e.clock);
-        let is_known = self.hosts.contains_key(&host);
         let said = self.hosts.entry(host).or_default();
         match &e.fact {
-            Fact::Started { .. } | Fact::Resumed => {
-                *said = Said::default();
-                self.failing.remove(&host);
-                if is_known {
-                    self.restarted.insert(host, now);
-                }
-            }
+            Fact::Started { .. } | Fact::Resumed => *said = Said::default(),
             Fact::Killed | Fact::Crashed | Fact::Paused => {
                 said.down = Some((now, Sign::Fault));
                 if node_of(host, self.names).is_none() && !self.signs.wrote(host) {
@@ -196,7 +227,6 @@ impl Reader<'_> {
             }
             Fact::ShutdownRequested | Fact::Exited { .. } => {
                 said.down.get_or_insert((now, Sign::Exit));
-                self.failing.remove(&host);
             }
             Fact::MasterTimedOut => said.timed_out = Some(now),
             Fact::MasterLinkLost => {
@@ -207,6 +237,7 @@ impl Reader<'_> {
             }
             Fact::SyncDone | Fact::PartialResync { .. } => {
                 said.lost = None;
+                said.timed_out = None;
                 // If the master that the replica tried to replace is unknown, discard the replica's
                 // elections once it has synced with any master.
                 if said.victim.is_none() {
@@ -215,6 +246,12 @@ impl Reader<'_> {
             }
             Fact::ManualAccepted { .. } | Fact::TakingOver => {
                 said.asked = Some(now);
+                said.option = match e.fact {
+                    Fact::TakingOver => Some("TAKEOVER"),
+                    Fact::ManualAccepted { forced: true } => Some("FORCE"),
+                    _ => None,
+                };
+                said.votes = 0;
                 said.offset_known = None;
                 said.caught_up = None;
                 said.elections.clear();
@@ -226,14 +263,25 @@ impl Reader<'_> {
             }
             Fact::ManualOffset { .. } => said.offset_known = said.offset_known.or(Some(now)),
             Fact::ManualReady => said.caught_up = Some(now),
-            Fact::Reconfigured { .. } => {
+            Fact::ReplacedReturned { node, by, .. } => self.succeeded(*node, *by, now),
+            Fact::SubReplica { .. } | Fact::MigratingTo { .. } => said.asked = None,
+            Fact::Reconfigured { master } => {
+                said.asked = None;
+                said.elections.clear();
+                let victim = said.victim.take();
+                let process = self.servers.get(host);
+                let was_master = process.is_some_and(|p| p.demotions.contains(&(now, *master)));
+                let old = if was_master { node_of(host, self.names) } else { victim };
+                if let Some(old) = old {
+                    self.succeeded(old, *master, now);
+                }
                 let name = self.names.host_name(host);
                 let last = self.out.iter_mut().rfind(|incident| incident.recap.master == name);
                 if let Some(replaced) = last.filter(|last| last.recap.successor.is_some()) {
                     replaced.recap.rejoined.get_or_insert(SimTime(now));
                 }
             }
-            Fact::ManualTimedOut => said.asked = None,
+            Fact::ManualTimedOut => self.timed_out(host, now),
             Fact::Pfail { node } => {
                 let about = self.nodes.entry(*node).or_default();
                 if about.failed.is_none() {
@@ -241,19 +289,21 @@ impl Reader<'_> {
                 }
             }
             Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => {
+                said.marked.insert(*node);
                 self.nodes.entry(*node).or_default().failed.get_or_insert((now, host));
             }
-            Fact::FailCleared { node, why } => match why {
-                FailClearReason::ReplicaReachable => drop(self.nodes.remove(node)),
-                FailClearReason::MasterWithoutSlots => self.not_replaced(*node, now, End::Replaced),
-                _ => self.not_replaced(*node, now, End::Back),
-            },
+            Fact::FailCleared { node, why } => {
+                said.marked.remove(node);
+                match why {
+                    FailClearReason::ReplicaReachable => drop(self.nodes.remove(node)),
+                    FailClearReason::MasterWithoutSlots => self.served(&[*node], now),
+                    _ => self.not_replaced(*node, now, End::Back),
+                }
+            }
             Fact::StateChanged { ok } => self.state(host, now, *ok),
             Fact::DownBecause { minority } => {
-                self.is_minority = *minority;
-                if !self.states.contains_key(&host) {
-                    self.state(host, now, false);
-                }
+                self.state(host, now, false);
+                self.hosts.entry(host).or_default().misses_slots = !minority;
             }
             Fact::ElectionScheduled { delay_ms, rank, .. } => {
                 said.rank = *rank;
@@ -271,70 +321,161 @@ impl Reader<'_> {
             }
             Fact::VoteDenied { to, why } => {
                 if let Some(candidate) = self.names.owner(*to) {
-                    let denied = &mut self.hosts.entry(candidate).or_default().denied;
-                    let count = denied.get(&host).map_or(0, |(count, _)| *count);
-                    denied.insert(host, (count + 1, *why));
+                    self.hosts.entry(candidate).or_default().denied.insert(host, *why);
                 }
             }
             Fact::VotesCounted { votes, .. } => said.votes = said.votes.max(*votes),
             Fact::VoteGranted { to, .. } => {
-                let candidate = self.names.owner(*to);
-                if !candidate.is_some_and(|host| self.signs.wrote(host)) {
-                    self.granted = Some((now, *to));
-                }
-            }
-            Fact::ElectionWon { .. } => {
-                // The next fact may identify the master that the winner replaces.
-                let next = self.trace.get(FactId::new(id.index() + 1)).map(|e| &e.fact);
-                if !matches!(next, Some(Fact::Promoted { .. })) {
-                    self.promoted(host, now, None);
+                if let Some(candidate) = self.unlogged(*to) {
+                    self.history.unlogged_candidates.insert(candidate, now);
                 }
             }
             Fact::Promoted { from } => self.promoted(host, now, Some(*from)),
+            Fact::EpochSet { epoch, .. } => {
+                // The line comes directly after that of the promotion.
+                let mut own = self.history.successions.iter_mut().filter(|s| s.new == Some(host));
+                if let Some(succession) = own.next_back() {
+                    succession.epoch.get_or_insert(*epoch);
+                }
+            }
             _ => {}
         }
+        if matches!(e.fact, Fact::ElectionWon { .. } | Fact::TakingOver) {
+            // The next fact may identify the master that the winner replaces.
+            let next = self.trace.get(FactId::new(id.index() + 1)).map(|e| &e.fact);
+            if !matches!(next, Some(Fact::Promoted { .. })) {
+                self.promoted(host, now, None);
+            }
+        }
+    }
+
+    /// Records a CLUSTER FAILOVER that the replica gave up.
+    fn timed_out(&mut self, host: HostId, now: u64) {
+        let said = self.hosts.entry(host).or_default();
+        let Some(asked) = said.asked.take() else { return };
+        let name = self.names.host_name(host);
+        let mut out = Incident::new(None, Some((asked, Sign::Command)));
+        out.title =
+            Some(tr!("A manual failover on {name} timed out", "{name} 上的手动故障转移超时了"));
+        out.recap.milestones.is_manual = true;
+        out.option = said.option;
+        out.lasted_until = Some(now);
+        out.ended = Some(now);
+        out.remarks.push(if !said.elections.is_empty() {
+            tr!("{name} asked for votes, but did not win", "{name} 请求了投票，但没有获胜")
+        } else if said.option.is_some() || said.caught_up.is_some() {
+            tr!("{name} did not start an election", "{name} 没有发起选举")
+        } else if said.offset_known.is_some() {
+            tr!("{name} did not catch up with its master", "{name} 没有追平主节点的数据")
+        } else {
+            tr!("the master's offset never reached {name}", "{name} 一直没有收到主节点的偏移量")
+        });
+        said.elections.clear();
+        for (voter, why) in std::mem::take(&mut said.denied) {
+            out.remarks.push(refusal(self.names.host_name(voter), &why));
+        }
+        self.out.push(out);
+    }
+
+    /// Returns the host of a node that certainly wrote none of the logs.
+    fn unlogged(&self, node: NodeId) -> Option<HostId> {
+        let is_anonymous_winner = |server: &Process| {
+            !server.promotions.is_empty() && node_of(server.host, self.names).is_none()
+        };
+        let host = self.names.owner(node)?;
+        let may_have_log = self.signs.wrote(host) || self.servers.all().any(is_anonymous_winner);
+        (!may_have_log).then_some(host)
+    }
+
+    /// Records that `new` has the slots of `old`, if no log has that promotion.
+    fn succeeded(&mut self, old: NodeId, new: NodeId, now: u64) {
+        let Some(winner) = self.unlogged(new) else { return };
+        let old_host = self.names.owner(old);
+        if old_host.is_some_and(|host| self.replaced.contains(&host)) {
+            return;
+        }
+        self.nodes.entry(old).or_default().is_missed = true;
+        self.not_replaced(old, now, End::Replaced(Some(winner)));
+    }
+
+    /// Handles a sign that the slots are served although these nodes have failed.
+    fn served(&mut self, nodes: &[NodeId], now: u64) {
+        let mut missed = nodes.to_vec();
+        missed.retain(|&node| self.may_have_unlogged_successor(node));
+        let [only] = missed[..] else {
+            for node in missed {
+                self.not_replaced(node, now, End::Undecided);
+            }
+            return;
+        };
+        let winner = match self.candidates(only)[..] {
+            [winner] => Some(winner),
+            _ => None,
+        };
+        self.not_replaced(only, now, End::Replaced(winner));
+    }
+
+    /// Returns the nodes without a log that got a vote after a node had failed.
+    fn candidates(&self, failed: NodeId) -> Vec<HostId> {
+        let Some((since, _)) = self.nodes.get(&failed).and_then(|node| node.failed) else {
+            return Vec::new();
+        };
+        let voted = self.history.unlogged_candidates.iter().filter(|(_, at)| **at >= since);
+        voted.map(|(&host, _)| host).collect()
+    }
+
+    fn may_have_unlogged_successor(&self, node: NodeId) -> bool {
+        let Some(host) = self.names.owner(node) else { return false };
+        if !self.nodes.get(&node).is_some_and(|w| w.is_missed) || self.replaced.contains(&host) {
+            return false;
+        }
+        // The log of a replica would show who has replaced its master.
+        let is_witnessed = self.servers.directory.had_logged_replica(host)
+            || self.servers.get(host).is_some_and(|server| server.was_ever_replica)
+            || self.hosts.values().any(|said| said.victim == Some(node))
+            || self.history.successions.iter().any(|succession| succession.old.is_none());
+        !is_witnessed || !self.candidates(node).is_empty()
     }
 
     /// Records that a replica is trying to replace a failed node.
     fn tries(&mut self, id: FactId, host: HostId) {
-        if let Some(node) = failed_node(self.trace, id) {
+        let is_asked = self.hosts.get(&host).is_some_and(|said| said.asked.is_some());
+        if !is_asked && let Some(node) = self.victim(id, host) {
             self.nodes.entry(node).or_default().is_missed = true;
             self.hosts.entry(host).or_default().victim = Some(node);
         }
     }
 
+    /// Returns the failed node that a replica follows or, if that is unknown, the last to fail.
+    fn victim(&self, id: FactId, replica: HostId) -> Option<NodeId> {
+        let master = self.servers.get(replica).and_then(|node| self.servers.master_of(node));
+        let marked = &self.hosts.get(&replica)?.marked;
+        let own = marked.iter().find(|node| master.is_some() && self.names.owner(**node) == master);
+        own.copied().or_else(|| failed_node(self.trace, id))
+    }
+
     fn state(&mut self, host: HostId, now: u64, ok: bool) {
         self.states.insert(host, ok);
+        let said = self.hosts.entry(host).or_default();
+        let marked: Vec<NodeId> = said.marked.iter().copied().collect();
         if !ok {
-            self.failing.entry(host).or_insert(now);
-            let is_new = |w: &&mut Watched| {
-                w.failed.is_some_and(|(at, _)| now.saturating_sub(at) < 2 * SECOND)
-            };
-            return self.nodes.values_mut().filter(is_new).for_each(|w| w.is_missed = true);
+            for node in &marked {
+                if let Some(watched) = self.nodes.get_mut(node)
+                    && watched.failed.is_some_and(|(at, _)| now.saturating_sub(at) < 2 * SECOND)
+                {
+                    watched.is_missed = true;
+                    said.misses_slots = true;
+                }
+            }
+            return;
         }
-        let was_minority = std::mem::take(&mut self.is_minority);
-        self.failing.remove(&host);
+        let missed_slots = std::mem::take(&mut said.misses_slots);
         if let Some(outage) = self.waiting.remove(&host).and_then(|i| self.out.get_mut(i)) {
             outage.ended = Some(now);
             outage.recap.milestones.writable = Some(SimTime(now));
-        } else {
-            // All slots are served again. Assume that a node with no log replaced the failed master
-            // in two cases: some log records a vote for such a node, or no log shows a candidate
-            // and the outage was not caused by an unreachable majority.
-            let is_tried = |node: NodeId| self.hosts.values().any(|said| said.victim == Some(node));
-            let is_replaced = |&(&node, w): &(&NodeId, &Watched)| {
-                w.is_missed && (self.elected(w).is_some() || !was_minority && !is_tried(node))
-            };
-            let served: Vec<NodeId> =
-                self.nodes.iter().filter(is_replaced).map(|(&node, _)| node).collect();
-            served.into_iter().for_each(|node| self.not_replaced(node, now, End::Replaced));
+        } else if missed_slots {
+            self.served(&marked, now);
         }
-    }
-
-    /// Returns the most recent vote for a node without a log (its time and the node), if it came
-    /// after the failure. That node has probably replaced the failed one.
-    fn elected(&self, failed: &Watched) -> Option<(u64, NodeId)> {
-        self.granted.filter(|(at, _)| failed.failed.is_some_and(|(since, _)| since <= *at))
     }
 
     /// Returns a node's name, falling back to a prefix of its id.
@@ -379,6 +520,16 @@ impl Reader<'_> {
         out.recap.first_to_confirm = Some(name(failed.1));
     }
 
+    fn succession(&mut self, old: Option<NodeId>, new: Option<HostId>) {
+        let old = old.and_then(|node| self.names.owner(node));
+        self.replaced.extend(old);
+        if let Some(new) = new {
+            self.replaced.remove(&new);
+            self.history.unlogged_candidates.remove(&new);
+        }
+        self.history.successions.push(Succession { old, new, epoch: None });
+    }
+
     fn promoted(&mut self, host: HostId, now: u64, from: Option<NodeId>) {
         let winner = self.names.host_name(host).to_string();
         let watched = from.and_then(|node| self.nodes.remove(&node)).unwrap_or_default();
@@ -386,7 +537,15 @@ impl Reader<'_> {
             from.zip(watched.failed).and_then(|(node, (at, _))| self.began(node, at, Some(host)));
         let said = std::mem::take(self.hosts.entry(host).or_default());
         let began = said.asked.map(|asked| (asked, Sign::Command)).or(began);
-        let mut out = Incident::new(from.map(|node| self.name(node)), began);
+        let old = from.map(|node| self.name(node)).or_else(|| {
+            let promotions = &self.servers.get(host)?.promotions;
+            promotions.iter().find(|(at, _)| *at == now)?.1.address.clone()
+        });
+        let mut out = Incident::new(old, began);
+        if let Some(option) = said.asked.and(said.option) {
+            out.option = Some(option);
+            out.remarks = said.forced(&winner, option, watched.failed.map(|(at, _)| at));
+        }
         let milestones = &mut out.recap.milestones;
         milestones.asked = said.elections.last().copied().map(SimTime);
         milestones.promoted = Some(SimTime(now));
@@ -409,6 +568,7 @@ impl Reader<'_> {
         out.recap.votes = (said.votes > 1).then_some(said.votes);
         out.recap.successor = Some(winner);
         out.ended = Some(now);
+        self.succession(from, Some(host));
         if self.states.get(&host) != Some(&true) {
             self.waiting.insert(host, self.out.len());
         }
@@ -419,32 +579,40 @@ impl Reader<'_> {
     /// had failed and either its slots had no master or a replica tried to take over. The outage
     /// ends at `now`, or stays open if `end` is [`End::Unknown`].
     fn not_replaced(&mut self, node: NodeId, now: u64, end: End) {
+        let candidates = self.candidates(node);
         let Some(watched) = self.nodes.remove(&node) else { return };
-        let elected = self.elected(&watched);
-        let Some(failed) = watched.failed.filter(|_| watched.is_missed || elected.is_some()) else {
+        let is_replaced = self.names.owner(node).is_some_and(|host| self.replaced.contains(&host));
+        if is_replaced || !watched.is_missed && candidates.is_empty() {
             return;
-        };
-        let name = self.name(node);
+        }
         let first =
             self.hosts.iter().find(|(_, said)| said.victim == Some(node)).map(|(&host, _)| host);
-        let mut out = Incident::new(Some(name), self.began(node, failed.0, first));
-        self.detection(&mut out, &watched.suspected, failed);
+        let began = watched.failed.and_then(|(at, _)| self.began(node, at, first));
+        let mut out = Incident::new(Some(self.name(node)), began);
+        if let Some(failed) = watched.failed {
+            self.detection(&mut out, &watched.suspected, failed);
+        }
         out.ended = (end != End::Unknown).then_some(now);
-        if let Some((at, winner)) = elected {
-            let winner = self.name(winner);
-            out.recap.milestones.promoted = Some(SimTime(at));
-            out.recap.milestones.writable = out.ended.map(SimTime);
+        out.lasted_until = Some(now);
+        if let End::Replaced(winner) = end {
+            let name = winner.map(|host| self.names.host_name(host).to_string());
             out.remarks.push(tr!(
-                "{winner} left no log, so its election is known only from the voters",
-                "{winner} 没有留下日志，它的选举情况只能从投票者那里得知"
+                "the new master left no log, so its election is known only from other nodes",
+                "新的主节点没有留下日志，它的选举情况只能从其他节点得知"
             ));
-            out.recap.successor = Some(winner);
-            self.granted = None;
+            out.recap.successor =
+                name.or_else(|| Some(tr!("A node whose log is missing", "一个没有日志的节点")));
+            self.succession(Some(node), winner);
             return self.out.push(out);
         }
-        out.lasted_until = Some(now);
-        if end == End::Replaced && first.is_none() {
-            out.recap.successor = Some(tr!("A node whose log is missing", "一个没有日志的节点"));
+        if watched.failed.is_none() {
+            return;
+        }
+        if end == End::Undecided || end == End::Unknown && !candidates.is_empty() {
+            out.is_undecided = true;
+            if end == End::Undecided {
+                self.succession(Some(node), None);
+            }
             return self.out.push(out);
         }
         if end == End::Back {
@@ -457,130 +625,51 @@ impl Reader<'_> {
                 "没有从节点尝试接替：要么没有从节点在运行，要么缺少它的日志"
             ));
         }
-        let tried = self.hosts.iter_mut().filter(|(_, said)| said.victim == Some(node));
-        let tried: Vec<(HostId, Said)> =
-            tried.map(|(&host, said)| (host, std::mem::take(said))).collect();
-        self.explain(&mut out, &tried, end != End::Unknown);
+        let tried = self.hosts.iter().filter(|(_, said)| said.victim == Some(node));
+        let tried: Vec<HostId> = tried.map(|(&host, _)| host).collect();
+        for host in tried {
+            out.remarks.extend(self.why_not(host, &self.hosts[&host]));
+            let said = self.hosts.entry(host).or_default();
+            said.victim = None;
+            said.hindered = None;
+            said.elections.clear();
+            said.denied.clear();
+        }
         self.out.push(out);
     }
 
     /// Adds an outage if replicas were still asking for votes at the end of the logs, and no log
     /// says which master they wanted to replace.
     fn unfinished(&mut self, end: u64) {
-        let asks = |_: &HostId, said: &mut Said| !said.elections.is_empty() && said.asked.is_none();
+        let servers = self.servers;
+        let asks = |host: &HostId, said: &mut Said| {
+            let is_trying = servers.get(*host).is_some_and(|node| node.run.election.is_some());
+            is_trying && !said.elections.is_empty() && said.victim.is_none()
+        };
         let tried: Vec<(HostId, Said)> = self.hosts.extract_if(.., asks).collect();
         let firsts = tried.iter().filter_map(|(_, said)| said.elections.first());
         let Some(&first) = firsts.min() else { return };
         let mut out = Incident::new(None, None);
         out.recap.milestones.asked = Some(SimTime(first));
         out.lasted_until = Some(end);
-        self.explain(&mut out, &tried, false);
+        for (host, said) in &tried {
+            out.remarks.extend(self.why_not(*host, said));
+        }
         self.out.push(out);
     }
 
     /// Adds an outage if some nodes still report `cluster_state:fail` at the end of the logs, and
     /// no other unfinished outage explains this.
     fn down(&mut self, end: u64) {
-        /// If a node reports cluster_state:fail within this many node timeouts after its restart,
-        /// the restart is the probable cause.
-        const SOON: u64 = 5;
-        let is_open = self.out.iter().any(|o| o.recap.successor.is_none() && o.ended.is_none());
-        let since = self.failing.values().copied().min();
-        let Some(since) = since.filter(|since| !is_open && since + SECOND <= end) else { return };
+        let failing = self.servers.all().filter_map(Process::says_fail);
+        let Some(since) = failing.map(|line| line.clock).min() else { return };
+        if since + SECOND > end || !self.out.iter().all(Incident::is_over) {
+            return;
+        }
         let mut out = Incident::new(None, Some((since, Sign::Command)));
         out.title = Some(tr!("The cluster is down", "集群不可用"));
         out.lasted_until = Some(end);
-        let failing: Vec<HostId> = self.failing.keys().copied().collect();
-        let names: Vec<&str> = failing.iter().map(|&host| self.names.host_name(host)).collect();
-        let say = if failing.len() == 1 { "says" } else { "say" };
-        let names = listed(&names);
-        out.remarks
-            .push(tr!("{names} {say} cluster_state:fail", "{names} 报告 cluster_state:fail"));
-        let is_master =
-            |host: &HostId| self.states.contains_key(host) && !self.signs.is_replica(*host);
-        let masters: Vec<HostId> = self.hosts.keys().copied().filter(is_master).collect();
-        let gone: Vec<HostId> =
-            masters.iter().copied().filter(|host| !self.failing.contains_key(host)).collect();
-        let soon = SOON * self.node_timeout.max(SECOND);
-        let running_for =
-            |host: &HostId| self.failing[host].checked_sub(*self.restarted.get(host)?);
-        let is_restarted = |host: &&HostId| running_for(host).is_some_and(|time| time < soon);
-        if 2 * gone.len() >= masters.len() && !gone.is_empty() {
-            let votes = masters.len() - gone.len();
-            out.remarks.push(Obstacle::TooFewVotes { votes, voters: masters.len() }.cause());
-            let gone: Vec<&str> = gone.iter().map(|&host| self.names.host_name(host)).collect();
-            let replicas = match gone.len() {
-                1 => tr!("its replica", "它的从节点"),
-                _ => tr!("one replica of each", "各自的一个从节点"),
-            };
-            let promotion = Cure::Takeover.failover_on(&replicas).map(Promotion::of);
-            out.advice = Advice::for_masters(&gone, Condition::Down(Files::Unknown), promotion);
-        } else if failing.iter().filter(is_restarted).count() * 2 > failing.len() {
-            out.remarks.push(tr!(
-                "most of them had just been restarted, and they do not reach each other",
-                "其中多数节点刚刚重启，而且互相连不上"
-            ));
-            out.remarks
-                .push(tr!("if their addresses have changed: {MEET}", "如果它们的地址变了：{MEET}"));
-        } else {
-            out.remarks.push(tr!(
-                "`redis-cli --cluster check` shows which slots have no master",
-                "`redis-cli --cluster check` 可以显示哪些槽没有主节点"
-            ));
-        }
         self.out.push(out);
-    }
-
-    /// Explains why these replicas did not take over. If the outage is not over, adds advice or the
-    /// time of the next attempt.
-    fn explain(&self, out: &mut Incident, tried: &[(HostId, Said)], is_over: bool) {
-        for (host, said) in tried {
-            out.remarks.extend(self.why_not(*host, said));
-        }
-        if is_over {
-            return;
-        }
-        // A single refusal doesn't count. Since Valkey 8.0.5 and 8.1.2, the refused replica then
-        // learns the newer epoch, so its next attempt succeeds.
-        let is_stuck =
-            |(count, why): &(u32, _)| *count > 1 && matches!(why, DenyReason::SlotEpoch { .. });
-        let replica = |(host, said): &(HostId, Said)| Replica {
-            name: self.names.host_name(*host).into(),
-            data_too_old: said.hindered == Some(CantFailover::DataAge),
-            epoch_too_old: said.denied.values().any(is_stuck),
-            ..Replica::default()
-        };
-        let rules = Rules::of(Version::default()).cluster;
-        let lost = LostMaster {
-            name: if out.is_master_known {
-                out.recap.master.clone()
-            } else {
-                tr!("the master", "主节点")
-            },
-            state: MasterState::Down,
-            condition: Condition::Down(Files::Unknown),
-            // Dummy counts that only encode whether there are enough votes. Marking this master
-            // FAIL took a majority, so assume that a majority can vote unless a node has since
-            // reported that it cannot reach one.
-            voters: 1,
-            votes: usize::from(!self.is_minority),
-            replicas: tried.iter().map(replica).collect(),
-            rules: &rules,
-        };
-        let Some(advice) = lost.advice() else {
-            return out
-                .remarks
-                .extend(tried.iter().filter_map(|(_, said)| self.next_attempt(said)));
-        };
-        out.remarks.extend(lost.obstacles().iter().filter_map(|o| match o {
-            Obstacle::NoReplica { .. } => None,
-            Obstacle::TooFewVotes { .. } => Some(tr!(
-                "too few masters are running to elect a replica",
-                "运行中的主节点太少，无法选出从节点"
-            )),
-            obstacle => Some(obstacle.cause()),
-        }));
-        out.advice = advice;
     }
 
     /// Explains why a replica did not take over.
@@ -600,36 +689,9 @@ impl Reader<'_> {
             said.epoch,
             counted(said.votes, "vote", "票")
         )];
-        for (voter, (_, why)) in &said.denied {
-            let voter = self.names.host_name(*voter);
-            out.push(tr!(
-                "{voter} refused: {}",
-                "{voter} 拒绝投票：{}",
-                denied_in(why, Lang::current())
-            ));
+        for (voter, why) in &said.denied {
+            out.push(refusal(self.names.host_name(*voter), why));
         }
         out
-    }
-
-    /// Describes when a replica will ask for votes again. `None` if it has neither scheduled nor
-    /// started an election.
-    fn next_attempt(&self, said: &Said) -> Option<String> {
-        let planned = said.planned.map(|(at, ms)| at.saturating_add_signed(ms * 1000));
-        match (planned, said.elections.last()) {
-            (Some(due), last) if last.is_none_or(|last| *last < due) => {
-                Some(tr!("next attempt at {}", "下一次尝试在 {}", time_of_day(due)))
-            }
-            (_, Some(last)) => {
-                // redis: cluster.c clusterHandleSlaveFailover, auth_retry_time @7.0.15
-                let wait = (2 * self.node_timeout).max(2 * SECOND) * 2;
-                let at = time_of_day(last + wait);
-                let timeout = Dur(self.node_timeout).rounded();
-                Some(tr!(
-                    "next attempt soon after {at}, if cluster-node-timeout is {timeout}",
-                    "如果 cluster-node-timeout 是 {timeout}，下一次尝试在 {at} 之后不久"
-                ))
-            }
-            _ => None,
-        }
     }
 }

@@ -12,7 +12,8 @@ use std::collections::BTreeSet;
 /// - the id supplied by the user
 /// - the id that the process logged as its own
 /// - the id that others voted for in an epoch that the process won
-/// - the only unassigned id that other logs mention and this log does not
+/// - the only unassigned id that other logs mention and this log does not, unless the same holds
+///   for another log
 pub(super) fn find(
     logs: &[&str],
     looks: &[&Look],
@@ -43,16 +44,17 @@ pub(super) fn find(
         looks.iter().flat_map(|l| l.mentioned.keys()).map(String::as_str).collect();
     let can_tell = looks.iter().all(|l| l.mentioned.len() <= MAX_IDS);
     loop {
-        let taken: Vec<&str> = own.iter().flatten().map(String::as_str).collect();
+        let former = looks.iter().flat_map(|look| &look.former);
+        let taken: Vec<&str> = own.iter().flatten().chain(former).map(String::as_str).collect();
         let free = |k: usize| -> Vec<&str> {
             let is_free = |id: &&str| !taken.contains(id) && !looks[k].mentioned.contains_key(*id);
             all.iter().copied().filter(is_free).take(2).collect()
         };
-        let mut open = (0..logs.len()).filter(|&k| can_tell && own[k].is_none());
-        let found = open.find_map(|k| match free(k)[..] {
-            [only] => Some((k, only.to_string())),
-            _ => None,
-        });
+        let open = (0..logs.len()).filter(|&k| can_tell && own[k].is_none() && looks[k].is_server);
+        let choices: Vec<(usize, Vec<&str>)> = open.map(|k| (k, free(k))).collect();
+        let is_contested = |ids: &[&str]| choices.iter().filter(|(_, its)| its == ids).count() > 1;
+        let found = choices.iter().find(|(_, ids)| ids.len() == 1 && !is_contested(ids));
+        let found = found.map(|(k, ids)| (*k, ids[0].to_string()));
         let Some((k, id)) = found else { break };
         own[k] = Some(id);
     }

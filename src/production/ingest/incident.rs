@@ -1,8 +1,10 @@
 //! What the logs say about one outage: the milestones that runs have too, and what is uncertain.
 
+use std::collections::BTreeMap;
+
 use super::outage::{Outage, Sign, Stretch, UNKNOWN};
 use crate::base::{Dur, SimTime, tr};
-use crate::explain::{recap::Recap, restart::Advice};
+use crate::explain::recap::Recap;
 use crate::trace::phase::{Phase, PhaseTime};
 
 /// A failover, a failed attempt, or another outage. All times, including those of the milestones,
@@ -21,7 +23,12 @@ pub(crate) struct Incident {
     /// If the outage went on after the last milestone, the last time at which it was seen.
     pub lasted_until: Option<u64>,
     pub remarks: Vec<String>,
-    pub advice: Advice,
+    /// If the outage is not over, the command that settles it, and a warning.
+    pub advice: Vec<String>,
+    /// The option of CLUSTER FAILOVER: `FORCE` or `TAKEOVER`.
+    pub option: Option<&'static str>,
+    /// Whether a node without a log may have replaced the master.
+    pub is_undecided: bool,
 }
 
 impl Incident {
@@ -35,6 +42,10 @@ impl Incident {
 
     pub fn began(&self) -> Option<(u64, Sign)> {
         self.recap.milestones.began.map(|at| at.0).zip(self.sign)
+    }
+
+    pub fn is_over(&self) -> bool {
+        self.recap.successor.is_some() || self.ended.is_some()
     }
 
     /// Returns the first and the last known time of the outage.
@@ -58,9 +69,8 @@ impl Incident {
 
     /// Returns how long the outage was. `None` if the logs lack its beginning or its end.
     pub fn length(&self) -> Option<Dur> {
-        let is_over = self.recap.successor.is_some() || self.ended.is_some();
         let (first, last) = self.span();
-        (is_over && self.sign.is_some()).then(|| Dur(last - first))
+        (self.is_over() && self.sign.is_some()).then(|| Dur(last - first))
     }
 
     /// Returns the incident in the form that the library has.
@@ -92,9 +102,20 @@ impl Incident {
             began: self.began(),
             ended: self.ended,
             phases,
-            remarks: [self.remarks.clone(), self.advice.notes()].concat(),
+            remarks: [self.remarks.clone(), self.advice.clone()].concat(),
         }
     }
+}
+
+/// Returns the last incident of each master, if the logs show no end to it.
+pub(crate) fn unresolved(incidents: &[Incident]) -> Vec<usize> {
+    let mut last = BTreeMap::new();
+    for (i, incident) in incidents.iter().enumerate() {
+        last.insert((&incident.recap.master, &incident.title), i);
+    }
+    let mut open: Vec<usize> = last.into_values().filter(|&i| !incidents[i].is_over()).collect();
+    open.sort_unstable();
+    open
 }
 
 /// Returns the name and description that a phase has in the library's results. `None` if they

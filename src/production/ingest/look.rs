@@ -7,6 +7,7 @@ use super::{Source, numbered::has_line_numbers};
 use crate::base::{listed, tr};
 use crate::report::with_help;
 use crate::text::paste::{line_number, log::Unwrapper};
+use crate::trace::NodeId;
 use crate::trace::read::{self, Line, is_broken, is_id, line};
 
 /// Maximum number of node ids to remember from a log. If any log contains more, writers are not
@@ -38,6 +39,8 @@ pub(super) struct Looked {
 pub(super) struct Look {
     /// The last id that the process logged as its own.
     pub said: Option<String>,
+    /// The ids that it had before.
+    pub former: Vec<String>,
     /// Ids of other nodes in the log, with their names if known.
     pub mentioned: BTreeMap<String, String>,
     /// Epochs in which the process was elected.
@@ -189,6 +192,19 @@ impl Looked {
 /// If a line looks like a server log line with parts stripped off, returns an error that names the
 /// missing parts.
 fn missing(text: &str) -> Option<String> {
+    let message = text.trim_start_matches(['#', '*', ' ']);
+    if message.starts_with(['+', '-']) && read::fact(message, &mut |_| None).is_some() {
+        return Some(tr!(
+            "these are Sentinel events without times: pass the lines as the sentinel logged them",
+            "这些是缺少时间的哨兵事件：请提供哨兵写下的原始日志行"
+        ));
+    }
+    if read::fact(message, &mut |_| Some(NodeId::NONE)).is_some() || is_start_up(message) {
+        return Some(tr!(
+            "these are messages of a server without times: pass the lines as it logged them",
+            "这些是缺少时间的服务器消息：请提供服务器写下的原始日志行"
+        ));
+    }
     let words = || text.split_ascii_whitespace();
     let is_process = |word: &str| {
         let parts = word.split_once(':');
@@ -229,8 +245,12 @@ impl Look {
     fn take(&mut self, l: &Line<'_>) -> bool {
         self.is_server |= matches!(l.role, 'M' | 'S');
         self.is_sentinel |= l.role == 'X';
-        if let Some(id) = said(l) {
-            self.said = Some(id.to_string());
+        if let Some(id) = said(l)
+            && let Some(before) = self.said.replace(id.to_string())
+            && before != id
+            && self.former.len() < MAX_IDS
+        {
+            self.former.push(before);
         }
         for (id, name) in mentioned(l.text) {
             if self.mentioned.len() <= MAX_IDS

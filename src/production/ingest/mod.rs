@@ -10,21 +10,34 @@
 //! lines, `look` identifies their writers, and `cluster` and `watched` (for sentinels) find the
 //! milestones of each `incident`, which the library returns as an [`outage::Outage`]. [`sentinel`]
 //! calculates the same failover metrics as the recordings have.
+//!
+//! The `verdict` comes from the state at the end. `process` and `views` follow each server and each
+//! sentinel, `ties` finds out who replicates whom, and `shards`, `groups` and `servers` judge a
+//! cluster, sentinels and plain replication. `warnings` counts the lines that nothing explains.
 
 mod causes;
 mod cluster;
+mod groups;
 mod gunzip;
 mod ids;
 pub(crate) mod incident;
 mod look;
 mod numbered;
 pub mod outage;
+mod process;
 pub mod sentinel;
 pub mod sentinel_metrics;
+mod servers;
+mod shards;
 mod source;
+mod ties;
+pub(crate) mod verdict;
+mod views;
+pub(crate) mod warnings;
 mod watched;
 
-use std::{collections::VecDeque, net::Ipv4Addr, ops::RangeInclusive};
+use std::collections::{BTreeMap, VecDeque};
+use std::{net::Ipv4Addr, ops::RangeInclusive};
 
 use crate::base::{Id, SimTime, tr};
 use crate::params::Config;
@@ -36,8 +49,13 @@ use crate::world::net::NetModel;
 use crate::world::plan::{NodeSpec, Plan};
 use causes::Causes;
 use incident::Incident;
-use look::{Look, Looked, is_start, is_start_up};
+use look::{Look, Looked};
 use outage::{Outage, Signs};
+use process::Process;
+use servers::Servers;
+use ties::Directory;
+use verdict::Verdict;
+use warnings::{Warning, Warnings};
 
 pub use source::{Hearer, LogFile, MAX_LOG_BYTES, MAX_LOG_LINE, MAX_TURNED_BYTES, Source, is_log};
 
@@ -93,7 +111,7 @@ pub struct Ingested {
     pub notes: Vec<String>,
     /// The failovers and other outages, in chronological order.
     pub outages: Vec<Outage>,
-    /// Problems that may cause an outage later, each followed by a line that says how to fix it.
+    /// Problems that may cause an outage later, each followed by a line that says what to check.
     pub findings: Vec<String>,
 }
 
@@ -102,6 +120,9 @@ pub(crate) struct Analysis {
     pub all: Ingested,
     /// The outages in chronological order.
     pub incidents: Vec<Incident>,
+    pub verdict: Verdict,
+    /// The lines that report trouble which neither an incident nor the verdict explains.
+    pub warnings: Vec<Warning>,
     /// Number of processes that wrote the logs.
     pub logs: usize,
     /// The times of the first and the last line that were read.
@@ -220,7 +241,7 @@ fn join<S: Source>(
         (logs.iter().zip(&looked)).filter_map(|(log, l)| l.note(log.name())).collect();
     let own = ids::find(&called, &looks, known, &mut wrong, &mut notes);
     for (k, own) in own.iter().enumerate() {
-        if let Some(name) = own.as_deref().and_then(NodeName::from_hex) {
+        for name in own.iter().chain(&looks[k].former).filter_map(|id| NodeName::from_hex(id)) {
             let node = names.node(name);
             names.set_owner(node, HostId::new(k));
         }
@@ -236,21 +257,24 @@ fn join<S: Source>(
         return Err(wrong);
     }
     let has_sentinels = looks.iter().any(|l| l.is_sentinel);
-    let mut events = Vec::new();
+    let mut reading = Reading::default();
     let mut signs = Signs::default();
     let mut zero = u64::MAX;
+    let mut processes: Vec<Process> =
+        (0..writers.len()).map(|k| Process::new(HostId::new(k), year)).collect();
     for (k, log) in logs.iter().enumerate() {
         let first = writers.iter().position(|w| w.log == k).unwrap_or(0);
         let mut shared = looked[k].writers.clone();
-        let mut processes: Vec<Process> = (0..looked[k].looks.len())
-            .map(|place| Process::new(HostId::new(first + place), year))
-            .collect();
         let mut unwrapper = Unwrapper::default();
         let mut hear_line = |_: u64, text: &str| {
             let unwrapped = unwrapper.line(text);
             let Some(mut line) = read::line(unwrapped.text) else { return Ok(()) };
-            let process = &mut processes[shared.of(unwrapped.from, line.pid)];
+            let process = &mut processes[first + shared.of(unwrapped.from, line.pid)];
             line.clock = process.years.put(line.clock);
+            if line.clock < *within.start() && line.is_notice() {
+                // Only earlier lines say whose replica a node is.
+                process.ties.hear(&line, fact_of(&line, &mut names).as_ref());
+            }
             if !within.contains(&line.clock) {
                 return Ok(());
             }
@@ -258,33 +282,49 @@ fn join<S: Source>(
                 hear(&writers[process.host.index()].name, &line);
             }
             zero = zero.min(line.clock);
-            signs.put(process.host, line.clock, line.role);
+            signs.put(process.host, line.clock);
             if line.text.starts_with("Start of election") && line.text.contains("primary rank") {
                 signs.ranks_shards.insert(process.host);
             }
-            process.tell(&line, &mut names, &mut events);
-            if events.len() <= MAX_EVENTS { Ok(()) } else { Err(too_many()) }
+            reading.hear(process, &line, &mut names);
+            if reading.events.len() <= MAX_EVENTS { Ok(()) } else { Err(too_many()) }
         };
         let is_turned = looked[k].is_newest_first();
         let read = if is_turned { log.read_back(&mut hear_line) } else { log.read(&mut hear_line) };
         read.map_err(|e| vec![e])?;
     }
+    let mut events = reading.events;
     events.extend(faults);
-    events.sort_by_key(|e| e.clock);
+    events.sort_by_key(|e| e.at);
     name_the_lost(&events, &looks, &mut names);
+    let directory = Directory::new(&processes, &names);
+    let servers = Servers { processes: &processes, directory: &directory, names: &names };
     let span = (zero <= signs.end()).then(|| (zero, signs.end()));
-    let zero = events.first().map_or(0, |e| e.clock.min(zero));
+    let zero = events.iter().map(|e| e.clock.min(zero)).min().unwrap_or(0);
     let trace = Trace {
         level: Level::Debug,
-        events: caused(events, zero, &names, known),
+        events: caused(events, zero, servers, known),
         digest: Digest::default(),
     };
     let plan = plan(&called, known);
-    let incidents = outage::find(&trace, &names, &signs, known.node_timeout);
+    let (incidents, verdict) = outage::find(&trace, servers, &signs, known.node_timeout);
+    let warnings = reading.warnings.unexplained(&explained(&incidents, &verdict, signs.end()));
     let outages = incidents.iter().map(Incident::outage).collect();
     let findings = watched::shared_ids(&trace);
     let all = Ingested { trace, names, plan, zero, notes, outages, findings };
-    Ok(Analysis { all, incidents, logs: writers.len(), span })
+    Ok(Analysis { all, incidents, verdict, warnings, logs: writers.len(), span })
+}
+
+/// Returns the periods whose symptoms the report accounts for. The logs end at `end`.
+fn explained(incidents: &[Incident], verdict: &Verdict, end: u64) -> Vec<(u64, u64)> {
+    let mut periods: Vec<(u64, u64)> = incidents.iter().map(Incident::span).collect();
+    for i in incident::unresolved(incidents) {
+        periods[i].1 = end;
+    }
+    for problem in &verdict.problems {
+        periods.push((problem.evidence.clock, problem.evidence.clock));
+    }
+    periods
 }
 
 fn too_many() -> String {
@@ -296,12 +336,19 @@ fn too_many() -> String {
 
 /// For nodes without a log of their own, adopts the names that other logs use for them.
 fn name_the_lost(events: &[Event], looks: &[&Look], names: &mut Registry) {
+    let mut mentioned = Vec::new();
     for e in events {
-        let node = match e.fact {
-            Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => node,
-            Fact::Promoted { from: node } | Fact::VoteGranted { to: node, .. } => node,
-            _ => continue,
-        };
+        match e.fact {
+            Fact::FailQuorum { node, .. }
+            | Fact::FailMessage { node, .. }
+            | Fact::Promoted { from: node }
+            | Fact::VoteGranted { to: node, .. }
+            | Fact::Reconfigured { master: node } => mentioned.push(node),
+            Fact::ReplacedReturned { node, by, .. } => mentioned.extend([node, by]),
+            _ => {}
+        }
+    }
+    for node in mentioned {
         if names.owner(node).is_some() {
             continue;
         }
@@ -361,14 +408,15 @@ fn faults(
     out
 }
 
-/// Creates an event. Its time and cause are set after sorting.
+/// Creates an event. Until the events have been sorted, `at` is the key for that.
 fn event(clock: u64, host: HostId, fact: Fact) -> Event {
-    Event { at: SimTime::ZERO, clock, host, cause: FactId::NONE, fact }
+    Event { at: SimTime(clock), clock, host, cause: FactId::NONE, fact }
 }
 
 /// Sets the times and causes of sorted events, and adds the events that they imply.
-fn caused(events: Vec<Event>, zero: u64, names: &Registry, known: &Known) -> Vec<Event> {
-    let mut causes = Causes::from(&events, known, names);
+fn caused(events: Vec<Event>, zero: u64, servers: Servers<'_>, known: &Known) -> Vec<Event> {
+    let names = servers.names;
+    let mut causes = Causes::from(&events, known, servers);
     // There may be many events, so rewrite them in place by treating the vector as a queue.
     let mut all = VecDeque::from(events);
     let mut made = 0;
@@ -376,7 +424,7 @@ fn caused(events: Vec<Event>, zero: u64, names: &Registry, known: &Known) -> Vec
         let Some(e) = all.pop_front() else { break };
         for fact in causes.completed(e.host, e.fact, names) {
             let cause = causes.of(e.host, &fact);
-            let event = Event { at: SimTime(e.clock - zero), cause, fact, ..e };
+            let event = Event { at: SimTime(e.at.0 - zero), cause, fact, ..e };
             causes.note(FactId::new(made), &event, names);
             all.push_back(event);
             made += 1;
@@ -385,46 +433,43 @@ fn caused(events: Vec<Event>, zero: u64, names: &Registry, known: &Known) -> Vec
     all.into()
 }
 
-/// The state of a process while its log is read.
-struct Process {
-    host: HostId,
-    years: Years,
-    pid: Option<u32>,
-    /// Whether a new process has logged its start-up banner but is still using the role `C`, as
-    /// servers do until they are initialised.
-    starts: bool,
-    started: u64,
+fn fact_of(line: &Line<'_>, names: &mut Registry) -> Option<Fact> {
+    read::fact(line.text, &mut |hex| NodeName::from_hex(hex).map(|name| names.node(name)))
 }
 
-impl Process {
-    fn new(host: HostId, year: Option<u64>) -> Process {
-        Process { host, years: Years::from(year), pid: None, starts: false, started: 0 }
-    }
+/// What is collected from all logs while they are read.
+#[derive(Default)]
+struct Reading {
+    events: Vec<Event>,
+    warnings: Warnings,
+    /// The latest time that each process has logged.
+    latest: BTreeMap<HostId, u64>,
+}
 
-    /// Adds the events that a line reports, plus a start event if it is a process's first line. In
-    /// containers, every process has pid 1, so a new process is recognised by its start-up banner.
-    fn tell(&mut self, l: &Line<'_>, names: &mut Registry, out: &mut Vec<Event>) {
-        const STILL_STARTING: u64 = 1_000_000;
-        if is_start(l.text) && l.clock > self.started + STILL_STARTING {
-            self.starts = true;
+impl Reading {
+    fn hear(&mut self, process: &mut Process, line: &Line<'_>, names: &mut Registry) {
+        /// A clock that goes back by less than this was corrected, and the order of the lines
+        /// holds. A larger step means that parts of a log were joined in the wrong order.
+        const CORRECTION: u64 = 600_000_000;
+        let host = process.host;
+        let latest = self.latest.entry(host).or_default();
+        if !(line.clock..line.clock + CORRECTION).contains(latest) {
+            *latest = line.clock;
         }
-        if l.role == 'C' {
-            return;
+        let at = SimTime(*latest);
+        let mut facts = Vec::from_iter(process.start(line));
+        let fact = if line.role == 'C' { None } else { fact_of(line, names) };
+        self.warnings.hear(host, line, fact.as_ref(), process.run.started);
+        if line.role != 'C' {
+            process.hear(line, fact.as_ref());
         }
-        let mut put = |fact| out.push(event(l.clock, self.host, fact));
-        let before = self.pid.replace(l.pid);
-        if before != Some(l.pid) || self.starts {
-            let is_new = before.is_some() || self.starts || is_start_up(l.text);
-            put(Fact::Started { boot: u32::from(is_new), pid: l.pid });
-            (self.starts, self.started) = (false, l.clock);
+        let is_last = fact == Some(Fact::ByeBye);
+        facts.extend(fact);
+        if is_last {
+            facts.push(Fact::Exited { code: 0 });
         }
-        let mut node = |hex: &str| NodeName::from_hex(hex).map(|name| names.node(name));
-        if let Some(fact) = read::fact(l.text, &mut node) {
-            let over = fact == Fact::ByeBye;
-            put(fact);
-            if over {
-                put(Fact::Exited { code: 0 });
-            }
+        for fact in facts {
+            self.events.push(Event { at, ..event(line.clock, host, fact) });
         }
     }
 }

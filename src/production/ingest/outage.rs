@@ -1,8 +1,8 @@
 //! Failovers as reconstructed from logs: the lost node, its replacement, and the phases.
 //! `notice`-level logs have fewer events than a simulated run, so some values remain unknown.
 
-use super::{cluster, incident::Incident, watched};
-use crate::redis::registry::Registry;
+use super::incident::{Incident, unresolved};
+use super::{cluster, servers::Servers, verdict::Verdict, watched};
 use crate::trace::{HostId, Trace, log::Date};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,8 +28,7 @@ pub struct Outage {
     pub ended: Option<u64>,
     /// The phases in order, without gaps.
     pub phases: Vec<Stretch>,
-    /// Notes on why the failover failed, when the next attempt is due and what could not be
-    /// determined.
+    /// Notes on why the failover failed and what could not be determined.
     pub remarks: Vec<String>,
 }
 
@@ -89,13 +88,11 @@ struct Life {
     /// For each gap in the log, the time of the last line before it and the gap's length.
     ends: Vec<(u64, u64)>,
     shortest: u64,
-    is_replica: bool,
 }
 
 impl Signs {
-    /// Records that the host wrote a log line at this time. `role` is the letter in the line: `M`,
-    /// `S`, `X` or `C`.
-    pub fn put(&mut self, host: HostId, clock: u64, role: char) {
+    /// Records that the host wrote a log line at this time.
+    pub fn put(&mut self, host: HostId, clock: u64) {
         /// Maximum number of log gaps to keep. Short ones are dropped first, because only gaps of
         /// at least a node timeout matter.
         const MOST: usize = 1 << 16;
@@ -110,12 +107,6 @@ impl Signs {
             }
         }
         life.last = clock;
-        life.is_replica = role == 'S';
-    }
-
-    /// Returns whether the host was a replica when it wrote its last log line.
-    pub fn is_replica(&self, host: HostId) -> bool {
-        self.hosts.get(&host).is_some_and(|life| life.is_replica)
     }
 
     /// Returns the time of the last line in any log.
@@ -142,16 +133,24 @@ pub fn time_of_day(clock: u64) -> String {
     Date(clock).to_string().split_off("23 Nov 2026 ".len())
 }
 
-/// Returns all outages in chronological order. `node_timeout` is in ms.
+/// Returns all outages in chronological order, and the verdict. `node_timeout` is in ms.
 pub(super) fn find(
     trace: &Trace,
-    names: &Registry,
+    servers: Servers<'_>,
     signs: &Signs,
     node_timeout: u64,
-) -> Vec<Incident> {
+) -> (Vec<Incident>, Verdict) {
     let end = signs.end().max(trace.events.last().map_or(0, |e| e.clock));
-    let mut all = cluster::outages(trace, names, signs, node_timeout, end);
-    all.extend(watched::outages(trace, names, end));
+    let (mut all, of_cluster) = cluster::outages(trace, servers, signs, node_timeout, end);
+    let (of_groups, of_sentinels) = watched::outages(trace, servers, end);
+    all.extend(of_groups);
+    all.extend(servers.emptied());
     all.sort_by_key(|incident| incident.span().0);
-    all
+    let parts = of_cluster.into_iter().chain(of_sentinels);
+    let mut verdict = parts.reduce(Verdict::and).unwrap_or_else(|| servers.verdict());
+    verdict.sort();
+    for i in unresolved(&all) {
+        all[i].advice = verdict.advice();
+    }
+    (all, verdict)
 }

@@ -3,31 +3,36 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::groups::Judge;
 use super::outage::{Sign, time_of_day};
+use super::process::{Link, Process};
+use super::servers::Servers;
+use super::verdict::{Harm, Problem, Quote, Verdict};
+use super::views::{View, Views, address, switched_to};
 use super::{causes::node_of, incident::Incident};
-use crate::base::{Id, Lang, SimTime, address::shown, listed, tr};
-use crate::explain::restart::{Advice, Condition, Files};
-use crate::explain::watch::{
-    KEEP_NAMES, in_tilt, monitor_again, promote_by_hand, slow_lookups, votes_needed,
-};
+use crate::base::{Dur, Lang, SimTime, listed, tr};
+use crate::explain::gate::Gate;
+use crate::explain::watch::{in_tilt, slow_lookups, votes_needed};
 use crate::redis::registry::Registry;
 use crate::report::counted;
 use crate::trace::phase::Milestones;
-use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote, Subject, Watched};
+use crate::trace::sentinel::{Detail, Kind, SentinelEvent, SentinelNote, Subject, Watched};
 use crate::trace::{Fact, HostId, Trace};
 
-/// A sentinel's view of a master.
+/// Maximum time for other sentinels to learn of a failover, in microseconds.
+const LATE: u64 = 300_000_000;
+
+/// The votes for one sentinel in one epoch.
 #[derive(Default)]
-struct View {
-    down: Option<u64>,
-    agreed: Option<u64>,
-    /// The number of sentinels that considered the master down at `agreed`.
-    agreeing: Option<u32>,
-    /// The names of the other sentinels that this one knows.
-    others: BTreeSet<Arc<str>>,
+struct Ballot {
+    /// The sentinels that logged their vote.
+    hosts: BTreeSet<HostId>,
+    /// The ids of the voters, as far as any log has them.
+    ids: BTreeSet<Arc<str>>,
 }
 
 /// A failover attempt.
+#[derive(Clone)]
 struct Attempt {
     by: HostId,
     master: String,
@@ -41,6 +46,8 @@ struct Attempt {
     /// The first vote that the sentinel cast in this attempt, normally for itself: the id of the
     /// candidate, and the epoch.
     vote: Option<(Arc<str>, u64)>,
+    /// The index of its outage, once a replica has been promoted.
+    outage: Option<usize>,
 }
 
 impl Attempt {
@@ -49,7 +56,16 @@ impl Attempt {
         let suspected = down.map(|(at, _)| SimTime(at));
         let milestones = Milestones { by_sentinels: true, suspected, ..Milestones::default() };
         let first_to_suspect = down.map(|(_, by)| by);
-        Attempt { by, master, began, milestones, first_to_suspect, agreeing: None, vote: None }
+        Attempt {
+            by,
+            master,
+            began,
+            milestones,
+            first_to_suspect,
+            agreeing: None,
+            vote: None,
+            outage: None,
+        }
     }
 
     fn is_elected(&self) -> bool {
@@ -62,27 +78,20 @@ impl Attempt {
 struct Group {
     /// The master's name and address.
     master: String,
-    views: BTreeMap<HostId, View>,
-    quorum: i64,
+    views: Views,
     asked: Option<u64>,
     attempts: Vec<Attempt>,
     /// When the last failover ended.
     over: u64,
+    /// The address of the master that it promoted.
+    successor: Option<String>,
     /// The last REPLICAOF that a sentinel sent to each data node, keyed by the node's address.
     orders: BTreeMap<String, Order>,
 }
 
-impl Group {
-    /// Returns when the master was first considered down, and by which sentinel.
-    fn first_down(&self) -> Option<(u64, HostId)> {
-        self.views.iter().filter_map(|(&by, view)| Some((view.down?, by))).min()
-    }
-}
-
 /// A REPLICAOF command from a sentinel that tells a data node to become a master or a replica.
 struct Order {
-    at: u64,
-    by: HostId,
+    line: Quote,
     /// The master that the node should follow. `None` if the node should be a master itself.
     follow: Option<String>,
 }
@@ -98,6 +107,7 @@ struct Failed {
 
 struct Reader<'a> {
     names: &'a Registry,
+    servers: Servers<'a>,
     groups: BTreeMap<Arc<str>, Group>,
     faults: Vec<(u64, HostId)>,
     /// When each replica lost contact with its master. The entry is removed once the replica has a
@@ -105,14 +115,15 @@ struct Reader<'a> {
     lost: BTreeMap<HostId, u64>,
     /// The data nodes that were promoted to master by a command, with the time of each promotion.
     masters: Vec<(u64, HostId)>,
-    /// The sentinels that voted, keyed by candidate and epoch.
-    votes: BTreeMap<(Arc<str>, u64), BTreeSet<Arc<str>>>,
+    /// The votes by candidate and epoch. They are collected in advance, because clocks differ.
+    votes: BTreeMap<(Arc<str>, u64), Ballot>,
+    /// When a leader saw each replica promoted, by group and address. Also collected in advance.
+    promotions: BTreeMap<(Arc<str>, String), Vec<u64>>,
+    /// The servers that logged their promotion while a sentinel promoted an address.
+    promoted: BTreeMap<String, HostId>,
     failed: Vec<Failed>,
-    /// Sentinels in TILT, and when they entered it.
-    tilts: BTreeMap<HostId, u64>,
-    /// Whether some of the logs come from cluster nodes, which replace a failed master without
-    /// sentinels.
-    is_cluster: bool,
+    /// Sentinels in TILT, and the lines that say so.
+    tilts: BTreeMap<HostId, Quote>,
     /// Host names that could not be resolved.
     unresolved: BTreeSet<Arc<str>>,
     /// When the logs end.
@@ -120,10 +131,17 @@ struct Reader<'a> {
     out: Vec<Incident>,
 }
 
-/// Returns the outages in the logs. `end` is the time at which the logs end.
-pub(super) fn outages(trace: &Trace, names: &Registry, end: u64) -> Vec<Incident> {
+/// Returns the outages in the logs, which end at `end`, and the verdict for each group.
+pub(super) fn outages(
+    trace: &Trace,
+    servers: Servers<'_>,
+    end: u64,
+) -> (Vec<Incident>, Vec<Verdict>) {
     let mut reader = Reader {
-        names,
+        names: servers.names,
+        servers,
+        promotions: BTreeMap::new(),
+        promoted: BTreeMap::new(),
         groups: BTreeMap::new(),
         faults: Vec::new(),
         lost: BTreeMap::new(),
@@ -132,37 +150,31 @@ pub(super) fn outages(trace: &Trace, names: &Registry, end: u64) -> Vec<Incident
         failed: Vec::new(),
         tilts: BTreeMap::new(),
         unresolved: BTreeSet::new(),
-        is_cluster: false,
         last: end,
         out: Vec::new(),
     };
     for e in &trace.events {
+        reader.look_ahead(e.host, e.clock, &e.fact);
+    }
+    for e in &trace.events {
         match &e.fact {
             Fact::Killed | Fact::Crashed | Fact::Paused => reader.faults.push((e.clock, e.host)),
             Fact::MasterLinkLost => _ = reader.lost.entry(e.host).or_insert(e.clock),
-            Fact::SyncDone
-            | Fact::PartialResync { .. }
-            | Fact::Started { .. }
-            | Fact::Exited { .. } => {
-                reader.lost.remove(&e.host);
-            }
-            Fact::StateChanged { .. } => reader.is_cluster = true,
+            Fact::SyncDone | Fact::PartialResync { .. } => drop(reader.lost.remove(&e.host)),
+            Fact::Started { .. } => reader.restarted(e.host, false),
+            Fact::Exited { .. } => reader.restarted(e.host, true),
             Fact::MasterModeEnabled { .. } => reader.masters.push((e.clock, e.host)),
             Fact::Sentinel(event) => reader.event(e.host, e.clock, event),
             Fact::SentinelNote(note) => reader.note(e.host, e.clock, note),
             _ => {}
         }
     }
-    reader.end();
-    reader.out
-}
-
-fn address(at: &Place) -> String {
-    format!("{}:{}", shown(at.ip), at.port)
+    let verdicts = reader.end();
+    (reader.out, verdicts)
 }
 
 /// Detects ids accidentally shared by two sentinels, which appear in the logs as one sentinel
-/// flapping between addresses. Returns two lines per id: the problem and the fix.
+/// flapping between addresses. Returns two lines per id: the problem and what to check.
 pub(super) fn shared_ids(trace: &Trace) -> Vec<String> {
     let mut places: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     let mut shared = BTreeSet::new();
@@ -186,9 +198,8 @@ pub(super) fn shared_ids(trace: &Trace) -> Vec<String> {
                 "位于 {places} 的哨兵使用了同一个 ID {id}，因此其他哨兵只认识其中一个。"
             ),
             tr!(
-                "To repair it, stop one, delete the line `sentinel myid` from its sentinel.conf, and \
-             start it again.",
-                "修复方法：停掉其中一个，删除它的 sentinel.conf 中的 `sentinel myid` 一行，再重新启动。"
+                "Compare the lines `sentinel myid` in their sentinel.conf.",
+                "请比较它们的 sentinel.conf 中的 `sentinel myid` 一行。"
             ),
         ]
     };
@@ -200,14 +211,72 @@ fn called(about: &Subject) -> String {
     format!("{} ({}:{})", about.group, about.host(), about.at.port)
 }
 
+/// Says how many votes a sentinel lacked. A log may not name all sentinels that its writer knows.
+fn not_elected(name: &str, votes: usize, view: &View, quorum: usize) -> String {
+    let known = view.sentinels.len() + 1;
+    let needed = votes_needed(known, quorum);
+    let counted_votes = counted(votes, "vote", "票");
+    if votes >= needed {
+        return tr!(
+            "{name} was not elected: these logs show {counted_votes}, but not how many it needed",
+            "{name} 没有当选：这些日志中有 {counted_votes}，但看不出它需要多少票"
+        );
+    }
+    tr!(
+        "{name} was not elected: {counted_votes}, and it needed at least {needed} (it knows at \
+         least {})",
+        "{name} 没有当选：得到 {counted_votes}，至少需要 {needed} 票（它至少知道 {}）",
+        counted(known, "sentinel", "个哨兵")
+    )
+}
+
 impl Reader<'_> {
+    fn look_ahead(&mut self, host: HostId, now: u64, fact: &Fact) {
+        match fact {
+            Fact::SentinelNote(SentinelNote::VoteHeard { by, leader, epoch }) => {
+                self.votes.entry((leader.clone(), *epoch)).or_default().ids.insert(by.clone());
+            }
+            Fact::Sentinel(event) => {
+                if let Detail::Vote { leader, epoch } = &event.detail {
+                    let id = self.id(host);
+                    let ballot = self.votes.entry((leader.clone(), *epoch)).or_default();
+                    ballot.hosts.insert(host);
+                    ballot.ids.extend(id);
+                }
+                if let (Kind::Promoted, Some(about)) = (event.event, &event.about) {
+                    let replica = (about.group.clone(), address(&about.at));
+                    self.promotions.entry(replica).or_default().push(now);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Forgets what a process had in its memory.
+    fn restarted(&mut self, host: HostId, has_exited: bool) {
+        self.lost.remove(&host);
+        self.tilts.remove(&host);
+        for group in self.groups.values_mut() {
+            group.attempts.retain(|attempt| attempt.by != host);
+            if let Some(view) = group.views.by_host.get_mut(&host) {
+                view.restart();
+                view.has_exited = has_exited;
+            }
+        }
+    }
+
     fn note(&mut self, host: HostId, now: u64, note: &SentinelNote) {
         match note {
             SentinelNote::Manual { group } => {
                 self.groups.entry(group.clone()).or_default().asked = Some(now)
             }
-            SentinelNote::VoteHeard { by, leader, epoch } => {
-                self.votes.entry((leader.clone(), *epoch)).or_default().insert(by.clone());
+            SentinelNote::VoteHeard { by, .. } => {
+                let mut groups = self.groups.values_mut();
+                if let (Some(only), None) = (groups.next(), groups.next())
+                    && let Some(view) = only.views.by_host.get_mut(&host)
+                {
+                    view.sentinels.entry(by.clone()).or_default();
+                }
             }
             SentinelNote::Delay { until, .. } => {
                 let at = &time_of_day(until * 1_000_000)[..8];
@@ -223,39 +292,37 @@ impl Reader<'_> {
         }
     }
 
-    /// Returns the id of the sentinel that wrote this log, or the name of the log if the id is
-    /// unknown.
-    fn id(&self, host: HostId) -> Arc<str> {
-        let id = node_of(host, self.names).map(|node| self.names.node_name(node).to_string());
-        id.as_deref().unwrap_or(self.names.host_name(host)).into()
+    /// Returns the id of the sentinel that wrote this log.
+    fn id(&self, host: HostId) -> Option<Arc<str>> {
+        Some(self.names.node_name(node_of(host, self.names)?).to_string().into())
     }
 
     fn event(&mut self, host: HostId, now: u64, e: &SentinelEvent) {
+        let line = || Quote::new(host, now, &format!("{} {e}", e.event.name()));
+        let id = self.id(host);
         if let Detail::Vote { leader, epoch } = &e.detail {
-            let open =
-                self.groups.iter_mut().flat_map(|(_, g)| &mut g.attempts).find(|a| a.by == host);
-            let own =
-                open.filter(|a| a.vote.is_none()).map(|a| a.vote.insert((leader.clone(), *epoch)));
-            let voter = if own.is_some() { leader.clone() } else { self.id(host) };
-            self.votes.entry((leader.clone(), *epoch)).or_default().insert(voter);
+            let mut attempts = self.groups.values_mut().flat_map(|group| &mut group.attempts);
+            if let Some(attempt) = attempts.find(|a| a.by == host && a.vote.is_none()) {
+                attempt.vote = Some((id.unwrap_or_else(|| leader.clone()), *epoch));
+            }
+            return;
         }
         match e.event {
-            Kind::Tilt => drop(self.tilts.entry(host).or_insert(now)),
+            Kind::Tilt => drop(self.tilts.insert(host, line())),
             Kind::TiltOver => drop(self.tilts.remove(&host)),
             _ => {}
         }
         let Some(about) = &e.about else { return };
-        let group = self.groups.entry(about.group.clone()).or_default();
-        let view = group.views.entry(host).or_default();
-        match e.detail {
-            Detail::Agree { quorum, .. } | Detail::Quorum(quorum) => group.quorum = quorum,
-            _ => {}
-        }
-        if let Detail::Agree { count, .. } = e.detail {
-            view.agreeing = Some(count);
-        }
         let is_master = about.kind == Watched::Master;
-        if is_master && group.master.is_empty() {
+        if is_master && e.event == Kind::SdownCleared {
+            self.came_back(host, now, about);
+        }
+        let group = self.groups.entry(about.group.clone()).or_default();
+        let first_down = group.views.first_down(&address(&about.master));
+        group.views.hear(line(), e, about);
+        let view = group.views.by_host.entry(host).or_default();
+        view.id = id;
+        if is_master && (group.master.is_empty() || e.event == Kind::Sdown) {
             group.master = called(about);
         }
         let follow = match e.event {
@@ -264,36 +331,34 @@ impl Reader<'_> {
             _ => None,
         };
         if let Some(follow) = follow {
-            group.orders.insert(address(&about.at), Order { at: now, by: host, follow });
+            group.orders.insert(address(&about.at), Order { line: line(), follow });
         }
         match e.event {
-            Kind::Sentinel => _ = view.others.insert(about.name.clone()),
-            Kind::Sdown if is_master => (view.down, group.master) = (Some(now), called(about)),
-            Kind::SdownCleared if is_master => (view.down, view.agreed) = (None, None),
-            Kind::Odown => view.agreed = Some(now),
-            Kind::OdownCleared => view.agreed = None,
+            Kind::Reset => group.attempts.retain(|attempt| attempt.by != host),
             Kind::TryFailover => {
-                let View { agreed, agreeing, .. } = *view;
-                let mut attempt = Attempt::new(host, called(about), group.first_down(), now);
-                attempt.agreeing = agreeing;
+                let agreed = view.agreed.as_ref().map(|line| line.clock);
+                let mut attempt = Attempt::new(host, called(about), first_down, now);
+                attempt.agreeing = view.agreeing;
                 let milestones = &mut attempt.milestones;
                 milestones.began = group.asked.take().map(SimTime);
                 milestones.is_manual = milestones.began.is_some();
                 milestones.failed = agreed.map(SimTime);
                 milestones.asked = Some(SimTime(now));
+                group.attempts.retain(|earlier| earlier.by != host);
                 group.attempts.push(attempt);
             }
             Kind::AbortNotElected
             | Kind::AbortNoGoodSlave
             | Kind::AbortSlaveTimeout
             | Kind::AbortMasterTimeout => return self.given_up(host, now, &about.group, e),
-            Kind::Switch => return self.switched(host, now, about, &e.detail),
+            Kind::Switch => return self.switched(host, now, about, e, first_down),
             _ => {}
         }
         let is_open = group.attempts.iter().any(|a| a.by == host);
-        if e.event == Kind::Elected && !is_open {
+        if matches!(e.event, Kind::Elected | Kind::Promoted) && !is_open {
             // The log begins in the middle of a failover.
-            group.attempts.push(Attempt::new(host, called(about), None, now));
+            let master = format!("{} ({})", about.group, address(&about.master));
+            group.attempts.push(Attempt::new(host, master, None, now));
         }
         let Some(attempt) = group.attempts.iter_mut().find(|a| a.by == host) else { return };
         let milestones = &mut attempt.milestones;
@@ -306,6 +371,57 @@ impl Reader<'_> {
             _ => return,
         };
         *reached = Some(SimTime(now));
+        if let Some(outage) = attempt.outage.and_then(|i| self.out.get_mut(i)) {
+            outage.recap.milestones.reconfigured = attempt.milestones.reconfigured;
+        } else if e.event == Kind::Promoted {
+            let attempt = attempt.clone();
+            self.replaced(&about.group, &attempt, address(&about.at), now);
+        }
+    }
+
+    /// Ends the outage of a master that answers again, although it has not been replaced.
+    fn came_back(&mut self, host: HostId, now: u64, about: &Subject) {
+        /// A shorter suspicion without agreement only counts as a warning.
+        const LONG: u64 = 5_000_000;
+        let Some(group) = self.groups.get(&about.group) else { return };
+        let views = &group.views;
+        let Some(view) = views.by_host.get(&host) else { return };
+        let Some(down) = &view.down else { return };
+        let master = called(about);
+        let back = match view.rebooted.filter(|at| *at >= down.clock) {
+            Some(_) => {
+                tr!("it was back at {}, after a restart", "它重启后在 {} 恢复", time_of_day(now))
+            }
+            None => tr!("it was back at {}", "它在 {} 恢复", time_of_day(now)),
+        };
+        let is_its = |out: &&mut Incident| out.recap.master == master && out.span().1 >= down.clock;
+        if let Some(tried) = self.out.iter_mut().rfind(is_its) {
+            if !tried.is_over() {
+                tried.ended = Some(now);
+                tried.lasted_until = Some(now);
+                tried.remarks.push(back);
+            }
+            return;
+        }
+        let first = views.first_down(&address(&about.at));
+        let length = now.saturating_sub(first.map_or(now, |(at, _)| at));
+        if !views.is_down() || length < LONG && view.agreed.is_none() {
+            return;
+        }
+        let mut out = self.incident(&about.group, group, &Attempt::new(host, master, first, now));
+        out.title = Some(tr!(
+            "{} was considered down for {}, and was not replaced",
+            "{} 被认为下线了 {}，没有被接替",
+            out.recap.master,
+            Dur(length).rounded()
+        ));
+        if view.agreed.is_none() {
+            out.remarks = views.without_agreement(self.names);
+        }
+        out.remarks.push(back);
+        out.lasted_until = Some(now);
+        out.ended = Some(now);
+        self.out.push(out);
     }
 
     /// Returns when the master was lost, and the evidence: a known fault or, failing that, the
@@ -321,8 +437,10 @@ impl Reader<'_> {
         };
         let near = || self.faults.iter().rev().filter(|(at, _)| is_near(*at));
         let fault = near().find(|(_, host)| is_named(*host));
-        let other =
-            || near().find(|(_, host)| !self.groups.values().any(|g| g.views.contains_key(host)));
+        let other = || {
+            near()
+                .find(|(_, host)| !self.groups.values().any(|g| g.views.by_host.contains_key(host)))
+        };
         let lost =
             || self.lost.values().copied().filter(|&at| is_near(at) && self.groups.len() < 2).min();
         let fault = fault.or_else(other).map(|(at, _)| (*at, Sign::Fault));
@@ -349,7 +467,10 @@ impl Reader<'_> {
     }
 
     fn votes_for(&self, attempt: &Attempt) -> Option<usize> {
-        Some(self.votes.get(attempt.vote.as_ref()?)?.len())
+        let vote = attempt.vote.as_ref()?;
+        let ballot = self.votes.get(vote)?;
+        let is_own_missing = ballot.hosts.contains(&attempt.by) && !ballot.ids.contains(&vote.0);
+        Some(ballot.hosts.len().max(ballot.ids.len() + usize::from(is_own_missing)))
     }
 
     fn given_up(&mut self, host: HostId, now: u64, name: &Arc<str>, e: &SentinelEvent) {
@@ -363,6 +484,11 @@ impl Reader<'_> {
         let group = &self.groups[name];
         let mut out = self.incident(name, group, &attempt);
         out.lasted_until = Some(now);
+        let view = &group.views.by_host[&host];
+        // A command can fail although the master works, and a master can return during an attempt.
+        if view.down.is_none() && attempt.milestones.asked.is_some() {
+            out.ended = Some(now);
+        }
         let milestones = &mut out.recap.milestones;
         // Giving up ends the phase under way, which is only known if no earlier line is missing.
         if milestones.is_manual || milestones.suspected.and(milestones.failed).is_some() {
@@ -370,14 +496,7 @@ impl Reader<'_> {
         }
         let by = self.names.host_name(host);
         let why = if e.event == Kind::AbortNotElected {
-            let known = group.views.get(&host).map_or(0, |v| v.others.len()) + 1;
-            let needed = votes_needed(known, usize::try_from(group.quorum).unwrap_or(0));
-            tr!(
-                "{by} was not elected: {} from {}, {needed} needed",
-                "{by} 没有当选：得到 {}，需要 {needed} 票（它知道 {}）",
-                counted(self.votes_for(&attempt).unwrap_or(0), "vote", "票"),
-                counted(known, "known sentinel", "个哨兵")
-            )
+            not_elected(by, self.votes_for(&attempt).unwrap_or(0), view, group.views.quorum)
         } else {
             format!("{by} {}", e.localized(self.names, Lang::current()))
         };
@@ -392,29 +511,42 @@ impl Reader<'_> {
         self.failed.push(Failed { group: name.clone(), by: host, at, given_up: now });
     }
 
-    fn switched(&mut self, host: HostId, now: u64, about: &Subject, detail: &Detail) {
-        /// Maximum time for other sentinels to learn of a failover, in microseconds.
-        const LATE: u64 = 300_000_000;
-        let to = match detail {
-            Detail::Switch { to, .. } => address(to),
-            Detail::Words(words) => words.rsplit(' ').next().unwrap_or("").into(),
-            _ => return,
-        };
+    /// Records the failover that a `+switch-master` reveals, unless its promotion is in the logs.
+    fn switched(
+        &mut self,
+        host: HostId,
+        now: u64,
+        about: &Subject,
+        event: &SentinelEvent,
+        first_down: Option<(u64, HostId)>,
+    ) {
+        let Some(to) = switched_to(&event.detail) else { return };
         let name = &about.group;
         let Some(group) = self.groups.get_mut(name) else { return };
+        group.master = format!("{name} ({to})");
         let own = group.attempts.iter().position(|a| a.by == host);
-        let led = own.map(|i| group.attempts.remove(i)).filter(Attempt::is_elected);
-        let has_led = led.is_some();
-        let is_recent = group.over > 0 && now.saturating_sub(group.over) < LATE;
-        if !has_led && (is_recent || group.attempts.iter().any(Attempt::is_elected)) {
+        let own = own.map(|i| group.attempts.remove(i));
+        if let Some(outage) = own.as_ref().and_then(|a| self.out.get_mut(a.outage?)) {
+            outage.ended = Some(now);
             return;
         }
-        // The log of the sentinel that led the failover may be missing.
-        let attempt =
-            led.unwrap_or_else(|| Attempt::new(host, called(about), group.first_down(), now));
-        let mut out = self.incident(name, &self.groups[name], &attempt);
+        let promotions = self.promotions.get(&(name.clone(), to.clone()));
+        let is_logged = promotions.is_some_and(|all| all.iter().any(|at| at.abs_diff(now) < LATE));
+        if is_logged || group.successor.as_ref() == Some(&to) {
+            return;
+        }
+        let led = own.filter(Attempt::is_elected);
+        let attempt = led.unwrap_or_else(|| Attempt::new(host, called(about), first_down, now));
+        self.replaced(name, &attempt, to, now);
+    }
+
+    /// Records that the server at `to` is the master from `now` on.
+    fn replaced(&mut self, name: &Arc<str>, attempt: &Attempt, to: String, now: u64) {
+        let mut out = self.incident(name, &self.groups[name], attempt);
         // If no log shows the promotion, it was no later than the switch.
         out.recap.milestones.promoted.get_or_insert(SimTime(now));
+        let Milestones { instructed, promoted, is_manual, .. } = attempt.milestones;
+        let has_led = attempt.is_elected() || promoted.is_some();
         if !has_led {
             out.remarks.push(tr!(
                 "the log of the sentinel that led the failover is missing",
@@ -422,11 +554,11 @@ impl Reader<'_> {
             ));
         }
         // The new master is the server whose log says that it became a master during this attempt.
-        let is_it = |(at, _): &&(u64, HostId)| (attempt.began..=now).contains(at);
-        let new = self.masters.iter().rfind(is_it).filter(|_| has_led);
-        let log =
-            new.map_or_else(String::new, |(_, host)| format!(" ({})", self.names.host_name(*host)));
-        let Milestones { instructed, promoted, is_manual, .. } = attempt.milestones;
+        let known = self.servers.directory.host_at(&to);
+        let is_it = |(at, host): &&(u64, HostId)| {
+            has_led && (attempt.began..=now).contains(at) && known.is_none_or(|its| its == *host)
+        };
+        let new = self.masters.iter().rfind(is_it);
         let writable = new.map(|(at, _)| *at).or(instructed.map(|at| at.0));
         if !is_manual && let Some((at, named)) = writable.zip(promoted) {
             out.remarks.push(tr!(
@@ -436,21 +568,55 @@ impl Reader<'_> {
                 time_of_day(named.0)
             ));
         }
-        out.recap.successor = Some(format!("{to}{log}"));
+        out.recap.successor = Some(to.clone());
+        if let Some(host) = known.or(new.map(|(_, host)| *host)) {
+            out.recap.successor = Some(format!("{to} ({})", self.names.host_name(host)));
+            self.promoted.insert(to.clone(), host);
+        }
         out.ended = Some(now);
-        self.out.push(out);
         if let Some(group) = self.groups.get_mut(name) {
             group.over = now;
-            group.views.iter_mut().for_each(|(_, v)| (v.down, v.agreed) = (None, None));
+            group.successor = Some(to);
+            for open in group.attempts.iter_mut().filter(|open| open.by == attempt.by) {
+                open.outage = Some(self.out.len());
+            }
         }
+        self.out.push(out);
     }
 
-    /// Adds outages that are still ongoing at the end of the logs: unfinished failover attempts,
-    /// and down masters that no sentinel tried to replace.
-    fn end(&mut self) {
+    /// Returns the verdicts, and adds the outages that go on when the logs end.
+    fn end(&mut self) -> Vec<Verdict> {
+        let idleness = self.idle_sentinels();
+        let mut verdicts = Vec::new();
+        for (name, group) in &self.groups {
+            let judge = Judge {
+                servers: self.servers,
+                name,
+                views: &group.views,
+                is_only_group: self.groups.len() == 1,
+                promoted: &self.promoted,
+                tilts: &self.tilts,
+                idleness: &idleness,
+            };
+            let mut verdict = judge.verdict();
+            let mut open = self.unfinished(name, group);
+            if let Some((incident, problem)) = self.nobody_is_master(name, group) {
+                open.push(incident);
+                verdict.problems.insert(0, problem);
+            } else if open.is_empty() && verdict.writable() != Some(true) {
+                open.extend(self.untried(name, group));
+            }
+            self.out.extend(open);
+            verdicts.push(verdict);
+        }
+        verdicts
+    }
+
+    fn unfinished(&self, name: &str, group: &Group) -> Vec<Incident> {
+        let running = group.views.running();
         let mut open = Vec::new();
-        for (name, group) in self.groups.iter() {
-            for attempt in group.attempts.iter().filter(|a| group.over < a.began) {
+        for attempt in group.attempts.iter().filter(|a| group.over < a.began) {
+            if attempt.outage.is_none() && running.iter().any(|(host, _)| *host == attempt.by) {
                 let mut out = self.incident(name, group, attempt);
                 out.remarks.push(tr!(
                     "the logs end before the failover does",
@@ -458,133 +624,73 @@ impl Reader<'_> {
                 ));
                 open.push(out);
             }
-            let is_tried =
-                !group.attempts.is_empty() || self.failed.iter().any(|f| f.group == *name);
-            open.extend(self.nobody_is_master(name, group));
-            if is_tried {
-                continue;
+        }
+        open
+    }
+
+    /// Returns the outage of a master that is lost, and that no sentinel has tried to replace.
+    fn untried(&self, name: &str, group: &Group) -> Option<Incident> {
+        let is_open = |failed: &Failed| {
+            *failed.group == *name && failed.given_up > group.over && !self.out[failed.at].is_over()
+        };
+        if self.failed.iter().any(is_open) {
+            return None;
+        }
+        let (host, view) = *group.views.running().first()?;
+        let master = format!("{name} ({})", view.named());
+        let mut out = if group.views.is_down() {
+            let first = group.views.first_down(view.named());
+            self.incident(name, group, &Attempt::new(host, master, first, self.last))
+        } else {
+            let is_orphan = |replica: &&Process| {
+                let its = replica.ties.upstream.address.as_deref();
+                matches!(replica.run.link, Link::Down(_))
+                    && its.map_or(self.groups.len() == 1, |at| at == view.named())
+            };
+            let replicas = self.servers.all().filter(is_orphan);
+            let since = *replicas.filter_map(|replica| self.lost.get(&replica.host)).min()?;
+            if since < group.over || self.tilts.is_empty() {
+                return None;
             }
-            let down = group.views.values().filter_map(|v| Some((v.down?, v.agreed))).min();
-            let Some((_, agreed)) = down else { continue };
-            let attempt =
-                Attempt::new(HostId::new(0), group.master.clone(), group.first_down(), self.last);
-            let mut out = self.incident(name, group, &attempt);
-            out.lasted_until = Some(self.last);
-            let count = group.views.values().filter(|v| v.down.is_some()).count();
-            let sentinels = counted(count, "sentinel", "个哨兵");
-            let say = if count == 1 { "says" } else { "say" };
-            out.remarks.push(match (agreed, group.quorum) {
-                (Some(_), _) => tr!(
-                    "enough sentinels say that it is down, but none in these logs began a failover",
-                    "认为它下线的哨兵已经够多，但这些日志中没有哨兵发起故障转移"
-                ),
-                (None, 0) => tr!(
-                    "no failover began: {sentinels} {say} that it is down, and the quorum is not \
-                     in these logs",
-                    "没有发起故障转移：{sentinels}认为它已下线，而日志中没有 quorum 的值"
-                ),
-                (None, quorum) => tr!(
-                    "no failover began: in these logs, {sentinels} {say} that it is down, and the \
-                     quorum is {quorum}",
-                    "没有发起故障转移：这些日志中有 {sentinels}认为它已下线，而 quorum 是 {quorum}"
-                ),
-            });
-            out.remarks.extend(self.idle_sentinels());
-            open.push(out);
-        }
-        if open.is_empty() && !self.is_cluster {
-            open.extend(self.unnoticed());
-        }
-        self.out.extend(open);
+            Incident::new(Some(master), Some((since, Sign::Link)))
+        };
+        out.lasted_until = Some(self.last);
+        Some(out)
     }
 
     /// Returns an outage if every data node was last told to replicate from another, leaving no
     /// master.
-    fn nobody_is_master(&self, name: &str, group: &Group) -> Option<Incident> {
-        let followed =
-            |order: &Order| group.orders.contains_key(order.follow.as_deref()?).then_some(());
-        let last = group.orders.values().max_by_key(|order| order.at)?;
-        group.orders.values().try_for_each(followed)?;
-        let mut out = Incident::new(Some(name.into()), Some((last.at, Sign::Command)));
-        out.title = Some(tr!("{name} has no master", "{name} 没有主节点"));
-        out.lasted_until = Some(self.last);
+    fn nobody_is_master(&self, name: &str, group: &Group) -> Option<(Incident, Problem)> {
+        let last = &group.orders.values().max_by_key(|order| order.line.clock)?.line;
+        // An order may not have arrived, and the logs of the servers say so.
+        if self.servers.all().any(|server| !server.run.is_replica && server.run.exit.is_none()) {
+            return None;
+        }
+        let mut out = Incident::new(Some(name.into()), Some((last.clock, Sign::Command)));
         for (at, order) in &group.orders {
-            let (master, by) = (order.follow.as_ref()?, self.names.host_name(order.by));
+            let master = order.follow.as_ref().filter(|at| group.orders.contains_key(*at))?;
+            let by = self.names.host_name(order.line.host);
             out.remarks.push(tr!(
                 "{at} follows {master}, which {by} considers the master",
                 "{at} 在复制 {master}，因为 {by} 认为后者是主节点"
             ));
         }
-        // The last REPLICAOF demoted the legitimate master, because the sentinel that sent it had
-        // missed the promotion. That sentinel must be fixed first, or it will demote the node
-        // again.
-        let wrong = self.names.host_name(last.by);
-        let master =
-            group.orders.iter().find(|(_, order)| order.at == last.at).map_or("", |(at, _)| at);
-        let words =
-            master.rsplit_once(':').map_or(String::new(), |(ip, port)| format!("{ip} {port}"));
-        let [monitor, restore] = monitor_again(name, &words, "QUORUM", wrong);
-        let mut advice = Advice::of(monitor);
-        advice.then(restore);
-        advice.then(tr!("run REPLICAOF NO ONE on {master}", "在 {master} 上执行 REPLICAOF NO ONE"));
-        out.advice = advice;
-        Some(out)
-    }
-
-    /// Returns an outage if a replica lost its master and was still without one at the end of the
-    /// logs, yet no sentinel reported the master as down.
-    fn unnoticed(&self) -> Option<Incident> {
-        /// Minimum time between losing the master and the end of the logs, in microseconds.
-        /// Replicas try to reconnect every second, so a shorter interruption may be harmless.
-        const SOON: u64 = 2_000_000;
-        let is_promoted =
-            |host: HostId, since: u64| self.masters.iter().any(|m| m.1 == host && m.0 >= since);
-        let lost = self.lost.iter().map(|(&host, &at)| (at, host));
-        let (at, host) =
-            lost.filter(|&(at, host)| at + SOON <= self.last && !is_promoted(host, at)).min()?;
-        let group = self.groups.iter().next().filter(|_| self.groups.len() == 1);
-        if self.groups.values().any(|group| group.over > at) {
-            return None;
-        }
-        let master = group.map(|(_, group)| group.master.clone());
-        let mut out = Incident::new(master, Some((at, Sign::Link)));
+        out.title = Some(tr!("{name} has no master", "{name} 没有主节点"));
         out.lasted_until = Some(self.last);
-        let replica = self.names.host_name(host);
-        out.remarks.push(match group {
-            None => {
-                tr!(
-                    "{replica} does not reach its master, and no log of a sentinel says why",
-                    "{replica} 连不上它的主节点，也没有哨兵的日志能说明原因"
-                )
-            }
-            Some(_) => {
-                tr!(
-                    "{replica} does not reach its master, but no sentinel says that it is down",
-                    "{replica} 连不上它的主节点，但没有哨兵认为主节点已下线"
-                )
-            }
-        });
-        let idle = self.idle_sentinels();
-        if let (Some((name, _)), false) = (group, idle.is_empty()) {
-            out.remarks.extend(idle);
-            let others = [tr!("any other replicas", "其他从节点")];
-            let promotion = promote_by_hand(name, (replica, "ITS-IP PORT"), &others, "QUORUM");
-            let condition = Condition::Down(Files::Unknown);
-            out.advice =
-                Advice::for_masters(&[tr!("the master", "主节点")], condition, Some(promotion));
-        }
-        Some(out)
+        let text = tr!(
+            "The sentinels have told every server of {name} to follow another one.",
+            "哨兵让 {name} 的每台服务器都去跟随另一台。"
+        );
+        Some((out, Problem::new(Harm::Outage, text, last).at(Gate::Suspicion)))
     }
 
     /// Explains why the sentinels are not acting: they are in TILT, or cannot resolve a host name.
     fn idle_sentinels(&self) -> Vec<String> {
         let names: Vec<&str> = self.tilts.keys().map(|&host| self.names.host_name(host)).collect();
-        let tilt = (!names.is_empty()).then(|| in_tilt(&names));
+        if names.is_empty() {
+            return Vec::new();
+        }
         let lookups = self.unresolved.iter().map(|name| slow_lookups(name, None));
-        let advice = self
-            .unresolved
-            .first()
-            .map(|_| tr!("to prevent this, {KEEP_NAMES}", "预防办法：{KEEP_NAMES}"));
-        tilt.into_iter().chain(lookups).chain(advice).collect()
+        [in_tilt(&names)].into_iter().chain(lookups).collect()
     }
 }

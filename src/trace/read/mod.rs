@@ -11,6 +11,7 @@ mod phrases;
 use super::{Fact, LogLevel, NodeId};
 
 pub use clock::{Years, clock, is_without_year, year};
+pub(crate) use phrases::captures;
 pub use phrases::is_id;
 
 /// The parts of a log line.
@@ -23,6 +24,13 @@ pub struct Line<'a> {
     pub clock: u64,
     pub level: LogLevel,
     pub text: &'a str,
+}
+
+impl Line<'_> {
+    /// Returns whether a server with `loglevel notice` writes this line.
+    pub(crate) fn is_notice(&self) -> bool {
+        matches!(self.level, LogLevel::Notice | LogLevel::Warning)
+    }
 }
 
 /// Parses `PID:ROLE TIME LEVEL TEXT`, or `[PID] TIME LEVEL TEXT` up to Redis 2.8. Returns `None`

@@ -16,10 +16,10 @@ use crate::trace::{
 
 /// The text captured by a pattern's placeholders, in order.
 #[derive(Default)]
-struct Holes<'a> {
+pub(crate) struct Holes<'a> {
     ids: [&'a str; 2],
-    words: [&'a str; 2],
-    numbers: [i64; 3],
+    pub words: [&'a str; 2],
+    pub numbers: [i64; 3],
     count: [usize; 3],
 }
 
@@ -222,6 +222,12 @@ pub(super) fn fact(text: &str, node: &mut dyn FnMut(&str) -> Option<NodeId>) -> 
         return make(&Told { nodes, words: holes.words, numbers: holes.numbers });
     }
     None
+}
+
+/// Matches a text against one pattern, for lines that are not facts of a trace.
+pub(crate) fn captures<'a>(phrase: &str, text: &'a str) -> Option<Holes<'a>> {
+    let mut holes = Holes::default();
+    fits(phrase.as_bytes(), text, &mut holes).then_some(holes)
 }
 
 /// Synonyms. If a pattern contains the first word of a pair, the second word also matches.

@@ -1,0 +1,433 @@
+//! The verdict for a master that sentinels monitor, together with its replicas.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::process::{Link, Process};
+use super::servers::{Servers, stopped};
+use super::verdict::{Harm, Problem, Quote, Verdict};
+use super::views::{Peer, View, Views, unreachable_sentinels};
+use crate::base::{listed, tr};
+use crate::explain::gate::Gate;
+use crate::explain::watch::votes_needed;
+use crate::trace::{HostId, sentinel::Kind};
+
+pub(super) struct Judge<'a> {
+    pub servers: Servers<'a>,
+    pub name: &'a str,
+    pub views: &'a Views,
+    /// Whether the logs mention no other group, so that every server belongs to this one.
+    pub is_only_group: bool,
+    /// The servers that logged their promotion while a sentinel promoted an address.
+    pub promoted: &'a BTreeMap<String, HostId>,
+    /// The sentinels in TILT, each with the line that says so.
+    pub tilts: &'a BTreeMap<HostId, Quote>,
+    /// Sentences about why sentinels do not act.
+    pub idleness: &'a [String],
+}
+
+type Sentinel<'a> = (HostId, &'a View);
+
+impl<'a> Judge<'a> {
+    pub fn verdict(&self) -> Verdict {
+        let running = self.views.running();
+        let mut verdict = Verdict {
+            shows_writes: !running.is_empty(),
+            shows_agreement: running.len() > 1,
+            running: self.running_address(&running),
+            ..Verdict::default()
+        };
+        let mut named: BTreeMap<&str, Vec<Sentinel<'a>>> = BTreeMap::new();
+        for &(host, view) in running.iter().filter(|(_, view)| view.named_down().is_none()) {
+            named.entry(view.named()).or_default().push((host, view));
+        }
+        let unfit: Vec<Problem> = named.keys().filter_map(|at| self.unfit(at)).collect();
+        named.retain(|at, _| self.unfit(at).is_none());
+        let master = named.first_key_value().map(|(at, _)| *at);
+        match master {
+            None if unfit.is_empty() => verdict.problems.extend(self.master_down(&running)),
+            None => verdict.problems.extend(unfit),
+            Some(_) if named.len() > 1 => verdict.problems.extend(self.two_masters(&named)),
+            Some(master) => {
+                self.dissent(master, &named[master], &running, &mut verdict);
+                self.other_masters(master, &named[master], &mut verdict);
+                self.replicas(master, &named[master], &mut verdict);
+                verdict.problems.extend(self.missing_sentinels(&named[master]));
+                if let Some(server) = self.server_at(master) {
+                    verdict.problems.extend(server.disk_problem(self.servers.name(server.host)));
+                }
+            }
+        }
+        if master.is_none() {
+            let links = self.members().filter_map(|s| s.link_problem(self.servers.name(s.host)));
+            verdict.problems.extend(links);
+        }
+        verdict
+    }
+
+    fn server_at(&self, address: &str) -> Option<&'a Process> {
+        let known = self.servers.directory.host_at(address);
+        self.servers.get(known.or(self.promoted.get(address).copied())?)
+    }
+
+    /// Returns the servers of this group that have a log.
+    fn members(&self) -> impl Iterator<Item = &'a Process> {
+        let mut addresses: BTreeSet<&str> = BTreeSet::new();
+        for view in self.views.by_host.values() {
+            addresses.insert(view.named());
+            addresses.extend(view.replicas.keys().map(|at| &**at));
+        }
+        let mut members: Vec<&Process> = self.servers.all().collect();
+        members.retain(|server| {
+            let is_it = |at: &&str| self.server_at(at).is_some_and(|s| s.host == server.host);
+            let upstream = server.ties.upstream.address.as_deref();
+            self.is_only_group
+                || addresses.iter().any(is_it)
+                || upstream.is_some_and(|at| addresses.contains(at))
+        });
+        members.into_iter()
+    }
+
+    /// Returns the problem of a master that sentinels consider up, if its own log says otherwise.
+    fn unfit(&self, address: &str) -> Option<Problem> {
+        let server = self.server_at(address)?;
+        let name = self.servers.name(server.host);
+        if server.run.is_replica {
+            let text = tr!(
+                "The sentinels name {name} as the master, but it is a replica.",
+                "哨兵认为 {name} 是主节点，但它是从节点。"
+            );
+            let line = server.role_line.as_ref()?;
+            return Some(Problem::new(Harm::Outage, text, line).at(Gate::Suspicion));
+        }
+        let line = self.servers.end_of(server)?;
+        let is_refused = self.servers.get(line.host).is_some_and(|replica| {
+            matches!(replica.run.link, Link::Down(_))
+                && replica.ties.upstream.address.as_deref() == Some(address)
+        });
+        if line.host != server.host && !is_refused {
+            return None;
+        }
+        let text = tr!(
+            "{name} is not running, but a sentinel still considers it up.",
+            "{name} 没有在运行，但仍有哨兵认为它在线。"
+        );
+        let mut problem = Problem::new(Harm::Outage, text, line).at(Gate::Suspicion);
+        problem.details = self.idle_sentences();
+        problem.is_master_down = true;
+        Some(problem)
+    }
+
+    fn idle_sentences(&self) -> Vec<String> {
+        self.idleness.iter().map(|reason| tr!("{reason}.", "{reason}。")).collect()
+    }
+
+    fn master_down(&self, running: &[Sentinel<'a>]) -> Option<Problem> {
+        let views = || running.iter().map(|(_, view)| *view);
+        let Some(first) = views().filter_map(View::named_down).min_by_key(|line| line.clock) else {
+            let text = tr!("No sentinel in these logs is running.", "这些日志中没有哨兵在运行。");
+            let last = self.views.by_host.values().filter_map(|view| view.last.as_ref());
+            return Some(Problem::new(Harm::Doubt, text, last.max_by_key(|line| line.clock)?));
+        };
+        let address = self.views.by_host[&first.host].named();
+        let name = self.name;
+        let text = tr!(
+            "The sentinels consider the master of {name}, {address}, down.",
+            "哨兵认为 {name} 的主节点 {address} 已下线。"
+        );
+        let mut problem = Problem::new(Harm::Outage, text, first);
+        problem.is_master_down = true;
+        let agreed = views().find_map(|view| view.agreed.as_ref());
+        if agreed.is_none() {
+            problem.gate = Some(Gate::Agreement);
+            problem.details = self.views.without_agreement(self.servers.names);
+            problem.evidence = views().find_map(View::lonely_reset).unwrap_or(first).clone();
+            if self.lacks_logs(running) {
+                problem.harm = Harm::Doubt;
+            }
+        } else {
+            self.failed_attempts(running, &mut problem);
+        }
+        problem.details.extend(self.idle_sentences());
+        if let Some(server) = self.server_at(address).filter(|server| server.run.is_replica) {
+            problem.is_master_down = false;
+            problem.details.push(tr!(
+                "According to its log, {} is a replica.",
+                "根据 {} 的日志，它是从节点。",
+                self.servers.name(server.host)
+            ));
+        }
+        Some(problem)
+    }
+
+    /// Returns whether a sentinel without a log may see things differently.
+    fn lacks_logs(&self, running: &[Sentinel<'a>]) -> bool {
+        let known = running.iter().map(|(_, view)| view.sentinels.len() + 1).max().unwrap_or(0);
+        self.views.by_host.len() < known.max(2)
+    }
+
+    /// Sets the gate at which the attempt that came furthest has stopped.
+    fn failed_attempts(&self, running: &[Sentinel<'a>], problem: &mut Problem) {
+        const FURTHEST_LAST: [Kind; 6] = [
+            Kind::TryFailover,
+            Kind::AbortNotElected,
+            Kind::Elected,
+            Kind::AbortNoGoodSlave,
+            Kind::AbortMasterTimeout,
+            Kind::AbortSlaveTimeout,
+        ];
+        problem.gate = Some(Gate::Votes);
+        let steps = running.iter().filter_map(|(_, view)| view.progress.as_ref());
+        let rank = |kind: &Kind| FURTHEST_LAST.iter().position(|other| other == kind);
+        let Some((kind, line)) = steps.max_by_key(|(kind, line)| (rank(kind), line.clock)) else {
+            problem.details.push(tr!(
+                "A quorum agrees, but no sentinel in these logs has begun a failover.",
+                "已达到 quorum，但这些日志中没有哨兵发起故障转移。"
+            ));
+            return;
+        };
+        problem.evidence = line.clone();
+        let view = &self.views.by_host[&line.host];
+        let details = &mut problem.details;
+        match kind {
+            Kind::TryFailover | Kind::AbortNotElected => {
+                details.push(tr!("No sentinel has been elected.", "没有哨兵当选。"));
+                details.extend(unreachable_sentinels(view.sentinels.values()));
+            }
+            Kind::AbortNoGoodSlave => {
+                problem.gate = Some(Gate::Candidate);
+                details.push(tr!("No replica is suitable.", "没有合格的从节点。"));
+                let down = view.replicas.values().filter(|replica| replica.down.is_some());
+                for replica in down {
+                    let down = self.replica_down(replica);
+                    details
+                        .extend(down.into_iter().flat_map(|p| [vec![p.text], p.details].concat()));
+                }
+                if view.replicas.values().any(|replica| replica.down.is_none()) {
+                    details.push(tr!(
+                        "Check the replicas' replica-priority, and how long their links were down.",
+                        "请检查各从节点的 replica-priority，以及它们与主节点断开了多久。"
+                    ));
+                }
+            }
+            Kind::AbortSlaveTimeout => {
+                problem.gate = Some(Gate::Promotion);
+                details.push(tr!(
+                    "The selected replica did not become a master. Check whether CONFIG or SLAVEOF \
+                     is renamed there, or denied by an ACL.",
+                    "选中的从节点没有成为主节点。请检查它的 CONFIG 或 SLAVEOF 是否被重命名，\
+                     或者被 ACL 禁止。"
+                ));
+            }
+            _ => {
+                problem.gate = Some(Gate::Promotion);
+                details.push(tr!("No replica has been promoted.", "还没有从节点被提升。"));
+            }
+        }
+    }
+
+    fn two_masters(&self, named: &BTreeMap<&str, Vec<Sentinel<'a>>>) -> Option<Problem> {
+        let addresses: Vec<&str> = named.keys().copied().collect();
+        let text = tr!(
+            "The sentinels name different masters for {}: {}.",
+            "各哨兵给出的 {} 的主节点不一致：{}。",
+            self.name,
+            listed(&addresses)
+        );
+        let lines = named.values().flatten().filter_map(|(_, view)| view.last.as_ref());
+        // The log of one sentinel may simply end earlier than those of the others.
+        let is_certain = named
+            .values()
+            .flatten()
+            .all(|(_, view)| view.sentinels.values().any(|peer| peer.down.is_some()));
+        let harm = if is_certain { Harm::TwoMasters } else { Harm::Doubt };
+        let mut problem = Problem::new(harm, text, lines.min_by_key(|line| line.clock)?);
+        for (address, sentinels) in named {
+            let who = self.servers.listed(sentinels.iter().map(|(host, _)| *host));
+            problem.details.push(tr!("{address} is named by {who}.", "{who} 给出的是 {address}。"));
+        }
+        Some(problem.at(Gate::Clients))
+    }
+
+    /// Adds the sentinels that do not consider `master` a working master, or cannot judge it.
+    fn dissent(
+        &self,
+        master: &str,
+        supporters: &[Sentinel<'a>],
+        running: &[Sentinel<'a>],
+        verdict: &mut Verdict,
+    ) {
+        let harm =
+            if 2 * supporters.len() > running.len() { Harm::Disagreement } else { Harm::Doubt };
+        for (host, view) in running {
+            let name = self.servers.name(*host);
+            if view.named() != master
+                && let Some(line) = &view.last
+            {
+                let text = tr!(
+                    "{name} names {} as the master, not {master}.",
+                    "{name} 认为主节点是 {}，而不是 {master}。",
+                    view.named()
+                );
+                verdict.problems.push(Problem::new(harm, text, line).at(Gate::Clients));
+            } else if let Some(line) = view.named_down() {
+                let text = tr!(
+                    "{name} considers the master down, but not all sentinels do.",
+                    "{name} 认为主节点已下线，但并非所有哨兵都这样认为。"
+                );
+                verdict.problems.push(Problem::new(harm, text, line).at(Gate::Agreement));
+            }
+        }
+        let tilts: Vec<&Quote> = supporters.iter().filter_map(|(s, _)| self.tilts.get(s)).collect();
+        if let Some(line) = tilts.first() {
+            let harm = if tilts.len() == supporters.len() { Harm::Doubt } else { Harm::Risk };
+            let text = tr!("Not all sentinels watch the master.", "并非所有哨兵都在监控主节点。");
+            let mut problem = Problem::new(harm, text, line).at(Gate::Suspicion);
+            problem.details = self.idle_sentences();
+            verdict.problems.push(problem);
+        }
+    }
+
+    /// Adds the servers that may be masters too. Without sentinels that reach it, a replaced
+    /// master goes on accepting writes.
+    fn other_masters(&self, master: &str, supporters: &[Sentinel<'a>], verdict: &mut Verdict) {
+        let doubt = |name: &str, line: &Quote| {
+            let text = tr!(
+                "{name} has not become a replica of {master}.",
+                "{name} 还没有成为 {master} 的从节点。"
+            );
+            Problem::new(Harm::Doubt, text, line).at(Gate::Clients).because(tr!(
+                "If it is running, it accepts writes too.",
+                "如果它还在运行，那么它也在接受写入。"
+            ))
+        };
+        let mut others: Vec<&Process> = self.members().filter(|s| !s.run.is_replica).collect();
+        let own = self.server_at(master).map(|server| server.host);
+        others.retain(|server| Some(server.host) != own);
+        let is_placed = |server: &Process| self.servers.directory.address_of(server.host).is_some();
+        if own.is_none() && matches!(others[..], [only] if !is_placed(only)) {
+            others.clear();
+        }
+        let down = self.down_replicas(supporters);
+        for server in others {
+            let name = self.servers.name(server.host);
+            let is_it = |peer: &&&Peer| {
+                self.server_at(&peer.address).is_some_and(|other| other.host == server.host)
+            };
+            let seen_down = down.iter().find(is_it).and_then(|peer| peer.down.as_ref());
+            if let Some(line) = self.servers.end_of(server) {
+                verdict.problems.push(stopped(name, line));
+            } else if let Some(line) = seen_down.or(server.role_line.as_ref()) {
+                verdict.problems.push(doubt(name, line));
+            }
+        }
+        for peer in down {
+            let server = self.server_at(&peer.address);
+            if server.is_none() && self.views.former.contains(&peer.address) {
+                verdict.problems.extend(peer.down.iter().map(|line| doubt(&peer.address, line)));
+            } else if server.is_none_or(|server| server.run.is_replica) {
+                verdict.problems.extend(self.replica_down(peer));
+            }
+        }
+    }
+
+    /// Returns the replicas that none of these sentinels reaches.
+    fn down_replicas(&self, sentinels: &[Sentinel<'a>]) -> Vec<&'a Peer> {
+        let peers = || sentinels.iter().flat_map(|&(_, view)| view.replicas.values());
+        let mut down: BTreeMap<&str, &Peer> = peers().map(|p| (p.address.as_str(), p)).collect();
+        for peer in peers().filter(|peer| peer.down.is_none()) {
+            down.remove(peer.address.as_str());
+        }
+        down.into_values().collect()
+    }
+
+    fn replica_down(&self, replica: &Peer) -> Option<Problem> {
+        let at = &replica.address;
+        let text = tr!("The replica {at} is unreachable.", "从节点 {at} 连不上。");
+        let mut problem = Problem::new(Harm::Replica, text, replica.down.as_ref()?);
+        if !self.views.former.contains(at) {
+            problem.details.extend(never_up(replica));
+        }
+        Some(problem)
+    }
+
+    fn replicas(&self, master: &str, supporters: &[Sentinel<'a>], verdict: &mut Verdict) {
+        let down = self.down_replicas(supporters);
+        for server in self.members().filter(|server| server.run.is_replica) {
+            let is_it = |peer: &&Peer| {
+                self.server_at(&peer.address).is_some_and(|other| other.host == server.host)
+            };
+            if down.iter().any(is_it) {
+                continue;
+            }
+            let name = self.servers.name(server.host);
+            let followed = server.ties.upstream.address.as_deref();
+            if let Some(line) = &server.run.exit {
+                verdict.problems.push(stopped(name, line));
+            } else if let Some(problem) = server.link_problem(name) {
+                verdict.problems.push(problem);
+            } else if let Some(other) = followed.filter(|at| *at != master)
+                && self.views.former.contains(other)
+                && let Some(line) = &server.role_line
+            {
+                let text = tr!(
+                    "{name} follows {other}, not {master}.",
+                    "{name} 跟随的是 {other}，而不是 {master}。"
+                );
+                verdict.problems.push(Problem::new(Harm::Replica, text, line));
+            }
+            verdict.shows_replicas |= matches!(server.run.link, Link::Up);
+        }
+    }
+
+    /// Returns the problem of sentinels that are down, according to the best connected one.
+    fn missing_sentinels(&self, supporters: &[Sentinel<'a>]) -> Option<Problem> {
+        let reached =
+            |view: &View| view.sentinels.values().filter(|p| p.down.is_none()).count() + 1;
+        let (host, view) = supporters.iter().max_by_key(|(_, view)| reached(view))?;
+        let first = view.sentinels.values().find(|peer| peer.down.is_some())?;
+        let text = unreachable_sentinels(view.sentinels.values())?;
+        let mut problem = Problem::new(Harm::Risk, text, first.down.as_ref()?);
+        let known = view.sentinels.len() + 1;
+        let needed = votes_needed(known, self.views.quorum);
+        let reached = reached(view);
+        // A log that begins later names only the sentinels that are down.
+        if reached < needed && view.sentinels.values().all(|peer| peer.found.is_some()) {
+            let gate = if reached < self.views.quorum { Gate::Agreement } else { Gate::Votes };
+            problem = problem.at(gate).because(tr!(
+                "{} cannot lead a failover: that takes {needed} of the {known} sentinels.",
+                "{} 无法主持故障转移：这需要 {known} 个哨兵中的 {needed} 个。",
+                self.servers.name(*host)
+            ));
+            if needed > known {
+                problem.details = vec![tr!(
+                    "The quorum is {needed}, but only {known} sentinels are known.",
+                    "quorum 是 {needed}，但已知的哨兵只有 {known} 个。"
+                )];
+            }
+        }
+        problem.details.extend(never_up(first));
+        Some(problem)
+    }
+
+    fn running_address(&self, running: &[Sentinel<'a>]) -> Option<String> {
+        let is_reached = |id: &str| {
+            let mut peers = running.iter().filter_map(|(_, view)| view.sentinels.get(id));
+            peers.all(|peer| peer.down.is_none())
+        };
+        let own = running.iter().filter_map(|(_, view)| view.id.as_ref());
+        let others = running.iter().flat_map(|(_, view)| view.sentinels.keys());
+        let mut reached = own.chain(others).filter(|id| is_reached(id));
+        reached.find_map(|id| self.views.addresses.get(id)).cloned()
+    }
+}
+
+/// Says what to check if a peer may never have answered.
+fn never_up(peer: &Peer) -> Option<String> {
+    Some(tr!(
+        "{} has been down since {} after its discovery. Check its announced address and its \
+         password.",
+        "{} 被发现 {} 后就一直处于下线状态。请检查它通告的地址和它的密码。",
+        peer.address,
+        peer.down_from_the_start()?.rounded()
+    ))
+}

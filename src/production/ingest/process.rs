@@ -1,0 +1,361 @@
+//! Follows the state of one process through its log. The state depends only on the order of the
+//! lines, so it is right even if the machines' clocks differ.
+
+use std::collections::BTreeMap;
+
+use super::look::{is_start, is_start_up};
+use super::ties::{Ties, Upstream, connects_to};
+use super::verdict::{Harm, Problem, Quote};
+use crate::base::tr;
+use crate::explain::gate::Gate;
+use crate::trace::read::{Line, Years, captures};
+use crate::trace::{CantFailover, Fact, FailClearReason, HostId, NodeId};
+
+/// A replica's connection to its master.
+#[derive(Default)]
+pub(super) enum Link {
+    #[default]
+    Unknown,
+    Up,
+    /// With the latest error, or else the line that shows the loss.
+    Down(Quote),
+}
+
+/// The part of the state that a restart resets.
+#[derive(Default)]
+pub(super) struct Run {
+    /// When the process started, if the log shows that.
+    pub started: Option<u64>,
+    /// Whether the log also shows an earlier process.
+    pub is_restart: bool,
+    has_data: bool,
+    pub is_ready: bool,
+    pub exit: Option<Quote>,
+    pub is_replica: bool,
+    pub link: Link,
+    /// The last `cluster_state`. True means ok.
+    pub state: Option<(bool, Quote)>,
+    /// Whether the state is `fail` for another reason than a node that is marked FAIL.
+    pub is_isolated: bool,
+    /// The gate at which its attempt to replace its master stands.
+    pub election: Option<(Gate, Quote)>,
+    is_asked_to_take_over: bool,
+    snapshot_error: Option<Quote>,
+    append_error: Option<Quote>,
+}
+
+pub(super) struct Process {
+    pub host: HostId,
+    pub years: Years,
+    pid: Option<u32>,
+    /// Whether a new process has logged its start-up banner but is still using the role `C`, as
+    /// servers do until they are initialised.
+    is_starting: bool,
+    /// The time of the first line of the current process.
+    first: u64,
+    /// The time of the last line.
+    pub last: u64,
+    /// The role letter of the last line.
+    letter: Option<char>,
+    pub is_cluster_node: bool,
+    /// Whether it has been a replica since its last election, so that it has no slots.
+    pub has_no_slots: bool,
+    pub was_ever_replica: bool,
+    /// The last line at which its role changed, or else its first line.
+    pub role_line: Option<Quote>,
+    /// The line in which it took a new node id, until it is part of a working cluster again.
+    pub new_identity: Option<Quote>,
+    /// Whether it has marked each node FAIL (true) or cleared that. `nodes.conf` keeps the marks.
+    pub marks: BTreeMap<NodeId, (bool, Quote)>,
+    /// The last refused connection to each address of a master.
+    pub refusals: BTreeMap<String, Quote>,
+    /// When it took over, and from whom.
+    pub promotions: Vec<(u64, Upstream)>,
+    /// When it gave up being a master, and for whom.
+    pub demotions: Vec<(u64, NodeId)>,
+    /// The replication ids that it created after a restart without data, and when it restarted.
+    pub empty_starts: BTreeMap<String, u64>,
+    /// When it replaced data that it had with a copy, by the replication id of the copy.
+    pub copies: BTreeMap<String, u64>,
+    is_copying: bool,
+    pub ties: Ties,
+    pub run: Run,
+}
+
+impl Process {
+    pub fn new(host: HostId, year: Option<u64>) -> Process {
+        Process {
+            host,
+            years: Years::from(year),
+            pid: None,
+            is_starting: false,
+            first: 0,
+            last: 0,
+            letter: None,
+            is_cluster_node: false,
+            has_no_slots: false,
+            was_ever_replica: false,
+            role_line: None,
+            new_identity: None,
+            marks: BTreeMap::new(),
+            refusals: BTreeMap::new(),
+            promotions: Vec::new(),
+            demotions: Vec::new(),
+            empty_starts: BTreeMap::new(),
+            copies: BTreeMap::new(),
+            is_copying: false,
+            ties: Ties::default(),
+            run: Run::default(),
+        }
+    }
+
+    pub fn is_server(&self) -> bool {
+        matches!(self.letter, Some('M' | 'S'))
+    }
+
+    pub fn says_ok(&self) -> bool {
+        matches!(self.run.state, Some((true, _)))
+    }
+
+    /// Returns the line in which it reported `cluster_state:fail`, if that is its last state.
+    pub fn says_fail(&self) -> Option<&Quote> {
+        self.run.state.as_ref().filter(|(ok, _)| !ok).map(|(_, line)| line)
+    }
+
+    /// Returns the start event if this is a process's first line. In containers, every process has
+    /// pid 1, so a new process is recognised by its start-up banner.
+    pub fn start(&mut self, line: &Line<'_>) -> Option<Fact> {
+        const STILL_STARTING: u64 = 1_000_000;
+        let is_new_banner = self.run.is_ready || line.clock.abs_diff(self.first) > STILL_STARTING;
+        if is_start(line.text) && is_new_banner {
+            self.is_starting = true;
+        }
+        if line.role == 'C' {
+            return None;
+        }
+        let before = self.pid.replace(line.pid);
+        if before == Some(line.pid) && !self.is_starting {
+            return None;
+        }
+        let is_restart = before.is_some();
+        let is_new = is_restart || self.is_starting || is_start_up(line.text);
+        self.run = Run { started: is_new.then_some(line.clock), is_restart, ..Run::default() };
+        self.letter = None;
+        self.role_line = None;
+        self.is_starting = false;
+        self.first = line.clock;
+        Some(Fact::Started { boot: u32::from(is_new), pid: line.pid })
+    }
+
+    /// Applies a line that is not from a child process. `fact` is its meaning, if it has one.
+    pub fn hear(&mut self, line: &Line<'_>, fact: Option<&Fact>) {
+        self.last = line.clock;
+        if self.letter.replace(line.role) != Some(line.role) {
+            self.set_role(line.role == 'S', line);
+        }
+        if !line.is_notice() || line.role == 'X' {
+            return;
+        }
+        self.ties.hear(line, fact);
+        match fact {
+            Some(fact) => {
+                self.server_fact(line, fact);
+                self.cluster_fact(line, fact);
+            }
+            None => self.other_line(line),
+        }
+    }
+
+    fn quote(&self, line: &Line<'_>) -> Quote {
+        Quote::new(self.host, line.clock, line.text)
+    }
+
+    fn set_role(&mut self, is_replica: bool, line: &Line<'_>) {
+        if self.run.is_replica != is_replica || self.role_line.is_none() {
+            self.role_line = Some(self.quote(line));
+            self.run.link = Link::Unknown;
+        }
+        self.run.is_replica = is_replica;
+        if is_replica {
+            self.has_no_slots = true;
+            self.was_ever_replica = true;
+            self.new_identity = None;
+        }
+    }
+
+    fn lose_link(&mut self, line: &Line<'_>) {
+        if !matches!(self.run.link, Link::Down(_)) {
+            self.run.link = Link::Down(self.quote(line));
+        }
+    }
+
+    fn server_fact(&mut self, line: &Line<'_>, fact: &Fact) {
+        match fact {
+            Fact::ByeBye | Fact::Exited { .. } => self.run.exit = Some(self.quote(line)),
+            Fact::MasterModeEnabled { .. } => {
+                self.set_role(false, line);
+                self.ties.leave();
+            }
+            Fact::MasterLinkLost | Fact::MasterTimedOut => self.lose_link(line),
+            Fact::FullResync { .. } => self.is_copying = self.run.has_data,
+            Fact::SyncDone | Fact::PartialResync { .. } => {
+                if std::mem::take(&mut self.is_copying)
+                    && let Some(replid) = &self.ties.upstream.replid
+                {
+                    self.copies.entry(replid.clone()).or_insert(line.clock);
+                }
+                self.run.link = Link::Up;
+                self.run.has_data = true;
+                self.run.election = None;
+            }
+            _ => {}
+        }
+    }
+
+    fn cluster_fact(&mut self, line: &Line<'_>, fact: &Fact) {
+        let quote = self.quote(line);
+        let run = &mut self.run;
+        match *fact {
+            Fact::StateChanged { ok } => {
+                run.state = Some((ok, quote));
+                run.is_isolated = !ok && !self.marks.values().any(|(is_failed, _)| *is_failed);
+                if ok {
+                    self.new_identity = None;
+                }
+            }
+            Fact::DownBecause { minority } => {
+                run.state = Some((false, quote));
+                run.is_isolated = minority;
+            }
+            Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => {
+                self.marks.insert(node, (true, quote));
+            }
+            Fact::FailCleared { node, why } => {
+                self.marks.insert(node, (false, quote));
+                if why != FailClearReason::ReplicaReachable {
+                    run.election = None;
+                }
+            }
+            Fact::ManualAccepted { .. } => run.is_asked_to_take_over = true,
+            Fact::ManualTimedOut => run.is_asked_to_take_over = false,
+            Fact::ElectionScheduled { .. }
+            | Fact::ElectionStarted { .. }
+            | Fact::CantFailover { .. } => {
+                let is_too_old = *fact == Fact::CantFailover { why: CantFailover::DataAge };
+                let gate = if is_too_old { Gate::Candidate } else { Gate::Votes };
+                if !run.is_asked_to_take_over {
+                    run.election = Some((gate, quote));
+                }
+            }
+            Fact::ElectionWon { .. } | Fact::TakingOver => {
+                run.election = None;
+                run.is_asked_to_take_over = false;
+                self.set_role(false, line);
+                self.has_no_slots = false;
+                self.promotions.push((line.clock, self.ties.leave()));
+            }
+            Fact::Promoted { from } => {
+                if let Some((_, upstream)) = self.promotions.last_mut() {
+                    upstream.identify(from);
+                }
+            }
+            Fact::Reconfigured { master }
+            | Fact::SubReplica { master }
+            | Fact::MigratingTo { master } => {
+                run.election = None;
+                run.is_asked_to_take_over = false;
+                if !self.has_no_slots {
+                    self.demotions.push((line.clock, master));
+                }
+                self.set_role(true, line);
+            }
+            Fact::VoteGranted { .. } | Fact::VoteDenied { .. } | Fact::ManualRequested { .. } => {}
+            _ => return,
+        }
+        self.is_cluster_node = true;
+    }
+
+    fn other_line(&mut self, line: &Line<'_>) {
+        let is = |phrase: &str| captures(phrase, line.text).is_some();
+        if connects_to(line.text).is_some() {
+            self.set_role(true, line);
+            self.lose_link(line);
+        } else if is_sync_error(line.text) {
+            self.run.link = Link::Down(self.quote(line));
+            if line.text.ends_with("Connection refused")
+                && let Some(address) = &self.ties.upstream.address
+            {
+                self.refusals.insert(address.clone(), self.quote(line));
+            }
+        } else if is("No cluster configuration found") || is("Node hard reset") {
+            self.is_cluster_node = true;
+            self.marks.clear();
+            if self.run.is_restart || self.run.is_ready {
+                self.new_identity = Some(self.quote(line));
+            }
+        } else if is("Node configuration loaded") || is("Running mode=cluster") {
+            self.is_cluster_node = true;
+        } else if is("DB loaded from") {
+            self.run.has_data = true;
+        } else if is("Ready to accept connections") {
+            self.run.is_ready = true;
+        } else if is("Replication backlog created") {
+            let is_empty = self.run.is_restart && self.run.is_ready && !self.run.has_data;
+            if is_empty && let Some(replid) = &self.ties.replid {
+                self.empty_starts.insert(replid.clone(), self.first);
+            }
+        } else if is("Background saving error") || is("Can't save in background") {
+            self.run.snapshot_error = Some(self.quote(line));
+        } else if is("Background saving terminated with success") || is("DB saved on disk") {
+            self.run.snapshot_error = None;
+        } else if is("Error writing to the AOF file") {
+            self.run.append_error = Some(self.quote(line));
+        } else if is("AOF write error looks solved") {
+            self.run.append_error = None;
+        }
+        // A log that begins later than its process does not show how the data was loaded.
+        self.run.has_data |= self.run.started.is_none();
+    }
+
+    /// Returns the problem of a master that cannot write to its disk.
+    pub fn disk_problem(&self, name: &str) -> Option<Problem> {
+        if let Some(line) = &self.run.append_error {
+            let text = tr!(
+                "{name} cannot write its append-only file, so it refuses writes.",
+                "{name} 无法写入 AOF 文件，因此拒绝写入。"
+            );
+            return Some(Problem::new(Harm::Outage, text, line).at(Gate::Clients));
+        }
+        let line = self.run.snapshot_error.as_ref()?;
+        let text = tr!("The last snapshot of {name} failed.", "{name} 最近一次保存快照失败。");
+        Some(Problem::new(Harm::Doubt, text, line).at(Gate::Clients).because(tr!(
+            "It refuses writes unless stop-writes-on-bgsave-error is off.",
+            "除非关闭了 stop-writes-on-bgsave-error，否则它会拒绝写入。"
+        )))
+    }
+
+    /// Returns the problem of a replica that is not in sync with its master.
+    pub fn link_problem(&self, name: &str) -> Option<Problem> {
+        let Link::Down(line) = &self.run.link else { return None };
+        let text = tr!("{name} is not in sync with a master.", "{name} 没有与主节点保持同步。");
+        self.run.is_replica.then(|| Problem::new(Harm::Replica, text, line))
+    }
+}
+
+/// Returns whether a replica says in this line why it could not sync with its master.
+pub(super) fn is_sync_error(text: &str) -> bool {
+    const ERRORS: [&str; 11] = [
+        "Error condition on socket for SYNC",
+        "Unable to connect to master",
+        "Timeout connecting to the master",
+        "Timeout receiving bulk data from master",
+        "Error reply to PING from master",
+        "Unable to AUTH to master",
+        "Unexpected reply to PSYNC from master",
+        "Master is currently unable to PSYNC",
+        "Master did not respond to command during SYNC handshake",
+        "Master aborted replication with an error",
+        "I/O error trying to sync with master",
+    ];
+    ERRORS.iter().any(|phrase| captures(phrase, text).is_some())
+}

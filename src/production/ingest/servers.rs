@@ -1,0 +1,126 @@
+//! All processes when the logs end, and what they show together about the servers among them.
+
+use std::collections::BTreeMap;
+
+use super::incident::Incident;
+use super::outage::{Sign, time_of_day};
+use super::process::{Link, Process};
+use super::ties::Directory;
+use super::verdict::{Harm, Problem, Quote, Verdict};
+use crate::base::{Id, listed, tr};
+use crate::redis::registry::Registry;
+use crate::trace::HostId;
+
+#[derive(Clone, Copy)]
+pub(super) struct Servers<'a> {
+    /// Indexed by host. Hosts without a log come after these.
+    pub processes: &'a [Process],
+    pub directory: &'a Directory,
+    pub names: &'a Registry,
+}
+
+impl<'a> Servers<'a> {
+    pub fn all(self) -> impl Iterator<Item = &'a Process> {
+        self.processes.iter().filter(|process| process.is_server())
+    }
+
+    /// Returns the server, if it has logged anything.
+    pub fn get(self, host: HostId) -> Option<&'a Process> {
+        self.processes.get(host.index()).filter(|process| process.is_server())
+    }
+
+    pub fn name(self, host: HostId) -> &'a str {
+        self.names.host_name(host)
+    }
+
+    pub fn listed(self, hosts: impl IntoIterator<Item = HostId>) -> String {
+        listed(&hosts.into_iter().map(|host| self.name(host)).collect::<Vec<_>>())
+    }
+
+    pub fn master_of(self, replica: &Process) -> Option<HostId> {
+        if !replica.run.is_replica {
+            return None;
+        }
+        self.directory.master(&replica.ties.upstream, self.names)
+    }
+
+    /// Returns the line that shows that a server's process has ended: its own last line, or a
+    /// connection that was refused after that.
+    pub fn end_of(self, server: &'a Process) -> Option<&'a Quote> {
+        if server.run.exit.is_some() {
+            return server.run.exit.as_ref();
+        }
+        let refusals = self.all().flat_map(|replica| &replica.refusals);
+        let its = refusals.filter(|(at, _)| self.directory.host_at(at) == Some(server.host));
+        its.map(|(_, line)| line).find(|line| line.clock > server.last)
+    }
+
+    /// Returns the verdict for servers without a cluster and without logs of sentinels.
+    pub fn verdict(self) -> Verdict {
+        let mut verdict = Verdict::default();
+        let masters: Vec<&Process> = self.all().filter(|server| !server.run.is_replica).collect();
+        let mut running = Vec::new();
+        for server in self.all() {
+            let name = self.name(server.host);
+            if let Some(line) = self.end_of(server) {
+                let mut problem = stopped(name, line);
+                if !server.run.is_replica && masters.len() == 1 {
+                    problem.harm = Harm::Doubt;
+                    problem.is_master_down = true;
+                }
+                verdict.problems.push(problem);
+            } else if server.run.is_replica {
+                verdict.problems.extend(server.link_problem(name));
+                verdict.shows_replicas |= matches!(server.run.link, Link::Up);
+            } else {
+                verdict.problems.extend(server.disk_problem(name));
+                running.push(server);
+            }
+        }
+        if let [master] = running[..] {
+            let is_followed = |replica: &Process| {
+                matches!(replica.run.link, Link::Up) && self.master_of(replica) == Some(master.host)
+            };
+            verdict.shows_agreement = self.all().any(is_followed);
+            verdict.shows_writes = verdict.shows_agreement;
+            verdict.running = self.directory.address_of(master.host).map(str::to_string);
+        }
+        verdict
+    }
+
+    /// Returns an incident for each master that restarted without data and was then copied.
+    pub fn emptied(self) -> Vec<Incident> {
+        let mut incidents = Vec::new();
+        for master in self.all() {
+            for (replid, &started) in &master.empty_starts {
+                let copied = |replica: &Process| Some((replica.host, *replica.copies.get(replid)?));
+                let copies: BTreeMap<HostId, u64> = self.all().filter_map(copied).collect();
+                let Some(&last) = copies.values().max() else { continue };
+                let name = self.name(master.host);
+                let replicas = self.listed(copies.keys().copied());
+                let mut incident = Incident::new(Some(name.into()), Some((started, Sign::Command)));
+                incident.title = Some(tr!(
+                    "{name} restarted without data, and {replicas} copied the empty master",
+                    "{name} 重启后没有数据，{replicas} 随后复制了这个空的主节点"
+                ));
+                for (&replica, &at) in &copies {
+                    incident.remarks.push(tr!(
+                        "{} replaced its data with that of {name} at {}",
+                        "{} 在 {} 用 {name} 的数据替换了自己的数据",
+                        self.name(replica),
+                        time_of_day(at)
+                    ));
+                }
+                incident.lasted_until = Some(last);
+                incident.ended = Some(last);
+                incidents.push(incident);
+            }
+        }
+        incidents
+    }
+}
+
+/// Returns the problem of a server that is not running, and whose data another one serves.
+pub(super) fn stopped(name: &str, line: &Quote) -> Problem {
+    Problem::new(Harm::Replica, tr!("{name} is not running.", "{name} 没有在运行。"), line)
+}

@@ -1,0 +1,434 @@
+//! The verdict for a cluster. Logs do not mention slots, so a shard is a master together with the
+//! nodes that replaced it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::causes::node_of;
+use super::process::{Link, Process};
+use super::servers::{Servers, stopped};
+use super::verdict::{Harm, Problem, Quote, Verdict};
+use crate::base::tr;
+use crate::explain::gate::Gate;
+use crate::trace::HostId;
+
+/// A failover that the logs show.
+pub(super) struct Succession {
+    pub old: Option<HostId>,
+    /// `None` if the logs only show that the slots are served again.
+    pub new: Option<HostId>,
+    pub epoch: Option<u64>,
+}
+
+/// What the failovers in the logs add to the state of the processes.
+#[derive(Default)]
+pub(super) struct History {
+    pub successions: Vec<Succession>,
+    /// When each candidate without a log last got a vote, unless it is known to have won.
+    pub unlogged_candidates: BTreeMap<HostId, u64>,
+}
+
+#[derive(Default)]
+struct Shard {
+    /// The nodes that are masters according to their last lines, or have no log.
+    masters: Vec<HostId>,
+    /// The last failover.
+    last: Option<usize>,
+}
+
+struct Judge<'a> {
+    servers: Servers<'a>,
+    history: &'a History,
+    /// The nodes that are marked FAIL, each with the first line that says so.
+    failed: BTreeMap<HostId, &'a Quote>,
+    /// The nodes that neither have exited nor are marked FAIL.
+    witnesses: Vec<&'a Process>,
+    serving: Vec<HostId>,
+    /// The masters that are down, and that no log shows a successor of.
+    lost: BTreeSet<HostId>,
+    verdict: Verdict,
+}
+
+/// Returns the verdict, and the masters that are down without a known successor.
+pub(super) fn judge(servers: Servers<'_>, history: &History) -> (Verdict, BTreeSet<HostId>) {
+    let failed = failed(servers);
+    let is_witness = |node: &&Process| node.run.exit.is_none() && !failed.contains_key(&node.host);
+    let witnesses = servers.all().filter(is_witness).collect();
+    let mut judge = Judge {
+        servers,
+        history,
+        failed,
+        witnesses,
+        serving: Vec::new(),
+        lost: BTreeSet::new(),
+        verdict: Verdict::default(),
+    };
+    judge.verdict.shows_writes = judge.witnesses.iter().any(|node| node.says_ok());
+    for shard in judge.shards().values() {
+        judge.shard(shard);
+    }
+    judge.elections();
+    judge.states();
+    judge.replicas();
+    judge.verdict.running = judge.running_address();
+    (judge.verdict, judge.lost)
+}
+
+/// Returns the nodes that are marked FAIL. A node that is down itself keeps its outdated marks, so
+/// those only count if no other node has an opinion.
+fn failed(servers: Servers<'_>) -> BTreeMap<HostId, &Quote> {
+    let mut opinions: BTreeMap<HostId, Vec<&(bool, Quote)>> = BTreeMap::new();
+    for (&node, mark) in servers.all().flat_map(|observer| &observer.marks) {
+        // The mark of an id that a node has given up says nothing about its process.
+        if let Some(host) = servers.names.owner(node)
+            && node_of(host, servers.names) == Some(node)
+        {
+            opinions.entry(host).or_default().push(mark);
+        }
+    }
+    let is_failed = |marks: &[&(bool, Quote)]| {
+        marks.iter().max_by_key(|(_, line)| line.clock).is_some_and(|(is_failed, _)| *is_failed)
+    };
+    let is_outdated = |observer: HostId| {
+        servers.get(observer).is_some_and(|node| node.run.exit.is_some())
+            || opinions.get(&observer).is_some_and(|marks| is_failed(marks))
+    };
+    let mut failed = BTreeMap::new();
+    for (&host, all) in &opinions {
+        let mut marks = all.clone();
+        marks.retain(|(_, line)| !is_outdated(line.host));
+        if marks.is_empty() {
+            marks.clone_from(all);
+        }
+        let lines = marks.iter().filter(|(is_failed, _)| *is_failed).map(|(_, line)| line);
+        if is_failed(&marks)
+            && let Some(first) = lines.min_by_key(|line| line.clock)
+        {
+            failed.insert(host, first);
+        }
+    }
+    failed
+}
+
+impl<'a> Judge<'a> {
+    /// Returns the shards by their first masters.
+    fn shards(&self) -> BTreeMap<HostId, Shard> {
+        let successions = &self.history.successions;
+        let mut order: Vec<usize> = (0..successions.len()).collect();
+        // Epochs order the failovers even if the clocks differ.
+        if successions.iter().all(|succession| succession.epoch.is_some()) {
+            order.sort_by_key(|&i| successions[i].epoch);
+        }
+        let mut shards: BTreeMap<HostId, Shard> = BTreeMap::new();
+        let mut shard_of: BTreeMap<HostId, HostId> = BTreeMap::new();
+        for i in order {
+            let Some(old) = successions[i].old else { continue };
+            let first = *shard_of.entry(old).or_insert(old);
+            shards.entry(first).or_default().last = Some(i);
+            shard_of.extend(successions[i].new.map(|new| (new, first)));
+        }
+        let mut nodes: BTreeSet<HostId> = self.servers.all().map(|node| node.host).collect();
+        nodes.extend(self.failed.keys().chain(shard_of.keys()));
+        for host in nodes {
+            if self.servers.get(host).is_none_or(|node| !node.has_no_slots) {
+                let first = shard_of.get(&host).copied().unwrap_or(host);
+                shards.entry(first).or_default().masters.push(host);
+            }
+        }
+        shards
+    }
+
+    /// Returns the line that shows that a master is gone, frozen or cut off.
+    fn loss(&self, host: HostId) -> Option<&'a Quote> {
+        let marked = self.failed.get(&host).copied();
+        let Some(node) = self.servers.get(host) else { return marked };
+        let own = node.new_identity.as_ref().or(node.run.exit.as_ref());
+        own.or(marked).or_else(|| {
+            // Without a majority, nobody marks it. Its replicas still find its port closed.
+            let line = self.servers.end_of(node)?;
+            let is_still_refused = |replica: &&Process| {
+                replica.host == line.host
+                    && self.servers.master_of(replica) == Some(host)
+                    && matches!(replica.run.link, Link::Down(_))
+            };
+            self.witnesses.iter().any(is_still_refused).then_some(line)
+        })
+    }
+
+    fn refuses(&self, host: HostId) -> Option<&'a Quote> {
+        self.servers.get(host)?.says_fail()
+    }
+
+    fn shard(&mut self, shard: &Shard) {
+        let last = shard.last.map(|i| &self.history.successions[i]);
+        let is_served_by_unknown = last.is_some_and(|last| last.new.is_none());
+        let winner = last.and_then(|last| last.new).filter(|new| shard.masters.contains(new));
+        let mut up = shard.masters.clone();
+        up.retain(|&host| self.loss(host).is_none());
+        let mut serving = up.clone();
+        serving.retain(|&host| self.refuses(host).is_none());
+        // A replaced master without a log may have stepped down long ago.
+        serving.retain(|&host| self.servers.get(host).is_some() || winner == Some(host));
+        let is_winner_serving = winner.is_some_and(|host| serving.contains(&host));
+        let current = match serving[..] {
+            _ if is_served_by_unknown => None,
+            [only] if !is_winner_serving => Some(only),
+            _ => winner.or(shard.masters.first().copied()),
+        };
+        for &host in &shard.masters {
+            if Some(host) == current {
+                self.master(host, last.is_some() && winner.is_some_and(|new| new != host));
+            } else {
+                self.former_master(host, serving.contains(&host));
+            }
+        }
+    }
+
+    /// Judges the node that should serve a shard. If it `is_outvoted`, it has been replaced by a
+    /// node that does not serve either.
+    fn master(&mut self, host: HostId, is_outvoted: bool) {
+        if let Some(line) = self.loss(host) {
+            let problem = self.lost_master(host, line);
+            self.verdict.problems.push(problem);
+            self.lost.insert(host);
+            return;
+        }
+        self.serving.push(host);
+        if is_outvoted {
+            self.former_master(host, true);
+        }
+        if let Some(node) = self.servers.get(host) {
+            self.verdict.problems.extend(node.disk_problem(self.servers.name(host)));
+            // A master starts in the state `fail`, and does not log that.
+            if node.run.started.is_some() && node.run.state.is_none() {
+                self.verdict.shows_writes = false;
+            }
+        }
+    }
+
+    fn former_master(&mut self, host: HostId, seems_to_serve: bool) {
+        let name = self.servers.name(host);
+        if !seems_to_serve {
+            let problem = self.absent(host).or_else(|| {
+                let text = tr!(
+                    "{name} was replaced, but has not become a replica.",
+                    "{name} 已被接替，但还没有成为从节点。"
+                );
+                let line = self.loss(host).or(self.refuses(host))?;
+                Some(Problem::new(Harm::Replica, text, line))
+            });
+            self.verdict.problems.extend(problem);
+        } else if let Some(node) = self.servers.get(host)
+            && let Some(line) = node.run.state.as_ref().map(|(_, l)| l).or(node.role_line.as_ref())
+        {
+            let text = tr!(
+                "{name} was replaced, but its log does not show that it stepped down.",
+                "{name} 已被接替，但它的日志没有显示它已退位。"
+            );
+            self.verdict.problems.push(Problem::new(Harm::Doubt, text, line).at(Gate::Clients));
+        }
+    }
+
+    /// Returns the problem of a node without slots that has exited or is marked FAIL.
+    fn absent(&self, host: HostId) -> Option<Problem> {
+        let name = self.servers.name(host);
+        let node = self.servers.get(host);
+        if let Some(line) = node.and_then(|node| node.run.exit.as_ref()) {
+            return Some(stopped(name, line));
+        }
+        let marked = self.failed.get(&host)?;
+        if node.is_some_and(|node| node.run.is_isolated) {
+            let text = tr!(
+                "{name} is cut off: it lost the others, and they marked it FAIL.",
+                "{name} 被隔离了：它连不上其他节点，其他节点也把它标记为 FAIL。"
+            );
+            return Some(Problem::new(Harm::Replica, text, marked));
+        }
+        let text = tr!("{name} is marked FAIL.", "{name} 被标记为 FAIL。");
+        Some(Problem::new(Harm::Replica, text, marked))
+    }
+
+    /// Returns the running replicas that may belong to a master.
+    fn replicas_of(&self, master: HostId) -> Vec<&'a Process> {
+        let has_marked = |replica: &Process| {
+            let mark = node_of(master, self.servers.names).and_then(|id| replica.marks.get(&id));
+            mark.is_some_and(|(is_failed, _)| *is_failed)
+        };
+        let mut replicas = self.witnesses.clone();
+        replicas.retain(|replica| match self.servers.master_of(replica) {
+            Some(its) => its == master,
+            None => replica.run.election.is_some() && has_marked(replica),
+        });
+        replicas
+    }
+
+    fn lost_master(&self, host: HostId, line: &Quote) -> Problem {
+        let name = self.servers.name(host);
+        let node = self.servers.get(host);
+        let is_cluster_down = self.witnesses.iter().any(|node| node.says_fail().is_some());
+        if node.is_some_and(|node| node.new_identity.is_some()) {
+            let text = tr!(
+                "{name} came back as a new node, and nobody serves its slots.",
+                "{name} 以新节点的身份重启，它原来的槽没有节点负责。"
+            );
+            let gate = if is_cluster_down { Gate::Candidate } else { Gate::Suspicion };
+            return Problem::new(Harm::Outage, text, line).at(gate);
+        }
+        let replicas = self.replicas_of(host);
+        let mut problem = if self.failed.contains_key(&host) {
+            self.not_elected(name, line, &replicas)
+        } else {
+            let text = tr!(
+                "{name} is not running, and no node has marked it FAIL.",
+                "{name} 没有在运行，也没有节点把它标记为 FAIL。"
+            );
+            if is_cluster_down {
+                Problem::new(Harm::Outage, text, line).at(Gate::Agreement).because(tr!(
+                    "That takes a majority of the masters.",
+                    "标记 FAIL 需要多数主节点同意。"
+                ))
+            } else {
+                Problem::new(Harm::Outage, text, line).at(Gate::Suspicion)
+            }
+        };
+        problem.is_master_down = true;
+        let says_fail_too = is_cluster_down && self.failed.contains_key(&host);
+        let mut candidates = self.history.unlogged_candidates.clone();
+        candidates.retain(|_, voted| *voted >= line.clock);
+        if !candidates.is_empty() && !says_fail_too {
+            let text = tr!("{name} is marked FAIL.", "{name} 被标记为 FAIL。");
+            let who = self.servers.listed(candidates.into_keys());
+            problem = Problem::new(Harm::Doubt, text, line).because(tr!(
+                "Votes went to {who}, but no log says who won, or who replaced whom.",
+                "{who} 得到了选票，但日志没有说明谁获胜，也没有说明谁接替了谁。"
+            ));
+            problem.is_master_down = true;
+        } else if replicas.is_empty() && !is_cluster_down {
+            // It may have no slots, or a successor whose log is missing.
+            problem.harm = Harm::Doubt;
+            problem.gate = None;
+        }
+        problem
+    }
+
+    /// Says why no replica has replaced a master that is marked FAIL.
+    fn not_elected(&self, name: &str, marked: &Quote, replicas: &[&Process]) -> Problem {
+        let text = tr!(
+            "{name} is marked FAIL, and no log shows a successor.",
+            "{name} 被标记为 FAIL，日志中没有节点接替它。"
+        );
+        let elections = replicas.iter().filter_map(|replica| replica.run.election.as_ref());
+        let Some((gate, line)) = elections.max_by_key(|(gate, _)| *gate == Gate::Votes) else {
+            return Problem::new(Harm::Outage, text, marked).at(Gate::Candidate).because(tr!(
+                "No running replica in these logs tries to take over.",
+                "这些日志中没有正在运行的从节点尝试接替。"
+            ));
+        };
+        Problem::new(Harm::Outage, text, line).at(*gate).because(self.obstacle(*gate, line.host))
+    }
+
+    fn obstacle(&self, gate: Gate, replica: HostId) -> String {
+        let replica = self.servers.name(replica);
+        if gate == Gate::Candidate {
+            tr!(
+                "The data of {replica} is too old for cluster-replica-validity-factor.",
+                "{replica} 的数据太旧，超出了 cluster-replica-validity-factor 的限制。"
+            )
+        } else {
+            tr!("{replica} has not won an election.", "{replica} 还没有赢得选举。")
+        }
+    }
+
+    /// Adds the replicas that try to replace a master whose failure is not in the logs.
+    fn elections(&mut self) {
+        for replica in &self.witnesses {
+            if let Some((gate, line)) = &replica.run.election
+                && replica.marks.is_empty()
+                && !replica.says_ok()
+            {
+                let name = self.servers.name(replica.host);
+                let text = tr!("The master of {name} has failed.", "{name} 的主节点发生了故障。");
+                let mut problem = Problem::new(Harm::Outage, text, line).at(*gate);
+                problem.is_master_down = true;
+                self.verdict.problems.push(problem.because(self.obstacle(*gate, replica.host)));
+            }
+        }
+    }
+
+    /// Adds the nodes that report `cluster_state:fail`, unless a lost master explains that.
+    fn states(&mut self) {
+        let failing: Vec<&Quote> = self.witnesses.iter().filter_map(|n| n.says_fail()).collect();
+        let content = self.witnesses.iter().filter(|node| node.says_ok()).count();
+        let is_one_isolated = self.servers.all().any(|node| node.run.is_isolated);
+        let is_unanimous = content == 0 || failing.is_empty() && !is_one_isolated;
+        self.verdict.shows_agreement = is_unanimous && failing.len() + content > 1;
+        let Some(&first) = failing.iter().min_by_key(|line| line.clock) else { return };
+        if self.verdict.writable() == Some(false) {
+            return;
+        }
+        let who = self.servers.listed(failing.iter().map(|line| line.host));
+        let text = match failing.len() {
+            1 => tr!("{who} reports cluster_state:fail.", "{who} 报告 cluster_state:fail。"),
+            2..=4 => tr!("{who} report cluster_state:fail.", "{who} 报告 cluster_state:fail。"),
+            n => tr!("{n} nodes report cluster_state:fail.", "{n} 个节点报告 cluster_state:fail。"),
+        };
+        // Without the log of a replica, a master that refuses writes may have been replaced.
+        let is_certain = |line: &&&Quote| {
+            self.serving.contains(&line.host)
+                && self.servers.all().any(|node| self.servers.master_of(node) == Some(line.host))
+        };
+        let is_everywhere = content == 0 && failing.len() > 1;
+        let refusing = failing.iter().find(is_certain).copied();
+        let harm = if refusing.is_some() || is_everywhere { Harm::Outage } else { Harm::Doubt };
+        let mut problem = Problem::new(harm, text, refusing.unwrap_or(first));
+        if self.lost.is_empty() {
+            problem = problem.at(Gate::Agreement).because(tr!(
+                "No master is marked FAIL. Either a majority of the masters is out of reach, or \
+                 some slots have no owner.",
+                "没有主节点被标记为 FAIL。要么连不上多数主节点，要么有些槽没有归属。"
+            ));
+        }
+        let is_restarted =
+            |line: &&Quote| self.servers.get(line.host).is_some_and(|node| node.run.is_restart);
+        if failing.iter().all(is_restarted) {
+            problem = problem.because(tr!(
+                "This follows a restart. Check whether the addresses of the nodes have changed.",
+                "这发生在重启之后。请检查节点的地址是否变了。"
+            ));
+        }
+        self.verdict.problems.push(problem);
+    }
+
+    fn replicas(&mut self) {
+        for node in self.servers.all().filter(|node| node.has_no_slots) {
+            let name = self.servers.name(node.host);
+            let mut problem = self.absent(node.host).or_else(|| node.link_problem(name));
+            let master = self.servers.master_of(node);
+            if problem.is_none()
+                && let Some(line) = &node.role_line
+            {
+                let is_astray = master.is_some_and(|master| {
+                    self.servers.get(master).is_some() && !self.serving.contains(&master)
+                });
+                if !node.run.is_replica || is_astray {
+                    let text = tr!(
+                        "{name} does not follow a working master.",
+                        "{name} 没有跟随正常工作的主节点。"
+                    );
+                    let loss = master.and_then(|master| self.loss(master));
+                    problem = Some(Problem::new(Harm::Replica, text, loss.unwrap_or(line)));
+                }
+            }
+            self.verdict.problems.extend(problem);
+            self.verdict.shows_replicas |= matches!(node.run.link, Link::Up);
+        }
+    }
+
+    fn running_address(&self) -> Option<String> {
+        let mut hosts = self.serving.clone();
+        // If a majority is lost, a master that still says `ok` is one of the silent ones.
+        if self.witnesses.iter().any(|node| node.says_fail().is_some()) {
+            hosts.retain(|&host| self.refuses(host).is_some());
+        }
+        hosts.iter().find_map(|&host| self.servers.directory.address_of(host)).map(str::to_string)
+    }
+}

@@ -1,0 +1,167 @@
+//! The state of a deployment when its logs end, and the lines that show it.
+
+use crate::base::tr;
+use crate::explain::gate::Gate;
+use crate::trace::HostId;
+
+/// A line of a log.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Quote {
+    pub host: HostId,
+    pub clock: u64,
+    pub text: String,
+}
+
+impl Quote {
+    pub(super) fn new(host: HostId, clock: u64, text: &str) -> Quote {
+        const MAX_BYTES: usize = 400;
+        Quote { host, clock, text: text[..text.floor_char_boundary(MAX_BYTES)].into() }
+    }
+}
+
+/// What a problem means for the deployment. The worst comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Harm {
+    /// Some writes find no master that accepts them.
+    Outage,
+    TwoMasters,
+    /// There may be an outage or a second master. The logs do not decide it.
+    Doubt,
+    Disagreement,
+    /// A node that should be a replica does not follow its master.
+    Replica,
+    /// Nothing is affected until a master fails.
+    Risk,
+}
+
+/// Something that is still wrong when the logs end.
+#[derive(Clone, Debug)]
+pub(crate) struct Problem {
+    pub harm: Harm,
+    /// The first gate of the protocol that stays closed.
+    pub gate: Option<Gate>,
+    /// One short sentence.
+    pub text: String,
+    /// Further sentences about the cause.
+    pub details: Vec<String>,
+    pub evidence: Quote,
+    /// Whether a master is down and has not been replaced.
+    pub is_master_down: bool,
+}
+
+impl Problem {
+    pub(super) fn new(harm: Harm, text: String, evidence: &Quote) -> Problem {
+        let evidence = evidence.clone();
+        Problem { harm, gate: None, text, details: Vec::new(), evidence, is_master_down: false }
+    }
+
+    pub(super) fn at(self, gate: Gate) -> Problem {
+        Problem { gate: Some(gate), ..self }
+    }
+
+    pub(super) fn because(mut self, detail: String) -> Problem {
+        self.details.push(detail);
+        self
+    }
+}
+
+/// The answers to three questions. Each is `None` if the logs do not show it.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Verdict {
+    /// The worst problem comes first.
+    pub problems: Vec<Problem>,
+    /// Whether the logs have positive evidence for each answer. Silence is not enough.
+    pub(super) shows_writes: bool,
+    pub(super) shows_replicas: bool,
+    pub(super) shows_agreement: bool,
+    /// `HOST:PORT` of a node or sentinel that was running when the logs end.
+    pub(super) running: Option<String>,
+}
+
+impl Verdict {
+    fn has(&self, harm: Harm) -> bool {
+        self.problems.iter().any(|problem| problem.harm == harm)
+    }
+
+    /// Returns whether clients can write to exactly one master for each slot or group.
+    pub fn writable(&self) -> Option<bool> {
+        if self.has(Harm::Outage) || self.has(Harm::TwoMasters) {
+            return Some(false);
+        }
+        (self.shows_writes && !self.has(Harm::Doubt)).then_some(true)
+    }
+
+    pub fn replicas_follow(&self) -> Option<bool> {
+        if self.has(Harm::Replica) {
+            return Some(false);
+        }
+        (self.shows_replicas && self.writable() == Some(true)).then_some(true)
+    }
+
+    pub fn all_agree(&self) -> Option<bool> {
+        if self.has(Harm::Disagreement) || self.has(Harm::TwoMasters) {
+            return Some(false);
+        }
+        (self.shows_agreement && !self.has(Harm::Doubt)).then_some(true)
+    }
+
+    /// Returns the first closed gate of the worst problem.
+    pub fn gate(&self) -> Option<Gate> {
+        self.problems.first()?.gate
+    }
+
+    /// Puts the worst problem first, and of equal ones that with the earliest gate.
+    pub(super) fn sort(&mut self) {
+        self.problems.sort_by_key(|p| (p.harm, p.gate.is_none(), p.gate));
+    }
+
+    /// Combines the verdicts for two parts of a deployment.
+    pub(super) fn and(mut self, other: Verdict) -> Verdict {
+        self.problems.extend(other.problems);
+        self.shows_writes &= other.shows_writes;
+        self.shows_replicas &= other.shows_replicas;
+        self.shows_agreement &= other.shows_agreement;
+        self.running = self.running.or(other.running);
+        self
+    }
+
+    /// Returns the command and the warning.
+    pub fn advice(&self) -> Vec<String> {
+        self.command().into_iter().chain(self.warning()).collect()
+    }
+
+    /// Returns the read-only command that settles what the logs leave open, if something is wrong.
+    pub fn command(&self) -> Option<String> {
+        if self.problems.is_empty() {
+            return None;
+        }
+        let address = self.running.as_deref().and_then(in_url);
+        Some(format!("slotscope what-if {}", address.as_deref().unwrap_or("redis://HOST:PORT")))
+    }
+
+    /// Returns the warning against starting a master that has not been replaced, if one is down.
+    pub fn warning(&self) -> Option<String> {
+        self.problems.iter().any(|problem| problem.is_master_down).then(|| {
+            tr!(
+                "Ask before you start a master. If it restarts before it has been replaced, it is \
+                 still the master, and its replicas copy what it loaded.",
+                "启动主节点之前请先查询。主节点如果在被接替之前重启，就仍然是主节点，\
+                 它的从节点会复制它加载的数据。"
+            )
+        })
+    }
+}
+
+/// Returns the URL of `HOST:PORT` as a word for a shell. `None` if it is not a plain address.
+fn in_url(address: &str) -> Option<String> {
+    let (host, port) = address.rsplit_once(':')?;
+    let port: u16 = port.parse().ok().filter(|port| *port > 0)?;
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_' | ':');
+    if host.is_empty() || !host.chars().all(is_plain) {
+        None
+    } else if host.contains(':') {
+        Some(format!("'redis://[{host}]:{port}'"))
+    } else {
+        Some(format!("redis://{host}:{port}"))
+    }
+}

@@ -1,0 +1,277 @@
+//! What each sentinel believes about one monitored master, according to its events.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::verdict::Quote;
+use crate::base::{Dur, address::shown, listed, tr};
+use crate::redis::registry::Registry;
+use crate::report::counted;
+use crate::trace::HostId;
+use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, Subject, Watched};
+
+/// A replica or another sentinel.
+#[derive(Default)]
+pub(super) struct Peer {
+    pub address: String,
+    /// When it was discovered, if the log shows that.
+    pub found: Option<u64>,
+    pub down: Option<Quote>,
+    has_recovered: bool,
+}
+
+#[derive(Default)]
+pub(super) struct View {
+    /// The sentinel's own id.
+    pub id: Option<Arc<str>>,
+    pub has_exited: bool,
+    /// The address of the master.
+    master: String,
+    /// The replica that it has promoted, until it switches to it.
+    promoted: Option<String>,
+    pub down: Option<Quote>,
+    pub agreed: Option<Quote>,
+    /// The number of sentinels that considered the master down at `agreed`.
+    pub agreeing: Option<u32>,
+    /// The last step of its attempts to replace the master.
+    pub progress: Option<(Kind, Quote)>,
+    /// The last event, of any kind.
+    pub last: Option<Quote>,
+    pub rebooted: Option<u64>,
+    reset: Option<Quote>,
+    /// The other sentinels, by id.
+    pub sentinels: BTreeMap<Arc<str>, Peer>,
+    /// The replicas, by address.
+    pub replicas: BTreeMap<Arc<str>, Peer>,
+}
+
+#[derive(Default)]
+pub(super) struct Views {
+    pub by_host: BTreeMap<HostId, View>,
+    /// Zero if the logs do not show it.
+    pub quorum: usize,
+    /// The addresses of the masters that were replaced.
+    pub former: BTreeSet<String>,
+    /// The address of every sentinel that was ever seen, by id.
+    pub addresses: BTreeMap<Arc<str>, String>,
+}
+
+pub(super) fn address(at: &Place) -> String {
+    format!("{}:{}", shown(at.ip), at.port)
+}
+
+/// Returns the address of the new master in a `+switch-master` event.
+pub(super) fn switched_to(detail: &Detail) -> Option<String> {
+    match detail {
+        Detail::Switch { to, .. } => Some(address(to)),
+        Detail::Words(words) => words.rsplit(' ').next().map(str::to_string),
+        _ => None,
+    }
+}
+
+impl Peer {
+    /// Returns how soon after its discovery it went down, if it may never have answered.
+    pub fn down_from_the_start(&self) -> Option<Dur> {
+        /// A little more than the default `down-after-milliseconds`.
+        const SOON: Dur = Dur::secs(35);
+        let after = Dur(self.down.as_ref()?.clock.checked_sub(self.found?)?);
+        (!self.has_recovered && after <= SOON).then_some(after)
+    }
+}
+
+impl View {
+    /// Returns the address that the sentinel gives to clients.
+    pub fn named(&self) -> &str {
+        self.promoted.as_deref().unwrap_or(&self.master)
+    }
+
+    /// Returns the line that says that the master at [`View::named`] is down.
+    pub fn named_down(&self) -> Option<&Quote> {
+        match &self.promoted {
+            Some(promoted) => self.replicas.get(promoted.as_str())?.down.as_ref(),
+            None => self.down.as_ref(),
+        }
+    }
+
+    /// Returns the line of a SENTINEL RESET after which it has found no other sentinel.
+    pub fn lonely_reset(&self) -> Option<&Quote> {
+        if self.sentinels.is_empty() { self.reset.as_ref() } else { None }
+    }
+
+    /// Forgets what a sentinel keeps only in memory.
+    pub fn restart(&mut self) {
+        self.has_exited = false;
+        self.forget_master();
+        for peer in self.sentinels.values_mut().chain(self.replicas.values_mut()) {
+            peer.has_recovered |= peer.down.take().is_some();
+        }
+    }
+
+    fn forget_master(&mut self) {
+        self.promoted = None;
+        self.down = None;
+        self.agreed = None;
+        self.progress = None;
+    }
+
+    fn sees_down(&self, other: &View) -> bool {
+        let peer = other.id.as_ref().and_then(|id| self.sentinels.get(id));
+        peer.is_some_and(|peer| peer.down.is_some())
+    }
+
+    fn has_forgotten(&self, other: &View) -> bool {
+        self.reset.is_some() && other.id.as_ref().is_none_or(|id| !self.sentinels.contains_key(id))
+    }
+
+    fn hear_of_master(&mut self, kind: Kind, line: Quote) {
+        match kind {
+            Kind::Sdown => self.down = Some(line),
+            Kind::SdownCleared => {
+                self.down = None;
+                self.agreed = None;
+                self.progress = None;
+            }
+            Kind::Odown => self.agreed = Some(line),
+            Kind::OdownCleared => self.agreed = None,
+            Kind::Reboot => self.rebooted = Some(line.clock),
+            Kind::Reset => {
+                self.forget_master();
+                self.sentinels.clear();
+                self.replicas.clear();
+                self.reset = Some(line);
+            }
+            // An earlier failure says more than the beginning of the next attempt.
+            Kind::TryFailover | Kind::Elected => {
+                if matches!(self.progress, None | Some((Kind::TryFailover, _))) {
+                    self.progress = Some((kind, line));
+                }
+            }
+            Kind::AbortNotElected
+            | Kind::AbortNoGoodSlave
+            | Kind::AbortSlaveTimeout
+            | Kind::AbortMasterTimeout => self.progress = Some((kind, line)),
+            _ => {}
+        }
+    }
+
+    fn hear_of_peer(&mut self, kind: Kind, about: &Subject, line: Quote) {
+        let at = address(&about.at);
+        let peer = if about.kind == Watched::Sentinel {
+            self.sentinels.entry(about.name.clone()).or_default()
+        } else {
+            self.replicas.entry(at.as_str().into()).or_default()
+        };
+        peer.address.clone_from(&at);
+        match kind {
+            Kind::Slave | Kind::Sentinel => {
+                *peer = Peer { address: at, found: Some(line.clock), ..Peer::default() };
+            }
+            Kind::Sdown => peer.down = Some(line),
+            Kind::SdownCleared => {
+                peer.down = None;
+                peer.has_recovered = true;
+            }
+            Kind::Promoted => self.promoted = Some(at),
+            _ => {}
+        }
+    }
+}
+
+impl Views {
+    pub fn hear(&mut self, line: Quote, event: &SentinelEvent, about: &Subject) {
+        let view = self.by_host.entry(line.host).or_default();
+        if let Detail::Agree { quorum, .. } | Detail::Quorum(quorum) = event.detail {
+            self.quorum = usize::try_from(quorum).unwrap_or(0);
+        }
+        if let Detail::Agree { count, .. } = event.detail {
+            view.agreeing = Some(count);
+        }
+        view.master = address(&about.master);
+        view.last = Some(line.clone());
+        if event.event == Kind::Switch
+            && let Some(to) = switched_to(&event.detail)
+        {
+            self.former.insert(std::mem::replace(&mut view.master, to));
+            view.forget_master();
+            view.replicas.clear();
+        } else if about.kind == Watched::Master {
+            view.hear_of_master(event.event, line);
+        } else {
+            view.hear_of_peer(event.event, about, line);
+        }
+        if about.kind == Watched::Sentinel {
+            self.addresses.insert(about.name.clone(), address(&about.at));
+        }
+    }
+
+    /// Returns the sentinels that seem to run. One that is only cut off loses the others too, so
+    /// a sentinel that the others have lost, and that has not lost them, has stopped.
+    pub fn running(&self) -> Vec<(HostId, &View)> {
+        let has_stopped = |view: &View| {
+            let has_lost_it = |other: &View| {
+                other.sees_down(view) && !view.sees_down(other) && !view.has_forgotten(other)
+            };
+            view.has_exited || self.by_host.values().any(has_lost_it)
+        };
+        let all = self.by_host.iter().map(|(&host, view)| (host, view));
+        all.filter(|(_, view)| !has_stopped(view)).collect()
+    }
+
+    /// Returns whether every running sentinel considers its master down.
+    pub fn is_down(&self) -> bool {
+        let running = self.running();
+        !running.is_empty() && running.iter().all(|(_, view)| view.named_down().is_some())
+    }
+
+    /// Returns when the master was first considered down, and by which sentinel.
+    pub fn first_down(&self, master: &str) -> Option<(u64, HostId)> {
+        let views = self.by_host.iter().filter(|(_, view)| view.master == master);
+        views.filter_map(|(&by, view)| Some((view.down.as_ref()?.clock, by))).min()
+    }
+
+    /// Says why the sentinels that consider the master down have not agreed on that.
+    pub fn without_agreement(&self, names: &Registry) -> Vec<String> {
+        let mut down = self.running();
+        down.retain(|(_, view)| view.down.is_some());
+        let sentinels = counted(down.len(), "sentinel", "个哨兵");
+        let say = if down.len() == 1 { "says" } else { "say" };
+        let mut reasons = vec![match self.quorum {
+            0 => tr!(
+                "{sentinels} {say} that it is down, and the quorum is not in these logs.",
+                "{sentinels}认为它已下线，而日志中没有 quorum 的值。"
+            ),
+            quorum if down.len() < quorum => tr!(
+                "In these logs, {sentinels} {say} that it is down, and the quorum is {quorum}.",
+                "这些日志中有 {sentinels}认为它已下线，而 quorum 是 {quorum}。"
+            ),
+            _ => tr!(
+                "{sentinels} {say} that it is down, but none has heard that from a quorum.",
+                "{sentinels}认为它已下线，但没有哪个哨兵得到了足够多的确认。"
+            ),
+        }];
+        let reset = down.iter().filter(|(_, view)| view.lonely_reset().is_some());
+        let reset: Vec<&str> = reset.map(|(host, _)| names.host_name(*host)).collect();
+        if !reset.is_empty() {
+            reasons.push(tr!(
+                "Since +reset-master, no other sentinel has been known to {}.",
+                "+reset-master 之后，{} 不再认识任何其他哨兵。",
+                listed(&reset)
+            ));
+        }
+        let peers = down.iter().flat_map(|(_, view)| view.sentinels.values());
+        reasons.extend(unreachable_sentinels(peers));
+        reasons
+    }
+}
+
+/// Names the sentinels among these that are down.
+pub(super) fn unreachable_sentinels<'a>(peers: impl Iterator<Item = &'a Peer>) -> Option<String> {
+    let down = peers.filter(|peer| peer.down.is_some()).map(|peer| peer.address.as_str());
+    let down: Vec<&str> = down.collect::<BTreeSet<_>>().into_iter().collect();
+    let who = listed(&down);
+    match down.len() {
+        0 => None,
+        1 => Some(tr!("The sentinel at {who} is unreachable.", "位于 {who} 的哨兵连不上。")),
+        _ => Some(tr!("The sentinels at {who} are unreachable.", "位于 {who} 的哨兵连不上。")),
+    }
+}

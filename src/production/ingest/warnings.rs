@@ -1,0 +1,227 @@
+//! Groups and counts the lines that report trouble, so that none is passed over in silence.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::process::is_sync_error;
+use super::verdict::Quote;
+use crate::trace::read::{Line, captures};
+use crate::trace::sentinel::{Kind, SentinelNote};
+use crate::trace::{CantFailover, Fact, HostId, LogLevel};
+
+const SECOND: u64 = 1_000_000;
+
+/// Lines that older servers log as warnings, although nothing is wrong.
+const HARMLESS: [&str; 20] = [
+    "oO0OoO0OoO0Oo",
+    "Redis version=",
+    "Configuration loaded",
+    "Server initialized",
+    "Server started",
+    "Sentinel ID is",
+    "Sentinel runid is",
+    "Sentinel new configuration saved",
+    "Setting secondary replication ID",
+    "Master replication ID changed",
+    "Diskless rdb transfer, done reading from pipe",
+    "IP address for this node updated",
+    "Address updated for node",
+    "CONFIG REWRITE executed with success",
+    "configEpoch updated after importing slot",
+    "AOF write error looks solved",
+    "Failover request received",
+    "Received SIGTERM",
+    "Received SIGINT",
+    "systemd supervision",
+];
+
+/// Advice about the machine that servers give at every start.
+const AT_START: [&str; 9] = [
+    "WARNING Memory overcommit",
+    "WARNING overcommit_memory",
+    "WARNING: The TCP backlog",
+    "WARNING you have Transparent Huge Pages",
+    "WARNING Your system is configured to use the 'xen' clocksource",
+    "WARNING: Changing databases number",
+    "Warning: no config file specified",
+    "You requested maxclients",
+    "Current maximum open files",
+];
+
+/// Consequences of a lost connection.
+const SYMPTOMS: [&str; 4] = [
+    "Connection with replica ~lost",
+    "Disconnecting timedout replica",
+    "Ignoring FAIL message from unknown node",
+    "Discarding UPDATE message about myself",
+];
+
+/// Trouble that servers log as notices.
+const NOTICES: [&str; 3] = [
+    "Asynchronous AOF fsync is taking too long",
+    "Unable to partial resync with replica",
+    "Background ~ terminated ~ error",
+];
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Class {
+    Trouble,
+    /// Trouble that an outage at the same time explains.
+    Symptom,
+    Routine,
+}
+
+/// Lines of one kind.
+#[derive(Clone, Debug)]
+pub(crate) struct Warning {
+    pub first: Quote,
+    pub count: u64,
+    /// The processes that logged them.
+    pub hosts: BTreeSet<HostId>,
+    /// Whether such lines are usual while servers start.
+    pub is_routine: bool,
+    last: u64,
+}
+
+/// The lines of each kind, in bursts that are close in time.
+#[derive(Default)]
+pub(super) struct Warnings(BTreeMap<(Class, String), Vec<Warning>>);
+
+impl Warnings {
+    /// Adds a line if it reports trouble. `started` is when its process started.
+    pub fn hear(
+        &mut self,
+        host: HostId,
+        line: &Line<'_>,
+        fact: Option<&Fact>,
+        started: Option<u64>,
+    ) {
+        /// Limits that keep the memory constant. Further lines are counted with earlier ones.
+        const MAX_KINDS: usize = 500;
+        const MAX_BURSTS: usize = 200;
+        const PAUSE: u64 = 10 * SECOND;
+        let Some(mut class) = classify(line, fact) else { return };
+        // Replicas often start a moment before their masters.
+        if is_sync_error(line.text) && started.is_some_and(|at| line.clock < at + 2 * SECOND) {
+            class = Class::Routine;
+        }
+        let mut key = (class, kind_of(line.text));
+        if self.0.len() >= MAX_KINDS && !self.0.contains_key(&key) {
+            key.1.clear();
+        }
+        let bursts = self.0.entry(key).or_default();
+        let is_near =
+            |burst: &Warning| burst.first.host == host && line.clock.abs_diff(burst.last) <= PAUSE;
+        let is_full = bursts.len() >= MAX_BURSTS;
+        match bursts.last_mut().filter(|burst| is_full || is_near(burst)) {
+            Some(burst) => {
+                burst.count += 1;
+                burst.last = line.clock;
+                burst.hosts.insert(host);
+            }
+            None => bursts.push(Warning {
+                first: Quote::new(host, line.clock, line.text),
+                count: 1,
+                hosts: BTreeSet::from([host]),
+                is_routine: class == Class::Routine,
+                last: line.clock,
+            }),
+        }
+    }
+
+    /// Returns one entry for each kind, without the symptoms of outages at these times. Trouble
+    /// that no outage can explain comes first.
+    pub fn unexplained(self, outages: &[(u64, u64)]) -> Vec<Warning> {
+        const MARGIN: u64 = 2 * SECOND;
+        let mut all = Vec::new();
+        for ((class, _), mut bursts) in self.0 {
+            if class == Class::Symptom {
+                bursts.retain(|burst| {
+                    let overlaps = |&(from, to): &(u64, u64)| {
+                        burst.first.clock <= to + MARGIN && from <= burst.last + MARGIN
+                    };
+                    !outages.iter().any(overlaps)
+                });
+            }
+            bursts.sort_by_key(|burst| burst.first.clock);
+            let mut bursts = bursts.into_iter();
+            let Some(mut sum) = bursts.next() else { continue };
+            for burst in bursts {
+                sum.count += burst.count;
+                sum.hosts.extend(burst.hosts);
+            }
+            all.push((class, sum));
+        }
+        all.sort_by_key(|(class, warning)| (*class, warning.first.clock));
+        all.into_iter().map(|(_, warning)| warning).collect()
+    }
+}
+
+fn classify(line: &Line<'_>, fact: Option<&Fact>) -> Option<Class> {
+    if !line.is_notice() {
+        return None;
+    }
+    if let Some(fact) = fact {
+        return classify_fact(fact);
+    }
+    let is_in = |phrases: &[&str]| phrases.iter().any(|p| captures(p, line.text).is_some());
+    if is_in(&SYMPTOMS) || is_sync_error(line.text) {
+        Some(Class::Symptom)
+    } else if is_in(&NOTICES) {
+        Some(Class::Trouble)
+    } else if line.level != LogLevel::Warning || is_in(&HARMLESS) {
+        None
+    } else if is_in(&AT_START) {
+        Some(Class::Routine)
+    } else {
+        Some(Class::Trouble)
+    }
+}
+
+fn classify_fact(fact: &Fact) -> Option<Class> {
+    match fact {
+        Fact::Exited { .. }
+        | Fact::FailoverAborted { .. }
+        | Fact::FailoverForced { .. }
+        | Fact::SentinelNote(SentinelNote::SaveFailed | SentinelNote::Crash) => {
+            Some(Class::Trouble)
+        }
+        Fact::CantFailover { why: CantFailover::WaitingDelay } => None,
+        Fact::ShutdownRequested
+        | Fact::FailQuorum { .. }
+        | Fact::FailMessage { .. }
+        | Fact::StateChanged { ok: false }
+        | Fact::DownBecause { .. }
+        | Fact::VoteDenied { .. }
+        | Fact::CantFailover { .. }
+        | Fact::ManualTimedOut
+        | Fact::MasterLinkLost
+        | Fact::MasterTimedOut
+        | Fact::SentinelNote(SentinelNote::Unresolved { .. }) => Some(Class::Symptom),
+        Fact::Sentinel(event) => match event.event {
+            Kind::ScriptFailed
+            | Kind::ScriptTimedOut
+            | Kind::InvalidAddress
+            | Kind::EndForTimeout
+            | Kind::ReconfTimeout => Some(Class::Trouble),
+            Kind::Sdown
+            | Kind::Odown
+            | Kind::Reboot
+            | Kind::Reset
+            | Kind::Tilt
+            | Kind::FixSlaveConfig
+            | Kind::AbortNotElected
+            | Kind::AbortNoGoodSlave
+            | Kind::AbortSlaveTimeout
+            | Kind::AbortMasterTimeout => Some(Class::Symptom),
+            _ => None,
+        },
+        _ => None,
+    }
+}
+
+/// Returns the first words of a line, without those that contain numbers, ids or addresses.
+fn kind_of(text: &str) -> String {
+    const WORDS: usize = 9;
+    let words = text.split(' ').filter(|word| !word.contains(|c: char| c.is_ascii_digit()));
+    words.take(WORDS).collect::<Vec<_>>().join(" ")
+}

@@ -1,0 +1,235 @@
+//! `ingest` with the logs of deployments that random faults have broken, compared with the truth.
+
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+use std::path::Path;
+use std::process::Command;
+use std::sync::Arc;
+
+use serde_json::{Value, json};
+use slotscope::base::{Dur, Id};
+use slotscope::lab::hunt::{Hunt, WINDOW};
+use slotscope::redis::rules::Version;
+use slotscope::resp::Value as Reply;
+use slotscope::scenario::{self, Scenario};
+use slotscope::trace::log::Logger;
+use slotscope::trace::sentinel::{Detail, Kind};
+use slotscope::trace::{Fact, FailoverKind, HostId, Level, LogLevel};
+use slotscope::world::World;
+use slotscope::world::plan::{Action, Step};
+
+use crate::support::program::{optimised, output};
+
+/// The replicas have synced before this step, and the faults begin a second after it.
+const CALM_SECS: u64 = 8;
+/// One key for each of three masters.
+const KEYS: [&str; 3] = ["b", "c", "a"];
+
+fn has_sentinels(seed: u64) -> bool {
+    seed % 3 == 2
+}
+
+/// Returns a scenario with random faults, and without the steps that heal them in the end.
+fn broken(seed: u64) -> Scenario {
+    let disk = if seed.is_multiple_of(2) { "save = \"\"" } else { "appendonly = \"yes\"" };
+    let deployment = if has_sentinels(seed) {
+        format!(
+            "[replication]\nreplicas = 2\nips = \"10.0.0.N\"\n\
+             config = {{ {disk}, repl-diskless-sync-delay = 0 }}\n\
+             [sentinel]\nsentinels = 3\nips = \"10.0.1.N\"\n\
+             down-after-milliseconds = 2000\nfailover-timeout = 10000"
+        )
+    } else {
+        format!(
+            "[cluster]\nform = \"nodes.conf\"\nmasters = 3\nreplicas-per-master = {}\n\
+             config = {{ {disk}, repl-diskless-sync-delay = 0, cluster-node-timeout = 2000 }}",
+            seed % 3 + 1
+        )
+    };
+    let text = format!(
+        "title = \"t\"\nend = \"10s\"\n{deployment}\n\
+         [[step]]\nat = \"{CALM_SECS}s\"\ndo.command = {{ node = \"n1\", run = \"PING\" }}\n"
+    );
+    let mut base = scenario::parse("s", &text, Path::new("")).expect("a scenario");
+    Arc::make_mut(&mut base.plan).follow(Version::ALL[(seed / 6) as usize % Version::ALL.len()]);
+    let mut scenario = Hunt::new(&base, &[]).expect("faults").scenario(seed);
+    let healing = Dur::secs(CALM_SECS + 1) + WINDOW;
+    let steps = &mut Arc::make_mut(&mut scenario.plan).steps;
+    steps.retain(|step| step.at < healing);
+    if !has_sentinels(seed) && seed % 4 == 1 {
+        // `hunt` never sends this command.
+        let words = ["CLUSTER", "FAILOVER", "TAKEOVER"].map(String::from).to_vec();
+        let action = Action::Command { node: "n4".into(), words };
+        steps.push(Step { at: Dur::secs(CALM_SECS + seed % 29), action });
+        steps.sort_by_key(|step| step.at);
+    }
+    scenario
+}
+
+/// Writes the logs as `run --log` does with `loglevel notice`.
+fn write_logs(world: &World, folder: &Path) {
+    let mut texts = vec![String::new(); world.plan.nodes.len()];
+    let mut logger = Logger::default();
+    for (i, event) in world.trace.events.iter().enumerate() {
+        let mut lines = Vec::new();
+        logger.lines(&world.trace.events, i, &world.names, &mut lines);
+        lines.retain(|line| matches!(line.level, LogLevel::Notice | LogLevel::Warning));
+        for line in lines {
+            writeln!(texts[event.host.index()], "{line}").expect("written");
+        }
+    }
+    for (node, text) in world.plan.nodes.iter().zip(texts) {
+        std::fs::write(folder.join(format!("{}.log", node.name)), text).expect("written");
+    }
+}
+
+/// One vote does not count, because it more often means that logs are missing.
+fn several(voters: usize) -> Option<usize> {
+    (voters > 1).then_some(voters)
+}
+
+/// Returns the old master, the winner, the votes and the command of each promotion in a cluster.
+fn cluster_failovers(world: &World) -> Vec<Value> {
+    let events = &world.trace.events;
+    let name = |host: HostId| world.names.host_name(host);
+    let mut all = Vec::new();
+    for (i, event) in events.iter().enumerate() {
+        let Fact::Promoted { from } = event.fact else { continue };
+        let earlier = || events[..i].iter().rev().filter(|e| e.host == event.host);
+        let kind = earlier().find_map(|e| match e.fact {
+            Fact::TakingOver => Some(None),
+            Fact::ElectionWon { kind } => Some(Some(kind)),
+            _ => None,
+        });
+        let elected = kind.expect("a reason");
+        let epoch = earlier().find_map(|e| match e.fact {
+            Fact::ElectionStarted { epoch, .. } => elected.and(Some(epoch)),
+            _ => None,
+        });
+        let voters = events.iter().filter(|e| {
+            matches!(e.fact, Fact::VoteGranted { to, epoch: its }
+                if Some(its) == epoch && world.names.owner(to) == Some(event.host))
+        });
+        let option = match elected {
+            None => Some("TAKEOVER"),
+            Some(FailoverKind::Forced) => Some("FORCE"),
+            Some(_) => None,
+        };
+        let old = world.names.owner(from).map(name);
+        all.push(json!([old, name(event.host), several(voters.count()), option]));
+    }
+    all
+}
+
+/// Like [`cluster_failovers`], with addresses instead of names.
+fn sentinel_failovers(world: &World) -> Vec<Value> {
+    let mut events = Vec::new();
+    for event in &world.trace.events {
+        if let Fact::Sentinel(its) = &event.fact {
+            events.push((event.host, its));
+        }
+    }
+    let mut all = Vec::new();
+    for (i, (leader, event)) in events.iter().enumerate() {
+        let (Kind::Promoted, Some(about)) = (event.event, &event.about) else { continue };
+        let is_own = |at: usize, kind: Kind| events[at].0 == *leader && events[at].1.event == kind;
+        let began = (0..i).rfind(|&at| is_own(at, Kind::TryFailover)).expect("an attempt");
+        let own_vote = (began..i).find(|&at| is_own(at, Kind::Vote)).map(|at| &events[at].1.detail);
+        let is_for_it = |detail: &Detail| Some(detail) == own_vote;
+        let voters = events.iter().filter(|(_, e)| is_for_it(&e.detail)).map(|(host, _)| host);
+        let votes = several(voters.collect::<BTreeSet<_>>().len());
+        let old = format!("{} ({}:{})", about.group, about.master.ip, about.master.port);
+        all.push(json!([old, format!("{}:{}", about.at.ip, about.at.port), votes, null]));
+    }
+    all
+}
+
+/// Returns whether exactly one server accepts each key. With sentinels, one of them must also give
+/// its address to clients and consider it up. `None` if no process runs that could log an outage.
+fn is_writable(world: &mut World) -> Option<bool> {
+    let plan = Arc::clone(&world.plan);
+    let hosts = |is_sentinel: bool| {
+        let nodes = plan.nodes.iter().enumerate();
+        nodes.filter(move |(_, n)| n.sentinel.is_some() == is_sentinel).map(|(i, _)| HostId::new(i))
+    };
+    let mut watchers = hosts(plan.has_sentinels());
+    if !watchers.any(|host| world.ask(host, &["PING"]).is_some()) {
+        return None;
+    }
+    for key in KEYS {
+        let accepts =
+            |host: &HostId| matches!(world.ask(*host, &["SET", key, "1"]), Some(Reply::Status(_)));
+        let [master] = hosts(false).filter(accepts).collect::<Vec<_>>()[..] else {
+            return Some(false);
+        };
+        let node = &plan.nodes[master.index()];
+        let names_it = |sentinel: HostId| {
+            let wanted = format!("status=ok,address={}:{},", node.ip, node.conf.port);
+            let info = world.ask(sentinel, &["INFO", "sentinel"]);
+            info.is_some_and(|info| info.to_string().contains(&wanted))
+        };
+        if plan.has_sentinels() && !hosts(true).any(names_it) {
+            return Some(false);
+        }
+    }
+    Some(true)
+}
+
+fn sorted(failovers: Vec<Value>) -> Vec<String> {
+    let mut texts: Vec<String> = failovers.iter().map(Value::to_string).collect();
+    texts.sort();
+    texts
+}
+
+/// Returns the failovers in `ingest`'s answer. Of `ADDRESS (NAME)`, it keeps the address.
+fn found(answer: &Value) -> Vec<Value> {
+    let mut all = Vec::new();
+    for outage in answer["outages"].as_array().expect("outages") {
+        if let Some(winner) = outage["winner"].as_str() {
+            let winner = winner.split(" (").next();
+            all.push(json!([outage["master"], winner, outage["votes"], outage["option"]]));
+        }
+    }
+    all
+}
+
+#[test]
+#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+fn optimised_logs_of_broken_deployments_give_their_failovers_and_their_verdict() {
+    let number = |name: &str| std::env::var(name).ok().map(|n| n.parse::<u64>().expect("a number"));
+    let states = number("SLOTSCOPE_STATES").unwrap_or(30);
+    let first = number("SLOTSCOPE_FIRST_STATE").unwrap_or(1);
+    let mut wrong = Vec::new();
+    let mut failovers = 0;
+    let mut decided = 0;
+    for seed in first..first + states {
+        let mut world = broken(seed).run(seed, Level::Notice).world;
+        let folder = tempfile::tempdir().expect("a folder");
+        write_logs(&world, folder.path());
+        let args = ["ingest", "--format", "json", "--node-timeout", "2s"];
+        let read = output(Command::new(optimised()).args(args).arg(folder.path()));
+        let answer: Value = serde_json::from_str(&read.out).expect(&read.err);
+        let real = if has_sentinels(seed) {
+            sentinel_failovers(&world)
+        } else {
+            cluster_failovers(&world)
+        };
+        failovers += real.len();
+        let real = sorted(real);
+        let found = sorted(found(&answer));
+        let said = answer["verdict"]["writable"].as_bool();
+        let truth = is_writable(&mut world);
+        decided += u64::from(said.is_some());
+        if found != real || said.zip(truth).is_some_and(|(said, truth)| said != truth) {
+            let logs = folder.keep();
+            wrong.push(format!(
+                "seed {seed}, logs in {}: writable {truth:?}, said {said:?}\n\
+                 real  {real:?}\nfound {found:?}",
+                logs.display()
+            ));
+        }
+    }
+    println!("{states} states, {failovers} failovers, {decided} verdicts that say yes or no");
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(failovers > 0 && decided * 4 >= states * 3, "{decided} of {states} verdicts");
+}

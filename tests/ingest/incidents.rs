@@ -1,0 +1,166 @@
+//! Logs of incidents, and what the report must and must not say about them.
+
+use std::path::Path;
+
+use super::formats::ingest;
+use super::lasting::log;
+use crate::support::program::{Output, output, program, single_spaced};
+
+fn report(input: &str, args: &[&str]) -> Output {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/incidents");
+    output(program(["ingest", input]).args(args).current_dir(folder))
+}
+
+/// The input, the beginning of its report, texts that it has, and texts that it lacks.
+type Case = (&'static str, &'static str, &'static [&'static str], &'static [&'static str]);
+
+const CASES: &[Case] = &[
+    (
+        "cluster/2-isolated-replica",
+        "Clients can write when the logs end. n4 is cut off",
+        &["> n2 00:00:24.343 Marking node", "\n  slotscope what-if redis://10.0.0.1:7000\n"],
+        &["The cluster is down", "Ask before"],
+    ),
+    (
+        "cluster/6-master-restarted-empty",
+        "Writes fail when the logs end. n1 came back as a new node",
+        &["n4 copied the empty master", "gate: suspicion", "No cluster configuration found"],
+        &[],
+    ),
+    (
+        "cluster/7-manual-timeout.log",
+        "A manual failover on 7-manual-timeout timed out.",
+        &["the master's offset never reached"],
+        &[],
+    ),
+    (
+        "cluster/7-stale-replica",
+        "Writes fail when the logs end. n1 is marked FAIL",
+        &["n1 was not replaced", "gate: candidate", "Ask before you start a master"],
+        &["log is missing"],
+    ),
+    (
+        "cluster/7-three-failures.log",
+        "The logs do not show whether clients can write",
+        &["no log says who won, or who replaced whom"],
+        &["~ replaced"],
+    ),
+    (
+        "cluster/7-forced",
+        "",
+        &["n4 took over from n1 by CLUSTER FAILOVER FORCE.", "does not wait for the master's data"],
+        &["all of the data"],
+    ),
+    (
+        "sentinel/contradiction",
+        "Writes fail when the logs end.",
+        &["gate: candidate", "-failover-abort-no-good-slave"],
+        &["no sentinel says", "other outage"],
+    ),
+    (
+        "sentinel/reset",
+        "Writes fail when the logs end.",
+        &[
+            "gate: agreement",
+            "Since +reset-master, no other sentinel has been known to s1, s2 and s3",
+        ],
+        &["3 of 2"],
+    ),
+    (
+        "sentinel/one-of-one.log",
+        "Writes fail when the logs end.",
+        &["gate: votes", "1 vote, and it needed at least 2 (it knows at least 2 sentinels)"],
+        &[],
+    ),
+    (
+        "sentinel/replica-never-up.log",
+        "Writes fail when the logs end.",
+        &["172.18.0.3:6379 has been down since 5.05 s after its discovery", "announced address"],
+        &[],
+    ),
+    (
+        "sentinel/peers-never-up.log",
+        "Clients can write when the logs end. The sentinels at 172.18.0.4:26379 and",
+        &["cannot lead a failover: that takes 2 of the 3 sentinels", "redis://HOST:PORT"],
+        &[],
+    ),
+    (
+        "sentinel/slave-timeout.log",
+        "Writes fail when the logs end.",
+        &["gate: promotion", "CONFIG or SLAVEOF is renamed there, or denied by an ACL"],
+        &[],
+    ),
+    (
+        "sentinel/came-back.log",
+        "Clients can write when the logs end.",
+        &["considered down for 14 min 55 s", "the quorum is 3", "after a restart"],
+        &[],
+    ),
+];
+
+#[test]
+fn incidents_get_their_answers() {
+    for (input, beginning, has, lacks) in CASES {
+        let output = report(input, &[]);
+        let text = single_spaced(&output.out.replace('\n', " "));
+        assert!(text.starts_with(beginning), "{input}:\n{}", output.out);
+        for wanted in *has {
+            assert!(text.contains(wanted) || output.out.contains(wanted), "{wanted}:\n{text}");
+        }
+        output.lacks(lacks);
+    }
+}
+
+#[test]
+fn says_that_events_lack_their_times() {
+    let output = report("sentinel/no-times.log", &[]);
+    assert_eq!(output.code, Some(2));
+    output.has(&["Sentinel events without times"]);
+}
+
+#[test]
+fn finds_a_takeover_in_logs_that_begin_just_before_it() {
+    let winner = [
+        ("05.000", "# Taking over the master (user request)."),
+        ("05.000", "# New configEpoch set to 7"),
+    ];
+    let follows = "# Configuration change detected. Reconfiguring myself as a replica of";
+    let follows = format!("{follows} {}", "d".repeat(40));
+    let n1 = log("1:M", &[("05.004", &follows)]);
+    let n4 = log("4:S", &winner);
+    let output = ingest(&[("n1.log", &n1), ("n4.log", &n4)], &["--brief"]);
+    output.has(&["n4 took over from n1 by CLUSTER FAILOVER TAKEOVER."]);
+    assert_eq!(output.out.matches("took over").count(), 1, "{}", output.out);
+    ingest(&[("n4.log", &n4)], &["--brief"]).has(&["n4 took over from a master by"]);
+}
+
+#[test]
+fn counts_the_lines_that_nothing_explains() {
+    let slow = "* Asynchronous AOF fsync is taking too long (disk is busy?).";
+    let lines = [
+        ("00.000", "# WARNING Memory overcommit must be enabled!"),
+        ("01.000", slow),
+        ("30.000", slow),
+        ("40.000", "# A module has failed 3 times"),
+    ];
+    let folder = tempfile::tempdir().expect("a folder");
+    std::fs::write(folder.path().join("n1.log"), log("1:M", &lines)).expect("written");
+    let with = |args: &[&str]| output(program(args).current_dir(folder.path()));
+    let brief = with(&["ingest", "n1.log"]);
+    brief.has(&["> n1 10:00:01.000 Asynchronous AOF", "(2 times)", "A module has failed"]);
+    brief.lacks(&["overcommit"]);
+    with(&["ingest", "-v", "n1.log"]).has(&["overcommit"]);
+}
+
+#[test]
+fn a_master_with_a_full_disk_refuses_writes() {
+    let full = [
+        ("00.000", "# Cluster state changed: ok"),
+        ("09.000", "# Error writing to the AOF file: No space left on device"),
+    ];
+    let full = log("1:M", &full);
+    ingest(&[("n1.log", &full)], &[]).has(&["Writes fail when the logs end.", "gate: clients"]);
+    let solved = "# AOF write error looks solved, Redis can write again.";
+    let solved = full + &log("1:M", &[("20.000", solved)]);
+    ingest(&[("n1.log", &solved)], &[]).has(&["Clients can write", "No space left on device"]);
+}
