@@ -124,6 +124,7 @@
 //! | L4 | [`check`] | expectations of a scenario, and invariants of every run |
 //! | L4 | [`explain`] | the phases, causes and votes of each failover |
 //! | L5 | [`scenario`] | scenario files |
+//! | L5 | `advice` | the verdict on a deployment, and remedies that have been rehearsed |
 //! | L5 | [`player`] | everything that the terminal and the browser page share |
 //! | L5 | [`lab`] | experiments with many runs, their statistics and reports |
 //! | L5 | [`production`] | logs and topology of real deployments |
@@ -140,6 +141,9 @@
     allow(dead_code, unused_imports)
 )]
 
+#[cfg(feature = "engine")]
+#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
+mod advice;
 #[cfg(feature = "engine")]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 pub mod base;

@@ -357,6 +357,16 @@ impl Job {
 }
 
 /// Formats the progress of interrupted work, such as `1,101 of 6,000`.
+impl crate::advice::Workers for Job {
+    fn run(&self, count: usize, job: &(dyn Fn(usize) + Sync)) {
+        self.bar.inc_length(count as u64);
+        crate::lab::parallel::par_while(usize::MAX, count, &|number| {
+            job(number);
+            self.advance(1)
+        });
+    }
+}
+
 fn part(done: u64, all: u64) -> String {
     tr!("{} of {}", "{}/{}", grouped(done), grouped(all))
 }

@@ -17,14 +17,14 @@ use crate::world::{World, dataset::Dataset};
 
 /// A node other than the master that may hold a copy of the shard's data.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Holder {
+pub(crate) struct Holder {
     pub host: HostId,
     pub relation: Relation,
 }
 
 /// How a node is related to the master of its shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Relation {
+pub(crate) enum Relation {
     Replica,
     /// A replica of another node, as in a chain.
     IndirectReplica,
@@ -34,7 +34,7 @@ pub(super) enum Relation {
 }
 
 /// Returns whether nothing is lost if `dataset` replaces `other`.
-fn covers(dataset: Dataset<'_>, other: Dataset<'_>) -> bool {
+pub(crate) fn covers(dataset: Dataset<'_>, other: Dataset<'_>) -> bool {
     let Some(theirs) = other.data.filter(|data| data.has_keys()) else { return true };
     let Some(ours) = dataset.data.filter(|data| data.has_keys()) else { return false };
     let offsets = match (dataset.position, other.position) {
@@ -56,12 +56,12 @@ fn covers(dataset: Dataset<'_>, other: Dataset<'_>) -> bool {
 }
 
 /// Returns whether `host` has all the data that `other` has.
-pub(super) fn has_all_of(w: &World, host: HostId, other: HostId) -> bool {
+pub(crate) fn has_all_of(w: &World, host: HostId, other: HostId) -> bool {
     covers(w.dataset(host), w.dataset(other))
 }
 
 /// Returns whether `value` is `other`, or what a simulated client made of it with later writes.
-fn includes(value: &Object, other: &Object) -> bool {
+pub(crate) fn includes(value: &Object, other: &Object) -> bool {
     match (value, other) {
         _ if value == other => true,
         (Object::String(value), Object::String(other)) => {
@@ -94,7 +94,7 @@ pub(super) fn condition(w: &World, master: HostId, holders: &[Holder]) -> Condit
     Condition::Down(files)
 }
 
-pub(super) fn has_data(w: &World, host: HostId) -> bool {
+pub(crate) fn has_data(w: &World, host: HostId) -> bool {
     w.dataset(host).keys() > 0
 }
 
@@ -106,8 +106,10 @@ fn sort_by_data(w: &World, holders: &mut [Holder]) {
         let covered = all.iter().filter(|&&other| has_all_of(w, host, other)).count();
         let is_running = w.hosts[host].is_active();
         let is_direct = relation == Relation::Replica;
-        let keys = w.dataset(host).keys();
-        Reverse((covered, relation != Relation::Former, is_running, keys, is_direct))
+        let dataset = w.dataset(host);
+        let offset = dataset.position.map(|(_, offset)| offset);
+        let size = (dataset.keys(), offset);
+        Reverse((covered, relation != Relation::Former, is_running, size, is_direct))
     });
 }
 
@@ -178,7 +180,7 @@ fn upstream(w: &World, host: HostId) -> Option<HostId> {
 
 /// Returns the nodes that are or were linked by replication to a master outside a cluster, through
 /// any number of other nodes. The one with the most data comes first.
-pub(super) fn holders(w: &World, master: HostId) -> Vec<Holder> {
+pub(crate) fn holders(w: &World, master: HostId) -> Vec<Holder> {
     let upstreams: Vec<Option<HostId>> = w.node_hosts().map(|host| upstream(w, host)).collect();
     let mut holders: Vec<Holder> = Vec::new();
     let mut add = |host: HostId, relation: Relation| {
@@ -239,7 +241,7 @@ fn claims(w: &World, host: HostId, observer: Option<&Bus>) -> BTreeMap<NodeId, C
 /// Returns the replicas of a cluster master, and the nodes that have keys of its slots and belong
 /// to no other shard. The one with the most data comes first. `observer` is the view of a running
 /// node, if there is one.
-pub(super) fn cluster_holders(
+pub(crate) fn cluster_holders(
     w: &World,
     master: HostId,
     node: NodeId,

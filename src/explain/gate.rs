@@ -1,6 +1,6 @@
 //! The gates that a failover has to pass, in a cluster and with sentinels alike.
 
-use crate::base::{Localized, localized};
+use crate::base::{Localized, localized, tr};
 
 /// An outage lasts for as long as one of these stays closed. They open in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -20,6 +20,15 @@ pub(crate) enum Gate {
 }
 
 impl Gate {
+    /// Says that this gate is closed, and quotes the line of a process that shows it.
+    pub fn cite(self, witness: &str, line: &str) -> String {
+        let gate = self.name();
+        tr!(
+            "first closed gate: {gate} ({witness} says `{line}`)",
+            "卡在“{gate}”这一关（{witness} 的原话：`{line}`）"
+        )
+    }
+
     pub fn name(self) -> Localized {
         match self {
             Gate::Suspicion => localized("suspicion", "怀疑"),

@@ -27,7 +27,7 @@
 mod absence;
 mod anatomy;
 mod by_command;
-mod copies;
+pub(crate) mod copies;
 mod formation;
 pub(crate) mod gate;
 mod lost;

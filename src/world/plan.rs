@@ -6,7 +6,7 @@ use std::{collections::BTreeSet, net::Ipv4Addr};
 
 use super::net::NetModel;
 use crate::base::{Dur, Lang, Quantiles, address};
-use crate::params::{Config, SentinelConf};
+use crate::params::{Config, MonitorConf, SentinelConf};
 use crate::redis::rules::{Rules, Version};
 use crate::redis::server::command;
 use crate::redis::{
@@ -122,6 +122,32 @@ impl Plan {
     }
     pub fn has_sentinels(&self) -> bool {
         self.nodes.iter().any(|n| n.sentinel.is_some())
+    }
+
+    /// Returns how long a healed deployment is given to recover: enough for a failed election and
+    /// a retry.
+    pub(crate) fn recovery_time(&self) -> Dur {
+        let retry = |m: &MonitorConf| 2 * m.failover_timeout_ms + 2 * m.down_after_ms;
+        self.longest_timer(8, retry) + Dur::secs(20)
+    }
+
+    /// Returns the longest time for which a silent node is not suspected.
+    pub(crate) fn detection_time(&self) -> Dur {
+        self.longest_timer(1, |monitor| monitor.down_after_ms)
+    }
+
+    /// Returns the longest of all multiples of a node timeout, and of all times of sentinels.
+    fn longest_timer(&self, node_timeouts: u64, of_sentinel: impl Fn(&MonitorConf) -> i64) -> Dur {
+        let mut longest = 0;
+        for node in &self.nodes {
+            if node.conf.cluster_enabled {
+                longest = longest.max(node_timeouts * node.conf.cluster_node_timeout);
+            }
+            for monitor in node.sentinel.iter().flat_map(|conf| &conf.masters) {
+                longest = longest.max(of_sentinel(monitor).max(0) as u64);
+            }
+        }
+        Dur::ms(longest)
     }
 }
 

@@ -141,7 +141,7 @@ impl Hunt {
             plan.steps.extend(mended);
         }
         s.seed = seed;
-        s.script.end = end + swarm::recovery(plan);
+        s.script.end = end + plan.recovery_time();
         s
     }
 

@@ -264,17 +264,6 @@ pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
     all.map(|action| Step { at, action }).chain(meet).collect()
 }
 
-/// Returns how long a healed deployment is given to recover: enough for a failed election and a
-/// retry.
-pub(super) fn recovery(plan: &Plan) -> Dur {
-    let cluster =
-        plan.nodes.iter().filter(|n| n.conf.cluster_enabled).map(|n| n.conf.cluster_node_timeout);
-    let sentinel = plan.nodes.iter().filter_map(|n| n.sentinel.as_ref()).flat_map(|s| &s.masters);
-    let sentinel =
-        sentinel.map(|m| (2 * m.failover_timeout_ms + 2 * m.down_after_ms).max(0) as u64);
-    Dur::ms(cluster.map(|t| 8 * t).chain(sentinel).max().unwrap_or(0)) + Dur::secs(20)
-}
-
 /// Returns the initial number of masters in a cluster.
 fn masters(plan: &Plan) -> usize {
     let n = plan.nodes.iter().filter(|n| n.start.is_by_itself()).count();

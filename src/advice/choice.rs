@@ -1,0 +1,307 @@
+//! Rehearses every remedy in every case, and chooses by the outcomes.
+
+use std::cmp::Reverse;
+
+use super::diagnosis::{Diagnosis, Kind, Standing};
+use super::operator::{Intent, approaches, propose};
+use super::rehearsal::{Outcome, patience, rehearse};
+use super::remedy::{Remedy, Step};
+use super::script::is_alike;
+use super::{Advice, Answer, Case, Plan, Warning, Workers, each};
+use crate::base::Dur;
+use crate::trace::HostId;
+
+/// The number of seeds with which a remedy is rehearsed before it is printed.
+const SEEDS: u64 = 4;
+/// From this number of nodes on, a rehearsal takes about a second, and gets only two seeds.
+const MANY_NODES: usize = 50;
+/// Times to recover that differ by less than this count as equal, so the milder remedy wins.
+const WORTH_HURRYING: Dur = Dur::secs(60);
+/// The index of the remedy without steps.
+const IDLE: usize = 0;
+
+/// Returns what to do in a deployment that is in one of these cases. They must have the same nodes.
+/// `None` if the work was cancelled.
+pub(crate) fn advise(cases: &[Case], workers: &dyn Workers) -> Option<Advice> {
+    let mut trials = Trials::new(cases, workers)?;
+    loop {
+        // More seeds can only make a remedy look worse, so only the winners need them.
+        let (advice, mut printed) = trials.advice();
+        printed.push(IDLE);
+        printed.sort_unstable();
+        printed.dedup();
+        printed.retain(|&remedy| !trials.candidates[remedy].is_confirmed);
+        if printed.is_empty() {
+            return Some(advice);
+        }
+        trials.confirm(&printed, workers)?;
+    }
+}
+
+struct Candidate {
+    intent: Intent,
+    remedy: Remedy,
+    /// The worst outcome so far in each case.
+    outcomes: Vec<Outcome>,
+    is_confirmed: bool,
+}
+
+struct Trials<'a> {
+    cases: &'a [Case],
+    /// The mildest first.
+    candidates: Vec<Candidate>,
+}
+
+impl<'a> Trials<'a> {
+    /// Collects the remedies of all cases, and rehearses each one once in every case.
+    fn new(cases: &'a [Case], workers: &dyn Workers) -> Option<Trials<'a>> {
+        let idle = each(workers, cases, |case| rehearse(case, &Remedy::default(), 0))?;
+        let mut attempts = Vec::new();
+        for &approach in approaches(&cases.first()?.world) {
+            for (case, idle) in cases.iter().zip(&idle) {
+                if approach.0 != Intent::Wait || idle.standing.is_writable() {
+                    attempts.push((approach, case));
+                }
+            }
+        }
+        let proposed = each(workers, &attempts, |&(approach, case)| propose(case, approach))?;
+        let mut remedies: Vec<(Intent, Remedy)> = Vec::new();
+        for (((intent, _), _), proposals) in attempts.into_iter().zip(proposed) {
+            for remedy in proposals {
+                if !remedy.steps.is_empty() && remedies.iter().all(|(_, known)| *known != remedy) {
+                    remedies.push((intent, remedy));
+                }
+            }
+        }
+        let pairs: Vec<_> =
+            remedies.iter().flat_map(|(_, r)| cases.iter().map(move |case| (r, case))).collect();
+        let outcomes = each(workers, &pairs, |(remedy, case)| rehearse(case, remedy, 0))?;
+        // Only a forecast of recovery has to hold with other seeds.
+        let is_confirmed = idle.iter().all(|outcome| outcome.writable_after.is_none());
+        let remedy = Remedy::default();
+        let mut candidates =
+            vec![Candidate { intent: Intent::Wait, remedy, outcomes: idle, is_confirmed }];
+        for ((intent, remedy), outcomes) in remedies.into_iter().zip(outcomes.chunks(cases.len())) {
+            let outcomes = outcomes.to_vec();
+            candidates.push(Candidate { intent, remedy, outcomes, is_confirmed: false });
+        }
+        Some(Trials { cases, candidates })
+    }
+
+    /// Rehearses these remedies with the other seeds.
+    fn confirm(&mut self, remedies: &[usize], workers: &dyn Workers) -> Option<()> {
+        let seeds = if self.cases[0].world.plan.nodes.len() < MANY_NODES { SEEDS } else { 2 };
+        let mut jobs = Vec::new();
+        for &remedy in remedies {
+            for case in 0..self.cases.len() {
+                jobs.extend((1..seeds).map(|seed| (remedy, case, seed)));
+            }
+        }
+        let outcomes = each(workers, &jobs, |&(remedy, case, seed)| {
+            rehearse(&self.cases[case], &self.candidates[remedy].remedy, seed)
+        })?;
+        for ((remedy, case, _), outcome) in jobs.into_iter().zip(outcomes) {
+            self.candidates[remedy].outcomes[case].merge(&outcome);
+            self.candidates[remedy].is_confirmed = true;
+        }
+        Some(())
+    }
+
+    /// Returns the advice according to the outcomes so far, and the remedies that it recommends.
+    fn advice(&self) -> (Advice, Vec<usize>) {
+        let all: Vec<usize> = (0..self.cases.len()).collect();
+        let mut printed = Vec::new();
+        let mut fallback = None;
+        let answer = match self.choose(&all) {
+            Some(chosen) if self.improves(chosen) => {
+                printed.push(chosen);
+                if let Some(remedy) = self.fallback(chosen, &all) {
+                    printed.push(remedy);
+                    fallback = Some(self.plan(remedy, &all, ""));
+                }
+                Answer::Plan(Box::new(self.plan(chosen, &all, "")))
+            }
+            Some(_) => Answer::NoRemedy,
+            None => {
+                let mut plans = Vec::new();
+                for (finding, cases) in self.findings() {
+                    if let Some(chosen) = self.choose(&cases)
+                        && self.worst(chosen, &cases).standing.is_writable()
+                    {
+                        printed.push(chosen);
+                        plans.push(self.plan(chosen, &cases, finding));
+                    }
+                }
+                Answer::Depends(plans)
+            }
+        };
+        let idle = &self.candidates[IDLE].outcomes;
+        let advice = Advice {
+            idle: self.worst(IDLE, &all),
+            may_recover: idle.iter().any(|outcome| outcome.standing.is_writable()),
+            patience: patience(&self.cases[0].world),
+            warnings: self.warnings(&answer, &printed),
+            answer,
+            fallback,
+        };
+        (advice, printed)
+    }
+
+    /// Returns whether a remedy leaves some case better off than it is now.
+    fn improves(&self, remedy: usize) -> bool {
+        let mut outcomes = self.cases.iter().zip(&self.candidates[remedy].outcomes);
+        outcomes.any(|(case, outcome)| {
+            let now = Diagnosis::of(&case.world);
+            let has_fewer_problems = outcome.problems.len() < now.problems.len();
+            outcome.standing.is_writable()
+                && (outcome.standing > now.standing() || has_fewer_problems)
+        })
+    }
+
+    /// Returns each finding with its cases.
+    fn findings(&self) -> Vec<(&str, Vec<usize>)> {
+        let mut findings: Vec<(&str, Vec<usize>)> = Vec::new();
+        for (index, case) in self.cases.iter().enumerate() {
+            let Some(finding) = case.finding.as_deref() else { continue };
+            match findings.iter_mut().find(|(known, _)| *known == finding) {
+                Some((_, cases)) => cases.push(index),
+                None => findings.push((finding, vec![index])),
+            }
+        }
+        findings
+    }
+
+    fn plan(&self, remedy: usize, cases: &[usize], finding: &str) -> Plan {
+        Plan {
+            finding: finding.into(),
+            remedy: self.candidates[remedy].remedy.clone(),
+            outcome: self.worst(remedy, cases),
+            case: cases[0],
+        }
+    }
+
+    fn worst(&self, remedy: usize, cases: &[usize]) -> Outcome {
+        let outcomes = &self.candidates[remedy].outcomes;
+        let mut worst = outcomes[cases[0]].clone();
+        for &case in &cases[1..] {
+            worst.merge(&outcomes[case]);
+        }
+        worst
+    }
+
+    /// Returns the remedies that repair everything, and doing nothing.
+    fn complete(&self) -> impl Iterator<Item = usize> {
+        (0..self.candidates.len()).filter(|&i| self.candidates[i].intent != Intent::Fallback)
+    }
+
+    /// Returns the outcome of the best remedy for one case.
+    fn best(&self, case: usize) -> &Outcome {
+        let outcomes = self.complete().map(|remedy| &self.candidates[remedy].outcomes[case]);
+        outcomes.min_by_key(|outcome| rank(outcome)).expect("doing nothing is a remedy")
+    }
+
+    /// Returns the best of the remedies that are safe in all these cases, and that achieve in each
+    /// one as much as its own best remedy.
+    fn choose(&self, cases: &[usize]) -> Option<usize> {
+        let suits = |remedy: usize, case: usize| {
+            let outcome = &self.candidates[remedy].outcomes[case];
+            let best = self.best(case);
+            outcome.is_finished
+                && outcome.standing >= best.standing
+                && outcome.lost <= best.lost
+                && self.victims(remedy, case).is_empty()
+        };
+        let suitable = self.complete().filter(|&r| cases.iter().all(|&case| suits(r, case)));
+        suitable.min_by_key(|&remedy| rank(&self.worst(remedy, cases)))
+    }
+
+    /// Returns the nodes whose data a remedy destroys, although both the best remedy and doing
+    /// nothing would keep it.
+    fn victims(&self, remedy: usize, case: usize) -> Vec<HostId> {
+        let destroys = |outcome: &Outcome, node: &HostId| {
+            outcome.discards.get(node).is_some_and(|discard| discard.is_grave)
+        };
+        let outcome = &self.candidates[remedy].outcomes[case];
+        let idle = &self.candidates[IDLE].outcomes[case];
+        let mut victims: Vec<HostId> = outcome.discards.keys().copied().collect();
+        victims.retain(|node| {
+            destroys(outcome, node) && !destroys(self.best(case), node) && !destroys(idle, node)
+        });
+        victims
+    }
+
+    /// Returns the best remedy that ends an outage without repairs, if the chosen one needs them.
+    fn fallback(&self, chosen: usize, cases: &[usize]) -> Option<usize> {
+        let Candidate { intent, remedy, .. } = &self.candidates[chosen];
+        let needs_repair = *intent == Intent::Restore && remedy.steps.iter().any(Step::is_repair);
+        if !needs_repair || self.worst(IDLE, cases).standing != Standing::Outage {
+            return None;
+        }
+        let works = |&remedy: &usize| {
+            let worst = self.worst(remedy, cases);
+            let is_fallback = self.candidates[remedy].intent == Intent::Fallback;
+            is_fallback && worst.is_finished && worst.standing.is_writable()
+        };
+        (0..self.candidates.len()).filter(works).min_by_key(|&r| rank(&self.worst(r, cases)))
+    }
+
+    /// Returns a warning for each obvious remedy that does more harm than the best one.
+    fn warnings(&self, answer: &Answer, printed: &[usize]) -> Vec<Warning> {
+        let mut warnings = Vec::new();
+        for intent in [Intent::Restore, Intent::Replace] {
+            let has_intent = |&remedy: &usize| self.candidates[remedy].intent == intent;
+            if matches!(answer, Answer::Plan(_)) && printed.iter().any(has_intent) {
+                continue;
+            }
+            let mut remedies = self.complete().filter(has_intent);
+            warnings.extend(remedies.find_map(|remedy| {
+                (0..self.cases.len()).find_map(|case| self.warning(remedy, case))
+            }));
+        }
+        warnings
+    }
+
+    fn warning(&self, remedy: usize, case: usize) -> Option<Warning> {
+        let Candidate { intent, remedy: steps, outcomes, .. } = &self.candidates[remedy];
+        let lost = outcomes[case].lost;
+        let victims = self.victims(remedy, case);
+        let is_harmful = match lost {
+            Some(_) => lost > self.best(case).lost,
+            None => !victims.is_empty(),
+        };
+        let case = &self.cases[case];
+        let steps = obvious_steps(*intent, steps, case);
+        let supposition = case.supposition.clone();
+        (is_harmful && !steps.is_empty()).then_some(Warning { steps, supposition, lost, victims })
+    }
+}
+
+/// Returns the steps that give a remedy its intent: the promotions, or the start of the masters.
+fn obvious_steps(intent: Intent, remedy: &Remedy, case: &Case) -> Vec<Step> {
+    let mut steps = remedy.steps.clone();
+    if intent == Intent::Replace {
+        steps.retain(Step::is_promotion);
+        return steps;
+    }
+    let mut masters = Diagnosis::of(&case.world).nodes(Kind::LostMaster);
+    masters.retain(|&master| !case.world.hosts[master].is_up());
+    if !masters.is_empty() {
+        return masters.into_iter().map(Step::Start).collect();
+    }
+    steps.retain(Step::is_essential);
+    steps.chunk_by(is_alike).next().unwrap_or_default().to_vec()
+}
+
+/// Orders outcomes, the best first.
+fn rank(outcome: &Outcome) -> impl Ord + use<> {
+    let keys = |is_grave: bool| -> u64 {
+        let discards = outcome.discards.values().filter(|discard| discard.is_grave == is_grave);
+        discards.map(|discard| discard.keys).sum()
+    };
+    let works = outcome.is_finished && outcome.standing.is_writable();
+    let harm = (outcome.lost, keys(true));
+    let rest = (Reverse(outcome.standing), outcome.problems.len());
+    let waits = outcome.writable_after.map(|time| time.0 / WORTH_HURRYING.0);
+    let repair_waits = outcome.healthy_after.map(|time| time.0 / WORTH_HURRYING.0);
+    (!works, !outcome.is_finished, harm, rest, keys(false), outcome.resets, waits, repair_waits)
+}

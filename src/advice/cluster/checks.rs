@@ -1,0 +1,208 @@
+//! Finds the problems of a cluster.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{bearer, has_slots, master_of, views};
+use crate::advice::diagnosis::{
+    Check, Diagnosis, Kind, check_machines, has_run, is_out_of_reach, is_responsive, write_error,
+};
+use crate::explain::last_owners;
+use crate::redis::Addr;
+use crate::redis::bus::Bus;
+use crate::redis::bus::node::flag;
+use crate::redis::repl::LinkState;
+use crate::slot::{SLOTS, SlotSet};
+use crate::trace::{HostId, NodeId};
+use crate::world::World;
+
+pub(in crate::advice) const CHECKS: &[Check] =
+    &[find_members, check_service, check_machines, check_replicas, check_views];
+
+/// A node is a member unless it has been removed, or has never joined.
+fn find_members(w: &World, diagnosis: &mut Diagnosis) {
+    let nodes: Vec<HostId> = w.node_hosts().filter(|&node| has_run(w, node)).collect();
+    let has_cluster = nodes.iter().any(|&node| has_slots(w, node));
+    let is_member = |&node: &HostId| {
+        let lists = |bus: &Bus| bus.in_order().any(|row| w.names.owner(row.id) == Some(node));
+        let is_listed = || views(w, &nodes).any(|(other, bus)| other != node && lists(bus));
+        match w.bus(node) {
+            Some(bus) => bus.nodes.len() > 1 || bus.me().may_vote() || is_listed(),
+            None => is_listed() || claims_free_slots(w, node, &nodes),
+        }
+    };
+    diagnosis.members = nodes.iter().copied().filter(|n| !has_cluster || is_member(n)).collect();
+}
+
+/// Returns whether the nodes.conf of a stopped node has slots that nobody else has.
+fn claims_free_slots(w: &World, node: HostId, nodes: &[HostId]) -> bool {
+    let Some(file) = &w.hosts[node].disk.nodes_conf else { return false };
+    let image = file.image();
+    let Some(own) = image.nodes.iter().find(|line| Some(line.id) == w.node_id(node)) else {
+        return false;
+    };
+    let is_free = |slot: u16| views(w, nodes).all(|(_, bus)| bus.owners.get(slot).is_none());
+    w.names.slots(own.slots).ranges().iter().any(|range| is_free(*range.start()))
+}
+
+fn check_service(w: &World, diagnosis: &mut Diagnosis) {
+    let mut accepted = SlotSet::default();
+    let mut contested = SlotSet::default();
+    let mut unserved = SlotSet::from_range(0..=SLOTS - 1);
+    for &node in &diagnosis.members {
+        let Some(slots) = w.claimed(node).filter(|slots| !slots.is_empty()) else { continue };
+        if !is_responsive(w, node) || write_error(w, node).is_some() {
+            continue;
+        }
+        diagnosis.writers.push(node);
+        contested.insert_all(&slots.without(&slots.without(&accepted)));
+        accepted.insert_all(slots);
+        if !is_out_of_reach(w, node) {
+            unserved.remove_all(slots);
+        }
+    }
+    if !contested.is_empty() {
+        let rivals = diagnosis.writers.iter().copied().filter(|&n| claims_any(w, n, &contested));
+        diagnosis.add_slots(Kind::TwoMasters, rivals.collect(), contested);
+    }
+    if !unserved.is_empty() {
+        diagnosis.unserved = unserved;
+        explain_outage(w, diagnosis);
+    }
+}
+
+fn claims_any(w: &World, node: HostId, slots: &SlotSet) -> bool {
+    w.claimed(node).is_some_and(|claimed| claimed.without(slots) != *claimed)
+}
+
+fn explain_outage(w: &World, diagnosis: &mut Diagnosis) {
+    let (owners, free) = last_owners(w);
+    let mut found: BTreeMap<Kind, Vec<HostId>> = BTreeMap::new();
+    for (node, id) in owners {
+        let kind = if w.node_id(node) != Some(id) || !is_responsive(w, node) {
+            Kind::LostMaster
+        } else if !claims_any(w, node, &diagnosis.unserved) {
+            continue;
+        } else {
+            write_error(w, node).map_or(Kind::OutOfReach, Kind::Refusing)
+        };
+        found.entry(kind).or_default().push(node);
+    }
+    if diagnosis.members.iter().all(|&node| w.bus(node).is_none()) {
+        found.insert(Kind::LostMaster, saved_masters(w, &diagnosis.members));
+    } else if !free.is_empty() {
+        diagnosis.add_slots(Kind::Unassigned, BTreeSet::new(), free);
+    }
+    for (kind, nodes) in found {
+        diagnosis.add(kind, nodes);
+    }
+    if diagnosis.standing().is_writable() {
+        diagnosis.add_slots(Kind::Unassigned, BTreeSet::new(), diagnosis.unserved.clone());
+    }
+}
+
+/// Returns the nodes that are masters according to their nodes.conf.
+pub(super) fn saved_masters(w: &World, nodes: &[HostId]) -> Vec<HostId> {
+    let is_master = |node: &HostId| {
+        w.hosts[*node].disk.nodes_conf.as_ref().is_some_and(|file| !file.my_master().is_some())
+    };
+    nodes.iter().copied().filter(is_master).collect()
+}
+
+fn check_replicas(w: &World, diagnosis: &mut Diagnosis) {
+    let mut out_of_sync = Vec::new();
+    let mut idle = Vec::new();
+    for (node, bus) in views(w, &diagnosis.members) {
+        if !bus.me().is_master() && !is_in_sync(w, node) {
+            out_of_sync.push(node);
+        } else if bus.me().is_master() && !bus.me().may_vote() {
+            idle.push(node);
+        }
+    }
+    diagnosis.add(Kind::OutOfSync, out_of_sync);
+    let counts = replica_counts(w, &diagnosis.members);
+    if counts.values().any(|&count| count == 0) && counts.values().any(|&count| count > 0) {
+        diagnosis.add(Kind::Idle, idle);
+    }
+}
+
+fn is_in_sync(w: &World, replica: HostId) -> bool {
+    let (Some(server), Some(master)) = (w.server(replica), master_of(w, replica)) else {
+        return false;
+    };
+    has_slots(w, master)
+        && server.repl.state == LinkState::Connected
+        && server.repl.masterhost.and_then(|at| w.host_at(at)) == Some(master)
+}
+
+/// Returns the number of running replicas of each running master with slots.
+pub(super) fn replica_counts(w: &World, members: &[HostId]) -> BTreeMap<HostId, usize> {
+    let masters = members.iter().filter(|&&node| has_slots(w, node));
+    let mut counts: BTreeMap<HostId, usize> = masters.map(|&master| (master, 0)).collect();
+    for master in members.iter().filter_map(|&node| master_of(w, node)) {
+        counts.entry(master).and_modify(|count| *count += 1);
+    }
+    counts
+}
+
+fn check_views(w: &World, diagnosis: &mut Diagnosis) {
+    let members = diagnosis.members.clone();
+    let mut strangers = Vec::new();
+    let mut outdated = Vec::new();
+    let mut open = SlotSet::default();
+    let mut migrating = BTreeSet::new();
+    for (node, bus) in views(w, &members) {
+        for (other, own) in views(w, &members).filter(|(other, _)| *other != node) {
+            if !knows(w, bus, other) {
+                strangers.push(other);
+            } else if !agrees(bus, own) {
+                outdated.push(node);
+            }
+        }
+        for &slot in bus.migrating_to.keys().chain(bus.importing_from.keys()) {
+            open.insert(slot);
+            migrating.insert(node);
+        }
+    }
+    // A node that knows nobody is the stranger, not everybody else.
+    let loners: Vec<HostId> =
+        views(w, &members).filter(|(_, bus)| bus.nodes.len() == 1).map(|(node, _)| node).collect();
+    let has_loners = !strangers.is_empty() && !loners.is_empty();
+    diagnosis.add(Kind::Strangers, if has_loners { loners } else { strangers });
+    diagnosis.add(Kind::Outdated, outdated);
+    if !open.is_empty() {
+        diagnosis.add_slots(Kind::OpenSlots, migrating, open);
+    }
+    let ghosts = views(w, &members).flat_map(|(_, bus)| ghosts(w, bus));
+    diagnosis.add(Kind::Ghosts, ghosts.filter_map(|id| w.names.owner(id)));
+}
+
+/// Returns whether a table has a node under its current id and address.
+pub(super) fn knows(w: &World, bus: &Bus, node: HostId) -> bool {
+    let Some(row) = w.node_id(node).and_then(|id| bus.find(id)).map(|row| bus.row(row)) else {
+        return false;
+    };
+    let at = w.names.endpoint_of(row.endpoint);
+    let found = at.ip.and_then(|ip| w.host_at(Addr { ip, port: at.port }));
+    // An announced address may belong to a gateway.
+    !row.is(flag::NOADDR) && (found == Some(node) || is_announced(w, node))
+}
+
+fn is_announced(w: &World, node: HostId) -> bool {
+    w.server(node).is_some_and(|server| !server.conf.cluster_announce_ip.is_empty())
+}
+
+/// Returns whether a table says of a running node what the node says of itself.
+fn agrees(bus: &Bus, own: &Bus) -> bool {
+    let me = own.me();
+    bus.find(me.id).map(|row| bus.row(row)).is_some_and(|row| {
+        !row.is(flag::PFAIL | flag::FAIL)
+            && row.slots == me.slots
+            && bus.master_of(row) == own.master_of(me)
+    })
+}
+
+/// Returns the ids in a table that no node has any more.
+pub(super) fn ghosts<'a>(w: &'a World, bus: &'a Bus) -> impl Iterator<Item = NodeId> {
+    let ids = bus.in_order().filter(|row| !row.in_handshake()).map(|row| row.id);
+    ids.filter(|&id| bearer(w, id).is_none())
+}

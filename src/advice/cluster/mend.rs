@@ -1,0 +1,235 @@
+//! Mends what is still wrong with a cluster in which all nodes run.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::checks::{ghosts, knows, replica_counts};
+use super::{has_slots, master_of, views};
+use crate::advice::SMALLEST_CLUSTER;
+use crate::advice::diagnosis::{Diagnosis, Kind};
+use crate::advice::operator::Operator;
+use crate::advice::remedy::{Sign, Step, Word};
+use crate::base::Dur;
+use crate::slot::{SLOTS, SlotSet};
+use crate::trace::HostId;
+use crate::world::World;
+
+/// Up to this number, slots are listed one by one, which all versions understand.
+const FEW_SLOTS: u16 = 8;
+
+pub(super) fn mend(operator: &mut Operator<'_>) -> Option<()> {
+    let diagnosis = operator.diagnosis();
+    let members = &diagnosis.members;
+    let w = operator.world();
+    if views(w, members).all(|(_, bus)| bus.owners.unowned() == SLOTS) {
+        return create(operator, members);
+    }
+    if !diagnosis.nodes(Kind::Strangers).is_empty() {
+        // What the nodes then tell each other may mend the rest.
+        return introduce(operator, members);
+    }
+    assign_slots(operator, members);
+    attach_replicas(operator, &diagnosis)?;
+    forget_ghosts(operator, members);
+    close_slots(operator, members)
+}
+
+fn create(operator: &mut Operator<'_>, nodes: &[HostId]) -> Option<()> {
+    if nodes.len() < SMALLEST_CLUSTER {
+        return Some(());
+    }
+    let replicas = usize::from(nodes.len() >= 2 * SMALLEST_CLUSTER);
+    let mut arguments: Vec<Word> = nodes.iter().map(|&node| Word::Address(node)).collect();
+    arguments.extend([Word::of("--cluster-replicas"), Word::of(replicas)]);
+    arguments.push(Word::of("--cluster-yes"));
+    operator.take(Step::Tool { name: "create", arguments })
+}
+
+/// Makes all nodes know each other. One node meets the others, and gossip does the rest.
+fn introduce(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
+    let w = operator.world();
+    let (hub, table) =
+        views(w, members).min_by_key(|(_, bus)| std::cmp::Reverse(bus.nodes.len()))?;
+    let mut meetings = Vec::new();
+    let mut longest_ban = 0;
+    for (node, bus) in views(w, members) {
+        if node != hub && !(knows(w, table, node) && knows(w, bus, hub)) {
+            meetings.push((hub, node));
+        }
+        let now = w.hosts[node].clock.read(w.now()).ms();
+        for &(id, until) in bus.blacklist.iter().filter(|(_, until)| *until > now) {
+            let Some(other) = super::bearer(w, id).filter(|other| members.contains(other)) else {
+                continue;
+            };
+            if w.hosts[node].rules.cluster.forget_gossiped {
+                longest_ban = longest_ban.max(until - now);
+            } else if node != hub {
+                // The ban after CLUSTER FORGET only applies to gossip.
+                meetings.push((node, other));
+            }
+        }
+    }
+    let all = meetings.clone();
+    meetings.retain(|&(node, other)| node != hub || !all.contains(&(other, hub)));
+    if longest_ban > 0 {
+        operator.take(Step::Sleep(Dur::secs(longest_ban.div_ceil(1000) + 2)));
+    }
+    for &(node, other) in &meetings {
+        operator.command(node, "CLUSTER MEET", meet_arguments(operator.world(), other));
+    }
+    for (node, other) in meetings {
+        operator.wait(Sign::Knows { node, other })?;
+    }
+    Some(())
+}
+
+fn meet_arguments(w: &World, node: HostId) -> Vec<Word> {
+    let mut arguments = vec![Word::Host(node), Word::Port(node)];
+    let bus_port = w.server(node).map_or(0, |server| server.conf.cluster_port);
+    if bus_port != 0 {
+        arguments.push(Word::of(bus_port));
+    }
+    arguments
+}
+
+/// Gives every slot that no master claims to one, and makes all nodes accept each claim.
+fn assign_slots(operator: &mut Operator<'_>, members: &[HostId]) {
+    let w = operator.world();
+    let mut free = SlotSet::from_range(0..=SLOTS - 1);
+    let mut doubted = BTreeSet::new();
+    for (master, own) in views(w, members) {
+        let Some(slots) = w.claimed(master) else { continue };
+        free.remove_all(slots);
+        let lacks_some = |bus: &crate::redis::bus::Bus| {
+            let row = bus.find(own.me().id).map(|row| bus.row(row));
+            row.is_some_and(|row| !slots.without(w.names.slots(row.slots)).is_empty())
+        };
+        if views(w, members).any(|(_, bus)| lacks_some(bus)) {
+            doubted.insert(master);
+        }
+    }
+    let mut gifts: BTreeMap<HostId, SlotSet> = BTreeMap::new();
+    for slot in free.iter() {
+        if let Some(master) = heir_of_slot(w, members, slot) {
+            gifts.entry(master).or_default().insert(slot);
+        }
+    }
+    for (master, slots) in gifts {
+        let w = operator.world();
+        let mut taken = SlotSet::default();
+        let mut is_contested = false;
+        for (node, bus) in views(w, members) {
+            for slot in slots.iter().filter(|&slot| bus.owners.get(slot).is_some()) {
+                is_contested = true;
+                if node == master {
+                    taken.insert(slot);
+                }
+            }
+        }
+        change_slots(operator, master, &taken, ["CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE"]);
+        change_slots(operator, master, &slots, ["CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE"]);
+        if is_contested {
+            doubted.insert(master);
+        }
+    }
+    for master in doubted {
+        operator.command(master, "CLUSTER BUMPEPOCH", []);
+    }
+}
+
+/// Returns the master that has keys of a slot, or else the one that is thought to own it, or else
+/// the owner of the nearest slot.
+fn heir_of_slot(w: &World, members: &[HostId], slot: u16) -> Option<HostId> {
+    let masters =
+        || views(w, members).filter(|(_, bus)| bus.me().is_master()).map(|(node, _)| node);
+    let has_keys = |node: &HostId| w.server(*node).is_some_and(|s| s.db.holds_slot(slot));
+    let mut believed =
+        views(w, members).filter_map(|(_, bus)| w.names.owner(bus.owners.get(slot)?));
+    let distance = |node: &HostId| {
+        let ranges = w.claimed(*node).map(SlotSet::ranges).unwrap_or_default();
+        let ends = ranges.iter().flat_map(|range| [*range.start(), *range.end()]);
+        ends.map(|end| end.abs_diff(slot)).min().unwrap_or(SLOTS)
+    };
+    masters()
+        .find(has_keys)
+        .or_else(|| believed.find(|&node| w.claimed(node).is_some()))
+        .or_else(|| masters().min_by_key(distance))
+}
+
+fn change_slots(
+    operator: &mut Operator<'_>,
+    node: HostId,
+    slots: &SlotSet,
+    [one_by_one, by_range]: [&'static str; 2],
+) {
+    let has_ranges =
+        operator.world().hosts[node].rules.version >= crate::redis::rules::Version::REDIS_70;
+    if slots.len() > FEW_SLOTS && has_ranges {
+        let ranges = slots.ranges();
+        let ends = ranges.iter().flat_map(|range| [range.start(), range.end()]);
+        operator.command(node, by_range, Vec::from_iter(ends.map(Word::of)));
+    } else if !slots.is_empty() {
+        operator.command(node, one_by_one, Vec::from_iter(slots.iter().map(Word::of)));
+    }
+}
+
+/// Points each replica that is out of sync, and each idle master, to a master with slots.
+fn attach_replicas(operator: &mut Operator<'_>, diagnosis: &Diagnosis) -> Option<()> {
+    let mut nodes = [diagnosis.nodes(Kind::OutOfSync), diagnosis.nodes(Kind::Idle)].concat();
+    nodes.retain(|&node| !has_slots(operator.world(), node));
+    for node in nodes {
+        let w = operator.world();
+        let counts = replica_counts(w, &diagnosis.members);
+        let barest = counts.iter().min_by_key(|(_, count)| **count).map(|(master, _)| *master);
+        let own = master_of(w, node);
+        let above = own.and_then(|master| master_of(w, master));
+        let master = [own, above, barest].into_iter().flatten().find(|&m| has_slots(w, m))?;
+        let is_master_with_keys = w.server(node).is_some_and(|s| s.is_master() && s.db.has_keys());
+        if is_master_with_keys {
+            continue;
+        }
+        operator.share_password(node, master);
+        if own.is_none() {
+            operator.wait(Sign::Knows { node, other: master })?;
+        }
+        operator.command(node, "CLUSTER REPLICATE", [Word::Id(master)]);
+        operator.wait(Sign::InSync(node))?;
+    }
+    Some(())
+}
+
+fn forget_ghosts(operator: &mut Operator<'_>, members: &[HostId]) {
+    let w = operator.world();
+    let mut entries = Vec::new();
+    for (node, bus) in views(w, members) {
+        for id in ghosts(w, bus) {
+            let name = w.names.node_name(id).to_string();
+            entries.extend(w.names.owner(id).map(|owner| (node, Word::FormerId(owner, name))));
+        }
+    }
+    for (node, id) in entries {
+        operator.command(node, "CLUSTER FORGET", [id]);
+    }
+}
+
+/// Ends all migrations. redis-cli is only needed if keys have to move.
+fn close_slots(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
+    let w = operator.world();
+    let mut open = BTreeSet::new();
+    for (node, bus) in views(w, members) {
+        // A replica has the open slots of its master.
+        let master = master_of(w, node).unwrap_or(node);
+        open.extend(bus.migrating_to.keys().chain(bus.importing_from.keys()).map(|&s| (s, master)));
+    }
+    let has_stray_keys = |&&(slot, node): &&(u16, HostId)| {
+        let owns = w.claimed(node).is_some_and(|slots| slots.contains(slot));
+        !owns && w.server(node).is_some_and(|server| server.db.holds_slot(slot))
+    };
+    if let Some(&(_, node)) = open.iter().find(has_stray_keys) {
+        operator.wait(Sign::ClusterOk(node))?;
+        return operator.take(Step::Tool { name: "fix", arguments: vec![Word::Address(node)] });
+    }
+    for (slot, node) in open {
+        operator.command(node, "CLUSTER SETSLOT", [Word::of(slot), Word::of("stable")]);
+    }
+    Some(())
+}

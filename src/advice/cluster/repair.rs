@@ -1,0 +1,161 @@
+//! The approaches to a cluster that has lost masters.
+
+use super::checks::saved_masters;
+use super::mend::mend;
+use super::{master_of, views};
+use crate::advice::diagnosis::Kind;
+use crate::advice::operator::{Approach, Intent, Operator, sides};
+use crate::advice::remedy::Sign;
+use crate::explain::copies::{cluster_holders, has_all_of};
+use crate::explain::last_owners;
+use crate::trace::{HostId, NodeId};
+use crate::world::World;
+
+const FORCE: &str = "CLUSTER FAILOVER FORCE";
+const TAKEOVER: &str = "CLUSTER FAILOVER TAKEOVER";
+
+pub(in crate::advice) const APPROACHES: &[Approach] = &[
+    (Intent::Wait, wait_for_failovers),
+    (Intent::Restore, restore_the_masters),
+    (Intent::Replace, |operator| replace_stopped_masters(operator, FORCE)),
+    (Intent::Replace, |operator| replace_stopped_masters(operator, TAKEOVER)),
+    (Intent::Replace, replace_masters_that_lack_data),
+    (Intent::Fallback, |operator| serve_on_one_side(operator, 0)),
+    (Intent::Fallback, |operator| serve_on_one_side(operator, 1)),
+];
+
+struct Shard {
+    master: HostId,
+    /// The id under which the master owns its slots.
+    id: NodeId,
+}
+
+impl Shard {
+    fn all(w: &World) -> Vec<Shard> {
+        last_owners(w).0.into_iter().map(|(master, id)| Shard { master, id }).collect()
+    }
+
+    /// Returns whether the master has stopped, or has come back as another node.
+    fn is_gone(&self, w: &World) -> bool {
+        !w.hosts[self.master].is_up() || w.node_id(self.master) != Some(self.id)
+    }
+
+    /// Returns the other nodes that may have the shard's data. The one with the most comes first.
+    fn heirs(&self, w: &World) -> Vec<HostId> {
+        let mut buses = w.node_hosts().filter_map(|node| w.bus(node));
+        let observer = buses.find(|bus| bus.find(self.id).is_some_and(|r| bus.row(r).may_vote()));
+        let holders = cluster_holders(w, self.master, self.id, observer);
+        holders.iter().map(|holder| holder.host).collect()
+    }
+}
+
+fn wait_for_failovers(operator: &mut Operator<'_>) -> Option<()> {
+    let w = operator.world();
+    let lost = operator.diagnosis().nodes(Kind::LostMaster);
+    let mut shards = Shard::all(w);
+    shards.retain(|shard| lost.contains(&shard.master));
+    let mut heirs: Vec<Vec<HostId>> = shards.iter().map(|shard| shard.heirs(w)).collect();
+    for nodes in &mut heirs {
+        nodes.retain(|&node| Sign::IsReplica(node).shows(w));
+    }
+    if heirs.is_empty() || heirs.iter().any(Vec::is_empty) {
+        return None;
+    }
+    for nodes in heirs {
+        operator.wait(Sign::IsMaster(nodes))?;
+    }
+    restore(operator)
+}
+
+/// A master that has come back as another node cannot be restored, if a replica can replace it.
+fn restore_the_masters(operator: &mut Operator<'_>) -> Option<()> {
+    let w = operator.world();
+    let is_emptied = |shard: &Shard| w.hosts[shard.master].is_up() && shard.is_gone(w);
+    if Shard::all(w).iter().any(|shard| is_emptied(shard) && !shard.heirs(w).is_empty()) {
+        return None;
+    }
+    restore(operator)
+}
+
+/// Brings everything back as it is, the masters first.
+fn restore(operator: &mut Operator<'_>) -> Option<()> {
+    operator.repair_running_nodes()?;
+    let diagnosis = operator.diagnosis();
+    operator.bring_back(&diagnosis.nodes(Kind::LostMaster))?;
+    operator.bring_back(&diagnosis.members)?;
+    operator.tidy(mend)
+}
+
+fn replace_stopped_masters(operator: &mut Operator<'_>, command: &'static str) -> Option<()> {
+    start_replicas_if_all_are_down(operator)?;
+    if !Shard::all(operator.world()).iter().any(|shard| shard.is_gone(operator.world())) {
+        return None;
+    }
+    operator.repair_running_nodes()?;
+    let w = operator.world();
+    let gone = Shard::all(w).into_iter().filter(|shard| shard.is_gone(w));
+    let heirs: Vec<HostId> = gone.filter_map(|shard| shard.heirs(w).first().copied()).collect();
+    promote(operator, &heirs, command)?;
+    restore(operator)
+}
+
+/// Replaces only the masters that would make a replica lose data, before they can reach it.
+fn replace_masters_that_lack_data(operator: &mut Operator<'_>) -> Option<()> {
+    start_replicas_if_all_are_down(operator)?;
+    let w = operator.world();
+    let mut heirs = Vec::new();
+    for shard in Shard::all(w) {
+        let best = shard.heirs(w).first().copied();
+        let is_new_node = w.node_id(shard.master) != Some(shard.id);
+        heirs.extend(best.filter(|&heir| is_new_node || !has_all_of(w, shard.master, heir)));
+    }
+    promote(operator, &heirs, TAKEOVER)?;
+    restore(operator)
+}
+
+/// Gives every shard a master among the nodes that reach each other.
+fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Option<()> {
+    let w = operator.world();
+    let side = sides(w, &operator.diagnosis().members).into_iter().nth(number)?;
+    let mut heirs = Vec::new();
+    for shard in Shard::all(w) {
+        if shard.is_gone(w) || !side.contains(&shard.master) {
+            heirs.push(shard.heirs(w).into_iter().find(|heir| side.contains(heir))?);
+        }
+    }
+    if !heirs.is_empty() {
+        promote(operator, &heirs, TAKEOVER)?;
+        operator.expect(Sign::ClusterOk(heirs[0]))?;
+    }
+    operator.waive_replicas();
+    Some(())
+}
+
+/// Only running nodes know who owns the slots, and replicas cannot harm anybody's data.
+fn start_replicas_if_all_are_down(operator: &mut Operator<'_>) -> Option<()> {
+    let w = operator.world();
+    let mut replicas = operator.diagnosis().members;
+    if views(w, &replicas).next().is_some() {
+        return Some(());
+    }
+    let masters = saved_masters(w, &replicas);
+    replicas.retain(|node| !masters.contains(node));
+    operator.bring_back(&replicas)
+}
+
+/// Returns `None` if there is nobody to promote.
+fn promote(operator: &mut Operator<'_>, heirs: &[HostId], command: &'static str) -> Option<()> {
+    heirs.first()?;
+    operator.bring_back(heirs)?;
+    for &heir in heirs {
+        // A former master first has to learn that it was replaced.
+        if master_of(operator.world(), heir).is_none()
+            && !Sign::IsReplica(heir).shows(operator.world())
+        {
+            operator.expect(Sign::IsReplica(heir))?;
+        }
+        operator.command(heir, command, []);
+        operator.expect(Sign::IsMaster(vec![heir]))?;
+    }
+    Some(())
+}

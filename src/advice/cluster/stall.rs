@@ -1,0 +1,61 @@
+//! Finds the gate at which the failover of a cluster's master is stuck.
+
+use super::views;
+use crate::advice::diagnosis::{Diagnosis, Kind, Stall};
+use crate::explain::gate::Gate;
+use crate::explain::last_owners;
+use crate::redis::bus::Bus;
+use crate::redis::bus::node::{Row, flag};
+use crate::redis::bus::nodes_conf::flags_text;
+use crate::trace::{HostId, NodeId};
+use crate::world::World;
+
+pub(in crate::advice) fn stall(w: &World, diagnosis: &Diagnosis) -> Option<Stall> {
+    let lost = diagnosis.nodes(Kind::LostMaster);
+    let is_suspected = |id: NodeId| {
+        views(w, &diagnosis.members).any(|(_, bus)| row(bus, id).is_some_and(is_flagged))
+    };
+    let mut owners = last_owners(w).0;
+    owners.retain(|&(node, id)| lost.contains(&node) || is_suspected(id));
+    let stalls = owners.iter().filter_map(|&(node, id)| stall_of(w, diagnosis, node, id));
+    stalls.min_by_key(|stall| stall.gate).or_else(|| unassigned(w, diagnosis))
+}
+
+fn row(bus: &Bus, id: NodeId) -> Option<&Row> {
+    bus.find(id).map(|row| bus.row(row))
+}
+
+fn is_flagged(row: &Row) -> bool {
+    row.is(flag::PFAIL | flag::FAIL)
+}
+
+fn stall_of(w: &World, diagnosis: &Diagnosis, master: HostId, id: NodeId) -> Option<Stall> {
+    let others = || views(w, &diagnosis.members).filter(|(node, _)| *node != master);
+    let electing = others().find(|(_, bus)| {
+        bus.master_of(bus.me()) == id && bus.election.sent && row(bus, id).is_some_and(Row::failed)
+    });
+    if let Some((witness, bus)) = electing {
+        let line = format!("Starting a failover election for epoch {}.", bus.election.epoch);
+        return Some(Stall { gate: Gate::Votes, witness, line });
+    }
+    let opinions = others().filter_map(|(node, bus)| Some((node, row(bus, id)?)));
+    let (witness, row) =
+        opinions.min_by_key(|(_, row)| (!row.failed(), !row.timed_out(), !row.may_vote()))?;
+    let gate = if row.failed() {
+        Gate::Candidate
+    } else if row.timed_out() {
+        Gate::Agreement
+    } else {
+        Gate::Suspicion
+    };
+    let at = w.names.endpoint_of(row.endpoint);
+    let ip = at.ip.map(crate::base::address::shown).unwrap_or_default();
+    let line = format!("{ip}:{}@{} {}", at.port, at.cport, flags_text(row.flags));
+    Some(Stall { gate, witness, line })
+}
+
+fn unassigned(w: &World, diagnosis: &Diagnosis) -> Option<Stall> {
+    let (witness, bus) = views(w, &diagnosis.members).find(|(_, bus)| bus.owners.unowned() > 0)?;
+    let assigned = crate::slot::SLOTS - bus.owners.unowned();
+    Some(Stall { gate: Gate::Clients, witness, line: format!("cluster_slots_assigned:{assigned}") })
+}

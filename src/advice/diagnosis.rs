@@ -1,0 +1,400 @@
+//! The verdict on a world: can clients write to exactly one master for each slot, do the replicas
+//! follow it, and do all agree?
+
+use std::collections::BTreeSet;
+
+use super::directory::Directory;
+use super::{cluster, replication};
+use crate::base::{Dur, Id as _, Lang, localized, tr};
+use crate::explain::gate::Gate;
+use crate::report::counted;
+use crate::slot::{SLOTS, SlotSet};
+use crate::trace::HostId;
+use crate::world::World;
+
+/// How well a deployment is, from worst to best.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Standing {
+    /// Two masters accept writes for the same keys.
+    Split,
+    /// Clients cannot write to some keys.
+    Outage,
+    /// Clients can write, but something is wrong.
+    Degraded,
+    Healthy,
+}
+
+impl Standing {
+    pub fn is_writable(self) -> bool {
+        self >= Standing::Degraded
+    }
+
+    /// Returns the name in JSON.
+    pub fn name(self) -> &'static str {
+        match self {
+            Standing::Split => "split",
+            Standing::Outage => "outage",
+            Standing::Degraded => "degraded",
+            Standing::Healthy => "healthy",
+        }
+    }
+}
+
+/// The kinds of problems, most severe first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Kind {
+    TwoMasters,
+    /// The nodes are masters that do not serve, and that nobody has replaced.
+    LostMaster,
+    /// No master claims the slots.
+    Unassigned,
+    /// The nodes are all replicas.
+    NoMaster,
+    /// The nodes are masters that reject writes with this error.
+    Refusing(&'static str),
+    /// The nodes are masters that no client can reach or find.
+    OutOfReach,
+    Stopped,
+    Frozen,
+    CutOff,
+    DiskFull,
+    /// The nodes run at other addresses than those that sentinels or replicas know.
+    Moved,
+    /// The nodes are masters beside the one that the sentinels name.
+    Stray,
+    /// The nodes do not let the sentinels use this command or channel.
+    Denying(&'static str),
+    OutOfSync,
+    /// The nodes are masters without slots, while a shard has no replica.
+    Idle,
+    /// Other nodes do not know these nodes, or their addresses.
+    Strangers,
+    /// The nodes, or the sentinels, have an outdated view.
+    Outdated,
+    OpenSlots,
+    /// Other nodes still list an earlier id of these nodes.
+    Ghosts,
+    /// The nodes are sentinels in TILT mode.
+    Tilt,
+    /// The sentinels cannot use these running processes, which reply with this error if any.
+    Unwatched(Option<&'static str>),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Problem {
+    pub kind: Kind,
+    pub nodes: Vec<HostId>,
+    /// Empty unless the problem is about slots.
+    pub slots: SlotSet,
+}
+
+/// The first gate that is closed.
+#[derive(Clone, Debug)]
+pub(crate) struct Stall {
+    pub gate: Gate,
+    /// The process whose reply or log shows it.
+    pub witness: HostId,
+    /// The line, as Redis writes it.
+    pub line: String,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Diagnosis {
+    /// The nodes that belong to the deployment.
+    pub members: Vec<HostId>,
+    /// The masters that accept writes.
+    pub writers: Vec<HostId>,
+    /// The slots of a cluster to which clients cannot write.
+    pub unserved: SlotSet,
+    /// Most severe first.
+    pub problems: Vec<Problem>,
+}
+
+/// Adds the problems of one kind. Each check may rely on the results of those before it.
+pub(super) type Check = fn(&World, &mut Diagnosis);
+
+fn checks(w: &World) -> &'static [Check] {
+    if w.is_cluster() { cluster::CHECKS } else { replication::CHECKS }
+}
+
+impl Diagnosis {
+    pub fn of(w: &World) -> Diagnosis {
+        let mut diagnosis = Diagnosis::default();
+        for check in checks(w) {
+            check(w, &mut diagnosis);
+        }
+        diagnosis.problems.sort_by_key(|problem| problem.kind);
+        diagnosis
+    }
+
+    /// Like [`Diagnosis::of`], but stops at the first problems. They determine the standing.
+    pub(super) fn brief(w: &World) -> Diagnosis {
+        let mut diagnosis = Diagnosis::default();
+        for check in checks(w) {
+            if diagnosis.problems.is_empty() {
+                check(w, &mut diagnosis);
+            }
+        }
+        diagnosis
+    }
+
+    pub fn standing(&self) -> Standing {
+        let worst = self.problems.iter().map(|problem| problem.kind.standing()).min();
+        worst.unwrap_or(Standing::Healthy)
+    }
+
+    /// Returns the nodes that have a problem of this kind.
+    pub fn nodes(&self, kind: Kind) -> Vec<HostId> {
+        let found = self.problems.iter().filter(|problem| problem.kind == kind);
+        found.flat_map(|problem| problem.nodes.clone()).collect()
+    }
+
+    /// Adds a problem, unless `nodes` is empty.
+    pub(super) fn add(&mut self, kind: Kind, nodes: impl IntoIterator<Item = HostId>) {
+        let nodes: BTreeSet<HostId> = nodes.into_iter().collect();
+        if !nodes.is_empty() {
+            self.add_slots(kind, nodes, SlotSet::default());
+        }
+    }
+
+    pub(super) fn add_slots(&mut self, kind: Kind, nodes: BTreeSet<HostId>, slots: SlotSet) {
+        self.problems.push(Problem { kind, nodes: Vec::from_iter(nodes), slots });
+    }
+
+    /// Returns where an outage is stuck. `None` if there is no outage, or nobody is left to ask.
+    pub fn stall(&self, w: &World) -> Option<Stall> {
+        if self.standing() != Standing::Outage {
+            return None;
+        }
+        let gate =
+            if w.is_cluster() { cluster::stall(w, self) } else { replication::stall(w, self) };
+        gate.or_else(|| {
+            self.problems.iter().find_map(|problem| {
+                let Kind::Refusing(error) = problem.kind else { return None };
+                let line = first_sentence(error).to_string();
+                Some(Stall { gate: Gate::Clients, witness: problem.nodes[0], line })
+            })
+        })
+    }
+
+    /// Says in one sentence whether clients can write.
+    pub fn verdict(&self) -> String {
+        match self.standing() {
+            Standing::Split => {
+                tr!(
+                    "Two masters accept writes for the same keys.",
+                    "两个主节点都在接受同一批键的写入。"
+                )
+            }
+            Standing::Outage if matches!(self.unserved.len(), 0 | SLOTS) => {
+                tr!("Clients cannot write.", "客户端无法写入。")
+            }
+            Standing::Outage => {
+                let slots = counted(self.unserved.len(), "slot", "个槽");
+                tr!("Clients cannot write to {slots}.", "客户端无法写入 {slots}。")
+            }
+            Standing::Degraded => tr!("Clients can write.", "客户端可以写入。"),
+            Standing::Healthy => tr!(
+                "Clients can write, the replicas follow, and all agree.",
+                "客户端可以写入，从节点正常复制，各方看法一致。"
+            ),
+        }
+    }
+}
+
+impl Kind {
+    fn standing(self) -> Standing {
+        if self == Kind::TwoMasters {
+            Standing::Split
+        } else if self <= Kind::OutOfReach {
+            Standing::Outage
+        } else {
+            Standing::Degraded
+        }
+    }
+
+    /// Returns whether the problem lasts until somebody repairs a machine or the network.
+    pub fn needs_repair(self) -> bool {
+        matches!(self, Kind::Stopped | Kind::Frozen | Kind::CutOff | Kind::DiskFull)
+    }
+}
+
+impl Problem {
+    /// Describes the problem in a sentence without a full stop.
+    pub fn describe(&self, directory: &Directory) -> String {
+        let (one, several, chinese) = match self.kind {
+            Kind::TwoMasters => ("", "{0} are masters at the same time", "{0} 同时是主节点"),
+            Kind::LostMaster => (
+                "the master {0} does not serve, and has not been replaced",
+                "the masters {0} do not serve, and have not been replaced",
+                "主节点 {0} 不提供服务，也没有被接替",
+            ),
+            Kind::Unassigned => return unassigned(&self.slots),
+            Kind::NoMaster => (
+                "there is no master: {0} is a replica",
+                "there is no master: {0} are all replicas",
+                "没有主节点：{0} 都是从节点",
+            ),
+            Kind::Refusing(_) => {
+                ("{0} rejects writes with {1}", "{0} reject writes with {1}", "{0} 以 {1} 拒绝写入")
+            }
+            Kind::OutOfReach => (
+                "clients cannot reach the master {0}",
+                "clients cannot reach the masters {0}",
+                "客户端连不上主节点 {0}",
+            ),
+            Kind::Stopped => ("{0} is down", "{0} are down", "{0} 没有运行"),
+            Kind::Frozen => ("{0} is frozen", "{0} are frozen", "{0} 卡住了"),
+            Kind::CutOff => ("", "the network of {0} is broken", "{0} 的网络有故障"),
+            Kind::DiskFull => {
+                ("the disk of {0} is full", "the disks of {0} are full", "{0} 的磁盘已满")
+            }
+            Kind::Moved => {
+                ("{0} runs at a new address", "{0} run at new addresses", "{0} 在新的地址上运行")
+            }
+            Kind::Stray => (
+                "{0} is a second master, which no sentinel names",
+                "{0} are masters too, but no sentinel names them",
+                "{0} 也是主节点，但没有哨兵指向它",
+            ),
+            Kind::Denying(_) => (
+                "{0} does not allow the sentinels to use {1}",
+                "{0} do not allow the sentinels to use {1}",
+                "{0} 不允许哨兵使用 {1}",
+            ),
+            Kind::OutOfSync => (
+                "{0} is not in sync with the master",
+                "{0} are not in sync with a master",
+                "{0} 没有与主节点保持同步",
+            ),
+            Kind::Idle => (
+                "{0} is a master without slots, while a shard has no replica",
+                "{0} are masters without slots, while a shard has no replica",
+                "{0} 是没有槽的主节点，而有的分片没有从节点",
+            ),
+            Kind::Strangers => (
+                "not all nodes know {0}, or its address",
+                "not all nodes know {0}, or their addresses",
+                "有的节点不认识 {0}，或不知道其地址",
+            ),
+            Kind::Outdated => {
+                ("{0} has an outdated view", "{0} have an outdated view", "{0} 的视图已经过时")
+            }
+            Kind::OpenSlots => (
+                "{0} has an open migration of slot {1}",
+                "{0} have open migrations of slot {1}",
+                "{0} 上槽 {1} 的迁移还没有结束",
+            ),
+            Kind::Ghosts => (
+                "{0} has a new id, and its old one is still listed",
+                "{0} have new ids, and their old ones are still listed",
+                "{0} 换了新的 ID，而旧的 ID 还在节点表中",
+            ),
+            Kind::Tilt => ("{0} is in TILT", "{0} are in TILT", "{0} 处于 TILT 模式"),
+            Kind::Unwatched(Some(_)) => (
+                "{0} runs, but replies {1} to the sentinels",
+                "{0} run, but reply {1} to the sentinels",
+                "{0} 在运行，但对哨兵回复 {1}",
+            ),
+            Kind::Unwatched(None) => (
+                "{0} runs, but not all sentinels are connected to it",
+                "{0} run, but not all sentinels are connected to them",
+                "{0} 在运行，但有的哨兵没有连上",
+            ),
+        };
+        let detail = match self.kind {
+            Kind::Refusing(error) | Kind::Denying(error) | Kind::Unwatched(Some(error)) => {
+                error.split(' ').next().unwrap_or(error).to_string()
+            }
+            _ => first_ranges(&self.slots),
+        };
+        let english = if self.nodes.len() == 1 && !one.is_empty() { one } else { several };
+        localized(english, chinese).with(Lang::current(), &[&directory.names(&self.nodes), &detail])
+    }
+}
+
+fn unassigned(slots: &SlotSet) -> String {
+    let ranges = first_ranges(slots);
+    match slots.len() {
+        SLOTS => tr!("no slot has been assigned", "还没有分配任何槽"),
+        1 => tr!("slot {ranges} has no owner", "槽 {ranges} 不属于任何节点"),
+        _ => tr!("slots {ranges} have no owner", "槽 {ranges} 不属于任何节点"),
+    }
+}
+
+fn first_ranges(slots: &SlotSet) -> String {
+    const MOST: usize = 3;
+    let text = slots.to_string();
+    let mut ranges: Vec<&str> = text.split(' ').take(MOST + 1).collect();
+    if ranges.len() > MOST {
+        ranges[MOST] = "...";
+    }
+    ranges.join(", ")
+}
+
+fn first_sentence(error: &str) -> &str {
+    error.split_once(". ").map_or(error, |(first, _)| first)
+}
+
+/// Returns the error with which a running master would reject a write, if any.
+pub(super) fn write_error(w: &World, master: HostId) -> Option<&'static str> {
+    w.server(master)?.write_error(&w.hosts[master].rules.texts)
+}
+
+/// Returns whether a process would reply within a second.
+pub(super) fn is_responsive(w: &World, host: HostId) -> bool {
+    w.hosts[host].is_running(w.now() + Dur::secs(1))
+}
+
+/// Returns whether a node has been part of the run so far.
+pub(super) fn has_run(w: &World, host: HostId) -> bool {
+    w.hosts[host].boots > 0
+}
+
+/// Returns whether the run has clients, and the network keeps all of them from a node.
+pub(super) fn is_out_of_reach(w: &World, node: HostId) -> bool {
+    let mut clients = w.plan.clients.iter().filter_map(|client| w.host(&client.name)).peekable();
+    clients.peek().is_some() && clients.all(|client| w.is_cut_between(client, node))
+}
+
+/// Adds the problems of machines and of the network.
+pub(super) fn check_machines(w: &World, diagnosis: &mut Diagnosis) {
+    let members = diagnosis.members.clone();
+    let with = |test: fn(&crate::world::host::Host) -> bool| {
+        members.iter().copied().filter(move |&member| test(&w.hosts[member]))
+    };
+    diagnosis.add(Kind::Stopped, with(|host| !host.is_up()));
+    diagnosis.add(Kind::Frozen, with(|host| host.paused));
+    diagnosis.add(Kind::CutOff, cut_off(w));
+    diagnosis.add(Kind::DiskFull, with(|host| host.disk_full));
+}
+
+/// Returns the links that are cut, or so slow that a round trip takes half of the timeout.
+pub(super) fn broken_links(w: &World) -> Vec<(HostId, HostId)> {
+    let timeout = w.plan.detection_time();
+    let slow = w.net.slow.iter().filter(|(_, extra)| timeout > Dur::ZERO && **extra * 4 >= timeout);
+    w.net.cuts.keys().chain(slow.map(|(link, _)| link)).copied().collect()
+}
+
+/// Returns few nodes such that every broken link has one of them at an end.
+fn cut_off(w: &World) -> Vec<HostId> {
+    let is_node = |host: HostId| host.index() < w.plan.nodes.len();
+    let mut links = broken_links(w);
+    links.retain(|&(from, to)| is_node(from) || is_node(to));
+    let ends: BTreeSet<HostId> = links.iter().flat_map(|&(from, to)| [from, to]).collect();
+    if ends.len() == 2 {
+        return ends.into_iter().filter(|&end| is_node(end)).collect();
+    }
+    let mut nodes = Vec::new();
+    while !links.is_empty() {
+        let mut ends = vec![0; w.hosts.len()];
+        for (from, to) in &links {
+            ends[from.index()] += 1;
+            ends[to.index()] += 1;
+        }
+        let most = w.node_hosts().min_by_key(|node| std::cmp::Reverse(ends[node.index()]));
+        links.retain(|&(from, to)| Some(from) != most && Some(to) != most);
+        nodes.extend(most);
+    }
+    nodes
+}

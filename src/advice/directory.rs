@@ -1,0 +1,72 @@
+//! What the operator calls the nodes of a rehearsal, and how to connect to them.
+
+use super::remedy::password;
+use crate::base::{Id as _, address};
+use crate::explain::summary::some_names;
+use crate::trace::HostId;
+use crate::world::World;
+
+/// The variable from which redis-cli takes its password.
+pub(crate) const PASSWORD: &str = "REDISCLI_AUTH";
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Directory {
+    /// One for each node of the plan.
+    pub entries: Vec<Entry>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Entry {
+    pub name: String,
+    /// The host and the port. `None` if the evidence does not show them.
+    pub address: Option<(String, u16)>,
+    pub is_tls: bool,
+    /// The node's id in a cluster, if it is known.
+    pub id: Option<String>,
+    /// The real id for which an earlier id of the simulated node stands.
+    pub former_id: Option<String>,
+    /// The environment variable with the node's password, unless it is [`PASSWORD`].
+    pub password: Option<String>,
+}
+
+impl Directory {
+    /// Returns the names and addresses that the nodes have in a run.
+    pub fn of_run(w: &World) -> Directory {
+        let mut passwords: Vec<&str> = Vec::new();
+        let mut entries = Vec::new();
+        for node in w.node_hosts() {
+            let own = password(w, node);
+            if !own.is_empty() && !passwords.contains(&own) {
+                passwords.push(own);
+            }
+            let number = passwords.iter().position(|known| *known == own).filter(|&i| i > 0);
+            let at = w.plan.nodes[node.index()].addr();
+            entries.push(Entry {
+                name: w.names.host_name(node).into(),
+                address: Some((address::shown(at.ip), at.port)),
+                is_tls: false,
+                id: w.node_id(node).map(|id| w.names.node_name(id).to_string()),
+                former_id: None,
+                password: number.map(|i| format!("PASSWORD_{}", i + 1)),
+            });
+        }
+        Directory { entries }
+    }
+
+    pub fn entry(&self, node: HostId) -> &Entry {
+        &self.entries[node.index()]
+    }
+
+    /// Names the first few nodes, and counts the rest. Leaves out a port that says nothing.
+    pub fn names(&self, nodes: &[HostId]) -> String {
+        let name = |&node: &HostId| {
+            let entry = self.entry(node);
+            let Some((host, _)) = &entry.address else { return &entry.name };
+            let is_there =
+                |other: &&Entry| other.address.as_ref().is_some_and(|(at, _)| at == host);
+            let is_alone = || self.entries.iter().filter(is_there).count() == 1;
+            if entry.name.contains(':') && is_alone() { host } else { &entry.name }
+        };
+        some_names(&nodes.iter().map(name).collect::<Vec<_>>())
+    }
+}

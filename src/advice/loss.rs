@@ -1,0 +1,90 @@
+//! Compares the data before a remedy with the data after it.
+
+use std::collections::BTreeMap;
+
+use super::Case;
+use super::diagnosis::Diagnosis;
+use crate::explain::copies::{covers, includes};
+use crate::redis::data::keyspace::Databases;
+use crate::slot::key_slot;
+use crate::trace::HostId;
+use crate::world::World;
+use crate::world::dataset::Dataset;
+
+/// The data of one node that a remedy throws away.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Discard {
+    /// Whether a running node had the data, or it was everything that the node had. Otherwise it is
+    /// the tail of a stopped node's files, which every failover gives up.
+    pub is_grave: bool,
+    pub keys: u64,
+}
+
+/// Returns the nodes that had data in the case, in memory or in files, that is gone `after`.
+pub(super) fn discards(
+    case: &Case,
+    after: &World,
+    diagnosis: &Diagnosis,
+) -> BTreeMap<HostId, Discard> {
+    let before = &case.world;
+    // During an outage, it is still open whose data will count.
+    let is_decided = diagnosis.standing().is_writable();
+    let keepers = if is_decided { &diagnosis.writers } else { &diagnosis.members };
+    let kept: Vec<Dataset<'_>> = keepers.iter().map(|&keeper| after.dataset(keeper)).collect();
+    let mut discards = BTreeMap::new();
+    for &node in case.unchecked.iter().filter(|node| !keepers.contains(node)) {
+        discards.insert(node, Discard { is_grave: false, keys: 0 });
+    }
+    for node in before.node_hosts() {
+        let had = before.dataset(node);
+        let Some(data) = had.data.filter(|data| data.has_keys()) else { continue };
+        let mut continued = keepers.iter().filter(|&&keeper| continues(after, keeper, had));
+        if continued.next().is_some() || kept.iter().any(|&kept| covers(kept, had)) {
+            continue;
+        }
+        let keys = missing_keys(data, &kept);
+        if keys > 0 {
+            let is_grave = before.hosts[node].is_up() || keys == had.keys();
+            discards.insert(node, Discard { is_grave, keys });
+        }
+    }
+    discards
+}
+
+/// Counts the keys without an expiry whose value none of the datasets includes.
+fn missing_keys(data: &Databases, kept: &[Dataset<'_>]) -> u64 {
+    let mut by_slot: BTreeMap<u16, Vec<&Databases>> = BTreeMap::new();
+    let mut missing = 0;
+    for (number, keys) in data.each() {
+        for (key, value) in keys.iter().filter(|(key, _)| keys.expire_at(key).is_none()) {
+            let holders = by_slot.entry(key_slot(key)).or_insert_with_key(|&slot| {
+                kept.iter().filter_map(|k| k.data).filter(|k| k.holds_slot(slot)).collect()
+            });
+            let mut values = holders.iter().filter_map(|k| k.database(number)?.get(key));
+            if !values.any(|kept| includes(kept, value)) {
+                missing += 1;
+            }
+        }
+    }
+    missing
+}
+
+/// Returns whether the replication stream of a running node has passed through a dataset.
+fn continues(w: &World, node: HostId, earlier: Dataset<'_>) -> bool {
+    let (Some(server), Some((id, offset))) = (w.server(node), earlier.position) else {
+        return false;
+    };
+    let repl = &server.repl;
+    // Without a backlog, writes do not count towards the offset.
+    offset > 0
+        && (id == repl.replid && offset <= repl.offset
+            || id == repl.replid2 && offset < repl.second_offset)
+}
+
+/// Counts the servers that ran `before`, and whose replication stream no writer has continued.
+pub(super) fn resets(before: &World, after: &World, writers: &[HostId]) -> usize {
+    let is_reset = |node: HostId| {
+        !writers.iter().any(|&writer| continues(after, writer, before.dataset(node)))
+    };
+    before.servers().filter(|(node, server)| server.repl.offset > 0 && is_reset(*node)).count()
+}

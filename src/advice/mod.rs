@@ -1,0 +1,170 @@
+//! L5: advice that has been rehearsed.
+//!
+//! A [`Case`] is a world that fits what is known. A run has one, and pasted replies have several.
+//! [`advise`] works in three steps:
+//!
+//! 1. An `operator` tries a few approaches in each case, and writes down what it did. Each record
+//!    is a `remedy`: a list of actions, and of waits between them. Doing nothing is one of them.
+//! 2. A `rehearsal` follows each remedy blindly in every case, and measures the outcome.
+//! 3. `choice` ranks the remedies by their outcomes, and by nothing else.
+//!
+//! A mistake in an approach therefore costs a remedy, but cannot cause bad advice. `diagnosis` says
+//! what is wrong with a world. `cluster` and `replication` have the diagnosis and the approaches
+//! for each kind of deployment. `script` turns a remedy into shell commands, `report` words the
+//! advice, and `saved` writes it as a scenario.
+
+mod choice;
+mod cluster;
+pub(crate) mod diagnosis;
+pub(crate) mod directory;
+mod json;
+mod loss;
+mod operator;
+mod rehearsal;
+pub(crate) mod remedy;
+mod replication;
+mod report;
+pub(crate) mod saved;
+pub(crate) mod script;
+
+use std::sync::OnceLock;
+
+use crate::base::Dur;
+use crate::check::Book;
+use crate::trace::HostId;
+use crate::world::World;
+pub(crate) use choice::advise;
+
+pub(crate) use rehearsal::Outcome;
+use remedy::{Remedy, Step};
+
+/// The fewest nodes from which `redis-cli --cluster create` makes a cluster.
+pub(crate) const SMALLEST_CLUSTER: usize = 3;
+
+/// One state that a deployment may be in.
+#[derive(Clone, Debug)]
+pub(crate) struct Case {
+    pub world: World,
+    /// The record of the clients' writes, if the world is that of a run.
+    pub book: Option<Book>,
+    /// The nodes that did not reply, and may be stopped, frozen or cut off.
+    pub silent: Vec<HostId>,
+    /// The silent nodes that were masters when they were last seen.
+    pub masters: Vec<HostId>,
+    /// The nodes that may have writes which the world lacks. Unless such a node ends as a master,
+    /// its data counts as discarded.
+    pub unchecked: Vec<HostId>,
+    /// What this case assumes, as a clause such as "n1 has stopped, and its files are empty".
+    pub supposition: String,
+    /// What the operator would find on looking, as a clause. Cases with the same finding get one
+    /// plan. A case without one can only rule plans out.
+    pub finding: Option<String>,
+}
+
+impl Case {
+    /// Returns the only case of a run.
+    pub fn of_run(world: &World, book: &Book) -> Case {
+        Case { book: Some(book.clone()), ..Case::certain(world.clone()) }
+    }
+
+    pub fn certain(world: World) -> Case {
+        Case {
+            world,
+            book: None,
+            silent: Vec::new(),
+            masters: Vec::new(),
+            unchecked: Vec::new(),
+            supposition: String::new(),
+            finding: Some(String::new()),
+        }
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Advice {
+    /// The worst outcome of doing nothing.
+    pub idle: Outcome,
+    /// Whether doing nothing lets clients write in at least one case.
+    pub may_recover: bool,
+    /// For how long doing nothing was tried.
+    pub patience: Dur,
+    pub answer: Answer,
+    /// What restores the service if no node and no link can be repaired. Only set if the plan
+    /// depends on such a repair.
+    pub fallback: Option<Plan>,
+    pub warnings: Vec<Warning>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Answer {
+    /// This plan is safe, and works, in every case.
+    Plan(Box<Plan>),
+    /// No plan is. These are the plans for each finding that has one.
+    Depends(Vec<Plan>),
+    /// No remedy improves anything.
+    NoRemedy,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Plan {
+    /// See [`Case::finding`]. Empty if the plan holds in all cases.
+    pub finding: String,
+    pub remedy: Remedy,
+    /// The worst outcome over its cases and seeds.
+    pub outcome: Outcome,
+    /// The index of one of its cases.
+    pub case: usize,
+}
+
+/// An obvious remedy that does more harm than the best one.
+#[derive(Clone, Debug)]
+pub(crate) struct Warning {
+    /// The steps that do the harm. They are all alike.
+    steps: Vec<Step>,
+    /// See [`Case::supposition`].
+    supposition: String,
+    lost: Option<u64>,
+    /// The nodes that lose data which the best remedy keeps.
+    victims: Vec<HostId>,
+}
+
+impl Advice {
+    /// Returns the plans, in the order in which they are printed.
+    pub fn plans(&self) -> &[Plan] {
+        match &self.answer {
+            Answer::Plan(plan) => std::slice::from_ref(plan),
+            Answer::Depends(plans) => plans,
+            Answer::NoRemedy => &[],
+        }
+    }
+}
+
+/// Carries out rehearsals. An implementation may use threads, show progress, and give up.
+pub(crate) trait Workers {
+    /// Calls `job` with each number below `count`, unless the work is cancelled.
+    fn run(&self, count: usize, job: &(dyn Fn(usize) + Sync));
+}
+
+/// Carries out one rehearsal after the other.
+pub(crate) struct OneByOne;
+
+impl Workers for OneByOne {
+    fn run(&self, count: usize, job: &(dyn Fn(usize) + Sync)) {
+        for number in 0..count {
+            job(number);
+        }
+    }
+}
+
+/// Returns the result of `work` for each item, or `None` if the work was cancelled.
+pub(crate) fn each<I: Sync, T: Send + Sync>(
+    workers: &dyn Workers,
+    items: &[I],
+    work: impl Fn(&I) -> T + Sync,
+) -> Option<Vec<T>> {
+    let results: Vec<OnceLock<T>> = items.iter().map(|_| OnceLock::new()).collect();
+    workers.run(items.len(), &|i| {
+        results[i].get_or_init(|| work(&items[i]));
+    });
+    results.into_iter().map(OnceLock::into_inner).collect()
+}

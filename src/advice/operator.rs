@@ -1,0 +1,208 @@
+//! An operator who sees everything, tries an approach, and writes down each step.
+
+use super::diagnosis::{Diagnosis, Kind};
+use super::rehearsal::{Rehearsal, calm, patience};
+use super::remedy::{Remedy, Sign, Step, Word, is_cut, password};
+use super::{Case, cluster, replication};
+use crate::base::Dur;
+use crate::trace::HostId;
+use crate::world::World;
+
+/// How often an operator looks for what is still wrong.
+const ROUNDS: usize = 5;
+
+/// What an approach does about lost masters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Intent {
+    /// Leaves them to the deployment.
+    Wait,
+    /// Removes what keeps the deployment from replacing them.
+    Unblock,
+    /// Brings them back as masters.
+    Restore,
+    /// Promotes replicas, and then brings them back.
+    Replace,
+    /// Promotes replicas, and repairs neither nodes nor links.
+    Fallback,
+}
+
+/// A way to go about a repair. It returns `None` if it does not apply, or gets stuck.
+pub(super) type Approach = (Intent, fn(&mut Operator<'_>) -> Option<()>);
+
+/// Returns the approaches for a world, the mildest first.
+pub(super) fn approaches(w: &World) -> &'static [Approach] {
+    if w.is_cluster() { cluster::APPROACHES } else { replication::APPROACHES }
+}
+
+/// Returns the remedies to which an approach leads in a case.
+pub(super) fn propose(case: &Case, (_, approach): Approach) -> Vec<Remedy> {
+    let rehearsal = Rehearsal::new(case, 0);
+    let mut operator = Operator { case, rehearsal, brisk: Vec::new(), patient: Vec::new() };
+    if approach(&mut operator).is_none() {
+        return Vec::new();
+    }
+    let mut remedies = vec![Remedy { steps: operator.brisk }, Remedy { steps: operator.patient }];
+    remedies.dedup();
+    remedies
+}
+
+pub(super) struct Operator<'a> {
+    case: &'a Case,
+    rehearsal: Rehearsal,
+    /// The steps so far.
+    brisk: Vec<Step>,
+    /// The same, with the pauses in which the operator watched the deployment.
+    patient: Vec<Step>,
+}
+
+impl Operator<'_> {
+    pub fn world(&self) -> &World {
+        &self.rehearsal.world
+    }
+
+    pub fn diagnosis(&self) -> Diagnosis {
+        Diagnosis::of(self.world())
+    }
+
+    /// Returns `None` if the step is a wait that does not end.
+    pub fn take(&mut self, step: Step) -> Option<()> {
+        let is_over = self.rehearsal.take(&step);
+        self.write_down(step);
+        is_over.then_some(())
+    }
+
+    /// Returns the steps so far.
+    pub fn steps(&self) -> &[Step] {
+        &self.brisk
+    }
+
+    fn write_down(&mut self, step: Step) {
+        self.brisk.push(step.clone());
+        self.patient.push(step);
+    }
+
+    pub fn command(&mut self, node: HostId, name: &'static str, arguments: impl Into<Vec<Word>>) {
+        self.take(Step::Command { node, name, arguments: arguments.into() });
+    }
+
+    /// Waits for as long as the deployment may need.
+    pub fn wait(&mut self, sign: Sign) -> Option<()> {
+        self.wait_within(sign, patience(self.world()))
+    }
+
+    /// Waits for the direct effect of a command.
+    pub fn expect(&mut self, sign: Sign) -> Option<()> {
+        self.wait_within(sign, calm(self.world()))
+    }
+
+    fn wait_within(&mut self, sign: Sign, limit: Dur) -> Option<()> {
+        if matches!(sign, Sign::Knows { .. }) && self.brisk.contains(&Step::Wait(sign.clone())) {
+            return Some(());
+        }
+        let is_over = self.rehearsal.wait(&sign, limit);
+        self.write_down(Step::Wait(sign));
+        is_over.then_some(())
+    }
+
+    /// Lets the deployment come to rest, and calls `mend` for what is still wrong, until it is
+    /// healthy or `mend` takes no step.
+    pub fn tidy(&mut self, mend: fn(&mut Operator<'_>) -> Option<()>) -> Option<()> {
+        for _ in 0..ROUNDS {
+            let calm = calm(self.world());
+            if self.rehearsal.settle(calm) {
+                break;
+            }
+            let steps = self.brisk.len();
+            self.patient.push(Step::Sleep(calm));
+            mend(self)?;
+            if self.brisk.len() == steps {
+                self.patient.pop();
+                break;
+            }
+        }
+        Some(())
+    }
+
+    /// Starts or resumes the nodes that need it, and waits for them.
+    pub fn bring_back(&mut self, nodes: &[HostId]) -> Option<()> {
+        let mut absent = nodes.to_vec();
+        absent.retain(|&node| !self.world().hosts[node].is_active());
+        for &node in &absent {
+            let step = if self.case.silent.contains(&node) {
+                self.revival(node)
+            } else if self.world().hosts[node].is_up() {
+                Step::Resume(node)
+            } else {
+                Step::Start(node)
+            };
+            self.take(step);
+        }
+        for node in absent {
+            self.wait(Sign::Replies(node))?;
+        }
+        Some(())
+    }
+
+    /// Returns the step for a silent node. It does not start a master that is thought to run.
+    fn revival(&self, node: HostId) -> Step {
+        let is_running_master =
+            self.case.masters.contains(&node) && self.world().hosts[node].is_up();
+        if is_running_master { Step::Reconnect(node) } else { Step::BringBack(node) }
+    }
+
+    /// Repairs the network and the disks, and resumes frozen nodes. Starts nothing.
+    pub fn repair_running_nodes(&mut self) -> Option<()> {
+        let diagnosis = self.diagnosis();
+        for node in diagnosis.nodes(Kind::DiskFull) {
+            self.take(Step::FreeDisk(node));
+            // After a failed dump, a server rejects writes until it has written one.
+            if self.world().server(node).is_some_and(|server| !server.persist.bgsave_ok) {
+                self.command(node, "BGSAVE", []);
+            }
+        }
+        let mut isolated = self.case.silent.clone();
+        isolated.retain(|&node| self.world().hosts[node].is_active() && is_cut(self.world(), node));
+        for &node in &isolated {
+            self.take(self.revival(node));
+        }
+        let cut_off = self.diagnosis().nodes(Kind::CutOff);
+        if !cut_off.is_empty() {
+            self.take(Step::RepairNetwork(cut_off));
+        }
+        for node in isolated {
+            self.wait(Sign::Replies(node))?;
+        }
+        self.bring_back(&diagnosis.nodes(Kind::Frozen))
+    }
+
+    /// Gives a replica the password of its master, unless it has it.
+    pub fn share_password(&mut self, replica: HostId, master: HostId) {
+        let w = self.world();
+        let Some(conf) = w.server(replica).map(|server| &server.conf) else { return };
+        if conf.masteruser.is_empty() && conf.masterauth != password(w, master) {
+            self.command(replica, "CONFIG SET masterauth", [Word::Password(master)]);
+        }
+    }
+
+    /// Lets the masters that lack replicas accept writes without them.
+    pub fn waive_replicas(&mut self) {
+        let refusing = Kind::Refusing(crate::redis::server::dispatch::NOREPLICAS);
+        for master in self.diagnosis().nodes(refusing) {
+            self.command(master, "CONFIG SET min-replicas-to-write", [Word::of(0)]);
+        }
+    }
+}
+
+/// Returns the groups of running nodes that reach each other, the largest first.
+pub(super) fn sides(w: &World, nodes: &[HostId]) -> Vec<Vec<HostId>> {
+    let mut sides: Vec<Vec<HostId>> = Vec::new();
+    for &node in nodes.iter().filter(|&&node| w.hosts[node].is_active()) {
+        let reaches = |side: &&mut Vec<HostId>| side.iter().all(|&n| !w.is_cut_between(n, node));
+        match sides.iter_mut().find(reaches) {
+            Some(side) => side.push(node),
+            None => sides.push(vec![node]),
+        }
+    }
+    sides.sort_by_key(|side| std::cmp::Reverse(side.len()));
+    sides
+}

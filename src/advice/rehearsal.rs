@@ -1,0 +1,236 @@
+//! Follows a remedy in a copy of a world, and measures the outcome.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Case;
+use super::diagnosis::{Diagnosis, Kind, Problem, Standing};
+use super::loss::{self, Discard};
+use super::remedy::{Remedy, Sign, Step};
+use crate::base::{Dur, SimTime};
+use crate::check::{Book, ledger};
+use crate::trace::HostId;
+use crate::world::World;
+use crate::world::plan::Action;
+
+/// The time that a shell needs for one command.
+const COMMAND: Dur = Dur::ms(10);
+/// The time between two looks at the deployment.
+const LOOK: Dur = Dur::ms(500);
+/// The time between two attempts of a wait, as in the script.
+const RETRY: Dur = Dur::secs(1);
+/// For how long a deployment has to stay healthy.
+const STEADY: Dur = Dur::secs(5);
+/// The longest timer that does not depend on the configuration: the ban after CLUSTER FORGET.
+const LONGEST_TIMER: Dur = Dur::secs(60);
+
+/// What a remedy has achieved, and what it has cost.
+#[derive(Clone, Debug)]
+pub(crate) struct Outcome {
+    pub standing: Standing,
+    /// Whether all waits of the remedy ended.
+    pub is_finished: bool,
+    /// From when on clients could write without a break.
+    pub writable_after: Option<Dur>,
+    pub healthy_after: Option<Dur>,
+    /// The number of acknowledged writes that were lost meanwhile. `None` without clients.
+    pub lost: Option<u64>,
+    /// The nodes that had data which the masters lack in the end.
+    pub(super) discards: BTreeMap<HostId, Discard>,
+    /// The masters that were down, and now serve whatever their files held.
+    pub restarted: BTreeSet<HostId>,
+    /// The masters that accepted writes beside another one, and have lost.
+    pub demoted: BTreeSet<HostId>,
+    /// The number of running nodes whose replication stream no master has continued. They would
+    /// have lost data if there had been any.
+    pub(super) resets: usize,
+    /// What is still wrong in the end.
+    pub problems: Vec<Problem>,
+}
+
+impl Outcome {
+    /// Keeps the worse of each figure.
+    pub(super) fn merge(&mut self, other: &Outcome) {
+        let later = |a: Option<Dur>, b: Option<Dur>| Some(a?.max(b?));
+        if other.standing < self.standing {
+            self.standing = other.standing;
+            self.problems.clone_from(&other.problems);
+        }
+        self.is_finished &= other.is_finished;
+        self.writable_after = later(self.writable_after, other.writable_after);
+        self.healthy_after = later(self.healthy_after, other.healthy_after);
+        self.lost = self.lost.max(other.lost);
+        self.resets = self.resets.max(other.resets);
+        for (&node, &discard) in &other.discards {
+            let known = self.discards.entry(node).or_insert(discard);
+            *known = discard.max(*known);
+        }
+        self.restarted.extend(&other.restarted);
+        self.demoted.extend(&other.demoted);
+    }
+}
+
+/// Follows a remedy to its end. Seed 0 continues the case as it would go on by itself.
+pub(crate) fn rehearse(case: &Case, remedy: &Remedy, seed: u64) -> Outcome {
+    let mut rehearsal = Rehearsal::new(case, seed);
+    let is_finished = rehearsal.follow(remedy);
+    rehearsal.outcome(case, is_finished)
+}
+
+pub(super) struct Rehearsal {
+    pub world: World,
+    book: Option<Book>,
+    began: SimTime,
+    next_look: SimTime,
+    /// The result of the latest look.
+    seen: Diagnosis,
+    writable_since: Option<SimTime>,
+    healthy_since: Option<SimTime>,
+    /// What has been done so far, and when.
+    pub actions: Vec<(SimTime, Action)>,
+}
+
+impl Rehearsal {
+    pub fn new(case: &Case, seed: u64) -> Rehearsal {
+        let mut world = case.world.clone();
+        if seed > 0 {
+            world.branch(seed);
+        }
+        let mut rehearsal = Rehearsal {
+            book: case.book.clone(),
+            began: world.now(),
+            next_look: world.now(),
+            seen: Diagnosis::default(),
+            writable_since: None,
+            healthy_since: None,
+            actions: Vec::new(),
+            world,
+        };
+        rehearsal.look();
+        rehearsal
+    }
+
+    /// Carries out the steps, and lets the deployment come to rest. Returns false if a wait never
+    /// ended.
+    pub fn follow(&mut self, remedy: &Remedy) -> bool {
+        let is_finished = remedy.steps.iter().all(|step| self.take(step));
+        if is_finished {
+            self.settle(patience(&self.world));
+        }
+        is_finished
+    }
+
+    /// Carries out one step. Returns false if it is a wait that does not end.
+    pub fn take(&mut self, step: &Step) -> bool {
+        for action in step.actions(&self.world) {
+            self.pass(COMMAND);
+            self.world.act(&action);
+            self.actions.push((self.world.now(), action));
+        }
+        let limit = patience(&self.world);
+        match step {
+            Step::Wait(sign) => return self.wait(sign, limit),
+            Step::Tool { .. } => return self.wait_until(limit, |w| w.tools().all(|t| t.is_done())),
+            Step::Sleep(time) => self.pass(*time),
+            _ => {}
+        }
+        true
+    }
+
+    pub fn wait(&mut self, sign: &Sign, limit: Dur) -> bool {
+        self.pass(COMMAND);
+        self.wait_until(limit, |w| sign.shows(w))
+    }
+
+    fn wait_until(&mut self, limit: Dur, is_over: impl Fn(&World) -> bool) -> bool {
+        let end = self.world.now() + limit;
+        while !is_over(&self.world) {
+            if self.world.now() >= end {
+                return false;
+            }
+            self.pass(RETRY);
+        }
+        true
+    }
+
+    /// Runs until nothing more is to be expected, but for at most `limit`. Returns whether the
+    /// deployment is healthy.
+    pub fn settle(&mut self, limit: Dur) -> bool {
+        let from = self.world.now();
+        let calm = calm(&self.world);
+        while self.world.now() < from + limit {
+            self.pass(LOOK);
+            let lasts = |since: Option<SimTime>, time: Dur| {
+                since.is_some_and(|since| self.world.now() >= since.max(from) + time)
+            };
+            let needs_repair = self.seen.problems.iter().any(|p| p.kind.needs_repair());
+            if lasts(self.healthy_since, STEADY) || needs_repair && lasts(self.writable_since, calm)
+            {
+                break;
+            }
+        }
+        self.healthy_since.is_some()
+    }
+
+    pub fn pass(&mut self, time: Dur) {
+        let end = self.world.now() + time;
+        while self.next_look <= end {
+            self.run_until(self.next_look);
+            self.look();
+        }
+        self.run_until(end);
+    }
+
+    fn run_until(&mut self, end: SimTime) {
+        if let Some(book) = &mut self.book {
+            book.watch(&self.world);
+            while self.world.step_until(end) {
+                book.watch(&self.world);
+            }
+        }
+        self.world.run_until(end);
+    }
+
+    fn look(&mut self) {
+        let now = self.world.now();
+        self.next_look = now + LOOK;
+        self.seen = Diagnosis::brief(&self.world);
+        let standing = self.seen.standing();
+        let since = |holds: bool, since: Option<SimTime>| holds.then(|| since.unwrap_or(now));
+        self.writable_since = since(standing.is_writable(), self.writable_since);
+        self.healthy_since = since(standing == Standing::Healthy, self.healthy_since);
+    }
+
+    fn outcome(mut self, case: &Case, is_finished: bool) -> Outcome {
+        self.look();
+        let diagnosis = Diagnosis::of(&self.world);
+        let lost = |w: &World, book: &Book| ledger(w, book, None).lost;
+        let books = case.book.as_ref().zip(self.book.as_ref());
+        let books = books.filter(|_| !case.world.plan.clients.is_empty());
+        let was_down = |master: &HostId| !case.world.hosts[*master].is_up();
+        let rivals = Diagnosis::brief(&case.world).nodes(Kind::TwoMasters).into_iter();
+        Outcome {
+            demoted: rivals.filter(|master| !diagnosis.writers.contains(master)).collect(),
+            standing: diagnosis.standing(),
+            is_finished,
+            writable_after: self.writable_since.map(|at| at.since(self.began)),
+            healthy_after: self.healthy_since.map(|at| at.since(self.began)),
+            lost: books.map(|(before, after)| {
+                lost(&self.world, after).saturating_sub(lost(&case.world, before))
+            }),
+            discards: loss::discards(case, &self.world, &diagnosis),
+            restarted: diagnosis.writers.iter().copied().filter(was_down).collect(),
+            resets: loss::resets(&case.world, &self.world, &diagnosis.writers),
+            problems: diagnosis.problems,
+        }
+    }
+}
+
+/// Returns how long a deployment may take to recover by itself.
+pub(super) fn patience(w: &World) -> Dur {
+    w.plan.recovery_time() + LONGEST_TIMER
+}
+
+/// Returns the time within which a deployment reacts to a change, or forgives a failure.
+pub(super) fn calm(w: &World) -> Dur {
+    w.plan.detection_time() * 2 + Dur::secs(15)
+}

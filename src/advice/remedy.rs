@@ -1,0 +1,221 @@
+//! Remedies as data. The same steps are carried out in a world and printed as a script.
+
+use super::diagnosis::{broken_links, is_responsive};
+use crate::base::{Dur, Id as _, address};
+use crate::redis::repl::LinkState;
+use crate::redis::sentinel::state::flag::S_DOWN;
+use crate::trace::HostId;
+use crate::world::World;
+use crate::world::plan::Action;
+
+/// The commands that only prepare for another one, or make its effect last.
+const INCIDENTAL: [&str; 5] = [
+    "CONFIG REWRITE",
+    "SENTINEL REMOVE",
+    "CLUSTER BUMPEPOCH",
+    "CLUSTER DELSLOTS",
+    "CLUSTER DELSLOTSRANGE",
+];
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Remedy {
+    pub steps: Vec<Step>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Step {
+    Start(HostId),
+    Resume(HostId),
+    /// Starts or resumes a node, or repairs its network, whichever it needs.
+    BringBack(HostId),
+    /// Resumes a running node, or repairs its network, whichever it needs.
+    Reconnect(HostId),
+    /// Repairs the whole network. The nodes are those that suffer from it.
+    RepairNetwork(Vec<HostId>),
+    FreeDisk(HostId),
+    /// Sends a command. `name` is its fixed part, such as `CLUSTER FAILOVER TAKEOVER`.
+    Command {
+        node: HostId,
+        name: &'static str,
+        arguments: Vec<Word>,
+    },
+    /// Runs `redis-cli --cluster` with a subcommand, until it has finished.
+    Tool {
+        name: &'static str,
+        arguments: Vec<Word>,
+    },
+    Wait(Sign),
+    Sleep(Dur),
+}
+
+/// An argument of a command. What differs between a rehearsal and the real deployment is looked up
+/// when it is needed, so a remedy never contains a password.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Word {
+    Text(String),
+    Id(HostId),
+    /// An id that a node used to have.
+    FormerId(HostId, String),
+    Host(HostId),
+    Port(HostId),
+    /// `HOST:PORT`.
+    Address(HostId),
+    Password(HostId),
+}
+
+/// Something that a read-only command shows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Sign {
+    Replies(HostId),
+    /// One of the nodes is a master.
+    IsMaster(Vec<HostId>),
+    IsReplica(HostId),
+    InSync(HostId),
+    ClusterOk(HostId),
+    Knows {
+        node: HostId,
+        other: HostId,
+    },
+    /// A sentinel names a master, or this one, and does not see it down.
+    Monitors {
+        sentinel: HostId,
+        group: String,
+        master: Option<HostId>,
+    },
+}
+
+impl Word {
+    pub fn of(text: impl ToString) -> Word {
+        Word::Text(text.to_string())
+    }
+
+    fn text_in(&self, w: &World) -> String {
+        let address = |node: &HostId| w.plan.nodes[node.index()].addr();
+        match self {
+            Word::Text(text) | Word::FormerId(_, text) => text.clone(),
+            Word::Id(node) => format!("{{{}.id}}", w.names.host_name(*node)),
+            Word::Host(node) => address::shown(address(node).ip),
+            Word::Port(node) => address(node).port.to_string(),
+            Word::Address(node) => address(node).to_string(),
+            Word::Password(node) => password(w, *node).to_string(),
+        }
+    }
+}
+
+/// Returns the password of a node's default user, which may be empty.
+pub(super) fn password(w: &World, node: HostId) -> &str {
+    match (w.server(node), w.sentinel(node)) {
+        (Some(server), _) => &server.conf.requirepass,
+        (_, Some(sentinel)) => &sentinel.conf.requirepass,
+        _ => &w.saved_config(node).requirepass,
+    }
+}
+
+impl Step {
+    /// Returns what the step does to a world. Waits do nothing.
+    pub(super) fn actions(&self, w: &World) -> Vec<Action> {
+        let name = |node: &HostId| w.names.host_name(*node).to_string();
+        let words = |first: Vec<&str>, arguments: &[Word]| -> Vec<String> {
+            let first = first.into_iter().map(str::to_string);
+            first.chain(arguments.iter().map(|word| word.text_in(w))).collect()
+        };
+        let everybody = || {
+            let nodes = w.plan.nodes.iter().map(|node| node.name.clone());
+            nodes.chain(w.plan.clients.iter().map(|client| client.name.clone())).collect()
+        };
+        match self {
+            Step::Start(node) => vec![Action::Start { node: name(node), wipe: false }],
+            Step::Resume(node) => vec![Action::Resume { node: name(node) }],
+            Step::BringBack(node) | Step::Reconnect(node) => {
+                let mut actions = Vec::new();
+                if is_cut(w, *node) {
+                    actions.push(Action::Heal { from: vec![name(node)], to: everybody() });
+                }
+                if w.hosts[*node].paused {
+                    actions.extend(Step::Resume(*node).actions(w));
+                } else if !w.hosts[*node].is_up() && matches!(self, Step::BringBack(_)) {
+                    actions.extend(Step::Start(*node).actions(w));
+                }
+                actions
+            }
+            Step::RepairNetwork(_) => {
+                let mut actions = vec![Action::Heal { from: Vec::new(), to: Vec::new() }];
+                if broken_links(w).len() > w.net.cuts.len() {
+                    actions.push(Action::Slow {
+                        from: everybody(),
+                        to: everybody(),
+                        extra: Dur::ZERO,
+                    });
+                }
+                actions
+            }
+            Step::FreeDisk(node) => vec![Action::DiskFull { node: name(node), full: false }],
+            Step::Command { node, name: command, arguments } => {
+                let words = words(command.split(' ').collect(), arguments);
+                vec![Action::Command { node: name(node), words }]
+            }
+            Step::Tool { name, arguments } => {
+                let words = words(vec!["--cluster", name], arguments);
+                vec![Action::RedisCli { words, answers: Vec::new() }]
+            }
+            Step::Wait(_) | Step::Sleep(_) => Vec::new(),
+        }
+    }
+
+    /// Returns whether a summary of the remedy has to mention the step.
+    pub fn is_essential(&self) -> bool {
+        match self {
+            Step::Wait(_) | Step::Sleep(_) => false,
+            Step::Command { name, .. } => !INCIDENTAL.contains(name),
+            _ => true,
+        }
+    }
+
+    pub fn is_promotion(&self) -> bool {
+        let promotes = |name: &str| name.contains("FAILOVER") || name.ends_with("NO ONE");
+        matches!(self, Step::Command { name, .. } if promotes(name))
+    }
+
+    /// Returns whether the step is done on a machine or in the network, not with redis-cli.
+    pub fn is_repair(&self) -> bool {
+        !matches!(self, Step::Command { .. } | Step::Tool { .. } | Step::Wait(_) | Step::Sleep(_))
+    }
+}
+
+/// Returns whether any link of a node is cut.
+pub(super) fn is_cut(w: &World, node: HostId) -> bool {
+    w.net.cuts.keys().any(|&(from, to)| from == node || to == node)
+}
+
+impl Sign {
+    pub(super) fn shows(&self, w: &World) -> bool {
+        let server = |node: HostId| w.server(node).filter(|_| is_responsive(w, node));
+        let bus = |node: HostId| server(node)?.bus.as_ref();
+        match self {
+            Sign::Replies(node) => {
+                let rejects = w.server(*node).is_some_and(|server| {
+                    server.loading || server.is_cut_off() || server.disk_error().is_some()
+                });
+                is_responsive(w, *node) && !rejects
+            }
+            Sign::IsMaster(nodes) => {
+                nodes.iter().filter_map(|&node| server(node)).any(|s| !s.repl.is_replica())
+            }
+            Sign::IsReplica(node) => server(*node).is_some_and(|s| s.repl.is_replica()),
+            Sign::InSync(node) => {
+                server(*node).is_some_and(|s| s.repl.state == LinkState::Connected)
+            }
+            Sign::ClusterOk(node) => bus(*node).is_some_and(|bus| bus.state_ok),
+            Sign::Knows { node, other } => {
+                bus(*node).zip(w.node_id(*other)).is_some_and(|(bus, id)| bus.find(id).is_some())
+            }
+            Sign::Monitors { sentinel, group, master } => {
+                let Some(s) = w.sentinel(*sentinel) else { return false };
+                let Some(named) = s.group(group).map(|group| s.master(group)) else { return false };
+                is_responsive(w, *sentinel)
+                    && !named.is(S_DOWN)
+                    && master.is_none_or(|master| w.host_at(named.addr) == Some(master))
+            }
+        }
+    }
+}

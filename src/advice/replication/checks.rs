@@ -1,0 +1,190 @@
+//! Finds the problems of masters with replicas, and of their sentinels.
+
+use std::collections::BTreeMap;
+
+use super::family::{Family, active, master_of, node_at};
+use crate::advice::diagnosis::{
+    Check, Diagnosis, Kind, check_machines, has_run, is_out_of_reach, is_responsive, write_error,
+};
+use crate::advice::remedy::{is_cut, password};
+use crate::redis::access::NOAUTH;
+use crate::redis::repl::LinkState;
+use crate::redis::sentinel::Sentinel;
+use crate::redis::sentinel::state::GroupId;
+use crate::redis::sentinel::state::flag::S_DOWN;
+use crate::redis::users::DEFAULT;
+use crate::trace::HostId;
+use crate::world::World;
+
+pub(in crate::advice) const CHECKS: &[Check] = &[check_service, check_machines, check_links];
+
+pub(super) const HELLO: &str = "__sentinel__:hello";
+
+/// What sentinels have to do on a server, each with an example of the command and with the ACL
+/// rules that allow it.
+pub(super) const NEEDS: [(&str, &[&str], &[&str]); 2] = [
+    ("SLAVEOF", &["slaveof", "no", "one"], &["+slaveof", "+replicaof"]),
+    (HELLO, &["subscribe", HELLO], &["+subscribe", "+publish", "&__sentinel__:hello"]),
+];
+
+fn check_service(w: &World, diagnosis: &mut Diagnosis) {
+    diagnosis.members = w.node_hosts().filter(|&node| has_run(w, node)).collect();
+    for family in Family::all(w) {
+        let head = family.head(w);
+        let masters: Vec<HostId> = family.masters(w).filter(|&m| is_responsive(w, m)).collect();
+        let mut writers = masters.clone();
+        writers.retain(|&master| write_error(w, master).is_none());
+        // Clients only know of a master that a sentinel names, or has named before a partition.
+        let is_watched = family.watchers(w).next().is_some();
+        let is_named = |master: HostId| {
+            family.watchers(w).any(|(_, s, g)| w.host_at(s.current_address(g)) == Some(master))
+        };
+        let is_known = |master: HostId| !is_watched || is_named(master);
+        let serves = |master: &HostId| is_known(*master) && !is_out_of_reach(w, *master);
+        let mut in_use = writers.clone();
+        in_use.retain(|&master| is_known(master) || is_cut(w, master));
+        if in_use.len() > 1 {
+            diagnosis.add(Kind::TwoMasters, in_use.clone());
+        } else if !in_use.iter().any(serves) {
+            let (kind, nodes) = if !is_responsive(w, head) {
+                (Kind::LostMaster, vec![head])
+            } else if masters.is_empty() {
+                (Kind::NoMaster, family.replicas(w))
+            } else if writers.is_empty() {
+                let error = masters.iter().find_map(|&master| write_error(w, master));
+                (Kind::Refusing(error.unwrap_or_default()), masters)
+            } else {
+                (Kind::OutOfReach, writers)
+            };
+            diagnosis.add(kind, nodes);
+        }
+        diagnosis.writers.extend(in_use);
+    }
+}
+
+fn check_links(w: &World, diagnosis: &mut Diagnosis) {
+    let mut found: BTreeMap<Kind, Vec<HostId>> = BTreeMap::new();
+    for family in Family::all(w) {
+        let head = family.head(w);
+        let mut add = |kind: Kind, node: HostId| found.entry(kind).or_default().push(node);
+        for master in family.masters(w).filter(|&master| master != head) {
+            if !diagnosis.writers.contains(&master) && !family.group.is_empty() {
+                add(Kind::Stray, master);
+            }
+        }
+        for replica in family.replicas(w) {
+            if !is_in_sync(w, replica, family.servers.len()) {
+                add(Kind::OutOfSync, replica);
+            }
+            if let Some(moved) = master_of(w, replica).and_then(|at| moved_from(w, at)) {
+                add(Kind::Moved, moved);
+            }
+        }
+        for host in active(w, &family.sentinels) {
+            match w.sentinel(host).and_then(|s| Some((s, s.group(&family.group)?))) {
+                Some((sentinel, group)) => {
+                    for (kind, node) in troubles_of(w, &family, host, sentinel, group) {
+                        add(kind, node);
+                    }
+                }
+                None => add(Kind::Outdated, host),
+            }
+        }
+    }
+    for (kind, nodes) in found {
+        diagnosis.add(kind, nodes);
+    }
+}
+
+fn moved_from(w: &World, at: crate::redis::Addr) -> Option<HostId> {
+    if w.host_at(at).is_some() { None } else { w.last_host_at(at) }
+}
+
+/// Returns whether a master's stream reaches a replica, through at most `hops` links.
+pub(super) fn is_in_sync(w: &World, replica: HostId, hops: usize) -> bool {
+    let mut node = replica;
+    for _ in 0..=hops {
+        let Some(server) = w.server(node) else { return false };
+        let Some(master) = server.repl.masterhost else { return true };
+        match w.host_at(master) {
+            Some(master) if server.repl.state == LinkState::Connected => node = master,
+            _ => return false,
+        }
+    }
+    false
+}
+
+/// Returns what is wrong with one sentinel's view, and the node that each problem is about.
+fn troubles_of(
+    w: &World,
+    family: &Family,
+    host: HostId,
+    sentinel: &Sentinel,
+    id: GroupId,
+) -> Vec<(Kind, HostId)> {
+    let group = &sentinel.groups[id];
+    let head = family.head(w);
+    let mut troubles = Vec::new();
+    if sentinel.tilt {
+        troubles.push((Kind::Tilt, host));
+    }
+    let names_replica = master_of(w, head).is_some() && family.masters(w).next().is_some();
+    if w.host_at(sentinel.master(id).addr) != Some(head) || names_replica {
+        troubles.push((Kind::Outdated, host));
+    }
+    let known = || [&group.me].into_iter().chain(&group.replicas).chain(&group.sentinels);
+    for node in active(w, &family.servers).chain(active(w, &family.sentinels)) {
+        let address = |instance: &&_| sentinel.instances[**instance].addr;
+        let instance = known().find(|instance| w.host_at(address(instance)) == Some(node));
+        let is_connected = instance.is_some_and(|&instance| {
+            !sentinel.instances[instance].is(S_DOWN) && !sentinel.link(instance).disconnected
+        });
+        // Sentinels only find the replicas that follow the master directly.
+        let is_chained = master_of(w, node).is_some_and(|at| node_at(w, at) != Some(head));
+        if instance.is_none() && known().any(|old| moved_from(w, address(&old)) == Some(node)) {
+            troubles.push((Kind::Moved, node));
+        } else if !is_connected && node != host && !is_chained {
+            troubles.push((Kind::Unwatched(rejection(w, family, host, node)), node));
+        }
+        for (need, example, _) in NEEDS {
+            if denies(w, node, group.auth_user.as_deref(), example) {
+                troubles.push((Kind::Denying(need), node));
+            }
+        }
+        for command in ["CONFIG", "SLAVEOF"] {
+            if is_renamed(w, node, command, &group.renamed) {
+                troubles.push((Kind::Denying(command), node));
+            }
+        }
+    }
+    troubles
+}
+
+/// Returns the error with which a process answers the PING of a sentinel.
+fn rejection(w: &World, family: &Family, sentinel: HostId, node: HostId) -> Option<&'static str> {
+    let settings = w.sentinel(sentinel)?.saved();
+    let sent = match w.server(node) {
+        Some(_) => family.settings(w, sentinel)?.auth_pass,
+        None => settings.sentinel_pass.or(Some(password(w, sentinel).into())),
+    };
+    let wanted = password(w, node);
+    if !wanted.is_empty() && sent.as_deref() != Some(wanted) {
+        return Some(NOAUTH);
+    }
+    w.server(node)?.disk_error()
+}
+
+/// Returns whether a server lacks a command under the name that a sentinel uses for it.
+fn is_renamed(w: &World, server: HostId, command: &str, renamed: &[(String, String)]) -> bool {
+    let known = renamed.iter().find(|(original, _)| original.eq_ignore_ascii_case(command));
+    let used = known.map_or(command, |(_, name)| name);
+    w.server(server).is_some_and(|server| {
+        let name = server.sessions.access.renamed.name_of(command);
+        !name.is_some_and(|name| name.eq_ignore_ascii_case(used))
+    })
+}
+
+/// Returns whether the ACL of a server forbids a user this command.
+pub(super) fn denies(w: &World, server: HostId, user: Option<&str>, words: &[&str]) -> bool {
+    w.server(server).is_some_and(|s| !s.sessions.access.allows(user.unwrap_or(DEFAULT), words))
+}

@@ -1,0 +1,157 @@
+//! Finds the servers that share their data, and the sentinels that monitor them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::advice::diagnosis::has_run;
+use crate::base::{Id as _, address};
+use crate::params::{Config, MonitorConf};
+use crate::redis::Addr;
+use crate::redis::sentinel::Sentinel;
+use crate::redis::sentinel::state::GroupId;
+use crate::trace::HostId;
+use crate::world::World;
+
+/// Servers that are or were linked by replication. They should have exactly one master.
+pub(super) struct Family {
+    pub servers: Vec<HostId>,
+    /// The sentinels' name for the master. Empty if no sentinel monitors it.
+    pub group: String,
+    pub sentinels: Vec<HostId>,
+}
+
+impl Family {
+    pub fn all(w: &World) -> Vec<Family> {
+        let is_sentinel = |node: &HostId| w.plan.nodes[node.index()].sentinel.is_some();
+        let (sentinels, servers): (Vec<HostId>, Vec<HostId>) =
+            w.node_hosts().filter(|&node| has_run(w, node)).partition(is_sentinel);
+        let mut links: Vec<BTreeSet<HostId>> = Vec::new();
+        for &server in &servers {
+            links.push(upstreams(w, server).chain([server]).collect());
+        }
+        let mut groups: BTreeMap<String, (BTreeSet<HostId>, BTreeSet<HostId>)> = BTreeMap::new();
+        for &sentinel in &sentinels {
+            for (group, master) in monitored(w, sentinel) {
+                let (masters, watchers) = groups.entry(group).or_default();
+                masters.extend(node_at(w, master));
+                watchers.insert(sentinel);
+            }
+        }
+        links.extend(groups.values().map(|(masters, _)| masters.clone()));
+        let mut families = Vec::new();
+        for mut members in joined(links) {
+            members.retain(|member| servers.contains(member));
+            let group = groups.iter().find(|(_, (masters, _))| !masters.is_disjoint(&members));
+            families.push(Family {
+                group: group.map(|(name, _)| name.clone()).unwrap_or_default(),
+                sentinels: group.iter().flat_map(|(_, (_, all))| all.iter().copied()).collect(),
+                servers: Vec::from_iter(members),
+            });
+        }
+        families.retain(|family| !family.servers.is_empty());
+        families.sort_by_key(|family| family.servers[0]);
+        families
+    }
+
+    /// Returns the running sentinels that monitor the master, each with its record of it.
+    pub fn watchers<'a>(
+        &'a self,
+        w: &'a World,
+    ) -> impl Iterator<Item = (HostId, &'a Sentinel, GroupId)> {
+        active(w, &self.sentinels).filter_map(move |host| {
+            let sentinel = w.sentinel(host)?;
+            Some((host, sentinel, sentinel.group(&self.group)?))
+        })
+    }
+
+    /// Returns the running servers that are not replicas.
+    pub fn masters<'a>(&'a self, w: &'a World) -> impl Iterator<Item = HostId> {
+        active(w, &self.servers).filter(|&s| w.server(s).is_some_and(|s| !s.repl.is_replica()))
+    }
+
+    pub fn replicas(&self, w: &World) -> Vec<HostId> {
+        active(w, &self.servers).filter(|&server| master_of(w, server).is_some()).collect()
+    }
+
+    /// Returns the server that ought to be the master: the one that the best-informed sentinel
+    /// names, or else the one that most others follow.
+    pub fn head(&self, w: &World) -> HostId {
+        let newest = self.watchers(w).max_by_key(|(_, s, g)| s.groups[*g].config_epoch);
+        let named = newest.and_then(|(_, s, g)| node_at(w, s.current_address(g)));
+        let followed = || {
+            let weight = |&server: &HostId| {
+                let is_master = upstream(w, server).is_none();
+                let followers = self.servers.iter().filter(|&&s| upstream(w, s) == Some(server));
+                (is_master, w.hosts[server].is_active(), followers.count())
+            };
+            self.servers.iter().copied().rev().max_by_key(weight)
+        };
+        named.or_else(followed).unwrap_or(self.servers[0])
+    }
+
+    /// Returns the settings with which a sentinel monitors the master, or did so at first.
+    pub fn settings(&self, w: &World, sentinel: HostId) -> Option<MonitorConf> {
+        let current = w.sentinel(sentinel).map(|s| s.saved().masters).unwrap_or_default();
+        let first = w.plan.nodes[sentinel.index()].sentinel.iter().flat_map(|conf| &conf.masters);
+        current.iter().chain(first).find(|monitor| monitor.name == self.group).cloned()
+    }
+}
+
+pub(super) fn active<'a>(w: &'a World, nodes: &'a [HostId]) -> impl Iterator<Item = HostId> {
+    nodes.iter().copied().filter(|&node| w.hosts[node].is_active())
+}
+
+/// Returns the node that is at an address, or that has moved away from it.
+pub(super) fn node_at(w: &World, at: Addr) -> Option<HostId> {
+    w.host_at(at).or_else(|| w.last_host_at(at))
+}
+
+/// Returns the address that a running replica follows.
+pub(super) fn master_of(w: &World, replica: HostId) -> Option<Addr> {
+    w.server(replica)?.repl.masterhost
+}
+
+fn configured_master(conf: &Config) -> Option<Addr> {
+    conf.replicaof.as_ref().map(|of| Addr { ip: address::host(&of.host), port: of.port })
+}
+
+/// Returns the node that a server follows, or would follow if it started.
+fn upstream(w: &World, server: HostId) -> Option<HostId> {
+    let at = match w.server(server) {
+        Some(running) => running.repl.masterhost,
+        None => configured_master(w.saved_config(server)),
+    };
+    node_at(w, at?)
+}
+
+/// Returns the nodes that a server follows now, after a restart, and at first.
+fn upstreams(w: &World, server: HostId) -> impl Iterator<Item = HostId> {
+    let first = configured_master(&w.plan.nodes[server.index()].conf);
+    let all = [master_of(w, server), configured_master(w.saved_config(server)), first];
+    all.into_iter().flatten().filter_map(|at| node_at(w, at))
+}
+
+/// Returns the names and addresses of the masters that a sentinel monitors, or did so at first.
+fn monitored(w: &World, sentinel: HostId) -> Vec<(String, Addr)> {
+    let mut masters = Vec::new();
+    for monitor in w.plan.nodes[sentinel.index()].sentinel.iter().flat_map(|conf| &conf.masters) {
+        let at = Addr { ip: address::host(&monitor.host), port: monitor.port };
+        masters.push((monitor.name.clone(), at));
+    }
+    if let Some(s) = w.sentinel(sentinel) {
+        masters.extend(s.order.iter().map(|&g| (s.groups[g].name.to_string(), s.master(g).addr)));
+    }
+    masters
+}
+
+/// Merges the sets that overlap.
+fn joined(sets: Vec<BTreeSet<HostId>>) -> Vec<BTreeSet<HostId>> {
+    let mut disjoint: Vec<BTreeSet<HostId>> = Vec::new();
+    for mut set in sets {
+        let (apart, touching): (Vec<_>, Vec<_>) =
+            disjoint.into_iter().partition(|other| other.is_disjoint(&set));
+        set.extend(touching.into_iter().flatten());
+        disjoint = apart;
+        disjoint.push(set);
+    }
+    disjoint
+}

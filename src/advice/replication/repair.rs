@@ -1,0 +1,330 @@
+//! The approaches to masters with replicas, and to their sentinels.
+
+use super::checks::{NEEDS, denies, is_in_sync};
+use super::family::{Family, active, master_of};
+use crate::advice::diagnosis::Kind;
+use crate::advice::operator::{Approach, Intent, Operator, sides};
+use crate::advice::remedy::{Sign, Step, Word, password};
+use crate::base::Dur;
+use crate::explain::copies::{has_all_of, holders};
+use crate::params::MonitorConf;
+use crate::redis::users::DEFAULT;
+use crate::trace::HostId;
+use crate::world::World;
+
+/// The time that sentinels need to reconnect to a server, and to read its INFO.
+const RECONNECTION: Dur = Dur::secs(3);
+
+pub(in crate::advice) const APPROACHES: &[Approach] = &[
+    (Intent::Wait, wait_for_failovers),
+    (Intent::Unblock, help_the_sentinels),
+    (Intent::Restore, restore),
+    (Intent::Replace, |operator| order_failovers(operator).and_then(|()| restore(operator))),
+    (Intent::Replace, promote_by_hand),
+    (Intent::Fallback, |operator| order_failovers(operator).map(|()| operator.waive_replicas())),
+    (Intent::Fallback, |operator| serve_on_one_side(operator, 0)),
+    (Intent::Fallback, |operator| serve_on_one_side(operator, 1)),
+];
+
+/// Returns the families whose master is lost, or has become a replica.
+fn headless(operator: &Operator<'_>) -> Vec<Family> {
+    let w = operator.world();
+    let mut families = Family::all(w);
+    families.retain(|family| !Sign::IsMaster(vec![family.head(w)]).shows(w));
+    families
+}
+
+fn wait_for_failovers(operator: &mut Operator<'_>) -> Option<()> {
+    let families = headless(operator);
+    families.first()?;
+    for family in families {
+        family.watchers(operator.world()).next()?;
+        let heirs = family.replicas(operator.world());
+        heirs.first()?;
+        operator.wait(Sign::IsMaster(heirs))?;
+        wait_for_the_switch(operator, &family)?;
+    }
+    restore(operator)
+}
+
+/// Until the sentinels name the new master, they would send clients to the old one if it came back.
+fn wait_for_the_switch(operator: &mut Operator<'_>, family: &Family) -> Option<()> {
+    let w = operator.world();
+    let master = family.masters(w).next()?;
+    let watchers = family.watchers(w).map(|(sentinel, ..)| sentinel);
+    for sentinel in Vec::from_iter(watchers.filter(|&sentinel| !w.is_cut_between(sentinel, master)))
+    {
+        operator.expect(Sign::Monitors { sentinel, group: family.group.clone(), master: None })?;
+    }
+    Some(())
+}
+
+/// Removes what keeps the sentinels from doing their job, and leaves the rest to them.
+fn help_the_sentinels(operator: &mut Operator<'_>) -> Option<()> {
+    operator.repair_running_nodes()?;
+    for family in headless(operator) {
+        operator.bring_back(&family.sentinels)?;
+        admit_sentinels(operator, &family);
+    }
+    operator.steps().first()?;
+    wait_for_failovers(operator)
+}
+
+/// Brings everything back as it is, the masters first.
+fn restore(operator: &mut Operator<'_>) -> Option<()> {
+    operator.repair_running_nodes()?;
+    let is_promoted = |step: &Step| matches!(step, Step::Wait(Sign::IsMaster(_)));
+    if !operator.steps().iter().any(is_promoted) {
+        let w = operator.world();
+        let heads: Vec<HostId> = Family::all(w).iter().map(|family| family.head(w)).collect();
+        operator.bring_back(&heads)?;
+    }
+    operator.bring_back(&operator.diagnosis().members)?;
+    for family in Family::all(operator.world()) {
+        admit_sentinels(operator, &family);
+    }
+    operator.tidy(mend)
+}
+
+fn order_failovers(operator: &mut Operator<'_>) -> Option<()> {
+    let families = headless(operator);
+    families.first()?;
+    for family in families {
+        let steps = operator.steps().len();
+        admit_sentinels(operator, &family);
+        if operator.steps().len() > steps {
+            operator.take(Step::Sleep(RECONNECTION));
+        }
+        let w = operator.world();
+        let heirs = family.replicas(w);
+        heirs.first()?;
+        let reached = |sentinel: HostId| {
+            heirs.iter().filter(|&&heir| !w.is_cut_between(sentinel, heir)).count()
+        };
+        let watchers = family.watchers(w).map(|(sentinel, ..)| sentinel);
+        let sentinel = watchers.min_by_key(|&sentinel| std::cmp::Reverse(reached(sentinel)))?;
+        operator.command(sentinel, "SENTINEL FAILOVER", [Word::of(&family.group)]);
+        operator.expect(Sign::IsMaster(heirs))?;
+        wait_for_the_switch(operator, &family)?;
+    }
+    Some(())
+}
+
+/// Makes the server with the most data the master, without the help of sentinels.
+fn promote_by_hand(operator: &mut Operator<'_>) -> Option<()> {
+    let mut promoted = Vec::new();
+    for family in Family::all(operator.world()) {
+        let heir = richest(operator.world(), &family, &family.servers)?;
+        if heir == family.head(operator.world())
+            && Sign::IsMaster(vec![heir]).shows(operator.world())
+        {
+            continue;
+        }
+        // A sentinel that comes back later would undo the promotion.
+        operator.bring_back(&family.sentinels)?;
+        admit_sentinels(operator, &family);
+        let settings = dismiss_sentinels(operator, &family, &family.sentinels);
+        operator.bring_back(&[heir])?;
+        lead(operator, heir)?;
+        repoint(operator, &family.servers, heir);
+        promoted.push((family, heir, settings));
+    }
+    promoted.first()?;
+    operator.repair_running_nodes()?;
+    for (family, heir, settings) in promoted {
+        repoint(operator, &family.servers, heir);
+        monitor(operator, heir, &settings)?;
+        operator.bring_back(&family.servers)?;
+        repoint(operator, &family.servers, heir);
+    }
+    restore(operator)
+}
+
+/// Gives every family a master among the nodes that reach each other.
+fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Option<()> {
+    let side = sides(operator.world(), &operator.diagnosis().members).into_iter().nth(number)?;
+    let here = |nodes: &[HostId]| -> Vec<HostId> {
+        nodes.iter().copied().filter(|node| side.contains(node)).collect()
+    };
+    for family in headless(operator) {
+        let servers = here(&family.servers);
+        let heir = richest(operator.world(), &family, &servers)?;
+        admit_sentinels(operator, &family);
+        let settings = dismiss_sentinels(operator, &family, &here(&family.sentinels));
+        lead(operator, heir)?;
+        repoint(operator, &servers, heir);
+        monitor(operator, heir, &settings)?;
+    }
+    operator.waive_replicas();
+    Some(())
+}
+
+/// Mends what is still wrong when all nodes run.
+fn mend(operator: &mut Operator<'_>) -> Option<()> {
+    // No step may name a master that the sentinels were free to choose.
+    let is_choice = |step: &Step| matches!(step, Step::Wait(Sign::IsMaster(all)) if all.len() > 1);
+    if operator.steps().iter().any(is_choice) {
+        return Some(());
+    }
+    let outdated = operator.diagnosis().nodes(Kind::Outdated);
+    for family in Family::all(operator.world()) {
+        let w = operator.world();
+        let head = family.head(w);
+        let masters: Vec<HostId> = family.masters(w).collect();
+        let master = if masters.contains(&head) {
+            head
+        } else {
+            richest(w, &family, if masters.is_empty() { &family.servers } else { &masters })?
+        };
+        let mut settings = Vec::new();
+        if master != head || family.sentinels.iter().any(|s| outdated.contains(s)) {
+            settings = dismiss_sentinels(operator, &family, &family.sentinels);
+        }
+        lead(operator, master)?;
+        let mut servers = family.servers.clone();
+        servers.retain(|&server| !follows(operator.world(), server, master, family.servers.len()));
+        for &server in servers.iter().filter(|&&server| server != master) {
+            operator.share_password(server, master);
+        }
+        repoint(operator, &servers, master);
+        monitor(operator, master, &settings)?;
+    }
+    Some(())
+}
+
+/// Returns whether a replica gets its data from this master, directly or through others.
+fn follows(w: &World, replica: HostId, master: HostId, hops: usize) -> bool {
+    let above = |node: &HostId| w.host_at(master_of(w, *node)?);
+    let mut chain = std::iter::successors(above(&replica), above).take(hops);
+    is_in_sync(w, replica, hops) && chain.any(|node| node == master)
+}
+
+/// Returns the candidate with the most data. A stopped master is not one.
+fn richest(w: &World, family: &Family, candidates: &[HostId]) -> Option<HostId> {
+    let head = family.head(w);
+    let others = holders(w, head).into_iter().map(|holder| holder.host);
+    let best = others.chain(family.servers.clone()).find(|s| *s != head && candidates.contains(s));
+    let may_lead = w.hosts[head].is_up() && candidates.contains(&head);
+    if may_lead && best.is_none_or(|best| has_all_of(w, head, best)) {
+        return Some(head);
+    }
+    best
+}
+
+/// Gives the sentinels the password and the permissions that they need on the servers.
+fn admit_sentinels(operator: &mut Operator<'_>, family: &Family) {
+    let head = family.head(operator.world());
+    let mut user = None;
+    for sentinel in Vec::from_iter(family.watchers(operator.world()).map(|(host, ..)| host)) {
+        let Some(settings) = family.settings(operator.world(), sentinel) else { continue };
+        let wanted = password(operator.world(), head);
+        let is_wrong = !wanted.is_empty() && settings.auth_pass.as_deref() != Some(wanted);
+        if is_wrong && settings.auth_user.is_none() {
+            let words = [Word::of(&family.group), Word::of("auth-pass"), Word::Password(head)];
+            operator.command(sentinel, "SENTINEL SET", words);
+        }
+        user = Some(settings.auth_user.unwrap_or_else(|| DEFAULT.into()));
+    }
+    let Some(user) = user else { return };
+    for &server in &family.servers {
+        for (_, example, rules) in NEEDS {
+            if denies(operator.world(), server, Some(&user), example) {
+                let words = [user.as_str()].into_iter().chain(rules.iter().copied()).map(Word::of);
+                operator.command(server, "ACL SETUSER", Vec::from_iter(words));
+            }
+        }
+    }
+}
+
+/// Makes sentinels forget the master. Returns the settings that each of them forgets with it.
+fn dismiss_sentinels(
+    operator: &mut Operator<'_>,
+    family: &Family,
+    sentinels: &[HostId],
+) -> Vec<(HostId, MonitorConf)> {
+    let w = operator.world();
+    let with_settings = |sentinel: HostId| Some((sentinel, family.settings(w, sentinel)?));
+    let settings: Vec<_> = active(w, sentinels).filter_map(with_settings).collect();
+    for (sentinel, _) in &settings {
+        operator.command(*sentinel, "SENTINEL REMOVE", [Word::of(&family.group)]);
+    }
+    settings
+}
+
+/// Makes sentinels monitor a master with the settings that they had before.
+fn monitor(
+    operator: &mut Operator<'_>,
+    master: HostId,
+    settings: &[(HostId, MonitorConf)],
+) -> Option<()> {
+    for (sentinel, old) in settings {
+        let words = [Word::of(&old.name), Word::Host(master), Word::Port(master)];
+        let words = [&words[..], &[Word::of(old.quorum)]].concat();
+        operator.command(*sentinel, "SENTINEL MONITOR", words);
+    }
+    for (sentinel, old) in settings {
+        let words = forgotten_settings(operator.world(), old, master);
+        if !words.is_empty() {
+            operator.command(
+                *sentinel,
+                "SENTINEL SET",
+                [vec![Word::of(&old.name)], words].concat(),
+            );
+        }
+    }
+    match settings.last() {
+        Some((sentinel, old)) => operator.expect(Sign::Monitors {
+            sentinel: *sentinel,
+            group: old.name.clone(),
+            master: Some(master),
+        }),
+        None => Some(()),
+    }
+}
+
+/// Returns the arguments of SENTINEL SET for the settings that differ from the defaults.
+fn forgotten_settings(w: &World, old: &MonitorConf, master: HostId) -> Vec<Word> {
+    let new = MonitorConf::new("", "", 0, 0);
+    let mut words = Vec::new();
+    for (name, value, default) in [
+        ("down-after-milliseconds", old.down_after_ms, new.down_after_ms),
+        ("failover-timeout", old.failover_timeout_ms, new.failover_timeout_ms),
+        ("parallel-syncs", old.parallel_syncs, new.parallel_syncs),
+        ("master-reboot-down-after-period", old.reboot_down_after_ms, new.reboot_down_after_ms),
+    ] {
+        if value != default {
+            words.extend([Word::of(name), Word::of(value)]);
+        }
+    }
+    for (command, name) in &old.renamed {
+        words.extend(["rename-command", command, name].map(Word::of));
+    }
+    if let Some(user) = &old.auth_user {
+        words.extend(["auth-user", user].map(Word::of));
+    }
+    if !password(w, master).is_empty() {
+        words.extend([Word::of("auth-pass"), Word::Password(master)]);
+    }
+    words
+}
+
+/// Makes a server a master, unless it is one.
+fn lead(operator: &mut Operator<'_>, server: HostId) -> Option<()> {
+    if master_of(operator.world(), server).is_none() {
+        return Some(());
+    }
+    operator.command(server, "REPLICAOF NO ONE", []);
+    operator.command(server, "CONFIG REWRITE", []);
+    operator.expect(Sign::IsMaster(vec![server]))
+}
+
+/// Points the running servers to a master, unless they follow it already.
+fn repoint(operator: &mut Operator<'_>, servers: &[HostId], master: HostId) {
+    let w = operator.world();
+    let follows = |server| master_of(w, server).and_then(|at| w.host_at(at)) == Some(master);
+    for server in Vec::from_iter(active(w, servers).filter(|&s| s != master && !follows(s))) {
+        operator.share_password(server, master);
+        operator.command(server, "REPLICAOF", [Word::Host(master), Word::Port(master)]);
+        operator.command(server, "CONFIG REWRITE", []);
+    }
+}

@@ -1,0 +1,73 @@
+//! Finds the gate at which a failover by sentinels is stuck.
+
+use super::family::Family;
+use crate::advice::diagnosis::{Diagnosis, Kind, Stall};
+use crate::base::address;
+use crate::explain::gate::Gate;
+use crate::redis::sentinel::state::State;
+use crate::redis::sentinel::state::flag::{O_DOWN, S_DOWN};
+use crate::trace::Fact;
+use crate::trace::sentinel::Kind as Event;
+use crate::world::World;
+
+pub(in crate::advice) fn stall(w: &World, diagnosis: &Diagnosis) -> Option<Stall> {
+    let has = |family: &Family, kind: Kind| {
+        diagnosis.nodes(kind).iter().any(|node| family.servers.contains(node))
+    };
+    for family in Family::all(w) {
+        if has(&family, Kind::LostMaster) || has(&family, Kind::NoMaster) {
+            return last_abort(w, &family).or_else(|| opinion(w, &family));
+        }
+        if has(&family, Kind::OutOfReach) {
+            let (witness, sentinel, group) = family.watchers(w).next()?;
+            let at = sentinel.current_address(group);
+            let line = format!("address={}:{}", address::shown(at.ip), at.port);
+            return Some(Stall { gate: Gate::Clients, witness, line });
+        }
+    }
+    None
+}
+
+/// Returns why the latest attempt failed, if there has been one since the master went down.
+fn last_abort(w: &World, family: &Family) -> Option<Stall> {
+    let mut stall: Option<Stall> = None;
+    for e in w.trace.events.iter().rev() {
+        let Fact::Sentinel(event) = &e.fact else { continue };
+        if event.group() != Some(&family.group) {
+            continue;
+        }
+        let gate = match event.event {
+            Event::AbortNotElected => Gate::Votes,
+            Event::AbortNoGoodSlave => Gate::Candidate,
+            Event::AbortSlaveTimeout => Gate::Promotion,
+            Event::Switch | Event::OdownCleared => break,
+            _ => continue,
+        };
+        // The rivals of a leader are not elected, which is not why it failed.
+        if stall.as_ref().is_none_or(|later| later.gate == Gate::Votes && gate != Gate::Votes) {
+            stall = Some(Stall { gate, witness: e.host, line: event.event.name().into() });
+        }
+    }
+    stall
+}
+
+fn opinion(w: &World, family: &Family) -> Option<Stall> {
+    let stalls = family.watchers(w).map(|(witness, sentinel, group)| {
+        let master = sentinel.master(group);
+        let state = sentinel.groups[group].state;
+        let gate = if state >= State::SendSlaveofNoOne {
+            Gate::Promotion
+        } else if state == State::SelectSlave {
+            Gate::Candidate
+        } else if master.is(O_DOWN) {
+            Gate::Votes
+        } else if master.is(S_DOWN) {
+            Gate::Agreement
+        } else {
+            Gate::Suspicion
+        };
+        let line = format!("flags {}", sentinel.flags_text(sentinel.groups[group].me));
+        Stall { gate, witness, line }
+    });
+    stalls.min_by_key(|stall| std::cmp::Reverse(stall.gate))
+}

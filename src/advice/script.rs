@@ -1,0 +1,221 @@
+//! A remedy as lines for a shell, and as a sentence.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::directory::{Directory, PASSWORD};
+use super::remedy::{Remedy, Sign, Step, Word};
+use crate::base::{Id as _, tr};
+use crate::files::shell_quote;
+use crate::trace::HostId;
+
+/// Repeats a command until its output contains a text.
+const WAIT_FOR: &str =
+    r#"wait_for() { t=$1; shift; until "$@" 2>&1 | grep -q "$t"; do sleep 1; done; }"#;
+
+/// Returns the lines of a script. What redis-cli cannot do is a comment, and the wait after it
+/// holds the script up until it has been done.
+pub(crate) fn lines(remedy: &Remedy, directory: &Directory) -> Vec<String> {
+    let mut script = Script { directory, variables: BTreeMap::new(), waits: false };
+    let mut body = Vec::new();
+    for steps in remedy.steps.chunk_by(|a, b| a.is_repair() && is_alike(a, b)) {
+        match &steps[0] {
+            Step::Command { node, name, arguments } => {
+                let words = script.words(&name.to_lowercase(), arguments);
+                body.push(format!("{} {words}", script.cli(*node)));
+            }
+            Step::Tool { name, arguments } => {
+                body.push(format!("redis-cli --cluster {}", script.words(name, arguments)));
+            }
+            Step::Wait(sign) => body.push(script.wait(sign)),
+            Step::Sleep(time) => body.push(format!("sleep {}", time.as_ms().div_ceil(1000))),
+            _ => body.extend(steps.iter().filter_map(|step| comment(step, directory))),
+        }
+    }
+    let mut lines: Vec<String> = script.variables.into_values().collect();
+    if script.waits {
+        lines.push(WAIT_FOR.into());
+    }
+    lines.extend(body);
+    lines
+}
+
+fn comment(step: &Step, directory: &Directory) -> Option<String> {
+    let clause = match step {
+        Step::BringBack(node) => {
+            let name = directory.names(&[*node]);
+            tr!("start, resume or reconnect {name}", "启动、唤醒 {name} 或修复其网络")
+        }
+        _ => clause(std::slice::from_ref(step), directory)?,
+    };
+    Some(format!("# {}", sentence(&clause)))
+}
+
+/// Turns a clause into a sentence.
+pub(crate) fn sentence(clause: &str) -> String {
+    let mut letters = clause.chars();
+    let first = letters.next().map(|letter| letter.to_ascii_uppercase());
+    let text: String = first.into_iter().chain(letters).collect();
+    tr!("{text}.", "{text}。")
+}
+
+/// Returns what a remedy does, as one clause for each group of similar steps.
+pub(crate) fn clauses(remedy: &Remedy, directory: &Directory) -> Vec<String> {
+    let mut clauses = Vec::new();
+    let mut steps = remedy.steps.clone();
+    // A wait for a master that no step has promoted is a wait for the deployment's own failover.
+    let is_own = !steps.iter().any(Step::is_promotion);
+    steps.retain(|step| {
+        step.is_essential() || is_own && matches!(step, Step::Wait(Sign::IsMaster(_)))
+    });
+    for clause in steps.chunk_by(is_alike).filter_map(|steps| clause(steps, directory)) {
+        if !clauses.contains(&clause) {
+            clauses.push(clause);
+        }
+    }
+    clauses
+}
+
+pub(super) fn is_alike(a: &Step, b: &Step) -> bool {
+    match (a, b) {
+        (Step::Command { name: a, .. }, Step::Command { name: b, .. }) => a == b,
+        _ => std::mem::discriminant(a) == std::mem::discriminant(b),
+    }
+}
+
+/// Describes steps that are all alike. `None` if they only wait for the effect of other steps.
+pub(super) fn clause(steps: &[Step], directory: &Directory) -> Option<String> {
+    let mut nodes = BTreeSet::new();
+    for step in steps {
+        match step {
+            Step::RepairNetwork(cut_off) => nodes.extend(cut_off),
+            Step::Start(node)
+            | Step::Resume(node)
+            | Step::BringBack(node)
+            | Step::Reconnect(node)
+            | Step::FreeDisk(node)
+            | Step::Command { node, .. } => nodes.extend([node]),
+            Step::Tool { .. } | Step::Wait(_) | Step::Sleep(_) => {}
+        }
+    }
+    let names = directory.names(&Vec::from_iter(nodes));
+    Some(match steps.first()? {
+        Step::Start(_) => tr!("start {names}", "启动 {names}"),
+        Step::Resume(_) => tr!("resume {names}", "让 {names} 继续运行"),
+        Step::BringBack(_) => tr!("bring back {names}", "让 {names} 恢复运行"),
+        Step::Reconnect(_) => tr!("resume or reconnect {names}", "唤醒 {names} 或修复其网络"),
+        Step::RepairNetwork(_) => tr!("repair the network of {names}", "修复 {names} 的网络"),
+        Step::FreeDisk(_) => tr!("free disk space on {names}", "为 {names} 腾出磁盘空间"),
+        Step::Command { name, .. } => tr!("run {name} on {names}", "在 {names} 上执行 {name}"),
+        Step::Tool { name, .. } => {
+            tr!("run `redis-cli --cluster {name}`", "执行 `redis-cli --cluster {name}`")
+        }
+        Step::Wait(Sign::IsMaster(_)) => tr!("wait for the failover", "等待故障转移完成"),
+        Step::Wait(_) | Step::Sleep(_) => return None,
+    })
+}
+
+struct Script<'a> {
+    directory: &'a Directory,
+    /// The environment variables that the lines so far use, each with a comment that explains it.
+    variables: BTreeMap<String, String>,
+    /// Whether a line so far uses [`WAIT_FOR`].
+    waits: bool,
+}
+
+impl Script<'_> {
+    /// Returns the command that connects to a node.
+    fn cli(&mut self, node: HostId) -> String {
+        let entry = self.directory.entry(node);
+        let mut cli = String::new();
+        if entry.password.is_some() {
+            cli += &format!("env {PASSWORD}={} ", self.word(&Word::Password(node)));
+        }
+        cli += if entry.is_tls { "redis-cli --tls" } else { "redis-cli" };
+        format!("{cli} -h {} -p {}", self.word(&Word::Host(node)), self.word(&Word::Port(node)))
+    }
+
+    fn words(&mut self, first: &str, arguments: &[Word]) -> String {
+        let mut words = vec![first.to_string()];
+        words.extend(arguments.iter().map(|word| self.word(word)));
+        words.join(" ")
+    }
+
+    /// Returns a word, quoted for the shell.
+    fn word(&mut self, word: &Word) -> String {
+        let directory = self.directory;
+        match word {
+            Word::Text(text) => shell_quote(text).to_string(),
+            Word::FormerId(node, id) => {
+                shell_quote(directory.entry(*node).former_id.as_ref().unwrap_or(id)).to_string()
+            }
+            Word::Id(node) => match &directory.entry(*node).id {
+                Some(id) => shell_quote(id).to_string(),
+                None => format!("\"$({} cluster myid)\"", self.cli(*node)),
+            },
+            Word::Host(node) => match &directory.entry(*node).address {
+                Some((host, _)) => shell_quote(host).to_string(),
+                None => self.unknown(*node, "HOST"),
+            },
+            Word::Port(node) => match &directory.entry(*node).address {
+                Some((_, port)) => port.to_string(),
+                None => self.unknown(*node, "PORT"),
+            },
+            Word::Address(node) => {
+                format!("{}:{}", self.word(&Word::Host(*node)), self.word(&Word::Port(*node)))
+            }
+            Word::Password(node) => {
+                let entry = directory.entry(*node);
+                let variable = entry.password.as_deref().unwrap_or(PASSWORD);
+                let comment = tr!(
+                    "# Export {variable} with the password of {}, if it has one.",
+                    "# 如果 {} 有密码，请先把它导出到 {variable}。",
+                    entry.name
+                );
+                self.variables.entry(variable.into()).or_insert(comment);
+                format!("\"${variable}\"")
+            }
+        }
+    }
+
+    /// Returns the variable that stands for a part of an unknown address.
+    fn unknown(&mut self, node: HostId, part: &str) -> String {
+        let earlier = self.directory.entries[..node.index()].iter();
+        let number = 1 + earlier.filter(|entry| entry.address.is_none()).count();
+        let comment = tr!(
+            "# Set HOST{number} and PORT{number} to the address of {}.",
+            "# 请先把 HOST{number} 和 PORT{number} 设为 {} 的地址。",
+            self.directory.entry(node).name
+        );
+        self.variables.insert(format!("HOST{number}"), comment);
+        format!("\"${{{part}{number}:?}}\"")
+    }
+
+    fn wait(&mut self, sign: &Sign) -> String {
+        let (text, node, question) = match sign {
+            Sign::IsMaster(nodes) if nodes.len() > 1 => {
+                let asks: Vec<String> = nodes.iter().map(|&n| self.cli(n) + " info;").collect();
+                let asks = asks.join(" ");
+                return format!("until {{ {asks} }} | grep -q role:master; do sleep 1; done");
+            }
+            Sign::IsMaster(nodes) => ("role:master".into(), nodes[0], "info"),
+            Sign::Replies(node) => ("PONG".into(), *node, "ping"),
+            Sign::IsReplica(node) => ("role:slave".into(), *node, "info"),
+            Sign::InSync(node) => ("link_status:up".into(), *node, "info"),
+            Sign::ClusterOk(node) => ("state:ok".into(), *node, "cluster info"),
+            Sign::Knows { node, other } => {
+                let id = self.directory.entry(*other).id.as_deref().and_then(|id| id.get(..8));
+                let id = id.map_or(Word::Id(*other), Word::of);
+                (self.word(&id), *node, "cluster nodes")
+            }
+            Sign::Monitors { sentinel, group, master } => {
+                let mut text = format!("={},status=ok,", shell_quote(group));
+                if let Some(master) = master {
+                    text += &format!("address={},", self.word(&Word::Address(*master)));
+                }
+                (text, *sentinel, "info")
+            }
+        };
+        self.waits = true;
+        format!("wait_for {text} {} {question}", self.cli(node))
+    }
+}
