@@ -6,4 +6,5 @@ pub(crate) mod cluster_nodes;
 pub(crate) mod compose;
 pub(crate) mod evidence;
 pub mod ingest;
+pub(crate) mod trouble;
 pub mod what_if;

@@ -48,7 +48,7 @@ const TAIL: Dur = Dur::secs(10);
 const IDLE: Dur = Dur::secs(30);
 /// Default wall clock at the start of a run: 2026-01-01 00:00:00 UTC, in microseconds since the
 /// epoch.
-pub(super) const EPOCH_US: u64 = 1_767_225_600_000_000;
+pub(crate) const EPOCH_US: u64 = 1_767_225_600_000_000;
 
 pub(super) fn scenario(
     name: &str,

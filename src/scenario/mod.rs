@@ -71,8 +71,8 @@ pub(crate) use json_schema::json_schema;
 pub use lesson::Lesson;
 #[cfg(all(feature = "lab", feature = "terminal"))]
 pub(crate) use lookalikes::is_verbatim;
+pub(crate) use lower::{EPOCH_US, MAX_DATA_BYTES, MAX_WORKERS};
 pub use lower::{MAX_CLIENTS, MAX_NODES, MAX_SESSION_BYTES, MAX_STEPS};
-pub(crate) use lower::{MAX_DATA_BYTES, MAX_WORKERS};
 #[doc(hidden)]
 pub use manual::lesson_reference_markdown;
 pub use manual::reference_markdown;

@@ -67,6 +67,13 @@ pub enum OpenSlot {
     Importing(u16, NodeName),
 }
 
+impl OpenSlot {
+    pub(crate) fn slot(self) -> u16 {
+        let (OpenSlot::Migrating(slot, _) | OpenSlot::Importing(slot, _)) = self;
+        slot
+    }
+}
+
 /// The `vars` line of nodes.conf.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NodesVars {

@@ -1,0 +1,200 @@
+//! Reads the picture of a cluster from the tables of its nodes.
+
+mod roster;
+mod shards;
+mod views;
+
+use super::Assumptions;
+use super::picture::{Node, Opinion, Picture, Presence};
+use crate::base::{Dur, tr};
+use crate::production::evidence::{Address, Evidence};
+use crate::redis::bus::failover::is_too_old;
+use crate::text::{NodeFlags, NodeLine};
+use crate::world::plan::Formation;
+use roster::{Member, Roster, View};
+use shards::Shards;
+
+pub(super) fn picture(evidence: &Evidence, assumed: Assumptions) -> Picture {
+    let mut roster = Roster::of(evidence);
+    let shards = Shards::of(&mut roster);
+    let mut nodes = Vec::new();
+    for (i, member) in roster.members.iter().enumerate() {
+        let mut node = node(i, member, &roster, evidence, assumed);
+        node.master = shards.layout[i].master.map(|master| master as usize);
+        node.tag = shards.tag(i);
+        nodes.push(node);
+    }
+    for i in 0..nodes.len() {
+        let replica =
+            nodes.iter().find(|node| node.master == Some(i)).map(|n| n.entry.name.clone());
+        if let Some(replica) = replica
+            && nodes[i].entry.name.is_empty()
+        {
+            nodes[i].entry.name = tr!("the old master of {replica}", "{replica} 原来的主节点");
+            nodes[i].presence = Presence::Stopped;
+        }
+    }
+    if shards.claimed.is_empty() {
+        let mut picture = Picture::new(nodes, Formation::None);
+        picture.facts.push(tr!(
+            "no slot was ever assigned: `redis-cli --cluster create` makes a cluster of three or \
+             more nodes",
+            "从未分配过槽：用 `redis-cli --cluster create` 可以把三个或更多节点组成集群"
+        ));
+        return picture;
+    }
+    let mut picture = Picture::new(nodes, Formation::Seats(shards.layout.clone()));
+    add_links(&mut picture, &roster);
+    add_age(&mut picture, &roster, Dur::ms(assumed.node_timeout_ms));
+    picture.add_common_facts();
+    add_facts(&mut picture, &roster);
+    views::add(&mut picture, &roster, &shards);
+    picture
+}
+
+fn node(
+    i: usize,
+    member: &Member,
+    roster: &Roster,
+    evidence: &Evidence,
+    assumed: Assumptions,
+) -> Node {
+    let mut node = Node::new(i, member.address.as_ref(), assumed.version);
+    let id = member.id.map(|id| evidence.shown_id(id));
+    if member.address.is_none() {
+        node.entry.name = id.iter().flat_map(|id| id.chars().take(8)).collect();
+    }
+    let lines = || roster.lines(i);
+    if !lines().any(|(view, line)| view.sees(line)) {
+        node.presence = Presence::Silent;
+    }
+    for witness in &member.witnesses {
+        node.hear(witness);
+    }
+    node.is_emptied = member.is_replaced && member.new_id.is_some();
+    if member.is_replaced && !node.was_asked && lines().any(|(_, l)| l.flags.has(NodeFlags::NOADDR))
+    {
+        // Some node answers at its address, or the flag would not be set.
+        node.is_emptied = true;
+        node.presence = Presence::Running;
+    }
+    node.entry.is_tls = lines().any(|(_, line)| line.client_port().1);
+    if node.is_emptied {
+        node.entry.former_id = id;
+        node.entry.id = member.new_id.map(|id| evidence.shown_id(id));
+    } else {
+        node.entry.id = id;
+    }
+    let own = roster.own_line(i).and_then(Address::of_node);
+    let is_elsewhere = |line: &NodeLine| Address::of_node(line).is_some_and(|at| Some(at) != own);
+    node.has_moved =
+        own.is_some() && lines().any(|(view, line)| !view.sees(line) && is_elsewhere(line));
+
+    let age = node.number("master_link_down_since_seconds").unwrap_or(0).max(0) as u64;
+    let conf = node.conf();
+    conf.cluster_enabled = true;
+    conf.cluster_node_timeout = assumed.node_timeout_ms;
+    let declines = lines().any(|(_, line)| line.flags.has(NodeFlags::NOFAILOVER));
+    conf.cluster_replica_no_failover = declines || is_too_old(conf, age);
+    node
+}
+
+fn add_links(picture: &mut Picture, roster: &Roster) {
+    for (i, node) in picture.nodes.iter().enumerate() {
+        if !node.runs() || node.is_emptied || node.has_moved {
+            continue;
+        }
+        for (view, line) in roster.lines(i) {
+            if let Some(viewer) = view.owner.filter(|&viewer| picture.nodes[viewer].runs())
+                && !view.sees(line)
+            {
+                picture.cuts.insert((viewer, i));
+            }
+        }
+    }
+}
+
+/// Determines for how long nodes have been silent, and what that must have led to.
+fn add_age(picture: &mut Picture, roster: &Roster, timeout: Dur) {
+    let silence = |(view, line): (&View, &NodeLine)| {
+        let is_flagged = line.flags.has(NodeFlags::PFAIL) || line.flags.has(NodeFlags::FAIL);
+        let least = if is_flagged { timeout } else { Dur::ZERO };
+        (!view.sees(line)).then(|| view.silence(line).max(least))
+    };
+    let age_of = |node: usize| roster.lines(node).filter_map(silence).max();
+    // By then, nodes have agreed and held an election, if they ever will.
+    let settled = timeout * 2 + Dur::secs(5);
+    let lost = picture.all(|node| node.tag.is_some() && (!node.runs() || node.is_emptied));
+    let ages: Vec<Dur> = lost.iter().map(|&master| age_of(master).unwrap_or_default()).collect();
+    let oldest = (0..picture.nodes.len()).filter_map(age_of).max().unwrap_or_default();
+    let age = ages.iter().copied().min().unwrap_or(oldest);
+    // A more recent failure is simulated from before its detection, so that no forecast is early.
+    picture.age = if age >= settled { settled } else { age.min(Dur(timeout.0 / 2)) };
+    if lost.is_empty() && age >= timeout {
+        picture.age = settled;
+    }
+    for master in lost {
+        let owning =
+            roster.lines(master).filter(|(view, line)| !line.slots.is_empty() && !view.sees(line));
+        let Some((view, line)) = owning.max_by_key(|(_, line)| line.flags.has(NodeFlags::FAIL))
+        else {
+            continue;
+        };
+        let Some(witness) = view.owner else { continue };
+        let address = format!("{}:{}@{}", line.ip, line.port, line.cport);
+        picture.citation.get_or_insert((witness, format!("{address} {}", line.flags)));
+        if age >= settled {
+            let is_agreed = line.flags.has(NodeFlags::FAIL);
+            picture.opinions.push(Opinion { witness, master, is_agreed });
+        }
+    }
+}
+
+fn add_facts(picture: &mut Picture, roster: &Roster) {
+    let witnesses = picture.witnesses();
+    if picture.nodes.len() > 2 && picture.all(Node::runs) == witnesses && witnesses.len() == 1 {
+        let witness = picture.names(&witnesses);
+        picture.facts =
+            vec![tr!("{witness} reaches no other node", "{witness} 连不上任何其他节点")];
+    }
+    picture.add_fact(
+        |node| node.is_emptied && node.entry.id.is_some(),
+        |names| {
+            tr!(
+                "{names} came back as a new node, without data",
+                "{names} 以新节点的身份回来了，没有数据"
+            )
+        },
+    );
+    picture.add_fact(
+        |node| node.is_emptied && node.entry.id.is_none(),
+        |names| {
+            tr!(
+                "another node answers at the address of {names}, which has come back empty or has \
+             moved. If it came back empty, its replicas may have copied that: compare DBSIZE",
+                "{names} 的地址上是另一个节点在应答：它要么以空数据重启了，要么换了地址。\
+             如果是前者，从节点可能已经照搬了空数据，请比较 DBSIZE"
+            )
+        },
+    );
+    picture.add_fact(
+        |node| node.has_moved,
+        |names| {
+            tr!(
+                "the other nodes have an old address of {names}",
+                "其他节点记录的是 {names} 的旧地址"
+            )
+        },
+    );
+    let is_forgotten = |i: &usize| roster.members[*i].id.is_none();
+    let forgotten: Vec<usize> = (0..picture.nodes.len()).filter(is_forgotten).collect();
+    let orphans: Vec<usize> =
+        forgotten.iter().flat_map(|&master| picture.replicas(master)).collect();
+    if !orphans.is_empty() {
+        let names = picture.names(&orphans);
+        picture.facts.push(tr!(
+            "{names} followed a master that is not listed, and may have the only copy of its data",
+            "{names} 跟随的主节点不在节点表中，它们可能存有唯一的一份数据"
+        ));
+    }
+}

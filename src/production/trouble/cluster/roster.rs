@@ -1,0 +1,230 @@
+//! Matches the lines of all tables, and the replies of all witnesses, to the nodes of a cluster.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::base::Dur;
+use crate::production::evidence::{Address, Evidence, Witness};
+use crate::text::{NodeFlags, NodeLine, NodeName, NodesText};
+
+/// A PING that is older than this has been lost.
+const OVERDUE: Dur = Dur::secs(2);
+
+pub(super) struct Roster<'a> {
+    pub members: Vec<Member<'a>>,
+    pub views: Vec<View<'a>>,
+}
+
+#[derive(Default)]
+pub(super) struct Member<'a> {
+    /// The id that the others know. `None` for a master of which only its replicas are left.
+    pub id: Option<NodeName>,
+    pub address: Option<Address>,
+    pub witnesses: Vec<&'a Witness>,
+    /// Whether another node has taken its address.
+    pub is_replaced: bool,
+    /// The id of that node, if it is known.
+    pub new_id: Option<NodeName>,
+}
+
+/// One node's table.
+pub(super) struct View<'a> {
+    /// The member that wrote it.
+    pub owner: Option<usize>,
+    pub table: &'a NodesText,
+    /// Whether it is from `redis-cli --cluster check`, which leaves out the nodes that fail.
+    pub is_check: bool,
+    lines: BTreeMap<NodeName, &'a NodeLine>,
+    /// When it was written, in Unix milliseconds.
+    time: i64,
+    /// A nodes.conf shows all links as disconnected.
+    has_links: bool,
+}
+
+impl<'a> View<'a> {
+    fn new(witness: &'a Witness, table: &'a NodesText) -> View<'a> {
+        let told = witness.fields.get("server_time_usec").and_then(|us| us.parse::<i64>().ok());
+        let times = table.nodes.iter().map(|line| line.pong_received.max(line.ping_sent));
+        View {
+            owner: None,
+            table,
+            is_check: witness.is_check,
+            lines: table.nodes.iter().map(|line| (line.name, line)).collect(),
+            time: told.map_or(times.max().unwrap_or(0), |us| us / 1000),
+            has_links: table.vars.is_none(),
+        }
+    }
+
+    pub fn line(&self, id: Option<NodeName>) -> Option<&'a NodeLine> {
+        self.lines.get(&id?).copied()
+    }
+
+    /// Returns whether the writer of the table gets replies from a node.
+    pub fn sees(&self, line: &NodeLine) -> bool {
+        let is_waiting = line.ping_sent > 0 && self.silence(line) >= OVERDUE;
+        // The flag FAIL outlasts the failure.
+        let is_back = line.connected && line.ping_sent == 0 && line.pong_received > 0;
+        let is_unseen = line.flags.has(NodeFlags::PFAIL)
+            || line.flags.has(NodeFlags::NOADDR)
+            || line.flags.has(NodeFlags::FAIL) && !(is_back && self.is_recent(line))
+            || self.has_links && (!line.connected || is_waiting);
+        line.flags.has(NodeFlags::MYSELF) || !is_unseen
+    }
+
+    fn is_recent(&self, line: &NodeLine) -> bool {
+        self.time.saturating_sub(line.pong_received) < Dur::secs(30).as_ms() as i64
+    }
+
+    /// Returns for how long the writer of the table has been waiting for a node.
+    pub fn silence(&self, line: &NodeLine) -> Dur {
+        let since = if line.ping_sent > 0 { line.ping_sent } else { line.pong_received };
+        let ms = self.time.saturating_sub(since).clamp(0, u32::MAX.into());
+        if since > 0 { Dur::ms(ms as u64) } else { Dur::ZERO }
+    }
+}
+
+impl<'a> Roster<'a> {
+    pub fn of(evidence: &'a Evidence) -> Roster<'a> {
+        let tables =
+            evidence.witnesses.iter().filter_map(|w| Some(View::new(w, w.table.as_ref()?)));
+        let mut roster = Roster { members: Vec::new(), views: tables.collect() };
+        roster.add_members();
+        for witness in &evidence.witnesses {
+            roster.add_witness(witness);
+        }
+        roster.merge_successors();
+        roster.drop_leftovers();
+        for i in 0..roster.views.len() {
+            let id = roster.views[i].table.myself().map(|line| line.name);
+            let is_own = |member: &Member| id.is_some() && [member.id, member.new_id].contains(&id);
+            roster.views[i].owner = roster.members.iter().position(is_own);
+        }
+        roster
+    }
+
+    pub fn find(&self, id: NodeName) -> Option<usize> {
+        self.members.iter().position(|member| member.id == Some(id))
+    }
+
+    /// Returns what each table says about a member.
+    pub fn lines(&self, member: usize) -> impl Iterator<Item = (&View<'a>, &'a NodeLine)> {
+        let id = self.members[member].id;
+        self.views.iter().filter_map(move |view| Some((view, view.line(id)?)))
+    }
+
+    pub fn own_line(&self, member: usize) -> Option<&'a NodeLine> {
+        self.lines(member).map(|(_, line)| line).find(|line| line.flags.has(NodeFlags::MYSELF))
+    }
+
+    /// Returns a member's own line, or else the newest one.
+    pub fn best_line(&self, member: usize) -> Option<&'a NodeLine> {
+        let lines = self.lines(member).map(|(_, line)| line);
+        self.own_line(member).or(lines.max_by_key(|line| (line.epoch, line.slots.is_empty())))
+    }
+
+    fn add_members(&mut self) {
+        let mut known = BTreeSet::new();
+        for line in self.views.iter().flat_map(|view| &view.table.nodes) {
+            if !line.flags.has(NodeFlags::HANDSHAKE) && known.insert(line.name) {
+                self.members.push(Member { id: Some(line.name), ..Member::default() });
+            }
+        }
+        for i in 0..self.members.len() {
+            let mut lines: Vec<_> = self.lines(i).collect();
+            lines.sort_by_key(|(view, line)| (!view.sees(line), line.flags.has(NodeFlags::MYSELF)));
+            let address = lines.iter().find_map(|(_, line)| Address::of_node(line));
+            let is_replaced = lines.iter().any(|(_, line)| line.flags.has(NodeFlags::NOADDR));
+            self.members[i].address = address;
+            self.members[i].is_replaced = is_replaced && self.own_line(i).is_none();
+        }
+    }
+
+    fn add_witness(&mut self, witness: &'a Witness) {
+        let id = witness.table.as_ref().and_then(NodesText::myself).map(|line| line.name);
+        let is_there = |m: &Member| m.address.is_some() && m.address == witness.address;
+        let found = id.and_then(|id| self.find(id)).or(self.members.iter().position(is_there));
+        match found {
+            Some(i) => {
+                let member = &mut self.members[i];
+                member.witnesses.push(witness);
+                member.address = member.address.take().or(witness.address.clone());
+            }
+            // `redis-cli --cluster check` only names the address of a node that it cannot reach.
+            None if witness.silence.is_some() && self.views.iter().all(|view| view.is_check) => {
+                let address = witness.address.clone();
+                self.members.push(Member {
+                    address,
+                    witnesses: vec![witness],
+                    ..Member::default()
+                });
+            }
+            None => {}
+        }
+    }
+
+    /// Treats a new node that has taken the place of a member as that member, without its files.
+    fn merge_successors(&mut self) {
+        for i in 0..self.members.len() {
+            if self.members[i].address.is_none() {
+                self.members[i].address = self.address_known_to_replicas(i);
+            }
+        }
+        let mut i = 0;
+        while i < self.members.len() {
+            let is_new =
+                self.best_line(i).is_some_and(|l| l.slots.is_empty() && l.master.is_none())
+                    && self.lines(i).any(|(view, line)| view.sees(line));
+            let is_old = |&old: &usize| {
+                let member = &self.members[old];
+                let has_place = member.address == self.members[i].address
+                    || member.address.is_none() && member.is_replaced;
+                old != i
+                    && has_place
+                    && member.new_id.is_none()
+                    && self.matters(old)
+                    && !self.lines(old).any(|(view, line)| view.sees(line))
+            };
+            match (0..self.members.len()).find(is_old).filter(|_| is_new) {
+                Some(old) => {
+                    let new = std::mem::take(&mut self.members[i]);
+                    let id = self.members[old].id;
+                    self.members[old] = Member { id, is_replaced: true, new_id: new.id, ..new };
+                    self.members.remove(i);
+                }
+                None => i += 1,
+            }
+        }
+    }
+
+    fn address_known_to_replicas(&self, master: usize) -> Option<Address> {
+        let id = self.members[master].id;
+        let follows = |&i: &usize| self.own_line(i).is_some_and(|line| line.master == id);
+        let replicas = (0..self.members.len()).filter(follows);
+        replicas.flat_map(|i| &self.members[i].witnesses).find_map(|witness| {
+            let [host, port] = ["master_host", "master_port"].map(|name| witness.fields.get(name));
+            Address::parse(&format!("{}:{}", host?, port?))
+        })
+    }
+
+    /// Returns whether a member has slots or replicas.
+    fn matters(&self, member: usize) -> bool {
+        let id = self.members[member].id;
+        let mut all = self.views.iter().flat_map(|view| &view.table.nodes);
+        all.any(|line| line.master == id || Some(line.name) == id && !line.slots.is_empty())
+    }
+
+    /// Leaves out the entries of nodes that were replaced long ago, and do no harm.
+    fn drop_leftovers(&mut self) {
+        let is_leftover = |i: usize| {
+            let member = &self.members[i];
+            let is_seen = |i: usize| self.lines(i).any(|(view, line)| view.sees(line));
+            let has_successor = || {
+                (0..self.members.len())
+                    .any(|other| self.members[other].address == member.address && is_seen(other))
+            };
+            let is_gone = member.id.is_some() && !is_seen(i) && member.new_id.is_none();
+            is_gone && (member.is_replaced || has_successor()) && !self.matters(i)
+        };
+        let mut leftovers = Vec::from_iter((0..self.members.len()).map(is_leftover)).into_iter();
+        self.members.retain(|_| leftovers.next() == Some(false));
+    }
+}

@@ -1,0 +1,188 @@
+//! Works out the shards that a cluster had when it was healthy.
+
+use std::cmp::Reverse;
+
+use super::roster::{Member, Roster};
+use crate::slot::{SLOTS, SlotSet, key_slot};
+use crate::text::{NodeFlags, NodeLine};
+use crate::world::plan::NodeLayout;
+
+/// The number of hash tags to try. All but a few slots have one among them.
+const TAGS: u32 = 200_000;
+
+pub(super) struct Shards {
+    /// One entry for each member. Every slot has a master.
+    pub layout: Vec<NodeLayout>,
+    /// The slots that some node claims now.
+    pub claimed: SlotSet,
+    /// The replicas that have replaced a master which does not know it yet.
+    pub usurpers: Vec<usize>,
+    /// The slots about which not all tables agree, or that are open.
+    pub disputed: SlotSet,
+}
+
+pub(super) fn slots_of(line: &NodeLine) -> SlotSet {
+    let mut slots = SlotSet::default();
+    for &(first, last) in &line.slots {
+        slots.insert_range(first..=last);
+    }
+    slots
+}
+
+impl Shards {
+    /// Adds a member to the roster for each master that only its replicas remember.
+    pub fn of(roster: &mut Roster<'_>) -> Shards {
+        let empty = NodeLayout { slots: SlotSet::default(), master: None };
+        let mut shards = Shards {
+            layout: vec![empty; roster.members.len()],
+            claimed: SlotSet::default(),
+            usurpers: Vec::new(),
+            disputed: SlotSet::default(),
+        };
+        shards.assign_claims(roster);
+        shards.assign_replicas(roster);
+        shards.assign_free_slots(roster);
+        shards.assign_strays(roster);
+        shards.find_disputes(roster);
+        shards
+    }
+
+    /// Returns a hash tag of an undisputed slot of a master.
+    pub fn tag(&self, member: usize) -> Option<String> {
+        let slots = self.layout[member].slots.without(&self.disputed);
+        if self.layout[member].slots.is_empty() {
+            return None;
+        }
+        let tags = (0..TAGS).map(|number| number.to_string());
+        let mut fitting = tags.filter(|tag| slots.contains(key_slot(tag.as_bytes())));
+        Some(fitting.next().unwrap_or_default())
+    }
+
+    fn owner(&self, slot: u16) -> Option<usize> {
+        self.layout.iter().position(|node| node.slots.contains(slot))
+    }
+
+    /// Gives each slot to the claim with the highest epoch.
+    fn assign_claims(&mut self, roster: &Roster<'_>) {
+        let line = |i: usize| Some((i, roster.best_line(i).filter(|line| !line.slots.is_empty())?));
+        let mut claims: Vec<_> = (0..roster.members.len()).filter_map(line).collect();
+        claims.sort_by_key(|(_, line)| Reverse(line.epoch));
+        for (i, line) in claims {
+            let wanted = slots_of(line);
+            let won = wanted.without(&self.claimed);
+            let winner = self.owner(line.slots[0].0).filter(|_| won.is_empty());
+            self.claimed.insert_all(&won);
+            self.layout[i].slots = won;
+            let Some(winner) = winner else { continue };
+            if roster.own_line(i).is_some() && !self.usurpers.contains(&winner) {
+                self.layout.swap(i, winner);
+                self.layout[winner].master = Some(i as u32);
+                self.usurpers.push(winner);
+            } else {
+                self.layout[i].master = Some(winner as u32);
+            }
+        }
+    }
+
+    fn assign_replicas(&mut self, roster: &mut Roster<'_>) {
+        for i in 0..roster.members.len() {
+            let Some(line) = roster.best_line(i).filter(|l| l.flags.has(NodeFlags::SLAVE)) else {
+                continue;
+            };
+            let master = line.master.and_then(|id| roster.find(id));
+            let is_orphan = master.is_none() && self.claimed.len() < SLOTS;
+            self.layout[i].master = master.map(|master| master as u32);
+            if is_orphan {
+                self.layout[i].master = Some(self.forgotten_master(roster, i) as u32);
+            }
+        }
+        // Replicas of replicas, and of masters that have lost their slots, belong to the master
+        // above.
+        for i in 0..self.layout.len() {
+            let above = |node: &usize| self.layout[*node].master.map(|master| master as usize);
+            let top = std::iter::successors(Some(i), above).take(self.layout.len()).last();
+            let top = top.filter(|&top| top != i && self.layout[top].master.is_none());
+            self.layout[i].master = top.map(|top| top as u32);
+        }
+    }
+
+    /// Returns the member that stands for the unlisted master of a replica.
+    fn forgotten_master(&mut self, roster: &mut Roster<'_>, replica: usize) -> usize {
+        let master = |i: usize| roster.best_line(i).and_then(|line| line.master);
+        let sibling = (0..replica).find(|&i| master(i).is_some() && master(i) == master(replica));
+        let is_spare = |&i: &usize| {
+            let has_replica = self.layout.iter().any(|node| node.master == Some(i as u32));
+            roster.members[i].id.is_none() && !has_replica
+        };
+        let known = sibling.and_then(|sibling| self.layout[sibling].master.map(|m| m as usize));
+        known.or((0..roster.members.len()).find(is_spare)).unwrap_or_else(|| {
+            roster.members.push(Member::default());
+            self.layout.push(NodeLayout { slots: SlotSet::default(), master: None });
+            self.layout.len() - 1
+        })
+    }
+
+    /// Gives the slots that nobody claims to the masters that most probably had them.
+    fn assign_free_slots(&mut self, roster: &Roster<'_>) {
+        let mut free = SlotSet::from_range(0..=SLOTS - 1).without(&self.claimed);
+        if free.is_empty() || self.claimed.is_empty() {
+            return;
+        }
+        for i in 0..self.layout.len() {
+            for (_, line) in
+                roster.lines(i).filter(|_| self.layout[i].master.is_none()).collect::<Vec<_>>()
+            {
+                let believed = slots_of(line);
+                self.layout[i].slots.insert_all(&free.without(&free.without(&believed)));
+                free.remove_all(&believed);
+            }
+        }
+        let is_unlisted = |&i: &usize| roster.members[i].id.is_none();
+        let unlisted: Vec<usize> = (0..self.layout.len()).filter(is_unlisted).collect();
+        let count = usize::from(free.len());
+        let mut last = self.layout.iter().position(|node| !node.slots.is_empty()).unwrap_or(0);
+        for (number, slot) in free.iter().enumerate() {
+            let neighbour = slot.checked_sub(1).and_then(|before| self.owner(before));
+            last = unlisted
+                .get(number * unlisted.len() / count)
+                .copied()
+                .or(neighbour)
+                .unwrap_or(last);
+            self.layout[last].slots.insert(slot);
+        }
+    }
+
+    /// Makes the nodes without slots that do not reply replicas of the shards with the fewest.
+    /// They are former masters, or replicas of a master that has lost its slots.
+    fn assign_strays(&mut self, roster: &Roster<'_>) {
+        for i in 0..self.layout.len() {
+            let node = &self.layout[i];
+            let is_seen = roster.lines(i).any(|(view, line)| view.sees(line));
+            let has_master = node.master.is_some_and(|m| !self.layout[m as usize].slots.is_empty());
+            if !node.slots.is_empty() || has_master || is_seen && node.master.is_none() {
+                continue;
+            }
+            let replicas = |master: usize| {
+                self.layout.iter().filter(|node| node.master == Some(master as u32)).count()
+            };
+            let epoch = |master: usize| roster.best_line(master).map(|line| line.epoch);
+            let masters = (0..self.layout.len()).filter(|&m| !self.layout[m].slots.is_empty());
+            let barest = masters.min_by_key(|&master| (replicas(master), Reverse(epoch(master))));
+            self.layout[i].master = barest.map(|master| master as u32);
+        }
+    }
+
+    fn find_disputes(&mut self, roster: &Roster<'_>) {
+        self.disputed = SlotSet::from_range(0..=SLOTS - 1).without(&self.claimed);
+        for i in 0..self.layout.len() {
+            if roster.members[i].id.is_none() {
+                self.disputed.remove_all(&self.layout[i].slots);
+            }
+            for line in roster.own_line(i).iter() {
+                for open in &line.open {
+                    self.disputed.insert(open.slot());
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,156 @@
+//! Finds the commands that make the tables of a healthy cluster differ as the real ones do.
+
+use super::roster::{Roster, View};
+use super::shards::{Shards, slots_of};
+use crate::advice::diagnosis::{Kind, Problem};
+use crate::base::tr;
+use crate::production::trouble::picture::{Picture, hosts};
+use crate::slot::{SLOTS, SlotSet, key_slot};
+use crate::text::OpenSlot;
+
+/// The most slots of one node that are reassigned or opened one by one.
+const MOST_SLOTS: usize = 16;
+
+pub(super) fn add(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
+    for &usurper in &shards.usurpers {
+        picture.consequences.push(picture.command(usurper, "CLUSTER FAILOVER TAKEOVER"));
+        let new = picture.names(&[usurper]);
+        let old = picture.names(picture.nodes[usurper].master.as_slice());
+        picture.facts.push(tr!(
+            "{new} has replaced {old}, which does not know that",
+            "{new} 已经接替了 {old}，而后者还不知道"
+        ));
+    }
+    add_slot_views(picture, roster, shards);
+    add_open_slots(picture, roster);
+    add_strangers(picture, roster);
+    let is_idle = |i: &usize| {
+        let node = &picture.nodes[*i];
+        node.is_witness && node.tag.is_none() && node.master.is_none()
+    };
+    let idle: Vec<usize> = (0..picture.nodes.len()).filter(is_idle).collect();
+    let is_bare: Vec<bool> =
+        picture.masters().iter().map(|&m| picture.replicas(m).is_empty()).collect();
+    if is_bare.contains(&true) && is_bare.contains(&false) {
+        add_problem(picture, Kind::Idle, &idle, SlotSet::default());
+    }
+}
+
+fn add_problem(picture: &mut Picture, kind: Kind, nodes: &[usize], slots: SlotSet) {
+    if !nodes.is_empty() || !slots.is_empty() {
+        let problem = Problem { kind, nodes: hosts(nodes), slots };
+        picture.facts.push(problem.describe(&picture.directory()));
+    }
+}
+
+/// Returns the table of a node. A node that was not asked is taken to agree with the first one.
+fn view_of<'r, 'a>(roster: &'r Roster<'a>, node: usize) -> Option<&'r View<'a>> {
+    roster.views.iter().find(|view| view.owner == Some(node)).or(roster.views.first())
+}
+
+fn add_slot_views(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
+    let mut outdated = Vec::new();
+    // An owner has to give a slot up before the others, or they learn of it again.
+    let mut nodes = picture.all(|node| node.runs() && !node.is_emptied);
+    nodes.sort_by_key(|&node| picture.nodes[node].tag.is_none());
+    for node in nodes {
+        let Some(view) = view_of(roster, node).filter(|view| view.table.nodes.len() > 1) else {
+            continue;
+        };
+        let mut unowned = SlotSet::from_range(0..=SLOTS - 1);
+        for (i, member) in roster.members.iter().enumerate() {
+            let Some(line) = view.line(member.id) else {
+                unowned.remove_all(&shards.layout[i].slots);
+                continue;
+            };
+            let believed = slots_of(line);
+            unowned.remove_all(&believed);
+            let wrong = believed.without(&shards.layout[i].slots);
+            let is_master = picture.nodes[node].master.is_none() && picture.nodes[i].tag.is_some();
+            if is_master && usize::from(wrong.len()) <= MOST_SLOTS {
+                for slot in wrong.iter() {
+                    let line = format!("CLUSTER SETSLOT {slot} NODE {{{}.id}}", picture.name(i));
+                    picture.latest.push(picture.command(node, &line));
+                    outdated.push(node);
+                }
+            }
+        }
+        for range in unowned.ranges() {
+            let line = match range.len() {
+                ..=MOST_SLOTS => {
+                    let slots: Vec<String> = range.map(|slot| slot.to_string()).collect();
+                    format!("CLUSTER DELSLOTS {}", slots.join(" "))
+                }
+                _ => format!("CLUSTER DELSLOTSRANGE {} {}", range.start(), range.end()),
+            };
+            picture.latest.push(picture.command(node, &line));
+        }
+    }
+    let free = SlotSet::from_range(0..=SLOTS - 1).without(&shards.claimed);
+    if free.is_empty() && !outdated.is_empty() {
+        picture.facts.push(tr!(
+            "the nodes disagree about the owners of slots",
+            "各节点对槽的归属看法不一致"
+        ));
+    }
+    add_problem(picture, Kind::Unassigned, &[], free);
+}
+
+fn add_open_slots(picture: &mut Picture, roster: &Roster<'_>) {
+    let mut nodes = Vec::new();
+    let mut slots = SlotSet::default();
+    for node in 0..picture.nodes.len() {
+        let Some(line) = roster.best_line(node).filter(|line| !line.open.is_empty()) else {
+            continue;
+        };
+        nodes.push(node);
+        for open in line.open.iter().take(MOST_SLOTS) {
+            slots.insert(open.slot());
+            let (state, other) = match *open {
+                OpenSlot::Migrating(_, to) => ("MIGRATING", to),
+                OpenSlot::Importing(_, from) => ("IMPORTING", from),
+            };
+            // The other end may have been replaced by its replica, or forgotten.
+            let shard = |i: usize| picture.nodes[i].master.unwrap_or(i);
+            let master = shard(node);
+            let elsewhere = picture.masters().into_iter().find(|&other| other != master);
+            let Some(other) = roster.find(other).map(shard).filter(|&o| o != master).or(elsewhere)
+            else {
+                continue;
+            };
+            let (slot, other) = (open.slot(), picture.name(other));
+            let mut lines = vec![format!("CLUSTER SETSLOT {slot} {state} {{{other}.id}}")];
+            if matches!(open, OpenSlot::Importing(..)) {
+                // Some keys may have arrived already.
+                let mut keys = (0_u32..).map(|number| format!("moved-{number}"));
+                let key = keys.find(|key| key_slot(key.as_bytes()) == slot).unwrap_or_default();
+                lines.extend(["ASKING".into(), format!("SET {key} 1")]);
+            }
+            for line in lines {
+                picture.latest.push(picture.command(master, &line));
+            }
+        }
+    }
+    add_problem(picture, Kind::OpenSlots, &nodes, slots);
+}
+
+fn add_strangers(picture: &mut Picture, roster: &Roster<'_>) {
+    let mut strangers = Vec::new();
+    for node in picture.all(|node| node.runs() && !node.is_emptied) {
+        let Some(view) = view_of(roster, node) else { continue };
+        for (other, member) in roster.members.iter().enumerate() {
+            let is_unlisted = member.id.is_none() && member.address.is_some();
+            let is_own_master = picture.nodes[node].master == Some(other);
+            if view.line(member.id).is_some() || is_unlisted || is_own_master || view.is_check {
+                continue;
+            }
+            let line = format!("CLUSTER FORGET {{{}.id}}", picture.name(other));
+            picture.latest.push(picture.command(node, &line));
+            let stranger = if view.table.nodes.len() == 1 { node } else { other };
+            if member.id.is_some() && !strangers.contains(&stranger) {
+                strangers.push(stranger);
+            }
+        }
+    }
+    add_problem(picture, Kind::Strangers, &strangers, SlotSet::default());
+}

@@ -1,0 +1,147 @@
+//! The ways to fill in what the evidence does not show.
+
+use super::picture::{Node, Picture, Presence};
+use crate::base::tr;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Guess {
+    pub fate: Fate,
+    pub twist: Option<Twist>,
+}
+
+/// What has become of the nodes that do not reply.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Fate {
+    /// Their files have more than their replicas.
+    StoppedWithFiles,
+    /// They have saved nothing.
+    StoppedWithoutFiles,
+    Frozen,
+    /// They reach each other, but nobody else.
+    CutOff,
+    /// They reach everybody but the nodes that were asked.
+    LinksDown,
+    /// All nodes have new addresses.
+    Moved,
+}
+
+/// Something else that the evidence does not rule out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Twist {
+    /// The replicas of lost masters have restarted without data.
+    ReplicasEmpty,
+    /// Of several replicas of a lost master, the last one has the most data.
+    LastReplicaAhead,
+    /// The replicas of a master that is now another node have not copied its empty dataset.
+    ReplicasKeptData,
+    /// The errors that servers send to the sentinels are about the disk, not the password.
+    DiskFull,
+}
+
+impl Guess {
+    /// Returns the guesses that differ in something that matters, the most likely first.
+    pub fn all(picture: &Picture) -> Vec<Guess> {
+        let any = |test: fn(&Node) -> bool| picture.nodes.iter().any(test);
+        let unsure = picture.all(|node| node.presence.is_unsure());
+        let mut fates = vec![Fate::StoppedWithFiles];
+        if any(|node| node.tag.is_some() && !node.runs() && node.presence != Presence::Frozen) {
+            fates.push(Fate::StoppedWithoutFiles);
+        }
+        if any(|node| node.presence == Presence::Silent) {
+            fates.push(Fate::Frozen);
+        }
+        if !unsure.is_empty() {
+            fates.push(Fate::CutOff);
+            if any(|node| node.runs() && !node.was_asked) && picture.witnesses().len() == 1 {
+                fates.push(Fate::LinksDown);
+            }
+        }
+        let is_alone = unsure.len() > 1 && unsure.len() + 1 == picture.nodes.len();
+        if is_alone && !picture.is_complete() {
+            fates.push(Fate::Moved);
+        }
+        let mut guesses = Vec::from_iter(fates.into_iter().map(|fate| Guess { fate, twist: None }));
+        let mut add =
+            |twist| guesses.push(Guess { fate: Fate::StoppedWithFiles, twist: Some(twist) });
+        let heirs: Vec<Vec<&Node>> = picture.heirs().collect();
+        if heirs.iter().flatten().any(|heir| heir.keys().is_none()) {
+            add(Twist::ReplicasEmpty);
+        }
+        if heirs.iter().any(|all| all.len() > 1 && all.iter().any(|heir| heir.offset().is_none())) {
+            add(Twist::LastReplicaAhead);
+        }
+        let is_at_risk =
+            |node: &Node| node.master.is_some_and(|master| picture.nodes[master].is_emptied);
+        if picture.nodes.iter().any(|node| is_at_risk(node) && node.keys().is_none()) {
+            add(Twist::ReplicasKeptData);
+        }
+        if any(|node| node.is_rejecting && node.keys().is_none()) {
+            add(Twist::DiskFull);
+        }
+        guesses
+    }
+
+    /// Says what is assumed about the nodes whose fate matters.
+    pub fn supposition(self, picture: &Picture) -> String {
+        let lost = picture.all(|node| node.tag.is_some() && !node.runs());
+        match (self.twist, self.fate) {
+            (Some(Twist::ReplicasEmpty), _) => {
+                tr!("a replica has restarted without data", "有从节点重启后没有数据")
+            }
+            (Some(Twist::LastReplicaAhead), _) => {
+                tr!("another replica has more data", "另一个从节点的数据更多")
+            }
+            (Some(Twist::ReplicasKeptData), _) => {
+                tr!("a replica still has the data", "从节点仍存有数据")
+            }
+            (None, Fate::StoppedWithoutFiles) if lost.len() == 1 => {
+                tr!("its files are out of date", "它的文件不是最新的")
+            }
+            (None, Fate::StoppedWithoutFiles) => {
+                tr!("their files are out of date", "它们的文件不是最新的")
+            }
+            (None, Fate::Frozen | Fate::CutOff | Fate::LinksDown) => {
+                tr!("a master is still running", "主节点仍在运行")
+            }
+            _ => self.finding(picture).unwrap_or_default(),
+        }
+    }
+
+    /// Says what the operator would find on looking. Empty if that makes no difference.
+    pub fn finding(self, picture: &Picture) -> Option<String> {
+        let unsure = picture.all(|node| node.tag.is_some() && node.presence.is_unsure());
+        let names = picture.names(&unsure);
+        let [has, is] = if unsure.len() == 1 { ["has", "is"] } else { ["have", "are"] };
+        let is_rejected = picture.nodes.iter().any(|node| node.is_rejecting);
+        Some(match (self.twist, self.fate) {
+            (Some(Twist::DiskFull), _) => tr!("the error is MISCONF", "错误是 MISCONF"),
+            (Some(Twist::ReplicasKeptData), _) => self.supposition(picture),
+            (Some(_), _) => return None,
+            (None, Fate::Moved) => tr!("all addresses have changed", "所有地址都变了"),
+            _ if unsure.is_empty() && is_rejected => tr!("the error is NOAUTH", "错误是 NOAUTH"),
+            _ if unsure.is_empty() && picture.nodes.iter().any(|node| node.is_emptied) => {
+                tr!("the replicas are empty", "从节点已经没有数据")
+            }
+            _ if unsure.is_empty() => String::new(),
+            (None, Fate::StoppedWithFiles | Fate::StoppedWithoutFiles) => {
+                tr!("{names} {has} stopped", "{names} 已经停止")
+            }
+            (None, _) => tr!("{names} {is} still running", "{names} 仍在运行"),
+        })
+    }
+}
+
+impl Picture {
+    /// Returns the nodes whose own view is known.
+    pub fn witnesses(&self) -> Vec<usize> {
+        self.all(|node| node.is_witness)
+    }
+
+    /// Returns the running replicas of each master that does not run.
+    fn heirs(&self) -> impl Iterator<Item = Vec<&Node>> {
+        let lost = self.all(|node| node.tag.is_some() && !node.runs());
+        lost.into_iter().map(|master| {
+            self.nodes.iter().filter(|node| node.master == Some(master) && node.runs()).collect()
+        })
+    }
+}

@@ -1,0 +1,118 @@
+//! The read-only commands that settle what the evidence leaves open.
+
+use super::picture::{Node, Picture};
+use crate::base::tr;
+use crate::files::shell_quote;
+use crate::production::evidence::{Address, Asked, questions};
+use crate::report::{Report, Tone};
+
+/// Prints a prompt and the reply, as [`crate::production::evidence`] reads them.
+const ASK: &str = r#"ask() { echo "$n> $*"; timeout 5 redis-cli -u "redis://$n" "$@" 2>&1; }"#;
+/// With more nodes, a script that discovers them is shorter.
+const MOST_NODES: usize = 12;
+/// The length of a line that fits into a report.
+const WIDTH: usize = 76;
+
+#[derive(serde::Serialize)]
+pub(crate) struct Question {
+    /// A running process that knows all others, for `what-if`.
+    pub url: String,
+    /// A script that asks every process. Empty if there are too many.
+    pub script: Vec<String>,
+}
+
+impl Question {
+    pub(super) fn about(picture: &Picture) -> Question {
+        Question { url: url(picture), script: script(picture) }
+    }
+
+    /// Adds the command that asks all processes, as the last part of a report.
+    pub fn add_briefly(&self, report: &mut Report) {
+        report.aside(tr!(
+            "Not all nodes were asked. To ask them:",
+            "还有节点没有问过。要询问全部节点："
+        ));
+        report.command(format!("slotscope what-if {}", self.url));
+    }
+
+    /// Adds both ways to ask, as the answer of a report.
+    pub(super) fn add_to(&self, report: &mut Report) {
+        report.paragraph(
+            Tone::Strong,
+            tr!(
+                "Change nothing yet. Ask all nodes, which only reads:",
+                "先不要改动。请询问全部节点（只读）："
+            ),
+        );
+        report.command(format!("slotscope what-if {}", self.url));
+        if self.script.is_empty() {
+            report.text(tr!(
+                "Or run the script of `--collect` there, and add its output to this text.",
+                "也可以在那里运行 `--collect` 给出的脚本，再把输出追加到这段文本后面。"
+            ));
+            return;
+        }
+        report.text(tr!(
+            "Or add the output of this to the text:",
+            "也可以把下面命令的输出追加到这段文本后面："
+        ));
+        for line in &self.script {
+            report.command(line);
+        }
+    }
+}
+
+fn address(node: &Node) -> Option<String> {
+    let (host, port) = node.entry.address.clone()?;
+    Some(shell_quote(&Address { host, port }.to_string()).to_string())
+}
+
+fn url(picture: &Picture) -> String {
+    let mut nodes: Vec<&Node> = picture.nodes.iter().filter(|node| node.runs()).collect();
+    nodes.retain(|node| node.is_sentinel() == picture.group.is_some());
+    nodes.sort_by_key(|node| !node.is_witness);
+    let address = nodes.into_iter().find_map(address);
+    format!("redis://{}", address.as_deref().unwrap_or("HOST:PORT"))
+}
+
+fn script(picture: &Picture) -> Vec<String> {
+    if picture.nodes.len() > MOST_NODES || picture.nodes.iter().any(|node| node.entry.is_tls) {
+        return Vec::new();
+    }
+    let kinds = match &picture.group {
+        Some(group) => vec![(Asked::Sentinel(group), true), (Asked::Server, false)],
+        None => vec![(Asked::ClusterNode, false)],
+    };
+    let mut lines = vec![ASK.to_string()];
+    for (asked, is_sentinel) in kinds {
+        let nodes = picture.nodes.iter().filter(|node| node.is_sentinel() == is_sentinel);
+        let addresses: Vec<String> = nodes.filter_map(address).collect();
+        if addresses.is_empty() {
+            continue;
+        }
+        let head = wrapped("for n in", &addresses, " ");
+        lines.extend((head.join(" \\\n") + "; do").lines().map(String::from));
+        let ask = |words: Vec<&str>| {
+            let words: Vec<String> =
+                words.into_iter().map(|w| shell_quote(w).to_string()).collect();
+            format!("ask {};", words.join(" "))
+        };
+        lines.extend(wrapped(" ", &Vec::from_iter(questions(asked).into_iter().map(ask)), " "));
+        lines.push("done".into());
+    }
+    lines
+}
+
+/// Appends words to `start`, and continues on lines that begin with `indent`.
+fn wrapped(start: &str, words: &[String], indent: &str) -> Vec<String> {
+    let mut lines = Vec::new();
+    let mut line = start.to_string();
+    for word in words {
+        if line.len() + word.len() + "; do".len() > WIDTH {
+            lines.push(std::mem::replace(&mut line, indent.into()));
+        }
+        line = format!("{line} {word}");
+    }
+    lines.push(line);
+    lines
+}

@@ -1,0 +1,192 @@
+//! The words for the trouble of a real deployment.
+
+use serde_json::{Value, json};
+
+use super::picture::Node;
+use super::{Question, Trouble};
+use crate::advice::diagnosis::{Diagnosis, Kind, Standing};
+use crate::advice::remedy::Step;
+use crate::advice::script::sentence;
+use crate::advice::{Advice, Answer};
+use crate::base::tr;
+use crate::explain::gate::Gate;
+use crate::production::evidence::Complaint;
+use crate::report::{Report, Tone};
+
+/// The number of facts that a report lists without `-v`.
+const MOST_FACTS: usize = 4;
+
+pub(super) fn complaint(Complaint { line, text }: &Complaint) -> String {
+    tr!("line {line} says: `{text}`", "第 {line} 行的原话：`{text}`")
+}
+
+impl Trouble {
+    fn diagnoses(&self) -> impl Iterator<Item = &Diagnosis> {
+        self.histories.iter().map(|(_, diagnosis)| diagnosis)
+    }
+
+    /// Returns the worst standing that fits the evidence. `None` if nothing was simulated.
+    fn standing(&self) -> Option<Standing> {
+        self.advice.as_ref().and(self.diagnoses().map(Diagnosis::standing).min())
+    }
+
+    /// Returns whether clients may be unable to write, or may write to two masters.
+    pub fn is_outage(&self) -> bool {
+        self.standing().is_some_and(|standing| !standing.is_writable())
+    }
+
+    /// Says whether clients can write, as far as all cases agree.
+    pub fn verdict(&self) -> String {
+        let Some(worst) = self.standing() else {
+            return sentence(&self.facts().into_iter().next().unwrap_or_default());
+        };
+        let mildest = self.diagnoses().min_by_key(|diagnosis| diagnosis.unserved.len());
+        match mildest.filter(|_| self.diagnoses().all(|d| d.standing() == worst)) {
+            _ if worst.is_writable() => {
+                tr!(
+                    "All keys have a master, but the deployment is not healthy.",
+                    "所有的键都有主节点负责，但部署并不健康。"
+                )
+            }
+            Some(mildest) if self.diagnoses().all(|d| d.unserved == mildest.unserved) => {
+                mildest.verdict()
+            }
+            Some(_) => tr!(
+                "Clients cannot write to some slots, or to any.",
+                "客户端无法写入部分或全部的槽。"
+            ),
+            None => tr!(
+                "Clients may be unable to write. This text does not settle that.",
+                "客户端可能无法写入，仅凭这段文本无法确定。"
+            ),
+        }
+    }
+
+    /// Returns what the evidence shows, and what follows from it in every case.
+    pub fn facts(&self) -> Vec<String> {
+        let mut facts = self.picture.facts.clone();
+        if self.is_link_only {
+            facts.push(tr!(
+                "the others would have agreed by now if it were down, so they probably reach it: \
+                 check the link from the node that was asked",
+                "如果它真的宕机了，其他节点早该达成一致，所以它们多半连得上它：\
+                 请检查被询问的节点到它的链路"
+            ));
+        }
+        let directory = self.picture.directory();
+        for problem in self.diagnoses().next().iter().flat_map(|first| &first.problems) {
+            let is_news = matches!(problem.kind, Kind::TwoMasters | Kind::NoMaster)
+                || matches!(problem.kind, Kind::Refusing(error) if !error.starts_with("CLUSTERDOWN"));
+            if is_news && self.diagnoses().all(|diagnosis| diagnosis.problems.contains(problem)) {
+                facts.push(problem.describe(&directory));
+            }
+        }
+        facts.extend(self.complaints.iter().cloned());
+        facts
+    }
+
+    /// Returns the first gate that is closed in the most likely case.
+    fn gate(&self) -> Option<Gate> {
+        let ((_, diagnosis), case) = self.histories.iter().zip(&self.cases).next()?;
+        // A recent failure is simulated from its start, so its gate is not the real one.
+        let is_current = self.picture.citation.is_none() || !self.picture.opinions.is_empty();
+        diagnosis.stall(&case.world).filter(|_| is_current).map(|stall| stall.gate)
+    }
+
+    fn citation(&self) -> Option<String> {
+        let (witness, line) = self.picture.citation.as_ref()?;
+        let witness = self.picture.names(&[*witness]);
+        Some(match self.gate() {
+            Some(gate) => gate.cite(&witness, line),
+            None => tr!("{witness} says: `{line}`", "{witness} 的原话：`{line}`"),
+        })
+    }
+
+    /// Returns whether more evidence would change the answer, or is needed to be sure of it.
+    fn is_open(&self) -> bool {
+        !self.picture.is_complete()
+    }
+
+    /// Adds the verdict, the facts, and the plan or the question.
+    pub fn add_to(&self, report: &mut Report) {
+        report.answer(if self.is_outage() { Tone::Bad } else { Tone::Warning }, self.verdict());
+        report.blank();
+        let mut facts = self.facts();
+        if self.standing().is_none() {
+            facts.remove(0);
+        }
+        let most = if report.is_verbose() { facts.len() } else { MOST_FACTS };
+        for fact in facts.iter().take(most).cloned().chain(self.citation()) {
+            report.item(fact);
+        }
+        if facts.len() > most {
+            report.aside(tr!("{} more findings: -v", "另有 {} 项发现：-v", facts.len() - most));
+        }
+        report.blank();
+        match &self.advice {
+            Some(advice) => self.add_advice(report, advice),
+            None if self.picture.is_too_small() => {}
+            None if self.is_open() => Question::about(&self.picture).add_to(report),
+            None => report.text(tr!(
+                "No simulation reproduces this, so there is no plan. The logs may say more: \
+                 slotscope ingest",
+                "模拟无法重现这种情况，所以没有方案。日志里可能有更多线索：slotscope ingest"
+            )),
+        }
+    }
+
+    fn add_advice(&self, report: &mut Report, advice: &Advice) {
+        let directory = self.picture.directory();
+        let depends = matches!(advice.answer, Answer::Depends(_));
+        if let Some(forecast) = advice.forecast().filter(|_| !depends) {
+            report.text(forecast);
+        }
+        if depends && self.is_open() {
+            Question::about(&self.picture).add_to(report);
+            advice.add_to(report, &directory, false);
+            return;
+        }
+        if depends {
+            let unsure = self.picture.all(|node| node.tag.is_some() && node.presence.is_unsure());
+            let names = self.picture.names(&unsure);
+            report.text(tr!(
+                "No plan is safe in every case. Look on the host whether {names} still runs.",
+                "没有哪个方案在所有情况下都安全。请到主机上看看 {names} 是否还在运行。"
+            ));
+        }
+        advice.add_to(report, &directory, true);
+        let removes = |step: &Step| matches!(step, Step::Command { name: "SENTINEL REMOVE", .. });
+        if advice.plans().iter().flat_map(|plan| &plan.remedy.steps).any(removes) {
+            report.note(tr!(
+                "sentinels do not show auth-user and rename-command, and do not let scripts be \
+                 set. If sentinel.conf has these, copy it first, and restore them afterwards",
+                "哨兵不显示 auth-user 和 rename-command，也不允许设置脚本。\
+                 如果 sentinel.conf 里有这些配置，请先备份，事后再恢复"
+            ));
+        }
+        if self.is_open() {
+            report.blank();
+            Question::about(&self.picture).add_briefly(report);
+        }
+    }
+
+    /// Returns the addresses of the nodes that do not run, or may not.
+    pub fn failing(&self) -> Vec<&str> {
+        let failing = self.picture.nodes.iter().filter(|node| !Node::runs(node));
+        failing.map(|node| node.entry.name.as_str()).collect()
+    }
+
+    pub fn json(&self) -> Value {
+        json!({
+            "verdict": self.verdict(),
+            "standing": self.standing().map(Standing::name),
+            "facts": self.facts(),
+            "gate": self.gate().map(|gate| gate.name().en),
+            "evidence": self.picture.citation.as_ref().map(|(witness, line)| {
+                json!({ "from": self.picture.nodes[*witness].entry.name, "line": line })
+            }),
+
+            "advice": self.advice.as_ref().map(|advice| advice.json(&self.picture.directory())),
+        })
+    }
+}

@@ -1,0 +1,380 @@
+//! Reads the picture of a master, its replicas and its sentinels from their replies.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::Assumptions;
+use super::picture::{Node, Opinion, PORT, Picture, Presence, ip};
+use crate::base::{Dur, tr};
+use crate::params::{Config, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf};
+use crate::production::evidence::{Address, Evidence, Fields, Witness};
+use crate::world::plan::Formation;
+
+/// Stands for the real password, so that plans pass it on wherever it would be needed.
+const PASSWORD: &str = "password";
+/// A sentinel pings once per second, so a process that has replied within this time runs.
+const FRESH_MS: i64 = 2000;
+/// After this time with the master down, a failover has either happened or failed.
+const SETTLED: Dur = Dur::secs(10);
+
+/// What one sentinel has replied.
+struct View<'a> {
+    witness: &'a Witness,
+    master: &'a Fields,
+}
+
+fn has_flag(record: &Fields, flag: &str) -> bool {
+    record.get("flags").is_some_and(|flags| flags.split(',').any(|set| set == flag))
+}
+
+fn number(record: &Fields, name: &str) -> Option<i64> {
+    record.get(name)?.parse().ok()
+}
+
+fn address(fields: &Fields, host: &str, port: &str) -> Option<Address> {
+    Address::parse(&format!("{}:{}", fields.get(host)?, fields.get(port)?))
+}
+
+/// Returns whether a sentinel gets replies from a process, even if they are errors.
+fn hears(record: &Fields) -> bool {
+    let is_down = has_flag(record, "s_down") || has_flag(record, "disconnected");
+    match number(record, "last-ping-reply") {
+        Some(ms) if is_down => ms < FRESH_MS && number(record, "last-ping-sent") != Some(ms),
+        _ => !is_down && number(record, "last-ping-sent").is_none_or(|ms| ms < FRESH_MS),
+    }
+}
+
+fn is_rejected(record: &Fields) -> bool {
+    hears(record) && number(record, "last-ok-ping-reply").is_some_and(|ms| ms > 2 * FRESH_MS)
+}
+
+/// The processes, with the servers first.
+struct Roster<'a> {
+    evidence: &'a Evidence,
+    views: Vec<View<'a>>,
+    addresses: Vec<Option<Address>>,
+    servers: usize,
+    /// The position of each view's sentinel in `addresses`.
+    owners: Vec<usize>,
+}
+
+impl<'a> Roster<'a> {
+    fn of(evidence: &'a Evidence) -> Option<Roster<'a>> {
+        let view = |witness: &'a Witness| {
+            let master = witness.records.iter().find(|record| has_flag(record, "master"))?;
+            witness.silence.is_none().then_some(View { witness, master })
+        };
+        let mut views: Vec<View<'_>> = evidence.witnesses.iter().filter_map(view).collect();
+        // The master of the oldest configuration is the one that was there when all was well.
+        views.sort_by_key(|view| number(view.master, "config-epoch"));
+        let records = || views.iter().flat_map(|view| &view.witness.records);
+        let mut addresses = vec![Some(Address::of_record(views.first()?.master)?)];
+        let add = |addresses: &mut Vec<Option<Address>>, address: Option<Address>| {
+            if address.is_some() && !addresses.contains(&address) {
+                addresses.push(address);
+            }
+        };
+        for record in records().filter(|record| !has_flag(record, "sentinel")) {
+            add(&mut addresses, Address::of_record(record));
+        }
+        for witness in evidence.witnesses.iter().filter(|w| w.fields.contains_key("role")) {
+            add(&mut addresses, witness.address.clone());
+            if witness.fields.get("master_link_status").is_some_and(|status| status == "up") {
+                add(&mut addresses, address(&witness.fields, "master_host", "master_port"));
+            }
+        }
+        let servers = addresses.len();
+        for record in records().filter(|record| has_flag(record, "sentinel")) {
+            add(&mut addresses, Address::of_record(record));
+        }
+        let mut owners = Vec::new();
+        for view in &views {
+            let owner = owner(view, &addresses[servers..]).map(|sentinel| servers + sentinel);
+            owners.push(owner.unwrap_or(addresses.len()));
+            if owner.is_none() {
+                addresses.push(view.witness.address.clone());
+            }
+        }
+        Some(Roster { evidence, views, addresses, servers, owners })
+    }
+
+    fn find(&self, address: Option<Address>) -> Option<usize> {
+        self.addresses.iter().position(|known| known.is_some() && *known == address)
+    }
+
+    /// Returns what each sentinel knows about a process.
+    fn records(&self, process: usize) -> impl Iterator<Item = (usize, &'a Fields)> {
+        let at = self.addresses[process].as_ref();
+        self.views.iter().zip(&self.owners).filter_map(move |(view, &owner)| {
+            let mut records = view.witness.records.iter();
+            Some((owner, records.find(|record| Address::of_record(record).as_ref() == at)?))
+        })
+    }
+}
+
+/// Returns the position of the sentinel that wrote a view. A sentinel does not list itself, so it
+/// is the one that only the others list.
+fn owner(view: &View<'_>, sentinels: &[Option<Address>]) -> Option<usize> {
+    if let Some(known) = sentinels.iter().position(|at| at.is_some() && *at == view.witness.address)
+    {
+        return Some(known);
+    }
+    let listed: BTreeSet<_> = view.witness.records.iter().map(Address::of_record).collect();
+    let unlisted =
+        Vec::from_iter((0..sentinels.len()).filter(|&i| !listed.contains(&sentinels[i])));
+    let lists_peers = view.witness.records.iter().any(|record| has_flag(record, "sentinel"));
+    (lists_peers && unlisted.len() == 1).then(|| unlisted[0])
+}
+
+pub(super) fn picture(evidence: &Evidence, assumed: Assumptions) -> Option<Picture> {
+    let roster = Roster::of(evidence)?;
+    let nodes = (0..roster.addresses.len()).map(|i| node(i, &roster, assumed)).collect();
+    let mut picture = Picture::new(nodes, Formation::Sentinel);
+    picture.group = roster.views[0].master.get("name").cloned();
+    add_links(&mut picture, &roster);
+    add_age(&mut picture, &roster);
+    picture.add_common_facts();
+    add_denials(&mut picture, &roster);
+    add_roles(&mut picture, &roster);
+    add_forgetfulness(&mut picture, &roster);
+    Some(picture)
+}
+
+fn node(i: usize, roster: &Roster<'_>, assumed: Assumptions) -> Node {
+    let mut node = Node::new(i, roster.addresses[i].as_ref(), assumed.version);
+    let records = || roster.records(i).map(|(_, record)| record);
+    if records().next().is_some() && !records().any(hears) {
+        node.presence = Presence::Silent;
+    }
+    let newest = records().filter(|record| hears(record)).min_by_key(|r| number(r, "info-refresh"));
+    node.fields = newest.map(info_in).unwrap_or_default();
+    let own = roster.owners.iter().position(|&owner| owner == i).map(|view| &roster.views[view]);
+    for witness in &roster.evidence.witnesses {
+        let is_there = witness.address.is_some() && witness.address == roster.addresses[i];
+        if is_there || own.is_some_and(|view| std::ptr::eq(view.witness, witness)) {
+            node.hear(witness);
+        }
+    }
+    if i >= roster.servers {
+        make_sentinel(&mut node, i - roster.servers, own.unwrap_or(&roster.views[0]).master);
+        return node;
+    }
+    node.is_rejecting = records().any(is_rejected) && !node.has_disk_error();
+    node.master = (i > 0).then_some(0);
+    node.tag = (i == 0).then(|| "key".into());
+    let priority =
+        node.number("slave_priority").or(records().find_map(|r| number(r, "slave-priority")));
+    let conf = node.conf();
+    conf.requirepass = PASSWORD.into();
+    conf.masterauth = PASSWORD.into();
+    conf.replica_priority =
+        priority.and_then(|p| p.try_into().ok()).unwrap_or(conf.replica_priority);
+    conf.replicaof = (i > 0).then(|| ReplicaOf { host: ip(0, 0).to_string(), port: PORT });
+    node
+}
+
+/// Returns the fields of INFO that a sentinel's record repeats.
+fn info_in(record: &Fields) -> Fields {
+    let mut fields = Fields::new();
+    for (name, in_info) in [
+        ("role-reported", "role"),
+        ("master-host", "master_host"),
+        ("master-port", "master_port"),
+        ("slave-repl-offset", "slave_repl_offset"),
+    ] {
+        fields.extend(record.get(name).map(|value| (in_info.into(), value.clone())));
+    }
+    if let Some(status) = record.get("master-link-status") {
+        let status = if status == "ok" { "up" } else { "down" };
+        fields.insert("master_link_status".into(), status.into());
+    }
+    fields
+}
+
+fn make_sentinel(node: &mut Node, position: usize, master: &Fields) {
+    let name = master.get("name").cloned().unwrap_or_default();
+    let quorum = number(master, "quorum").unwrap_or(1).max(1);
+    let mut monitor = MonitorConf::new(name, ip(0, 0).to_string(), PORT, quorum);
+    for (field, setting) in [
+        ("down-after-milliseconds", &mut monitor.down_after_ms),
+        ("failover-timeout", &mut monitor.failover_timeout_ms),
+        ("parallel-syncs", &mut monitor.parallel_syncs),
+    ] {
+        *setting = number(master, field).unwrap_or(*setting).clamp(1, 3_600_000);
+    }
+    monitor.auth_pass = Some(PASSWORD.into());
+    let mut conf = Config::default();
+    conf.port = SENTINEL_PORT;
+    node.spec.conf = Arc::new(conf);
+    node.spec.name = format!("s{}", position + 1);
+    node.spec.ip = ip(1, position);
+    node.spec.sentinel =
+        Some(Arc::new(SentinelConf { masters: vec![monitor], ..Default::default() }));
+    if node.entry.address.is_none() {
+        node.entry.name = tr!("the sentinel that was asked", "被询问的哨兵");
+    }
+}
+
+fn add_links(picture: &mut Picture, roster: &Roster<'_>) {
+    for process in picture.all(Node::runs) {
+        for (sentinel, record) in roster.records(process) {
+            // A process that has just started was not there when the sentinel last tried.
+            let is_new = picture.nodes[process].number("uptime_in_seconds").is_some_and(|s| s < 2);
+            if !hears(record) && !is_new {
+                picture.cuts.insert((sentinel, process));
+            }
+        }
+    }
+    // Servers do not report on each other, but a replica's link is down if a cut divides them.
+    let sides = |node: usize| -> BTreeSet<usize> {
+        picture.cuts.iter().filter(|(_, to)| *to == node).map(|(from, _)| *from).collect()
+    };
+    let is_apart = |&replica: &usize| {
+        picture.nodes[replica].runs()
+            && picture.nodes[0].runs()
+            && sides(replica) != sides(0)
+            && (picture.nodes[replica].field("master_link_status") != Some("up")
+                || followed(picture, roster, replica) != Some(0))
+    };
+    let apart: Vec<usize> = (1..roster.servers).filter(is_apart).collect();
+    picture.cuts.extend(apart.into_iter().map(|replica| (replica, 0)));
+}
+
+fn followed(picture: &Picture, roster: &Roster<'_>, replica: usize) -> Option<usize> {
+    let node = &picture.nodes[replica];
+    let at = address(&node.fields, "master_host", "master_port");
+    roster.find(at.filter(|_| node.field("role") == Some("slave")))
+}
+
+fn add_age(picture: &mut Picture, roster: &Roster<'_>) {
+    let master = roster.views[0].master;
+    let down_after = Dur::ms(
+        number(master, "down-after-milliseconds").unwrap_or(30_000).clamp(1, 3_600_000) as u64,
+    );
+    let time = |record: &Fields, name: &str| {
+        Dur::ms(number(record, name).unwrap_or(0).clamp(0, u32::MAX.into()) as u64)
+    };
+    let opinions = roster.records(0).filter(|(_, record)| has_flag(record, "master"));
+    let Some((witness, record)) =
+        opinions.max_by_key(|(_, r)| (has_flag(r, "o_down"), time(r, "s-down-time")))
+    else {
+        return;
+    };
+    if has_flag(record, "s_down") || !picture.nodes[0].runs() {
+        picture.citation = record.get("flags").map(|flags| (witness, format!("flags {flags}")));
+    }
+    let down = time(record, "s-down-time");
+    if down >= SETTLED {
+        // After ten times down-after-milliseconds, replicas may count as too old.
+        picture.age = down_after + down.min(down_after * 11 + SETTLED);
+        picture.opinions.push(Opinion {
+            witness,
+            master: 0,
+            is_agreed: has_flag(record, "o_down"),
+        });
+    } else if picture.nodes[0].runs() && !picture.cuts.iter().any(|&(_, to)| to == 0) {
+        picture.age = down_after + SETTLED;
+    } else {
+        // A recent failure is simulated from before its detection, so that no forecast is early.
+        picture.age = time(record, "last-ok-ping-reply").min(Dur(down_after.0 / 2));
+    }
+}
+
+fn add_denials(picture: &mut Picture, roster: &Roster<'_>) {
+    picture.add_fact(|node| node.is_rejecting, |names| {
+        tr!(
+            "the sentinels get an error from {names}, as with a wrong auth-pass or in protected mode",
+            "哨兵从 {names} 收到的是错误回复，auth-pass 不对或开启了保护模式时就会这样"
+        )
+    });
+    // A sentinel that gets its PONG, but has no connection for Pub/Sub, was refused the channel.
+    let is_deaf = |record: &Fields| {
+        let is_answered = number(record, "last-ping-sent") == Some(0) && !is_rejected(record);
+        has_flag(record, "disconnected") && !has_flag(record, "s_down") && is_answered
+    };
+    let mut deaf = picture.all(|node| node.runs() && !node.is_sentinel());
+    deaf.retain(|&server| roster.records(server).any(|(_, record)| is_deaf(record)));
+    for &server in &deaf {
+        picture.consequences.push(picture.command(server, "ACL SETUSER default resetchannels"));
+    }
+    if !deaf.is_empty() {
+        let names = picture.names(&deaf);
+        picture.facts.push(tr!(
+            "{names} stay `disconnected` despite replies to PING, as when an ACL denies the \
+             channel __sentinel__:hello. Sentinels do not promote such a replica",
+            "{names} 能回复 PING，却一直是 `disconnected`，ACL 禁止 __sentinel__:hello 频道时就会\
+             这样。哨兵不会提升这样的从节点"
+        ));
+    }
+}
+
+/// Gives the servers the roles that they report, and the sentinels the masters that they name.
+fn add_roles(picture: &mut Picture, roster: &Roster<'_>) {
+    let newest = roster.views.len() - 1;
+    let named = roster.find(Address::of_record(roster.views[newest].master)).unwrap_or(0);
+    let group = picture.group.clone().unwrap_or_default();
+    if named != 0 {
+        picture.nodes[named].conf().replica_priority = 1;
+        let words = vec!["SENTINEL".into(), "FAILOVER".into(), group];
+        let node = picture.name(roster.owners[newest]);
+        picture.consequences.push(crate::world::plan::Action::Command { node, words });
+        picture.age = picture.age.max(SETTLED);
+        picture.opinions.clear();
+        let masters = picture.names(&[0, named]);
+        picture.facts.push(tr!(
+            "the sentinels name different masters: {masters}",
+            "各哨兵指向不同的主节点：{masters}"
+        ));
+    }
+    for server in picture.all(|node| node.runs() && !node.is_sentinel()).into_iter().rev() {
+        let name = picture.names(&[server]);
+        let upstream = followed(picture, roster, server);
+        let role = picture.nodes[server].field("role");
+        if role == Some("master") && server != 0 && server != named {
+            picture.latest.push(picture.command(server, "REPLICAOF NO ONE"));
+            picture.facts.push(tr!("{name} is a master, too", "{name} 也是主节点"));
+        } else if role == Some("slave")
+            && (server == named || upstream.is_some_and(|m| m != named && m != 0))
+        {
+            picture.facts.push(match upstream.map(|master| picture.names(&[master])) {
+                Some(master) => tr!("{name} follows {master}", "{name} 跟随 {master}"),
+                None => tr!(
+                    "the monitored master {name} runs as a replica. Its INFO names its own master",
+                    "被监控的主节点 {name} 实际是从节点，它的 INFO 里有真正的主节点"
+                ),
+            });
+            if let Some(master) = upstream {
+                let line = format!("REPLICAOF {} {PORT}", picture.nodes[master].spec.ip);
+                picture.latest.push(picture.command(server, &line));
+            }
+            picture.opinions.clear();
+        }
+    }
+}
+
+/// Resets the sentinels that do not know all running processes.
+fn add_forgetfulness(picture: &mut Picture, roster: &Roster<'_>) {
+    let mut forgetful = Vec::new();
+    for (view, &sentinel) in roster.views.iter().zip(&roster.owners) {
+        let is_unknown = |process: usize| {
+            let count = if process < roster.servers { "num-slaves" } else { "num-other-sentinels" };
+            let kind = if process < roster.servers { "slave" } else { "sentinel" };
+            let listed =
+                view.witness.records.iter().filter(|record| has_flag(record, kind)).count();
+            let is_listed = roster.records(process).any(|(owner, _)| owner == sentinel);
+            process != sentinel && !is_listed && number(view.master, count) == Some(listed as i64)
+        };
+        if picture
+            .all(|node| node.runs() && node.entry.address.is_some())
+            .into_iter()
+            .any(is_unknown)
+        {
+            picture.latest.push(picture.command(sentinel, "SENTINEL RESET *"));
+            forgetful.push(sentinel);
+        }
+    }
+    if !forgetful.is_empty() {
+        let names = picture.names(&forgetful);
+        picture.facts.push(tr!("not all processes are known to {names}", "{names} 不认识全部进程"));
+    }
+}
