@@ -16,6 +16,7 @@ mod verify;
 mod what_if;
 
 // Layers.
+mod advice;
 mod check;
 mod commands;
 mod tui;

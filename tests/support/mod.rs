@@ -1,5 +1,6 @@
 //! What several tests share: running the program, real Redis servers, and a simulated cluster.
 
+pub mod broken;
 pub mod english;
 pub mod memory;
 pub mod program;

@@ -1,0 +1,243 @@
+//! Breaks deployments at random, gives each command only what an operator would have, and follows
+//! the printed plan in the true world. No advice may lose more than it says, or promise a recovery
+//! that does not come.
+//!
+//! SLOTSCOPE_STATES sets the number of broken states, and SLOTSCOPE_FIRST the first seed.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::process::Command;
+
+use rayon::prelude::*;
+use serde_json::Value;
+use slotscope::base::{Dur, Rng};
+use slotscope::scenario;
+use slotscope::trace::HostId;
+
+use super::shell::Shell;
+use super::truth::Truth;
+use crate::support::broken::{self, setting};
+use crate::support::program::{optimised, output};
+
+/// What following the advice of one command has led to.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum End {
+    HealthyAtOnce,
+    HealthyAfterQuestion,
+    NotHealthy,
+    /// The advice said something that turned out to be false.
+    Untrue(String),
+}
+
+#[test]
+#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+fn optimised_advice_holds_when_it_is_followed() {
+    let states = setting("SLOTSCOPE_STATES").unwrap_or(12) as usize;
+    let is_broken = |seed: &u64| !Truth::after(&broken::scenario(*seed)).is_healthy();
+    let first = setting("SLOTSCOPE_FIRST").unwrap_or(1);
+    let seeds: Vec<u64> = (first..).filter(is_broken).take(states).collect();
+    let ends: Vec<_> = seeds.par_iter().map(|&seed| (seed, follow_all(seed))).collect();
+
+    let mut counts: BTreeMap<&str, [usize; 3]> = BTreeMap::new();
+    let mut untrue = Vec::new();
+    for (seed, (tool, end)) in ends.iter().flat_map(|(s, all)| all.iter().map(move |e| (s, e))) {
+        let count = counts.entry(tool).or_default();
+        match end {
+            End::HealthyAtOnce => count[0] += 1,
+            End::HealthyAfterQuestion => count[1] += 1,
+            End::NotHealthy => println!("seed {seed}, {tool}: not healthy"),
+            End::Untrue(what) => untrue.push(format!("seed {seed}, {tool}: {what}")),
+        }
+    }
+    println!("{states} broken states; healthy after the first plan, or after one question:");
+    for (tool, [at_once, after_question, _]) in &counts {
+        println!("{tool:>10} {at_once:>5} {after_question:>5}");
+    }
+    assert!(untrue.is_empty(), "{}", untrue.join("\n"));
+    let healthy: usize = counts.values().flatten().sum();
+    assert!(healthy * 100 >= states * counts.len() * 90, "too few plans restore health");
+}
+
+fn follow_all(seed: u64) -> Vec<(&'static str, End)> {
+    let folder = tempfile::tempdir().expect("a folder");
+    let scenario = broken::scenario(seed);
+    let text = scenario::write(&scenario).expect("it can be written");
+    std::fs::write(folder.path().join("run.toml"), &text).expect("a file");
+    let case = Case { folder: folder.path(), truth: Truth::after(&scenario), seed };
+    let mut ends = vec![("run", case.with_the_run())];
+    if let Some((witness, replies)) = case.one_view() {
+        let all = case.ask_all(witness, &replies);
+        ends.push(("one node", case.with_one_view(witness, &replies, &all)));
+        ends.push(("logs", case.with_the_logs(&all)));
+        ends.push(("all nodes", all));
+    }
+    ends
+}
+
+struct Case<'a> {
+    folder: &'a Path,
+    truth: Truth,
+    seed: u64,
+}
+
+impl Case<'_> {
+    fn slotscope(&self, arguments: &str) -> String {
+        let mut command = Command::new(optimised());
+        command.args(arguments.split(' ')).current_dir(self.folder).env("LC_ALL", "C.UTF-8");
+        let printed = output(&mut command);
+        assert!(matches!(printed.code, Some(0 | 1)), "seed {}: {}", self.seed, printed.text());
+        printed.out
+    }
+
+    fn json(&self, arguments: &str) -> Value {
+        serde_json::from_str(&self.slotscope(&format!("{arguments} --format json"))).expect("JSON")
+    }
+
+    fn what_if(&self, file: &str, replies: &str) -> Value {
+        std::fs::write(self.folder.join(file), replies).expect("a file");
+        let version = self.truth.world.plan.nodes[0].rules.version.name();
+        let options = format!("--single --trials 1 --node-timeout 5s --version {version}");
+        self.json(&format!("what-if {file} {options}"))
+    }
+
+    fn with_the_run(&self) -> End {
+        let advice = &self.json("explain run.toml")["advice"];
+        let mut truth = self.truth.clone();
+        let plan = &advice["plans"][0];
+        let followed = Shell { truth: &mut truth, asked: None }.follow(&lines(&plan["script"]));
+        let end = self.judge(advice, plan, followed, &mut truth, true);
+        let lost = truth.lost().saturating_sub(self.truth.lost());
+        match plan["lost_writes"].as_u64() {
+            Some(said) if lost > said => End::Untrue(format!("lost {lost} writes, not {said}")),
+            _ => end,
+        }
+    }
+
+    /// Returns a random node or sentinel that replies, and what it says about the others.
+    fn one_view(&self) -> Option<(HostId, String)> {
+        let mut truth = self.truth.clone();
+        let is_cluster = truth.world.is_cluster();
+        let mut nodes: Vec<HostId> = truth.world.node_hosts().collect();
+        nodes.retain(|&node| truth.runs(node) && (is_cluster || truth.is_sentinel(node)));
+        let witness =
+            *nodes.get(Rng::named(self.seed, "witness").below(nodes.len() as u32) as usize)?;
+        let questions: &[&[&str]] = if is_cluster {
+            &[&["cluster", "nodes"]]
+        } else {
+            &[
+                &["sentinel", "masters"],
+                &["sentinel", "replicas", "mymaster"],
+                &["sentinel", "sentinels", "mymaster"],
+            ]
+        };
+        let replies: String = questions.iter().map(|words| truth.reply(witness, words)).collect();
+        (!replies.is_empty()).then_some((witness, replies))
+    }
+
+    /// Runs the printed question, and gives `what-if` its output together with the first text.
+    fn ask_all(&self, witness: HostId, replies: &str) -> End {
+        let mut truth = self.truth.clone();
+        let mut text = replies.to_string();
+        let mut answer = self.what_if("one.txt", &text);
+        // Like the live collector, this goes on to the nodes that only the others know.
+        for _ in 0..2 {
+            let script = lines(&answer["question"]["script"]);
+            if !script.is_empty() {
+                text += &Shell { truth: &mut truth, asked: None }.ask(&script);
+                answer = self.what_if("all.txt", &text);
+            }
+        }
+        self.follow(&answer, truth, witness)
+    }
+
+    fn with_one_view(&self, witness: HostId, replies: &str, after_asking_all: &End) -> End {
+        let answer = self.what_if("one.txt", replies);
+        let has_plan = answer["trouble"]["advice"]["answer"] == "plan";
+        let first = self.follow(&answer, self.truth.clone(), witness);
+        match first {
+            End::Untrue(_) | End::HealthyAtOnce if has_plan => first,
+            _ => after_question(after_asking_all),
+        }
+    }
+
+    fn with_the_logs(&self, after_asking_all: &End) -> End {
+        self.slotscope("run run.toml --log logs");
+        if self.slotscope("ingest logs").contains("slotscope what-if redis://") {
+            return after_question(after_asking_all);
+        }
+        let is_healthy = self.truth.clone().comes_true(Truth::is_healthy);
+        if is_healthy { End::HealthyAtOnce } else { End::NotHealthy }
+    }
+
+    /// Follows the plan of `what-if` whose condition is true.
+    fn follow(&self, answer: &Value, mut truth: Truth, witness: HostId) -> End {
+        truth.stop_clients();
+        let before = truth.clone();
+        let advice = &answer["trouble"]["advice"];
+        let mut plans = advice["plans"].as_array().into_iter().flatten();
+        let plan = plans.find(|plan| is_true(&truth, &plan["if"])).unwrap_or(&Value::Null);
+        let script = lines(&plan["script"]);
+        let followed = Shell { truth: &mut truth, asked: Some(witness) }.follow(&script);
+        let end = self.judge(advice, plan, followed, &mut truth, answer["question"].is_null());
+        if script.is_empty() {
+            return end;
+        }
+        let given_up =
+            [lines(&plan["discards_data_of"]), lines(&plan["restarts_from_files"])].concat();
+        if given_up.is_empty() && truth.lost() > before.lost() {
+            return End::Untrue(format!("lost {} writes, not 0", truth.lost() - before.lost()));
+        }
+        let kept = truth.all_keys();
+        for node in before.world.node_hosts() {
+            let address = before.address(node);
+            let lost = before.keys(node).difference(&kept).count();
+            if lost > 0 && !given_up.contains(&&*address) {
+                return End::Untrue(format!("{address} lost {lost} keys"));
+            }
+        }
+        end
+    }
+
+    /// Compares what the advice has promised with what has happened.
+    fn judge(
+        &self,
+        advice: &Value,
+        plan: &Value,
+        followed: Result<(), String>,
+        truth: &mut Truth,
+        knows_all: bool,
+    ) -> End {
+        let recovers_alone = advice["writable_by_itself_ms"].as_u64() > Some(0);
+        if recovers_alone && !self.truth.clone().comes_true(Truth::is_writable) {
+            return End::Untrue("it does not recover by itself".into());
+        }
+        let is_healthy = truth.comes_true(Truth::is_healthy);
+        let ends_outage = plan["writable_ms"].as_u64() > Some(0);
+        if ends_outage && !truth.is_writable() {
+            return End::Untrue(format!("clients cannot write after the plan ({followed:?})"));
+        }
+        if knows_all && plan["standing"] == "healthy" && !is_healthy {
+            return End::Untrue(format!("it is not healthy after the plan ({followed:?})"));
+        }
+        truth.pass(Dur::secs(5));
+        if is_healthy && followed.is_ok() { End::HealthyAtOnce } else { End::NotHealthy }
+    }
+}
+
+/// What is untrue of the second answer is counted there.
+fn after_question(end: &End) -> End {
+    if *end == End::HealthyAtOnce { End::HealthyAfterQuestion } else { End::NotHealthy }
+}
+
+/// Returns whether an operator who looks at the hosts finds the condition of a plan to be true.
+fn is_true(truth: &Truth, condition: &Value) -> bool {
+    let Some(condition) = condition.as_str() else { return true };
+    let nodes = condition.split([' ', ',']).filter_map(|word| truth.node(word));
+    let running: Vec<bool> = nodes.map(|node| truth.world.hosts[node].is_up()).collect();
+    let wanted = condition.ends_with("still running");
+    !running.is_empty() && running.iter().all(|&runs| runs == wanted)
+}
+
+fn lines(array: &Value) -> Vec<&str> {
+    array.as_array().into_iter().flatten().filter_map(Value::as_str).collect()
+}

@@ -1,0 +1,5 @@
+//! Advice, followed in the deployments that it is about.
+
+mod followed;
+mod shell;
+mod truth;

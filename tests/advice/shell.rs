@@ -1,0 +1,150 @@
+//! An operator who pastes a printed script into a shell, and does what its comments say.
+
+use slotscope::base::Dur;
+use slotscope::trace::HostId;
+use slotscope::world::plan::Action;
+
+use super::truth::Truth;
+
+/// After this many seconds, the operator gives up on a wait.
+const PATIENCE: u32 = 200;
+
+pub struct Shell<'a> {
+    pub truth: &'a mut Truth,
+    /// The sentinel whose replies were pasted without its address.
+    pub asked: Option<HostId>,
+}
+
+impl Shell<'_> {
+    /// Follows a plan. The error is the line at which the operator gave up.
+    pub fn follow(&mut self, script: &[&str]) -> Result<(), String> {
+        for line in script {
+            if self.run(line).is_none() {
+                return Err(line.to_string());
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs the script of a question, and returns its output.
+    pub fn ask(&mut self, script: &[&str]) -> String {
+        let script = script[1..].join("\n").replace("\\\n", "");
+        let mut output = String::new();
+        for part in script.split("for n in ").skip(1) {
+            let (addresses, body) = part.split_once("; do").expect("a loop");
+            for address in addresses.split_whitespace() {
+                for ask in body.split(';').filter_map(|ask| ask.trim().strip_prefix("ask ")) {
+                    let words = shlex::split(ask).expect("balanced quotes");
+                    output += &format!("{address}> {}\n", words.join(" "));
+                    let node = self.truth.node(address).expect("the address of a node");
+                    output += &self.truth.reply(node, &Vec::from_iter(words.iter().map(|w| &**w)));
+                }
+            }
+        }
+        output
+    }
+
+    fn run(&mut self, line: &str) -> Option<()> {
+        if let Some(comment) = line.strip_prefix("# ") {
+            return self.by_hand(comment.trim_end_matches('.'));
+        }
+        if line.starts_with("wait_for()") {
+            return Some(());
+        }
+        if let Some(rest) = line.strip_prefix("until { ") {
+            let (commands, rest) = rest.split_once(" } | grep -q ")?;
+            let commands = commands.split(';').filter(|command| !command.trim().is_empty());
+            let commands: Option<Vec<_>> = commands.map(|command| self.words(command)).collect();
+            return self.wait(rest.split(';').next()?, &commands?);
+        }
+        let words = self.words(line)?;
+        match &*words[0] {
+            "sleep" => self.truth.pass(Dur::secs(words[1].parse().ok()?)),
+            "wait_for" => self.wait(&words[1], &[words[2..].to_vec()])?,
+            _ => drop(self.redis_cli(&words)?),
+        }
+        Some(())
+    }
+
+    /// Expands and splits a line.
+    fn words(&mut self, line: &str) -> Option<Vec<String>> {
+        let mut line = line.replace("$REDISCLI_AUTH", "");
+        if let Some(address) = self.asked.map(|sentinel| self.truth.address(sentinel)) {
+            let (host, port) = address.split_once(':')?;
+            line = line.replace("${HOST1:?}", host).replace("${PORT1:?}", port);
+        }
+        if let Some((before, rest)) = line.split_once("$(") {
+            let (command, after) = rest.split_once(')')?;
+            line = format!("{before}{}{after}", self.redis_cli(&shlex::split(command)?)?.trim());
+        }
+        shlex::split(&line)
+    }
+
+    fn wait(&mut self, text: &str, commands: &[Vec<String>]) -> Option<()> {
+        for _ in 0..PATIENCE {
+            for command in commands {
+                if self.redis_cli(command)?.contains(text) {
+                    return Some(());
+                }
+            }
+            self.truth.pass(Dur::secs(1));
+        }
+        None
+    }
+
+    fn redis_cli(&mut self, words: &[String]) -> Option<String> {
+        self.truth.pass(Dur::ms(10));
+        let words: Vec<&str> = words.iter().map(String::as_str).collect();
+        match words[..] {
+            ["redis-cli", "-h", host, "-p", port, ref command @ ..] => {
+                let node = self.truth.node(&format!("{host}:{port}"))?;
+                Some(self.truth.reply(node, command))
+            }
+            ["redis-cli", ref arguments @ ..] => {
+                let words = arguments.iter().map(|word| word.to_string()).collect();
+                self.truth.world.act(&Action::RedisCli { words, answers: Vec::new() });
+                let is_done = |truth: &Truth| truth.world.tools().all(|tool| tool.is_done());
+                self.truth.comes_true(is_done).then(String::new)
+            }
+            _ => None,
+        }
+    }
+
+    fn by_hand(&mut self, comment: &str) -> Option<()> {
+        let w = &self.truth.world;
+        let mut everybody: Vec<String> = w.hosts.iter().map(|host| host.name.clone()).collect();
+        everybody.retain(|name| !name.starts_with("redis-cli"));
+        let name = |verb: &str| {
+            let node = match comment.strip_prefix(verb)? {
+                "the sentinel that was asked" => self.asked?,
+                name => self.truth.node(name)?,
+            };
+            Some(w.names.host_name(node).to_string())
+        };
+        let actions = if comment.starts_with("Export ") || comment.starts_with("Set HOST1 ") {
+            Vec::new()
+        } else if comment.starts_with("Repair the network of ") {
+            let slow = Action::Slow { from: everybody.clone(), to: everybody, extra: Dur::ZERO };
+            vec![Action::Heal { from: Vec::new(), to: Vec::new() }, slow]
+        } else if let Some(node) = name("Start, resume or reconnect ") {
+            vec![
+                Action::Heal { from: vec![node.clone()], to: everybody },
+                Action::Resume { node: node.clone() },
+                Action::Start { node, wipe: false },
+            ]
+        } else if let Some(node) = name("Resume or reconnect ") {
+            vec![Action::Heal { from: vec![node.clone()], to: everybody }, Action::Resume { node }]
+        } else if let Some(node) = name("Start ") {
+            vec![Action::Start { node, wipe: false }]
+        } else if let Some(node) = name("Resume ") {
+            vec![Action::Resume { node }]
+        } else {
+            vec![Action::DiskFull { node: name("Free disk space on ")?, full: false }]
+        };
+        self.truth.pass(Dur::ms(10));
+        for action in actions {
+            self.truth.world.act(&action);
+        }
+        Some(())
+    }
+}

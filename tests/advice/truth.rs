@@ -1,0 +1,165 @@
+//! The true state of a deployment, judged without the code that gives the advice.
+
+use std::collections::BTreeSet;
+
+use slotscope::base::Dur;
+use slotscope::check::{self, Monitor};
+use slotscope::resp::Value;
+use slotscope::scenario::Scenario;
+use slotscope::slot::{SLOTS, key_slot};
+use slotscope::trace::HostId;
+use slotscope::world::host::Power;
+use slotscope::world::{World, probe};
+
+/// A running deployment.
+#[derive(Clone)]
+pub struct Truth {
+    pub world: World,
+    monitor: Monitor,
+}
+
+impl Truth {
+    /// Runs a scenario to its end.
+    pub fn after(scenario: &Scenario) -> Truth {
+        let world = World::new(scenario.plan.clone(), scenario.seed, scenario.explained_at());
+        let mut truth = Truth { world, monitor: Monitor::default() };
+        check::form(&mut truth.world, &mut truth.monitor);
+        truth.pass(scenario.script.over());
+        truth
+    }
+
+    pub fn pass(&mut self, time: Dur) {
+        let end = self.world.now() + time;
+        check::advance(&mut self.world, &mut self.monitor, end);
+    }
+
+    pub fn lost(&self) -> u64 {
+        check::ledger(&self.world, &self.monitor.book, None).lost
+    }
+
+    pub fn stop_clients(&mut self) {
+        for host in self.world.hosts.ids() {
+            self.world.stop_client(host);
+        }
+    }
+
+    pub fn address(&self, node: HostId) -> String {
+        self.world.plan.nodes[node.0 as usize].addr().to_string()
+    }
+
+    /// Finds a node by its name or address.
+    pub fn node(&self, name: &str) -> Option<HostId> {
+        let is_there = |&node: &HostId| {
+            let address = self.address(node);
+            address == name || address.starts_with(&format!("{name}:"))
+        };
+        let at_address = self.world.node_hosts().find(is_there);
+        at_address.or(self.world.host(name))
+    }
+
+    pub fn is_sentinel(&self, node: HostId) -> bool {
+        self.world.plan.nodes[node.0 as usize].sentinel.is_some()
+    }
+
+    pub fn runs(&self, node: HostId) -> bool {
+        self.world.hosts[node].is_up() && !self.world.hosts[node].paused
+    }
+
+    /// Returns what `timeout 5 redis-cli` prints into a pipe.
+    pub fn reply(&mut self, node: HostId, words: &[&str]) -> String {
+        if matches!(self.world.hosts[node].power, Power::Stopped | Power::Starting) {
+            let address = self.address(node);
+            return format!("Could not connect to Redis at {address}: Connection refused\n");
+        }
+        for _ in 0..50 {
+            if !self.runs(node) {
+                break;
+            }
+            if self.world.hosts[node].is_reading(self.world.now()) {
+                return self.world.ask(node, words).map(|value| raw(&value)).unwrap_or_default();
+            }
+            self.pass(Dur::ms(100));
+        }
+        String::new()
+    }
+
+    /// Returns the running masters that accept a write, each with its slots if it has any.
+    fn writers(&self) -> Vec<(HostId, Vec<u16>)> {
+        let mut copy = self.clone();
+        let mut writers = Vec::new();
+        for node in self.world.node_hosts().filter(|&node| !self.is_sentinel(node)) {
+            let slots = self.world.claimed(node).map(|slots| Vec::from_iter(slots.iter()));
+            let mut keys = (0..100_000).map(|number| format!("probe-{number}"));
+            let is_own = |key: &String| {
+                let slot = key_slot(key.as_bytes());
+                self.world.claimed(node).is_some_and(|slots| slots.contains(slot))
+            };
+            let key = match &slots {
+                Some(slots) if !slots.is_empty() => keys.find(is_own),
+                _ => keys.next().filter(|_| !self.world.is_cluster()),
+            };
+            if key.is_some_and(|key| copy.reply(node, &["SET", &key, "1"]) == "OK\n") {
+                writers.push((node, slots.unwrap_or_default()));
+            }
+        }
+        writers
+    }
+
+    /// Returns whether exactly one master accepts the writes for each key.
+    pub fn is_writable(&self) -> bool {
+        let writers = self.writers();
+        if !self.world.is_cluster() {
+            return writers.len() == 1;
+        }
+        let slots: Vec<u16> = writers.into_iter().flat_map(|(_, slots)| slots).collect();
+        slots.len() == usize::from(SLOTS) && BTreeSet::from_iter(&slots).len() == slots.len()
+    }
+
+    pub fn is_healthy(&self) -> bool {
+        let w = &self.world;
+        let has_open_slots = |node: HostId| {
+            w.bus(node).is_some_and(|bus| bus.migrating_to.len() + bus.importing_from.len() > 0)
+        };
+        w.node_hosts().all(|node| self.runs(node) && !has_open_slots(node))
+            && w.net.cuts.is_empty()
+            && probe::is_stable(w)
+            && self.is_writable()
+    }
+
+    /// Returns whether `holds` comes true within a few minutes.
+    pub fn comes_true(&mut self, holds: fn(&Truth) -> bool) -> bool {
+        for _ in 0..100 {
+            if holds(self) {
+                return true;
+            }
+            self.pass(Dur::secs(2));
+        }
+        false
+    }
+
+    /// Returns the keys that a server has in memory.
+    pub fn keys(&self, node: HostId) -> BTreeSet<Vec<u8>> {
+        let keys = self.world.server(node).into_iter().flat_map(|server| server.db.iter());
+        keys.map(|(key, _)| key.to_vec()).collect()
+    }
+
+    /// Returns the keys of all servers.
+    pub fn all_keys(&self) -> BTreeSet<Vec<u8>> {
+        self.world.node_hosts().flat_map(|node| self.keys(node)).collect()
+    }
+}
+
+fn raw(value: &Value) -> String {
+    match (value, value.as_array(), value.as_bytes()) {
+        (Value::Error(error), ..) => format!("{error}\n\n"),
+        (Value::Map(pairs), ..) => {
+            pairs.iter().map(|(name, value)| raw(name) + &raw(value)).collect()
+        }
+        (_, Some([]), _) => "\n".into(),
+        (_, Some(items), _) => items.iter().map(raw).collect(),
+        (_, _, Some(text)) => {
+            String::from_utf8_lossy(text).trim_end_matches('\n').to_string() + "\n"
+        }
+        _ => format!("{value}\n"),
+    }
+}
