@@ -4,8 +4,6 @@ use ratatui::layout::Rect;
 
 use super::{Canvas, columns};
 use crate::base::localized;
-use crate::explain::restart::{Condition, Files, RESTART_RULE};
-use crate::explain::{last_owners, lost_master};
 use crate::player::stage::{Situation, Span, Stage, clock};
 use crate::tui::lesson::wrap::wrap;
 use crate::tui::model::{Model, Overlay};
@@ -82,7 +80,7 @@ fn sentences(m: &Model) -> Vec<Span> {
         return Vec::new();
     }
     let mut sentences = scene.guide();
-    let next = if scene.is_stuck() { repair(m) } else { invitation(m, scene.situation) };
+    let next = invitation(m, scene.situation);
     let advice = next.into_iter().chain(offer(m, scene.situation));
     sentences.extend(advice.map(|text| Span::new(text, Ink::Voice)));
     sentences
@@ -98,43 +96,6 @@ fn invitation(m: &Model, situation: Situation) -> Option<String> {
         _ => return None,
     };
     Some(m.say(text).into())
-}
-
-/// Suggests the next step in an outage that does not end by itself. Shards whose data is at risk
-/// come first.
-fn repair(m: &Model) -> Option<String> {
-    let world = m.timeline().world();
-    let owners = last_owners(world).0.into_iter();
-    let lost = owners.filter_map(|(host, node)| lost_master(world, host, Some(node)));
-    let stuck: Vec<_> = lost.filter(|lost| lost.cure().is_some()).collect();
-    let at_risk = stuck.iter().find(|lost| lost.condition == Condition::Down(Files::Behind));
-    if let Some(lost) = at_risk {
-        let replica = lost.replicas.first()?;
-        let text = if replica.is_down {
-            localized(
-                "If {0} starts now, it is still the master, and {1} copies its old data. Bring \
-                 {1} back first.",
-                "现在启动 {0}，它仍是主节点，{1} 会照搬它的旧数据。先让 {1} 恢复运行。",
-            )
-        } else {
-            localized(
-                "If {0} starts now, it is still the master, and {1} copies its old data. Press : \
-                 and enter {1}> CLUSTER FAILOVER {2}",
-                "现在启动 {0}，它仍是主节点，{1} 会照搬它的旧数据。先按 : 再输入 {1}> CLUSTER \
-                 FAILOVER {2}",
-            )
-        };
-        return Some(text.with(m.lang, &[&lost.name, &replica.name, &lost.cure()?.option()?]));
-    }
-    let lost = stuck.first()?;
-    let text = match lost.condition {
-        Condition::Paused => localized("Press S on {1} to resume it.", "选中 {1}，按 S 让它继续。"),
-        Condition::Down(_) => {
-            localized("{0}. Press K on {1} to start it.", "{0}。选中 {1}，按 K 启动它。")
-        }
-        Condition::Emptied | Condition::CutOff => return None,
-    };
-    Some(text.with(m.lang, &[&RESTART_RULE.get(m.lang), &lost.name]))
 }
 
 /// Returns a sentence suggesting the lesson that Enter opens. Returns `None` if there is no such
