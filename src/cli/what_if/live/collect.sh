@@ -33,7 +33,6 @@ sentinel_password=${SENTINEL_PASSWORD:-$server_password}
 sentinel_user=$server_user
 [ -z "${SENTINEL_PASSWORD:-}" ] || sentinel_user=${SENTINEL_USER:-}
 unset REDISCLI_AUTH VALKEYCLI_AUTH
-cr=$(printf '\r')
 
 fail() {
     printf 'error: %s\n' "$*" >&2
@@ -65,14 +64,6 @@ call() {
     [ "$status" -le 128 ]
 } 2>/dev/null
 
-# Succeeds if a line of the file $2 begins with $1.
-has_line() {
-    while IFS= read -r line; do
-        case $line in "$1"*) return 0 ;; esac
-    done <"$2"
-    return 1
-}
-
 # Like call, but goes on to the next of $logins if the process wants a password.
 call_logged_in() {
     for login in $logins; do
@@ -82,7 +73,7 @@ call_logged_in() {
             sentinel) user=$sentinel_user password=$sentinel_password ;;
         esac
         call "$@" || return 1
-        if ! has_line NOAUTH "$reply"; then
+        if ! grep -q '^NOAUTH' "$reply"; then
             logins=$login
             break
         fi
@@ -102,12 +93,10 @@ ask() {
         fi
         return 1
     fi
-    while IFS= read -r line || [ -n "$line" ]; do
-        # The error for an unknown command quotes its arguments, even those of AUTH.
-        line=${line%%, with args beginning*}
-        printf '%s\n' "${line%"$cr"}"
-    done <"$reply"
-    [ "$status" = 0 ] && ! has_line NOAUTH "$reply" && ! has_line DENIED "$reply"
+    # The error for an unknown command quotes its arguments, even those of AUTH.
+    awk '{ sub(/\r$/, ""); sub(/, with args beginning.*/, ""); print }
+        /^(NOAUTH|DENIED)/ { refused = 1 }
+        END { exit refused }' "$reply" && [ "$status" = 0 ]
 }
 
 # visit KIND ADDRESS FILE: asks a process, and writes the transcript to the file.
@@ -129,57 +118,46 @@ visit() {
     esac >"$3"
 }
 
-is_loopback() {
-    case $1 in 127.* | localhost:* | '[::1]':*) return 0 ;; esac
-    return 1
-}
-
-# add KIND HOST PORT [ID]: puts a process that $source names in the queue, unless it is known.
-add() {
-    case $2 in '' | *[!A-Za-z0-9._:%-]*) return ;; esac
-    case $3 in '' | 0 | *[!0-9]*) return ;; esac
-    case $2 in *:*) found="[$2]:$3" ;; *) found=$2:$3 ;; esac
-    case $known in *" $found "* | *" ${4:-none} "*) return ;; esac
-    # Another host's loopback address would lead to this host.
-    if is_loopback "$source" || ! is_loopback "$found"; then
-        known="$known$found "
-        queue="$queue $1/$found"
-    fi
-}
-
-# Remembers the ids in a transcript, so that the process is not asked again at another address.
-remember() {
-    while read -r word _ flags _; do
-        case $flags in myself*) known="$known$word " && first_id=${first_id:-$word} ;; esac
-        case $word in run_id:*) known="$known${word#*:} " ;; esac
-    done <"$1"
-}
-
-# Puts the processes that a transcript names in the queue.
-follow() {
-    read -r source _ <"$1"
-    # A node of another cluster may have taken over an address.
-    [ -z "$first_id" ] || has_line "$first_id" "$1" || return 0
-    previous=''
-    while read -r word place flags _; do
-        case $kind/$flags in
-            */*handshake* | */*noaddr*) ;;
-            node/*master* | node/*slave*)
-                place=${place%%[@,]*}
-                add node "${place%:*}" "${place##*:}" "$word"
-                ;;
-        esac
-        case $kind/$previous/$word in
-            sentinel/ip/*) its_host=$word ;;
-            sentinel/port/*) its_port=$word ;;
-            sentinel/runid/*) its_id=$word ;;
-            sentinel/flags/*sentinel*) add sentinel "$its_host" "$its_port" "$its_id" ;;
-            sentinel/flags/*) add server "$its_host" "$its_port" "$its_id" ;;
-            sentinel/*/master_host:*) its_host=${word#*:} ;;
-            sentinel/*/master_port:*) add server "$its_host" "${word#*:}" ;;
-        esac
-        previous=$word
-    done <"$1"
+# Prints KIND/ADDRESS for each process that the transcript names, and that has not been asked yet.
+leads() {
+    awk -v kind="$kind" '
+        function is_loopback(address) { return address ~ /^(127\.|localhost:|\[::1\]:)/ }
+        function add(its_kind, host, port, id,    address) {
+            if (host !~ /^[A-Za-z0-9._:%-]+$/ || port !~ /^[1-9][0-9]*$/) return
+            address = (host ~ /:/ ? "[" host "]" : host) ":" port
+            # The loopback address of another host would lead to this host.
+            if (is_loopback(address) && !is_loopback(source)) return
+            count++
+            kinds[count] = its_kind; addresses[count] = address
+            ids[count] = id; sources[count] = source
+        }
+        $1 ~ /:[0-9]+>$/ { source = substr($1, 1, length($1) - 1); asked[source] = 1 }
+        $3 ~ /^myself/ { answered[$1] = 1; if (first_id == "") first_id = $1 }
+        /^run_id:/ { answered[substr($1, 8)] = 1 }
+        kind == "node" && $8 ~ /connected$/ && $3 !~ /handshake|noaddr/ {
+            lists[source, $1] = 1
+            host = $2; sub(/[@,].*/, "", host)
+            port = host; sub(/.*:/, "", port); sub(/:[0-9]*$/, "", host)
+            add("node", host, port, $1)
+        }
+        kind == "sentinel" {
+            if (previous == "ip") host = $1
+            if (previous == "port") port = $1
+            if (previous == "runid") id = $1
+            if (previous == "flags") add($1 ~ /sentinel/ ? "sentinel" : "server", host, port, id)
+            if (/^master_host:/) host = substr($1, 13)
+            if (/^master_port:/) add("server", host, substr($1, 13), "")
+            previous = $1
+        }
+        END {
+            for (i = 1; i <= count; i++) {
+                # A node of another cluster may have taken over an address.
+                if (kind == "node" && !((sources[i], first_id) in lists)) continue
+                if (addresses[i] in asked || ids[i] in answered) continue
+                asked[addresses[i]] = 1
+                print kinds[i] "/" addresses[i]
+            }
+        }' "$folder/all"
 }
 
 # Sets $group to the only master in a sentinel's INFO, or checks that it is there.
@@ -194,21 +172,22 @@ choose_group() {
     case $group in *' '*) fail "pass $first and one of these masters as arguments:$names" ;; esac
 }
 
+case $first in *:[0-9]*) ;; *) fail "write the address as HOST:PORT" ;; esac
 visit first "$first" "$folder/0"
-if has_line sentinel_masters: "$folder/0"; then
+if grep -q '^sentinel_masters:' "$folder/0"; then
     kind=sentinel
     choose_group "$folder/0"
-elif has_line cluster_enabled:1 "$folder/0"; then
+elif grep -q '^cluster_enabled:1' "$folder/0"; then
     kind=node
-elif has_line run_id: "$folder/0"; then
+elif grep -q '^run_id:' "$folder/0"; then
     fail "$first is neither a cluster node nor a sentinel"
 else
     cat "$folder/0" >&2
     fail "$first gave no usable reply"
 fi
 
-known=" $first " queue=$kind/$first first_id='' count=0
-while [ -n "$queue" ]; do
+queue=$kind/$first count=0
+while [ -n "$queue" ] && [ "$count" -le "$most" ]; do
     files=''
     for process in $queue; do
         count=$((count + 1))
@@ -218,13 +197,10 @@ while [ -n "$queue" ]; do
         [ $((count % 50)) != 0 ] || wait
     done
     wait
-    queue=''
     for file in $files; do
         cat "$folder/$file"
-        remember "$folder/$file"
-    done
-    for file in $files; do
-        follow "$folder/$file"
-    done
+    done >>"$folder/all"
+    queue=$(leads)
 done
+cat "$folder/all"
 [ "$count" -le "$most" ] || echo "warning: only $most of $count processes were asked" >&2

@@ -52,7 +52,7 @@ pub(super) fn visit(address: &Address, logins: &[&Login], questions: &[Vec<&str>
 fn ask_first(connection: &mut Connection, logins: &[&Login], words: &[&str]) -> io::Result<Value> {
     if logins.iter().all(|login| login.user.is_none()) {
         let reply = connection.ask(words)?;
-        if !is_error(&reply, "NOAUTH") {
+        if logins.is_empty() || !is_error(&reply, "NOAUTH") {
             return Ok(reply);
         }
     }
