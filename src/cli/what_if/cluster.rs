@@ -5,17 +5,18 @@ use std::{cmp::Reverse, collections::BTreeSet, process::ExitCode};
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
+use super::present::{self, Present};
 use super::report::{Doubles, Repair, Summary};
 use super::rows::{CLASSES, Noun, Row, Target};
-use super::{Format, Input, Job, MOST_MOVES, WhatIfArgs, check_gates, one_error, output};
+use super::{
+    Format, Input, Job, MOST_MOVES, WhatIfArgs, already_down, conclude, one_error, output,
+};
 use super::{outage_json, rules, start_job};
 use crate::base::{Dur, tr};
 use crate::production::what_if::grow::{add_host, grow};
-use crate::production::what_if::now::{Present, present};
 use crate::production::what_if::survey::{Case, MOST_NODES, Observer as _, Survey, relapse};
 use crate::production::what_if::{
     Class, Layout,
-    compare::differences,
     loss::{Kind, Unit},
     moves::repair_while,
     read::Guess,
@@ -26,7 +27,7 @@ use crate::report::{counted, grouped};
 struct Findings<'a> {
     args: &'a WhatIfArgs,
     survey: Survey<'a>,
-    present: Option<Present>,
+    present: Present,
     advice: Advice,
     /// If Ctrl-C interrupted the run, how many failures had been simulated, and the total.
     stopped: Option<(u64, u64)>,
@@ -54,11 +55,27 @@ pub(super) fn run(
     paste: &Input,
     hosts: Option<&Input>,
 ) -> Result<ExitCode, String> {
-    let (layout, present) = args.format.read(|| read(args, paste, hosts))?;
+    let read = || Layout::read(&paste.name, paste.text.as_bytes()).map_err(one_error);
+    let mut layout = match args.format.read(read) {
+        Ok(layout) => layout,
+        Err(error) => return present::without_layout(args, paste, error, "already_failing"),
+    };
+    layout.version = args.version_of(&paste.text);
+    if let Some(hosts) = hosts {
+        layout = args.format.read(|| placed(layout.clone(), hosts))?;
+    }
     let run = start_job();
+    let present = Present::of(args, paste, is_master_down(&layout), &run);
+    if !present.needs_survey(args) {
+        return present.show_alone(args, &run);
+    }
     let mut survey = Survey::new(&layout, !args.single, &run);
     survey.simulate(args.node_timeout, args.trials, &run)?;
-    let advice = args.format.lang().scope(|| advice(args, &survey, &run))?;
+    let advice = if present.is_calm() {
+        args.format.lang().scope(|| advice(args, &survey, &run))?
+    } else {
+        Advice::default()
+    };
     run.bar.finish_and_clear();
     let stopped = run.is_stopped().then(|| survey.tried(args.trials));
     let findings = Findings { args, survey, present, advice, stopped };
@@ -67,27 +84,16 @@ pub(super) fn run(
         Format::Text => output::show(&summary.report(args.show))?,
         Format::Json => args.format.lang().scope(|| output::json(&findings.json()))?,
     }
-    Ok(check_gates(args, &summary))
+    conclude(args, &summary)
 }
 
-/// Returns the cluster, and the trouble that it is in now.
-fn read(
-    args: &WhatIfArgs,
-    paste: &Input,
-    hosts: Option<&Input>,
-) -> Result<(Layout, Option<Present>), String> {
-    let (mut layout, views, believed) =
-        Layout::read_views(&paste.name, &paste.text).map_err(one_error)?;
-    if let Some(hosts) = hosts {
-        layout.place(&hosts.name, &hosts.text).map_err(one_error)?;
-    }
-    layout.version = args.version_of(&paste.text);
-    let differences = differences(&views, believed);
-    let Some(present) = present(&layout, &views[believed], args.node_timeout) else {
-        return Ok((layout, Present::of(differences)));
-    };
-    layout.notes.splice(0..0, differences);
-    Ok((layout, Some(present)))
+fn placed(mut layout: Layout, hosts: &Input) -> Result<Layout, String> {
+    layout.place(&hosts.name, &hosts.text).map_err(one_error)?;
+    Ok(layout)
+}
+
+fn failing(layout: &Layout) -> Vec<&str> {
+    layout.members.iter().filter(|m| m.failing).map(|m| m.addr.as_str()).collect()
 }
 
 fn is_master_down(layout: &Layout) -> bool {
@@ -171,7 +177,8 @@ impl Findings<'_> {
             l.version,
             Dur::ms(args.node_timeout).rounded()
         );
-        let mut notes = Vec::from_iter(Guess::of(&l.members).map(|guess| guess.note()));
+        let mut notes = Vec::from_iter(already_down(&failing(l)));
+        notes.extend(Guess::of(&l.members).map(|guess| guess.note()));
         notes.extend(l.notes.iter().cloned());
         if !args.single && l.members.len() > MOST_NODES {
             notes.push(tr!(
@@ -195,8 +202,7 @@ impl Findings<'_> {
             deployment,
             options: "--hosts, --version, --node-timeout",
             hosts,
-            present: self.present.as_ref(),
-            is_outage: is_master_down(l),
+            present: &self.present,
             notes,
             singles: rows(&survey.singles, usize::MAX),
             doubles: Doubles {
@@ -283,16 +289,13 @@ impl Findings<'_> {
     fn json(&self) -> impl Serialize {
         let advice = &self.advice;
         let layout = self.survey.layout;
-        let mut notes = self.present.as_ref().map(Present::all_json_notes).unwrap_or_default();
+        let mut notes = self.present.json_notes();
+        notes.extend(already_down(&failing(layout)));
         notes.extend(Guess::of(&layout.members).map(|guess| guess.json_note()));
         notes.extend(layout.notes.iter().cloned());
         Page {
-            already_failing: layout
-                .members
-                .iter()
-                .filter(|m| m.failing)
-                .map(|m| &*m.addr)
-                .collect(),
+            present: self.present.json(),
+            already_failing: failing(layout),
             commands: &advice.commands,
             double: Cases(self, &self.survey.doubles),
             extract: self.survey.takes_extracts().then_some(true),
@@ -336,6 +339,8 @@ fn sort_key(unit: &Unit) -> String {
 /// The report as JSON. The cases are serialised one by one, because there may be half a million.
 #[derive(Serialize)]
 struct Page<'a> {
+    #[serde(flatten)]
+    present: present::Fields<'a>,
     already_failing: Vec<&'a str>,
     commands: &'a [String],
     double: Cases<'a>,

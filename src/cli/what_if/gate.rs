@@ -75,7 +75,16 @@ impl Gate {
                 (ms >= limit).then(|| too_long(row, ms))
             })?,
         };
-        Some(tr!("gate `{}` failed: {why}", "未通过 `{}` 检查：{why}", self.text))
+        Some(self.failed(&why))
+    }
+
+    /// Returns why a deployment that may lack a master does not meet the condition.
+    pub(super) fn failure_in_trouble(&self) -> String {
+        self.failed(&tr!("the deployment is already in trouble", "部署已经出了故障"))
+    }
+
+    fn failed(&self, why: &str) -> String {
+        tr!("gate `{}` failed: {why}", "未通过 `{}` 检查：{why}", self.text)
     }
 }
 

@@ -1,5 +1,5 @@
-//! `slotscope what-if`: finds which node, host, rack and zone failures a real cluster survives, and
-//! suggests commands that remove single points of failure.
+//! `slotscope what-if`: says how to get a real deployment out of trouble, finds which node, host,
+//! rack and zone failures it survives, and suggests commands that remove single points of failure.
 
 use std::collections::BTreeSet;
 use std::io::Write as _;
@@ -11,6 +11,8 @@ use serde_json::{Value, json};
 
 use super::{Format, Job, finish, milliseconds, one_error, output, read_paste};
 use crate::base::tr;
+use crate::explain::summary::some_names;
+use crate::files::check_writable;
 use crate::lab::stats::quantile;
 use crate::production::evidence::{Address, Evidence};
 use crate::production::what_if::{host_map, sentinels::is_sentinel, survey::Observer};
@@ -23,6 +25,7 @@ use report::Summary;
 mod cluster;
 mod gate;
 mod live;
+mod present;
 mod report;
 mod rows;
 mod sentinels;
@@ -37,10 +40,12 @@ mod sentinels;
         "Find the failures that your cluster would not survive\n\n\
          Examines every single and double failure of nodes, hosts, racks and zones. Reports which \
          are harmless, which cause an outage and which are fatal, and suggests commands that \
-         prevent the fatal ones.",
+         prevent the fatal ones. If something has already failed, it rehearses the remedies in \
+         simulations, and prints the best one.",
         "找出你的集群承受不了的故障\n\n\
          逐一检查节点、主机、机架和可用区的单个故障和双重故障，报告哪些无害、哪些会造成短暂不可用、\
-         哪些是致命的，并给出消除致命故障的命令。"
+         哪些是致命的，并给出消除致命故障的命令。如果已经出了故障，则在模拟中演练各种办法，\
+         给出最好的一种。"
     )
 )]
 pub struct WhatIfArgs {
@@ -108,6 +113,11 @@ pub struct WhatIfArgs {
          max）。可重复使用"
     ))]
     gate: Vec<Gate>,
+    #[arg(long, value_name = "FILE", help = tr!(
+        "If something has failed, save the rehearsal of the plan as a scenario",
+        "如果已经出了故障，把方案的演练保存为场景文件"
+    ))]
+    save: Option<PathBuf>,
     #[arg(long, value_name = "VERSION", value_parser = output::read_version, help = tr!(
         "Redis or Valkey version to simulate, such as valkey-9.1 [default: detected from the \
          input, or redis-7.0]",
@@ -219,6 +229,9 @@ fn try_run(args: &WhatIfArgs) -> Result<ExitCode, String> {
     if args.collect {
         return print_script(args);
     }
+    if let Some(path) = &args.save {
+        check_writable(path)?;
+    }
     let paste = Input::replies(args)?;
     let node_timeout = args.given_node_timeout.or_else(|| paste.node_timeout());
     let args =
@@ -248,14 +261,17 @@ fn start_job() -> Job {
     Job::new(0, &tr!("trials", "次试验"))
 }
 
-/// Prints the gates that have failed, and returns the exit code.
-fn check_gates(args: &WhatIfArgs, summary: &Summary<'_>) -> ExitCode {
-    let mut code = 0;
-    for failure in args.gate.iter().filter_map(|gate| gate.failure(&summary.singles)) {
-        output::error(failure);
-        code = 1;
-    }
-    ExitCode::from(if summary.stopped.is_some() { 130 } else { code })
+/// Ends a report that has a survey, and returns the exit code.
+fn conclude(args: &WhatIfArgs, summary: &Summary<'_>) -> Result<ExitCode, String> {
+    let failures = args.gate.iter().filter_map(|gate| gate.failure(&summary.singles));
+    summary.present.conclude(args, failures.collect(), summary.stopped.is_some())
+}
+
+/// Returns the note about processes that the survey treats as lost, if there are any.
+fn already_down(names: &[&str]) -> Option<String> {
+    (!names.is_empty()).then(|| {
+        tr!("already down, and treated as lost: {}", "已经下线，按故障计算：{}", some_names(names))
+    })
 }
 
 /// Returns the simulated version for JSON.

@@ -1,10 +1,11 @@
 //! The report of `slotscope what-if`, which is the same for clusters and for Sentinel.
 
+use super::present::Present;
 use super::rows::{CLASSES, Row, detailed, grouped_singles};
 use crate::base::tr;
 use crate::cli::{output, part};
-use crate::production::what_if::{Class, now::Present};
-use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
+use crate::production::what_if::Class;
+use crate::report::{Report, Tone, counted, grouped};
 
 /// The default of `--show`, without and with `-v`.
 const ROWS: usize = 4;
@@ -18,9 +19,7 @@ pub(super) struct Summary<'a> {
     /// The options that change the assumptions.
     pub options: &'static str,
     pub hosts: usize,
-    pub present: Option<&'a Present>,
-    /// Whether a master is down now.
-    pub is_outage: bool,
+    pub present: &'a Present,
     pub notes: Vec<String>,
     /// All single failures, worst first.
     pub singles: Vec<Row<'a>>,
@@ -70,11 +69,9 @@ impl Summary<'_> {
     /// `show` is the maximum number of rows for each class.
     pub fn report(&self, show: Option<usize>) -> Report {
         let mut report = output::report();
-        if let Some(present) = self.present {
-            add_present(&mut report, present, self.is_outage);
-            report.blank();
-        }
-        if !self.is_outage {
+        let present = self.present;
+        present.add_trouble(&mut report);
+        if !present.is_urgent() {
             self.add_verdict(&mut report);
         }
         if let Some((tried, all)) = self.stopped {
@@ -84,7 +81,10 @@ impl Summary<'_> {
         if report.is_verbose() {
             report.aside(&self.deployment);
             self.add_all_failures(&mut report, Doubles::most_rows(show));
-        } else if !self.is_outage {
+        } else if present.has_trouble() {
+            report.aside(tr!("Each failure: -v", "逐项查看：-v"));
+            return report;
+        } else {
             report.aside(&self.deployment);
             report.blank();
             report.table(grouped_singles(&self.singles, self.hosts, show.unwrap_or(ROWS)));
@@ -95,16 +95,12 @@ impl Summary<'_> {
         }
         report.notes(&self.notes);
         report.blank();
-        if self.is_outage {
-            report.aside(tr!(
-                "First end the outage. Then run what-if again, to see which changes help.",
-                "请先恢复服务，再运行一次 what-if，查看哪些改动有用。"
-            ));
-            return report;
+        if present.is_calm() {
+            self.add_repair(&mut report);
         }
-        self.add_repair(&mut report);
+        report.blank();
+        present.add_question(&mut report);
         if !report.is_verbose() {
-            report.blank();
             report.aside(tr!(
                 "Each failure: -v. Other assumptions: {}",
                 "逐项查看：-v。修改假设：{}",
@@ -130,6 +126,13 @@ impl Summary<'_> {
                         "The {subject} did not always recover from the failure of {}.",
                         "{} 故障后，{subject}并非每次都能恢复。",
                         row.title()
+                    ),
+                ),
+                None if self.present.has_trouble() => (
+                    Tone::Plain,
+                    tr!(
+                        "The {subject} would survive one more failure.",
+                        "{subject}还能再承受一个故障。"
                     ),
                 ),
                 None => (
@@ -272,19 +275,6 @@ fn doubles_sentence(counts: [usize; 3]) -> Option<String> {
             grouped(counts[0])
         )
     })
-}
-
-fn add_present(report: &mut Report, present: &Present, is_outage: bool) {
-    report.answer(if is_outage { Tone::Bad } else { Tone::Warning }, &present.verdict);
-    let mut facts = Table::new(["", ""].map(Column::left));
-    for (label, fact) in &present.facts {
-        facts.row([Cell::new(Tone::Dim, label), fact.into()]);
-    }
-    report.table(facts);
-    if is_outage {
-        report.blank();
-    }
-    present.advice.add_to(report);
 }
 
 /// Adds a command, an instruction, or an instruction that ends with something to copy. The part to

@@ -4,16 +4,16 @@ use std::{collections::BTreeSet, process::ExitCode};
 
 use serde_json::{Value, json};
 
+use super::present::{self, Present};
 use super::report::{Doubles, Repair, Summary};
 use super::rows::{CLASSES, Noun, Row, Target};
-use super::{Format, Input, MOST_MOVES, WhatIfArgs, check_gates, one_error, output};
+use super::{Format, Input, MOST_MOVES, WhatIfArgs, already_down, conclude, one_error, output};
 use super::{outage_json, rules, start_job};
 use crate::base::{Dur, tr};
 use crate::lab::parallel::par_map;
 use crate::lab::stats::sorted;
 use crate::production::what_if::Class;
 use crate::production::what_if::loss::{Unit, are_two};
-use crate::production::what_if::now::Present;
 use crate::production::what_if::rearrange::{
     after_failovers, commands, fatal, prove, prove_next, repair,
 };
@@ -54,19 +54,25 @@ pub(super) fn run(
     hosts: Option<&Input>,
 ) -> Result<ExitCode, String> {
     let lang = args.format.lang();
-    let watch = args.format.read(|| {
-        let mut watch = Watch::read(&paste.name, &paste.text).map_err(one_error)?;
-        if let Some(hosts) = hosts {
-            watch.place(&hosts.name, &hosts.text).map_err(one_error)?;
-        }
-        watch.version = args.version_of(&paste.text);
-        Ok(watch)
-    })?;
+    let read = || Watch::read(&paste.name, &paste.text).map_err(one_error);
+    let mut watch = match args.format.read(read) {
+        Ok(watch) => watch,
+        Err(error) => return present::without_layout(args, paste, error, "already_down"),
+    };
+    watch.version = args.version_of(&paste.text);
+    if let Some(hosts) = hosts {
+        watch = args.format.read(|| placed(watch.clone(), hosts))?;
+    }
     if args.node_timeout != super::NODE_TIMEOUT_MS {
         output::warn(tr!(
             "--node-timeout has no effect on sentinels, which use their own down-after-milliseconds",
             "--node-timeout 对哨兵不起作用，哨兵使用自己的 down-after-milliseconds"
         ));
+    }
+    let run = start_job();
+    let present = Present::of(args, paste, watch.is_master_down(), &run);
+    if !present.needs_survey(args) {
+        return present.show_alone(args, &run);
     }
     let (down, unplaced) = (watch.down(), watch.unplaced());
     let units: Vec<Unit> =
@@ -80,7 +86,6 @@ pub(super) fn run(
         doubles.extend(others.map(|b| case(vec![a.clone(), b.clone()])));
     }
     // Double failures are classified analytically rather than simulated.
-    let run = start_job();
     let failovers = singles.iter().filter(|c| c.judged.class == Class::Degraded).count();
     run.expects(failovers as u64 * args.trials);
     let outages = par_map(singles.len(), |i| {
@@ -97,21 +102,33 @@ pub(super) fn run(
     });
     singles.iter_mut().zip(outages).for_each(|(c, outages)| c.outages = outages);
     run.bar.finish_and_clear();
-    let advice = if run.goes_on() { lang.scope(|| advice(&watch)) } else { Advice::default() };
+    let advice = if run.goes_on() && present.is_calm() {
+        lang.scope(|| advice(&watch))
+    } else {
+        Advice { fatal: fatal(&watch), next: fatal_after_failover(&watch), ..Advice::default() }
+    };
     let stopped = (!run.goes_on()).then(|| {
         let is_tried =
             |c: &&Case| c.judged.class != Class::Degraded || c.outages.len() as u64 == args.trials;
         let (tried, all) = (singles.iter().filter(is_tried).count(), singles.len());
         ((tried + doubles.len()) as u64, (all + doubles.len()) as u64)
     });
-    let present = lang.scope(|| watch.present());
     let findings = Findings { watch: &watch, present, singles, doubles, advice, stopped };
     let summary = findings.summary(args.show);
     match args.format {
         Format::Text => output::show(&summary.report(args.show))?,
         Format::Json => output::json(&lang.scope(|| findings.json()))?,
     }
-    Ok(check_gates(args, &summary))
+    conclude(args, &summary)
+}
+
+fn placed(mut watch: Watch, hosts: &Input) -> Result<Watch, String> {
+    watch.place(&hosts.name, &hosts.text).map_err(one_error)?;
+    Ok(watch)
+}
+
+fn failing(watch: &Watch) -> Vec<&str> {
+    watch.processes.iter().filter(|p| p.down).map(|p| p.addr.as_str()).collect()
 }
 
 fn advice(watch: &Watch) -> Advice {
@@ -135,7 +152,7 @@ fn fatal_after_failover(watch: &Watch) -> usize {
 
 struct Findings<'a> {
     watch: &'a Watch,
-    present: Option<Present>,
+    present: Present,
     singles: Vec<Case>,
     doubles: Vec<Case>,
     advice: Advice,
@@ -157,7 +174,7 @@ impl Findings<'_> {
             Dur::ms(w.down_after_ms.max(0) as u64).rounded(),
             w.version
         );
-        let mut notes = Vec::new();
+        let mut notes = Vec::from_iter(already_down(&failing(w)));
         if !w.unplaced().is_empty() {
             notes.push(tr!(
                 "The host of the queried sentinel is unknown, so the worst case is assumed. Add \
@@ -173,8 +190,7 @@ impl Findings<'_> {
             deployment,
             options: "--hosts, --version",
             hosts: placed.map(|p| &p.host).collect::<BTreeSet<_>>().len(),
-            present: self.present.as_ref(),
-            is_outage: w.is_master_down(),
+            present: &self.present,
             notes,
             singles: self.rows(&self.singles, usize::MAX),
             doubles: Doubles {
@@ -240,7 +256,8 @@ impl Findings<'_> {
 
     fn json(&self) -> Value {
         let Findings { watch: w, advice, .. } = self;
-        let mut notes = self.present.as_ref().map(Present::all_json_notes).unwrap_or_default();
+        let mut notes = self.present.json_notes();
+        notes.extend(already_down(&failing(w)));
         notes.extend(w.json_notes());
         let case = |c: &Case| {
             json!({
@@ -251,7 +268,10 @@ impl Findings<'_> {
                 "outage_ms": outage_json(&c.outages),
             })
         };
+        let present = self.present.json();
         let mut all = json!({
+            "trouble": present.trouble,
+            "question": present.question,
             "master": w.name,
             "quorum": w.quorum,
             "single": self.singles.iter().map(case).collect::<Vec<_>>(),
@@ -259,7 +279,7 @@ impl Findings<'_> {
             "commands": advice.commands,
             "fatal_after": advice.fatal,
             "fatal_after_failover": advice.next,
-            "already_down": w.down().iter().map(|&i| &w.processes[i].addr).collect::<Vec<_>>(),
+            "already_down": failing(w),
             "notes": notes,
             "rules": rules(w.version),
             "proof": {"losses": advice.proof.0, "served_again": advice.proof.1},

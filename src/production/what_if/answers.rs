@@ -234,8 +234,8 @@ impl Watch {
         let down = is_down(r);
         if is_unconnected(r) {
             self.notes.push(tr!(
-                "{addr} has no connection yet, or has just lost it: ask again in some seconds",
-                "{addr} 尚未连上，或刚刚断开：请过几秒再问一次"
+                "{addr} is `disconnected`, but not marked as down",
+                "{addr} 处于 `disconnected` 状态，但未被标记为下线"
             ));
         }
         let greets = part == Part::Sentinel
@@ -243,10 +243,8 @@ impl Watch {
             && ms("last-hello-message").is_some_and(|age| age < self.fresh());
         if greets {
             self.notes.push(tr!(
-                "{addr} cannot be reached, but says hello: it runs. Look at `bind` and \
-                 `protected-mode` in its sentinel.conf, and at firewalls on its port",
-                "{addr} 无法连接，但仍在发送 hello 消息，说明它在运行。请检查它的 sentinel.conf \
-                 中的 `bind` 和 `protected-mode`，以及该端口的防火墙"
+                "{addr} cannot be reached, but says hello, so it runs",
+                "{addr} 无法连接，但仍在发送 hello 消息，说明它在运行"
             ));
         }
         let alone = ms("master-link-down-time").unwrap_or(0);
@@ -256,9 +254,8 @@ impl Watch {
             && alone > STALE * self.down_after_ms;
         if stale {
             self.notes.push(tr!(
-                "{addr} has had no link to its master for {} s and is not promoted: look at \
-                 `masterauth`, `bind` and firewalls",
-                "{addr} 与主节点断开已有 {} 秒，不会被提升：请检查 `masterauth`、`bind` 和防火墙",
+                "{addr} has had no link to its master for {} s, which is too long for a promotion",
+                "{addr} 与主节点断开已有 {} 秒，时间太长，不符合提升的条件",
                 alone / 1000
             ));
         }

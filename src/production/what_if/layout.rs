@@ -4,11 +4,11 @@
 use super::compare::most_credible;
 use super::places::{Key, places_of, reject_twins};
 pub use super::places::{Place, places};
-use super::read::{is_failing, read};
+use super::read::read;
 use crate::files::{lookalike, shell_quote};
 use crate::production::evidence::Reading;
 use crate::redis::rules::Version;
-use crate::text::{NodeFlags, NodeLine, NodesText, paste};
+use crate::text::{NodesText, paste};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Member {
@@ -64,21 +64,14 @@ pub struct Layout {
 
 impl Layout {
     /// Parses CLUSTER NODES output, a nodes.conf or `redis-cli --cluster check` output. Nodes with
-    /// the same IP address are assumed to share a host.
+    /// the same IP address are assumed to share a host. Of several tables, the most credible one
+    /// is used.
     ///
     /// # Errors
     /// Returns all errors: invalid lines, duplicate names or addresses, slots with several owners
     /// or none, and replicas of unknown masters.
     pub fn read(name: &str, text: &[u8]) -> Result<Layout, Vec<String>> {
-        Ok(Layout::read_views(name, &String::from_utf8_lossy(text))?.0)
-    }
-
-    /// Like [`Layout::read`], for input that contains the node tables of several nodes. Builds the
-    /// layout from the most credible table, and also returns all tables and that table's index.
-    pub(crate) fn read_views(
-        name: &str,
-        text: &str,
-    ) -> Result<(Layout, Vec<NodesText>, usize), Vec<String>> {
+        let text = &*String::from_utf8_lossy(text);
         let explain = |errors| lookalike::explain(errors, name, text);
         let Reading { evidence, views, left_out } = Reading::of(name, text)?;
         let (views, note) = views.latest(left_out);
@@ -98,14 +91,10 @@ impl Layout {
                 .filter(|n| n.name == me.name)
                 .for_each(|n| n.open.clone_from(&me.open));
         }
-        let is_up = |n: &NodeLine| {
-            n.slots.is_empty() || n.flags.has(NodeFlags::MYSELF) || n.connected && !is_failing(n)
-        };
-        let all_up = views.iter().all(|view| view.nodes.iter().all(is_up));
-        let mut layout = read(name, &table, all_up).map_err(explain)?;
+        let mut layout = read(name, &table).map_err(explain)?;
         reject_twins(name, layout.members.iter().map(|m| m.host.as_str()))?;
         layout.notes.splice(0..0, note);
-        Ok((layout, views, believed))
+        Ok(layout)
     }
 
     /// Sets the host, rack and zone of each node according to a host map. See [`places`] for its

@@ -9,14 +9,13 @@
 //! Sentinel deployments. Start with [`loss::judge`].
 
 mod answers;
-pub(crate) mod compare;
+mod compare;
 pub(crate) mod extract;
 pub mod grow;
 pub(crate) mod host_map;
 pub mod layout;
 pub mod loss;
 pub mod moves;
-pub(crate) mod now;
 mod places;
 pub(crate) mod read;
 pub mod rearrange;

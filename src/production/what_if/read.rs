@@ -6,7 +6,7 @@ use super::layout::{Layout, Member};
 use super::places::is_loopback;
 use crate::base::{listed, tr};
 use crate::redis::rules::Version;
-use crate::report::{grouped, with_help};
+use crate::report::grouped;
 use crate::slot::SLOTS;
 use crate::text::{NodeFlags, NodeLine, NodeName, NodesText, OpenSlot};
 
@@ -15,11 +15,11 @@ const HERE: &str = "127.0.0.1";
 /// Maximum number of open slots to list.
 const SHOWN: usize = 5;
 
-/// Converts parsed nodes to a layout. `all_up` means that every slot-owning master is reachable.
+/// Converts parsed nodes to a layout.
 ///
 /// # Errors
 /// Returns all errors. See [`Layout::read`].
-pub(super) fn read(file: &str, text: &NodesText, all_up: bool) -> Result<Layout, Vec<String>> {
+pub(super) fn read(file: &str, text: &NodesText) -> Result<Layout, Vec<String>> {
     let mut notes = Vec::new();
     let mut all = text.nodes.clone();
     let alive: BTreeSet<String> = all.iter().filter(|n| !is_failing(n)).map(address).collect();
@@ -41,7 +41,7 @@ pub(super) fn read(file: &str, text: &NodesText, all_up: bool) -> Result<Layout,
         nodes.iter().enumerate().map(|(k, n)| (n.name, k)).collect();
     let master = |n: &NodeLine| n.master.and_then(|m| index.get(&m).copied());
     let mut members: Vec<Member> = nodes.iter().map(|n| member(n, master(n))).collect();
-    notes.extend(open_slots(&nodes, &members, all_up));
+    notes.extend(open_slots(&nodes, &members));
     let asked = nodes
         .iter()
         .zip(&members)
@@ -78,15 +78,13 @@ fn leftover(n: &NodeLine) -> String {
     }
     tr!(
         "node {id}... has no slots, and no address or one that another node has now: it was \
-         replaced or reset. CLUSTER FORGET {} on every node removes it",
-        "节点 {id}... 没有槽，也没有地址，或地址已被别的节点占用：它已被替换或重置。\
-         在每个节点上执行 CLUSTER FORGET {} 即可移除它",
-        n.name
+         replaced or reset, and is left out",
+        "节点 {id}... 没有槽，也没有地址，或地址已被别的节点占用：它已被替换或重置，已忽略"
     )
 }
 
 /// Returns a node's address, falling back to a prefix of its id.
-pub(super) fn address(n: &NodeLine) -> String {
+fn address(n: &NodeLine) -> String {
     if is_lost(n) {
         let id = &n.name.as_str()[..8];
         let was = if n.ip.is_empty() {
@@ -163,8 +161,7 @@ fn mistakes(file: &str, nodes: &[&NodeLine]) -> Vec<String> {
     };
     let orphans = nodes.iter().filter(is_orphan).map(|n| address(n)).collect::<Vec<_>>();
     // Don't report unowned slots if there are other errors, which may be what caused them.
-    let is_whole = !wrong.is_empty() || bare == 0 && orphans.is_empty();
-    if !is_whole && bare > 0 {
+    if wrong.is_empty() && bare > 0 {
         let first = owner.iter().position(Option::is_none).unwrap_or(0);
         wrong.push(match bare {
             1 => tr!("{file}: slot {first} has no owner", "{file}: 槽 {first} 不属于任何节点"),
@@ -182,47 +179,11 @@ fn mistakes(file: &str, nodes: &[&NodeLine]) -> Vec<String> {
         )
     };
     wrong.extend(orphans.iter().map(orphan));
-    if !is_whole && let Some(node) = nodes.iter().find(|n| !is_failing(n)) {
-        wrong[0] = with_help(&wrong[0], incomplete(node, nodes));
-    }
     wrong
 }
 
-/// Explains how to get complete output when a master is missing from it. Also warns against
-/// `redis-cli --cluster fix`, which would assign that master's slots to other nodes.
-fn incomplete(node: &NodeLine, nodes: &[&NodeLine]) -> String {
-    let ask = member(node, None).ask();
-    let warning = crate::explain::restart::Files::Unknown.warning();
-    let next = if nodes.iter().any(|n| n.flags.has(NodeFlags::MYSELF)) {
-        tr!(
-            "Either the text is cut off, or a master was removed. Next: `{ask} cluster info`. \
-             With cluster_known_nodes above {}, paste the complete text. Otherwise, copy the \
-             data of its replicas before anything else.\n{warning}.\nThen start the node that had \
-             the slots, and add it again with `cluster meet`.",
-            "可能是文本被截断了，也可能是某个主节点已被移除。请先执行 `{ask} cluster info`。\
-             如果 cluster_known_nodes 大于 {}，请粘贴完整的文本；否则，先备份它的从节点上的数据。\
-             \n{warning}。\n然后启动原先持有这些槽的节点，并用 `cluster meet` 把它加回集群。",
-            nodes.len()
-        )
-    } else {
-        tr!(
-            "Their master is probably down, because `--cluster check` leaves out nodes that it \
-             cannot reach.\n{warning}.\nNext: pass the output of `{ask} cluster nodes` to what-if, \
-             which shows the replica to promote.",
-            "这些槽的主节点很可能已宕机，因为 `--cluster check` 不列出连不上的节点。\n\
-             {warning}。\n下一步：把 `{ask} cluster nodes` 的输出交给 what-if，\
-             它会指出该提升哪个从节点。"
-        )
-    };
-    tr!(
-        "{next}\nDo not run `redis-cli --cluster fix`: if the master returns later, it deletes \
-         its keys.",
-        "{next}\n不要执行 `redis-cli --cluster fix`：主节点之后一旦回来，就会删除自己的键。"
-    )
-}
-
 /// Returns a note about open slots.
-fn open_slots(nodes: &[&NodeLine], members: &[Member], all_up: bool) -> Option<String> {
+fn open_slots(nodes: &[&NodeLine], members: &[Member]) -> Option<String> {
     let name = |id: NodeName| {
         let at = nodes.iter().position(|n| n.name == id);
         at.map_or_else(|| format!("{}...", &id.as_str()[..8]), |k| members[k].addr.clone())
@@ -242,33 +203,12 @@ fn open_slots(nodes: &[&NodeLine], members: &[Member], all_up: bool) -> Option<S
         if all.len() == 1 { ("slot", "is", "it") } else { ("slots", "are", "them") };
     let more = if all.len() > SHOWN { ", ..." } else { "" };
     let shown = all.iter().take(SHOWN).cloned().collect::<Vec<_>>().join(", ");
-    // redis-cli can close an open slot only on a master.
-    let on_replica =
-        nodes.iter().zip(members).find(|(n, m)| !n.open.is_empty() && m.master.is_some());
-    let cure = match on_replica.and_then(|(n, m)| Some((n.open.first()?, &members[m.master?]))) {
-        _ if !all_up => tr!(
-            "close {them} when all masters can be reached again",
-            "请等所有主节点都能连上后再结束迁移"
-        ),
-        Some((OpenSlot::Migrating(slot, _) | OpenSlot::Importing(slot, _), master)) => {
-            let others = tr!(", and the same for the others", "，其余的槽同理");
-            let more = if all.len() > 1 { others.as_str() } else { "" };
-            tr!(
-                "`{} cluster setslot {slot} stable` on the master closes it{more}",
-                "在主节点上执行 `{} cluster setslot {slot} stable` 可以结束迁移{more}",
-                master.ask()
-            )
-        }
-        None => {
-            tr!("redis-cli --cluster fix closes {them}", "`redis-cli --cluster fix` 可以结束迁移")
-        }
-    };
     (!all.is_empty()).then(|| {
         tr!(
             "{} {slot} {verb} open: {shown}{more}: a resharding runs, or was broken off; a \
-             failover loses track of {them}, and {cure}",
+             failover loses track of {them}",
             "{} 个槽处于迁移状态：{shown}{more}。重新分片正在进行，或曾被中断。\
-             故障转移会丢掉迁移状态；{cure}",
+             故障转移会丢掉迁移状态",
             all.len()
         )
     })
@@ -277,26 +217,15 @@ fn open_slots(nodes: &[&NodeLine], members: &[Member], all_up: bool) -> Option<S
 /// Places nodes with a loopback address on the host of the node that printed the table, because no
 /// other host can reach such an address. Returns a note about this.
 fn misnamed(members: &mut [Member], asked: &str) -> Option<String> {
-    let other = members
-        .iter()
-        .find(|m| m.host != asked && !is_loopback(&m.host) && !m.failing)
-        .map(Member::ask);
     let mut here: Vec<&mut Member> = members.iter_mut().filter(|m| is_loopback(&m.host)).collect();
     here.iter_mut().for_each(|m| m.host = asked.into());
-    let first = here.first()?;
-    let port = first.addr.rsplit_once(':').map_or("", |(_, port)| port);
+    if here.is_empty() {
+        return None;
+    }
     let names = listed(&here.iter().map(|m| &m.addr).collect::<Vec<_>>());
-    let cure = other.map(|ask| {
-        tr!(
-            ": `{ask} cluster meet {asked} {port}` tells them the right one",
-            "：执行 `{ask} cluster meet {asked} {port}` 可以告知正确的地址"
-        )
-    });
     Some(tr!(
-        "{names} runs on {asked}, but is known by an address at which other hosts cannot reach \
-         it{}",
-        "{names} 运行在 {asked} 上，但集群记录的地址是其他主机连不上的{}",
-        cure.unwrap_or_default()
+        "{names} runs on {asked}, but is known by an address at which other hosts cannot reach it",
+        "{names} 运行在 {asked} 上，但集群记录的地址是其他主机连不上的"
     ))
 }
 

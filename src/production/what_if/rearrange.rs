@@ -286,7 +286,6 @@ impl Change {
                 };
                 w.processes.iter().filter(|p| p.greets).map(admit).collect()
             }
-            Change::Start(i) if w.processes[*i].part == Part::Master => w.repair().notes(),
             Change::Start(i) => vec![tr!("start {} again", "重新启动 {}", w.processes[*i].addr)],
             Change::Quorum(n) => tell(None, &format!("sentinel set {name} quorum {n}")),
             Change::Allow(i) => {

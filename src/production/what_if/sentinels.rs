@@ -9,12 +9,9 @@ use std::{collections::BTreeSet, net::Ipv4Addr, sync::Arc};
 
 use super::answers::read;
 use super::loss::{Class, Kind as UnitKind, Placed, Reason, Unit, units_of};
-use super::now::Present;
 use super::places::{Key, places_of, reject_twins};
 use crate::base::{Dur, tr};
-use crate::explain::restart::{Advice, Condition, Files, Promotion, Step};
-use crate::explain::watch::{failover_on, promote_by_hand, votes_needed};
-use crate::files::shell_quote;
+use crate::explain::watch::votes_needed;
 use crate::params::{Config, MonitorConf, ReplicaOf, SentinelConf};
 use crate::production::evidence::is_about_sentinels;
 use crate::redis::rules::{Rules, Version};
@@ -25,9 +22,6 @@ use crate::world::{World, net::NetModel};
 
 /// Placeholder for the queried sentinel's address, which does not appear in its replies.
 pub const ASKED: &str = "asked";
-
-/// A failover normally finishes within this many seconds of a sentinel considering the master down.
-const USUAL_FAILOVER_S: u64 = 10;
 
 /// The type of a process.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -172,117 +166,8 @@ impl Watch {
         (0..self.processes.len()).filter(|&i| self.processes[i].down).collect()
     }
 
-    /// Describes which processes are down, whether a failover will follow, and what to do next.
-    /// `None` if every process is up.
-    pub(crate) fn present(&self) -> Option<Present> {
-        let down = self.down();
-        let names: Vec<&str> = down.iter().map(|&i| self.processes[i].addr.as_str()).collect();
-        if names.is_empty() {
-            return None;
-        }
-        let mut present = Present::default();
-        present.add_down(&names);
-        present.json_notes.push(format!("already down, and treated as lost: {}", names.join(", ")));
-        let now = self.judge(&down);
-        if !now.master {
-            let are = if names.len() == 1 { "is" } else { "are" };
-            present.verdict = tr!(
-                "{} {are} marked as down, but the master is running.",
-                "有 {}被标记为下线，但主节点仍在运行。",
-                counted(names.len(), "process", "个进程")
-            );
-            present.json_notes.push(format!("  ok     {}", now.why));
-            return Some(present);
-        }
-        let mut since = String::new();
-        if let Some(seconds) = self.down_s {
-            since = format!("master down for {seconds} s: ");
-            present.facts.push((tr!("down for", "已持续"), Dur::secs(seconds).rounded()));
-        }
-        let is_late = self.down_s.is_some_and(|s| s > USUAL_FAILOVER_S);
-        if now.class != Class::Fatal && !is_late {
-            present.verdict = tr!(
-                "The master is marked as down, but a failover should follow.",
-                "主节点被标记为下线，不过故障转移应该很快就会发生。"
-            );
-            present.advice = Advice::before_any_start(tr!(
-                "wait until a replica has taken over, then ask the sentinel again",
-                "等从节点接替之后，再问一次哨兵"
-            ));
-            present.json_notes.push(format!("  outage {since}{}", now.why));
-            return Some(present);
-        }
-        present.verdict = tr!(
-            "The master is marked as down, and the sentinels are not replacing it.",
-            "主节点被标记为下线，而且哨兵没有替换它。"
-        );
-        present.advice = self.repair();
-        let cause = if now.class == Class::Fatal {
-            self.reason(&down).specific
-        } else if self.is_agreed {
-            tr!(
-                "a failover should have followed: the logs of the sentinels say why it has not",
-                "故障转移本应已经发生：哨兵的日志里有没能发生的原因"
-            )
-        } else {
-            present.advice = Advice::before_any_start(tr!(
-                "run `sentinel master` on another sentinel, and check the network between them",
-                "在另一个哨兵上执行 `sentinel master`，并检查哨兵之间的网络"
-            ));
-            tr!(
-                "only the sentinel that was asked says so, and no failover follows until the \
-                 quorum agrees",
-                "只有被询问的哨兵这样认为，同意的哨兵达到 quorum 之前不会有故障转移"
-            )
-        };
-        let why = if now.class == Class::Fatal { &now.why } else { &cause };
-        present.json_notes.push(format!("  FATAL  {since}{why}"));
-        present.add_cause(cause);
-        Some(present)
-    }
-
     pub(crate) fn is_master_down(&self) -> bool {
         self.of(Part::Master).any(|p| p.down)
-    }
-
-    /// Returns the steps that end an outage which the sentinels do not end by themselves.
-    pub(super) fn repair(&self) -> Advice {
-        let master: Vec<&str> = self.of(Part::Master).map(|p| p.addr.as_str()).collect();
-        let promotion = self.by_sentinel().or_else(|| self.by_hand());
-        let files = if promotion.is_some() { Files::Unknown } else { Files::NoReplica };
-        Advice::for_masters(&master, Condition::Down(files), promotion)
-    }
-
-    fn by_sentinel(&self) -> Option<Promotion> {
-        let has_heir = (0..self.processes.len()).any(|i| self.is_heir(i));
-        if !has_heir || Rules::of(self.version).sentinel.marks_sdown {
-            return None;
-        }
-        // The replies do not show the port of the sentinel that was asked.
-        let others = self.of(Part::Sentinel).filter_map(|p| p.addr.rsplit_once(':'));
-        let ports: BTreeSet<&str> = others.map(|(_, port)| port).collect();
-        let port = match ports.first() {
-            Some(&"26379") if ports.len() == 1 => "26379",
-            _ => "ITS-PORT",
-        };
-        let command = format!("redis-cli -p {port} sentinel failover {}", shell_quote(&self.name));
-        let text = failover_on(&self.name, &tr!("the sentinel that was asked", "被询问的哨兵"));
-        Some(Promotion::of(Step { text, commands: vec![command] }))
-    }
-
-    fn by_hand(&self) -> Option<Promotion> {
-        let mut replicas: Vec<&Process> = self.of(Part::Replica).collect();
-        replicas.sort_by_key(|p| (p.down, p.stale, p.priority == 0));
-        let (best, others) = replicas.split_first()?;
-        let (ip, port) = best.addr.rsplit_once(':')?;
-        let at = format!("{ip} {port}");
-        let others: Vec<String> = others.iter().map(|p| p.addr.clone()).collect();
-        let promotion =
-            promote_by_hand(&self.name, (&best.addr, &at), &others, &self.quorum.to_string());
-        Some(
-            promotion
-                .after(best.down.then(|| tr!("start the replica {}", "启动从节点 {}", best.addr))),
-        )
     }
 
     /// Determines the effect of losing `units`. If the loss is fatal and involves a process whose
