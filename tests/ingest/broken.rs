@@ -66,14 +66,16 @@ fn broken(seed: u64) -> Scenario {
     scenario
 }
 
-/// Writes the logs as `run --log` does with `loglevel notice`.
-fn write_logs(world: &World, folder: &Path) {
+/// Writes the logs as `run --log` does with `loglevel notice`. In containers, all servers have the
+/// same port, so it must be possible to do without the lines that name the ports.
+fn write_logs(world: &World, folder: &Path, has_ports: bool) {
     let mut texts = vec![String::new(); world.plan.nodes.len()];
     let mut logger = Logger::default();
     for (i, event) in world.trace.events.iter().enumerate() {
         let mut lines = Vec::new();
         logger.lines(&world.trace.events, i, &world.names, &mut lines);
         lines.retain(|line| matches!(line.level, LogLevel::Notice | LogLevel::Warning));
+        lines.retain(|line| has_ports || !line.text.starts_with("Running mode="));
         for line in lines {
             writeln!(texts[event.host.index()], "{line}").expect("written");
         }
@@ -102,7 +104,9 @@ fn cluster_failovers(world: &World) -> Vec<Value> {
             _ => None,
         });
         let elected = kind.expect("a reason");
-        let epoch = earlier().find_map(|e| match e.fact {
+        // A forced failover can win with the votes of an earlier one, without asking again.
+        let mut since_last = earlier().take_while(|e| !matches!(e.fact, Fact::Promoted { .. }));
+        let epoch = since_last.find_map(|e| match e.fact {
             Fact::ElectionStarted { epoch, .. } => elected.and(Some(epoch)),
             _ => None,
         });
@@ -197,7 +201,7 @@ fn found(answer: &Value) -> Vec<Value> {
 #[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
 fn optimised_logs_of_broken_deployments_give_their_failovers_and_their_verdict() {
     let number = |name: &str| std::env::var(name).ok().map(|n| n.parse::<u64>().expect("a number"));
-    let states = number("SLOTSCOPE_STATES").unwrap_or(30);
+    let states = number("SLOTSCOPE_STATES").unwrap_or(200);
     let first = number("SLOTSCOPE_FIRST_STATE").unwrap_or(1);
     let mut wrong = Vec::new();
     let mut failovers = 0;
@@ -205,7 +209,7 @@ fn optimised_logs_of_broken_deployments_give_their_failovers_and_their_verdict()
     for seed in first..first + states {
         let mut world = broken(seed).run(seed, Level::Notice).world;
         let folder = tempfile::tempdir().expect("a folder");
-        write_logs(&world, folder.path());
+        write_logs(&world, folder.path(), seed % 5 < 3);
         let args = ["ingest", "--format", "json", "--node-timeout", "2s"];
         let read = output(Command::new(optimised()).args(args).arg(folder.path()));
         let answer: Value = serde_json::from_str(&read.out).expect(&read.err);

@@ -42,11 +42,16 @@ fn texts(files: &[(String, String)]) -> Vec<(&str, &str)> {
     files.iter().map(|(name, text)| (name.as_str(), text.as_str())).collect()
 }
 
+/// Returns the lines of a report, without those that it quotes from the logs.
+fn unquoted(report: &str) -> Vec<&str> {
+    report.lines().filter(|line| !line.starts_with("  > ")).collect()
+}
+
 #[test]
 fn reads_the_logs_of_every_version() {
     let of = |folder: &str| in_inputs("ingest", &["ingest", "-v", folder]);
     let output = of("failover-70");
-    assert_eq!(output.out, of("failover-72").out);
+    assert_eq!(unquoted(&output.out), unquoted(&of("failover-72").out));
     // The phases cover the time from the last sign of life to the election, and unknown times are
     // marked as such.
     output.has(&["r1 replaced m1 after at most 5 min 21 s.", "10:00:00.000 to 10:05:20.910"]);
@@ -66,7 +71,7 @@ fn reads_the_logs_of_every_version() {
         .collect();
     // Valkey may compose the election delay differently.
     let wanted = of("failover-72").out.replace(" (500 fixed + 200 random)", "");
-    assert_eq!(ingest(&texts(&valkey), &[]).out, wanted);
+    assert_eq!(unquoted(&ingest(&texts(&valkey), &[]).out), unquoted(&wanted));
 }
 
 #[test]
@@ -256,7 +261,7 @@ fn ignores_a_withdrawn_suspicion() {
 
 #[test]
 fn explains_a_failed_failover_and_the_next_attempt() {
-    let output = in_inputs("ingest", &["ingest", "not-elected.log"]);
+    let output = in_inputs("ingest", &["ingest", "-v", "not-elected.log"]);
     output.has(&[
         "cache (10.0.0.1:6379) was not replaced",
         "was not elected: 1 vote, and it needed at least 2 (it knows at least 3 sentinels)",
@@ -265,7 +270,7 @@ fn explains_a_failed_failover_and_the_next_attempt() {
     assert_eq!(phases(&output.out)["votes"], 10_100);
     // The failed machine left no log.
     let fault = "10.0.0.1:6379=01 Mar 2026 10:00:55.000";
-    let output = in_inputs("ingest", &["ingest", "not-elected.log", "--brief", "--fault", fault]);
+    let output = in_inputs("ingest", &["ingest", "not-elected.log", "-v", "--fault", fault]);
     assert_eq!((phases(&output.out)["silence"], output.code), (5000, Some(0)));
     output.lacks(&["do not show when"]);
 }

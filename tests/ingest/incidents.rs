@@ -60,10 +60,7 @@ const CASES: &[Case] = &[
     (
         "sentinel/reset",
         "Writes fail when the logs end.",
-        &[
-            "gate: agreement",
-            "Since +reset-master, no other sentinel has been known to s1, s2 and s3",
-        ],
+        &["gate: agreement", "After +reset-master, s1, s2 and s3 found no other sentinel to ask"],
         &["3 of 2"],
     ),
     (
@@ -80,8 +77,8 @@ const CASES: &[Case] = &[
     ),
     (
         "sentinel/peers-never-up.log",
-        "Clients can write when the logs end. The sentinels at 172.18.0.4:26379 and",
-        &["cannot lead a failover: that takes 2 of the 3 sentinels", "redis://HOST:PORT"],
+        "Clients can write when the logs end. peers-never-up cannot lead a failover",
+        &["172.18.0.4:26379 and 172.18.0.5:26379 are unreachable", "redis://HOST:PORT"],
         &[],
     ),
     (
@@ -108,6 +105,7 @@ fn incidents_get_their_answers() {
             assert!(text.contains(wanted) || output.out.contains(wanted), "{wanted}:\n{text}");
         }
         output.lacks(lacks);
+        assert!(output.out.lines().count() <= 24, "{}", output.out);
     }
 }
 

@@ -6,7 +6,7 @@ use crate::files::shell_quote;
 use crate::production::ingest::incident::{Incident, unresolved};
 use crate::production::ingest::outage::{Sign, time_of_day};
 use crate::production::ingest::{Analysis, Fault, Ingested};
-use crate::report::{Cell, Column, Report, Table, Tone, counted};
+use crate::report::{Cell, Column, Report, Screen, Table, Tone, counted};
 use crate::trace::read::is_without_year;
 use crate::trace::text::{Topic, headline_in};
 use crate::trace::{Event, Fact, Level, log::Date};
@@ -15,10 +15,44 @@ use crate::trace::{Event, Fact, Level, log::Date};
 const LISTED: usize = 4;
 /// Without `-v`, the number of remarks to keep at each end of a long list.
 const REMARKS: usize = 3;
+/// The number of lines that a report without `-v` should not exceed.
+const SCREEN: usize = 24;
 /// The timeline is laid out in parts of this many rows, because it can have millions.
 const TIMELINE_ROWS: usize = 10_000;
 
+/// Whether the report has to leave out details to fit a screen.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Room {
+    Enough,
+    Tight,
+}
+
 pub(super) fn show(args: &IngestArgs, analysis: &Analysis) -> Result<(), String> {
+    let mut report = overview(args, analysis, Room::Enough);
+    if !report.is_verbose() && report.render(Screen::PLAIN).lines().count() > SCREEN {
+        report = overview(args, analysis, Room::Tight);
+    }
+    let events: Vec<&Event> = if report.is_verbose() && !args.brief {
+        analysis.all.trace.events.iter().filter(|e| is_shown(&e.fact)).collect()
+    } else {
+        Vec::new()
+    };
+    report.blank();
+    let zero = args.fault.iter().map(|fault| fault.clock).min().unwrap_or(analysis.all.zero);
+    for day in events.chunk_by(|a, b| date(a.clock) == date(b.clock)) {
+        report.heading(tr!("Timeline of {}", "{} 的时间线", date(day[0].clock)));
+        for part in day.chunks(TIMELINE_ROWS) {
+            report.table(timeline(part, &analysis.all, zero));
+            if part.len() == TIMELINE_ROWS {
+                output::show(&std::mem::replace(&mut report, output::report()))?;
+            }
+        }
+    }
+    output::show(&report)
+}
+
+/// Returns all of the report but the timeline.
+fn overview(args: &IngestArgs, analysis: &Analysis, room: Room) -> Report {
     let mut report = output::report();
     let incidents = &analysis.incidents;
     let unresolved: Vec<&Incident> = unresolved(incidents).iter().map(|&i| &incidents[i]).collect();
@@ -32,12 +66,14 @@ pub(super) fn show(args: &IngestArgs, analysis: &Analysis) -> Result<(), String>
         None => tr!("{logs}, with no line in this time range", "{logs}，这段时间内没有任何记录"),
     });
     if let [only] = &incidents[..] {
-        add_incident(&mut report, only);
+        add_incident(&mut report, only, room);
+    } else if room == Room::Tight && is_wrong {
+        add_list(&mut report, incidents);
     } else {
-        add_several(&mut report, incidents, &unresolved);
+        add_several(&mut report, incidents, &unresolved, room);
     }
     report.blank();
-    verdict::add_warnings(&mut report, analysis);
+    verdict::add_warnings(&mut report, analysis, room);
     for finding in &analysis.all.findings {
         report.text(finding);
     }
@@ -45,9 +81,14 @@ pub(super) fn show(args: &IngestArgs, analysis: &Analysis) -> Result<(), String>
     let notes = unused.map(unused_note).chain(analysis.all.notes.iter().cloned());
     report.notes(&notes.collect::<Vec<_>>());
     report.blank();
-    verdict::add_ending(&mut report, analysis);
-    report.blank();
-    if !report.is_verbose() {
+    verdict::add_ending(&mut report, analysis, room);
+    if room == Room::Tight {
+        report.aside(tr!(
+            "More details, and the merged timeline: -v",
+            "更多详情和合并后的时间线：-v"
+        ));
+    } else if !report.is_verbose() {
+        report.blank();
         report.aside(match incidents.len() {
             0 | 1 => tr!("Merged timeline: -v", "合并后的时间线：-v"),
             _ => {
@@ -55,22 +96,7 @@ pub(super) fn show(args: &IngestArgs, analysis: &Analysis) -> Result<(), String>
             }
         });
     }
-    let events: Vec<&Event> = if report.is_verbose() && !args.brief {
-        analysis.all.trace.events.iter().filter(|e| is_shown(&e.fact)).collect()
-    } else {
-        Vec::new()
-    };
-    let zero = args.fault.iter().map(|fault| fault.clock).min().unwrap_or(analysis.all.zero);
-    for day in events.chunk_by(|a, b| date(a.clock) == date(b.clock)) {
-        report.heading(tr!("Timeline of {}", "{} 的时间线", date(day[0].clock)));
-        for part in day.chunks(TIMELINE_ROWS) {
-            report.table(timeline(part, &analysis.all, zero));
-            if part.len() == TIMELINE_ROWS {
-                output::show(&std::mem::replace(&mut report, output::report()))?;
-            }
-        }
-    }
-    output::show(&report)
+    report
 }
 
 fn summary(incidents: &[Incident], unresolved: &[&Incident]) -> String {
@@ -138,41 +164,51 @@ fn sentence(incident: &Incident) -> String {
     text.with(Lang::current(), &[&new, &recap.master, &length, &option])
 }
 
+fn add_list(report: &mut Report, incidents: &[Incident]) {
+    let mut list = Table::new(["", ""].map(Column::left));
+    let earlier = incidents.len().saturating_sub(LISTED);
+    if earlier > 0 {
+        list.row([Cell::new(Tone::Dim, tr!("{earlier} earlier", "更早还有 {earlier} 次"))]);
+    }
+    for incident in &incidents[earlier..] {
+        list.row([moment(incident.span().0), sentence(incident)]);
+    }
+    report.blank();
+    report.table(list);
+}
+
 /// Lists the latest incidents, and describes those that matter most. `-v` describes all.
-fn add_several(report: &mut Report, incidents: &[Incident], unresolved: &[&Incident]) {
+fn add_several(report: &mut Report, incidents: &[Incident], unresolved: &[&Incident], room: Room) {
     let mut described: Vec<&Incident> = incidents.iter().collect();
     if !report.is_verbose() {
-        let mut list = Table::new(["", ""].map(Column::left));
-        let earlier = incidents.len().saturating_sub(LISTED);
-        if earlier > 0 {
-            list.row([Cell::new(Tone::Dim, tr!("{earlier} earlier", "更早还有 {earlier} 次"))]);
-        }
-        for incident in &incidents[earlier..] {
-            list.row([moment(incident.span().0), sentence(incident)]);
-        }
-        report.blank();
-        report.table(list);
+        add_list(report, incidents);
         let longest = incidents.iter().max_by_key(|incident| incident.length());
         described = Vec::from_iter(unresolved.last().copied().or(longest));
     }
     for incident in described {
         report.heading(sentence(incident));
-        add_incident(report, incident);
+        add_incident(report, incident, room);
     }
 }
 
-fn add_incident(report: &mut Report, incident: &Incident) {
+fn add_incident(report: &mut Report, incident: &Incident, room: Room) {
     let recap = &incident.recap;
     report.blank();
-    recap.add_phases(report);
-    report.blank();
+    if room == Room::Enough || incident.is_over() {
+        recap.add_phases(report);
+    }
+    if room == Room::Enough {
+        report.blank();
+    }
     let (first, last) = incident.span();
     let mut when = tr!("{} ({}).", "{}（{}）。", span((first, last)), Dur(last - first).rounded());
     if first == last {
         when = tr!("{}.", "{}。", moment(first));
     }
     report.text(when);
-    if let Some(evidence) = evidence(incident) {
+    if let Some(evidence) = evidence(incident)
+        && (room == Room::Enough || incident.length().is_some())
+    {
         report.text(evidence);
     }
     if let Some(at) = recap.rejoined {
@@ -186,7 +222,9 @@ fn add_incident(report: &mut Report, incident: &Incident) {
         let end = remarks.len() - REMARKS;
         remarks.splice(REMARKS..end, [tr!("{} more: -v", "另有 {} 条：-v", end - REMARKS)]);
     }
-    report.blank();
+    if room == Room::Enough {
+        report.blank();
+    }
     for remark in remarks {
         report.item(remark);
     }

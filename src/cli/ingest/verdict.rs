@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::report::moment;
+use super::report::{Room, moment};
 use crate::base::{listed, tr};
 use crate::production::ingest::verdict::{Harm, Problem, Quote, Verdict};
 use crate::production::ingest::{Analysis, outage::time_of_day, warnings::Warning};
@@ -23,6 +23,15 @@ pub(super) fn add_headline(report: &mut Report, verdict: &Verdict) -> bool {
     true
 }
 
+/// Returns how many entries of a list to show, if there is normally room for `most`.
+fn shown(report: &Report, room: Room, most: usize) -> usize {
+    match room {
+        _ if report.is_verbose() => usize::MAX,
+        Room::Enough => most,
+        Room::Tight => most / 2,
+    }
+}
+
 fn writes(verdict: &Verdict) -> String {
     match (verdict.writable(), verdict.problems.first().map(|worst| worst.harm)) {
         (Some(true), _) => {
@@ -41,7 +50,7 @@ fn writes(verdict: &Verdict) -> String {
 
 fn replicas(verdict: &Verdict) -> String {
     match verdict.replicas_follow() {
-        Some(true) => tr!("The replicas follow their masters.", "从节点都跟随各自的主节点。"),
+        Some(true) => tr!("The replicas follow.", "从节点都跟随各自的主节点。"),
         Some(false) => tr!("Not all replicas follow.", "并非所有从节点都在跟随主节点。"),
         None => tr!(
             "The logs do not show whether the replicas follow.",
@@ -59,17 +68,22 @@ fn agreement(verdict: &Verdict) -> String {
 }
 
 /// Adds the three answers, the problems with their evidence, and the command that settles them.
-pub(super) fn add_ending(report: &mut Report, analysis: &Analysis) {
+pub(super) fn add_ending(report: &mut Report, analysis: &Analysis, room: Room) {
     let verdict = &analysis.verdict;
     let answers = match (verdict.writable(), verdict.replicas_follow(), verdict.all_agree()) {
         (None, None, None) => writes(verdict),
+        (_, None, None) => tr!(
+            "{} The logs do not show whether the replicas follow, or whether all agree.",
+            "{}日志中看不出从节点是否在跟随，也看不出各方看法是否一致。",
+            writes(verdict)
+        ),
         _ => tr!("{} {} {}", "{}{}{}", writes(verdict), replicas(verdict), agreement(verdict)),
     };
     report.text(answers);
     if let Some(gate) = verdict.gate() {
         report.text(tr!("First closed gate: {}.", "第一道未通过的关卡：{}。", gate.name()));
     }
-    let shown = if report.is_verbose() { usize::MAX } else { PROBLEMS };
+    let shown = shown(report, room, PROBLEMS);
     for problem in verdict.problems.iter().take(shown) {
         report.item(sentences(problem));
         report.item(cited(&problem.evidence, analysis));
@@ -80,8 +94,8 @@ pub(super) fn add_ending(report: &mut Report, analysis: &Analysis) {
     }
     if let Some(command) = verdict.command() {
         report.text(tr!(
-            "Logs cannot tell dead from frozen or cut off. This asks, and changes nothing:",
-            "日志分不清节点是宕机、卡住还是被隔离。下面的命令只查询，不做任何修改："
+            "To find out more and get a rehearsed plan, run this read-only command:",
+            "要进一步查明情况并得到经过演练的方案，请运行这条只读命令："
         ));
         report.command(command);
     }
@@ -109,14 +123,14 @@ fn cited(line: &Quote, analysis: &Analysis) -> String {
 }
 
 /// Adds one line of each kind that reports trouble and that nothing else explains.
-pub(super) fn add_warnings(report: &mut Report, analysis: &Analysis) {
+pub(super) fn add_warnings(report: &mut Report, analysis: &Analysis, room: Room) {
     let mut warnings: Vec<&Warning> = analysis.warnings.iter().collect();
     warnings.retain(|warning| report.is_verbose() || !warning.is_routine);
     if warnings.is_empty() {
         return;
     }
     report.text(tr!("Other lines that report trouble:", "其他报告异常的日志："));
-    let shown = if report.is_verbose() { usize::MAX } else { WARNINGS };
+    let shown = shown(report, room, WARNINGS);
     for warning in warnings.iter().take(shown) {
         let line = cited(&warning.first, analysis);
         report.item(match (warning.count, warning.hosts.len()) {

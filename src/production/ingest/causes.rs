@@ -33,28 +33,16 @@ pub(super) fn node_of(host: HostId, names: &Registry) -> Option<NodeId> {
     (0..names.node_count()).map(NodeId::new).find(|&n| names.owner(n) == Some(host))
 }
 
-/// Returns the master that stepped down for `winner` soon after its promotion at `promoted`.
-fn stepped_down(
+/// Returns the master that other nodes saw `winner` replace after its promotion at `promoted`.
+fn seen_replaced(
     winner: HostId,
     promoted: u64,
     events: &[Event],
     servers: Servers<'_>,
 ) -> Option<NodeId> {
-    const EARLY: u64 = 1_000_000;
-    const LATE: u64 = 60_000_000;
-    let own = node_of(winner, servers.names);
-    let is_winner = |node: NodeId, at: u64| match own {
-        Some(own) => node == own && promoted <= at + EARLY,
-        None => {
-            let has_log = servers.names.owner(node).is_some_and(|h| servers.get(h).is_some());
-            !has_log && promoted <= at + EARLY && at <= promoted + LATE
-        }
-    };
     events.iter().find_map(|e| match e.fact {
-        Fact::ReplacedReturned { node, by, .. } if is_winner(by, e.clock) => Some(node),
-        Fact::Reconfigured { master } if is_winner(master, e.clock) => {
-            let was_master = servers.get(e.host)?.demotions.contains(&(e.clock, master));
-            if was_master { node_of(e.host, servers.names) } else { None }
+        Fact::ReplacedReturned { node, by, .. } => {
+            servers.is_news_of(winner, promoted, by, e.clock).then_some(node)
         }
         _ => None,
     })
@@ -75,7 +63,9 @@ impl Causes {
         for winner in servers.all() {
             for (at, upstream) in &winner.promotions {
                 let old = servers.directory.master_node(upstream, names);
-                let old = old.or_else(|| stepped_down(winner.host, *at, events, servers));
+                let old = old
+                    .or_else(|| node_of(servers.stepped_down_for(winner.host, *at)?, names))
+                    .or_else(|| seen_replaced(winner.host, *at, events, servers));
                 causes.told.entry(winner.host).or_default().push_back(old);
             }
         }

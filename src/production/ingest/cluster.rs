@@ -251,7 +251,9 @@ impl Reader<'_> {
                     Fact::ManualAccepted { forced: true } => Some("FORCE"),
                     _ => None,
                 };
-                said.votes = 0;
+                if e.fact == Fact::TakingOver {
+                    said.votes = 0;
+                }
                 said.offset_known = None;
                 said.caught_up = None;
                 said.elections.clear();
@@ -520,8 +522,7 @@ impl Reader<'_> {
         out.recap.first_to_confirm = Some(name(failed.1));
     }
 
-    fn succession(&mut self, old: Option<NodeId>, new: Option<HostId>) {
-        let old = old.and_then(|node| self.names.owner(node));
+    fn succession(&mut self, old: Option<HostId>, new: Option<HostId>) {
         self.replaced.extend(old);
         if let Some(new) = new {
             self.replaced.remove(&new);
@@ -537,7 +538,11 @@ impl Reader<'_> {
             from.zip(watched.failed).and_then(|(node, (at, _))| self.began(node, at, Some(host)));
         let said = std::mem::take(self.hosts.entry(host).or_default());
         let began = said.asked.map(|asked| (asked, Sign::Command)).or(began);
-        let old = from.map(|node| self.name(node)).or_else(|| {
+        let old_host = match from {
+            Some(node) => self.names.owner(node),
+            None => self.servers.stepped_down_for(host, now),
+        };
+        let old = old_host.map(|old| self.names.host_name(old).to_string()).or_else(|| {
             let promotions = &self.servers.get(host)?.promotions;
             promotions.iter().find(|(at, _)| *at == now)?.1.address.clone()
         });
@@ -568,7 +573,7 @@ impl Reader<'_> {
         out.recap.votes = (said.votes > 1).then_some(said.votes);
         out.recap.successor = Some(winner);
         out.ended = Some(now);
-        self.succession(from, Some(host));
+        self.succession(old_host, Some(host));
         if self.states.get(&host) != Some(&true) {
             self.waiting.insert(host, self.out.len());
         }
@@ -602,7 +607,7 @@ impl Reader<'_> {
             ));
             out.recap.successor =
                 name.or_else(|| Some(tr!("A node whose log is missing", "一个没有日志的节点")));
-            self.succession(Some(node), winner);
+            self.succession(self.names.owner(node), winner);
             return self.out.push(out);
         }
         if watched.failed.is_none() {
@@ -611,7 +616,7 @@ impl Reader<'_> {
         if end == End::Undecided || end == End::Unknown && !candidates.is_empty() {
             out.is_undecided = true;
             if end == End::Undecided {
-                self.succession(Some(node), None);
+                self.succession(self.names.owner(node), None);
             }
             return self.out.push(out);
         }

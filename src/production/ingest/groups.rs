@@ -196,11 +196,9 @@ impl<'a> Judge<'a> {
             Kind::AbortNoGoodSlave => {
                 problem.gate = Some(Gate::Candidate);
                 details.push(tr!("No replica is suitable.", "没有合格的从节点。"));
-                let down = view.replicas.values().filter(|replica| replica.down.is_some());
-                for replica in down {
-                    let down = self.replica_down(replica);
-                    details
-                        .extend(down.into_iter().flat_map(|p| [vec![p.text], p.details].concat()));
+                for down in view.replicas.values().filter_map(|peer| self.replica_down(peer)) {
+                    details.push(down.text);
+                    details.extend(down.details);
                 }
                 if view.replicas.values().any(|replica| replica.down.is_none()) {
                     details.push(tr!(
@@ -391,19 +389,17 @@ impl<'a> Judge<'a> {
         let needed = votes_needed(known, self.views.quorum);
         let reached = reached(view);
         // A log that begins later names only the sentinels that are down.
-        if reached < needed && view.sentinels.values().all(|peer| peer.found.is_some()) {
+        let knows_all = view.sentinels.values().all(|peer| peer.found.is_some());
+        if reached < needed && knows_all {
             let gate = if reached < self.views.quorum { Gate::Agreement } else { Gate::Votes };
-            problem = problem.at(gate).because(tr!(
-                "{} cannot lead a failover: that takes {needed} of the {known} sentinels.",
-                "{} 无法主持故障转移：这需要 {known} 个哨兵中的 {needed} 个。",
+            let text = tr!(
+                "{} cannot lead a failover: that takes {needed} sentinels, and it reaches \
+                 {reached}, counting itself.",
+                "{} 无法主持故障转移：这需要 {needed} 个哨兵，而它连同自己只能联系到 {reached} 个。",
                 self.servers.name(*host)
-            ));
-            if needed > known {
-                problem.details = vec![tr!(
-                    "The quorum is {needed}, but only {known} sentinels are known.",
-                    "quorum 是 {needed}，但已知的哨兵只有 {known} 个。"
-                )];
-            }
+            );
+            problem =
+                Problem::new(Harm::Risk, text, &problem.evidence).at(gate).because(problem.text);
         }
         problem.details.extend(never_up(first));
         Some(problem)

@@ -317,7 +317,13 @@ fn join<S: Source>(
 
 /// Returns the periods whose symptoms the report accounts for. The logs end at `end`.
 fn explained(incidents: &[Incident], verdict: &Verdict, end: u64) -> Vec<(u64, u64)> {
-    let mut periods: Vec<(u64, u64)> = incidents.iter().map(Incident::span).collect();
+    let mut periods = Vec::new();
+    for incident in incidents {
+        let (first, last) = incident.span();
+        // After a switch, sentinels take as long again to mark the old master down as a replica.
+        let echo = if incident.recap.milestones.by_sentinels { last - first } else { 0 };
+        periods.push((first, last + echo));
+    }
     for i in incident::unresolved(incidents) {
         periods[i].1 = end;
     }
@@ -343,6 +349,8 @@ fn name_the_lost(events: &[Event], looks: &[&Look], names: &mut Registry) {
             | Fact::FailMessage { node, .. }
             | Fact::Promoted { from: node }
             | Fact::VoteGranted { to: node, .. }
+            | Fact::SubReplica { master: node }
+            | Fact::MigratingTo { master: node }
             | Fact::Reconfigured { master: node } => mentioned.push(node),
             Fact::ReplacedReturned { node, by, .. } => mentioned.extend([node, by]),
             _ => {}

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::causes::node_of;
 use super::incident::Incident;
 use super::outage::{Sign, time_of_day};
 use super::process::{Link, Process};
@@ -9,7 +10,7 @@ use super::ties::Directory;
 use super::verdict::{Harm, Problem, Quote, Verdict};
 use crate::base::{Id, listed, tr};
 use crate::redis::registry::Registry;
-use crate::trace::HostId;
+use crate::trace::{HostId, NodeId};
 
 #[derive(Clone, Copy)]
 pub(super) struct Servers<'a> {
@@ -42,6 +43,34 @@ impl<'a> Servers<'a> {
             return None;
         }
         self.directory.master(&replica.ties.upstream, self.names)
+    }
+
+    /// Returns whether a line at `at` that names `node` as a new master can be about the promotion
+    /// of `winner` at `promoted`.
+    pub fn is_news_of(self, winner: HostId, promoted: u64, node: NodeId, at: u64) -> bool {
+        const EARLY: u64 = 1_000_000;
+        const LATE: u64 = 60_000_000;
+        let is_it = match node_of(winner, self.names) {
+            Some(own) => node == own,
+            None => {
+                let log = self.names.owner(node).and_then(|host| self.get(host));
+                log.is_none() && at <= promoted + LATE
+            }
+        };
+        is_it && promoted <= at + EARLY
+    }
+
+    /// Returns the first master that stepped down for `winner` after its promotion.
+    pub fn stepped_down_for(self, winner: HostId, promoted: u64) -> Option<HostId> {
+        let mut demotions = Vec::new();
+        for server in self.all() {
+            for &(at, node) in &server.demotions {
+                if self.is_news_of(winner, promoted, node, at) {
+                    demotions.push((at, server.host));
+                }
+            }
+        }
+        demotions.into_iter().min().map(|(_, host)| host)
     }
 
     /// Returns the line that shows that a server's process has ended: its own last line, or a

@@ -360,7 +360,8 @@ impl<'a> Judge<'a> {
         let content = self.witnesses.iter().filter(|node| node.says_ok()).count();
         let is_one_isolated = self.servers.all().any(|node| node.run.is_isolated);
         let is_unanimous = content == 0 || failing.is_empty() && !is_one_isolated;
-        self.verdict.shows_agreement = is_unanimous && failing.len() + content > 1;
+        let stated = failing.len() + content;
+        self.verdict.shows_agreement = is_unanimous && stated > 1 && stated == self.witnesses.len();
         let Some(&first) = failing.iter().min_by_key(|line| line.clock) else { return };
         if self.verdict.writable() == Some(false) {
             return;

@@ -253,8 +253,8 @@ impl Views {
         let reset: Vec<&str> = reset.map(|(host, _)| names.host_name(*host)).collect();
         if !reset.is_empty() {
             reasons.push(tr!(
-                "Since +reset-master, no other sentinel has been known to {}.",
-                "+reset-master 之后，{} 不再认识任何其他哨兵。",
+                "After +reset-master, {} found no other sentinel to ask.",
+                "+reset-master 之后，{} 没有发现可以询问的其他哨兵。",
                 listed(&reset)
             ));
         }

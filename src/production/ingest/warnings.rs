@@ -48,7 +48,8 @@ const AT_START: [&str; 9] = [
 ];
 
 /// Consequences of a lost connection.
-const SYMPTOMS: [&str; 4] = [
+const SYMPTOMS: [&str; 5] = [
+    "Failed to read response from the server",
     "Connection with replica ~lost",
     "Disconnecting timedout replica",
     "Ignoring FAIL message from unknown node",
