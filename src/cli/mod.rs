@@ -22,7 +22,8 @@ use crate::tui::theme::Palette;
 #[doc(hidden)]
 pub use crate::deprecated::cli::*;
 
-pub mod explain;
+pub mod ending;
+mod explain;
 pub mod export;
 mod help;
 pub mod hunt;

@@ -175,7 +175,7 @@ fn write(args: &NewArgs) -> Result<(), String> {
     output::show(&report(&draft, &name))
 }
 
-fn is_same_file(a: &Path, b: &Path) -> bool {
+pub(super) fn is_same_file(a: &Path, b: &Path) -> bool {
     a.canonicalize().is_ok_and(|a| b.canonicalize().is_ok_and(|b| a == b))
 }
 

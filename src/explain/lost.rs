@@ -74,7 +74,8 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
         lost.replicas = holders.iter().map(replica).collect();
         lost.condition = copies::condition(w, host, &holders);
         if w.is_cluster() {
-            lost.state = MasterState::Alone;
+            let is_alone = w.node_hosts().all(|other| other == host || !now.runs(other));
+            lost.state = if is_alone { MasterState::Alone } else { MasterState::Forgotten };
         } else if w.plan.has_sentinels() {
             // Sentinels vote here, not masters, so use dummy values that satisfy the masters'
             // majority check.

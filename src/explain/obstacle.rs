@@ -41,6 +41,8 @@ pub(crate) enum MasterState {
     Unwatched,
     /// No other node of the master's cluster is running.
     Alone,
+    /// Other nodes are running, but none of them has the master in its table.
+    Forgotten,
     /// The master was started with an empty disk, which made it a new node without slots. It
     /// is `unmarked` if the other nodes regard the old node as `noaddr`, but not as FAIL.
     Emptied { unmarked: bool },
@@ -73,6 +75,7 @@ pub(crate) struct Replica {
 pub(crate) enum Obstacle {
     Unwatched { master: String },
     Alone,
+    Forgotten,
     Emptied { master: String },
     Moved,
     TooFewVotes { votes: usize, voters: usize },
@@ -147,6 +150,9 @@ impl Obstacle {
                 )
             }
             Obstacle::Alone => tr!("no other node is running", "没有其他节点在运行"),
+            Obstacle::Forgotten => {
+                tr!("no running node knows the master", "运行中的节点都不认识该主节点")
+            }
             Obstacle::Emptied { master } => {
                 tr!(
                     "{master} was started with an empty disk: it is a new node without slots",
@@ -219,6 +225,7 @@ impl LostMaster<'_> {
         match self.state {
             MasterState::Moved => return vec![Obstacle::Moved],
             MasterState::Alone => return vec![Obstacle::Alone],
+            MasterState::Forgotten => return vec![Obstacle::Forgotten],
             MasterState::Unwatched => return vec![Obstacle::Unwatched { master: master() }],
             _ => {}
         }

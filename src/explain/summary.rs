@@ -6,7 +6,7 @@
 //!
 //! - [`Summary::verdict`] is one or two short sentences, such as "n4 replaced n1. Outage: 19.4 s."
 //! - [`Summary::key_moments`] tells the story in a few timed sentences.
-//! - [`Summary::add_obstacles`] adds why masters were not replaced, and what helps.
+//! - [`Summary::lost`] says why masters were not replaced.
 //! - [`Summary::failovers`] has a [`Recap`] of each failover. [`Recap::add_phases`] adds its phases
 //!   to a report, as a table with bars. A reader of logs fills in a `Recap` itself, as far as it
 //!   can.
@@ -20,14 +20,12 @@ use super::{
     Absence, Failover, absences, analyse, by_command, last_owners, lost_master, sentinel, waits_for,
 };
 use crate::base::{Id as _, SimTime, listed, tr};
-use crate::report::{Report, Tone, counted};
+use crate::report::{Report, counted};
 use crate::trace::{Event, Fact, HostId, NodeId};
 use crate::world::World;
 
 /// The number of names from which on a list ends with "and N more".
 const MOST_NAMES: usize = 4;
-/// The number of outages whose causes a report lists without `-v`.
-const MOST_OUTAGES: usize = 2;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Summary {
@@ -41,7 +39,7 @@ pub(crate) struct Summary {
     pub lost: Vec<Lost>,
     /// The masters that went down and came back without being replaced.
     pub restarts: Vec<Restart>,
-    /// Sentences about other trouble, such as slots without an owner.
+    /// Sentences about other trouble, such as a command that timed out.
     pub remarks: Vec<String>,
 }
 
@@ -51,9 +49,8 @@ pub(crate) struct Lost {
     pub masters: Vec<String>,
     /// When the first of them failed, if that is known.
     pub since: Option<SimTime>,
-    /// Why no replica takes over. Empty if the run just ends too early.
+    /// Why no replica takes over. Empty if no obstacle was found.
     pub causes: Vec<String>,
-    pub advice: Vec<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -96,15 +93,6 @@ impl Summary {
         }
         away.extend(all.iter().filter(|f| f.winner.is_none()).filter_map(|f| restart_of(w, f)));
         self.add_restarts(w, &away);
-        let (owners, free) = last_owners(w);
-        if !owners.is_empty() && !free.is_empty() {
-            self.remarks.push(tr!(
-                "No master owns these slots when the run ends: {free}. Run CLUSTER ADDSLOTS on the \
-                 master that has their keys.",
-                "运行结束时，这些槽没有主节点负责：{free}。\
-                 请在存有这些键的主节点上执行 CLUSTER ADDSLOTS。"
-            ));
-        }
     }
 
     fn add_sentinel_failovers(&mut self, w: &World) {
@@ -139,7 +127,6 @@ impl Summary {
             }
         }
         self.add_restarts(w, &away);
-        self.remarks.extend(sentinel::strays(w));
     }
 
     /// Returns whether a failover began before the master was back.
@@ -169,9 +156,7 @@ impl Summary {
 
     fn add_lost(&mut self, lost: Option<Lost>) {
         let Some(lost) = lost else { return };
-        let is_alike =
-            |known: &&mut Lost| known.causes == lost.causes && known.advice == lost.advice;
-        match self.lost.iter_mut().find(is_alike) {
+        match self.lost.iter_mut().find(|known| known.causes == lost.causes) {
             Some(known) => {
                 known.masters.extend(lost.masters);
                 known.since = known.since.into_iter().chain(lost.since).min();
@@ -210,11 +195,6 @@ impl Summary {
             return self.without_failover();
         }
         sentences.join(&tr!(" ", ""))
-    }
-
-    /// Returns the colour of the verdict.
-    pub fn tone(&self) -> Tone {
-        if self.unformed.is_some() || !self.lost.is_empty() { Tone::Bad } else { Tone::Strong }
     }
 
     fn replaced(&self) -> Option<String> {
@@ -304,26 +284,13 @@ impl Summary {
         moments
     }
 
-    /// Adds what the deployment waits for, why masters were not replaced, and what helps.
-    pub fn add_obstacles(&self, report: &mut Report) {
+    /// Adds what the deployment waits for, and the remarks.
+    pub fn add_remarks(&self, report: &mut Report) {
         if let Some(conditions) = &self.unformed {
             report.heading(tr!("It is waiting for:", "它还在等待："));
             for condition in conditions {
                 report.item(condition);
             }
-        }
-        let most = if report.is_verbose() { self.lost.len() } else { MOST_OUTAGES };
-        for lost in self.lost.iter().take(most) {
-            let names = some_names(&lost.masters);
-            report.heading(tr!("Why nobody replaced {names}:", "{names} 没有被接替的原因："));
-            for line in lost.hindrances() {
-                report.item(line);
-            }
-        }
-        if self.lost.len() > most {
-            let others: usize = self.lost[most..].iter().map(|lost| lost.masters.len()).sum();
-            let others = counted(others, "other master", "个主节点");
-            report.aside(tr!("The reasons for {others}: -v", "其余 {others}的原因：-v"));
         }
         for remark in &self.remarks {
             report.blank();
@@ -343,21 +310,7 @@ impl Lost {
     ) -> Option<Lost> {
         let lost = lost_master(w, host, node)?;
         let causes = lost.obstacles().iter().map(Obstacle::cause).collect();
-        let advice = lost.advice().map(|advice| advice.notes()).unwrap_or_default();
-        Some(Lost { masters: vec![lost.name], since, causes, advice })
-    }
-
-    /// Returns the causes, followed by the advice.
-    pub fn hindrances(&self) -> Vec<String> {
-        if self.causes.is_empty() {
-            return vec![tr!(
-                "the run ends before a replica takes over, and no obstacle was found. Set a later \
-                 `end` to see whether a failover follows",
-                "从节点接替之前运行就结束了，没有发现障碍。把 `end` 设得晚一些，\
-                 看看随后是否发生故障转移"
-            )];
-        }
-        [&self.causes[..], &self.advice].concat()
+        Some(Lost { masters: vec![lost.name], since, causes })
     }
 }
 

@@ -1,12 +1,11 @@
-//! Determines whether the sentinels can replace a master and, if not, why not and how to fix it.
+//! Determines whether the sentinels can replace a master and, if not, why not.
 //! `obstacle` is the equivalent for cluster masters.
 
-use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::obstacle::Obstacle;
-use super::restart::{Advice, Condition, Promotion};
-use crate::base::{Dur, Lang, Localized, listed, localized, tr};
+use super::restart::Promotion;
+use crate::base::{Dur, Lang, listed, localized, tr};
 
 /// A master as seen by its sentinels.
 #[derive(Clone, Debug, Default)]
@@ -19,21 +18,6 @@ pub(crate) struct Watch {
     pub sentinels: Vec<Sentinel>,
     /// The master's host name as known to the sentinels, if it no longer resolves.
     pub lost_name: Option<LostName>,
-    /// The other nodes of the master's shard, whether or not a sentinel knows them. The one with
-    /// the most data comes first.
-    pub followers: Vec<Follower>,
-}
-
-/// A replica that could be promoted by hand.
-#[derive(Clone, Debug)]
-pub(crate) struct Follower {
-    pub name: String,
-    /// The address as `IP PORT`.
-    pub address: String,
-    /// Whether it has everything that the first follower has.
-    pub has_most_data: bool,
-    /// What must happen before the replica can be promoted, such as starting it.
-    pub preparation: Option<String>,
 }
 
 /// A host name that does not resolve while its node is down.
@@ -61,8 +45,6 @@ pub(crate) struct Sentinel {
     /// Whether the sentinel is replacing the master because of SENTINEL FAILOVER.
     pub is_forcing: bool,
     pub tilt: bool,
-    /// Whether SENTINEL FAILOVER finds no suitable replica once the master has been down for long.
-    pub refuses_late_failover: bool,
     /// Time of the sentinel's last SENTINEL RESET, in microseconds since the deployment was formed.
     pub reset_at: Option<i64>,
 }
@@ -80,9 +62,6 @@ pub(crate) struct Heir {
     pub name: String,
     /// Why the replica cannot be promoted, or `None` if it can.
     pub why_not: Option<&'static str>,
-    /// The replica's priority and offset, as a running sentinel knows them. It selects the replica
-    /// with the smallest rank.
-    pub rank: Option<(i64, Reverse<u64>)>,
 }
 
 /// The prospects of a failover led by one sentinel, given the nodes that it can reach.
@@ -158,13 +137,6 @@ pub(crate) fn slow_lookups(name: &str, lookup: Option<Dur>) -> String {
         ),
     }
 }
-
-/// Advice on how to keep an unresolvable host name from blocking a failover.
-pub(crate) const KEEP_NAMES: Localized = localized(
-    "give the sentinels IP addresses, or let names resolve while \
-                                     a node is down (publishNotReadyAddresses in Kubernetes)",
-    "给哨兵配置 IP 地址，或让节点下线时域名仍能解析（Kubernetes 中的 publishNotReadyAddresses）",
-);
 
 /// Returns the commands that make `sentinels` monitor the master at `at`, which is `IP PORT`.
 pub(crate) fn monitor_again(group: &str, at: &str, quorum: &str, sentinels: &str) -> [String; 2] {
@@ -334,56 +306,6 @@ impl Watch {
             out.extend(best.by.replicas.iter().map(unfit));
         }
         out
-    }
-
-    /// Returns how to end the outage of a master that is in this condition.
-    pub fn advice(&self, reaches: &dyn Fn(&str, &str) -> bool, condition: Condition) -> Advice {
-        let promotion = self.by_sentinel(reaches).or_else(|| self.by_hand());
-        let mut advice = Advice::for_masters(&[&self.master], condition, promotion);
-        if self.lost_name.is_some() {
-            advice.then(tr!("to prevent this, {KEEP_NAMES}", "要避免这种情况，请{KEEP_NAMES}"));
-        }
-        advice
-    }
-
-    /// Returns how to have a sentinel promote a replica, if it would select one with the most
-    /// data.
-    fn by_sentinel(&self, reaches: &dyn Fn(&str, &str) -> bool) -> Option<Promotion> {
-        let by = self.best(reaches).filter(|best| best.heirs > 0)?.by;
-        if self.lost_name.is_some() {
-            return None;
-        }
-        let has_most_data =
-            |r: &Heir| self.followers.iter().any(|f| f.name == r.name && f.has_most_data);
-        let reachable = || by.replicas.iter().filter(|r| reaches(&by.name, &r.name));
-        let wanted = reachable().filter(|r| r.why_not.is_none() && has_most_data(r));
-        let rank = wanted.map(|r| r.rank).min()?;
-        // An unfit replica may be fit when the command arrives, unless its priority is 0.
-        let may_win = |r: &Heir| r.rank <= rank && !matches!(r.rank, Some((0, _)));
-        if reachable().any(|r| may_win(r) && !has_most_data(r)) {
-            return None;
-        }
-        if by.tilt {
-            return Some(Promotion::of(tr!(
-                "wait until TILT ends, 30 s after its last cause",
-                "等待 TILT 模式结束，即最后一次触发之后 30 s"
-            )));
-        }
-        (!by.refuses_late_failover).then(|| Promotion::of(failover_on(&self.group, &by.name)))
-    }
-
-    fn by_hand(&self) -> Option<Promotion> {
-        let (best, others) = self.followers.split_first()?;
-        let mut running = Vec::new();
-        let mut absent = Vec::new();
-        for follower in others {
-            let list = if follower.preparation.is_none() { &mut running } else { &mut absent };
-            list.push(follower.name.clone());
-        }
-        let quorum = self.sentinels.first().map_or(1, |s| s.quorum).to_string();
-        let promotion =
-            promote_by_hand(&self.group, (&best.name, &best.address), &running, &quorum);
-        Some(promotion.then_repoint(&absent).after(best.preparation.clone()))
     }
 }
 

@@ -227,21 +227,21 @@ impl Server {
     /// # Errors
     /// Fails if the sockets cannot be polled.
     pub fn run(self, stop: &AtomicBool) -> Result<Summary, String> {
-        self.run_watched(stop, |_| {})
+        self.run_watched(stop, |_| {}).map(|(summary, _)| summary)
     }
 
-    /// Like [`Server::run`], and calls `watch` after each round.
+    /// Like [`Server::run`], and calls `watch` after each round. Also returns the last world.
     pub(crate) fn run_watched(
         mut self,
         stop: &AtomicBool,
         mut watch: impl FnMut(&World),
-    ) -> Result<Summary, String> {
+    ) -> Result<(Summary, World), String> {
         let mut events = Events::with_capacity(1024);
         while !stop.load(Ordering::Relaxed) && !self.is_unused() {
             Lang::En.scope(|| self.round(&mut events))?;
             watch(&self.world);
         }
-        Ok(self.summary)
+        Ok((self.summary, self.world))
     }
 
     /// Runs one event loop iteration. Waits for socket activity or the next simulated event, then

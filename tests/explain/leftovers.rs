@@ -3,7 +3,6 @@
 
 use tempfile::TempDir;
 
-use super::sentinel::verdict;
 use crate::support::program::{Output, output, program};
 
 const MONITOR: &str = "port 26379\nsentinel monitor stock 10.9.0.1 6379 2\nsentinel \
@@ -38,6 +37,9 @@ fn with_lines_and_loss(
     write("leftovers.toml", &text);
     let mut words: Vec<&str> = command.split(' ').collect();
     words.insert(1, "leftovers.toml");
+    if words[0] == "explain" {
+        words.push("--no-plan");
+    }
     (output(program(words).current_dir(folder.path())), folder)
 }
 
@@ -71,7 +73,7 @@ fn sentinels_with_a_copied_id_do_not_count_each_other() {
         "[\"n1\", \"s3\"]",
     );
     text.has(&["s1 and s2 have the same myid, so neither knows the other: each knows 2 sentinels"]);
-    assert!(verdict(&text, "none").starts_with("no failover"));
+    text.has(&["clients cannot write", "gate: agreement"]);
 }
 
 #[test]

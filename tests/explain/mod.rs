@@ -1,11 +1,11 @@
 //! `slotscope explain`.
 
 mod answer;
+mod incidents;
 mod leftovers;
 mod names;
 mod outages;
 mod regressions;
-mod restarts;
 mod sentinel;
 
 use crate::support::program::slotscope;
@@ -31,7 +31,8 @@ fn uses_the_rules_of_the_version_that_a_node_runs_at_the_time() {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("upgraded.toml");
     std::fs::write(&file, UPGRADED).expect("written");
-    let (_, text) = slotscope(["explain".as_ref(), file.as_os_str(), "-v".as_ref()]);
+    let (_, text) =
+        slotscope(["explain".as_ref(), file.as_os_str(), "-v".as_ref(), "--no-plan".as_ref()]);
     // A thirtieth of the node timeout, where Redis 7.0 always uses 500 ms.
     assert!(text.contains("ms: 100, a random 0 to 100"), "{text}");
     assert!(text.contains("waits 100 ms for the news"), "{text}");

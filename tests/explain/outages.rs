@@ -1,5 +1,5 @@
-//! Outages that last until the end of the run: `explain` names the reason and the least drastic
-//! command that helps.
+//! Outages that last until the end of the run: `explain` names the reason. `incidents` tests the
+//! plans.
 
 use slotscope::base::Dur;
 
@@ -18,7 +18,8 @@ pub fn with_scenario(command: &[&str], deployment: &str, steps: &[(&str, &str)])
     let steps = steps.iter().map(|(at, action)| format!("[[step]]\nat = \"{at}\"\ndo.{action}\n"));
     let text = format!("title = \"t\"\nend = \"60s\"\n{deployment}\n{}", steps.collect::<String>());
     std::fs::write(&file, text).expect("written");
-    output(program(command).arg(file))
+    let no_plan = (command[0] == "explain").then_some("--no-plan");
+    output(program(command).arg(file).args(no_plan))
 }
 
 pub const SAVED: &str = "form = \"nodes.conf\"\nips = \"10.0.0.N\"";
@@ -32,25 +33,24 @@ fn a_dead_master_that_a_command_replaced_is_no_lasting_outage() {
         for steps in [&steps[..2], &steps] {
             let explained = with_cluster(&["explain"], SAVED, steps);
             explained.has(&["n4 replaced n1 by command. Outage: "]);
-            explained.lacks(&["not replaced", "without being replaced", "what helps"]);
+            explained.lacks(&["not replaced", "without being replaced", "cannot write"]);
         }
     }
 }
 
 #[test]
-fn recommends_takeover_if_masters_refuse_to_vote() {
+fn says_that_masters_refuse_to_vote() {
     let steps = [
         ("5s", "cut = { from = \"n1\", to = \"n4\" }"),
         ("5.1s", "command = { node = \"n1\", run = \"CLUSTER BUMPEPOCH\" }"),
         ("8s", "crash = \"n1\""),
     ];
     let output = with_cluster(&["explain"], SAVED, &steps);
-    output.has(&["the masters refuse to vote for n4", "CLUSTER FAILOVER TAKEOVER on n4"]);
-    output.lacks(&["a later `end`", "FORCE"]);
+    output.has(&["the masters refuse to vote for n4", "first closed gate: votes"]);
 }
 
 #[test]
-fn recommends_meet_if_all_nodes_have_moved() {
+fn says_that_all_nodes_have_moved() {
     let ips: Vec<String> =
         (1..=6).map(|i| format!("restart = {{ node = \"n{i}\", ip = \"10.0.9.{i}\" }}")).collect();
     let mut steps = vec![("5s", "stop = \"all\"")];
@@ -59,16 +59,14 @@ fn recommends_meet_if_all_nodes_have_moved() {
     output.has(&[
         "n1, n2 and n3 failed and were not replaced.",
         "each still connects to the old ones",
-        "run CLUSTER MEET",
     ]);
-    // The advice works.
     let meet: Vec<String> = (2..=6)
         .map(|i| {
             format!("command = {{ node = \"n1\", run = \"CLUSTER MEET 10.0.9.{i} {}\" }}", 6999 + i)
         })
         .collect();
     steps.extend(meet.iter().map(|step| ("20s", step.as_str())));
-    with_cluster(&["run"], SAVED, &steps).lacks(&["not replaced", "unhealthy"]);
+    with_cluster(&["run"], SAVED, &steps).lacks(&["not replaced", "cannot write"]);
 }
 
 #[test]
@@ -79,9 +77,8 @@ fn says_that_nobody_watches_a_plain_master() {
         "n1 failed and was not replaced.",
         "5 s  n1 goes down",
         "nobody watches n1",
-        "REPLICAOF NO ONE on n2",
+        "At the end, clients cannot write.",
     ]);
-    output.lacks(&["a later `end`"]);
 }
 
 #[test]
@@ -117,23 +114,23 @@ fn explains_who_stands_in_the_way() {
     for (steps, wanted, unwanted) in [
         (
             vec![("5s", "kill = [\"n1\", \"n4\"]"), ("15s", "start-empty = \"n1\"")],
-            ["n1 was started with an empty disk", "what helps: start n1 with its old files"],
+            ["n1 was started with an empty disk", "clients cannot write"],
             "No failover",
         ),
         // n2 and n3 are fine, although they cannot reach n1.
         (
             vec![("5s", cut), ("6s", "kill = \"n4\"")],
-            ["n4, its replica", "what helps: connect n1"],
+            ["n4, its replica", "the network of n1 is broken"],
             "n2 and n3",
         ),
         (
             vec![("5s", "kill = \"all\"")],
-            ["n1, n2 and n3 failed", "start the nodes of these slots again"],
+            ["n1, n2 and n3 failed", "no other node is running"],
             "watches",
         ),
         (
             vec![("5s", "command = { node = \"n1\", run = \"CLUSTER DELSLOTS 5\" }")],
-            ["No master owns these slots when the run ends: 5.", "CLUSTER ADDSLOTS"],
+            ["slot 5 has no owner", "clients cannot write"],
             "not replaced",
         ),
     ] {

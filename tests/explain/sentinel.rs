@@ -4,7 +4,7 @@ use crate::support::program::{Output, output, program};
 
 fn explain(scenario: &str, more: &[&str]) -> String {
     let file = format!("scenarios/sentinel/{scenario}.toml");
-    let output = output(program(["explain", &file]).args(more));
+    let output = output(program(["explain", &file, "--no-plan"]).args(more));
     assert_eq!(output.code, Some(0), "{}", output.err);
     output.out
 }
@@ -58,7 +58,12 @@ fn explain_steps(settings: &str, steps: &[(&str, &str)]) -> Output {
     }
     let file = folder.path().join("steps.toml");
     std::fs::write(&file, text).expect("written");
-    output(&mut program(["explain".as_ref(), file.as_os_str(), "-v".as_ref()]))
+    output(&mut program([
+        "explain".as_ref(),
+        file.as_os_str(),
+        "-v".as_ref(),
+        "--no-plan".as_ref(),
+    ]))
 }
 
 #[test]
@@ -72,11 +77,8 @@ fn explains_a_reset_while_the_master_is_down() {
     text.has(&[
         "s1, s2 and s3 forgot the other sentinels and all replicas at SENTINEL RESET, 2 s after \
          the start",
-        "run REPLICAOF NO ONE on n2, and REPLICAOF 10.0.0.2 6379 on n3",
-        "run SENTINEL REMOVE mymaster and SENTINEL MONITOR mymaster 10.0.0.2 6379 2",
-        "SENTINEL SET mymaster: auth-user, auth-pass",
+        "At the end, clients cannot write.",
     ]);
-    assert!(verdict(&text, "none").starts_with("no failover"));
     // One sentinel without memory does not prevent a failover.
     explain_steps("", &steps[..2]).has(&["is the new master"]);
 }
@@ -89,11 +91,11 @@ fn explains_why_no_sentinel_acts() {
     let removes = ["s1", "s2", "s3"].map(remove);
     let mut steps: Vec<_> = removes.iter().map(|remove| ("1s", remove.as_str())).collect();
     steps.push(("2s", "kill = \"n1\""));
-    explain_steps("", &steps).has(&["nobody watches n1", "REPLICAOF NO ONE on n2"]);
+    explain_steps("", &steps).has(&["nobody watches n1"]);
     let text = explain_steps("", &[("1s", "kill = [\"n1\", \"s2\", \"s3\"]")]);
     text.has(&[
         "s1 knows 3 sentinels, itself included, of which 1 is running",
-        "SENTINEL FAILOVER mymaster on s1",
+        "first closed gate: agreement",
     ]);
     explain_steps("", &[("1s", "kill = [\"n1\", \"s1\", \"s2\", \"s3\"]")])
         .has(&["no sentinel of mymaster is running"]);
@@ -102,7 +104,7 @@ fn explains_why_no_sentinel_acts() {
 #[test]
 fn finds_a_master_that_moved() {
     let text = explain_steps("", &[("1s", "restart = { node = \"n1\", ip = \"10.0.0.99\" }")]);
-    text.has(&["n1 runs at 10.0.0.99:6379 as a master that no sentinel knows. REPLICAOF 10.0.0."]);
+    text.has(&["n1 is a second master, which no sentinel names"]);
     text.has(&["failover is possible"]);
 }
 
@@ -133,7 +135,7 @@ fn says_who_made_the_master_a_replica() {
 }
 
 /// Returns the verdict for the loss of these hosts.
-pub fn verdict(report: &Output, lost: &str) -> String {
+fn verdict(report: &Output, lost: &str) -> String {
     let (_, table) = report.out.split_once("if these hosts fail").expect("a table");
     let mut rows = table.lines().filter_map(|row| row.trim().split_once("  "));
     let row = rows.find(|(hosts, _)| hosts.split(", ").any(|hosts| hosts == lost));
@@ -156,7 +158,7 @@ fn nodes_that_are_gone_are_no_candidates() {
         assert!(verdict(&report, "n1+s1").ends_with("the sentinels cannot agree"), "{fault}");
     }
     let report = explain_steps("", &[("1s", "kill = [\"n1\", \"s1\", \"s2\"]")]);
-    assert!(verdict(&report, "none").ends_with("the sentinels cannot agree"));
+    report.lacks(&["if these hosts fail"]);
 }
 
 #[test]

@@ -17,7 +17,7 @@ fn run(file: &str) -> Output {
 }
 
 fn explain(file: &str) -> Output {
-    in_inputs("run", &["explain", file, "-v"])
+    in_inputs("run", &["explain", file, "-v", "--no-plan"])
 }
 
 /// Returns a function that reads the log of a node.
@@ -182,11 +182,7 @@ fn explains_why_a_deployment_does_not_form() {
 #[test]
 fn explains_why_a_master_was_not_replaced() {
     for output in [explain("ends-too-soon.toml"), run("ends-too-soon.toml")] {
-        output.has(&[
-            "n1 failed and was not replaced.",
-            "the run ends before a replica takes over",
-            "a later `end`",
-        ]);
+        output.has(&["n1 failed and was not replaced. At the end, clients cannot write"]);
         output.lacks(&["No failover took place"]);
     }
     run("back-at-once.toml").has(&["No failover took place: n1 restarted at once"]);
@@ -204,11 +200,7 @@ fn explains_why_a_replica_waits() {
 #[test]
 fn explains_a_missing_candidate() {
     let output = explain("no-candidate.toml");
-    output.has(&[
-        "given up",
-        "its replica-priority is 0",
-        "no failover: no replica can be promoted",
-    ]);
+    output.has(&["given up", "its replica-priority is 0", "first closed gate: candidate"]);
     output.lacks(&["  failover\n", "a failover is possible\n"]);
 }
 
@@ -217,7 +209,6 @@ fn explains_partitioned_sentinels() {
     let output = explain("sentinels-apart.toml");
     output.has(&["s2 knows 3 sentinels, itself included, of which 1 is running and connected. 2 \
                 must agree"]);
-    output.lacks(&["a later `end`"]);
 }
 
 #[test]

@@ -30,6 +30,26 @@ fn the_verdict_names_the_successor_and_the_outage_that_json_has() {
 }
 
 #[test]
+fn every_run_ends_with_a_verdict() {
+    let calm = run(&[CLUSTER], &[]);
+    calm.has(&["At the end, clients can write, the replicas follow, and all agree.\n"]);
+    let degraded = run(&[CLUSTER, KILL], &[]);
+    degraded.has(&["At the end, clients can write. Still, n1 is down.\n"]);
+    degraded.lacks(&["rehearsed plan"]);
+
+    let outage = [CLUSTER, "[[step]]\nat = \"1s\"\ndo.pause = [\"n1\", \"n2\"]\n"];
+    run(&outage, &["-q"]).has(&["At the end, clients cannot write."]);
+    let report = run(&outage, &[]);
+    report.has(&[
+        "n1 and n2 are frozen",
+        "first closed gate: agreement (n3 says `",
+        "A rehearsed plan: slotscope explain s.toml\n",
+    ]);
+    report.lacks(&["have not been replaced", "Left alone"]);
+    assert_eq!(report.code, Some(0));
+}
+
+#[test]
 fn a_failed_expectation_is_in_the_verdict_and_json_keeps_its_stored_text() {
     let expects = "[[step]]\nat = \"2s\"\nexpect.writes = { client = \"shop\", lost = \">= 5\" }\n";
     let tables = [CLUSTER, APP, expects];

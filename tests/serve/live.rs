@@ -73,7 +73,13 @@ fn prints_each_fault_and_failover_once() {
         }
         let text = served.stop();
         let lines: Vec<&str> = text.trim().lines().collect();
-        let wanted = ["n1 is killed", " replaced n1 (outage: ", "n1 starts", "Served "];
+        let wanted = [
+            "n1 is killed",
+            " replaced n1 (outage: ",
+            "n1 starts",
+            "Served ",
+            "At the end, clients can write",
+        ];
         assert_eq!(lines.len(), wanted.len(), "{text}");
         assert!(lines.iter().zip(wanted).all(|(line, part)| line.contains(part)), "{text}");
     }

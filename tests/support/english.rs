@@ -2,8 +2,8 @@
 
 /// A command, or a reply of Redis, runs from one of these words to the next Chinese character or
 /// the end of its line.
-const VERBATIM: [&str; 5] =
-    ["slotscope ", "redis-cli ", "valkey-cli ", "sentinel monitor ", "CLUSTERDOWN "];
+const VERBATIM: [&str; 6] =
+    ["slotscope ", "redis-cli ", "valkey-cli ", "sentinel monitor ", "CLUSTERDOWN ", "wait_for"];
 
 /// Returns the lines that have two English words in a row. Commands, names and text in backticks do
 /// not count.

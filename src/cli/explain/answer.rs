@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::{Dur, SimTime, tr};
+use crate::cli::ending::Ending;
 use crate::explain::recap::Recap;
 use crate::explain::summary::{Summary, some_names};
-use crate::report::{Column, Report, Table, counted, percent};
+use crate::report::{Column, Report, Table, Tone, counted, percent};
 use crate::trace::phase::{Phase, PhaseTime};
 use crate::world::World;
 
@@ -28,14 +29,21 @@ enum Share {
 
 /// Adds everything but the details. `scenario` is the scenario with its options, as the words of a
 /// command.
-pub(super) fn add(report: &mut Report, w: &World, summary: &Summary, scenario: &str) {
+pub(super) fn add(
+    report: &mut Report,
+    w: &World,
+    summary: &Summary,
+    ending: &Ending<'_>,
+    scenario: &str,
+) {
     let headline = match (&summary.failovers[..], &summary.lost[..]) {
-        ([only], []) => headline(only),
+        ([only], []) if !ending.is_alarming() => headline(only),
         _ => None,
     };
-    report.answer(summary.tone(), headline.unwrap_or_else(|| summary.verdict()));
+    let history = headline.unwrap_or_else(|| summary.verdict());
+    report.answer(ending.tone(Tone::Strong), ending.after(history));
     report.blank();
-    let has_room = summary.lost.is_empty() || report.is_verbose();
+    let has_room = !ending.is_alarming() || report.is_verbose();
     match summary.slowest() {
         Some(slowest) if has_room => {
             add_failovers(report, w, summary, slowest);
@@ -50,7 +58,8 @@ pub(super) fn add(report: &mut Report, w: &World, summary: &Summary, scenario: &
     }
     report.blank();
     add_restarts(report, summary);
-    summary.add_obstacles(report);
+    summary.add_remarks(report);
+    ending.add_state(report, &summary.lost, true);
 }
 
 /// Says how long a failover took, and what took the longest.

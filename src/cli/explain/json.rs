@@ -3,7 +3,9 @@
 use serde_json::{Value, json};
 
 use super::cluster::{mechanisms, why};
+use super::plan::Rehearsed;
 use crate::base::{Dur, SimTime, address};
+use crate::cli::ending::Ending;
 use crate::explain::recap::Recap;
 use crate::explain::sentinel::{self, Attempt, Placement, placements_now};
 use crate::explain::summary::{Lost, unexplained};
@@ -13,20 +15,31 @@ use crate::trace::HostId;
 use crate::trace::text::{denied, headline};
 use crate::world::World;
 
-pub(super) fn of(scenario: &Scenario, w: &World) -> Value {
-    let Scenario { title, seed, .. } = scenario;
+pub(super) fn of(
+    scenario: &Scenario,
+    w: &World,
+    ending: &Ending<'_>,
+    rehearsed: Option<&Rehearsed>,
+) -> Value {
+    let directory = &ending.directory;
+    let mut all = json!({ "scenario": scenario.title, "seed": scenario.seed });
+    all["verdict"] = json!(ending.json());
+    all["advice"] = json!(rehearsed.map(|rehearsed| rehearsed.advice.json(directory)));
     if w.plan.has_sentinels() {
-        return json!({ "scenario": title, "seed": seed, "sentinel": sentinel_json(w) });
+        all["sentinel"] = sentinel_json(w);
+        return all;
     }
-    let (all, recaps): (Vec<Failover>, Vec<Recap>) = explain::analyse(w).into_iter().unzip();
-    let failovers = all.iter().zip(&recaps).map(|(f, recap)| failover_json(f, recap, w));
-    let away = explain::absences(&w.trace, &w.names, &w.plan, &all);
-    let describe = |lost: Lost| json!({ "masters": lost.masters, "hindrances": lost.hindrances() });
-    json!({
-        "scenario": title, "seed": seed,
-        "failovers": failovers.collect::<Vec<_>>(),
-        "unserved": unexplained(w, &all, &away).into_iter().map(describe).collect::<Vec<_>>(),
-    })
+    let outlook = rehearsed.map(|rehearsed| rehearsed.sentences(directory)).unwrap_or_default();
+    let (failovers, recaps): (Vec<Failover>, Vec<Recap>) = explain::analyse(w).into_iter().unzip();
+    let described = failovers.iter().zip(&recaps);
+    all["failovers"] = described.map(|(f, recap)| failover_json(f, recap, w, &outlook)).collect();
+    let away = explain::absences(&w.trace, &w.names, &w.plan, &failovers);
+    let describe = |lost: Lost| {
+        let hindrances = [&lost.causes[..], &outlook].concat();
+        json!({ "masters": lost.masters, "hindrances": hindrances })
+    };
+    all["unserved"] = unexplained(w, &failovers, &away).into_iter().map(describe).collect();
+    all
 }
 
 /// Converts µs to ms with one decimal.
@@ -38,18 +51,18 @@ fn outage(recap: &Recap) -> Option<Value> {
     recap.outage().map(|Dur(us)| ms(us as i64))
 }
 
-/// Returns why the master was not replaced and what helps, or nothing if it was replaced.
-fn hindrances(f: &Failover, w: &World) -> Vec<String> {
+/// Returns why the master was not replaced and the `outlook`, or nothing if it was replaced.
+fn hindrances(f: &Failover, w: &World, outlook: &[String]) -> Vec<String> {
     if f.winner.is_some() {
         return Vec::new();
     }
     match Lost::of(w, f.victim, Some(f.victim_node), None) {
-        Some(lost) => lost.hindrances(),
+        Some(lost) => [&lost.causes, outlook].concat(),
         None => vec!["it is back when the run ends".into()],
     }
 }
 
-fn failover_json(f: &Failover, recap: &Recap, w: &World) -> Value {
+fn failover_json(f: &Failover, recap: &Recap, w: &World, outlook: &[String]) -> Value {
     let name = |h| w.names.host_name(h).to_string();
     let at = |t: SimTime| ms(f.since(t));
     let event = |id| {
@@ -79,7 +92,7 @@ fn failover_json(f: &Failover, recap: &Recap, w: &World) -> Value {
     });
     json!({
         "victim": name(f.victim), "winner": f.winner.map(name),
-        "hindrances": hindrances(f, w),
+        "hindrances": hindrances(f, w, outlook),
         "phases": phases.collect::<Vec<_>>(),
         "chain": f.chain.iter().filter_map(|&id| event(id)).collect::<Vec<_>>(),
         "ballots": ballots.collect::<Vec<_>>(),

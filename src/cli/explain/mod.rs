@@ -1,17 +1,18 @@
 //! `slotscope explain`: where the time of each failover went, or why a master was not replaced.
 //!
 //! `answer` writes the default report. `cluster` and `sentinel` add the details of `-v`, and `json`
-//! has the same details for programs.
+//! has the same details for programs. `plan` rehearses the way out if the run ends in trouble.
 
 mod answer;
 mod cluster;
 mod json;
+mod plan;
 mod sentinel;
 
 use std::path::{Path, PathBuf};
 use std::{process::ExitCode, sync::Arc, sync::atomic::Ordering};
 
-use super::{Format, finish, output, overrides::Overrides, stop_on_ctrl_c};
+use super::{Format, ending::Ending, finish, output, overrides::Overrides, stop_on_ctrl_c};
 use crate::base::{Lang, tr};
 use crate::explain::recap::Recap;
 use crate::explain::summary::{Summary, some_names};
@@ -22,6 +23,7 @@ use crate::report::{Column, Report, Table, Tone, with_help};
 use crate::scenario::Scenario;
 use crate::trace::Level;
 use crate::world::{World, plan::Plan};
+use plan::Rehearsed;
 
 /// The number of failovers up to which `-v` explains each one.
 const MOST_IN_DETAIL: usize = 20;
@@ -49,6 +51,16 @@ pub struct ExplainArgs {
         "输出格式"
     ))]
     format: Format,
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["no_plan", "report"], help = tr!(
+        "Write the rehearsal of the plan as a scenario, to watch it with `play`",
+        "把方案的演练写成场景文件，可以用 `play` 观看"
+    ))]
+    save: Option<PathBuf>,
+    #[arg(long, help = tr!(
+        "Do not rehearse a plan if the run ends in trouble. This is quicker",
+        "即使运行结束时有问题，也不演练恢复方案。这样更快"
+    ))]
+    no_plan: bool,
     #[arg(long, value_name = "DIR", conflicts_with = "format", help = tr!(
         "Write a bug report instead, as `hunt --report` does: a page, the scenario, and a script \
          for real servers",
@@ -81,21 +93,68 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, String> {
     if let Some(dir) = &args.report {
         return write_bug_report(args, &scenario, dir);
     }
-    let world = scenario.run(scenario.seed, scenario.explained_at()).world;
-    match args.format {
-        Format::Text => output::show(&report(args, &scenario, &world))?,
-        Format::Json => output::json(&Lang::En.scope(|| json::of(&scenario, &world)))?,
+    if let Some(path) = &args.save {
+        plan::check_target(path, &args.file)?;
     }
+    let outcome = scenario.run(scenario.seed, scenario.explained_at());
+    let w = &outcome.world;
+    let ending = Ending::of(w);
+    let mut rehearsed = None;
+    if args.wants_plan(&ending) {
+        rehearsed = Rehearsed::after(&outcome);
+        if rehearsed.is_none() {
+            return Ok(ExitCode::from(130));
+        }
+    }
+    let rehearsed = rehearsed.as_ref();
+    // The result is printed even if the rehearsal cannot be saved.
+    let saved = args.save.as_deref().map(|path| plan::save(path, &scenario, rehearsed));
+    match args.format {
+        Format::Text => {
+            let mut report = report(args, &scenario, w, &ending, rehearsed);
+            if let (Some(path), Some(Ok(()))) = (&args.save, &saved) {
+                plan::add_saved(&mut report, path);
+            }
+            output::show(&report)?;
+        }
+        Format::Json => {
+            output::json(&Lang::En.scope(|| json::of(&scenario, w, &ending, rehearsed)))?;
+        }
+    }
+    saved.transpose()?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn report(args: &ExplainArgs, scenario: &Scenario, w: &World) -> Report {
-    let summary = Summary::of(w);
+impl ExplainArgs {
+    fn wants_plan(&self, ending: &Ending<'_>) -> bool {
+        if self.no_plan || !ending.has_problems() {
+            return false;
+        }
+        let is_for_program = self.save.is_some() || matches!(self.format, Format::Json);
+        is_for_program || output::report().is_verbose() || ending.needs_plan()
+    }
+}
+
+fn report(
+    args: &ExplainArgs,
+    scenario: &Scenario,
+    w: &World,
+    ending: &Ending<'_>,
+    rehearsed: Option<&Rehearsed>,
+) -> Report {
+    let summary = ending.summary();
     let mut report = output::report();
-    answer::add(&mut report, w, &summary, &args.overrides.words(&args.file));
+    answer::add(&mut report, w, &summary, ending, &args.overrides.words(&args.file));
+    if let Some(rehearsed) = rehearsed {
+        rehearsed.add_to(&mut report, &ending.directory);
+    }
     if report.is_verbose() && summary.unformed.is_none() {
         if w.plan.has_sentinels() {
             sentinel::add(&mut report, w);
+            // These tables assume a deployment that works.
+            if !ending.is_alarming() {
+                sentinel::add_placements(&mut report, w);
+            }
         } else {
             cluster::add(&mut report, w);
         }
@@ -104,6 +163,11 @@ fn report(args: &ExplainArgs, scenario: &Scenario, w: &World) -> Report {
     add_notes(&mut report, scenario);
     if report.is_verbose() {
         report.aside(super::run::title(scenario, scenario.seed));
+    } else if args.save.is_none() && rehearsed.is_some_and(|r| !r.advice.plans().is_empty()) {
+        report.aside(tr!(
+            "Details: -v. To watch the rehearsal: --save FILE",
+            "详情：-v。要观看演练：--save FILE"
+        ));
     } else if !summary.failovers.is_empty() || !summary.attempts.is_empty() {
         report.aside(tr!("Each step and the rule behind it: -v", "每一步及其背后的规则：-v"));
     } else {
@@ -195,12 +259,21 @@ pub(super) fn no_takeover(scenario: &Scenario, seed: u64) -> String {
         );
     }
     match summary.lost.first() {
-        Some(lost) => tr!(
-            "no replica took over in any run: {} was lost.\n{}",
-            "每次运行都没有从节点接替：{} 发生了故障。\n{}",
-            lost.masters[0],
-            lost.hindrances().join("\n")
-        ),
+        Some(lost) => {
+            let mut lines = vec![tr!(
+                "no replica took over in any run: {} was lost.",
+                "每次运行都没有从节点接替：{} 发生了故障。",
+                lost.masters[0]
+            )];
+            lines.extend_from_slice(&lost.causes);
+            with_help(
+                lines.join("\n"),
+                tr!(
+                    "`slotscope explain` simulates whether the deployment recovers later",
+                    "`slotscope explain` 会模拟部署之后能否恢复"
+                ),
+            )
+        }
         None => tr!(
             "no replica took over in any run: the scenario must lose a master",
             "每次运行都没有从节点接替：场景中必须有主节点发生故障"

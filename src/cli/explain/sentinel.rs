@@ -26,6 +26,9 @@ pub(super) fn add(report: &mut Report, w: &World) {
         let attempts = counted(all.len() - MOST_IN_DETAIL, "more attempt", "次尝试");
         report.heading(tr!("{attempts}: --format json", "另有 {attempts}：--format json"));
     }
+}
+
+pub(super) fn add_placements(report: &mut Report, w: &World) {
     for placement in placements_now(w) {
         add_placement(report, w, &placement);
     }

@@ -11,7 +11,7 @@ use std::{fs, path::PathBuf, process::ExitCode};
 
 use serde_json::{Value, json};
 
-use super::{Format, finish, output, overrides::Overrides};
+use super::{Format, ending::Ending, finish, output, overrides::Overrides};
 use crate::base::{Lang, tr};
 use crate::check::{self, Finding, Outcome, Verdict};
 use crate::explain::{self, Failover};
@@ -73,13 +73,10 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, String> {
     }
     let seed = args.seed.unwrap_or(scenario.seed);
     let has_files = args.trace.is_some() || args.log.is_some();
-    let level = |least: Level| if has_files { Level::Debug } else { least };
+    let level = if has_files { Level::Debug } else { scenario.explained_at() };
     let outcome = match args.format {
-        Format::Text => {
-            let level = level(scenario.explained_at());
-            check::run_for_people(&scenario.plan, &scenario.script, seed, level)
-        }
-        Format::Json => Lang::En.scope(|| scenario.run(seed, level(Level::Headline))),
+        Format::Text => check::run_for_people(&scenario.plan, &scenario.script, seed, level),
+        Format::Json => Lang::En.scope(|| scenario.run(seed, level)),
     };
     // The result is printed even if the files cannot be written.
     let written = write_files(args, &outcome.world);
@@ -163,6 +160,7 @@ fn as_json(scenario: &Scenario, seed: u64, outcome: &Outcome) -> Value {
         "end_ms": w.since_formed(w.now()) as f64 / 1000.0,
         "events": w.dispatched(),
         "ok": outcome.ok(),
+        "verdict": Ending::of(w).json(),
         "failovers": explain::failovers(&w.trace, &w.names, &w.plan).iter().map(failover).collect::<Value>(),
         "writes": writes_json(w, outcome),
         "expectations": outcome.verdicts.iter().map(expectation).collect::<Value>(),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{checks, story::Story, timeline, writes::Writes};
 use crate::base::{Lang, tr};
 use crate::check::Outcome;
-use crate::cli::output;
+use crate::cli::{ending::Ending, output};
 use crate::explain::summary::{Summary, some_names};
 use crate::report::{DEFAULT_WIDTH, Report, Screen, Tone, counted, wrap};
 use crate::scenario::Scenario;
@@ -30,13 +30,16 @@ struct Described<'a> {
     /// The arguments with which another command repeats the run.
     arguments: &'a str,
     summary: Summary,
+    ending: Ending<'a>,
     writes: Writes,
 }
 
 /// Describes a run whose verdicts are worded for people.
 pub(super) fn describe(scenario: &Scenario, outcome: &Outcome, arguments: &str) -> Report {
-    let summary = Summary::of(&outcome.world);
-    let run = Described { scenario, outcome, arguments, summary, writes: Writes::of(outcome) };
+    let ending = Ending::of(&outcome.world);
+    let summary = ending.summary();
+    let run =
+        Described { scenario, outcome, arguments, summary, ending, writes: Writes::of(outcome) };
     if output::report().is_verbose() {
         return run.in_full();
     }
@@ -100,6 +103,7 @@ impl Described<'_> {
         report.table(story.table(moments));
         self.writes.add_clients(&mut report);
         self.writes.add_losses(&mut report);
+        self.ending.add_state(&mut report, &self.summary.lost, false);
         checks::add_result(&mut report, self.outcome);
         self.add_next_command(&mut report);
         report
@@ -110,7 +114,9 @@ impl Described<'_> {
         let mut report = self.opening();
         timeline::add(&mut report, w);
         self.add_failovers(&mut report);
-        self.summary.add_obstacles(&mut report);
+        self.summary.add_remarks(&mut report);
+        self.ending.add_state(&mut report, &self.summary.lost, true);
+        report.blank();
         self.writes.add_clients(&mut report);
         self.writes.add_losses(&mut report);
         add_health(&mut report, w);
@@ -123,6 +129,10 @@ impl Described<'_> {
             "摘要 {digest:016x}，{time} 内共 {events}，模型 {MODEL}"
         ));
         checks::add_result(&mut report, self.outcome);
+        if self.ending.needs_plan() {
+            report.aside(tr!("A rehearsed plan:", "演练过的恢复方案："));
+            report.command(format!("slotscope explain {}", self.arguments));
+        }
         report
     }
 
@@ -132,7 +142,7 @@ impl Described<'_> {
         let title = title(self.scenario, self.outcome.world.seed);
         let failure = checks::failure(self.outcome);
         let writes = self.writes.sentence().unwrap_or_default();
-        let verdict = tr!("{} {writes}", "{}{writes}", self.summary.verdict());
+        let verdict = tr!("{} {writes}", "{}{writes}", self.ending.after(self.summary.verdict()));
         let height = |text: &str| wrap::wrap(text, DEFAULT_WIDTH).len();
         let lines = height(&title) + failure.iter().len() + height(&verdict);
         if lines <= FIRST_LINES {
@@ -144,8 +154,8 @@ impl Described<'_> {
         if let Some(failure) = failure {
             report.answer(Tone::Bad, failure);
         }
-        let tone = if self.writes.has_losses() { Tone::Warning } else { self.summary.tone() };
-        report.answer(tone, verdict);
+        let tone = if self.writes.has_losses() { Tone::Warning } else { Tone::Strong };
+        report.answer(self.ending.tone(tone), verdict);
         if lines > FIRST_LINES {
             report.aside(&title);
         }
@@ -179,7 +189,12 @@ impl Described<'_> {
             && attempts.is_empty()
             && lost.is_empty()
             && remarks.is_empty();
-        let (lead, command) = if is_calm {
+        let (lead, command) = if self.ending.needs_plan() {
+            (
+                tr!("All events: -v. A rehearsed plan: ", "全部事件：-v。演练过的恢复方案："),
+                "explain",
+            )
+        } else if is_calm {
             (tr!("All events: -v. Watch the run: ", "全部事件：-v。观看这次运行："), "play")
         } else {
             (tr!("All events: -v. Causes: ", "全部事件：-v。原因分析："), "explain")

@@ -6,8 +6,8 @@ use std::sync::mpsc::{self, Receiver, SyncSender};
 use std::time::Duration;
 
 use crate::base::{Lang, SimTime, tr};
-use crate::cli::output;
 use crate::cli::run::{story, versions};
+use crate::cli::{ending::Ending, output};
 use crate::explain::{self, recap::KeyMoment};
 use crate::files::shell_quote;
 use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
@@ -33,12 +33,13 @@ pub(super) fn run(mut server: Server, stop: &AtomicBool) -> Result<(), String> {
 
     let printer = Printer::start();
     let mut news = News { explains: !server.has_programs(), ..News::default() };
-    let summary = server.run_watched(stop, |world| {
+    let (summary, world) = server.run_watched(stop, |world| {
         if let Some(report) = news.since_last_call(world) {
             printer.show(report);
         }
     })?;
-    printer.show(summarise(&summary));
+    let ending = news.explains.then(|| Ending::of(&world));
+    printer.show(summarise(&summary, ending.as_ref()));
     printer.finish()
 }
 
@@ -172,13 +173,19 @@ impl News {
     }
 }
 
-fn summarise(summary: &Summary) -> Report {
+/// Programs that come and go are no single deployment, so they have no `ending`.
+fn summarise(summary: &Summary, ending: Option<&Ending<'_>>) -> Report {
     let mut report = output::report();
     let requests = counted(summary.requests, "request", "个请求");
     let connections = counted(summary.connections, "connection", "个连接");
     let served =
         tr!("Served {requests} on {connections}.", "共处理了 {connections}上的 {requests}。");
-    report.answer(Tone::Plain, served);
+    if let Some(ending) = ending {
+        report.answer(ending.tone(Tone::Plain), ending.after(served));
+        ending.add_state(&mut report, &[], false);
+    } else {
+        report.answer(Tone::Plain, served);
+    }
     let mut unknown = Vec::new();
     for (name, count) in &summary.unknown {
         unknown.push(format!("{name} ({})", grouped(*count)));

@@ -1,13 +1,9 @@
 //! Extracts the sentinels' view of each master from a simulated world.
 
-use std::cmp::Reverse;
-
 use super::attempt::event;
-use crate::base::{Id as _, Lang, address, localized, tr};
-use crate::explain::copies::{self, Holder};
-use crate::explain::restart::{Condition, Files};
+use crate::base::{Id as _, Lang, address, localized};
 use crate::explain::summary::{Lost, stopped_at};
-use crate::explain::watch::{Follower, Heir, LostName, Other, Sentinel, Watch};
+use crate::explain::watch::{Heir, LostName, Other, Sentinel, Watch};
 use crate::params::{MonitorConf, SentinelConf};
 use crate::redis::Addr;
 use crate::redis::sentinel::state::flag::{FORCE_FAILOVER, S_DOWN};
@@ -61,7 +57,6 @@ pub(super) fn watches(w: &World, when: When) -> Vec<Watch> {
         let seems_down =
             !runs || watch.sentinels.iter().any(|s| s.sees_down && s.master == watch.master);
         watch.is_down = seems_down && !(runs && is_replica);
-        watch.followers = followers(w, &watch.master);
         watch.lost_name = w.node_hosts().find_map(|h| {
             let s = w.sentinel(h)?;
             let name = address::name(s.master(s.group(&watch.group)?).host)?;
@@ -89,10 +84,6 @@ fn sentinel(w: &World, h: HostId, conf: &SentinelConf, m: &MonitorConf, when: Wh
         });
         let judge = if when == When::Now || is_cut_off { known } else { None };
         let unfit = judge.and_then(|(s, g, replica)| s.unfit(g, replica, now));
-        let rank = known.map(|(s, _, replica)| {
-            let info = &s.instances[replica].slave;
-            (info.priority, Reverse(info.repl_offset))
-        });
         let priority = node.map(|h| {
             w.server(h).map_or(&w.plan.nodes[h.index()].conf, |s| &s.conf).replica_priority
         });
@@ -102,7 +93,7 @@ fn sentinel(w: &World, h: HostId, conf: &SentinelConf, m: &MonitorConf, when: Wh
             Some(0) => Some(Unfit::PriorityZero.text()),
             Some(_) => None,
         };
-        Heir { name: called(w, host, *port), why_not, rank }
+        Heir { name: called(w, host, *port), why_not }
     };
     let is_reset = |x: &SentinelEvent| x.event == Kind::Reset && x.group() == Some(&*m.name);
     let reset = w.trace.events.iter().rev().find(|e| e.host == h && event(e).is_some_and(is_reset));
@@ -127,7 +118,6 @@ fn sentinel(w: &World, h: HostId, conf: &SentinelConf, m: &MonitorConf, when: Wh
         sees_down: has_flag(S_DOWN),
         is_forcing: has_flag(FORCE_FAILOVER),
         tilt: when == When::Now && running.is_some_and(|(s, _)| s.tilt),
-        refuses_late_failover: w.hosts[h].rules.sentinel.marks_sdown,
         reset_at: reset.map(|e| w.since_formed(e.at)),
     }
 }
@@ -136,18 +126,6 @@ fn sentinel(w: &World, h: HostId, conf: &SentinelConf, m: &MonitorConf, when: Wh
 fn called(w: &World, host: &str, port: u16) -> String {
     let node = w.host_at(Addr { ip: address::host(host), port });
     node.map_or_else(|| format!("{host}:{port}"), |h| w.names.host_name(h).to_string())
-}
-
-fn followers(w: &World, master: &str) -> Vec<Follower> {
-    let Some(master) = w.host(master) else { return Vec::new() };
-    let holders = copies::holders(w, master);
-    let follower = |&holder: &Holder| Follower {
-        name: w.names.host_name(holder.host).into(),
-        address: copies::address_words(w, holder.host),
-        has_most_data: copies::has_all_of(w, holder.host, holders[0].host),
-        preparation: copies::preparation(w, holder),
-    };
-    holders.iter().map(follower).collect()
 }
 
 fn is_cut(w: &World, a: HostId, b: HostId) -> bool {
@@ -168,49 +146,8 @@ pub(crate) fn lost_masters(w: &World) -> Vec<Lost> {
     for watch in watches(w, When::Now).iter().filter(|watch| watch.is_down) {
         let is_forced = watch.sentinels.iter().any(|s| s.is_forcing && reaches(&s.name, &s.name));
         let causes = if is_forced { Vec::new() } else { watch.obstacles(&reaches) };
-        let master = w.host(&watch.master);
-        let is_connected =
-            |h: HostId| w.hosts[h].is_active() && !w.node_hosts().any(|other| is_cut(w, h, other));
-        let mut advice = Vec::new();
-        if !causes.is_empty() && !master.is_some_and(is_connected) {
-            let condition = match master {
-                Some(master) => copies::condition(w, master, &copies::holders(w, master)),
-                None => Condition::Down(Files::Unknown),
-            };
-            advice = watch.advice(&reaches, condition).notes();
-        }
-        let since = master.and_then(|host| stopped_at(w, host));
-        all.push(Lost { masters: vec![watch.master.clone()], since, causes, advice });
+        let since = w.host(&watch.master).and_then(|host| stopped_at(w, host));
+        all.push(Lost { masters: vec![watch.master.clone()], since, causes });
     }
     all
-}
-
-/// Describes each running master that no sentinel knows about. Empty unless the sentinels monitor
-/// exactly one master and it is up.
-pub(crate) fn strays(w: &World) -> Vec<String> {
-    let all = watches(w, When::Now);
-    let [watch] = &all[..] else { return Vec::new() };
-    let known = |name: &str| {
-        watch
-            .sentinels
-            .iter()
-            .any(|s| s.master == name || s.replicas.iter().any(|r| r.name == name))
-    };
-    let Some(master) = w.host(&watch.master).filter(|_| !watch.is_down) else { return Vec::new() };
-    let at = w.plan.nodes[master.index()].addr();
-    let command = format!("REPLICAOF {} {}", address::shown(at.ip), at.port);
-    let describe = |(h, _): (HostId, _)| {
-        let (name, here, of) =
-            (w.names.host_name(h), w.plan.nodes[h.index()].addr(), &watch.master);
-        tr!(
-            "{name} runs at {here} as a master that no sentinel knows. {command} makes it a \
-             replica of {of}.",
-            "{name} 作为主节点运行在 {here}，但没有哨兵知道它。\
-             执行 {command} 可以让它成为 {of} 的从节点。"
-        )
-    };
-    w.servers()
-        .filter(|(h, s)| !s.repl.is_replica() && !known(w.names.host_name(*h)))
-        .map(describe)
-        .collect()
 }

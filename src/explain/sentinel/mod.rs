@@ -19,7 +19,7 @@ use crate::trace::{FactId, HostId, thought::Eligible};
 
 pub(crate) use attempt::analyse;
 pub use attempt::attempts;
-pub(crate) use known::{lost_masters, strays};
+pub(crate) use known::lost_masters;
 pub(crate) use placement::placements_now;
 pub use placement::{Placement, Row, placements, watched_replicas};
 

@@ -1,0 +1,152 @@
+//! The verdict on the end of a run, which `run`, `explain` and `serve` all print.
+
+use serde_json::Value;
+
+use crate::advice::diagnosis::{Diagnosis, Kind, Standing};
+use crate::advice::directory::Directory;
+use crate::base::tr;
+use crate::explain::summary::{Lost, Summary, some_names};
+use crate::report::{Report, Tone, counted};
+use crate::trace::HostId;
+use crate::world::World;
+
+/// The number of findings that a report lists without `-v`.
+const MOST_FINDINGS: usize = 3;
+/// The number of outages whose causes a report lists without `-v`.
+const MOST_OUTAGES: usize = 2;
+
+pub(super) struct Ending<'a> {
+    world: &'a World,
+    /// `None` if the deployment did not form.
+    diagnosis: Option<Diagnosis>,
+    pub directory: Directory,
+}
+
+impl<'a> Ending<'a> {
+    pub fn of(world: &'a World) -> Ending<'a> {
+        let diagnosis = world.formed_at.map(|_| Diagnosis::of(world));
+        Ending { world, diagnosis, directory: Directory::of_run(world) }
+    }
+
+    /// Returns what became of the masters. A master only counts as lost if the diagnosis agrees.
+    pub fn summary(&self) -> Summary {
+        let mut summary = Summary::of(self.world);
+        let Some(diagnosis) = &self.diagnosis else { return summary };
+        let has = |kind: Kind| !diagnosis.nodes(kind).is_empty();
+        let has_only_moved = has(Kind::Moved) && !has(Kind::LostMaster);
+        if diagnosis.standing() != Standing::Outage || has_only_moved {
+            summary.lost.clear();
+        }
+        summary
+    }
+
+    /// Returns whether clients cannot write, or two masters accept their writes.
+    pub fn is_alarming(&self) -> bool {
+        self.diagnosis.as_ref().is_some_and(|diagnosis| !diagnosis.standing().is_writable())
+    }
+
+    pub fn has_problems(&self) -> bool {
+        self.diagnosis.as_ref().is_some_and(|diagnosis| !diagnosis.problems.is_empty())
+    }
+
+    /// Returns whether more is wrong than that nodes are down.
+    pub fn needs_plan(&self) -> bool {
+        let Some(diagnosis) = &self.diagnosis else { return false };
+        let about_stopped_nodes = usize::from(!diagnosis.nodes(Kind::Stopped).is_empty());
+        self.is_alarming() || diagnosis.findings(&self.directory, true).len() > about_stopped_nodes
+    }
+
+    /// Returns the answer of a report: `history`, followed by the verdict if that is alarming.
+    pub fn after(&self, history: String) -> String {
+        match &self.diagnosis {
+            Some(diagnosis) if self.is_alarming() => {
+                tr!("{history} {}", "{history}{}", at_the_end(diagnosis))
+            }
+            _ => history,
+        }
+    }
+
+    /// Returns the colour of the answer, which is `usual` unless the end is bad.
+    pub fn tone(&self, usual: Tone) -> Tone {
+        if self.diagnosis.is_none() || self.is_alarming() { Tone::Bad } else { usual }
+    }
+
+    /// Adds what the answer leaves out: one line if clients can write, or else the findings and the
+    /// closed gate. `lost` are the masters that the answer names as not replaced.
+    pub fn add_state(&self, report: &mut Report, lost: &[Lost], with_causes: bool) {
+        let Some(diagnosis) = &self.diagnosis else { return };
+        let mut findings = self.new_findings(diagnosis, lost);
+        let has_causes = |lost: &&Lost| with_causes && !lost.causes.is_empty();
+        let explained: Vec<&Lost> = lost.iter().filter(has_causes).collect();
+        for cause in explained.iter().flat_map(|lost| &lost.causes) {
+            findings.retain(|finding| !cause.starts_with(finding));
+        }
+        if !report.is_verbose() {
+            findings.truncate(MOST_FINDINGS);
+        }
+        if !self.is_alarming() {
+            return report.text(in_one_line(diagnosis, &findings));
+        }
+        findings.extend(diagnosis.stall_text(self.world, &self.directory));
+        if !findings.is_empty() {
+            report.heading(tr!("What is wrong:", "问题所在："));
+        }
+        for finding in findings {
+            report.item(finding);
+        }
+        add_causes(report, &explained);
+        report.blank();
+    }
+
+    /// Returns the findings, except that the `lost` masters have not been replaced.
+    fn new_findings(&self, diagnosis: &Diagnosis, lost: &[Lost]) -> Vec<String> {
+        let is_named = |node: &HostId| {
+            lost.iter().any(|lost| lost.masters.contains(&self.directory.entry(*node).name))
+        };
+        let mut findings = diagnosis.findings(&self.directory, true);
+        for problem in &diagnosis.problems {
+            if problem.kind == Kind::LostMaster && problem.nodes.iter().all(is_named) {
+                let repeated = problem.describe(&self.directory);
+                findings.retain(|finding| *finding != repeated);
+            }
+        }
+        findings
+    }
+
+    /// Returns the field `verdict`. Must be called in English.
+    pub fn json(&self) -> Option<Value> {
+        self.diagnosis.as_ref().map(|diagnosis| diagnosis.json(self.world, &self.directory))
+    }
+}
+
+fn at_the_end(diagnosis: &Diagnosis) -> String {
+    let verdict = diagnosis.verdict().to_lowercase();
+    tr!("At the end, {verdict}", "结束时，{verdict}")
+}
+
+fn in_one_line(diagnosis: &Diagnosis, findings: &[String]) -> String {
+    let verdict = at_the_end(diagnosis);
+    if findings.is_empty() {
+        return verdict;
+    }
+    let findings = findings.join(&tr!("; ", "；"));
+    tr!("{verdict} Still, {findings}.", "{verdict}遗留问题：{findings}。")
+}
+
+/// Adds why nobody replaced these masters.
+fn add_causes(report: &mut Report, all: &[&Lost]) {
+    let most = if report.is_verbose() { all.len() } else { MOST_OUTAGES };
+    for lost in all.iter().take(most) {
+        let names = some_names(&lost.masters);
+        let heading = tr!("Why nobody replaced {names}:", "{names} 没有被接替的原因：");
+        report.paragraph(Tone::Strong, heading);
+        for cause in &lost.causes {
+            report.item(cause);
+        }
+    }
+    if all.len() > most {
+        let others: usize = all[most..].iter().map(|lost| lost.masters.len()).sum();
+        let others = counted(others, "other master", "个主节点");
+        report.aside(tr!("The reasons for {others}: -v", "其余 {others}的原因：-v"));
+    }
+}

@@ -1,0 +1,76 @@
+//! The rehearsed way out of the trouble in which a run ends.
+
+use std::path::Path;
+
+use crate::advice::directory::Directory;
+use crate::advice::{Advice, Case, advise, saved};
+use crate::base::tr;
+use crate::check::Outcome;
+use crate::cli::{Job, new::is_same_file};
+use crate::files::{check_writable, shell_quote, write_whole};
+use crate::report::{Report, with_help};
+use crate::scenario::{self, Scenario};
+
+pub(super) struct Rehearsed {
+    case: Case,
+    pub advice: Advice,
+}
+
+impl Rehearsed {
+    /// Returns `None` after Ctrl-C.
+    pub fn after(outcome: &Outcome) -> Option<Rehearsed> {
+        let case = Case::of_run(&outcome.world, &outcome.book);
+        let job = Job::new(0, &tr!("rehearsals", "次演练"));
+        let advice = advise(std::slice::from_ref(&case), &job);
+        job.bar.finish_and_clear();
+        Some(Rehearsed { case, advice: advice? })
+    }
+
+    pub fn add_to(&self, report: &mut Report, directory: &Directory) {
+        if let Some(forecast) = self.advice.forecast() {
+            report.text(forecast);
+        }
+        self.advice.add_to(report, directory, true);
+    }
+
+    /// Returns the forecast and the headline of the plan, as far as they exist.
+    pub fn sentences(&self, directory: &Directory) -> Vec<String> {
+        let headlines = self.advice.plans().iter().map(|plan| plan.headline(directory));
+        self.advice.forecast().into_iter().chain(headlines).collect()
+    }
+}
+
+/// Fails if a rehearsal cannot, or must not, be written to `path`.
+pub(super) fn check_target(path: &Path, input: &Path) -> Result<(), String> {
+    if is_same_file(path, input) {
+        let path = path.display();
+        return Err(with_help(
+            tr!("--save would overwrite the scenario {path}", "--save 会覆盖场景 {path}"),
+            tr!("choose another file", "请换一个文件名"),
+        ));
+    }
+    check_writable(path)
+}
+
+/// Writes the scenario, continued with the steps of the plan.
+pub(super) fn save(
+    path: &Path,
+    history: &Scenario,
+    rehearsed: Option<&Rehearsed>,
+) -> Result<(), String> {
+    let found = rehearsed.and_then(|found| Some((&found.case, found.advice.plans().first()?)));
+    let Some((case, plan)) = found else {
+        let path = path.display();
+        return Err(tr!(
+            "{path} was not written: there is no plan for the end of this run",
+            "没有写入 {path}：这次运行结束时没有可保存的方案"
+        ));
+    };
+    write_whole(path, scenario::write(&saved::scenario(history, case, plan))?.as_bytes())
+}
+
+/// Says how to watch a saved rehearsal.
+pub(super) fn add_saved(report: &mut Report, path: &Path) {
+    report.text(tr!("Saved the rehearsal. Watch it:", "演练已保存。观看它："));
+    report.command(format!("slotscope play {}", shell_quote(&path.to_string_lossy())));
+}
