@@ -337,7 +337,7 @@ fn first_sentence(error: &str) -> &str {
 }
 
 /// Returns the error with which a running master would reject a write, if any.
-pub(super) fn write_error(w: &World, master: HostId) -> Option<&'static str> {
+pub(crate) fn write_error(w: &World, master: HostId) -> Option<&'static str> {
     w.server(master)?.write_error(&w.hosts[master].rules.texts)
 }
 

@@ -37,6 +37,7 @@ pub(crate) use choice::advise;
 
 pub(crate) use rehearsal::Outcome;
 use remedy::{Remedy, Step};
+pub(crate) use report::no_remedy;
 
 /// The fewest nodes from which `redis-cli --cluster create` makes a cluster.
 pub(crate) const SMALLEST_CLUSTER: usize = 3;

@@ -113,7 +113,7 @@ pub(super) fn password(w: &World, node: HostId) -> &str {
 
 impl Step {
     /// Returns what the step does to a world. Waits do nothing.
-    pub(super) fn actions(&self, w: &World) -> Vec<Action> {
+    pub fn actions(&self, w: &World) -> Vec<Action> {
         let name = |node: &HostId| w.names.host_name(*node).to_string();
         let words = |first: Vec<&str>, arguments: &[Word]| -> Vec<String> {
             let first = first.into_iter().map(str::to_string);
@@ -188,7 +188,7 @@ pub(super) fn is_cut(w: &World, node: HostId) -> bool {
 }
 
 impl Sign {
-    pub(super) fn shows(&self, w: &World) -> bool {
+    pub fn shows(&self, w: &World) -> bool {
         let server = |node: HostId| w.server(node).filter(|_| is_responsive(w, node));
         let bus = |node: HostId| server(node)?.bus.as_ref();
         match self {

@@ -87,10 +87,7 @@ impl Advice {
         }
         if matches!(self.answer, Answer::NoRemedy) {
             report.blank();
-            report.paragraph(
-                Tone::Strong,
-                tr!("None of the rehearsed remedies helps.", "演练过的办法都不起作用。"),
-            );
+            report.paragraph(Tone::Strong, no_remedy());
         }
         report.blank();
         if let Some(fallback) = &self.fallback {
@@ -113,6 +110,10 @@ impl Advice {
             }
         }
     }
+}
+
+pub(crate) fn no_remedy() -> String {
+    tr!("None of the rehearsed remedies helps.", "演练过的办法都不起作用。")
 }
 
 impl Plan {
@@ -251,7 +252,7 @@ fn cost(outcome: &Outcome, directory: &Directory) -> Vec<String> {
 }
 
 impl Warning {
-    pub(super) fn text(&self, directory: &Directory) -> Option<String> {
+    pub fn text(&self, directory: &Directory) -> Option<String> {
         let step = script::clause(&self.steps, directory)?;
         let harm = match self.lost {
             Some(lost) => {

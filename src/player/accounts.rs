@@ -143,10 +143,10 @@ impl Accounts {
         if self.actions != timeline.actions().len() {
             *self = Accounts::new(timeline);
         }
-        let (mut world, mut book) = self.run.take().unwrap_or_else(|| {
-            let level = if self.plan.has_sentinels() { Level::Notice } else { Level::Headline };
-            (World::new(Arc::clone(&self.plan), self.seed, level), Book::default())
-        });
+        let (mut world, mut book) = self
+            .run
+            .take()
+            .unwrap_or_else(|| (counting_world(&self.plan, self.seed), Book::default()));
         for _ in 0..events {
             if world.next_time().is_none_or(|next| next > to) {
                 world.run_until(to);
@@ -224,6 +224,12 @@ impl Accounts {
     pub fn last_loss(&self, before: SimTime) -> Option<SimTime> {
         self.losses().rev().map(|(t, _)| t).find(|t| *t < before)
     }
+}
+
+/// Returns a new world that records only what is needed to count its writes.
+pub(super) fn counting_world(plan: &Arc<Plan>, seed: u64) -> World {
+    let level = if plan.has_sentinels() { Level::Notice } else { Level::Headline };
+    World::new(Arc::clone(plan), seed, level)
 }
 
 /// Returns the latest value recorded at or before `t`.

@@ -101,6 +101,8 @@ fn obstacle(world: &World, action: &Action) -> Option<Obstacle> {
     }
 }
 
+pub(crate) const NOT_FORMED: Localized =
+    localized("Wait until all nodes are ready.", "请等所有节点就绪。");
 pub(crate) const NOT_RUNNING: Localized = localized("{0} is not running.", "{0} 没有运行。");
 pub(crate) const PAUSED: Localized =
     localized("{0} is paused. Resume it first.", "{0} 已暂停，请先用 resume 让它继续。");

@@ -73,7 +73,10 @@ pub struct Verb {
 impl Verb {
     /// Returns whether the command acts on the deployment rather than the player.
     pub fn is_fault(&self) -> bool {
-        !matches!(self.word, "ls" | "go" | "when" | "slot" | "name" | "save" | "steps" | "help")
+        !matches!(
+            self.word,
+            "ls" | "advise" | "go" | "when" | "slot" | "name" | "save" | "steps" | "help"
+        )
     }
 }
 
@@ -106,6 +109,7 @@ pub const VERBS: &[Verb] = verbs! {
     "ls" "[NODE]" localized("list a node's files, or your own", "列出节点的文件，或你自己的文件");
     "cp" "FILE FILE" localized("copy a file: cp n1:dump.rdb /backup/n1.rdb", "复制文件：cp n1:dump.rdb /backup/n1.rdb");
     "rm" "FILE..." localized("remove a file: rm n1:appendonlydir", "删除文件：rm n1:appendonlydir");
+    "advise" "" localized("rehearse remedies from this moment, and show the best plan", "从这一刻起演练各种办法，给出最好的方案");
     "go" "TIME" localized("go to a time: 12.5, 250ms, 2m", "跳到某个时间：12.5、250ms、2m");
     "when" "NODE NODE [ok|pfail|fail]" localized("go to the last moment when the first node saw the second one like this", "跳到第一个节点最后一次认为第二个节点处于该状态的时刻");
     "slot" "NUMBER or KEY" localized("look up a slot", "查看一个槽");

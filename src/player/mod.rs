@@ -6,6 +6,7 @@
 //! - [`steps`] writes actions as scenario steps, and [`save`] writes a whole run as a scenario
 //!   file.
 //! - `branches` keeps the unmodified run, and [`accounts`] counts writes, outages and takeovers.
+//! - `adviser` rehearses remedies for a moment of the run, and follows the user through the plan.
 //! - `failovers` has the phases that pictures draw.
 //! - `path` leads through a lesson, stop by stop.
 //! - `panels` builds the contents of the text-only panels.
@@ -17,6 +18,7 @@
 pub use crate::deprecated::player::*;
 
 pub mod accounts;
+pub(crate) mod adviser;
 pub mod answers;
 pub(crate) mod branches;
 pub(crate) mod checks;

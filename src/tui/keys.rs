@@ -72,6 +72,7 @@ pub enum Action {
     Save,
     LessonOn,
     LessonCheck,
+    /// Show the next hint of an exercise or, outside a lesson, rehearsed advice.
     LessonHint,
     LessonShow,
     LessonUp,
@@ -310,6 +311,7 @@ pub const KEYMAP: &[Binding] = keymap! {
         PauseOrResume ['S'] localized("pause (SIGSTOP) or resume the selected node", "暂停选中的节点（SIGSTOP），或让它继续");
         Acts ['!'] localized("open the menu of actions on the selected node", "打开对选中节点的操作菜单"), footer 8 localized("act", "操作");
         Console [':'] localized("open the console for Redis commands, redis-cli and faults", "打开控制台：Redis 命令、redis-cli、故障"), footer 9 localized("console", "控制台");
+        LessonHint ['H'] localized("rehearse remedies, and show the best plan; in an exercise, show the next hint", "演练各种办法，给出最好的方案；在练习中显示下一条提示");
         Undo [Backspace] localized("go back to just before your last action", "回到你上一次操作之前");
     }
     Futures {
@@ -322,7 +324,6 @@ pub const KEYMAP: &[Binding] = keymap! {
     Lesson {
         LessonOn ['L'] localized("skip to the exercise, or restart it", "跳到练习，或重新开始练习");
         LessonCheck ['V'] localized("check your solution of the exercise", "检查你的练习是否完成");
-        LessonHint ['H'] localized("show the next hint for the exercise", "显示练习的下一条提示");
         LessonShow ['W'] localized("show the solution of the exercise", "显示练习的答案");
         LessonUp [(SHIFT Up) '{'] localized("go back to the previous stop of the lesson", "回到课程的上一步");
         LessonDown [(SHIFT Down) '}'] localized("go on to the next stop", "进入下一步");

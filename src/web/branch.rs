@@ -7,9 +7,9 @@ use serde_json::{Value, json};
 
 use crate::base::{Dur, Lang, SimTime};
 use crate::explain;
+use crate::player::adviser::{Consultation, needs_time};
 use crate::player::failovers;
 use crate::player::panels::{self, Details};
-use crate::player::pending::is_pending;
 use crate::player::stage::{self, first_vote};
 use crate::player::{accounts::Accounts, steps, transcript::transcript};
 use crate::scenario::lesson::panel::Panel;
@@ -244,12 +244,12 @@ impl Branch {
         self.begin_lanes();
     }
 
-    /// Runs until the command that was just sent has finished, but for at most `limit`. Returns the
-    /// time that it reaches.
-    pub fn finish_command(&mut self, limit: Dur) -> SimTime {
+    /// Runs until the command that was just sent has finished, and with it any wait that follows in
+    /// the plan, but for at most `limit`. Returns the time that it reaches.
+    pub fn finish_command(&mut self, limit: Dur, mut advice: Option<Consultation>) -> SimTime {
         let end = self.ahead.now() + limit;
         let news = |line: &Timeline| (line.world().trace.events.len(), line.world().replies.len());
-        while self.ahead.now() < end && is_pending(&self.ahead) {
+        while self.ahead.now() < end && needs_time(&mut advice, &self.ahead) {
             // A check reads all events since the command, so it waits for news.
             let seen = news(&self.ahead);
             let latest = end.min(self.ahead.now() + Dur::ms(20));

@@ -31,6 +31,7 @@ impl Session {
     pub(super) fn frame(&mut self, t: SimTime, look: Look) -> Value {
         let lang = self.lang;
         self.branch_mut().prepare(t);
+        self.follow_advice();
         let card = self.card(t);
         let mut cue = card.as_ref().map(|card| card.cue.clone()).unwrap_or_default();
         if let Some(node) = look.observer
@@ -54,7 +55,7 @@ impl Session {
         };
         let (guide, situation) = match card {
             Some(_) => (Vec::new(), ""),
-            None => (self.narration().unwrap_or_else(|| scene.guide()), word(scene.situation)),
+            None => (self.narration().unwrap_or_else(|| scene.guide()), word(&scene)),
         };
         json!({
             "t": branch.relative(t),
@@ -64,6 +65,8 @@ impl Session {
             "card": card,
             "guide": guide,
             "situation": situation,
+            "hasTrouble": card.is_none() && scene.has_trouble(),
+            "advice": self.consultation.as_ref().map(|advice| advice.sheet(lang)),
             "actions": actions,
         })
     }
@@ -85,8 +88,9 @@ impl Session {
 }
 
 /// Names the situations in which the page offers something.
-fn word(situation: Situation) -> &'static str {
-    match situation {
+fn word(scene: &Scene<'_>) -> &'static str {
+    match scene.situation {
+        _ if scene.is_stuck() => "stuck",
         Situation::Healthy => "calm",
         Situation::Recovered { .. } | Situation::Returned { .. } => "recovered",
         _ => "",

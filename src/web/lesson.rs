@@ -63,6 +63,7 @@ impl Session {
     pub(super) fn teach(&mut self, request: &Value) -> Reply {
         let path = Path::new(&self.scenario, Some(&self.source), self.seed);
         let mut path = path.ok_or_else(|| misuse("this scenario is not a lesson"))?;
+        self.consultation = None;
         let mut key_moment = None;
         if request["exercise"] == true {
             path.press(Input::Exercise, Attempt::default());

@@ -29,7 +29,9 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 
 use self::{branch::Branch, frame::Look};
+use crate::advice::OneByOne;
 use crate::base::{Dur, Lang, SimTime, localized};
+use crate::player::adviser::{self, Consultation, Question};
 use crate::player::console::{self, Request};
 use crate::player::path::{self, Path};
 use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
@@ -61,6 +63,8 @@ pub struct Session {
     end: Dur,
     branches: Vec<Branch>,
     current: usize,
+    /// The advice that the page shows for the current branch.
+    consultation: Option<Consultation>,
 }
 
 type Reply = Result<Value, String>;
@@ -94,6 +98,7 @@ impl Session {
             end,
             branches,
             current: 0,
+            consultation: None,
         }
     }
 
@@ -147,7 +152,12 @@ impl Session {
                 Ok(json!({"line": console::complete(line(), &self.plan), "all": all}))
             }
             "console" => Ok(self.branch_mut().transcript(t, lang)),
+            "dismiss" => {
+                self.consultation = None;
+                Ok(json!({}))
+            }
             "branch" => {
+                self.consultation = None;
                 self.current = index("branch").min(self.branches.len() - 1);
                 Ok(self.info())
             }
@@ -227,6 +237,9 @@ impl Session {
     /// Runs a console line at time `t` of the run.
     fn line(&mut self, t: SimTime, line: &str, selected: usize) -> Reply {
         let lang = self.lang;
+        if adviser::is_request(line) {
+            return self.advise(t);
+        }
         if let Some(listing) = files::list(line, self.branch_mut().seek(t).world(), lang) {
             return Ok(json!({"print": listing?.join("\n")}));
         }
@@ -236,10 +249,13 @@ impl Session {
                 if checked.actions.is_empty() {
                     return Err(checked.needless.join(" "));
                 }
+                self.follow_advice();
                 self.act(t, checked.actions)?;
                 let limit = if self.path.is_some() { MAX_WAIT_IN_LESSON } else { MAX_WAIT };
+                // The page shows the time until then afterwards, so a copy of the advice runs ahead.
+                let consultation = self.consultation.clone();
                 let branch = self.branch_mut();
-                let done = branch.finish_command(limit);
+                let done = branch.finish_command(limit, consultation);
                 let done = branch.relative(done);
                 self.end = self.end.max(Dur(done as u64));
                 Ok(json!({"info": self.info(), "done": done}))
@@ -271,6 +287,22 @@ impl Session {
                 Err(text.get(lang).into())
             }
         }
+    }
+
+    /// Rehearses remedies from time `t`. The frames from then on have the advice.
+    fn advise(&mut self, t: SimTime) -> Reply {
+        let is_lesson = self.path.is_some();
+        let timeline = self.branches[self.current].seek(t);
+        let question = Question::new(timeline, is_lesson).map_err(|why| why.get(self.lang))?;
+        if !self.consultation.as_ref().is_some_and(|known| known.is_for(timeline)) {
+            self.consultation = question.rehearse(&OneByOne);
+        }
+        Ok(json!({}))
+    }
+
+    /// Brings the advice up to the time of the last seek.
+    fn follow_advice(&mut self) {
+        adviser::follow(&mut self.consultation, self.branches[self.current].present());
     }
 
     /// Applies actions at time `t`, in a new branch if one is needed. See [`branches::is_needed`].

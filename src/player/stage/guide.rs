@@ -2,11 +2,12 @@
 
 use super::failover::USUAL_PHASES;
 use super::{Figure, Row, Scene, Situation, Span, clock};
+use crate::advice::diagnosis::write_error;
 use crate::base::{Dur, Id, Localized, localized};
-use crate::explain::obstacle::Obstacle;
-use crate::explain::{last_owners, lost_master};
 use crate::player::{panels::Ink, text::about};
-use crate::trace::phase::Phase;
+use crate::redis::bus::failover::Election;
+use crate::trace::{CantFailover, HostId, phase::Phase};
+use crate::world::probe::view::HealthLevel;
 
 impl Scene<'_> {
     /// Returns a sentence on what is going on, and one on what to watch for, if there is anything.
@@ -17,12 +18,23 @@ impl Scene<'_> {
         sentences
     }
 
-    /// Whether the outage lasts until the operator does something.
+    /// Whether a master is lost, and something stands in the way of a failover.
     pub fn is_stuck(&self) -> bool {
         match self.situation {
             Situation::ShardLost(_) | Situation::NoMajority { .. } => true,
             Situation::Failed(master) => self.stale_replica(master).is_some(),
             _ => false,
+        }
+    }
+
+    /// Whether something is wrong that the user may want advice on.
+    pub fn has_trouble(&self) -> bool {
+        match self.situation {
+            Situation::Forming => false,
+            Situation::Healthy | Situation::Recovered { .. } | Situation::Returned { .. } => {
+                self.view.health.level == HealthLevel::Unhealthy
+            }
+            _ => true,
         }
     }
 
@@ -50,8 +62,8 @@ impl Scene<'_> {
             ),
             Situation::CutOff(node) => about_one(
                 localized(
-                    "{0} is cut off from most nodes. Writes that it accepts now may be lost.",
-                    "{0} 与多数节点断开了。它现在接收的写入可能丢失。",
+                    "{0} is cut off from most nodes. It still acts as a master.",
+                    "{0} 与多数节点断开了。它仍在充当主节点。",
                 ),
                 node,
             ),
@@ -98,6 +110,13 @@ impl Scene<'_> {
                 ),
                 victim,
                 winner,
+            ),
+            Situation::ReplicaDown(node) if self.any_master_rejects_writes() => about_one(
+                localized(
+                    "The replica {0} is down, and a master rejects writes.",
+                    "从节点 {0} 宕机了，有主节点拒绝写入。",
+                ),
+                node,
             ),
             Situation::ReplicaDown(node) => about_one(
                 localized(
@@ -165,14 +184,32 @@ impl Scene<'_> {
         self.say(self.by_kind(cluster, sentinel), &[&name])
     }
 
-    /// Returns a replica that cannot replace this master, because its data is too old.
-    fn stale_replica(&self, master: usize) -> Option<String> {
-        let mut owners = last_owners(self.world).0.into_iter();
-        let (host, node) = owners.find(|(host, _)| host.index() == master)?;
-        let obstacles = lost_master(self.world, host, Some(node))?.obstacles();
-        obstacles.into_iter().find_map(|obstacle| match obstacle {
-            Obstacle::DataTooOld { replica } => Some(replica),
-            _ => None,
+    /// Returns the running replicas of a cluster's master, each with the state of its election.
+    fn elections(&self, master: usize) -> impl Iterator<Item = (usize, &Election)> {
+        let nodes = self.shard_of(master).into_iter().flat_map(|shard| shard.nodes.iter().copied());
+        let replicas = nodes.filter(move |&node| node != master && self.answers(node));
+        replicas.filter_map(|node| Some((node, &self.world.bus(HostId::new(node))?.election)))
+    }
+
+    /// Returns a replica of this master, if all of them have found their data too old.
+    fn stale_replica(&self, master: usize) -> Option<&str> {
+        let (replica, _) = self.elections(master).next()?;
+        let are_stale = self.elections(master).all(|(_, e)| e.cant == Some(CantFailover::DataAge));
+        are_stale.then(|| self.name(replica))
+    }
+
+    fn has_scheduled_election(&self, master: usize) -> bool {
+        self.elections(master).any(|(_, election)| election.time > 0 && !election.sent)
+    }
+
+    fn all_masters_refuse(&self) -> bool {
+        self.electorate().into_iter().all(|node| !self.answers(node) || self.refuses(node))
+    }
+
+    fn any_master_rejects_writes(&self) -> bool {
+        self.shards.iter().any(|shard| {
+            let master = HostId::new(shard.master);
+            self.refuses(shard.master) || write_error(self.world, master).is_some()
         })
     }
 
@@ -215,13 +252,12 @@ impl Scene<'_> {
                     "注意看：认为它下线的哨兵数要达到 quorum。",
                 ),
             ),
-            Situation::Failed(_) if (0..self.node_count()).any(|node| self.refuses(node)) => {
-                localized(
-                    "Watch: all masters refuse writes, while a replica waits to ask for votes.",
-                    "注意看：所有主节点都拒绝写入，而从节点要等片刻才请求投票。",
-                )
-            }
-            Situation::Failed(_) if self.is_cluster() => localized(
+            Situation::Failed(master) if !self.has_scheduled_election(master) => return None,
+            Situation::Failed(_) if self.all_masters_refuse() => localized(
+                "Watch: all masters refuse writes, while a replica waits to ask for votes.",
+                "注意看：所有主节点都拒绝写入，而从节点要等片刻才请求投票。",
+            ),
+            Situation::Failed(_) => localized(
                 "Watch: a replica waits a moment before it asks for votes.",
                 "注意看：从节点要等片刻才请求投票。",
             ),

@@ -5,7 +5,7 @@ use std::path::Path;
 use super::{Accounts, Ask, Model, Overlay};
 use crate::base::{Dur, Id, SimTime};
 use crate::player::save::{Run, save};
-use crate::player::{branches, checks, files, transcript::transcript};
+use crate::player::{adviser, branches, checks, files, transcript::transcript};
 use crate::scenario;
 use crate::trace::{Event, Fact, HostId};
 use crate::tui::console::{self, Request};
@@ -79,6 +79,9 @@ impl Model {
         if self.panel == Panel::Console || self.has_picture() {
             self.scroll = 0;
         }
+        if adviser::is_request(line) {
+            return self.ask_for_advice();
+        }
         match files::list(line, self.timeline.world(), self.lang) {
             Some(Ok(files)) => return self.print(line, files),
             Some(Err(why)) => return self.note = Some(why),
@@ -145,12 +148,12 @@ impl Model {
     /// [`branches::is_needed`].
     pub(super) fn do_all(&mut self, actions: Vec<Action>) {
         let Some(formed) = self.timeline.formed_at().filter(|t| *t <= self.now()) else {
-            return self
-                .notify(localized("Wait until all nodes are ready.", "请等所有节点就绪。"), &[]);
+            return self.notify(checks::NOT_FORMED, &[]);
         };
         let Some(first) = actions.first() else { return };
         self.goal = super::Goal::Nothing;
         self.events.cursor = None;
+        self.stop_rehearsing();
         let now = self.now();
         if branches::is_needed(&self.timeline, now, &actions) {
             self.fork(steps::branch_name(first, self.relative(now), self.lang));
@@ -203,6 +206,7 @@ impl Model {
         left.accounts = Some(std::mem::replace(&mut self.accounts, accounts));
         self.other = Some(self.future);
         self.future = i;
+        self.drop_advice();
         self.reset_derived();
         self.seek(now);
     }

@@ -46,7 +46,7 @@ impl Model {
         }
         let behind = self.compared().is_some_and(|t| t.now() != self.now());
         let looks = self.panel == Panel::Packets && !self.has_packets();
-        behind || looks || self.branch_to_count().is_some()
+        behind || looks || self.branch_to_count().is_some() || self.is_rehearsing()
     }
 
     pub(super) fn wants_accounts(&self) -> bool {
@@ -74,6 +74,8 @@ impl Model {
             self.look_for_packets(events);
         } else if let Some(branch) = self.branch_to_count() {
             self.count(branch, events);
+        } else {
+            self.collect_advice();
         }
         self.stale = true;
     }
@@ -122,6 +124,7 @@ impl Model {
             (self.said, self.narrated) = (said, Dur::ZERO);
         }
         self.update_picture();
+        self.update_advice();
         self.seen = match self.observer {
             Observer::Truth => Vec::new(),
             Observer::Node(by) => {

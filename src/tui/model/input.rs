@@ -9,6 +9,7 @@ use super::packets::Untraced;
 use super::time::Kind;
 use super::{Ask, Model, Overlay, REAL_TIME, SPEEDS};
 use crate::base::{Dur, Id};
+use crate::player::adviser::Consultation;
 use crate::trace::{HostId, Level};
 use crate::tui::keys::{self, Action};
 use crate::tui::layout::{Areas, areas};
@@ -52,7 +53,10 @@ impl Model {
             Overlay::Asking(Ask::Console, _) => key.code == KeyCode::Enter,
             Overlay::Acts => true,
             Overlay::None | Overlay::Why => {
-                matches!(action, Some(Action::KillOrStart | Action::PauseOrResume))
+                matches!(
+                    action,
+                    Some(Action::KillOrStart | Action::PauseOrResume | Action::LessonHint)
+                )
             }
             _ => false,
         };
@@ -105,6 +109,12 @@ impl Model {
                     self.do_line(&line);
                 }
                 return;
+            }
+            KeyCode::Tab
+                if line.is_empty()
+                    && let Some(next) = self.consultation().and_then(Consultation::next_line) =>
+            {
+                line = next.into()
             }
             KeyCode::Tab => line = console::complete(&line, &self.timeline.world().plan),
             KeyCode::Up => line = self.history.recall(-1).unwrap_or(line),
@@ -281,9 +291,10 @@ impl Model {
             Action::Rename => self.ask(Ask::Name, self.future_name(self.future).to_string()),
             Action::Steps => self.overlay = Overlay::Steps,
             Action::Save => self.ask(Ask::Save, String::new()),
+            // A lesson takes this key for its own hints.
+            Action::LessonHint => self.ask_for_advice(),
             Action::LessonOn
             | Action::LessonCheck
-            | Action::LessonHint
             | Action::LessonShow
             | Action::LessonUp
             | Action::LessonDown => {}
@@ -317,6 +328,8 @@ impl Model {
             self.expanded = false;
         } else if self.panel != Panel::Events {
             self.show_panel(Panel::Events);
+        } else if self.has_advice() {
+            self.drop_advice();
         } else if !self.filter.search.is_empty() || self.filter.node.is_some() {
             self.filter.search.clear();
             self.filter.node = None;

@@ -2,6 +2,7 @@
 //! methods to [`Model`], and owns the private state that they need.
 
 mod actions;
+mod advice;
 mod derived;
 mod events;
 mod history;
@@ -37,6 +38,7 @@ pub use crate::player::accounts::{Accounts, Takeover};
 pub use crate::player::panels::Details;
 pub use crate::scenario::lesson::shown::SPEEDS;
 pub use actions::{Future, Row, merged};
+use advice::Advice;
 use derived::Derived;
 use events::EventList;
 pub use events::Filter;
@@ -191,6 +193,7 @@ pub struct Model {
     events: EventList,
     history: History,
     derived: Derived,
+    advice: Advice,
     /// Whether the derived data must be updated before the next frame.
     stale: bool,
     /// `None` if this player has only the details, and no stage.
@@ -270,6 +273,7 @@ impl Model {
             events: EventList::new(),
             history: History::default(),
             derived: Derived::default(),
+            advice: Advice::default(),
             stale: true,
             picture: None,
             narrated: Dur::ZERO,

@@ -5,7 +5,8 @@ use ratatui::crossterm::event::{KeyCode, KeyEvent};
 
 use super::{Ask, Model, Overlay, REAL_TIME, SPEEDS, time::Goal};
 use crate::base::{Dur, SimTime};
-use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON, is_pending};
+use crate::player::adviser;
+use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
 use crate::tui::text::about;
 use crate::tui::words::{Localized, localized};
 
@@ -42,7 +43,7 @@ impl Model {
         let Some(&(at, _)) = self.timeline.actions().last() else { return };
         // If the run was only paused by a menu, it resumes by itself.
         let runs = self.playing || self.playback.held && !self.overlay.pauses_run();
-        if at == self.now() && !runs && is_pending(&self.timeline) {
+        if at == self.now() && !runs && self.needs_time() {
             self.awaited = Some(Awaited { at, watched: Dur::ZERO });
             self.goal = Goal::At(at + MOMENT);
         }
@@ -62,7 +63,7 @@ impl Model {
             // Only check if something has happened, because a check reads all events since the
             // command.
             let has_news = std::mem::replace(&mut seen, self.progress()) != seen;
-            if (is_quick || has_news || next == t) && !is_pending(&self.timeline) {
+            if (is_quick || has_news || next == t) && !self.needs_time() {
                 return self.end_wait(RAN);
             }
             if next == t {
@@ -70,6 +71,10 @@ impl Model {
                 return self.show_waiting();
             }
         }
+    }
+
+    fn needs_time(&mut self) -> bool {
+        adviser::needs_time(&mut self.advice.consultation, &self.timeline)
     }
 
     /// Returns the number of events and the number of replies so far.

@@ -4,16 +4,26 @@ use ratatui::layout::Rect;
 
 use super::{Canvas, columns};
 use crate::base::localized;
-use crate::player::stage::{Situation, Span, Stage, clock};
+use crate::player::stage::{Scene, Situation, Span, Stage, clock};
 use crate::tui::lesson::wrap::wrap;
 use crate::tui::model::{Model, Overlay};
-use crate::tui::{theme::Ink, view::shorten};
+use crate::tui::{theme::Ink, view::advice, view::shorten};
 
 /// The rows of the guide. Lessons have their own texts instead.
 const GUIDE_ROWS: u16 = 3;
 
-pub(super) fn guide_rows(m: &Model) -> u16 {
-    if m.muted { 0 } else { GUIDE_ROWS }
+/// Returns the rows of the guide. Advice may take up to `most`.
+pub(super) fn guide_rows(m: &Model, width: u16, most: u16) -> u16 {
+    if m.muted {
+        return 0;
+    }
+    let advice = advice::lines(m, text_width(width), usize::from(most));
+    GUIDE_ROWS.max(advice.len() as u16)
+}
+
+/// Returns the columns that the guide's margin leaves free.
+fn text_width(width: u16) -> usize {
+    usize::from(width).saturating_sub(2)
 }
 
 /// Returns the rows for the keys or the prompt. A lesson shows the keys itself.
@@ -49,14 +59,14 @@ pub(super) fn header(m: &Model, stage: &Stage, canvas: &mut Canvas<'_>, area: Re
     }
 }
 
-/// Draws the scenario's narration or, if there is none, explains the situation.
+/// Draws the advice or the scenario's narration. If there is neither, explains the situation.
 pub(super) fn guide(m: &Model, canvas: &mut Canvas<'_>, area: Rect) {
     if area.height == 0 {
         return;
     }
-    let mut lines: Vec<Span> = Vec::new();
+    let mut lines = advice::lines(m, text_width(area.width), usize::from(area.height));
     for sentence in sentences(m) {
-        let wrapped = wrap(&sentence.text, usize::from(area.width).saturating_sub(2));
+        let wrapped = wrap(&sentence.text, text_width(area.width));
         // Leave out a later sentence instead of cutting it off.
         if lines.is_empty() || lines.len() + wrapped.len() <= usize::from(area.height) {
             lines.extend(wrapped.into_iter().map(|line| Span::new(line, sentence.ink)));
@@ -72,6 +82,9 @@ pub(super) fn guide(m: &Model, canvas: &mut Canvas<'_>, area: Rect) {
 }
 
 fn sentences(m: &Model) -> Vec<Span> {
+    if m.has_advice() {
+        return Vec::new();
+    }
     if let Some(said) = m.narration() {
         return vec![Span::new(said.replace('`', ""), Ink::Voice)];
     }
@@ -80,14 +93,18 @@ fn sentences(m: &Model) -> Vec<Span> {
         return Vec::new();
     }
     let mut sentences = scene.guide();
-    let next = invitation(m, scene.situation);
-    let advice = next.into_iter().chain(offer(m, scene.situation));
-    sentences.extend(advice.map(|text| Span::new(text, Ink::Voice)));
+    let next = invitation(m, &scene);
+    let invitations = next.into_iter().chain(offer(m, scene.situation));
+    sentences.extend(invitations.map(|text| Span::new(text, Ink::Voice)));
     sentences
 }
 
-fn invitation(m: &Model, situation: Situation) -> Option<String> {
-    let text = match situation {
+fn invitation(m: &Model, scene: &Scene<'_>) -> Option<String> {
+    let text = match scene.situation {
+        _ if scene.is_stuck() => localized(
+            "Press H to rehearse remedies, and see what to do.",
+            "按 H 演练各种办法，看看该怎么做。",
+        ),
         Situation::Healthy => localized("Press K to kill a master.", "按 K 杀死一个主节点。"),
         Situation::ReplicaDown(_) => localized(
             "Now select a master with the arrow keys, and press K.",

@@ -17,6 +17,8 @@ const AIRY: u16 = 26;
 const MOST_RESERVED: u16 = 16;
 /// A row each for the clients, the masters and the replicas.
 const FEWEST_CAST_ROWS: u16 = 3;
+/// The rows that advice leaves for a command with a short reply.
+const REPLY_ROWS: u16 = 2;
 /// The rows that the latest command gets before such figures.
 const LATEST_COMMAND: usize = 4;
 
@@ -39,11 +41,16 @@ impl Layout {
         let width = area.width.saturating_sub(2).min(WIDEST);
         let page = Rect { x: (area.width - width) / 2, width, ..area };
         let air = u16::from(area.height >= AIRY);
-        let guide_rows = frame::guide_rows(m);
-        let bottom = area.bottom().saturating_sub(frame::footer_rows(m) + guide_rows);
         let maps = Rect { y: 1 + air, height: map::rows(&stage.maps), ..page };
         let top = maps.bottom() + if maps.height > 0 { air } else { 0 };
-        let spare = bottom.saturating_sub(top + TIMELINE_ROWS + 2 * air);
+        let footer = area.bottom().saturating_sub(frame::footer_rows(m));
+        let shared = footer.saturating_sub(top + TIMELINE_ROWS + 2 * air);
+        let for_reply =
+            if stage.transcript.last().is_some_and(|e| e.is_fresh) { REPLY_ROWS } else { 0 };
+        let guide_rows =
+            frame::guide_rows(m, width, shared.saturating_sub(FEWEST_CAST_ROWS + for_reply));
+        let bottom = footer.saturating_sub(guide_rows);
+        let spare = shared.saturating_sub(guide_rows);
 
         let is_console = is_console(m);
         let is_tight = air == 0;

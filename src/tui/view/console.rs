@@ -3,7 +3,7 @@
 use ratatui::text::{Line, Text};
 use ratatui::{Frame, layout::Rect};
 
-use super::put_line;
+use super::{advice, put_line};
 use crate::tui::lesson::wrap::{fold, wrap};
 use crate::tui::model::{Ask, Model, Overlay};
 use crate::tui::words::{Localized, localized};
@@ -64,8 +64,11 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
             head = " ".repeat(MARGIN);
         }
     }
+    let room = usize::from(area.width).saturating_sub(2);
+    for line in advice::lines(m, room, usize::from(area.height)) {
+        lines.push(t.line(format!(" {}", line.text), line.ink));
+    }
     if lines.is_empty() {
-        let room = usize::from(area.width).saturating_sub(2);
         let about = wrap(m.say(ABOUT), room).into_iter().map(|l| format!(" {l}"));
         let examples = examples(m);
         let width = examples.iter().map(|(form, _)| form.len()).max().unwrap_or(0);

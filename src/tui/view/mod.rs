@@ -1,5 +1,6 @@
 //! Draws the player. Functions here only read the model.
 
+pub(super) mod advice;
 mod beliefs;
 mod branches;
 mod chart;

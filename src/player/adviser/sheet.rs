@@ -1,0 +1,115 @@
+//! The words of a consultation, as a list that the terminal and the page lay out.
+
+use serde::Serialize;
+
+use super::Consultation;
+use crate::advice::Advice;
+use crate::advice::diagnosis::Standing;
+use crate::base::{Lang, tr};
+use crate::player::{panels::Ink, stage::clock};
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Entry {
+    pub part: Part,
+    pub text: String,
+    pub ink: Ink,
+    /// The line that takes this step. Only the next step has one.
+    pub line: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Part {
+    Sentence,
+    /// A detail of the verdict, which a small screen leaves out.
+    Finding,
+    Done,
+    /// The first step that is not done.
+    Next,
+    Later,
+}
+
+impl Entry {
+    fn new(part: Part, text: String, ink: Ink) -> Entry {
+        Entry { part, text, ink, line: None }
+    }
+
+    pub fn sentence(text: String, ink: Ink) -> Entry {
+        Entry::new(Part::Sentence, text, ink)
+    }
+}
+
+impl Consultation {
+    /// Returns the verdict, the forecast, the plan and the warnings. Once the user has begun with
+    /// the plan, returns only the plan.
+    pub fn sheet(&self, lang: Lang) -> Vec<Entry> {
+        lang.scope(|| {
+            let mut sheet = if self.has_begun() { Vec::new() } else { self.verdict() };
+            if let Some(advice) = &self.advice {
+                sheet.extend(self.plan(advice));
+            }
+            sheet
+        })
+    }
+
+    fn time(&self) -> String {
+        clock(self.at.0 as i64)
+    }
+
+    fn verdict(&self) -> Vec<Entry> {
+        let ink = match self.diagnosis.standing() {
+            Standing::Healthy => Ink::Good,
+            Standing::Degraded => Ink::Warn,
+            Standing::Outage | Standing::Split => Ink::Bad,
+        };
+        let verdict = tr!("At {}: {}", "{} 时：{}", self.time(), self.diagnosis.verdict());
+        let mut sheet = vec![Entry::sentence(verdict, ink)];
+        let mut findings = self.diagnosis.findings(&self.directory, false);
+        if let Some(stall) = &self.stall {
+            findings.push(stall.gate.cite(&self.directory.entry(stall.witness).name, &stall.line));
+        }
+        sheet.extend(findings.into_iter().map(|text| Entry::new(Part::Finding, text, Ink::Text)));
+        let Some(advice) = &self.advice else { return sheet };
+        if self.has_later_steps {
+            let text = tr!(
+                "The rehearsals include the later steps of the scenario.",
+                "演练包含了场景中后面的步骤。"
+            );
+            sheet.push(Entry::sentence(text, Ink::Text));
+        }
+        sheet.extend(advice.forecast().map(|text| Entry::sentence(text, Ink::Text)));
+        sheet
+    }
+
+    fn plan(&self, advice: &Advice) -> Vec<Entry> {
+        let Some(plan) = advice.plans().first() else {
+            return vec![Entry::sentence(crate::advice::no_remedy(), Ink::Strong)];
+        };
+        let headline = if self.has_begun() {
+            tr!("The plan that was rehearsed at {}:", "{} 时演练的方案：", self.time())
+        } else if self.tasks.is_empty() {
+            plan.headline(&self.directory)
+        } else {
+            tr!("Plan:", "方案：")
+        };
+        let mut sheet = vec![Entry::sentence(headline, Ink::Strong)];
+        for (index, task) in self.tasks.iter().enumerate() {
+            let text = task.describe(&self.directory);
+            let ink = if task.line().is_some() { Ink::Accent } else { Ink::Text };
+            sheet.push(if index < self.done {
+                Entry::new(Part::Done, text, Ink::Faint)
+            } else if index == self.done {
+                let line = task.complete_line().map(String::from);
+                Entry { part: Part::Next, text, ink, line }
+            } else {
+                Entry::new(Part::Later, text, ink)
+            });
+        }
+        sheet.push(Entry::sentence(plan.effect(&self.directory), Ink::Text));
+        if !self.has_begun() {
+            let warnings = advice.warnings.iter().filter_map(|w| w.text(&self.directory));
+            sheet.extend(warnings.map(|text| Entry::sentence(text, Ink::Warn)));
+        }
+        sheet
+    }
+}

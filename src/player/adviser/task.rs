@@ -1,0 +1,154 @@
+//! The steps of a remedy as lines for the console, and as waits.
+
+use crate::advice::directory::Directory;
+use crate::advice::remedy::{Remedy, Sign, Step, Word};
+use crate::base::{Dur, SimTime, tr};
+use crate::player::steps;
+use crate::trace::HostId;
+use crate::world::{World, plan::Action};
+
+/// What a line shows in place of a password.
+const PASSWORD: &str = "<password>";
+
+#[derive(Clone, Debug)]
+pub(super) enum Task {
+    /// `shown` is the action's line without its passwords.
+    Type {
+        action: Action,
+        shown: String,
+    },
+    Wait(Sign),
+    Sleep(Dur),
+}
+
+/// Returns the tasks of a remedy that begins in this world.
+pub(super) fn all(remedy: &Remedy, world: &World) -> Vec<Task> {
+    let mut tasks = Vec::new();
+    for step in &remedy.steps {
+        match step {
+            Step::Wait(sign) => tasks.push(Task::Wait(sign.clone())),
+            Step::Sleep(time) => tasks.push(Task::Sleep(*time)),
+            _ => {
+                let public = actions(&without_passwords(step), world);
+                for (action, public) in actions(step, world).into_iter().zip(public) {
+                    tasks.push(Task::Type { action, shown: line(&public) });
+                }
+            }
+        }
+    }
+    tasks
+}
+
+/// Returns the actions of a step, in forms that the console accepts.
+fn actions(step: &Step, world: &World) -> Vec<Action> {
+    let mut actions = Vec::new();
+    for action in step.actions(world) {
+        match action {
+            Action::Heal { .. } if world.net.cuts.is_empty() => {}
+            Action::Slow { extra, .. } => {
+                for host in slow_hosts(world) {
+                    let from = vec![world.names.host_name(host).to_string()];
+                    actions.push(Action::Slow { from, to: Vec::new(), extra });
+                }
+            }
+            _ => actions.push(action),
+        }
+    }
+    actions
+}
+
+/// Returns few hosts such that every slow link has one of them at an end.
+fn slow_hosts(world: &World) -> Vec<HostId> {
+    let mut links: Vec<[HostId; 2]> = world.net.slow.keys().map(|&(a, b)| [a, b]).collect();
+    let mut hosts = Vec::new();
+    while let Some(&ends) = links.first() {
+        let count = |host: &HostId| links.iter().filter(|link| link.contains(host)).count();
+        let host = if count(&ends[0]) >= count(&ends[1]) { ends[0] } else { ends[1] };
+        links.retain(|link| !link.contains(&host));
+        hosts.push(host);
+    }
+    hosts
+}
+
+fn without_passwords(step: &Step) -> Step {
+    let mut step = step.clone();
+    if let Step::Command { arguments, .. } | Step::Tool { arguments, .. } = &mut step {
+        for word in arguments.iter_mut().filter(|word| matches!(word, Word::Password(_))) {
+            *word = Word::of(PASSWORD);
+        }
+    }
+    step
+}
+
+fn line(action: &Action) -> String {
+    steps::with_names(&steps::line(action))
+}
+
+impl Task {
+    /// Returns the line to type. `None` for a wait.
+    pub fn line(&self) -> Option<&str> {
+        match self {
+            Task::Type { shown, .. } => Some(shown),
+            Task::Wait(_) | Task::Sleep(_) => None,
+        }
+    }
+
+    /// Returns the line, unless the user has to fill in a password.
+    pub fn complete_line(&self) -> Option<&str> {
+        self.line().filter(|line| !line.contains(PASSWORD))
+    }
+
+    pub fn is_done_by(&self, typed: &Action) -> bool {
+        matches!(self, Task::Type { action, .. } if line(action).eq_ignore_ascii_case(&line(typed)))
+    }
+
+    /// Returns whether this is a wait that began at `since`, and has ended.
+    pub fn is_over(&self, world: &World, since: SimTime) -> bool {
+        match self {
+            Task::Type { .. } => false,
+            Task::Wait(sign) => sign.shows(world),
+            Task::Sleep(time) => world.now() >= since + *time,
+        }
+    }
+
+    pub fn describe(&self, directory: &Directory) -> String {
+        match self {
+            Task::Type { shown, .. } => shown.clone(),
+            Task::Wait(sign) => wait_for(sign, directory),
+            Task::Sleep(time) => tr!("wait for {}", "等待 {}", time.rounded()),
+        }
+    }
+}
+
+fn wait_for(sign: &Sign, directory: &Directory) -> String {
+    let name = |node: &HostId| &directory.entry(*node).name;
+    match sign {
+        Sign::Replies(node) => tr!("wait until {} replies", "等到 {} 有响应", name(node)),
+        Sign::IsMaster(nodes) if nodes.len() == 1 => {
+            tr!("wait until {} is a master", "等到 {} 成为主节点", name(&nodes[0]))
+        }
+        Sign::IsMaster(nodes) => {
+            let names = directory.names(nodes);
+            tr!("wait until one of {names} is a master", "等到 {names} 之一成为主节点")
+        }
+        Sign::IsReplica(node) => {
+            tr!("wait until {} is a replica", "等到 {} 成为从节点", name(node))
+        }
+        Sign::InSync(node) => tr!("wait until {} is in sync", "等到 {} 完成同步", name(node)),
+        Sign::ClusterOk(node) => {
+            tr!("wait until {} says cluster_state:ok", "等到 {} 报告 cluster_state:ok", name(node))
+        }
+        Sign::Knows { node, other } => {
+            tr!("wait until {} knows {}", "等到 {} 认识 {}", name(node), name(other))
+        }
+        Sign::Monitors { sentinel, master: Some(master), .. } => tr!(
+            "wait until {} names {} as the master",
+            "等到 {} 把 {} 当作主节点",
+            name(sentinel),
+            name(master)
+        ),
+        Sign::Monitors { sentinel, master: None, .. } => {
+            tr!("wait until {} sees a working master", "等到 {} 看到正常的主节点", name(sentinel))
+        }
+    }
+}

@@ -1,0 +1,139 @@
+//! Asks for advice. Another thread rehearses, so that the screen stays responsive.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::time::Duration;
+
+use super::Model;
+use crate::advice::Workers;
+use crate::base::SimTime;
+use crate::player::adviser::{self, Consultation, Entry, Question};
+use crate::tui::{panel::Panel, theme::Ink};
+
+/// How long one unit of work waits for the other thread.
+const POLL: Duration = Duration::from_millis(1);
+
+#[derive(Default)]
+pub(super) struct Advice {
+    job: Option<Job>,
+    pub(super) consultation: Option<Consultation>,
+    /// The last time at which advice was due without a request. Each such time counts only once.
+    offered: Option<SimTime>,
+}
+
+/// Rehearsals in progress. Dropping the job cancels them.
+struct Job {
+    at: SimTime,
+    result: Receiver<Consultation>,
+    is_cancelled: Arc<AtomicBool>,
+}
+
+impl Job {
+    fn start(question: Question) -> Job {
+        let (sender, result) = channel();
+        let job = Job { at: question.at, result, is_cancelled: Arc::default() };
+        let workers = UntilCancelled(Arc::clone(&job.is_cancelled));
+        std::thread::spawn(move || question.rehearse(&workers).map(|found| sender.send(found)));
+        job
+    }
+}
+
+impl Drop for Job {
+    fn drop(&mut self) {
+        self.is_cancelled.store(true, Ordering::Relaxed);
+    }
+}
+
+struct UntilCancelled(Arc<AtomicBool>);
+
+impl Workers for UntilCancelled {
+    fn run(&self, count: usize, job: &(dyn Fn(usize) + Sync)) {
+        for number in (0..count).take_while(|_| !self.0.load(Ordering::Relaxed)) {
+            job(number);
+        }
+    }
+}
+
+impl Model {
+    /// Pauses the run, and rehearses from the present moment.
+    pub(super) fn ask_for_advice(&mut self) {
+        let question = match Question::new(&self.timeline, self.lesson.is_some()) {
+            Ok(question) => question,
+            Err(why) => return self.notify(why, &[]),
+        };
+        self.seek(self.now());
+        if !self.has_picture() {
+            self.show_panel(Panel::Console);
+        }
+        let is_known = self.consultation().is_some_and(|known| known.is_for(&self.timeline));
+        let is_begun = self.advice.job.as_ref().is_some_and(|job| job.at == question.at);
+        if !is_known && !is_begun {
+            self.advice.consultation = None;
+            self.advice.job = Some(Job::start(question));
+        }
+    }
+
+    /// Keeps the advice in step with the run, and asks for it if an outage is overdue.
+    pub(super) fn update_advice(&mut self) {
+        let now = self.now();
+        self.advice.job.take_if(|job| now < job.at);
+        adviser::follow(&mut self.advice.consultation, &self.timeline);
+        if !self.playing || !self.has_picture() {
+            return;
+        }
+        let due = adviser::due(&self.timeline).filter(|due| *due <= now);
+        if std::mem::replace(&mut self.advice.offered, due) == due || due.is_none() {
+            return;
+        }
+        if !self.has_advice()
+            && let Ok(question) = Question::new(&self.timeline, self.lesson.is_some())
+            && adviser::is_outage(self.timeline.world())
+        {
+            self.advice.job = Some(Job::start(question));
+        }
+    }
+
+    pub(super) fn is_rehearsing(&self) -> bool {
+        self.advice.job.is_some()
+    }
+
+    /// Takes the result of the rehearsals, if it is ready.
+    pub(super) fn collect_advice(&mut self) {
+        let Some(job) = &self.advice.job else { return };
+        match job.result.recv_timeout(POLL) {
+            Err(RecvTimeoutError::Timeout) => {}
+            result => {
+                self.advice.job = None;
+                self.advice.consultation = result.ok();
+            }
+        }
+    }
+
+    /// Prepares for an action of the user, which outdates any rehearsals in progress.
+    pub(super) fn stop_rehearsing(&mut self) {
+        self.advice.job = None;
+        adviser::follow(&mut self.advice.consultation, &self.timeline);
+    }
+
+    pub(super) fn drop_advice(&mut self) {
+        self.advice.job = None;
+        self.advice.consultation = None;
+    }
+
+    pub(crate) fn has_advice(&self) -> bool {
+        self.is_rehearsing() || self.consultation().is_some()
+    }
+
+    pub(crate) fn consultation(&self) -> Option<&Consultation> {
+        self.advice.consultation.as_ref()
+    }
+
+    /// Returns the advice to show, which may be empty.
+    pub(crate) fn advice_sheet(&self) -> Vec<Entry> {
+        if self.is_rehearsing() {
+            return vec![Entry::sentence(self.say(adviser::REHEARSING).into(), Ink::Voice)];
+        }
+        self.consultation().map_or(Vec::new(), |known| known.sheet(self.lang))
+    }
+}
