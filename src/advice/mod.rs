@@ -20,7 +20,7 @@ pub(crate) mod directory;
 mod json;
 mod loss;
 mod operator;
-mod rehearsal;
+pub(crate) mod rehearsal;
 pub(crate) mod remedy;
 mod replication;
 mod report;

@@ -76,7 +76,7 @@ pub(crate) fn rehearse(case: &Case, remedy: &Remedy, seed: u64) -> Outcome {
     rehearsal.outcome(case, is_finished)
 }
 
-pub(super) struct Rehearsal {
+pub(crate) struct Rehearsal {
     pub world: World,
     book: Option<Book>,
     began: SimTime,
@@ -141,7 +141,7 @@ impl Rehearsal {
         self.wait_until(limit, |w| sign.shows(w))
     }
 
-    fn wait_until(&mut self, limit: Dur, is_over: impl Fn(&World) -> bool) -> bool {
+    pub fn wait_until(&mut self, limit: Dur, is_over: impl Fn(&World) -> bool) -> bool {
         let end = self.world.now() + limit;
         while !is_over(&self.world) {
             if self.world.now() >= end {

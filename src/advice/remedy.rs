@@ -61,6 +61,8 @@ pub(crate) enum Word {
     /// `HOST:PORT`.
     Address(HostId),
     Password(HostId),
+    /// The value that a setting of the node has before the first step.
+    Setting(HostId, &'static str),
 }
 
 /// Something that a read-only command shows.
@@ -75,6 +77,29 @@ pub(crate) enum Sign {
     Knows {
         node: HostId,
         other: HostId,
+    },
+    /// A node of a cluster knows that another one is a master.
+    KnowsMaster {
+        node: HostId,
+        master: HostId,
+    },
+    /// A node of a cluster knows which master a replica follows. It may be that replica.
+    KnowsReplica {
+        node: HostId,
+        master: HostId,
+        replica: HostId,
+    },
+    /// A sentinel has found a replica.
+    Lists {
+        sentinel: HostId,
+        group: String,
+        replica: HostId,
+    },
+    /// A sentinel counts this many sentinels that are not down, including itself.
+    Counts {
+        sentinel: HostId,
+        group: String,
+        count: usize,
     },
     /// A sentinel names a master, or this one, and does not see it down.
     Monitors {
@@ -98,6 +123,7 @@ impl Word {
             Word::Port(node) => address(node).port.to_string(),
             Word::Address(node) => address(node).to_string(),
             Word::Password(node) => password(w, *node).to_string(),
+            Word::Setting(node, name) => w.saved_config(*node).value(name).unwrap_or_default(),
         }
     }
 }
@@ -191,6 +217,14 @@ impl Sign {
     pub fn shows(&self, w: &World) -> bool {
         let server = |node: HostId| w.server(node).filter(|_| is_responsive(w, node));
         let bus = |node: HostId| server(node)?.bus.as_ref();
+        let row = |node: HostId, of: HostId| {
+            let bus = bus(node)?;
+            Some((bus, bus.row(bus.find(w.node_id(of)?)?)))
+        };
+        let watcher = |sentinel: HostId, group: &str| {
+            let s = w.sentinel(sentinel).filter(|_| is_responsive(w, sentinel))?;
+            Some((s, &s.groups[s.group(group)?]))
+        };
         match self {
             Sign::Replies(node) => {
                 let rejects = w.server(*node).is_some_and(|server| {
@@ -208,6 +242,20 @@ impl Sign {
             Sign::ClusterOk(node) => bus(*node).is_some_and(|bus| bus.state_ok),
             Sign::Knows { node, other } => {
                 bus(*node).zip(w.node_id(*other)).is_some_and(|(bus, id)| bus.find(id).is_some())
+            }
+            Sign::KnowsMaster { node, master } => {
+                row(*node, *master).is_some_and(|(_, row)| row.is_master())
+            }
+            Sign::KnowsReplica { node, master, replica } => row(*node, *replica)
+                .is_some_and(|(bus, row)| Some(bus.master_of(row)) == w.node_id(*master)),
+            Sign::Lists { sentinel, group, replica } => {
+                let Some((s, group)) = watcher(*sentinel, group) else { return false };
+                group.replicas.iter().any(|&i| w.host_at(s.instances[i].addr) == Some(*replica))
+            }
+            Sign::Counts { sentinel, group, count } => {
+                let Some((s, group)) = watcher(*sentinel, group) else { return false };
+                let others = group.sentinels.iter().filter(|&&i| !s.instances[i].is(S_DOWN));
+                others.count() + 1 == *count
             }
             Sign::Monitors { sentinel, group, master } => {
                 let Some(s) = w.sentinel(*sentinel) else { return false };

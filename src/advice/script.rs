@@ -24,7 +24,8 @@ pub(crate) fn lines(remedy: &Remedy, directory: &Directory) -> Vec<String> {
                 body.push(format!("{} {words}", script.cli(*node)));
             }
             Step::Tool { name, arguments } => {
-                body.push(format!("redis-cli --cluster {}", script.words(name, arguments)));
+                let tls = if directory.entries.iter().any(|e| e.is_tls) { " --tls" } else { "" };
+                body.push(format!("redis-cli{tls} --cluster {}", script.words(name, arguments)));
             }
             Step::Wait(sign) => body.push(script.wait(sign)),
             Step::Sleep(time) => body.push(format!("sleep {}", time.as_ms().div_ceil(1000))),
@@ -163,6 +164,12 @@ impl Script<'_> {
             Word::Address(node) => {
                 format!("{}:{}", self.word(&Word::Host(*node)), self.word(&Word::Port(*node)))
             }
+            Word::Setting(node, name) => {
+                let variable = name.replace('-', "_");
+                let line = format!("{variable}=$({} config get {name} | tail -1)", self.cli(*node));
+                self.variables.insert(variable.clone(), line);
+                format!("\"${variable}\"")
+            }
             Word::Password(node) => {
                 let entry = directory.entry(*node);
                 let variable = entry.password.as_deref().unwrap_or(PASSWORD);
@@ -207,6 +214,21 @@ impl Script<'_> {
                 let id = id.map_or(Word::Id(*other), Word::of);
                 (self.word(&id), *node, "cluster nodes")
             }
+            Sign::KnowsMaster { node, master } => {
+                (self.word(&Word::Id(*master)) + "'.* master'", *node, "cluster nodes")
+            }
+            Sign::KnowsReplica { node, master, replica } => {
+                let text = if node == replica { Word::of("myself") } else { Word::Id(*replica) };
+                return self.wait_for(&text, *node, "cluster replicas", Word::Id(*master));
+            }
+            Sign::Lists { sentinel, group, replica } => {
+                let text = Word::Address(*replica);
+                return self.wait_for(&text, *sentinel, "sentinel replicas", Word::of(group));
+            }
+            Sign::Counts { sentinel, group, count } => {
+                let text = Word::of(format!("{count} usable"));
+                return self.wait_for(&text, *sentinel, "sentinel ckquorum", Word::of(group));
+            }
             Sign::Monitors { sentinel, group, master } => {
                 let mut text = format!("={},status=ok,", shell_quote(group));
                 if let Some(master) = master {
@@ -217,5 +239,16 @@ impl Script<'_> {
         };
         self.waits = true;
         format!("wait_for {text} {} {question}", self.cli(node))
+    }
+
+    /// Returns a wait for a text in the reply to a question with an argument.
+    fn wait_for(&mut self, text: &Word, node: HostId, question: &str, about: Word) -> String {
+        self.waits = true;
+        format!(
+            "wait_for {} {} {}",
+            self.word(text),
+            self.cli(node),
+            self.words(question, &[about])
+        )
     }
 }

@@ -73,7 +73,7 @@ impl Shell<'_> {
             let (host, port) = address.split_once(':')?;
             line = line.replace("${HOST1:?}", host).replace("${PORT1:?}", port);
         }
-        if let Some((before, rest)) = line.split_once("$(") {
+        while let Some((before, rest)) = line.split_once("$(") {
             let (command, after) = rest.split_once(')')?;
             line = format!("{before}{}{after}", self.redis_cli(&shlex::split(command)?)?.trim());
         }
@@ -83,7 +83,7 @@ impl Shell<'_> {
     fn wait(&mut self, text: &str, commands: &[Vec<String>]) -> Option<()> {
         for _ in 0..PATIENCE {
             for command in commands {
-                if self.redis_cli(command)?.contains(text) {
+                if self.redis_cli(command)?.lines().any(|line| matches(text, line)) {
                     return Some(());
                 }
             }
@@ -147,4 +147,9 @@ impl Shell<'_> {
         }
         Some(())
     }
+}
+
+/// Returns whether grep finds a pattern whose only special part is `.*`.
+fn matches(pattern: &str, line: &str) -> bool {
+    pattern.split(".*").try_fold(line, |rest, part| Some(rest.split_once(part)?.1)).is_some()
 }

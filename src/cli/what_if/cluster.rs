@@ -13,7 +13,9 @@ use super::{
 };
 use super::{outage_json, rules, start_job};
 use crate::base::{Dur, tr};
-use crate::production::what_if::grow::{add_host, grow};
+use crate::production::what_if::grow::{add_host, add_masters};
+use crate::production::what_if::procedure::Rehearsed;
+use crate::production::what_if::procedure::cluster::{Task, rehearse};
 use crate::production::what_if::survey::{Case, MOST_NODES, Observer as _, Survey, relapse};
 use crate::production::what_if::{
     Class, Layout,
@@ -36,7 +38,9 @@ struct Findings<'a> {
 /// Commands that remove single points of failure, and how well they work in simulations.
 #[derive(Default)]
 struct Advice {
-    commands: Vec<String>,
+    plan: Option<Rehearsed>,
+    /// Whether changes were found, but their rehearsal failed.
+    is_rejected: bool,
     /// Whether a third host is needed. With only two hosts, one of them always runs at least half
     /// of the masters.
     needs_host: bool,
@@ -100,8 +104,8 @@ fn is_master_down(layout: &Layout) -> bool {
     layout.voters().any(|k| layout.members[k].failing)
 }
 
-/// Finds commands that remove single points of failure, then simulates the previously fatal
-/// failures to verify them.
+/// Finds changes that remove single points of failure, and rehearses them. Then simulates the
+/// previously fatal failures again.
 fn advice(args: &WhatIfArgs, survey: &Survey<'_>, run: &Job) -> Result<Advice, String> {
     let l = survey.layout;
     // While a master is down, moving its replica would erase the last copy of its data.
@@ -114,29 +118,33 @@ fn advice(args: &WhatIfArgs, survey: &Survey<'_>, run: &Job) -> Result<Advice, S
     };
     let before = fatal(l);
     let repair = |base: &Layout| repair_while(base, MOST_MOVES, &|| run.goes_on());
-    let grown = if before > 0 { grow(l) } else { None };
-    let (mut commands, mut base) = grown.unwrap_or_else(|| (Vec::new(), l.clone()));
+    let grown = if before > 0 { add_masters(l) } else { None };
+    let (mut tasks, base) = grown.unwrap_or_else(|| (Vec::new(), l.clone()));
     let (mut moves, mut after) = repair(&base);
-    let two_hosts = if fatal(&after) > 0 && commands.is_empty() { add_host(l) } else { None };
+    let two_hosts = if fatal(&after) > 0 && tasks.is_empty() { add_host(l) } else { None };
     let needs_host = two_hosts.is_some();
-    if let Some((lines, wide)) = two_hosts {
+    if let Some((widening, wide)) = two_hosts {
         let (more, wider) = repair(&wide);
         if fatal(&wider) == 0 {
-            (commands, base, moves, after) = (lines, wide, more, wider);
+            tasks = widening;
+            moves = more;
+            after = wider;
         }
     }
-    for m in &moves {
-        commands.push(m.command(&base));
-        m.apply(&mut base);
+    tasks.extend(moves.into_iter().map(Task::Move));
+    if tasks.is_empty() {
+        return Ok(Advice { needs_host, ..Advice::default() });
     }
-    let proof =
-        if commands.is_empty() { (0, 0) } else { survey.prove(&after, args.node_timeout, run)? };
+    let Some(plan) = rehearse(l, &tasks, args.node_timeout, run) else {
+        return Ok(Advice { needs_host, is_rejected: true, ..Advice::default() });
+    };
     Ok(Advice {
-        fatal: (before, fatal(&after)),
-        relapse: if commands.is_empty() { None } else { relapse(&after, run) },
+        plan: Some(plan),
+        is_rejected: false,
         needs_host,
-        commands,
-        proof,
+        fatal: (before, fatal(&after)),
+        proof: survey.prove(&after, args.node_timeout, run)?,
+        relapse: relapse(&after, run),
     })
 }
 
@@ -246,7 +254,7 @@ impl Findings<'_> {
             ));
         }
         match self.survey.layout.voters().count() {
-            _ if advice.commands.is_empty() => {}
+            _ if advice.plan.is_none() && !advice.is_rejected => {}
             1 => needs.push(tr!(
                 "The cluster needs three masters with slots. If the only one fails, none can vote.",
                 "集群需要三个持有槽的主节点。唯一的主节点故障后，就没有节点能投票了。"
@@ -273,8 +281,8 @@ impl Findings<'_> {
         });
         Repair {
             needs,
-            commands: &advice.commands,
-            changes: advice.commands.len(),
+            plan: advice.plan.as_ref(),
+            is_rejected: advice.is_rejected,
             fatal: advice.fatal,
             proof: advice.proof,
             holds_after_failover: after_failover.is_none(),
@@ -296,7 +304,7 @@ impl Findings<'_> {
         Page {
             present: self.present.json(),
             already_failing: failing(layout),
-            commands: &advice.commands,
+            plan: Rehearsed::json(advice.plan.as_ref()),
             double: Cases(self, &self.survey.doubles),
             extract: self.survey.takes_extracts().then_some(true),
             node_timeout_ms: self.args.node_timeout,
@@ -342,7 +350,8 @@ struct Page<'a> {
     #[serde(flatten)]
     present: present::Fields<'a>,
     already_failing: Vec<&'a str>,
-    commands: &'a [String],
+    #[serde(flatten)]
+    plan: Value,
     double: Cases<'a>,
     /// Set if the simulations omit the replicas of unaffected shards.
     #[serde(skip_serializing_if = "Option::is_none")]

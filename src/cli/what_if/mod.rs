@@ -114,8 +114,8 @@ pub struct WhatIfArgs {
     ))]
     gate: Vec<Gate>,
     #[arg(long, value_name = "FILE", help = tr!(
-        "If something has failed, save the rehearsal of the plan as a scenario",
-        "如果已经出了故障，把方案的演练保存为场景文件"
+        "Save the rehearsal of the plan as a scenario",
+        "把方案的演练保存为场景文件"
     ))]
     save: Option<PathBuf>,
     #[arg(long, value_name = "VERSION", value_parser = output::read_version, help = tr!(
@@ -264,7 +264,12 @@ fn start_job() -> Job {
 /// Ends a report that has a survey, and returns the exit code.
 fn conclude(args: &WhatIfArgs, summary: &Summary<'_>) -> Result<ExitCode, String> {
     let failures = args.gate.iter().filter_map(|gate| gate.failure(&summary.singles));
-    summary.present.conclude(args, failures.collect(), summary.stopped.is_some())
+    summary.present.conclude(
+        args,
+        failures.collect(),
+        summary.stopped.is_some(),
+        summary.repair.plan,
+    )
 }
 
 /// Returns the note about processes that the survey treats as lost, if there are any.

@@ -11,6 +11,7 @@ use crate::base::tr;
 use crate::files::{shell_quote, write_whole};
 use crate::production::evidence::{Evidence, Witness};
 use crate::production::trouble::{Assumptions, Question, Trouble, question};
+use crate::production::what_if::procedure::Rehearsed;
 use crate::report::{Report, Tone, split_help};
 use crate::scenario;
 
@@ -113,16 +114,17 @@ impl Present {
         let mut report = output::report();
         self.add_trouble(&mut report);
         output::show(&report)?;
-        self.conclude(args, Vec::new(), false)
+        self.conclude(args, Vec::new(), false, None)
     }
 
     /// Saves the rehearsal, prints the gates that have failed, and returns the exit code.
-    /// `failures` and `is_stopped` are the results of the survey.
+    /// `failures`, `is_stopped` and `plan` are the results of the survey.
     pub fn conclude(
         &self,
         args: &WhatIfArgs,
         mut failures: Vec<String>,
         is_stopped: bool,
+        plan: Option<&Rehearsed>,
     ) -> Result<ExitCode, String> {
         if self.is_urgent() {
             failures = args.gate.iter().map(|gate| gate.failure_in_trouble()).collect();
@@ -133,7 +135,7 @@ impl Present {
         if let Some(path) = &args.save
             && !self.is_stopped
         {
-            self.save(path)?;
+            self.save(path, plan)?;
         }
         if is_stopped || self.is_stopped {
             return Ok(ExitCode::from(130));
@@ -141,9 +143,10 @@ impl Present {
         Ok(ExitCode::from(u8::from(!failures.is_empty())))
     }
 
-    fn save(&self, path: &Path) -> Result<(), String> {
+    fn save(&self, path: &Path, plan: Option<&Rehearsed>) -> Result<(), String> {
         let name = path.to_string_lossy();
-        let Some(scenario) = self.trouble.as_ref().and_then(Trouble::scenario) else {
+        let repair = self.trouble.as_ref().and_then(Trouble::scenario);
+        let Some(scenario) = repair.or_else(|| Some(plan?.scenario.clone())) else {
             output::warn(tr!(
                 "there is nothing to rehearse, so {name} was not written",
                 "没有可以演练的内容，所以没有写入 {name}"
@@ -176,7 +179,7 @@ pub(super) fn without_layout(
     if args.format == Format::Json {
         output::json(&args.format.lang().scope(|| {
             let mut page = json!(present.json());
-            for list in ["single", "double", "commands"] {
+            for list in ["single", "double", "commands", "script"] {
                 page[list] = json!([]);
             }
             page[down] = json!(trouble.failing());
@@ -196,7 +199,7 @@ pub(super) fn without_layout(
         }
         output::show(&report)?;
     }
-    present.conclude(args, Vec::new(), false)
+    present.conclude(args, Vec::new(), false, None)
 }
 
 /// Returns whether a sentinel's replies are about several deployments, which must not be mixed.

@@ -5,6 +5,7 @@ use super::rows::{CLASSES, Row, detailed, grouped_singles};
 use crate::base::tr;
 use crate::cli::{output, part};
 use crate::production::what_if::Class;
+use crate::production::what_if::procedure::Rehearsed;
 use crate::report::{Report, Tone, counted, grouped};
 
 /// The default of `--show`, without and with `-v`.
@@ -51,9 +52,9 @@ impl Doubles<'_> {
 pub(super) struct Repair<'a> {
     /// Sentences that say what the deployment lacks.
     pub needs: Vec<String>,
-    pub commands: &'a [String],
-    /// A change may take several commands.
-    pub changes: usize,
+    pub plan: Option<&'a Rehearsed>,
+    /// Whether changes were found, but their rehearsal failed.
+    pub is_rejected: bool,
     /// Number of single points of failure before and after the changes.
     pub fatal: (usize, usize),
     /// How many of the fatal failures were simulated with the changes, and how many were survived.
@@ -193,17 +194,13 @@ impl Summary<'_> {
         for sentence in &repair.needs {
             report.text(sentence);
         }
-        if repair.commands.is_empty() {
-            let stopped = tr!(
-                "The search for changes that help was interrupted.",
-                "寻找改进方案的过程被中断了。"
-            );
-            return report.text(if self.stopped.is_some() { &stopped } else { &repair.dead_end });
+        let Some(plan) = repair.plan else { return report.text(self.why_no_plan()) };
+        report.paragraph(Tone::Strong, repair.heading(plan.changes));
+        for line in &plan.script {
+            report.command(line);
         }
-        report.paragraph(Tone::Strong, repair.heading());
-        for step in repair.commands {
-            add_step(report, step);
-        }
+        report.blank();
+        report.text(plan.remarks.join(&tr!(" ", "")));
         if self.stopped.is_some() {
             return;
         }
@@ -217,6 +214,19 @@ impl Summary<'_> {
         }
         sentences.extend(repair.after_failover.clone());
         report.text(sentences.join(&tr!(" ", "")));
+    }
+
+    fn why_no_plan(&self) -> String {
+        if self.stopped.is_some() {
+            tr!("The search for changes that help was interrupted.", "寻找改进方案的过程被中断了。")
+        } else if self.repair.is_rejected {
+            tr!(
+                "Some changes would help, but their script failed its rehearsal and is not shown.",
+                "有些改动会有帮助，但对应的脚本没有通过演练，因此不予显示。"
+            )
+        } else {
+            self.repair.dead_end.clone()
+        }
     }
 
     fn proof(&self) -> Option<String> {
@@ -240,8 +250,8 @@ impl Summary<'_> {
 }
 
 impl Repair<'_> {
-    fn heading(&self) -> String {
-        let (changes, s) = match self.changes {
+    fn heading(&self, changes: usize) -> String {
+        let (changes, s) = match changes {
             1 => (tr!("This change", "这项改动"), "s"),
             count => (tr!("These {count} changes", "这 {count} 项改动"), ""),
         };
@@ -275,20 +285,4 @@ fn doubles_sentence(counts: [usize; 3]) -> Option<String> {
             grouped(counts[0])
         )
     })
-}
-
-/// Adds a command, an instruction, or an instruction that ends with something to copy. The part to
-/// copy gets its own line, so that it is not wrapped.
-fn add_step(report: &mut Report, step: &str) {
-    if step.starts_with("redis-cli ") || step.starts_with("sleep ") {
-        report.command(step);
-    } else if let Some(at) = step.find("redis-cli ") {
-        report.item(&step[..at]);
-        report.command(format!("  {}", &step[at..]));
-    } else if let Some((text, line)) = step.strip_suffix('`').and_then(|s| s.split_once('`')) {
-        report.item(text);
-        report.command(format!("  {line}"));
-    } else {
-        report.item(step);
-    }
 }

@@ -7,16 +7,19 @@ use serde_json::{Value, json};
 use super::present::{self, Present};
 use super::report::{Doubles, Repair, Summary};
 use super::rows::{CLASSES, Noun, Row, Target};
-use super::{Format, Input, MOST_MOVES, WhatIfArgs, already_down, conclude, one_error, output};
+use super::{
+    Format, Input, Job, MOST_MOVES, WhatIfArgs, already_down, conclude, one_error, output,
+};
 use super::{outage_json, rules, start_job};
 use crate::base::{Dur, tr};
 use crate::lab::parallel::par_map;
 use crate::lab::stats::sorted;
+use crate::production::evidence::Address;
 use crate::production::what_if::Class;
 use crate::production::what_if::loss::{Unit, are_two};
-use crate::production::what_if::rearrange::{
-    after_failovers, commands, fatal, prove, prove_next, repair,
-};
+use crate::production::what_if::procedure::Rehearsed;
+use crate::production::what_if::procedure::sentinel::procedure;
+use crate::production::what_if::rearrange::{after_failovers, fatal, prove, prove_next, repair};
 use crate::production::what_if::sentinels::{ASKED, Judged, Part, Watch};
 use crate::production::what_if::survey::Observer as _;
 use crate::report::counted;
@@ -34,8 +37,9 @@ struct Case {
 /// simulations.
 #[derive(Default)]
 struct Advice {
-    commands: Vec<String>,
-    changes: usize,
+    plan: Option<Rehearsed>,
+    /// Whether changes were found, but their rehearsal failed.
+    is_rejected: bool,
     /// Number of single points of failure that remain.
     fatal: usize,
     /// Number of single points of failure after a failover, in the worst case.
@@ -54,9 +58,9 @@ pub(super) fn run(
     hosts: Option<&Input>,
 ) -> Result<ExitCode, String> {
     let lang = args.format.lang();
-    let read = || Watch::read(&paste.name, &paste.text).map_err(one_error);
-    let mut watch = match args.format.read(read) {
-        Ok(watch) => watch,
+    let read = || Watch::read_asked(&paste.name, &paste.text).map_err(one_error);
+    let (mut watch, asked) = match args.format.read(read) {
+        Ok(read) => read,
         Err(error) => return present::without_layout(args, paste, error, "already_down"),
     };
     watch.version = args.version_of(&paste.text);
@@ -103,9 +107,9 @@ pub(super) fn run(
     singles.iter_mut().zip(outages).for_each(|(c, outages)| c.outages = outages);
     run.bar.finish_and_clear();
     let advice = if run.goes_on() && present.is_calm() {
-        lang.scope(|| advice(&watch))
+        lang.scope(|| advice(&watch, asked.as_ref(), &run))
     } else {
-        Advice { fatal: fatal(&watch), next: fatal_after_failover(&watch), ..Advice::default() }
+        no_advice(&watch)
     };
     let stopped = (!run.goes_on()).then(|| {
         let is_tried =
@@ -131,18 +135,27 @@ fn failing(watch: &Watch) -> Vec<&str> {
     watch.processes.iter().filter(|p| p.down).map(|p| p.addr.as_str()).collect()
 }
 
-fn advice(watch: &Watch) -> Advice {
-    // While the master is down, moving a replica would erase the last copy of the data.
-    let most = if watch.is_master_down() { 0 } else { MOST_MOVES };
-    let (changes, after) = repair(watch, most);
+/// Finds changes that remove single points of failure, and rehearses them.
+fn advice(watch: &Watch, asked: Option<&Address>, run: &Job) -> Advice {
+    let (changes, after) = repair(watch, MOST_MOVES);
+    if changes.is_empty() {
+        return no_advice(watch);
+    }
+    let Some(plan) = procedure(watch, asked, &changes).rehearse(run) else {
+        return Advice { is_rejected: true, ..no_advice(watch) };
+    };
     Advice {
-        commands: commands(watch, &changes),
+        plan: Some(plan),
+        is_rejected: false,
         fatal: fatal(&after),
         next: fatal_after_failover(&after),
-        changes: changes.len(),
         proof: prove(watch, &after, 1),
-        next_proof: if changes.is_empty() { (0, 0) } else { prove_next(&after, 1) },
+        next_proof: prove_next(&after, 1),
     }
+}
+
+fn no_advice(watch: &Watch) -> Advice {
+    Advice { fatal: fatal(watch), next: fatal_after_failover(watch), ..Advice::default() }
 }
 
 /// Returns the number of single points of failure after the least fortunate failover.
@@ -241,8 +254,8 @@ impl Findings<'_> {
         let (failovers, served) = advice.next_proof;
         Repair {
             needs: if now == 0 && next > 0 { vec![risk(next)] } else { Vec::new() },
-            commands: &advice.commands,
-            changes: advice.changes,
+            plan: advice.plan.as_ref(),
+            is_rejected: advice.is_rejected,
             fatal: (now, advice.fatal),
             proof: advice.proof,
             holds_after_failover: advice.next == 0 && failovers > 0 && served == failovers,
@@ -276,7 +289,6 @@ impl Findings<'_> {
             "quorum": w.quorum,
             "single": self.singles.iter().map(case).collect::<Vec<_>>(),
             "double": self.doubles.iter().map(case).collect::<Vec<_>>(),
-            "commands": advice.commands,
             "fatal_after": advice.fatal,
             "fatal_after_failover": advice.next,
             "already_down": failing(w),
@@ -284,6 +296,10 @@ impl Findings<'_> {
             "rules": rules(w.version),
             "proof": {"losses": advice.proof.0, "served_again": advice.proof.1},
         });
+        for (name, value) in Rehearsed::json(advice.plan.as_ref()).as_object().into_iter().flatten()
+        {
+            all[name] = value.clone();
+        }
         if let Some((tried, losses)) = self.stopped {
             all["stopped"] = json!({"losses_tried": tried, "losses": losses});
         }

@@ -86,7 +86,7 @@ impl<'a> Stage<'a> {
     }
 }
 
-fn scenario(plan: Plan, end: Dur) -> Scenario {
+pub(crate) fn scenario(plan: Plan, end: Dur) -> Scenario {
     Scenario {
         name: "rehearsal".into(),
         title: plan.title.clone(),

@@ -7,7 +7,7 @@
 
 mod cluster;
 mod guess;
-mod history;
+pub(super) mod history;
 mod picture;
 mod question;
 mod report;

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::sentinels::{ASKED, Part, Process, Watch};
 use crate::base::tr;
 use crate::files::lookalike;
-use crate::production::evidence::{Fields, Reading, Record, Witness, not_answers};
+use crate::production::evidence::{Address, Fields, Reading, Record, Witness, not_answers};
 use crate::redis::rules::Version;
 use crate::text::paste::clean;
 
@@ -23,11 +23,12 @@ const FRESH: i64 = 10_000;
 const STALE: i64 = 10;
 
 /// Reads the replies to SENTINEL MASTER, REPLICAS and SENTINELS. Of several sentinels, it believes
-/// the first one that has the newest configuration and has given all three replies.
+/// the first one that has the newest configuration and has given all three replies. Also returns
+/// its address, if the text shows it.
 ///
 /// # Errors
 /// Returns every error found, with its line.
-pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
+pub(super) fn read(file: &str, text: &str) -> Result<(Watch, Option<Address>), Vec<String>> {
     let Reading { evidence, left_out, .. } = Reading::of(file, text)?;
     let sentinels = evidence.witnesses.iter().filter(|witness| !witness.records.is_empty());
     let (mut sentinels, partial): (Vec<&Witness>, Vec<&Witness>) =
@@ -54,9 +55,9 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
         match watch(file, &records) {
             Ok(mut watch) => {
                 watch.notes.extend(left_out.map(|lines| lines.to_string()));
-                let address = address.filter(|address| address.is_remote_ip());
-                watch.add_asked(address.map(|address| address.host.clone()));
-                return Ok(watch);
+                let remote = address.filter(|address| address.is_remote_ip());
+                watch.add_asked(remote.map(|address| address.host.clone()));
+                return Ok((watch, address.cloned()));
             }
             Err(errors) => first_errors = first_errors.or(Some(errors)),
         }

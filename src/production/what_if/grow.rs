@@ -4,110 +4,97 @@
 use std::collections::BTreeSet;
 
 use super::layout::{Layout, Member};
-use super::loss::promote;
-use super::rearrange::{NEW_HOST, THIRD_HOST, on_host};
+use super::moves::{Deed, Move};
+use super::procedure::cluster::{Task, procedure};
+use super::rearrange::{NEW_HOST, THIRD_HOST};
 use crate::base::tr;
-use crate::files::shell_quote;
 use crate::slot::SLOTS;
 
 /// Minimum number of masters with slots for an automatic failover.
-const MASTERS: usize = 3;
+pub(super) const MASTERS: usize = 3;
 
 /// Returns commands that grow the cluster to three masters with slots and replicas, and the
 /// resulting layout. `None` if three masters already have slots. Uses masters without slots first,
-/// then spare replicas, then new nodes.
+/// then spare replicas, then new nodes. The waits that the commands need are left out.
 pub fn grow(layout: &Layout) -> Option<(Vec<String>, Layout)> {
-    let mut l = layout.clone();
-    let first = l.voters().find(|&k| !l.members[k].failing)?;
-    let (first_addr, cli) = (l.members[first].addr.clone(), l.members[first].redis_cli());
-    let entry = shell_quote(&first_addr).into_owned();
-    let mut lines = Vec::new();
-    let mut masters: Vec<usize> = l.voters().collect();
-    let mut new = 0;
-    if masters.len() >= MASTERS {
-        return None;
-    }
-    while masters.len() < MASTERS {
-        let is_idle = |&k: &usize| {
-            let m = &l.members[k];
-            m.master.is_none() && m.slots.is_empty() && !m.failing && !masters.contains(&k)
-        };
-        let next = if let Some(idle) = (0..l.members.len()).find(is_idle) {
-            idle
-        } else if let Some(spare) = spare(&l) {
-            let m = &mut l.members[spare];
-            m.master = None;
-            lines.push(format!("{} cluster reset", m.ask()));
-            // Use CLUSTER MEET, because `add-node` rejects a node that is already known to the
-            // cluster.
-            let (ip, port) = first_addr.rsplit_once(':').unwrap_or((&first_addr, ""));
-            lines.push(format!(
-                "{} cluster meet {} {}",
-                m.ask(),
-                shell_quote(ip),
-                shell_quote(port)
-            ));
-            spare
-        } else {
-            new += 1;
-            let host = if new == 1 { NEW_HOST } else { THIRD_HOST };
-            lines.push(add_node(host, cli, &entry));
-            newcomer(&mut l, new, None, host.into())
-        };
-        masters.push(next);
-    }
-    // `rebalance` requires all nodes to agree on the configuration, so allow a few seconds for
-    // gossip.
-    let wait = if lines.is_empty() { "" } else { "sleep 10; " };
-    lines.push(format!("{wait}{cli} --cluster rebalance {entry} --cluster-use-empty-masters"));
-    for (i, &k) in masters.iter().enumerate() {
-        let bound = |i: usize| (i * usize::from(SLOTS) / MASTERS) as u16;
-        l.members[k].slots = vec![(bound(i), bound(i + 1) - 1)];
-    }
-    // Add a new replica for each master without one, unless a spare replica can migrate to it.
-    for k in masters {
-        if l.replicas(k).next().is_none() && spare(&l).is_none() {
-            new += 1;
-            let host = quiet_host(&l, k);
-            lines.push(add_node(&host, cli, &format!("{entry} --cluster-slave")));
-            newcomer(&mut l, new, Some(k), host);
-        }
-    }
-    Some((lines, l))
+    let (tasks, after) = add_masters(layout)?;
+    Some((procedure(layout, &tasks).commands(), after))
 }
 
-/// Returns the commands that move masters to a third host, and the resulting layout. With only two
+/// Like [`grow`], but returns tasks.
+pub(crate) fn add_masters(layout: &Layout) -> Option<(Vec<Task>, Layout)> {
+    if layout.voters().count() >= MASTERS || layout.voters().all(|k| layout.members[k].failing) {
+        return None;
+    }
+    let mut l = layout.clone();
+    let mut tasks = Vec::new();
+    // `rebalance` gives slots to all masters that it reaches.
+    let takes_slots = |m: &Member| m.master.is_none() && !(m.failing && m.slots.is_empty());
+    let mut masters: Vec<usize> =
+        (0..l.members.len()).filter(|&k| takes_slots(&l.members[k])).collect();
+    while masters.len() < MASTERS {
+        if let Some(spare) = spare(&l) {
+            l.members[spare].master = None;
+            tasks.push(Task::Detach(spare));
+            masters.push(spare);
+        } else {
+            let host = if l.members.len() == layout.members.len() { NEW_HOST } else { THIRD_HOST };
+            masters.push(join(&mut l, &mut tasks, host.into()));
+        }
+    }
+    tasks.push(Task::Rebalance);
+    for (i, &k) in masters.iter().enumerate() {
+        let bound = |i: usize| (i * usize::from(SLOTS) / masters.len()) as u16;
+        l.members[k].slots = vec![(bound(i), bound(i + 1) - 1)];
+    }
+    // Add a new replica for each master without one, unless a spare replica can move to it.
+    for k in masters {
+        if l.replicas(k).next().is_none() && spare(&l).is_none() {
+            let host = quiet_host(&l, k);
+            let node = join(&mut l, &mut tasks, host);
+            carry_out(&mut l, &mut tasks, Move { node, deed: Deed::Replicate(k) });
+        }
+    }
+    Some((tasks, l))
+}
+
+/// Returns the tasks that move masters to a third host, and the resulting layout. With only two
 /// hosts, one of them is always needed for a majority. Returns `None` unless there are exactly two
 /// hosts.
-pub(crate) fn add_host(layout: &Layout) -> Option<(Vec<String>, Layout)> {
-    let mut l = layout.clone();
+pub(crate) fn add_host(layout: &Layout) -> Option<(Vec<Task>, Layout)> {
     let hosts: BTreeSet<&str> = layout.members.iter().map(|m| m.host.as_str()).collect();
-    let entry = &layout.members[layout.voters().find(|&k| !layout.members[k].failing)?];
-    let (cli, voters) = (entry.redis_cli(), layout.voters().count());
-    let mut lines = Vec::new();
-    for host in hosts.iter().filter(|_| hosts.len() == 2) {
-        let masters: Vec<usize> = l.voters().filter(|&k| l.members[k].host == *host).collect();
+    if hosts.len() != 2 || layout.voters().all(|k| layout.members[k].failing) {
+        return None;
+    }
+    let mut l = layout.clone();
+    let voters = layout.voters().count();
+    let mut tasks = Vec::new();
+    for host in hosts {
+        let masters: Vec<usize> = l.voters().filter(|&k| l.members[k].host == host).collect();
         // Leave only a minority of the masters on this host, so that the others keep the majority
         // without it.
         for &master in masters.iter().skip(voters - (voters / 2 + 1)) {
-            let arguments = format!(
-                "{} --cluster-slave --cluster-master-id {}",
-                shell_quote(&entry.addr),
-                l.members[master].id
-            );
-            lines.push(add_node(THIRD_HOST, cli, &arguments));
-            lines.push(format!("{cli} -h ITS-IP -p PORT cluster failover"));
-            let new = newcomer(&mut l, lines.len() / 2, Some(master), THIRD_HOST.into());
-            promote(&mut l, new);
+            let node = join(&mut l, &mut tasks, THIRD_HOST.into());
+            carry_out(&mut l, &mut tasks, Move { node, deed: Deed::Replicate(master) });
+            carry_out(&mut l, &mut tasks, Move { node, deed: Deed::Failover });
         }
     }
-    (!lines.is_empty()).then_some((lines, l))
+    (!tasks.is_empty()).then_some((tasks, l))
 }
 
-/// Returns the step that starts a node on `host` and adds it to the cluster.
-fn add_node(host: &str, cli: &str, arguments: &str) -> String {
-    let command = format!("{cli} --cluster add-node ITS-IP:PORT {arguments}");
-    on_host(host, &tr!("start a node, then {command}", "启动一个节点，然后执行 {command}"))
+/// Adds an empty master on a host, and returns its index.
+fn join(l: &mut Layout, tasks: &mut Vec<Task>, host: String) -> usize {
+    let number = 1 + tasks.iter().filter(|task| matches!(task, Task::Join(_))).count();
+    let id = format!("{number:z>40}");
+    let addr = tr!("new node {number}", "新节点 {number}");
+    tasks.push(Task::Join(host.clone()));
+    l.members.push(Member { id, addr, host, ..Member::default() });
+    l.members.len() - 1
+}
+
+fn carry_out(l: &mut Layout, tasks: &mut Vec<Task>, change: Move) {
+    change.apply(l);
+    tasks.push(Task::Move(change));
 }
 
 /// Picks a spare replica from the master with the most healthy replicas. Returns `None` if no
@@ -129,13 +116,6 @@ fn quiet_host(l: &Layout, master: usize) -> String {
     let others =
         l.members.iter().map(|m| m.host.as_str()).filter(|host| *host != l.members[master].host);
     others.min_by_key(|host| nodes(host)).unwrap_or(NEW_HOST).into()
-}
-
-fn newcomer(l: &mut Layout, number: usize, master: Option<usize>, host: String) -> usize {
-    let id = format!("{number:z>40}");
-    let addr = tr!("new node {number}", "新节点 {number}");
-    l.members.push(Member { id, addr, master, host, ..Member::default() });
-    l.members.len() - 1
 }
 
 #[cfg(test)]
@@ -188,8 +168,8 @@ mod tests {
     fn moves_a_master_to_a_third_host() {
         let mut l = ring(3, &["a", "b"]);
         l.members[5].host = "b".into();
-        let (lines, after) = add_host(&l).unwrap();
-        assert_eq!((lines.len(), fatal(&l), fatal(&after)), (2, 1, 0), "{lines:?}");
+        let (tasks, after) = add_host(&l).unwrap();
+        assert_eq!((tasks.len(), fatal(&l), fatal(&after)), (3, 1, 0), "{tasks:?}");
         assert_eq!(add_host(&ring(3, &["a", "b", "c"])), None);
     }
 

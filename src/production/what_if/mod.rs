@@ -6,7 +6,8 @@
 //! cluster recover automatically from any single failure. `survey` checks the failure of each node,
 //! host, rack and zone, and groups equivalent cases. [`trial`] simulates one case from each group,
 //! on an `extract` if the cluster is large. [`sentinels`] and [`rearrange`] do the same for
-//! Sentinel deployments. Start with [`loss::judge`].
+//! Sentinel deployments. `procedure` turns the changes into a script, and rehearses it. Start with
+//! [`loss::judge`].
 
 mod answers;
 mod compare;
@@ -17,6 +18,7 @@ pub mod layout;
 pub mod loss;
 pub mod moves;
 mod places;
+pub(crate) mod procedure;
 pub(crate) mod read;
 pub mod rearrange;
 pub mod sentinels;

@@ -9,31 +9,26 @@
 use std::collections::BTreeSet;
 
 use super::moves::{Each, Puzzle, greedy};
+use super::procedure::sentinel::procedure;
 use super::sentinels::{ASKED, Part, Process, Watch};
 use super::{Class, layout::Place};
-use crate::base::{Lang, localized, tr};
-use crate::files::shell_quote;
+use crate::base::tr;
 
 /// Placeholder name for a new host in the suggested changes.
 pub const NEW_HOST: &str = "another host";
 /// Placeholder name for a second new host.
 pub(crate) const THIRD_HOST: &str = "a third host";
 /// The default priority of a replica.
-const USUAL_PRIORITY: u32 = 100;
-const FIRST_PRIORITY: u32 = 1;
+pub(super) const USUAL_PRIORITY: u32 = 100;
+pub(super) const FIRST_PRIORITY: u32 = 1;
 
 /// Returns a host's name. The placeholders for new hosts are translated.
-fn host_name(host: &str) -> String {
+pub(super) fn host_name(host: &str) -> String {
     match host {
         NEW_HOST => tr!("{NEW_HOST}", "另一台主机"),
         THIRD_HOST => tr!("{THIRD_HOST}", "第三台主机"),
         _ => host.into(),
     }
-}
-
-/// Returns a step that says where it is done.
-pub(super) fn on_host(host: &str, step: &str) -> String {
-    localized("on {0}: {1}", "在 {0} 上：{1}").with(Lang::current(), &[&host_name(host), &step])
 }
 
 /// A change to a deployment. Processes are identified by their index before the change.
@@ -155,7 +150,7 @@ fn candidates(w: &Watch) -> Vec<Vec<Change>> {
     out.extend(
         up(Part::Replica).filter(|&i| w.processes[i].priority == 0).map(|i| vec![Change::Allow(i)]),
     );
-    let heirs = up(Part::Replica).filter(|&i| w.processes[i].priority > 0);
+    let heirs = up(Part::Replica).filter(|&i| w.is_heir(i));
     out.extend(heirs.map(|i| vec![Change::Failover(i)]));
     let elsewhere = |i: usize| places.iter().filter(move |at| at.host != w.processes[i].host);
     for part in [Part::Sentinel, Part::Replica] {
@@ -202,7 +197,7 @@ impl Change {
         about(self).is_some() && about(self) == about(other)
     }
 
-    fn apply(&self, w: &mut Watch) {
+    pub(super) fn apply(&self, w: &mut Watch) {
         match self {
             Change::Forget => w.processes.retain(|p| !p.is_dead_sentinel()),
             Change::Admit => w.processes.iter_mut().filter(|p| p.greets).for_each(|p| {
@@ -237,102 +232,18 @@ impl Change {
             }
         }
     }
-
-    /// Returns the steps that an operator must take for this change, as redis-cli commands or
-    /// plain-text instructions.
-    fn lines(&self, w: &Watch) -> Vec<String> {
-        let name = shell_quote(&w.name);
-        let ask = |p: &Process, words: &str| match p.addr.rsplit_once(':') {
-            Some((ip, port)) => {
-                format!("redis-cli -h {} -p {} {words}", shell_quote(ip), shell_quote(port))
-            }
-            None if p.addr == ASKED => {
-                tr!("on the sentinel that was asked: {words}", "在被询问的哨兵上执行 `{words}`")
-            }
-            None => tr!("on the {}: {words}", "在{}上执行 `{words}`", p.addr),
-        };
-        // Builds the command lines that send `words` to every running sentinel except `but`.
-        let tell = |but: Option<usize>, words: &str| -> Vec<String> {
-            let here = |i: &usize| {
-                w.processes[*i].part == Part::Sentinel && !w.processes[*i].down && Some(*i) != but
-            };
-            (0..w.processes.len()).filter(here).map(|i| ask(&w.processes[i], words)).collect()
-        };
-        let master = w.processes.iter().find(|p| p.part == Part::Master);
-        let (ip, port) = master.and_then(|p| p.addr.rsplit_once(':')).unwrap_or(("MASTER", "6379"));
-        let start = |part: Part, host: &str| {
-            let step = match part {
-                Part::Sentinel => tr!(
-                    "start a sentinel with `sentinel monitor {name} {ip} {port} {}`",
-                    "启动一个哨兵，配置为 `sentinel monitor {name} {ip} {port} {}`",
-                    w.quorum
-                ),
-                _ => tr!(
-                    "start a redis-server with `replicaof {ip} {port}`",
-                    "启动一个 redis-server，配置为 `replicaof {ip} {port}`"
-                ),
-            };
-            on_host(host, &step)
-        };
-        match self {
-            Change::Forget => tell(None, &format!("sentinel reset {name}")),
-            Change::Admit => {
-                let admit = |p: &Process| {
-                    tr!(
-                        "on {}: let the other sentinels in: `bind`, `protected-mode`, firewalls",
-                        "在 {} 上：允许其他哨兵连入，检查 `bind`、`protected-mode` 和防火墙",
-                        p.addr
-                    )
-                };
-                w.processes.iter().filter(|p| p.greets).map(admit).collect()
-            }
-            Change::Start(i) => vec![tr!("start {} again", "重新启动 {}", w.processes[*i].addr)],
-            Change::Quorum(n) => tell(None, &format!("sentinel set {name} quorum {n}")),
-            Change::Allow(i) => {
-                vec![ask(
-                    &w.processes[*i],
-                    &format!("config set replica-priority {USUAL_PRIORITY}"),
-                )]
-            }
-            Change::Failover(i) => {
-                let mut out = vec![ask(
-                    &w.processes[*i],
-                    &format!("config set replica-priority {FIRST_PRIORITY}"),
-                )];
-                out.push(tr!(
-                    "wait 10 s: sentinels learn the priority with their next INFO",
-                    "等待 10 秒：哨兵要到下一次 INFO 才知道新的优先级"
-                ));
-                out.extend(tell(None, &format!("sentinel failover {name}")).into_iter().take(1));
-                out
-            }
-            Change::Go(i, at) => {
-                let p = &w.processes[*i];
-                let mut out = vec![start(p.part, &at.host), ask(p, "shutdown")];
-                out.extend(tell(Some(*i), &format!("sentinel reset {name}")));
-                out
-            }
-            Change::Add(part, at) => vec![start(*part, &at.host)],
-        }
-    }
 }
 
 impl Process {
     /// Returns whether this is a sentinel that no longer sends hello messages.
-    fn is_dead_sentinel(&self) -> bool {
+    pub(super) fn is_dead_sentinel(&self) -> bool {
         self.part == Part::Sentinel && self.down && !self.greets
     }
 }
 
-/// Returns the commands that apply `changes`, in order.
+/// Returns the commands that apply `changes`, in order, without the waits that they need.
 pub fn commands(watch: &Watch, changes: &[Change]) -> Vec<String> {
-    let mut w = watch.clone();
-    let mut out = Vec::new();
-    for c in changes {
-        out.extend(c.lines(&w));
-        c.apply(&mut w);
-    }
-    out
+    procedure(watch, None, changes).commands()
 }
 
 /// Simulates every loss that was fatal before the changes but no longer is. Returns the number of
@@ -398,11 +309,9 @@ mod tests {
         let c = Place { host: "c".into(), ..Place::default() };
         assert_eq!(changes, [Change::Go(3, c)]);
         let told = commands(&w, &changes);
-        assert_eq!(
-            told[0],
-            "on c: start a sentinel with `sentinel monitor mymaster 10.0.0.1 6379 2`"
-        );
-        assert!(told[2].ends_with("sentinel reset mymaster"), "{told:?}");
+        for end in ["sentinel 1 on c.", "monitor mymaster 10.0.0.1 6379 2", "reset mymaster"] {
+            assert!(told.iter().any(|line| line.ends_with(end)), "{end}: {told:?}");
+        }
         assert_eq!((prove(&w, &after, 1), prove_next(&after, 1)), ((1, 1), (1, 1)));
     }
 
@@ -412,7 +321,10 @@ mod tests {
         let (changes, after) = repair(&w, 6);
         assert_eq!(after.cost().0, 0, "{changes:?}");
         let told = commands(&w, &changes).join("\n");
-        assert!(told.contains("on another host: start a"), "{told}");
+        assert!(
+            told.contains("# Start new sentinel 1 on ") && told.contains("on another host"),
+            "{told}"
+        );
         let (lost, served) = prove(&w, &after, 1);
         assert!(lost > 0 && served == lost, "{served} of {lost}");
     }
@@ -424,7 +336,7 @@ mod tests {
         let (changes, after) = repair(&w, 5);
         assert_eq!(changes, [Change::Quorum(2)]);
         let told = commands(&w, &changes);
-        assert!(told.len() == 3 && told[0].ends_with("sentinel set mymaster quorum 2"), "{told:?}");
+        assert!(told.len() == 4 && told[1].ends_with("sentinel set mymaster quorum 2"), "{told:?}");
         let (lost, served) = prove(&w, &after, 1);
         assert!(lost > 0 && served == lost, "{served} of {lost}");
     }
@@ -436,8 +348,8 @@ mod tests {
         let (changes, after) = repair(&w, 5);
         assert_eq!(changes, [Change::Allow(1)]);
         assert_eq!(
-            commands(&w, &changes),
-            ["redis-cli -h 10.0.0.3 -p 6379 config set replica-priority 100"]
+            commands(&w, &changes)[0],
+            "redis-cli -h 10.0.0.3 -p 6379 config set replica-priority 100"
         );
         let (lost, served) = prove(&w, &after, 1);
         assert!(lost > 0 && served == lost, "{served} of {lost}");
@@ -456,7 +368,7 @@ mod tests {
         assert_eq!(changes, [Change::Forget]);
         assert_eq!(after.processes.len(), 6);
         let told = commands(&w, &changes);
-        assert!(told.len() == 3 && told[0].ends_with("sentinel reset mymaster"), "{told:?}");
+        assert!(told.len() == 4 && told[1].ends_with("sentinel reset mymaster"), "{told:?}");
         let (lost, served) = prove(&w, &after, 1);
         assert!(lost > 0 && served == lost, "{served} of {lost}");
     }

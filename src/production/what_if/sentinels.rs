@@ -13,7 +13,7 @@ use super::places::{Key, places_of, reject_twins};
 use crate::base::{Dur, tr};
 use crate::explain::watch::votes_needed;
 use crate::params::{Config, MonitorConf, ReplicaOf, SentinelConf};
-use crate::production::evidence::is_about_sentinels;
+use crate::production::evidence::{Address, is_about_sentinels};
 use crate::redis::rules::{Rules, Version};
 use crate::report::counted;
 use crate::trace::{HostId, Level};
@@ -114,9 +114,17 @@ impl Watch {
     /// # Errors
     /// Returns all errors, with their line numbers.
     pub fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
-        let watch = read(file, text)?;
+        Ok(Watch::read_asked(file, text)?.0)
+    }
+
+    /// Like [`Watch::read`], but also returns the address of the sentinel that replied.
+    pub(crate) fn read_asked(
+        file: &str,
+        text: &str,
+    ) -> Result<(Watch, Option<Address>), Vec<String>> {
+        let (watch, asked) = read(file, text)?;
         reject_twins(file, watch.processes.iter().map(|p| p.host.as_str()))?;
-        Ok(watch)
+        Ok((watch, asked))
     }
 
     /// Sets each process's host, rack and zone from a host map (see `places` for the format). In
@@ -314,7 +322,7 @@ impl Watch {
 
     /// Returns a plan of the deployment on a local network, with a separate address for each
     /// process.
-    fn plan(&self) -> Plan {
+    pub(super) fn plan(&self) -> Plan {
         let ip = |i: usize| Ipv4Addr::new(10, 0, (i / 250) as u8, (i % 250 + 1) as u8);
         let master = self.processes.iter().position(|p| p.part == Part::Master).unwrap_or(0);
         let rules = Arc::new(Rules::of(self.version));

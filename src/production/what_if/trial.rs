@@ -28,6 +28,37 @@ const WARM_UP: Dur = Dur::secs(3);
 /// Number of events to simulate between checks for cancellation.
 const EVENTS: u32 = 10_000;
 
+/// Returns a plan of the cluster on a local network, with a separate address for each node.
+pub(super) fn plan(layout: &Layout, node_timeout_ms: u64) -> Plan {
+    let rules = Arc::new(Rules::of(layout.version));
+    let node = |k: usize| {
+        let mut conf = Config::default();
+        conf.port = 7000;
+        conf.cluster_enabled = true;
+        conf.cluster_node_timeout = node_timeout_ms;
+        conf.save.clear();
+        NodeSpec {
+            ip: Ipv4Addr::new(10, 0, (k / 250) as u8, (k % 250 + 1) as u8),
+            start: Start::Random(Dur::secs(1)),
+            rules: rules.clone(),
+            ..NodeSpec::new(format!("n{}", k + 1), conf)
+        }
+    };
+    let node_layout = |m: &super::Member| {
+        let mut slots = SlotSet::default();
+        for &(first, last) in &m.slots {
+            slots.insert_range(first..=last);
+        }
+        NodeLayout { slots, master: m.master.map(|k| k as u32) }
+    };
+    Plan {
+        formation: Formation::Seats(layout.members.iter().map(node_layout).collect()),
+        network: NetModel::LAN,
+        epoch_us: crate::scenario::EPOCH_US,
+        ..Plan::new("what if", (0..layout.members.len()).map(node).collect())
+    }
+}
+
 impl Base {
     /// Starts the cluster in the simulator.
     ///
@@ -49,32 +80,10 @@ impl Base {
         if !wanted() {
             return Ok(None);
         }
-        let rules = Arc::new(Rules::of(layout.version));
-        let node = |k: usize| {
-            let mut conf = Config::default();
-            conf.port = 7000;
-            conf.cluster_enabled = true;
-            conf.cluster_node_timeout = node_timeout_ms;
-            conf.cluster_allow_replica_migration &= moves;
-            conf.save.clear();
-            NodeSpec {
-                ip: Ipv4Addr::new(10, 0, (k / 250) as u8, (k % 250 + 1) as u8),
-                start: Start::Random(Dur::secs(1)),
-                rules: rules.clone(),
-                ..NodeSpec::new(format!("n{}", k + 1), conf)
-            }
-        };
-        let node_layout = |m: &super::Member| {
-            let mut slots = SlotSet::default();
-            m.slots.iter().for_each(|&(a, b)| slots.insert_range(a..=b));
-            NodeLayout { slots, master: m.master.map(|k| k as u32) }
-        };
-        let plan = Plan {
-            formation: Formation::Seats(layout.members.iter().map(node_layout).collect()),
-            network: NetModel::LAN,
-            epoch_us: 1_767_225_600_000_000,
-            ..Plan::new("what if", (0..layout.members.len()).map(node).collect())
-        };
+        let mut plan = plan(layout, node_timeout_ms);
+        for node in &mut plan.nodes {
+            Arc::make_mut(&mut node.conf).cluster_allow_replica_migration &= moves;
+        }
         let mut world = World::new(Arc::new(plan), seed, Level::Headline);
         while world.formed_at.is_none() {
             if !wanted() {

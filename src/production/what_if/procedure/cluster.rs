@@ -1,0 +1,309 @@
+//! The steps that rearrange a cluster.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::super::layout::{Layout, Member};
+use super::super::moves::{Deed, Move};
+use super::super::survey::Observer;
+use super::super::trial::{self, SMALL};
+use super::order::{extract, ordered, orphans, running_replicas};
+use super::{Procedure, Rehearsed, entry, is_remote, new_entry};
+use crate::advice::directory::Entry;
+use crate::advice::remedy::{Sign, Step, Word};
+use crate::base::{Dur, Id as _, tr};
+use crate::params::Config;
+use crate::trace::HostId;
+use crate::world::plan::{Action, Formation, Start};
+
+const MIGRATION: &str = "cluster-allow-replica-migration";
+
+/// A change to a cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Task {
+    /// A new node on this host joins as an empty master. It gets the next index.
+    Join(String),
+    /// A replica becomes an empty master.
+    Detach(usize),
+    /// All running masters get an equal share of the slots.
+    Rebalance,
+    Move(Move),
+}
+
+impl Task {
+    /// Changes the roles in a layout. Afterwards it shows which masters have slots, but not which.
+    pub(super) fn apply(&self, l: &mut Layout) {
+        match self {
+            Task::Join(host) => l.members.push(Member { host: host.clone(), ..Member::default() }),
+            Task::Detach(node) => l.members[*node].master = None,
+            Task::Rebalance => {
+                for master in l.members.iter_mut().filter(|m| m.master.is_none() && !m.failing) {
+                    master.slots = vec![(0, 0)];
+                }
+            }
+            Task::Move(change) => change.apply(l),
+        }
+    }
+}
+
+/// Rehearses the tasks, in an extract if the cluster is large. See [`Procedure::rehearse`].
+pub(crate) fn rehearse(
+    layout: &Layout,
+    tasks: &[Task],
+    node_timeout_ms: u64,
+    watch: &impl Observer,
+) -> Option<Rehearsed> {
+    let tasks = ordered(layout, tasks);
+    let whole = write(layout, &tasks, node_timeout_ms);
+    if layout.members.len() <= SMALL || tasks.contains(&Task::Rebalance) {
+        return whole.rehearse(watch);
+    }
+    let (part, first) = extract(layout, &tasks);
+    let (time, scenario) = write(&part, &first, node_timeout_ms).follow(watch)?;
+    let summary = tr!(
+        "An extract of {} nodes with a few keys was used to rehearse {} of the {} changes. That \
+         took {} and lost no key.",
+        "演练只取了 {} 个节点和少量键，执行了 {} 项改动（共 {} 项），用时 {}，没有丢失任何键。",
+        part.members.len(),
+        first.len(),
+        tasks.len(),
+        time.rounded()
+    );
+    Some(whole.rehearsed(summary, time, scenario))
+}
+
+/// Returns the procedure for a cluster with the default timeout.
+pub(crate) fn procedure(layout: &Layout, tasks: &[Task]) -> Procedure {
+    write(layout, &ordered(layout, tasks), Config::default().cluster_node_timeout)
+}
+
+fn write(layout: &Layout, tasks: &[Task], node_timeout_ms: u64) -> Procedure {
+    let mut writer = Writer {
+        procedure: stage(layout, tasks, node_timeout_ms),
+        layout: layout.clone(),
+        contact: layout.voters().find(|&k| !layout.members[k].failing).unwrap_or(0),
+        new_masters: BTreeSet::new(),
+        reassigned: BTreeSet::new(),
+        departures: Vec::new(),
+        pinned: BTreeSet::new(),
+        exposed: BTreeSet::new(),
+    };
+    for task in tasks {
+        writer.add(task);
+    }
+    writer.unpin();
+    writer.finish()
+}
+
+/// Returns a procedure without steps, for the cluster and the nodes that will join it.
+fn stage(layout: &Layout, tasks: &[Task], node_timeout_ms: u64) -> Procedure {
+    let has_remote = layout.members.iter().any(|m| is_remote(&m.addr));
+    let known =
+        |m: &Member| Entry { id: Some(m.id.clone()), is_tls: m.tls, ..entry(&m.addr, has_remote) };
+    let mut entries: Vec<Entry> = layout.members.iter().map(known).collect();
+    let old = entries.len();
+    let is_tls = layout.members.iter().any(|m| m.tls);
+    let mut all = layout.clone();
+    for task in tasks {
+        if let Task::Join(host) = task {
+            task.apply(&mut all);
+            let number = all.members.len() - old;
+            let name = tr!("new node {number}", "新节点 {number}");
+            entries.push(Entry { is_tls, ..new_entry(&name, host) });
+        }
+    }
+    let mut plan = trial::plan(&all, node_timeout_ms);
+    if let Formation::Seats(seats) = &mut plan.formation {
+        seats.truncate(old);
+    }
+    for (node, member) in plan.nodes.iter_mut().zip(&layout.members) {
+        Arc::make_mut(&mut node.conf).cluster_replica_no_failover = member.no_failover;
+    }
+    for node in &mut plan.nodes[old..] {
+        node.start = Start::Never;
+    }
+    let mut procedure = Procedure::new(plan, entries);
+    for node in layout.failing() {
+        let kill = Action::Kill { node: procedure.name(HostId::new(node)) };
+        procedure.prologue.push((kill, Dur::ZERO));
+    }
+    if let Some((_, time)) = procedure.prologue.last_mut() {
+        *time = Dur::ms(2 * node_timeout_ms);
+    }
+    procedure
+}
+
+struct Writer {
+    procedure: Procedure,
+    /// The roles after the steps so far.
+    layout: Layout,
+    /// The node through which others join.
+    contact: usize,
+    /// The nodes that have become masters, which the others may not know yet.
+    new_masters: BTreeSet<usize>,
+    /// The replicas that have a new master, which the others may not know yet.
+    reassigned: BTreeSet<usize>,
+    /// Each node that was sent CLUSTER REPLICATE, and the master that it left.
+    departures: Vec<(usize, Option<usize>)>,
+    /// The nodes on which replica migration is turned off.
+    pinned: BTreeSet<usize>,
+    /// The masters whose last replica has left at some point.
+    exposed: BTreeSet<usize>,
+}
+
+impl Writer {
+    fn add(&mut self, task: &Task) {
+        let mut after = self.layout.clone();
+        task.apply(&mut after);
+        match *task {
+            Task::Join(_) => self.join(self.layout.members.len()),
+            Task::Detach(node) => self.detach(node),
+            Task::Rebalance => {
+                self.pin(&after);
+                self.rebalance(&after);
+            }
+            Task::Move(Move { node, deed: Deed::Replicate(master) }) => {
+                self.pin(&after);
+                self.replicate(node, master);
+            }
+            Task::Move(Move { node, deed: Deed::Failover }) => self.fail_over(node),
+        }
+        self.layout = after;
+        self.procedure.changes += 1;
+    }
+
+    fn join(&mut self, node: usize) {
+        self.procedure.start(HostId::new(node));
+        let arguments = [node, self.contact].map(|k| Word::Address(HostId::new(k))).into();
+        self.procedure.steps.push(Step::Tool { name: "add-node", arguments });
+        self.procedure.wait(Sign::ClusterOk(HostId::new(node)));
+        self.new_masters.insert(node);
+    }
+
+    /// Uses CLUSTER MEET, because `add-node` rejects a node that the cluster already knows.
+    fn detach(&mut self, node: usize) {
+        let contact = HostId::new(self.contact);
+        self.procedure.command(HostId::new(node), "CLUSTER RESET", []);
+        let address = [Word::Host(contact), Word::Port(contact)];
+        self.procedure.command(HostId::new(node), "CLUSTER MEET", address);
+        self.procedure.wait(Sign::ClusterOk(HostId::new(node)));
+        self.new_masters.insert(node);
+    }
+
+    fn rebalance(&mut self, after: &Layout) {
+        for node in after.voters() {
+            for master in after.voters().filter(|&master| master != node) {
+                self.introduce(node, master);
+            }
+        }
+        let contact = Word::Address(HostId::new(self.contact));
+        let arguments = vec![contact, Word::of("--cluster-use-empty-masters")];
+        self.procedure.steps.push(Step::Tool { name: "rebalance", arguments });
+    }
+
+    /// Waits until a node knows a master, if either has not always been one.
+    fn introduce(&mut self, node: usize, master: usize) {
+        if self.new_masters.contains(&node) || self.new_masters.contains(&master) {
+            let [node, master] = [node, master].map(HostId::new);
+            self.procedure.wait(Sign::KnowsMaster { node, master });
+        }
+    }
+
+    fn wait_until_known(&mut self, node: usize, master: usize, replica: usize) {
+        let [node, master, replica] = [node, master, replica].map(HostId::new);
+        self.procedure.wait(Sign::KnowsReplica { node, master, replica });
+    }
+
+    fn replicate(&mut self, node: usize, master: usize) {
+        let former = self.layout.members[node].master;
+        if let Some(former) = former
+            && !self.layout.members[former].slots.is_empty()
+            && running_replicas(&self.layout, former) == [node]
+        {
+            self.exposed.insert(former);
+        }
+        self.introduce(node, master);
+        let id = Word::Id(HostId::new(master));
+        self.procedure.command(HostId::new(node), "CLUSTER REPLICATE", [id]);
+        // Until the node has changed its master, the link that is up is the old one.
+        self.wait_until_known(node, master, node);
+        self.procedure.wait(Sign::InSync(HostId::new(node)));
+        self.reassigned.insert(node);
+        self.departures.push((node, former));
+    }
+
+    fn fail_over(&mut self, node: usize) {
+        let Some(master) = self.layout.members[node].master else { return };
+        if self.reassigned.contains(&node) {
+            // A master only votes for a node that it knows as a replica.
+            let others = self.layout.voters().filter(|&voter| voter != master);
+            let others: Vec<usize> = others.take(self.layout.voters().count() / 2).collect();
+            for witness in [node, master].into_iter().chain(others) {
+                self.wait_until_known(witness, master, node);
+            }
+        }
+        self.procedure.wait(Sign::InSync(HostId::new(node)));
+        self.procedure.command(HostId::new(node), "CLUSTER FAILOVER", []);
+        self.procedure.wait(Sign::IsMaster(vec![HostId::new(node)]));
+        self.procedure.wait(Sign::InSync(HostId::new(master)));
+        self.new_masters.insert(node);
+        self.reassigned.extend(self.layout.replicas(master).chain([master]));
+    }
+
+    /// Turns migration off on the replicas that would otherwise move to a master without one. They
+    /// do that after five seconds, which is less than a full sync takes.
+    fn pin(&mut self, after: &Layout) {
+        if orphans(after).is_empty() {
+            return;
+        }
+        let shards = after.voters().map(|master| running_replicas(after, master));
+        for replica in shards.filter(|replicas| replicas.len() > 1).flatten() {
+            if self.pinned.insert(replica) {
+                let words = [Word::of(MIGRATION), Word::of("no")];
+                self.procedure.command(HostId::new(replica), "CONFIG SET", words);
+            }
+        }
+    }
+
+    /// Restores the setting, once no replica has an outdated view that would make it migrate.
+    fn unpin(&mut self) {
+        let layout = self.layout.clone();
+        let pinned = self.pinned.clone();
+        for &node in &pinned {
+            let Some(own) = layout.members[node].master else { continue };
+            let is_spare = running_replicas(&layout, own).len() > 1;
+            for (other, former) in self.departures.clone() {
+                let Some(master) = layout.members[other].master else { continue };
+                let is_alone = running_replicas(&layout, master) == [other];
+                if other != node && (former == Some(own) || is_spare && is_alone) {
+                    self.wait_until_known(node, master, other);
+                }
+            }
+        }
+        let exists = |&node: &usize| self.procedure.directory.entries[node].id.is_some();
+        let sample = HostId::new(pinned.iter().copied().find(exists).unwrap_or(self.contact));
+        for node in pinned {
+            let words = [Word::of(MIGRATION), Word::Setting(sample, MIGRATION)];
+            self.procedure.command(HostId::new(node), "CONFIG SET", words);
+        }
+    }
+
+    fn finish(self) -> Procedure {
+        let mut procedure = self.procedure;
+        procedure.goal.masters = self.layout.voters().map(HostId::new).collect();
+        for (k, member) in self.layout.members.iter().enumerate().filter(|(_, m)| !m.failing) {
+            let node = HostId::new(k);
+            procedure.goal.signs.push(Sign::ClusterOk(node));
+            procedure.goal.replicas.extend(member.master.map(|m| (node, HostId::new(m))));
+        }
+        if !self.exposed.is_empty() {
+            let exposed: Vec<HostId> = self.exposed.into_iter().map(HostId::new).collect();
+            procedure.remarks.push(tr!(
+                "During the syncs, no replica has the data of {}.",
+                "同步期间，没有从节点持有 {} 的数据。",
+                procedure.directory.names(&exposed)
+            ));
+        }
+        procedure
+    }
+}

@@ -1,0 +1,112 @@
+//! The order of the changes to a cluster, and the part of a large cluster that is rehearsed.
+
+use std::collections::BTreeSet;
+
+use super::super::grow::MASTERS;
+use super::super::layout::{Layout, Member};
+use super::super::moves::{Deed, Move};
+use super::cluster::Task;
+
+/// An extract takes further changes until it has this many nodes.
+const EXTRACT: usize = 40;
+
+/// Returns the tasks in the order that keeps the shards replicated best. Nodes join first. Slots
+/// move as late as possible, so that their new masters already have replicas.
+pub(super) fn ordered(layout: &Layout, tasks: &[Task]) -> Vec<Task> {
+    let mut ordered = Vec::new();
+    let mut moves = Vec::new();
+    let mut l = layout.clone();
+    for task in tasks {
+        match task {
+            Task::Move(change) => moves.push(change.clone()),
+            Task::Rebalance => {}
+            Task::Join(_) | Task::Detach(_) => {
+                task.apply(&mut l);
+                ordered.push(task.clone());
+            }
+        }
+    }
+    let is_failover = |change: &Move| change.deed == Deed::Failover;
+    for run in moves.chunk_by(|a, b| !is_failover(a) && !is_failover(b)) {
+        let is_final = |&i: &usize| run[i + 1..].iter().all(|later| later.node != run[i].node);
+        let mut left: Vec<&Move> = (0..run.len()).filter(is_final).map(|i| &run[i]).collect();
+        left.retain(|m| l.members[m.node].master.is_none_or(|at| m.deed != Deed::Replicate(at)));
+        while !left.is_empty() {
+            // A replica that another one has relieved goes first. Only a cycle has none.
+            let is_relieved = |change: &&Move| {
+                l.members[change.node].master.is_none_or(|m| running_replicas(&l, m).len() > 1)
+            };
+            let next = left.remove(left.iter().position(is_relieved).unwrap_or(0));
+            next.apply(&mut l);
+            ordered.push(Task::Move(next.clone()));
+        }
+    }
+    if tasks.contains(&Task::Rebalance) {
+        // A master without slots cannot fail over.
+        let failover = ordered.iter().position(|t| matches!(t, Task::Move(m) if is_failover(m)));
+        ordered.insert(failover.unwrap_or(ordered.len()), Task::Rebalance);
+    }
+    ordered
+}
+
+pub(super) fn running_replicas(l: &Layout, master: usize) -> Vec<usize> {
+    l.replicas(master).filter(|&k| !l.members[k].failing).collect()
+}
+
+/// Returns the masters with slots that have no running replica.
+pub(super) fn orphans(l: &Layout) -> Vec<usize> {
+    let running = l.members.iter().filter(|m| !m.failing);
+    let followed: BTreeSet<usize> = running.filter_map(|m| m.master).collect();
+    l.voters().filter(|master| !followed.contains(master)).collect()
+}
+
+/// Returns the shards that the first moves affect, with enough other masters for an election, and
+/// the tasks in them. `tasks` are in order, and do not move slots.
+pub(super) fn extract(layout: &Layout, tasks: &[Task]) -> (Layout, Vec<Task>) {
+    let mut l = layout.clone();
+    let orphans_before = orphans(layout).len();
+    let mut kept = BTreeSet::new();
+    let mut moves = Vec::new();
+    for task in tasks {
+        task.apply(&mut l);
+        let Task::Move(change) = task else { continue };
+        moves.push(change);
+        let target = match change.deed {
+            Deed::Replicate(master) => master,
+            Deed::Failover => change.node,
+        };
+        for node in [change.node, target] {
+            let master = layout.members.get(node).and_then(|m| m.master).unwrap_or(node);
+            kept.extend(layout.replicas(master).chain([master]));
+        }
+        if kept.len() >= EXTRACT && orphans(&l).len() <= orphans_before {
+            break;
+        }
+    }
+    let others: Vec<usize> = layout.voters().filter(|master| !kept.contains(master)).collect();
+    for &master in others.iter().take(MASTERS) {
+        kept.extend(layout.replicas(master).chain([master]));
+    }
+
+    let kept = Vec::from_iter(kept);
+    let place = |node: usize| kept.partition_point(|&other| other < node);
+    let mut members = Vec::new();
+    let mut part = Vec::new();
+    for &node in &kept {
+        match layout.members.get(node) {
+            Some(m) => members.push(Member { master: m.master.map(place), ..m.clone() }),
+            None => part.push(Task::Join(l.members[node].host.clone())),
+        }
+    }
+    for &master in others.iter().skip(MASTERS) {
+        members[place(others[0])].slots.extend(&layout.members[master].slots);
+    }
+    for change in moves {
+        let deed = match change.deed {
+            Deed::Replicate(master) => Deed::Replicate(place(master)),
+            Deed::Failover => Deed::Failover,
+        };
+        part.push(Task::Move(Move { node: place(change.node), deed }));
+    }
+    (Layout { members, notes: Vec::new(), version: layout.version }, part)
+}
