@@ -213,7 +213,8 @@ impl Input {
             ));
         } else if simulated != longest {
             output::warn(tr!(
-                "the nodes' {SETTING} is {longest}, but {simulated} is simulated, which is the limit",
+                "the nodes' {SETTING} is {longest}, but {simulated} is simulated, which is the \
+                 limit",
                 "节点的 {SETTING} 是 {longest}，超出了可模拟的范围，模拟时使用 {simulated}"
             ));
         }

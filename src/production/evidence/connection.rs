@@ -54,10 +54,8 @@ impl Connection {
     }
 
     fn read(&mut self, bytes: &mut [u8], deadline: Instant) -> io::Result<usize> {
-        let left = deadline.saturating_duration_since(Instant::now());
-        if left.is_zero() {
-            return Err(ErrorKind::TimedOut.into());
-        }
+        // What has already arrived is read even after the deadline, in case this host was busy.
+        let left = deadline.saturating_duration_since(Instant::now()).max(Duration::from_micros(1));
         self.stream.set_read_timeout(Some(left))?;
         match self.stream.read(bytes) {
             Ok(0) => {

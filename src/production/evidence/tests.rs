@@ -126,7 +126,8 @@ fn tells_the_kinds_of_silence_apart() {
 
 #[test]
 fn an_empty_list_or_a_refused_setting_is_no_silence() {
-    let text = "h:1> dbsize\n1\nh:1> sentinel replicas g\n\nh:1> config get a\nERR unknown command\n\
+    let text = "h:1> dbsize\n1\nh:1> sentinel replicas g\n\nh:1> config get a\n\
+                ERR unknown command\n\
                 $ redis-cli -h h -p 1 info | grep nothing\n";
     assert_eq!(witnesses(text), ["h:1 db0=keys=1"]);
     assert_eq!(complaints(text), []);
@@ -197,7 +198,8 @@ proptest! {
     #[test]
     fn mutated_transcripts_are_read_or_refused(changes in fuzz::changes()) {
         let text = format!(
-            "{}$ redis-cli -h h -p 1 info\nrun_id:r1\nh:2> sentinel master g\n{}h:3> role\n{HUNG}\n",
+            "{}$ redis-cli -h h -p 1 info\nrun_id:r1\nh:2> sentinel master g\n{}\
+             h:3> role\n{HUNG}\n",
             table(1),
             sentinel([2, 3])
         );

@@ -84,6 +84,7 @@ call_logged_in() {
 ask() {
     printf '%s> %s\n' "$address" "$*"
     if ! call_logged_in "$@"; then
+        : >"$reply.late"
         # This only connects. With TLS or through another program, that needs more than the network.
         user='' password=''
         if call -r 0 ping && [ "$status" = 0 ]; then
@@ -116,6 +117,18 @@ visit() {
         sentinel) ask_sentinel ;;
         server) ask_server ;;
     esac >"$3"
+}
+
+# Asks processes in parallel. Each argument is NUMBER/KIND/ADDRESS, and the number names its file.
+visit_all() {
+    started=0
+    for process; do
+        rest=${process#*/}
+        visit "${rest%%/*}" "${rest#*/}" "$folder/${process%%/*}" &
+        started=$((started + 1))
+        [ $((started % 10)) != 0 ] || wait
+    done
+    wait
 }
 
 # Prints KIND/ADDRESS for each process that the transcript names, and that has not been asked yet.
@@ -188,17 +201,23 @@ fi
 
 queue=$kind/$first count=0
 while [ -n "$queue" ] && [ "$count" -le "$most" ]; do
-    files=''
+    set --
     for process in $queue; do
         count=$((count + 1))
-        [ "$count" -le "$most" ] || continue
-        visit "${process%%/*}" "${process#*/}" "$folder/$count" &
-        files="$files $count"
-        [ $((count % 50)) != 0 ] || wait
+        [ "$count" -gt "$most" ] || set -- "$@" "$count/$process"
     done
-    wait
-    for file in $files; do
-        cat "$folder/$file"
+    visit_all "$@"
+    # Asking many processes can overload this host, so those that were late get a second chance.
+    if [ $# -gt 10 ]; then
+        late=''
+        for process; do
+            [ ! -e "$folder/${process%%/*}.reply.late" ] || late="$late $process"
+        done
+        # shellcheck disable=SC2086 # a list of words
+        visit_all $late
+    fi
+    for process; do
+        cat "$folder/${process%%/*}"
     done >>"$folder/all"
     queue=$(leads)
 done
