@@ -4,8 +4,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use super::restart::{Condition, Files};
-use crate::base::{Id as _, address, tr};
+use crate::base::{Id as _, address};
 use crate::params::Config;
 use crate::redis::Addr;
 use crate::redis::bus::Bus;
@@ -73,31 +72,6 @@ pub(crate) fn includes(value: &Object, other: &Object) -> bool {
     }
 }
 
-/// Returns the condition of a master that does not serve.
-pub(super) fn condition(w: &World, master: HostId, holders: &[Holder]) -> Condition {
-    if w.hosts[master].is_active() {
-        return Condition::CutOff;
-    }
-    if w.hosts[master].is_up() {
-        return Condition::Paused;
-    }
-    if !holders.iter().any(|holder| has_data(w, holder.host)) {
-        return Condition::Down(if has_data(w, master) { Files::OnlyCopy } else { Files::NoCopy });
-    }
-    let mut files = Files::Current;
-    for holder in holders.iter().filter(|holder| !has_all_of(w, master, holder.host)) {
-        if holder.relation != Relation::Former || has_all_of(w, holder.host, master) {
-            return Condition::Down(Files::Behind);
-        }
-        files = Files::Diverged;
-    }
-    Condition::Down(files)
-}
-
-pub(crate) fn has_data(w: &World, host: HostId) -> bool {
-    w.dataset(host).keys() > 0
-}
-
 /// Sorts nodes by how much data they have, most first. On a tie, prefers the master's replicas,
 /// then running nodes.
 fn sort_by_data(w: &World, holders: &mut [Holder]) {
@@ -111,59 +85,6 @@ fn sort_by_data(w: &World, holders: &mut [Holder]) {
         let size = (dataset.keys(), offset);
         Reverse((covered, relation != Relation::Former, is_running, size, is_direct))
     });
-}
-
-/// Returns what must happen before a node can be promoted, if anything.
-pub(super) fn preparation(w: &World, holder: Holder) -> Option<String> {
-    let host = &w.hosts[holder.host];
-    if host.is_active() {
-        return None;
-    }
-    let name = w.names.host_name(holder.host);
-    let step = match (holder.relation, host.is_up()) {
-        (Relation::Former, true) => tr!(
-            "resume {name}, which has the data from before a failover",
-            "让 {name} 继续运行，它有故障转移之前的数据"
-        ),
-        (Relation::Former, false) => tr!(
-            "start {name}, which has the data from before a failover",
-            "启动 {name}，它有故障转移之前的数据"
-        ),
-        (_, true) => return Some(tr!("resume the replica {name}", "让从节点 {name} 继续运行")),
-        (_, false) => return Some(tr!("start the replica {name}", "启动从节点 {name}")),
-    };
-    if !w.is_cluster() {
-        return Some(step);
-    }
-    if let Some(witness) = witness(w, holder.host) {
-        let witness = w.names.host_name(witness);
-        return Some(tr!(
-            "{step}, and start the replica {witness}, which tells it of that failover",
-            "{step}；再启动从节点 {witness}，由它告知那次故障转移"
-        ));
-    }
-    Some(tr!(
-        "{step}. It becomes a replica once it reaches a node that knows of that failover",
-        "{step}。一旦连上知道那次故障转移的节点，它就会成为从节点"
-    ))
-}
-
-/// Returns a stopped replica whose nodes.conf shows that `former` has lost its slots. `None` if a
-/// node is running, so that none has to be started.
-fn witness(w: &World, former: HostId) -> Option<HostId> {
-    if w.node_hosts().any(|host| w.hosts[host].is_active()) {
-        return None;
-    }
-    let old_master = head(w, former)?;
-    let mut replicas = w.node_hosts().filter(|&host| head(w, host) != w.node_id(host));
-    replicas
-        .find(|&host| !w.hosts[host].is_up() && !claims(w, host, None).contains_key(&old_master))
-}
-
-/// Returns a node's address as `IP PORT`.
-pub(super) fn address_words(w: &World, host: HostId) -> String {
-    let at = w.plan.nodes[host.index()].addr();
-    format!("{} {}", address::shown(at.ip), at.port)
 }
 
 /// Returns the node that a node outside a cluster replicates or, if it is a master, replicated

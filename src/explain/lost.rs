@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::copies::{self, Holder, Relation};
+use super::copies::{self, Relation};
 use super::obstacle::{LostMaster, MasterState, Replica};
-use super::restart::{Condition, Files};
-use crate::base::{Id as _, tr};
+use crate::base::Id as _;
 use crate::redis::bus::node::{Row, flag};
 use crate::redis::{Addr, bus::Bus, bus::failover::is_too_old, registry::ClaimId};
 use crate::slot::{SLOTS, SlotSet};
@@ -52,34 +51,15 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
     let mut lost = LostMaster {
         name: w.names.host_name(host).into(),
         state: MasterState::Down,
-        condition: Condition::Down(Files::Unknown),
         voters: 0,
         votes: 0,
         replicas: Vec::new(),
         rules,
     };
     let Some((bus, node)) = node.and_then(|node| Some((observer(now, host, node)?, node))) else {
-        let holders = match node {
-            Some(node) => copies::cluster_holders(w, host, node, None),
-            None => copies::holders(w, host),
-        };
-        let replica = |&holder: &Holder| Replica {
-            name: w.names.host_name(holder.host).into(),
-            is_down: !now.runs(holder.host),
-            is_detached: holder.relation != Relation::Replica,
-            preparation: copies::preparation(w, holder),
-            address: node.is_none().then(|| copies::address_words(w, holder.host)),
-            ..Replica::default()
-        };
-        lost.replicas = holders.iter().map(replica).collect();
-        lost.condition = copies::condition(w, host, &holders);
         if w.is_cluster() {
             let is_alone = w.node_hosts().all(|other| other == host || !now.runs(other));
             lost.state = if is_alone { MasterState::Alone } else { MasterState::Forgotten };
-        } else if w.plan.has_sentinels() {
-            // Sentinels vote here, not masters, so use dummy values that satisfy the masters'
-            // majority check.
-            (lost.voters, lost.votes) = (1, 1);
         } else {
             lost.state = MasterState::Unwatched;
         }
@@ -111,26 +91,7 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
     } else if unmarked {
         lost.state = MasterState::NoAddress;
     }
-    let holders = copies::cluster_holders(w, host, node, Some(bus));
-    let has_copy = holders.iter().any(|holder| copies::has_data(w, holder.host));
-    lost.condition = match lost.state {
-        MasterState::Emptied { .. } if has_copy => Condition::Down(Files::Behind),
-        MasterState::Emptied { .. } => Condition::Emptied,
-        _ => copies::condition(w, host, &holders),
-    };
-    let replica = |&holder: &Holder| {
-        let h = holder.host;
-        let is_detached = holder.relation != Relation::Replica;
-        // A replica that takes over behind a cut serves nobody, and competes with the other side.
-        let is_cut_off = voters.iter().any(|&v| v != host && now.runs(v) && now.is_cut(h, v));
-        let connect =
-            (is_cut_off && !now.runs(host) && !has_majority(reached(h).count())).then(|| {
-                tr!(
-                    "connect {} to the other masters again",
-                    "恢复 {} 与其他主节点之间的网络连接",
-                    w.names.host_name(h)
-                )
-            });
+    let replica = |h: HostId| {
         let server = w.server(h);
         let epoch =
             |h: HostId| w.bus(h).and_then(|bus| Some(bus.row(bus.find(node)?).config_epoch));
@@ -138,19 +99,20 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
         Replica {
             name: w.names.host_name(h).into(),
             is_down: !now.runs(h),
-            is_detached,
             no_failover: server.is_some_and(|s| s.conf.cluster_replica_no_failover),
             data_too_old: server.is_some_and(|s| {
                 let time = w.hosts[h].clock.read(w.now()).unix();
                 let age = time.saturating_sub(s.repl.last_io_for_failover());
                 s.cluster_enabled && is_too_old(&s.conf, age)
             }),
-            epoch_too_old: !is_detached && has_majority(reached(h).count()) && !has_majority(votes),
-            preparation: copies::preparation(w, holder).or(connect),
-            address: None,
+            epoch_too_old: has_majority(reached(h).count()) && !has_majority(votes),
         }
     };
-    lost.replicas = holders.iter().map(replica).collect();
+    for holder in copies::cluster_holders(w, host, node, Some(bus)) {
+        if holder.relation == Relation::Replica {
+            lost.replicas.push(replica(holder.host));
+        }
+    }
     let candidate = lost.candidate().and_then(|r| w.host(&r.name));
     lost.votes = candidate
         .map_or_else(|| voters.iter().filter(|&&v| now.runs(v)).count(), |c| reached(c).count());

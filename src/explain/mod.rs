@@ -34,7 +34,6 @@ mod lost;
 mod mechanism;
 pub(crate) mod obstacle;
 pub(crate) mod recap;
-pub(crate) mod restart;
 pub mod sentinel;
 mod steps;
 mod story;

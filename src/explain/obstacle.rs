@@ -1,11 +1,9 @@
-//! Determines why an outage persists, and how to end it without losing the data.
+//! Determines why no replica replaces a lost master of a cluster.
 //!
-//! A [`LostMaster`] can be created from a simulated world, from CLUSTER NODES or from a log.
-//! [`LostMaster::obstacles`] then returns what prevents a failover, and [`LostMaster::advice`] says
-//! how to end the outage.
+//! `lost` describes the master as a [`LostMaster`], and [`LostMaster::obstacles`] returns what
+//! prevents a failover.
 
-use super::restart::{Advice, Condition, Files, Promotion};
-use crate::base::{Lang, Localized, localized, tr};
+use crate::base::tr;
 use crate::redis::rules::{Cluster, Rules, Version};
 
 /// A master whose slots are not served, with the facts that decide whether a replica can replace
@@ -14,12 +12,11 @@ use crate::redis::rules::{Cluster, Rules, Version};
 pub(crate) struct LostMaster<'a> {
     pub name: String,
     pub state: MasterState,
-    pub condition: Condition,
     /// Number of masters with slots, including the lost one.
     pub voters: usize,
     /// How many of the `voters` can vote for a replica.
     pub votes: usize,
-    /// The best replica to promote comes first.
+    /// The one with the most data comes first.
     pub replicas: Vec<Replica>,
     /// The rules of the version that the replicas run.
     pub rules: &'a Cluster,
@@ -27,7 +24,7 @@ pub(crate) struct LostMaster<'a> {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MasterState {
-    /// The master is down, or its state is unknown.
+    /// The master is down or paused.
     Down,
     /// The master is running, but other nodes cannot reach it.
     CutOff,
@@ -48,14 +45,11 @@ pub(crate) enum MasterState {
     Emptied { unmarked: bool },
 }
 
-/// A replica of the lost master. The default value describes a replica that is able to take over.
+/// A replica of the lost master.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Replica {
     pub name: String,
     pub is_down: bool,
-    /// The node has data of the shard but does not replicate the master, so it will not take over
-    /// without help.
-    pub is_detached: bool,
     /// `cluster-replica-no-failover` is yes.
     pub no_failover: bool,
     /// The replica was disconnected from its master for longer than
@@ -64,10 +58,6 @@ pub(crate) struct Replica {
     /// Masters refuse to vote for the replica, because they have seen a newer configEpoch for its
     /// master.
     pub epoch_too_old: bool,
-    /// What must happen before the replica can be promoted, such as starting it.
-    pub preparation: Option<String>,
-    /// The address as `IP PORT`, for a replica outside a cluster.
-    pub address: Option<String>,
 }
 
 /// A reason why no replica takes over, with the names of the nodes involved.
@@ -85,57 +75,6 @@ pub(crate) enum Obstacle {
     NoFailover { replica: String },
     DataTooOld { replica: String },
     EpochTooOld { replica: String, master: String },
-}
-
-/// Ways to end an outage, ordered from the least to the most drastic.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Cure {
-    /// Start the master, which has no replica.
-    Start,
-    /// CLUSTER MEET with the new addresses.
-    Meet,
-    /// CLUSTER FAILOVER FORCE, which needs votes.
-    Force,
-    /// CLUSTER FAILOVER TAKEOVER, which needs no votes.
-    Takeover,
-    /// REPLICAOF NO ONE.
-    Promote,
-}
-
-/// The advice for nodes that all have new addresses.
-pub(crate) const MEET: Localized = localized(
-    "on one node, run CLUSTER MEET with the new address of each other node",
-    "在一个节点上，对其他每个节点的新地址执行 CLUSTER MEET",
-);
-
-impl Cure {
-    /// Returns the option of CLUSTER FAILOVER, or `None` for other cures.
-    pub fn option(self) -> Option<&'static str> {
-        match self {
-            Cure::Force => Some("FORCE"),
-            Cure::Takeover => Some("TAKEOVER"),
-            Cure::Start | Cure::Meet | Cure::Promote => None,
-        }
-    }
-
-    /// Returns the instruction to run CLUSTER FAILOVER on `replicas`, or `None` for other cures.
-    pub fn failover_on(self, replicas: &str) -> Option<String> {
-        let text = match self {
-            Cure::Force => localized(
-                "run CLUSTER FAILOVER {0} on {1}. The masters can still vote, and the replica then \
-                 serves the data that it has",
-                "在 {1} 上执行 CLUSTER FAILOVER {0}。主节点仍能投票，\
-                 随后从节点用自己现有的数据提供服务",
-            ),
-            _ => localized(
-                "run CLUSTER FAILOVER {0} on {1}. TAKEOVER needs no votes, and the replica then \
-                 serves the data that it has",
-                "在 {1} 上执行 CLUSTER FAILOVER {0}。TAKEOVER 不需要投票，\
-                 随后从节点用自己现有的数据提供服务",
-            ),
-        };
-        Some(text.with(Lang::current(), &[&self.option()?, &replicas]))
-    }
 }
 
 impl Obstacle {
@@ -238,26 +177,17 @@ impl LostMaster<'_> {
         if is_unmarked && !self.rules.noaddr_is_fail {
             out.push(Obstacle::NoAddress { master: master() });
         }
-        let replicas: Vec<String> = self.attached().map(|r| r.name.clone()).collect();
+        let replicas: Vec<String> = self.replicas.iter().map(|r| r.name.clone()).collect();
         match self.candidate() {
             Some(replica) => out.extend(self.obstacles_of(replica)),
             None if replicas.is_empty() => out.push(Obstacle::NoReplica { master: master() }),
             None => out.push(Obstacle::ReplicasDown { replicas }),
         }
         // If a replica can take over, it does not matter that the master is empty.
-        if self.is_emptied() && !out.is_empty() {
+        if matches!(self.state, MasterState::Emptied { .. }) && !out.is_empty() {
             out.insert(0, Obstacle::Emptied { master: master() });
         }
         out
-    }
-
-    fn is_emptied(&self) -> bool {
-        matches!(self.state, MasterState::Emptied { .. })
-    }
-
-    /// Returns the nodes that replicate the master directly.
-    fn attached(&self) -> impl Iterator<Item = &Replica> {
-        self.replicas.iter().filter(|r| !r.is_detached)
     }
 
     fn obstacles_of(&self, r: &Replica) -> Vec<Obstacle> {
@@ -274,78 +204,8 @@ impl LostMaster<'_> {
 
     /// Returns a running replica, preferably one that can take over without help.
     pub fn candidate(&self) -> Option<&Replica> {
-        let running = self.attached().filter(|r| !r.is_down);
+        let running = self.replicas.iter().filter(|r| !r.is_down);
         running.min_by_key(|r| !self.obstacles_of(r).is_empty())
-    }
-
-    /// Returns the least drastic command that gives the slots a master without starting the lost
-    /// one, if there is such a command. `None` if a replica will take over without help.
-    pub fn cure(&self) -> Option<Cure> {
-        if self.obstacles().is_empty() {
-            return None;
-        }
-        let best = self.replicas.first();
-        let is_refused = best.is_some_and(|r| {
-            self.obstacles_of(r).iter().any(|o| matches!(o, Obstacle::EpochTooOld { .. }))
-        });
-        Some(match best {
-            _ if self.state == MasterState::Moved => Cure::Meet,
-            // Logs may not show the replicas.
-            None if self.condition != Condition::Down(Files::Unknown) => Cure::Start,
-            Some(replica) if replica.address.is_some() => Cure::Promote,
-            _ if is_refused || self.votes <= self.voters / 2 => Cure::Takeover,
-            _ => Cure::Force,
-        })
-    }
-
-    /// Returns advice for the operator. `None` if a replica will take over without help.
-    pub fn advice(&self) -> Option<Advice> {
-        let cure = self.cure()?;
-        if cure == Cure::Meet {
-            return Some(Advice::of(MEET.to_string()));
-        }
-        if self.state == MasterState::Alone && self.condition != Condition::Down(Files::Behind) {
-            return Some(Advice::for_masters(
-                &[tr!("the nodes of these slots", "负责这些槽的节点")],
-                self.condition,
-                None,
-            ));
-        }
-        Some(Advice::for_masters(&[&self.name], self.condition, self.promotion(cure)))
-    }
-
-    fn promotion(&self, cure: Cure) -> Option<Promotion> {
-        let Some((best, others)) = self.replicas.split_first() else {
-            let start = tr!(
-                "start its replica, if that is down too",
-                "如果它的从节点也已停止，先启动从节点"
-            );
-            return Some(
-                Promotion::of(cure.failover_on(&tr!("its replica", "它的从节点"))?)
-                    .after(Some(start)),
-            );
-        };
-        let promotion = match &best.address {
-            Some(at) => {
-                let names = |is_down: bool| -> Vec<String> {
-                    others.iter().filter(|r| r.is_down == is_down).map(|r| r.name.clone()).collect()
-                };
-                Promotion::by_replicaof(&best.name, at, &names(false))
-                    .then(tr!("connect the clients to {}", "让客户端连接 {}", best.name))
-                    .then_repoint(&names(true))
-            }
-            None => Promotion::of(cure.failover_on(&best.name)?),
-        };
-        let is_at_risk = self.is_emptied() && self.condition == Condition::Down(Files::Behind);
-        let stop = is_at_risk.then(|| {
-            tr!(
-                "stop {}, so that {} cannot copy its empty dataset",
-                "停止 {}，以免 {} 复制它的空数据集",
-                self.name,
-                best.name
-            )
-        });
-        Some(promotion.after(best.preparation.clone()).after(stop))
     }
 }
 
@@ -353,52 +213,22 @@ impl LostMaster<'_> {
 mod tests {
     use super::*;
 
-    /// Returns the advice for a master with one replica, in a cluster of three masters.
-    fn advice(state: MasterState, votes: usize, version: Version, replica: Replica) -> String {
-        let rules = Rules::of(version).cluster;
-        let replicas = vec![Replica { name: "r".into(), ..replica }];
-        let condition = match state {
-            MasterState::CutOff => Condition::CutOff,
-            _ => Condition::Down(Files::Current),
-        };
-        let name = "m".into();
-        let lost = LostMaster { name, state, condition, voters: 3, votes, replicas, rules: &rules };
-        assert_eq!(lost.obstacles().is_empty(), lost.advice().is_none());
-        lost.advice().unwrap_or_default().notes().join("\n")
+    /// Returns the obstacles for a master with one replica, in a cluster of three masters.
+    fn obstacles(state: MasterState, version: Version, replica: Replica) -> Vec<Obstacle> {
+        let rules = &Rules::of(version).cluster;
+        let replicas = vec![replica];
+        LostMaster { name: "m".into(), state, voters: 3, votes: 2, replicas, rules }.obstacles()
     }
 
     #[test]
-    fn advises_the_least_drastic_command_that_works() {
-        use MasterState::{CutOff, Down, Moved, NoAddress, Unwatched};
-        let fine = Replica::default;
-        let old = || Replica { data_too_old: true, ..fine() };
-        let plain = || Replica { address: Some("10.0.0.2 6379".into()), ..fine() };
-        let refused = || Replica { epoch_too_old: true, ..fine() };
-        for (state, votes, version, replica, wanted) in [
-            (Down, 2, Version::REDIS_70, fine(), ""),
-            (Down, 2, Version::REDIS_70, Replica { is_down: true, ..fine() }, "start m again"),
-            (
-                CutOff,
-                2,
-                Version::REDIS_70,
-                Replica { no_failover: true, ..fine() },
-                "connect m again. If it is lost permanently, make sure that it stays down. Then \
-                 run CLUSTER FAILOVER FORCE on r",
-            ),
-            (Down, 2, Version::REDIS_70, old(), "FORCE on r"),
-            (Down, 2, Version::REDIS_70, refused(), "TAKEOVER on r"),
-            (Down, 2, Version::VALKEY_80, refused(), ""),
-            (Down, 1, Version::REDIS_70, old(), "TAKEOVER on r"),
-            (NoAddress, 2, Version::VALKEY_80, fine(), "FORCE on r"),
-            (NoAddress, 2, Version::VALKEY_81, fine(), ""),
-            (Moved, 0, Version::REDIS_70, fine(), "CLUSTER MEET"),
-            (Unwatched, 0, Version::REDIS_70, plain(), "REPLICAOF NO ONE on r"),
-        ] {
-            let text = advice(state, votes, version, replica);
-            assert!(
-                text.contains(wanted) && text.is_empty() == wanted.is_empty(),
-                "{state:?} {version}: {text}"
-            );
-        }
+    fn some_obstacles_depend_on_the_version() {
+        let refused = Replica { epoch_too_old: true, ..Replica::default() };
+        let old = obstacles(MasterState::Down, Version::REDIS_70, refused.clone());
+        assert!(matches!(old[..], [Obstacle::EpochTooOld { .. }]), "{old:?}");
+        assert_eq!(obstacles(MasterState::Down, Version::VALKEY_80, refused), []);
+
+        let old = obstacles(MasterState::NoAddress, Version::VALKEY_80, Replica::default());
+        assert!(matches!(old[..], [Obstacle::NoAddress { .. }]), "{old:?}");
+        assert_eq!(obstacles(MasterState::NoAddress, Version::VALKEY_81, Replica::default()), []);
     }
 }

@@ -4,8 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::obstacle::Obstacle;
-use super::restart::Promotion;
-use crate::base::{Dur, Lang, listed, localized, tr};
+use crate::base::{Dur, listed, tr};
 
 /// A master as seen by its sentinels.
 #[derive(Clone, Debug, Default)]
@@ -136,47 +135,6 @@ pub(crate) fn slow_lookups(name: &str, lookup: Option<Dur>) -> String {
             "{name} 已无法解析。每次查询都会让哨兵阻塞，而阻塞超过 2 s 就会进入 TILT 模式"
         ),
     }
-}
-
-/// Returns the commands that make `sentinels` monitor the master at `at`, which is `IP PORT`.
-pub(crate) fn monitor_again(group: &str, at: &str, quorum: &str, sentinels: &str) -> [String; 2] {
-    let monitor = localized(
-        "run SENTINEL REMOVE {0} and SENTINEL MONITOR {0} {1} {2} on {3}",
-        "执行 SENTINEL REMOVE {0} 和 SENTINEL MONITOR {0} {1} {2}，对象是 {3}",
-    );
-    [
-        monitor.with(Lang::current(), &[&group, &at, &quorum, &sentinels]),
-        tr!(
-            "restore what REMOVE forgets with SENTINEL SET {group}: auth-user, auth-pass, \
-             down-after-milliseconds, failover-timeout, parallel-syncs and any scripts",
-            "用 SENTINEL SET {group} 恢复被 REMOVE 清除的设置：auth-user、auth-pass、\
-             down-after-milliseconds、failover-timeout、parallel-syncs 以及各个脚本"
-        ),
-    ]
-}
-
-/// Returns the steps that promote a replica without the sentinels. `at` is its address as
-/// `IP PORT`, and `others` are the other replicas.
-pub(crate) fn promote_by_hand(
-    group: &str,
-    (replica, at): (&str, &str),
-    others: &[String],
-    quorum: &str,
-) -> Promotion {
-    // A sentinel that still has the old master in its file would undo the promotion.
-    let everywhere =
-        tr!("every sentinel, after starting those that are down", "每个哨兵（已停止的要先启动）");
-    let [monitor, restore] = monitor_again(group, at, quorum, &everywhere);
-    Promotion::by_replicaof(replica, at, others).then(monitor).then(restore)
-}
-
-/// Returns the instruction to run SENTINEL FAILOVER on the sentinel `by`.
-pub(crate) fn failover_on(group: &str, by: &str) -> String {
-    let text = localized(
-        "run SENTINEL FAILOVER {0} on {1}, which needs no other sentinel",
-        "在 {1} 上执行 SENTINEL FAILOVER {0}，这不需要其他哨兵参与",
-    );
-    text.with(Lang::current(), &[&group, &by])
 }
 
 impl Watch {

@@ -125,10 +125,10 @@ impl Server {
                 None if self.programs.is_some()
                     && ["start", "start-empty", "restart"].contains(&verb.as_str()) =>
                 {
-                    let rule = crate::explain::restart::RESTART_RULE.en;
-                    Err(format!(
-                        "this node is a process. {rule}. To go ahead, start redis-server again"
-                    ))
+                    Err("this node is a process. A master that restarts before it has been \
+                         replaced is still the master, and its replicas copy what it loaded. To \
+                         go ahead, start redis-server again"
+                        .into())
                 }
                 None => self.line(node, words, &verb),
             },
