@@ -62,7 +62,7 @@ pub(super) fn run(
     let read = || Layout::read(&paste.name, paste.text.as_bytes()).map_err(one_error);
     let mut layout = match args.format.read(read) {
         Ok(layout) => layout,
-        Err(error) => return present::without_layout(args, paste, error, "already_failing"),
+        Err(error) => return present::without_layout(args, paste, error),
     };
     layout.version = args.version_of(&paste.text);
     if let Some(hosts) = hosts {

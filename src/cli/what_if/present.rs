@@ -11,7 +11,7 @@ use crate::base::tr;
 use crate::files::{shell_quote, write_whole};
 use crate::production::evidence::{Evidence, Witness};
 use crate::production::trouble::{Assumptions, Question, Trouble, question};
-use crate::production::what_if::procedure::Rehearsed;
+use crate::production::what_if::{procedure::Rehearsed, sentinels::is_sentinel};
 use crate::report::{Report, Tone, split_help};
 use crate::scenario;
 
@@ -111,10 +111,14 @@ impl Present {
     /// Prints a report that has no survey.
     pub fn show_alone(&self, args: &WhatIfArgs, job: &Job) -> Result<ExitCode, String> {
         job.bar.finish_and_clear();
+        self.show()?;
+        self.conclude(args, Vec::new(), false, None)
+    }
+
+    fn show(&self) -> Result<(), String> {
         let mut report = output::report();
         self.add_trouble(&mut report);
-        output::show(&report)?;
-        self.conclude(args, Vec::new(), false, None)
+        output::show(&report)
     }
 
     /// Saves the rehearsal, prints the gates that have failed, and returns the exit code.
@@ -164,40 +168,39 @@ impl Present {
 }
 
 /// Reports the trouble that a text shows, although it does not describe a whole deployment.
-/// `error` says what it lacks, and is returned if there is no trouble. `down` is the JSON field
-/// for the processes that are down.
+/// `error` says what it lacks, and is returned if there is no trouble.
 pub(super) fn without_layout(
     args: &WhatIfArgs,
     paste: &Input,
     error: String,
-    down: &str,
 ) -> Result<ExitCode, String> {
     let job = start_job();
     let present = Present::of(args, paste, true, &job);
     job.bar.finish_and_clear();
     let Some(trouble) = &present.trouble else { return Err(error) };
+    let has_sentinels = is_sentinel(&paste.text);
     if args.format == Format::Json {
         output::json(&args.format.lang().scope(|| {
             let mut page = json!(present.json());
             for list in ["single", "double", "commands", "script"] {
                 page[list] = json!([]);
             }
+            let down = if has_sentinels { "already_down" } else { "already_failing" };
             page[down] = json!(trouble.failing());
             page["notes"] = json!(present.json_notes());
             page["rules"] = json!(rules(args.version_of(&paste.text)));
             page
         }))?;
     } else {
-        let mut report = output::report();
-        present.add_trouble(&mut report);
-        if report.is_verbose() {
-            let (why, _) = split_help(&error);
-            report.note(tr!(
-                "further failures were not examined, because the deployment is incomplete:\n{why}",
-                "部署不完整，所以没有检查其他故障：\n{why}"
-            ));
-        }
-        output::show(&report)?;
+        present.show()?;
+    }
+    // With sentinels, replies are missing, and the advice may be different with them.
+    if has_sentinels || output::report().is_verbose() {
+        let (why, _) = split_help(&error);
+        output::warn(tr!(
+            "the text does not show the whole deployment:\n{why}",
+            "文本没有给出完整的部署：\n{why}"
+        ));
     }
     present.conclude(args, Vec::new(), false, None)
 }

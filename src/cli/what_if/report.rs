@@ -83,6 +83,7 @@ impl Summary<'_> {
             report.aside(&self.deployment);
             self.add_all_failures(&mut report, Doubles::most_rows(show));
         } else if present.has_trouble() {
+            report.notes(&self.notes);
             report.aside(tr!("Each failure: -v", "逐项查看：-v"));
             return report;
         } else {
@@ -132,8 +133,8 @@ impl Summary<'_> {
                 None if self.present.has_trouble() => (
                     Tone::Plain,
                     tr!(
-                        "The {subject} would survive one more failure.",
-                        "{subject}还能再承受一个故障。"
+                        "Apart from that, the {subject} has no single point of failure.",
+                        "除此之外，{subject}没有单点。"
                     ),
                 ),
                 None => (

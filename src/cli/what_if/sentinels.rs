@@ -61,7 +61,7 @@ pub(super) fn run(
     let read = || Watch::read_asked(&paste.name, &paste.text).map_err(one_error);
     let (mut watch, asked) = match args.format.read(read) {
         Ok(read) => read,
-        Err(error) => return present::without_layout(args, paste, error, "already_down"),
+        Err(error) => return present::without_layout(args, paste, error),
     };
     watch.version = args.version_of(&paste.text);
     if let Some(hosts) = hosts {

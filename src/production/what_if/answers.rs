@@ -267,7 +267,7 @@ impl Watch {
             host: get(r, "ip").into(),
             addr,
             greets,
-            stale,
+            stale: stale || part == Part::Replica && is_unconnected(r),
             ..Process::default()
         });
     }

@@ -49,8 +49,8 @@ pub struct Process {
     /// Whether this is a sentinel that sends hello messages but cannot be reached by the sentinel
     /// that replied.
     pub greets: bool,
-    /// Whether this replica has been disconnected from its running master for too long to be
-    /// eligible for promotion.
+    /// Whether this replica cannot be promoted, because it has been disconnected from its running
+    /// master for too long, or the sentinel has no connection to it.
     pub stale: bool,
 }
 
