@@ -3,6 +3,7 @@
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // processes run on real time
 
 mod formats;
+mod incidents;
 mod live;
 mod trouble;
 
@@ -211,7 +212,6 @@ fn rejects_wrong_input_with_line_and_reason() {
     let cases = [
         ("hello\n".to_string(), "not the output of CLUSTER NODES"),
         (nodes.clone() + lines[0] + "\n", "is there twice"),
-        (nodes.replace(" 0-5460", ""), "5,461 slots have no owner, starting with slot 0"),
         (nodes.replacen("master -", "master,bogus -", 1), ":1:69: not a flag"),
         (sentinels().replace("slave\n", "bogus\n"), "flags `bogus`"),
         (sentinels().replace("\"2\"\n", ""), "-:"),

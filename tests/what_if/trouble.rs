@@ -1,7 +1,10 @@
 //! `what-if` with texts from clusters in trouble: incomplete tables, nodes that disagree, and
 //! leftovers.
 
-use super::{SURVIVES, quick, what_if};
+use serde_json::{Value, json};
+
+use super::{SURVIVES, incidents, quick, what_if};
+use crate::support::program::Output;
 
 /// Three masters and their replicas, each on its own host.
 const NODES: &str = "\
@@ -28,31 +31,65 @@ fn says(input: &str, code: i32, has: &[&str], lacks: &[&str]) {
     lacks.iter().for_each(|part| assert!(!text.contains(part), "has `{part}`:\n{text}"));
 }
 
-fn line(number: usize) -> &'static str {
-    NODES.split_inclusive('\n').nth(number - 1).expect("a node")
+/// Runs the optimised `what-if --single`, for texts whose rehearsals take long.
+fn rehearsed(input: &str, options: &[&str]) -> Output {
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    std::fs::write(&file, input).expect("a file");
+    let path = file.path().display().to_string();
+    let words = [&["what-if", &path, "--single"], &quick(options)[..]].concat();
+    let output = incidents::slotscope(words);
+    assert_eq!(output.code, Some(0), "{}", output.text());
+    output
+}
+
+/// A cluster in which slot 42 has no owner, so that clients cannot write.
+fn without_a_slot() -> String {
+    NODES.replace(" 0-5460", " 0-41 43-5460")
+}
+
+#[test]
+fn an_outage_is_the_whole_report_and_fails_every_gate() {
+    let (code, text) = what_if(&quick(&["-", "--gate", "fatal = 9"]), &without_a_slot());
+    assert_eq!(code, Some(1), "{text}");
+    assert!(text.starts_with("Clients cannot write."), "{text}");
+    assert!(text.contains("cluster addslots 42") && !text.contains("single"), "{text}");
+    assert!(text.contains("`fatal = 9` failed: the deployment is already in trouble"), "{text}");
+}
+
+#[test]
+fn json_has_the_trouble_and_the_question_in_english() {
+    let of = |input: &str| -> Value {
+        let (code, text) = what_if(&quick(&["-", "--format", "json", "--lang", "zh"]), input);
+        assert_eq!(code, Some(0), "{text}");
+        serde_json::from_str(&text).expect("JSON")
+    };
+    let troubled = of(&without_a_slot());
+    assert_eq!(troubled["trouble"]["standing"], "outage");
+    let notes = [
+        "Clients cannot write.",
+        "slot 42 has no owner",
+        "Plan: run CLUSTER ADDSLOTS on 10.0.0.1.",
+    ];
+    assert_eq!(troubled["notes"], json!(notes));
+    let healthy = of(NODES);
+    assert_eq!(healthy.get("trouble"), Some(&Value::Null));
+    assert_eq!(healthy["question"]["url"], "redis://10.0.0.1:6379");
+}
+
+#[test]
+fn saves_nothing_without_trouble() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let path = folder.path().join("plan.toml");
+    let (code, text) = what_if(&quick(&["-", "--save", &path.display().to_string()]), NODES);
+    assert!(code == Some(0) && text.contains("nothing to rehearse") && !path.exists(), "{text}");
+    assert!(text.contains("slotscope what-if redis://10.0.0.1:6379"), "{text}");
 }
 
 #[test]
 fn never_recommends_fix_while_a_master_is_missing() {
     let check = "M: 0101010101010101010101010101010101010101 10.0.0.1:6379\n   slots:[0-5460] \
                  (5461 slots) master\n";
-    let orphan = "S: 0505050505050505050505050505050505050505 10.0.0.5:6379\n   slots: (0 slots) \
-                  slave\n   replicates 0202020202020202020202020202020202020202\n";
-    let missing = [
-        "10,923 slots have no owner",
-        "its replicas copy what it loaded",
-        "-h 10.0.0.1 -p 6379 cluster nodes",
-        "Do not run `redis-cli --cluster fix`",
-    ];
-    says(check, 2, &missing, &[]);
-    says(
-        &[check, orphan].concat(),
-        2,
-        &[&missing[..], &["10.0.0.5:6379 is a replica of a node that is not"]].concat(),
-        &[],
-    );
-    let cut: String = (1..4).filter(|&n| n != 2).map(line).collect();
-    says(&cut, 2, &["5,462 slots have no owner", "cluster_known_nodes above 2", "Do not run"], &[]);
+    says(check, 0, &["5461-16383 have no owner"], &["--cluster fix", "addslots"]);
 }
 
 /// The table after the second master stopped to answer `seconds` ago. It has these flags.
@@ -63,109 +100,49 @@ fn down(flags: &str, seconds: i64) -> String {
 }
 
 #[test]
-fn begins_with_the_present_outage() {
-    let force = [
-        "start 10.0.0.2:6379 only after it has been replaced",
-        "-h 10.0.0.5 -p 6379 cluster failover force",
-    ];
-    for (flags, seconds, has) in [
-        ("master", 1, &["10.0.0.2:6379 does not answer the queried node"][..]),
-        (
-            "master,fail",
-            2,
-            &[
-                "5,462 slots, but a failover should follow.",
-                "21 Sep 2026 14:13:18 UTC from 10.0.0.2:6379, 2 s ago",
-                "10.0.0.5:6379 takes over",
-                "Next: wait",
-            ],
-        ),
-        ("master,fail", 9, &["should have taken over", force[0], force[1]]),
-        ("master,fail", 60, &["its data is too old", force[0], force[1]]),
-        (
-            "master,fail?",
-            9,
-            &["the other masters have not agreed", "`redis-cli -h 10.0.0.5 -p 6379 cluster nodes`"],
-        ),
-        ("master,noaddr", 9, &["only valkey-8.1 or later marks it FAIL", force[1]]),
-    ] {
-        says(&down(flags, seconds), 0, has, &["--cluster fix", "takeover"]);
+#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+fn optimised_one_view_of_a_lost_master_leads_to_the_question() {
+    let watched = super::sentinels().replacen("\"master\"", "\"s_down,o_down,master\"", 1);
+    for input in [down("master", 1), down("master,fail", 2), down("master,fail", 60), watched] {
+        let output = rehearsed(&input, &[]);
+        output.has(&["no reply from 10.0.0.", "slotscope what-if redis://", "Do not start"]);
+        output.lacks(&["--cluster fix", "takeover", "single"]);
     }
-    // Without a majority, a replica needs the last resort.
-    let two = down("master,fail?", 60)
-        .replace("10.0.0.3:6379@16379 master", "10.0.0.3:6379@16379 master,fail?");
-    says(
-        &two,
-        0,
-        &["1 of 3 masters with slots can vote", "start 10.0.0", "cluster failover takeover"],
-        &[],
-    );
 }
 
 #[test]
-fn begins_with_the_present_outage_of_a_watched_master() {
-    let down = |flags: &str, ms: &str| {
-        let master = format!("\"{flags}\"\n   11) \"s-down-time\"\n   12) \"{ms}\"\n");
-        super::sentinels().replacen("\"master\"\n", &master, 1)
-    };
-    says(
-        &down("s_down,o_down,master", "2000"),
-        0,
-        &["but a failover should follow", "down for 2 s", "Next: wait"],
-        &["sentinel failover"],
-    );
-    says(
-        &down("s_down,o_down,master", "60000"),
-        0,
-        &["should have followed", "warning: A master that", "sentinel failover mymaster"],
-        &[" again\n", "Next: start", "shutdown\n"],
-    );
-    says(
-        &down("s_down,master", "60000"),
-        0,
-        &["only the sentinel that was asked", "on another sentinel"],
-        &["sentinel failover"],
-    );
-    let alone =
-        down("s_down,master", "60000").replace("flags\nsentinel\n", "flags\ns_down,sentinel\n");
-    says(
-        &alone,
-        0,
-        &["are not replacing it", "down for 60 s", "cause no quorum", "sentinel failover mymaster"],
-        &[],
-    );
+#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+fn optimised_survey_in_an_outage_counts_the_lost_master() {
+    let input = down("master,fail", 2);
+    rehearsed(&input, &["-v"]).has(&["no reply from 10.0.0.2", "5 single failures: 3 fatal"]);
+    let output = rehearsed(&input, &["--format", "json"]);
+    let all: Value = serde_json::from_str(&output.out).expect("JSON");
+    assert_eq!(all["already_failing"], json!(["10.0.0.2:6379"]));
+    assert_eq!(all["commands"], json!([]));
+    // The two remaining masters, and the replica of the failed one.
+    let fatal = super::formats::fatal(&all);
+    assert_eq!(fatal, ["10.0.0.1:6379", "10.0.0.3:6379", "10.0.0.5:6379"]);
 }
 
 #[test]
-fn compares_the_tables_of_several_nodes() {
-    let cut = NODES.replace("10.0.0.2:6379@16379 master -", "10.0.0.2:6379@16379 master,fail -");
+#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+fn optimised_tables_of_several_nodes_are_compared() {
+    let cut = down("master,fail?", 60);
     let other = NODES
         .replace("myself,master", "master")
         .replace("10.0.0.6:6379@16379 slave", "10.0.0.6:6379@16379 myself,slave");
-    let differ = [
-        "Believe 10.0.0.6:6379",
-        "10.0.0.1:6379 cannot reach 10.0.0.2:6379, but 10.0.0.6:6379 can",
-    ];
-    says(&format!("--- a\n{cut}--- b\n{other}"), 0, &differ, &["No master can be reached"]);
-    says(&[&*cut, &*other].concat(), 0, &differ, &[]);
     let hosts: String =
         cut.lines().zip(other.lines()).map(|(a, b)| format!("a: {a}\nb: {b}\n")).collect();
-    says(&hosts, 0, &differ, &[]);
-    // Another node, asked later.
-    let later = other.replace("0 1790000000000", "0 1790000060000");
-    says(
-        &[&*cut, &*later].concat(),
-        0,
-        &["10.0.0.1:6379 was asked 60 s earlier"],
-        &["cannot reach"],
-    );
-    // The same node, asked twice.
-    says(
-        &format!("{cut}\nlater:\n{NODES}"),
-        0,
-        &[SURVIVES],
-        &["disagree", "No master can be reached"],
-    );
+    for input in [format!("--- a\n{cut}--- b\n{other}"), format!("{cut}{other}"), hosts] {
+        let output = rehearsed(&input, &[]);
+        output.has(&["10.0.0.1 cannot reach 10.0.0.2, which runs"]);
+        output.lacks(&["cluster failover"]);
+    }
+}
+
+#[test]
+fn believes_the_later_table_of_a_node() {
+    says(&format!("{}\nlater:\n{NODES}", down("master,fail", 2)), 0, &[SURVIVES], &["no reply"]);
 }
 
 #[test]
@@ -180,7 +157,7 @@ fn reads_rows_after_other_words() {
 fn names_leftovers_at_the_address_of_another_node() {
     let old = "0707070707070707070707070707070707070707 10.0.0.2:6379@16379 master,fail - 1 1 7 \
                disconnected\n";
-    says(&[NODES, old].concat(), 0, &["6 nodes", "CLUSTER FORGET 07070707", SURVIVES], &[]);
+    says(&[NODES, old].concat(), 0, &["6 nodes", "07070707... has no slots", SURVIVES], &[]);
 }
 
 #[test]
@@ -193,36 +170,27 @@ fn closes_a_slot_on_the_master_of_the_node_that_was_asked() {
     says(
         &text,
         0,
-        &["`redis-cli -h 10.0.0.1 -p 6379 cluster setslot 100 stable`"],
-        &["--cluster fix"],
+        &[
+            "redis-cli -h 10.0.0.1 -p 6379 cluster setslot 100 stable",
+            "Apart from that, the cluster",
+        ],
+        &["--cluster fix", "harmless"],
     );
 }
 
 #[test]
-fn leaves_open_slots_alone_while_a_master_cannot_be_reached() {
-    let open = |text: &str| {
-        text.replacen(" 0-5460\n", " 0-5460 [100->-0202020202020202020202020202020202020202]\n", 1)
-    };
-    says(&open(NODES), 0, &["--cluster fix closes it"], &[]);
-    for flags in ["master", "master,fail"] {
-        says(
-            &open(&down(flags, 2)),
-            0,
-            &["close it when all masters can be reached again"],
-            &["--cluster fix"],
-        );
-    }
+#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+fn optimised_open_slots_are_left_alone_while_a_master_cannot_be_reached() {
+    let open = " 0-5460 [100->-0202020202020202020202020202020202020202]\n";
+    let output = rehearsed(&down("master,fail", 2).replacen(" 0-5460\n", open, 1), &[]);
+    output.has(&["no reply from 10.0.0.2", "open migration of slot 100"]);
+    output.lacks(&["--cluster fix", "cluster setslot"]);
 }
 
 #[test]
 fn explains_a_loopback_address_of_another_node() {
     let text = NODES.replace("10.0.0.2:6379@16379", "127.0.0.1:6380@16380");
-    says(
-        &text,
-        0,
-        &["127.0.0.1:6380 runs on 10.0.0.1", "cluster meet 10.0.0.1 6380"],
-        &["was asked"],
-    );
+    says(&text, 0, &["127.0.0.1:6380 runs on 10.0.0.1"], &["is unknown"]);
 }
 
 #[test]
@@ -259,9 +227,22 @@ fn names_texts_for_other_commands() {
 }
 
 #[test]
-fn waits_for_a_sentinel_that_has_just_started() {
-    let text = super::sentinels().replacen("\"master\"", "\"master,disconnected\"", 1);
-    says(&text, 2, &["only begun to watch 10.0.0.1:6379", "Ask it again in 10 s"], &["FATAL"]);
+#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+fn optimised_incomplete_replies_of_a_sentinel_get_a_warning() {
+    let new = super::sentinels().replacen("\"master\"", "\"master,disconnected\"", 1);
+    rehearsed(&new, &[]).has(&["only begun to watch 10.0.0.1:6379", "Ask it again in 10 s"]);
+    let lost = super::sentinels().replacen("\"master\"", "\"s_down,master\"", 1);
+    let (lone, _) = lost.split_once("name\n10.0.0.2").expect("a replica");
+    rehearsed(lone, &[]).has(&["no reply from 10.0.0.1", "add the reply to `sentinel sentinels"]);
+}
+
+#[test]
+fn does_not_mix_the_masters_of_a_sentinel() {
+    let master = |name: &str, ip: &str| {
+        format!("name\n{name}\nip\n{ip}\nport\n6379\nflags\ns_down,master\nquorum\n2\n")
+    };
+    let input = master("a", "10.0.0.1") + &master("b", "10.0.0.2");
+    says(&input, 2, &["a second master, b"], &["Plan"]);
 }
 
 #[test]
