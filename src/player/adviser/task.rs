@@ -138,9 +138,17 @@ fn wait_for(sign: &Sign, directory: &Directory) -> String {
         Sign::ClusterOk(node) => {
             tr!("wait until {} says cluster_state:ok", "等到 {} 报告 cluster_state:ok", name(node))
         }
-        Sign::Knows { node, other } => {
+        Sign::Knows { node, other }
+        | Sign::KnowsMaster { node, master: other }
+        | Sign::KnowsReplica { node, replica: other, .. }
+        | Sign::Lists { sentinel: node, replica: other, .. } => {
             tr!("wait until {} knows {}", "等到 {} 认识 {}", name(node), name(other))
         }
+        Sign::Counts { sentinel, count, .. } => tr!(
+            "wait until {} counts {count} usable sentinels",
+            "等到 {} 看到 {count} 个可用的哨兵",
+            name(sentinel)
+        ),
         Sign::Monitors { sentinel, master: Some(master), .. } => tr!(
             "wait until {} names {} as the master",
             "等到 {} 把 {} 当作主节点",
