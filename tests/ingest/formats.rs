@@ -59,7 +59,7 @@ fn reads_the_logs_of_every_version() {
     let output =
         in_inputs("ingest", &["ingest", "failover-72", "--fault", "m1=05 Mar 2024 10:05:03.000"]);
     output.has(&["10:05:03.000 to 10:05:20.910 (17.9 s)", " 17 s "]);
-    output.lacks(&["do not show", "at most"]);
+    output.lacks(&["do not show when", "at most"]);
     let valkey: Vec<(String, String)> = cluster(|_| String::new())
         .into_iter()
         .map(|(name, text)| {

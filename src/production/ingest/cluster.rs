@@ -666,7 +666,13 @@ impl Reader<'_> {
     /// Adds an outage if some nodes still report `cluster_state:fail` at the end of the logs, and
     /// no other unfinished outage explains this.
     fn down(&mut self, end: u64) {
-        let failing = self.servers.all().filter_map(Process::says_fail);
+        // A node that the others have marked FAIL speaks only for itself.
+        let is_marked = |host: HostId| {
+            let watched = node_of(host, self.names).and_then(|node| self.nodes.get(&node));
+            watched.is_some_and(|watched| watched.failed.is_some())
+        };
+        let lines = self.servers.all().filter_map(Process::says_fail);
+        let failing = lines.filter(|line| !is_marked(line.host));
         let Some(since) = failing.map(|line| line.clock).min() else { return };
         if since + SECOND > end || !self.out.iter().all(Incident::is_over) {
             return;

@@ -122,6 +122,10 @@ impl Process {
         self.run.state.as_ref().filter(|(ok, _)| !ok).map(|(_, line)| line)
     }
 
+    pub fn has_marked(&self, node: Option<NodeId>) -> bool {
+        node.and_then(|node| self.marks.get(&node)).is_some_and(|(is_failed, _)| *is_failed)
+    }
+
     /// Returns the start event if this is a process's first line. In containers, every process has
     /// pid 1, so a new process is recognised by its start-up banner.
     pub fn start(&mut self, line: &Line<'_>) -> Option<Fact> {
@@ -174,6 +178,7 @@ impl Process {
         if self.run.is_replica != is_replica || self.role_line.is_none() {
             self.role_line = Some(self.quote(line));
             self.run.link = Link::Unknown;
+            self.run.election = None;
         }
         self.run.is_replica = is_replica;
         if is_replica {
@@ -290,6 +295,8 @@ impl Process {
         } else if is("No cluster configuration found") || is("Node hard reset") {
             self.is_cluster_node = true;
             self.marks.clear();
+            self.run.state = None;
+            self.run.election = None;
             if self.run.is_restart || self.run.is_ready {
                 self.new_identity = Some(self.quote(line));
             }

@@ -73,11 +73,22 @@ pub(super) fn judge(servers: Servers<'_>, history: &History) -> (Verdict, BTreeS
     (judge.verdict, judge.lost)
 }
 
+/// Returns whether a node that has stopped serving and one that serves have marked each other FAIL.
+/// That happens if each side of a partition counts itself as the majority for a moment.
+fn is_on_losing_side(node: &Process, servers: Servers<'_>) -> bool {
+    let id = |process: &Process| node_of(process.host, servers.names);
+    let own = id(node);
+    let is_opponent =
+        |other: &Process| other.says_ok() && other.has_marked(own) && node.has_marked(id(other));
+    node.says_fail().is_some() && servers.all().any(is_opponent)
+}
+
 /// Returns the nodes that are marked FAIL. A node that is down itself keeps its outdated marks, so
 /// those only count if no other node has an opinion.
 fn failed(servers: Servers<'_>) -> BTreeMap<HostId, &Quote> {
     let mut opinions: BTreeMap<HostId, Vec<&(bool, Quote)>> = BTreeMap::new();
-    for (&node, mark) in servers.all().flat_map(|observer| &observer.marks) {
+    let observers = servers.all().filter(|observer| !is_on_losing_side(observer, servers));
+    for (&node, mark) in observers.flat_map(|observer| &observer.marks) {
         // The mark of an id that a node has given up says nothing about its process.
         if let Some(host) = servers.names.owner(node)
             && node_of(host, servers.names) == Some(node)
@@ -249,14 +260,11 @@ impl<'a> Judge<'a> {
 
     /// Returns the running replicas that may belong to a master.
     fn replicas_of(&self, master: HostId) -> Vec<&'a Process> {
-        let has_marked = |replica: &Process| {
-            let mark = node_of(master, self.servers.names).and_then(|id| replica.marks.get(&id));
-            mark.is_some_and(|(is_failed, _)| *is_failed)
-        };
+        let id = node_of(master, self.servers.names);
         let mut replicas = self.witnesses.clone();
         replicas.retain(|replica| match self.servers.master_of(replica) {
             Some(its) => its == master,
-            None => replica.run.election.is_some() && has_marked(replica),
+            None => replica.run.election.is_some() && replica.has_marked(id),
         });
         replicas
     }
