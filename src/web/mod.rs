@@ -252,7 +252,7 @@ impl Session {
                 self.follow_advice();
                 self.act(t, checked.actions)?;
                 let limit = if self.path.is_some() { MAX_WAIT_IN_LESSON } else { MAX_WAIT };
-                // The page shows the time until then afterwards, so a copy of the advice runs ahead.
+                // The page has yet to play this time, so only a copy of the advice runs ahead.
                 let consultation = self.consultation.clone();
                 let branch = self.branch_mut();
                 let done = branch.finish_command(limit, consultation);

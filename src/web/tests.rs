@@ -61,6 +61,30 @@ fn warns_about_a_link_that_another_model_made() {
 }
 
 #[test]
+fn ticks_off_the_steps_of_a_rehearsed_plan() {
+    let mut d = open("cluster/sandbox");
+    while ask(&mut d, json!({"do": "work", "events": 1000}))["formed"] != true {}
+    let mut t = 3_000_000;
+    ask(&mut d, json!({"do": "line", "t": 1_000_000, "line": "kill n5 n6"}));
+    assert_eq!(see(&mut d, t)["hasTrouble"], true);
+    ask(&mut d, json!({"do": "line", "t": t, "line": "advise"}));
+    let next_line = |frame: Value| {
+        frame["advice"].as_array()?.iter().find_map(|e| e["line"].as_str().map(String::from))
+    };
+    let mut lines = Vec::new();
+    while let Some(line) = next_line(see(&mut d, t)) {
+        assert!(!lines.contains(&line), "{line} is not ticked off");
+        let reply = ask(&mut d, json!({"do": "line", "t": t, "line": line}));
+        t = reply["done"].as_u64().expect("a time");
+        lines.push(line);
+    }
+    assert_eq!(lines, ["start n5", "start n6"]);
+    let end = see(&mut d, t + 15_000_000);
+    assert_eq!(end["stage"]["status"][0]["text"], "healthy");
+    assert_eq!(end["advice"], Value::Null);
+}
+
+#[test]
 fn repeats_a_changed_run_from_its_actions() {
     let mut d = open("cluster/sandbox");
     while ask(&mut d, json!({"do": "work", "events": 1000}))["formed"] != true {}

@@ -147,6 +147,25 @@ step("the guide says why two dead masters are not replaced", async () => {
   await page.close();
 });
 
+step("the rehearsed plan ends an outage, and loses no write", async () => {
+  const page = await open(`${home}#run=cluster/sandbox&do=1+kill+n1&do=1.1+kill+n2&t=20`);
+  await buttonNamed(page, "What should I do?").click();
+  const next = page.locator("#advice .next button");
+  assert.match(await next.innerText(), /> CLUSTER FAILOVER TAKEOVER$/);
+  assert.match(await text(page, "#advice"), /does not recover.*No write is lost.*Do not start/s);
+  // Time runs by itself through the waits between the steps.
+  do {
+    await next.click();
+    await page.waitForFunction(() => !view.goal);
+    await drawn(page);
+  } while (await next.count());
+  assert.equal(await page.locator("#advice .next").count(), 0);
+  await goToSecond(page, 60);
+  assert.equal(await page.locator("#advice").isVisible(), false);
+  assert.equal((await text(page, "#status")).trim(), "healthy");
+  await page.close();
+});
+
 step("a partition is a wall, with each client on its side", async () => {
   const page = await open(`${home}#run=cluster/sandbox&do=1+cut+n1&t=3`, { viewport: PHONE });
   assert.match(await text(page, "#status"), /partitioned/);

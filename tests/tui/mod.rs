@@ -3,6 +3,7 @@
 //! Screenshots show a made-up failover, so that they change with the screen and not with the
 //! engine. `INSTA_UPDATE=always cargo test --test main tui` updates them.
 
+mod advice;
 mod console;
 mod futures;
 mod keys;

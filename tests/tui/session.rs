@@ -18,7 +18,7 @@ use super::{assert_drawn, rows};
 const SIZES: [(u16, u16); 3] = [(80, 24), (120, 36), (200, 60)];
 
 /// A user at a terminal, with a folder for the progress.
-struct Visitor {
+pub(super) struct Visitor {
     session: Session,
     size: (u16, u16),
     home: tempfile::TempDir,
@@ -38,7 +38,7 @@ impl Visitor {
         v.resize(size);
         v
     }
-    fn new(lang: Lang, size: (u16, u16)) -> Visitor {
+    pub fn new(lang: Lang, size: (u16, u16)) -> Visitor {
         Visitor::after(&[], lang, size)
     }
 
@@ -58,21 +58,21 @@ impl Visitor {
         self.settle();
         self
     }
-    fn press(&mut self, code: KeyCode) -> &mut Visitor {
+    pub fn press(&mut self, code: KeyCode) -> &mut Visitor {
         self.hold(code, KeyModifiers::NONE)
     }
-    fn type_in(&mut self, keys: &str) -> &mut Visitor {
+    pub fn type_in(&mut self, keys: &str) -> &mut Visitor {
         for c in keys.chars() {
             self.press(KeyCode::Char(c));
         }
         self
     }
-    fn palette(&mut self) -> &mut Visitor {
+    pub fn palette(&mut self) -> &mut Visitor {
         self.hold(KeyCode::Char('p'), KeyModifiers::CONTROL)
     }
 
     /// Lets time pass.
-    fn wait(&mut self, seconds: f64) -> &mut Visitor {
+    pub fn wait(&mut self, seconds: f64) -> &mut Visitor {
         for _ in 0..(seconds * 10.0) as usize {
             self.session.update(Msg::Tick(Dur::ms(100)));
             self.settle();
@@ -80,7 +80,7 @@ impl Visitor {
         self
     }
     /// Lets time pass until the screen contains `text`.
-    fn until(&mut self, text: &str) -> &mut Visitor {
+    pub fn until(&mut self, text: &str) -> &mut Visitor {
         for _ in 0..300 {
             if self.screen().contains(text) {
                 return self;
@@ -90,14 +90,14 @@ impl Visitor {
         panic!("it never says {text:?}:\n{}", self.screen());
     }
 
-    fn screen(&self) -> String {
+    pub fn screen(&self) -> String {
         let mut terminal =
             Terminal::new(TestBackend::new(self.size.0, self.size.1)).expect("in memory");
         terminal.draw(|frame| self.session.draw(frame)).expect("in memory");
         rows(terminal.backend().buffer()).join("\n")
     }
     #[track_caller]
-    fn sees(&mut self, text: &str) -> &mut Visitor {
+    pub fn sees(&mut self, text: &str) -> &mut Visitor {
         let screen = self.screen();
         assert!(screen.contains(text), "no {text:?}:\n{screen}");
         self
@@ -111,7 +111,7 @@ impl Visitor {
         self
     }
     #[track_caller]
-    fn sees_no(&mut self, text: &str) -> &mut Visitor {
+    pub fn sees_no(&mut self, text: &str) -> &mut Visitor {
         let screen = self.screen();
         assert!(!screen.contains(text), "{text:?}:\n{screen}");
         self
@@ -253,30 +253,18 @@ fn explains_a_partition() {
 
 /// A replica that was restarted while its master was down has no recent data.
 #[test]
-fn names_the_node_that_has_to_be_started() {
+fn says_why_a_replica_does_not_take_over() {
     let mut v = Visitor::new(Lang::En, (80, 24));
     for line in ["kill n4", "kill n1", "start n4"] {
         v.type_in(":").type_in(line).press(KeyCode::Enter).press(KeyCode::Esc).press(KeyCode::Esc);
     }
     v.until("n4 does not take over, because its data is too old.");
-    v.sees("A master that restarts before it has been replaced").sees("n1 to start it.");
+    v.sees("Press H to rehearse remedies");
     v.type_in(":start n1")
         .press(KeyCode::Enter)
         .press(KeyCode::Esc)
         .press(KeyCode::Esc)
         .until("healthy");
-}
-
-#[test]
-fn recommends_a_promotion_if_a_start_would_erase_the_data() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
-    let enter = |v: &mut Visitor, line: &str| {
-        v.type_in(":").type_in(line).press(KeyCode::Enter).press(KeyCode::Esc).press(KeyCode::Esc);
-    };
-    enter(&mut v, "n1> SET b 1");
-    v.until("Press K to kill a master.");
-    enter(&mut v, "kill n1 n2");
-    v.until("If n1 starts now, it is still the master").sees("FAILOVER TAKEOVER");
 }
 
 #[test]

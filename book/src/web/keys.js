@@ -107,7 +107,7 @@ const ENGINE_KEYS = [
   ["g", "k_go", type("go ")],
   ["Backspace", "undo", undo],
   ["L", "k_exercise", inLesson("exercise")],
-  ["H", "k_hint", inLesson("hint")],
+  ["H", "k_hint", () => (view.info.teaches ? press("hint") : advise())],
   ["l", "open", showList],
 ];
 

@@ -221,6 +221,7 @@ function draw() {
   drawHeader();
   drawTransport();
   drawGuide();
+  drawAdvice();
   drawNode();
   drawTried();
   drawBranches();

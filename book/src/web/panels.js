@@ -11,7 +11,7 @@ const SENTINEL_LESSON = 13;
 function drawGuide() {
   const box = $("guide");
   const { info, frame } = view;
-  box.hidden = info.teaches;
+  box.hidden = info.teaches || Boolean(frame.advice);
   const sentences = [...frame.guide];
   if (!view.canRun && view.t === 0) sentences.push({ text: say("isRecording"), ink: "strong" });
   if (view.canRun && frame.situation === "calm" && !info.hasFaults && !info.actions.length) {
@@ -25,12 +25,12 @@ function drawGuide() {
   );
   const finished = finishedLessons();
   const next = info.lessons.findIndex((name) => !finished.includes(name)) + 1;
-  const key = [view.canRun, next, view.hasFailedOver, info.name];
+  const key = [view.canRun, next, view.hasFailedOver, info.name, frame.hasTrouble, frame.situation];
   render(inside(box, ".acts"), key, () => (view.canRun ? offers(next) : []));
 }
 
 /**
- * Returns the buttons that lead to lessons.
+ * Returns the buttons that lead to lessons, and to advice if something is wrong.
  * @param {number} next The first unfinished lesson, or 0.
  */
 function offers(next) {
@@ -47,6 +47,10 @@ function offers(next) {
       all.push(offer("failoverLesson", cluster ? FAILOVER_LESSON : SENTINEL_LESSON));
     }
     if (next) all.push(offer("startLesson", next));
+  }
+  if (view.frame.hasTrouble) {
+    const place = view.frame.situation === "stuck" ? 0 : all.length;
+    all.splice(place, 0, button(say("advise"), advise));
   }
   if (all.length < 2) all.push(button(say("allLessons"), showList));
   all[0].className = "main";

@@ -243,6 +243,7 @@ function reachGoal() {
 
 /** Runs a line of the console at the present moment. @param {string} line */
 async function perform(line) {
+  if (line === ADVISE) return advise();
   if (!view.live && !(await startEngine())) return;
   // The command before this one runs to its end first.
   if (view.goal) reachGoal();

@@ -14,6 +14,8 @@ interface Requests {
   /** With `since`, the frame may be earlier than `t`, at the beginning of a vote. */
   see: [{ t: Micros; since?: Micros; node?: NodeIndex; as?: NodeIndex; speed: Speed | null }, Frame];
   line: [{ t: Micros; line: string; node?: NodeIndex }, LineResult];
+  /** Closes the advice. The line `advise` asks for it. */
+  dismiss: [{}, {}];
   complete: [{ line: string }, { line: string; all: string[] }];
   console: [{ t: Micros }, ConsoleLine[]];
   panel: [{ panel: string; t: Micros; node: NodeIndex }, PanelLine[]];
@@ -104,9 +106,22 @@ interface Frame {
   card: Card | null;
   /** What is going on. Empty in a lesson. */
   guide: Span[];
-  situation: "calm" | "recovered" | "";
+  situation: "calm" | "recovered" | "stuck" | "";
+  /** Whether the page offers to rehearse remedies. */
+  hasTrouble: boolean;
+  /** The advice that the reader has asked for, until it expires. */
+  advice: AdviceEntry[] | null;
   /** The buttons of the selected node, with their lines for the console. */
   actions: { label: string; line: string }[];
+}
+
+/** A sentence of the advice, or a step of its plan. */
+interface AdviceEntry {
+  part: "sentence" | "finding" | "done" | "next" | "later";
+  text: string;
+  ink: Ink;
+  /** The line for the console that takes the next step. */
+  line: string | null;
 }
 
 // ---- the stage, which src/player/stage/parts.rs documents --------------------------------------

@@ -55,6 +55,9 @@ const WORDS = {
 
   // Actions and comparisons.
   look: ["Its view", "节点视图"],
+  advise: ["What should I do?", "该怎么做？"],
+  advice: ["Advice", "建议"],
+  rehearsing: ["Rehearsing remedies…", "正在演练各种办法……"],
   console: ["Console", "控制台"],
   consoleHint: ["a command for {0}, or help", "发给 {0} 的命令，或 help"],
   history: ["All output", "全部输出"],
@@ -136,7 +139,7 @@ const WORDS = {
   k_pause: ["pause or resume the selected node", "暂停选中的节点，或让它继续"],
   k_console: ["type a command", "控制台"],
   k_exercise: ["start the exercise of the lesson", "开始本课的练习"],
-  k_hint: ["a hint", "提示"],
+  k_hint: ["rehearse remedies; in an exercise, show a hint", "演练各种办法；在练习中显示提示"],
   k_help: ["show this help", "本页"],
 };
 

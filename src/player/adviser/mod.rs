@@ -25,8 +25,8 @@ use crate::world::{World, timeline::Timeline};
 pub(crate) const VERB: &str = "advise";
 pub(crate) const REHEARSING: Localized = localized("Rehearsing remedies…", "正在演练各种办法……");
 const NOT_IN_LESSON: Localized = localized(
-    "There is no advice in a lesson. In an exercise, press H for a hint.",
-    "课程里不提供建议。做练习时可以按 H 看提示。",
+    "There is no advice in a lesson, because it would give away the answers.",
+    "课程里不提供建议，以免泄露答案。",
 );
 
 /// The largest deployment that gets advice without a request, in nodes.

@@ -34,7 +34,12 @@ impl Job {
         let (sender, result) = channel();
         let job = Job { at: question.at, result, is_cancelled: Arc::default() };
         let workers = UntilCancelled(Arc::clone(&job.is_cancelled));
-        std::thread::spawn(move || question.rehearse(&workers).map(|found| sender.send(found)));
+        std::thread::spawn(move || {
+            if let Some(consultation) = question.rehearse(&workers) {
+                // Nobody listens if the job has been dropped.
+                let _ = sender.send(consultation);
+            }
+        });
         job
     }
 }
@@ -83,10 +88,10 @@ impl Model {
             return;
         }
         let due = adviser::due(&self.timeline).filter(|due| *due <= now);
-        if std::mem::replace(&mut self.advice.offered, due) == due || due.is_none() {
-            return;
-        }
-        if !self.has_advice()
+        let is_new = due.is_some() && due != self.advice.offered;
+        self.advice.offered = due;
+        if is_new
+            && !self.has_advice()
             && let Ok(question) = Question::new(&self.timeline, self.lesson.is_some())
             && adviser::is_outage(self.timeline.world())
         {

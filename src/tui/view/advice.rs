@@ -75,7 +75,7 @@ fn hint(m: &Model) -> Option<Localized> {
     let needs_time = consultation.is_waiting() || consultation.has_begun();
     if needs_time && !m.playing {
         return Some(if is_typing {
-            localized("To let time run, press Esc and play.", "按 Esc，再继续播放，让时间走起来。")
+            localized("Press Esc, so that time can run.", "按 Esc 关闭控制台，时间才能继续走。")
         } else {
             localized("Press Space to let time run.", "按空格让时间走起来。")
         });

@@ -1,0 +1,132 @@
+//! Rehearsed advice, as a user meets it: break something, ask, and type the steps on the screen.
+
+use ratatui::crossterm::event::KeyCode;
+use slotscope::scenario::lesson::Lang;
+
+use super::session::Visitor;
+
+const HEALTHY: &str = "Clients can write, the replicas follow, and all agree.";
+
+/// Runs a line in the console, and closes the console.
+fn enter(v: &mut Visitor, line: &str) {
+    v.type_in(":").type_in(line).press(KeyCode::Enter);
+    close_console(v);
+}
+
+fn close_console(v: &mut Visitor) {
+    while v.screen().lines().last().is_some_and(|row| row.contains('▏')) {
+        v.press(KeyCode::Esc);
+    }
+}
+
+/// Returns the text of the guide in one line.
+fn guide(v: &Visitor) -> String {
+    let screen = v.screen();
+    let rows: Vec<&str> = screen.lines().filter_map(|row| row.trim().strip_prefix("┃ ")).collect();
+    rows.join(" ")
+}
+
+fn number_after(text: &str, words: &str) -> Option<u64> {
+    let (_, rest) = text.split_once(words)?;
+    rest.split(' ').next()?.replace(',', "").parse().ok()
+}
+
+fn lost(v: &Visitor) -> u64 {
+    number_after(v.screen().lines().next().expect("a header"), "lost ").unwrap_or(0)
+}
+
+/// Types the steps of the plan, and checks that it keeps its promises. Returns the lines typed,
+/// and the number of writes that were lost meanwhile.
+fn follow_plan(v: &mut Visitor) -> (Vec<String>, u64) {
+    let advice = guide(v);
+    assert!(advice.contains("all is healthy within"), "{advice}");
+    let most_lost = number_after(&advice, "loses up to ").unwrap_or(0);
+    let lost_before = lost(v);
+    let mut typed = Vec::new();
+    v.type_in(":");
+    for _ in 0..300 {
+        let screen = v.screen();
+        let Some((_, step)) = screen.lines().find_map(|row| row.split_once("┃ ▶ ")) else {
+            break;
+        };
+        if step.starts_with("wait ") {
+            v.wait(0.1);
+        } else {
+            v.type_in(step).press(KeyCode::Enter);
+            typed.push(step.to_string());
+        }
+    }
+    close_console(v);
+    if v.screen().lines().next().is_some_and(|header| header.contains('‖')) {
+        v.type_in(" ");
+    }
+    for _ in 0..60 {
+        if v.screen().contains("The plan that was rehearsed") {
+            v.wait(0.5);
+        }
+    }
+    v.type_in("H").sees(HEALTHY);
+    let lost = lost(v) - lost_before;
+    assert!(lost <= most_lost, "{lost} writes were lost:\n{advice}");
+    assert_eq!(lost > 0, most_lost > 0, "{advice}");
+    (typed, lost)
+}
+
+#[test]
+fn leads_a_cluster_without_a_majority_back_to_health() {
+    let mut v = Visitor::new(Lang::En, (80, 24));
+    v.wait(1.0);
+    // n4 misses the writes of the last second.
+    enter(&mut v, "cut n4 from n1");
+    v.wait(1.0);
+    enter(&mut v, "kill n1 n2");
+    v.wait(7.0).sees("Press H to rehearse remedies").type_in("H");
+    v.sees("Clients cannot write").sees("first closed gate: agreement");
+    v.sees("Left alone, it does not recover").sees("Do not start n1");
+    let (typed, lost) = follow_plan(&mut v);
+    assert!(typed.iter().any(|line| line == "n4> CLUSTER FAILOVER TAKEOVER"), "{typed:?}");
+    assert!(lost > 0);
+}
+
+#[test]
+fn leads_sentinels_without_a_quorum_back_to_health() {
+    let mut v = Visitor::new(Lang::En, (80, 24));
+    v.palette().type_in("sentinel/sandbox").press(KeyCode::Enter).wait(1.0);
+    enter(&mut v, "kill n1 s1 s2");
+    // Nobody has to ask once the outage is overdue.
+    v.wait(10.0).sees_no("Left alone").until("Left alone, it does not recover");
+    let (typed, lost) = follow_plan(&mut v);
+    assert_eq!(lost, 0);
+    assert!(typed.iter().any(|line| line == "start s1"), "{typed:?}");
+}
+
+#[test]
+fn advice_lasts_until_the_user_does_something_else() {
+    let mut v = Visitor::new(Lang::Zh, (80, 24));
+    // A wide character is followed by an empty cell.
+    let shows = |v: &Visitor, text: &str| v.screen().replace(' ', "").contains(text);
+    enter(&mut v, "kill n5 n6");
+    enter(&mut v, "advise");
+    enter(&mut v, "n3> PING");
+    assert!(shows(&v, "方案：") && shows(&v, "▶startn5"), "{}", v.screen());
+    v.type_in(":").press(KeyCode::Tab).press(KeyCode::Enter).sees("✓ start n5");
+    close_console(&mut v);
+    // The details have the advice in their console.
+    v.press(KeyCode::Tab).sees("▶ start n6");
+    enter(&mut v, "pause n4");
+    assert!(!shows(&v, "方案"), "{}", v.screen());
+}
+
+#[test]
+fn advice_ends_with_esc_or_a_rewind() {
+    let mut v = Visitor::new(Lang::En, (80, 24));
+    v.wait(2.0).type_in("H").sees(HEALTHY).press(KeyCode::Esc).sees_no(HEALTHY);
+    v.type_in("H").sees(HEALTHY).type_in(",").sees_no(HEALTHY);
+}
+
+#[test]
+fn gives_no_advice_in_an_exercise() {
+    let mut v = Visitor::new(Lang::En, (80, 24));
+    v.type_in("l").type_in("19").press(KeyCode::Enter).type_in("L").until("enter check");
+    v.type_in("advise").press(KeyCode::Enter).sees("There is no advice in a lesson");
+}
