@@ -121,7 +121,7 @@ fn explains_who_stands_in_the_way() {
         (
             vec![("5s", cut), ("6s", "kill = \"n4\"")],
             ["n4, its replica", "the network of n1 is broken"],
-            "n2 and n3",
+            "n2 and n3 failed",
         ),
         (
             vec![("5s", "kill = \"all\"")],
