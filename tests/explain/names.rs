@@ -20,7 +20,12 @@ fn explain(version: &str, network: &str) -> Output {
     );
     std::fs::write(folder.path().join("s.conf"), SENTINEL).expect("written");
     std::fs::write(&file, text).expect("written");
-    output(&mut program(["explain".as_ref(), file.as_os_str(), "-v".as_ref()]))
+    output(&mut program([
+        "explain".as_ref(),
+        file.as_os_str(),
+        "-v".as_ref(),
+        "--no-plan".as_ref(),
+    ]))
 }
 
 #[test]

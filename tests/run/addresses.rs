@@ -177,8 +177,8 @@ fn no_output_has_an_invented_address() {
         for args in [
             &["run", &scenario, "--log", &logs, "--trace", &trace][..],
             &["run", &scenario, "--format", "json"],
-            &["explain", &scenario],
-            &["explain", &scenario, "--format", "json"],
+            &["explain", &scenario, "--no-plan"],
+            &["explain", &scenario, "--no-plan", "--format", "json"],
             &["ingest", "-v", &logs, "--trace", &read],
         ] {
             let output = in_inputs("addresses", args);
