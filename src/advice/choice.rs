@@ -48,6 +48,8 @@ struct Candidate {
 
 struct Trials<'a> {
     cases: &'a [Case],
+    /// One for each case.
+    diagnoses: Vec<Diagnosis>,
     /// The mildest first.
     candidates: Vec<Candidate>,
 }
@@ -85,7 +87,8 @@ impl<'a> Trials<'a> {
             let outcomes = outcomes.to_vec();
             candidates.push(Candidate { intent, remedy, outcomes, is_confirmed: false });
         }
-        Some(Trials { cases, candidates })
+        let diagnoses = cases.iter().map(|case| Diagnosis::of(&case.world)).collect();
+        Some(Trials { cases, diagnoses, candidates })
     }
 
     /// Rehearses these remedies with the other seeds.
@@ -113,15 +116,15 @@ impl<'a> Trials<'a> {
         let mut printed = Vec::new();
         let mut fallback = None;
         let answer = match self.choose(&all) {
-            Some(chosen) if self.improves(chosen) => {
-                printed.push(chosen);
+            Some(chosen) => {
+printed.push(chosen);
                 if let Some(remedy) = self.fallback(chosen, &all) {
                     printed.push(remedy);
                     fallback = Some(self.plan(remedy, &all, ""));
                 }
                 Answer::Plan(Box::new(self.plan(chosen, &all, "")))
             }
-            Some(_) => Answer::NoRemedy,
+            None if self.complete().next().is_none() => Answer::NoRemedy,
             None => {
                 let mut plans = Vec::new();
                 for (finding, cases) in self.findings() {
@@ -149,12 +152,11 @@ impl<'a> Trials<'a> {
 
     /// Returns whether a remedy leaves some case better off than it is now.
     fn improves(&self, remedy: usize) -> bool {
-        let mut outcomes = self.cases.iter().zip(&self.candidates[remedy].outcomes);
-        outcomes.any(|(case, outcome)| {
-            let now = Diagnosis::of(&case.world);
-            let has_fewer_problems = outcome.problems.len() < now.problems.len();
-            outcome.standing.is_writable()
-                && (outcome.standing > now.standing() || has_fewer_problems)
+        let mut outcomes = self.diagnoses.iter().zip(&self.candidates[remedy].outcomes);
+        outcomes.any(|(now, outcome)| {
+            let is_solved = |kind: Kind| outcome.problems.iter().all(|left| left.kind != kind);
+            let solves_one = now.problems.iter().any(|problem| is_solved(problem.kind));
+            outcome.standing.is_writable() && (outcome.standing > now.standing() || solves_one)
         })
     }
 
@@ -189,15 +191,15 @@ impl<'a> Trials<'a> {
         worst
     }
 
-    /// Returns the remedies that repair everything, and doing nothing.
+    /// Returns the remedies that help, except those for when nothing can be repaired.
     fn complete(&self) -> impl Iterator<Item = usize> {
-        (0..self.candidates.len()).filter(|&i| self.candidates[i].intent != Intent::Fallback)
+        (0..self.candidates.len()).filter(|&i| self.candidates[i].intent != Intent::Fallback && self.improves(i))
     }
 
     /// Returns the outcome of the best remedy for one case.
     fn best(&self, case: usize) -> &Outcome {
         let outcomes = self.complete().map(|remedy| &self.candidates[remedy].outcomes[case]);
-        outcomes.min_by_key(|outcome| rank(outcome)).expect("doing nothing is a remedy")
+        outcomes.min_by_key(|outcome| rank(outcome)).unwrap_or(&self.candidates[IDLE].outcomes[case])
     }
 
     /// Returns the best of the remedies that are safe in all these cases, and that achieve in each
@@ -212,7 +214,17 @@ impl<'a> Trials<'a> {
                 && self.victims(remedy, case).is_empty()
         };
         let suitable = self.complete().filter(|&r| cases.iter().all(|&case| suits(r, case)));
-        suitable.min_by_key(|&remedy| rank(&self.worst(remedy, cases)))
+        // Of equal remedies, prefer the one that does least to a master that may be running.
+        let boldness = |remedy: usize| -> usize {
+            let masters = &self.cases[cases[0]].masters;
+            let of_step = |step: &Step| match step {
+                Step::BringBack(node) if masters.contains(node) => 1,
+                Step::Restart(node) if masters.contains(node) => 2,
+                _ => 0,
+            };
+            self.candidates[remedy].remedy.steps.iter().map(of_step).sum()
+        };
+        suitable.min_by_key(|&remedy| (rank(&self.worst(remedy, cases)), boldness(remedy)))
     }
 
     /// Returns the nodes whose data a remedy destroys, although both the best remedy and doing
@@ -253,7 +265,7 @@ impl<'a> Trials<'a> {
             if matches!(answer, Answer::Plan(_)) && printed.iter().any(has_intent) {
                 continue;
             }
-            let mut remedies = self.complete().filter(has_intent);
+            let mut remedies = (0..self.candidates.len()).filter(has_intent);
             warnings.extend(remedies.find_map(|remedy| {
                 (0..self.cases.len()).find_map(|case| self.warning(remedy, case))
             }));
@@ -269,21 +281,21 @@ impl<'a> Trials<'a> {
             Some(_) => lost > self.best(case).lost,
             None => !victims.is_empty(),
         };
+        let steps = obvious_steps(*intent, steps, &self.cases[case], &self.diagnoses[case]);
         let case = &self.cases[case];
-        let steps = obvious_steps(*intent, steps, case);
         let supposition = case.supposition.clone();
         (is_harmful && !steps.is_empty()).then_some(Warning { steps, supposition, lost, victims })
     }
 }
 
 /// Returns the steps that give a remedy its intent: the promotions, or the start of the masters.
-fn obvious_steps(intent: Intent, remedy: &Remedy, case: &Case) -> Vec<Step> {
+fn obvious_steps(intent: Intent, remedy: &Remedy, case: &Case, diagnosis: &Diagnosis) -> Vec<Step> {
     let mut steps = remedy.steps.clone();
     if intent == Intent::Replace {
         steps.retain(Step::is_promotion);
         return steps;
     }
-    let mut masters = Diagnosis::of(&case.world).nodes(Kind::LostMaster);
+    let mut masters = diagnosis.nodes(Kind::LostMaster);
     masters.retain(|&master| !case.world.hosts[master].is_up());
     if !masters.is_empty() {
         return masters.into_iter().map(Step::Start).collect();

@@ -32,8 +32,10 @@ pub(super) fn discards(
     let keepers = if is_decided { &diagnosis.writers } else { &diagnosis.members };
     let kept: Vec<Dataset<'_>> = keepers.iter().map(|&keeper| after.dataset(keeper)).collect();
     let mut discards = BTreeMap::new();
-    for &node in case.unchecked.iter().filter(|node| !keepers.contains(node)) {
-        discards.insert(node, Discard { is_grave: false, keys: 0 });
+    for (&node, holders) in &case.unchecked {
+        if !holders.iter().any(|holder| keepers.contains(holder)) {
+            discards.insert(node, Discard { is_grave: false, keys: 0 });
+        }
     }
     for node in before.node_hosts() {
         let had = before.dataset(node);

@@ -27,6 +27,7 @@ mod report;
 pub(crate) mod saved;
 pub(crate) mod script;
 
+use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use crate::base::Dur;
@@ -52,9 +53,11 @@ pub(crate) struct Case {
     pub silent: Vec<HostId>,
     /// The silent nodes that were masters when they were last seen.
     pub masters: Vec<HostId>,
-    /// The nodes that may have writes which the world lacks. Unless such a node ends as a master,
-    /// its data counts as discarded.
-    pub unchecked: Vec<HostId>,
+    /// The silent nodes that are known to have been replaced as masters.
+    pub superseded: Vec<HostId>,
+    /// The nodes that may have writes which the world lacks, each with the nodes that certainly
+    /// have them too. Unless one of those ends as a master, the writes count as discarded.
+    pub unchecked: BTreeMap<HostId, Vec<HostId>>,
     /// What this case assumes, as a clause such as "n1 has stopped, and its files are empty".
     pub supposition: String,
     /// What the operator would find on looking, as a clause. Cases with the same finding get one
@@ -74,7 +77,8 @@ impl Case {
             book: None,
             silent: Vec::new(),
             masters: Vec::new(),
-            unchecked: Vec::new(),
+            superseded: Vec::new(),
+            unchecked: BTreeMap::new(),
             supposition: String::new(),
             finding: Some(String::new()),
         }

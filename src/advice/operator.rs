@@ -16,8 +16,7 @@ const ROUNDS: usize = 5;
 pub(super) enum Intent {
     /// Leaves them to the deployment.
     Wait,
-    /// Removes what keeps the deployment from replacing them.
-    Unblock,
+    
     /// Brings them back as masters.
     Restore,
     /// Promotes replicas, and then brings them back.
@@ -69,6 +68,10 @@ impl Operator<'_> {
         let is_over = self.rehearsal.take(&step);
         self.write_down(step);
         is_over.then_some(())
+    }
+
+    pub fn is_in_a_run(&self) -> bool {
+        self.case.book.is_some()
     }
 
     /// Returns the steps so far.
@@ -128,7 +131,9 @@ impl Operator<'_> {
         let mut absent = nodes.to_vec();
         absent.retain(|&node| !self.world().hosts[node].is_active());
         for &node in &absent {
-            let step = if self.case.silent.contains(&node) {
+            let step = if self.is_superseded(node) {
+                Step::Restart(node)
+            } else if self.case.silent.contains(&node) {
                 self.revival(node)
             } else if self.world().hosts[node].is_up() {
                 Step::Resume(node)
@@ -143,10 +148,21 @@ impl Operator<'_> {
         Some(())
     }
 
+    /// Returns whether a node may be a frozen master that has been replaced. If it woke up, it would
+    /// act on what it was sent meanwhile before it learns of that.
+    fn is_superseded(&self, node: HostId) -> bool {
+        let w = self.world();
+        let is_frozen_master = w.hosts[node].paused && w.server(node).is_some_and(|s| s.is_master());
+        let is_replaced = || self.diagnosis().standing().is_writable();
+        self.case.superseded.contains(&node) || is_frozen_master && is_replaced()
+    }
+
     /// Returns the step for a silent node. It does not start a master that is thought to run.
     fn revival(&self, node: HostId) -> Step {
-        let is_running_master =
-            self.case.masters.contains(&node) && self.world().hosts[node].is_up();
+        if self.case.superseded.contains(&node) {
+            return Step::Restart(node);
+        }
+        let is_running_master = self.case.masters.contains(&node) && self.world().hosts[node].is_up();
         if is_running_master { Step::Reconnect(node) } else { Step::BringBack(node) }
     }
 

@@ -30,6 +30,8 @@ pub(crate) enum Step {
     BringBack(HostId),
     /// Resumes a running node, or repairs its network, whichever it needs.
     Reconnect(HostId),
+    /// Kills a node if it runs, repairs its network, and starts it.
+    Restart(HostId),
     /// Repairs the whole network. The nodes are those that suffer from it.
     RepairNetwork(Vec<HostId>),
     FreeDisk(HostId),
@@ -161,6 +163,13 @@ impl Step {
                     actions.extend(Step::Resume(*node).actions(w));
                 } else if !w.hosts[*node].is_up() && matches!(self, Step::BringBack(_)) {
                     actions.extend(Step::Start(*node).actions(w));
+                }
+                actions
+            }
+            Step::Restart(node) => {
+                let mut actions = vec![Action::Restart { node: name(node), wipe: false }];
+                if is_cut(w, *node) {
+                    actions.push(Action::Heal { from: vec![name(node)], to: everybody() });
                 }
                 actions
             }

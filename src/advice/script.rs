@@ -46,6 +46,10 @@ fn comment(step: &Step, directory: &Directory) -> Option<String> {
             let name = directory.names(&[*node]);
             tr!("start, resume or reconnect {name}", "启动、唤醒 {name} 或修复其网络")
         }
+        Step::Restart(node) => {
+            let name = directory.names(&[*node]);
+            tr!("kill {name} if it runs, then start and reconnect it", "如果 {name} 还在运行就杀死它，然后启动它并确保网络连通")
+        }
         _ => clause(std::slice::from_ref(step), directory)?,
     };
     Some(format!("# {}", sentence(&clause)))
@@ -91,6 +95,7 @@ pub(super) fn clause(steps: &[Step], directory: &Directory) -> Option<String> {
             Step::RepairNetwork(cut_off) => nodes.extend(cut_off),
             Step::Start(node)
             | Step::Resume(node)
+            | Step::Restart(node)
             | Step::BringBack(node)
             | Step::Reconnect(node)
             | Step::FreeDisk(node)
@@ -101,6 +106,7 @@ pub(super) fn clause(steps: &[Step], directory: &Directory) -> Option<String> {
     let names = directory.names(&Vec::from_iter(nodes));
     Some(match steps.first()? {
         Step::Start(_) => tr!("start {names}", "启动 {names}"),
+        Step::Restart(_) => tr!("restart {names}", "重启 {names}"),
         Step::Resume(_) => tr!("resume {names}", "让 {names} 继续运行"),
         Step::BringBack(_) => tr!("bring back {names}", "让 {names} 恢复运行"),
         Step::Reconnect(_) => tr!("resume or reconnect {names}", "唤醒 {names} 或修复其网络"),

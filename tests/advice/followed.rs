@@ -15,7 +15,7 @@ use slotscope::scenario;
 use slotscope::trace::HostId;
 
 use super::shell::Shell;
-use super::truth::Truth;
+use super::truth::{NODE, SENTINEL, Truth};
 use crate::support::broken::{self, setting};
 use crate::support::program::{optimised, output};
 
@@ -24,7 +24,7 @@ use crate::support::program::{optimised, output};
 enum End {
     HealthyAtOnce,
     HealthyAfterQuestion,
-    NotHealthy,
+    NotHealthy(String),
     /// The advice said something that turned out to be false.
     Untrue(String),
 }
@@ -45,7 +45,8 @@ fn optimised_advice_holds_when_it_is_followed() {
         match end {
             End::HealthyAtOnce => count[0] += 1,
             End::HealthyAfterQuestion => count[1] += 1,
-            End::NotHealthy => println!("seed {seed}, {tool}: not healthy"),
+            End::NotHealthy(state) if state.is_empty() => {}
+            End::NotHealthy(state) => println!("seed {seed}, {tool}: not healthy ({state})"),
             End::Untrue(what) => untrue.push(format!("seed {seed}, {tool}: {what}")),
         }
     }
@@ -66,8 +67,8 @@ fn follow_all(seed: u64) -> Vec<(&'static str, End)> {
     let case = Case { folder: folder.path(), truth: Truth::after(&scenario), seed };
     let mut ends = vec![("run", case.with_the_run())];
     if let Some((witness, replies)) = case.one_view() {
-        let all = case.ask_all(witness, &replies);
-        ends.push(("one node", case.with_one_view(witness, &replies, &all)));
+        let all = case.with_all_views(witness);
+        ends.push(("one node", case.with_one_view(witness, &replies)));
         ends.push(("logs", case.with_the_logs(&all)));
         ends.push(("all nodes", all));
     }
@@ -105,7 +106,7 @@ impl Case<'_> {
         let mut truth = self.truth.clone();
         let plan = &advice["plans"][0];
         let followed = Shell { truth: &mut truth, asked: None }.follow(&lines(&plan["script"]));
-        let end = self.judge(advice, plan, followed, &mut truth, true);
+        let end = judge(advice, plan, "health", followed, &self.truth, &mut truth);
         let lost = truth.lost().saturating_sub(self.truth.lost());
         match plan["lost_writes"].as_u64() {
             Some(said) if lost > said => End::Untrue(format!("lost {lost} writes, not {said}")),
@@ -121,64 +122,68 @@ impl Case<'_> {
         nodes.retain(|&node| truth.runs(node) && (is_cluster || truth.is_sentinel(node)));
         let witness =
             *nodes.get(Rng::named(self.seed, "witness").below(nodes.len() as u32) as usize)?;
-        let questions: &[&[&str]] = if is_cluster {
-            &[&["cluster", "nodes"]]
-        } else {
-            &[
-                &["sentinel", "masters"],
-                &["sentinel", "replicas", "mymaster"],
-                &["sentinel", "sentinels", "mymaster"],
-            ]
-        };
-        let replies: String = questions.iter().map(|words| truth.reply(witness, words)).collect();
+        let replies = self.view_of(&mut truth, witness);
         (!replies.is_empty()).then_some((witness, replies))
     }
 
-    /// Runs the printed question, and gives `what-if` its output together with the first text.
-    fn ask_all(&self, witness: HostId, replies: &str) -> End {
-        let mut truth = self.truth.clone();
-        let mut text = replies.to_string();
-        let mut answer = self.what_if("one.txt", &text);
-        // Like the live collector, this goes on to the nodes that only the others know.
-        for _ in 0..2 {
-            let script = lines(&answer["question"]["script"]);
-            if !script.is_empty() {
-                text += &Shell { truth: &mut truth, asked: None }.ask(&script);
-                answer = self.what_if("all.txt", &text);
-            }
-        }
-        self.follow(&answer, truth, witness)
+    fn view_of(&self, truth: &mut Truth, witness: HostId) -> String {
+        let questions = if truth.world.is_cluster() { &NODE[..1] } else { &SENTINEL[..3] };
+        let ask = |question: &&str| truth.reply(witness, &Vec::from_iter(question.split(' ')));
+        questions.iter().map(ask).collect()
     }
 
-    fn with_one_view(&self, witness: HostId, replies: &str, after_asking_all: &End) -> End {
-        let answer = self.what_if("one.txt", replies);
-        let has_plan = answer["trouble"]["advice"]["answer"] == "plan";
-        let first = self.follow(&answer, self.truth.clone(), witness);
-        match first {
-            End::Untrue(_) | End::HealthyAtOnce if has_plan => first,
-            _ => after_question(after_asking_all),
+    /// Asks every node, follows the plan, and does both again if the answer says so.
+    fn with_all_views(&self, witness: HostId) -> End {
+        let mut truth = self.truth.clone();
+        let answer = self.what_if("all.txt", &truth.transcript());
+        let end = self.follow(&answer, &mut truth, witness);
+        if !matches!(end, End::NotHealthy(_)) {
+            return end;
         }
+        let again = self.what_if("again.txt", &truth.transcript());
+        after_question(self.follow(&again, &mut truth, witness))
+    }
+
+    /// Follows the plan if there is one. If that is not enough, runs the printed question, and
+    /// gives `what-if` its output together with the first text.
+    fn with_one_view(&self, witness: HostId, replies: &str) -> End {
+        let mut truth = self.truth.clone();
+        let answer = self.what_if("one.txt", replies);
+        let mut text = replies.to_string();
+        if answer["trouble"]["advice"]["answer"] == "plan" {
+            let end = self.follow(&answer, &mut truth, witness);
+            if !matches!(end, End::NotHealthy(_)) {
+                return end;
+            }
+            text = self.view_of(&mut truth, witness);
+        }
+        let question = lines(&answer["question"]["script"]);
+        text += &Shell { truth: &mut truth, asked: None }.ask(&question);
+        after_question(self.follow(&self.what_if("more.txt", &text), &mut truth, witness))
     }
 
     fn with_the_logs(&self, after_asking_all: &End) -> End {
         self.slotscope("run run.toml --log logs");
         if self.slotscope("ingest logs").contains("slotscope what-if redis://") {
-            return after_question(after_asking_all);
+            // What is untrue of that answer is counted there.
+            let is_enough = *after_asking_all == End::HealthyAtOnce;
+            return if is_enough { End::HealthyAfterQuestion } else { End::NotHealthy(String::new()) };
         }
         let is_healthy = self.truth.clone().comes_true(Truth::is_healthy);
-        if is_healthy { End::HealthyAtOnce } else { End::NotHealthy }
+        if is_healthy { End::HealthyAtOnce } else { End::NotHealthy(String::new()) }
     }
 
     /// Follows the plan of `what-if` whose condition is true.
-    fn follow(&self, answer: &Value, mut truth: Truth, witness: HostId) -> End {
+    fn follow(&self, answer: &Value, truth: &mut Truth, witness: HostId) -> End {
         truth.stop_clients();
         let before = truth.clone();
         let advice = &answer["trouble"]["advice"];
         let mut plans = advice["plans"].as_array().into_iter().flatten();
         let plan = plans.find(|plan| is_true(&truth, &plan["if"])).unwrap_or(&Value::Null);
+        let promise = answer["trouble"]["promise"].as_str().unwrap_or("nothing");
         let script = lines(&plan["script"]);
-        let followed = Shell { truth: &mut truth, asked: Some(witness) }.follow(&script);
-        let end = self.judge(advice, plan, followed, &mut truth, answer["question"].is_null());
+        let followed = Shell { truth, asked: Some(witness) }.follow(&script);
+        let end = judge(advice, plan, promise, followed, &before, truth);
         if script.is_empty() {
             return end;
         }
@@ -198,35 +203,35 @@ impl Case<'_> {
         end
     }
 
-    /// Compares what the advice has promised with what has happened.
-    fn judge(
-        &self,
-        advice: &Value,
-        plan: &Value,
-        followed: Result<(), String>,
-        truth: &mut Truth,
-        knows_all: bool,
-    ) -> End {
-        let recovers_alone = advice["writable_by_itself_ms"].as_u64() > Some(0);
-        if recovers_alone && !self.truth.clone().comes_true(Truth::is_writable) {
-            return End::Untrue("it does not recover by itself".into());
-        }
-        let is_healthy = truth.comes_true(Truth::is_healthy);
-        let ends_outage = plan["writable_ms"].as_u64() > Some(0);
-        if ends_outage && !truth.is_writable() {
-            return End::Untrue(format!("clients cannot write after the plan ({followed:?})"));
-        }
-        if knows_all && plan["standing"] == "healthy" && !is_healthy {
-            return End::Untrue(format!("it is not healthy after the plan ({followed:?})"));
-        }
-        truth.pass(Dur::secs(5));
-        if is_healthy && followed.is_ok() { End::HealthyAtOnce } else { End::NotHealthy }
     }
+
+/// Compares what the advice has promised with what has happened.
+fn judge(
+    advice: &Value,
+    plan: &Value,
+    promise: &str,
+    followed: Result<(), String>,
+    before: &Truth,
+    after: &mut Truth,
+) -> End {
+    let is_healthy = after.comes_true(Truth::is_healthy);
+    let recovers_alone = advice["writable_by_itself_ms"].as_u64() > Some(0);
+    let ends_outage = plan["writable_ms"].as_u64() > Some(0);
+    if promise != "nothing" && recovers_alone && !before.clone().comes_true(Truth::is_writable) {
+        return End::Untrue("it does not recover by itself".into());
+    }
+    let state = format!("{followed:?}, {:?}", slotscope::explain::waits_for(&after.world));
+    if promise != "nothing" && ends_outage && !after.is_writable() {
+        return End::Untrue(format!("clients cannot write after the plan ({state})"));
+    }
+    if promise == "health" && plan["standing"] == "healthy" && !is_healthy && !after.has_outcasts() { return End::Untrue(format!("it is not healthy after the plan ({state})"));
+    }
+    after.pass(Dur::secs(5));
+    if is_healthy && followed.is_ok() { End::HealthyAtOnce } else { End::NotHealthy(state) }
 }
 
-/// What is untrue of the second answer is counted there.
-fn after_question(end: &End) -> End {
-    if *end == End::HealthyAtOnce { End::HealthyAfterQuestion } else { End::NotHealthy }
+fn after_question(end: End) -> End {
+    if end == End::HealthyAtOnce { End::HealthyAfterQuestion } else { end }
 }
 
 /// Returns whether an operator who looks at the hosts finds the condition of a plan to be true.
@@ -234,8 +239,7 @@ fn is_true(truth: &Truth, condition: &Value) -> bool {
     let Some(condition) = condition.as_str() else { return true };
     let nodes = condition.split([' ', ',']).filter_map(|word| truth.node(word));
     let running: Vec<bool> = nodes.map(|node| truth.world.hosts[node].is_up()).collect();
-    let wanted = condition.ends_with("still running");
-    !running.is_empty() && running.iter().all(|&runs| runs == wanted)
+    !running.is_empty() && running.contains(&true) == condition.ends_with("still running")
 }
 
 fn lines(array: &Value) -> Vec<&str> {

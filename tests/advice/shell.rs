@@ -115,25 +115,27 @@ impl Shell<'_> {
         let mut everybody: Vec<String> = w.hosts.iter().map(|host| host.name.clone()).collect();
         everybody.retain(|name| !name.starts_with("redis-cli"));
         let name = |verb: &str| {
-            let node = match comment.strip_prefix(verb)? {
+            let node = match comment.strip_prefix(verb)?.split(" if it runs").next()? {
                 "the sentinel that was asked" => self.asked?,
                 name => self.truth.node(name)?,
             };
             Some(w.names.host_name(node).to_string())
         };
+        let reconnect = |from: Vec<String>| {
+            let slow = Action::Slow { from: from.clone(), to: everybody.clone(), extra: Dur::ZERO };
+            vec![Action::Heal { from, to: everybody.clone() }, slow]
+        };
         let actions = if comment.starts_with("Export ") || comment.starts_with("Set HOST1 ") {
             Vec::new()
         } else if comment.starts_with("Repair the network of ") {
-            let slow = Action::Slow { from: everybody.clone(), to: everybody, extra: Dur::ZERO };
-            vec![Action::Heal { from: Vec::new(), to: Vec::new() }, slow]
+            reconnect(everybody.clone())
         } else if let Some(node) = name("Start, resume or reconnect ") {
-            vec![
-                Action::Heal { from: vec![node.clone()], to: everybody },
-                Action::Resume { node: node.clone() },
-                Action::Start { node, wipe: false },
-            ]
+            let revive = [Action::Resume { node: node.clone() }, Action::Start { node: node.clone(), wipe: false }];
+            [&reconnect(vec![node])[..], &revive].concat()
         } else if let Some(node) = name("Resume or reconnect ") {
-            vec![Action::Heal { from: vec![node.clone()], to: everybody }, Action::Resume { node }]
+            [reconnect(vec![node.clone()]), vec![Action::Resume { node }]].concat()
+        } else if let Some(node) = name("Kill ") {
+            [vec![Action::Restart { node: node.clone(), wipe: false }], reconnect(vec![node])].concat()
         } else if let Some(node) = name("Start ") {
             vec![Action::Start { node, wipe: false }]
         } else if let Some(node) = name("Resume ") {

@@ -11,6 +11,10 @@ use slotscope::trace::HostId;
 use slotscope::world::host::Power;
 use slotscope::world::{World, probe};
 
+pub const NODE: [&str; 3] = ["cluster nodes", "info", "config get cluster-*"];
+pub const SENTINEL: [&str; 4] =
+    ["sentinel masters", "sentinel replicas mymaster", "sentinel sentinels mymaster", "info"];
+
 /// A running deployment.
 #[derive(Clone)]
 pub struct Truth {
@@ -57,6 +61,10 @@ impl Truth {
         at_address.or(self.world.host(name))
     }
 
+    fn is_node(&self, host: HostId) -> bool {
+        (host.0 as usize) < self.world.plan.nodes.len()
+    }
+
     pub fn is_sentinel(&self, node: HostId) -> bool {
         self.world.plan.nodes[node.0 as usize].sentinel.is_some()
     }
@@ -81,6 +89,33 @@ impl Truth {
             self.pass(Dur::ms(100));
         }
         String::new()
+    }
+
+    /// Asks every process, as an operator with a list of them would.
+    pub fn transcript(&mut self) -> String {
+        let mut text = String::new();
+        for node in self.world.node_hosts() {
+            let questions: &[&str] = match (self.world.is_cluster(), self.is_sentinel(node)) {
+                (true, _) => &NODE,
+                (_, true) => &SENTINEL,
+                _ => &["info"],
+            };
+            for question in questions {
+                text += &format!("{}> {question}\n", self.address(node));
+                text += &self.reply(node, &Vec::from_iter(question.split(' ')));
+            }
+        }
+        text
+    }
+
+    /// Returns whether a node is not in the table of any other, and so not part of the cluster.
+    pub fn has_outcasts(&self) -> bool {
+        let w = &self.world;
+        let is_listed = |node: HostId| {
+            let mut tables = w.node_hosts().filter(|&n| n != node).filter_map(|n| w.bus(n));
+            tables.any(|table| w.node_id(node).is_some_and(|id| table.find(id).is_some()))
+        };
+        w.is_cluster() && !w.node_hosts().all(is_listed)
     }
 
     /// Returns the running masters that accept a write, each with its slots if it has any.
@@ -115,13 +150,14 @@ impl Truth {
         slots.len() == usize::from(SLOTS) && BTreeSet::from_iter(&slots).len() == slots.len()
     }
 
+    /// The links of clients do not count, because no node can report on them.
     pub fn is_healthy(&self) -> bool {
         let w = &self.world;
         let has_open_slots = |node: HostId| {
             w.bus(node).is_some_and(|bus| bus.migrating_to.len() + bus.importing_from.len() > 0)
         };
         w.node_hosts().all(|node| self.runs(node) && !has_open_slots(node))
-            && w.net.cuts.is_empty()
+            && !w.net.cuts.keys().any(|&(from, to)| self.is_node(from) && self.is_node(to))
             && probe::is_stable(w)
             && self.is_writable()
     }

@@ -23,7 +23,11 @@ fn find_members(w: &World, diagnosis: &mut Diagnosis) {
     let nodes: Vec<HostId> = w.node_hosts().filter(|&node| has_run(w, node)).collect();
     let has_cluster = nodes.iter().any(|&node| has_slots(w, node));
     let is_member = |&node: &HostId| {
-        let lists = |bus: &Bus| bus.in_order().any(|row| w.names.owner(row.id) == Some(node));
+        // A running node that is listed under an earlier id is expected back.
+        let is_it = |id: NodeId| {
+            w.names.owner(id) == Some(node) && (w.hosts[node].is_up() || bearer(w, id).is_some())
+        };
+        let lists = |bus: &Bus| bus.in_order().any(|row| is_it(row.id));
         let is_listed = || views(w, &nodes).any(|(other, bus)| other != node && lists(bus));
         match w.bus(node) {
             Some(bus) => bus.nodes.len() > 1 || bus.me().may_vote() || is_listed(),

@@ -9,6 +9,8 @@ use crate::advice::diagnosis::{Diagnosis, Kind};
 use crate::advice::operator::Operator;
 use crate::advice::remedy::{Sign, Step, Word};
 use crate::base::Dur;
+use crate::redis::bus::Bus;
+use crate::redis::rules::Version;
 use crate::slot::{SLOTS, SlotSet};
 use crate::trace::HostId;
 use crate::world::World;
@@ -99,7 +101,7 @@ fn assign_slots(operator: &mut Operator<'_>, members: &[HostId]) {
     for (master, own) in views(w, members) {
         let Some(slots) = w.claimed(master) else { continue };
         free.remove_all(slots);
-        let lacks_some = |bus: &crate::redis::bus::Bus| {
+        let lacks_some = |bus: &Bus| {
             let row = bus.find(own.me().id).map(|row| bus.row(row));
             row.is_some_and(|row| !slots.without(w.names.slots(row.slots)).is_empty())
         };
@@ -115,17 +117,11 @@ fn assign_slots(operator: &mut Operator<'_>, members: &[HostId]) {
     }
     for (master, slots) in gifts {
         let w = operator.world();
-        let mut taken = SlotSet::default();
-        let mut is_contested = false;
-        for (node, bus) in views(w, members) {
-            for slot in slots.iter().filter(|&slot| bus.owners.get(slot).is_some()) {
-                is_contested = true;
-                if node == master {
-                    taken.insert(slot);
-                }
-            }
+        let is_owned = |bus: &Bus| slots.iter().any(|slot| bus.owners.get(slot).is_some());
+        let is_contested = views(w, members).any(|(_, bus)| is_owned(bus));
+        if is_contested {
+            change_slots(operator, master, &slots, ["CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE"]);
         }
-        change_slots(operator, master, &taken, ["CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE"]);
         change_slots(operator, master, &slots, ["CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE"]);
         if is_contested {
             doubted.insert(master);
@@ -162,7 +158,7 @@ fn change_slots(
     [one_by_one, by_range]: [&'static str; 2],
 ) {
     let has_ranges =
-        operator.world().hosts[node].rules.version >= crate::redis::rules::Version::REDIS_70;
+        operator.world().hosts[node].rules.version >= Version::REDIS_70;
     if slots.len() > FEW_SLOTS && has_ranges {
         let ranges = slots.ranges();
         let ends = ranges.iter().flat_map(|range| [range.start(), range.end()]);

@@ -82,6 +82,7 @@ fn restore(operator: &mut Operator<'_>) -> Option<()> {
     operator.repair_running_nodes()?;
     let diagnosis = operator.diagnosis();
     operator.bring_back(&diagnosis.nodes(Kind::LostMaster))?;
+    operator.bring_back(&saved_masters(operator.world(), &diagnosis.members))?;
     operator.bring_back(&diagnosis.members)?;
     operator.tidy(mend)
 }

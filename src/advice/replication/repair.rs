@@ -2,7 +2,7 @@
 
 use super::checks::{NEEDS, denies, is_in_sync};
 use super::family::{Family, active, master_of};
-use crate::advice::diagnosis::Kind;
+use crate::advice::diagnosis::{Kind, Standing};
 use crate::advice::operator::{Approach, Intent, Operator, sides};
 use crate::advice::remedy::{Sign, Step, Word, password};
 use crate::base::Dur;
@@ -17,10 +17,11 @@ const RECONNECTION: Dur = Dur::secs(3);
 
 pub(in crate::advice) const APPROACHES: &[Approach] = &[
     (Intent::Wait, wait_for_failovers),
-    (Intent::Unblock, help_the_sentinels),
-    (Intent::Restore, restore),
+    
+    (Intent::Restore, restore_the_masters),
     (Intent::Replace, |operator| order_failovers(operator).and_then(|()| restore(operator))),
-    (Intent::Replace, promote_by_hand),
+    (Intent::Replace, |operator| promote_by_hand(operator, richest)),
+    (Intent::Replace, |operator| promote_by_hand(operator, rival)),
     (Intent::Fallback, |operator| order_failovers(operator).map(|()| operator.waive_replicas())),
     (Intent::Fallback, |operator| serve_on_one_side(operator, 0)),
     (Intent::Fallback, |operator| serve_on_one_side(operator, 1)),
@@ -59,15 +60,12 @@ fn wait_for_the_switch(operator: &mut Operator<'_>, family: &Family) -> Option<(
     Some(())
 }
 
-/// Removes what keeps the sentinels from doing their job, and leaves the rest to them.
-fn help_the_sentinels(operator: &mut Operator<'_>) -> Option<()> {
-    operator.repair_running_nodes()?;
-    for family in headless(operator) {
-        operator.bring_back(&family.sentinels)?;
-        admit_sentinels(operator, &family);
+/// Which of two masters wins depends on epochs, and only a run shows all of those.
+fn restore_the_masters(operator: &mut Operator<'_>) -> Option<()> {
+    if operator.diagnosis().standing() == Standing::Split && !operator.is_in_a_run() {
+        return None;
     }
-    operator.steps().first()?;
-    wait_for_failovers(operator)
+    restore(operator)
 }
 
 /// Brings everything back as it is, the masters first.
@@ -110,14 +108,16 @@ fn order_failovers(operator: &mut Operator<'_>) -> Option<()> {
     Some(())
 }
 
-/// Makes the server with the most data the master, without the help of sentinels.
-fn promote_by_hand(operator: &mut Operator<'_>) -> Option<()> {
+/// Makes the server that `choose` returns the master, without the help of sentinels.
+fn promote_by_hand(
+    operator: &mut Operator<'_>,
+    choose: fn(&World, &Family, &[HostId]) -> Option<HostId>,
+) -> Option<()> {
     let mut promoted = Vec::new();
     for family in Family::all(operator.world()) {
-        let heir = richest(operator.world(), &family, &family.servers)?;
-        if heir == family.head(operator.world())
-            && Sign::IsMaster(vec![heir]).shows(operator.world())
-        {
+        let w = operator.world();
+        let Some(heir) = choose(w, &family, &family.servers) else { continue };
+        if heir == family.head(w) && family.masters(w).eq([heir]) {
             continue;
         }
         // A sentinel that comes back later would undo the promotion.
@@ -209,6 +209,14 @@ fn richest(w: &World, family: &Family, candidates: &[HostId]) -> Option<HostId> 
         return Some(head);
     }
     best
+}
+
+/// Returns a second master, other than the [`richest`] server.
+fn rival(w: &World, family: &Family, candidates: &[HostId]) -> Option<HostId> {
+    let mut masters: Vec<HostId> = family.masters(w).collect();
+    let is_split = masters.len() > 1;
+    masters.retain(|&master| is_split && Some(master) != richest(w, family, candidates));
+    masters.first().copied()
 }
 
 /// Gives the sentinels the password and the permissions that they need on the servers.

@@ -6,16 +6,15 @@ use crate::base::tr;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Guess {
     pub fate: Fate,
+    /// Whether the files of stopped masters have more than their replicas, or nothing.
+    pub has_files: bool,
     pub twist: Option<Twist>,
 }
 
 /// What has become of the nodes that do not reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fate {
-    /// Their files have more than their replicas.
-    StoppedWithFiles,
-    /// They have saved nothing.
-    StoppedWithoutFiles,
+    Stopped,
     Frozen,
     /// They reach each other, but nobody else.
     CutOff,
@@ -43,10 +42,7 @@ impl Guess {
     pub fn all(picture: &Picture) -> Vec<Guess> {
         let any = |test: fn(&Node) -> bool| picture.nodes.iter().any(test);
         let unsure = picture.all(|node| node.presence.is_unsure());
-        let mut fates = vec![Fate::StoppedWithFiles];
-        if any(|node| node.tag.is_some() && !node.runs() && node.presence != Presence::Frozen) {
-            fates.push(Fate::StoppedWithoutFiles);
-        }
+        let mut fates = vec![Fate::Stopped];
         if any(|node| node.presence == Presence::Silent) {
             fates.push(Fate::Frozen);
         }
@@ -60,9 +56,18 @@ impl Guess {
         if is_alone && !picture.is_complete() {
             fates.push(Fate::Moved);
         }
-        let mut guesses = Vec::from_iter(fates.into_iter().map(|fate| Guess { fate, twist: None }));
-        let mut add =
-            |twist| guesses.push(Guess { fate: Fate::StoppedWithFiles, twist: Some(twist) });
+        let mut guesses = Vec::new();
+        for fate in fates {
+            guesses.push(Guess { fate, has_files: true, twist: None });
+            let is_stopped = |&master: &usize| match picture.nodes[master].presence {
+                Presence::Stopped => true,
+                presence => presence.is_unsure() && fate == Fate::Stopped,
+            };
+            if picture.masters().iter().any(is_stopped) {
+                guesses.push(Guess { fate, has_files: false, twist: None });
+            }
+        }
+        let mut add = |twist| guesses.push(Guess { fate: Fate::Stopped, has_files: true, twist: Some(twist) });
         let heirs: Vec<Vec<&Node>> = picture.heirs().collect();
         if heirs.iter().flatten().any(|heir| heir.keys().is_none()) {
             add(Twist::ReplicasEmpty);
@@ -94,10 +99,10 @@ impl Guess {
             (Some(Twist::ReplicasKeptData), _) => {
                 tr!("a replica still has the data", "从节点仍存有数据")
             }
-            (None, Fate::StoppedWithoutFiles) if lost.len() == 1 => {
+            _ if !self.has_files && lost.len() == 1 => {
                 tr!("its files are out of date", "它的文件不是最新的")
             }
-            (None, Fate::StoppedWithoutFiles) => {
+            _ if !self.has_files => {
                 tr!("their files are out of date", "它们的文件不是最新的")
             }
             (None, Fate::Frozen | Fate::CutOff | Fate::LinksDown) => {
@@ -111,7 +116,7 @@ impl Guess {
     pub fn finding(self, picture: &Picture) -> Option<String> {
         let unsure = picture.all(|node| node.tag.is_some() && node.presence.is_unsure());
         let names = picture.names(&unsure);
-        let [has, is] = if unsure.len() == 1 { ["has", "is"] } else { ["have", "are"] };
+        let has = if unsure.len() == 1 { "has" } else { "have" };
         let is_rejected = picture.nodes.iter().any(|node| node.is_rejecting);
         Some(match (self.twist, self.fate) {
             (Some(Twist::DiskFull), _) => tr!("the error is MISCONF", "错误是 MISCONF"),
@@ -123,10 +128,11 @@ impl Guess {
                 tr!("the replicas are empty", "从节点已经没有数据")
             }
             _ if unsure.is_empty() => String::new(),
-            (None, Fate::StoppedWithFiles | Fate::StoppedWithoutFiles) => {
+            (None, Fate::Stopped) => {
                 tr!("{names} {has} stopped", "{names} 已经停止")
             }
-            (None, _) => tr!("{names} {is} still running", "{names} 仍在运行"),
+            (None, _) if unsure.len() == 1 => tr!("{names} is still running", "{names} 仍在运行"),
+            (None, _) => tr!("one of {names} is still running", "{names} 中有节点仍在运行"),
         })
     }
 }

@@ -3,6 +3,7 @@
 //! A few keys stand for the data: two that were written long ago, one that only the best replica
 //! has received, and one that no replica has.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::guess::{Fate, Guess, Twist};
@@ -77,7 +78,8 @@ impl<'a> Stage<'a> {
         let case = Case {
             silent: hosts(&picture.all(|node| node.presence.is_unsure())),
             masters: hosts(&picture.all(|node| node.presence.is_unsure() && node.tag.is_some())),
-            unchecked: hosts(&unchecked(picture)),
+            superseded: hosts(&picture.all(|node| node.is_superseded)),
+            unchecked: unchecked(picture),
             supposition: guess.supposition(picture),
             finding: guess.finding(picture),
             ..Case::certain(world)
@@ -117,16 +119,17 @@ fn is_agreed(w: &World, opinion: &Opinion) -> Option<bool> {
     owning.next().map(|row| row.failed())
 }
 
-/// Returns the servers that may have writes which no other one has, beyond those of a history.
-fn unchecked(picture: &Picture) -> Vec<usize> {
-    picture.all(|node| {
-        let Some(master) = node.master else { return false };
-        let shard = picture.replicas(master).into_iter().chain([master]);
-        let mut others = shard.map(|other| &picture.nodes[other]).filter(|other| other.runs());
-        let is_apart = node.is_link_down() || node.field("role") == Some("master");
-        let is_covered = others.any(|other| !std::ptr::eq(other, node) && other.covers(node));
-        !node.runs() || is_apart && !is_covered
-    })
+/// Returns, for each server of a troubled shard, the servers that certainly have all its writes.
+fn unchecked(picture: &Picture) -> BTreeMap<HostId, Vec<HostId>> {
+    let mut unchecked = BTreeMap::new();
+    for master in picture.masters().into_iter().filter(|&master| picture.is_troubled(master)) {
+        let shard = [picture.replicas(master), vec![master]].concat();
+        for &node in &shard {
+            let holders = shard.iter().copied().filter(|&other| picture.covers(other, node));
+            unchecked.insert(HostId::new(node), hosts(&Vec::from_iter(holders)));
+        }
+    }
+    unchecked
 }
 
 struct History<'a> {
@@ -140,7 +143,7 @@ impl History<'_> {
     fn write(&mut self, blocks_failovers: bool) {
         let picture = self.picture;
         let mut masters = picture.masters();
-        masters.retain(|&master| self.is_affected(master));
+        masters.retain(|&master| picture.is_troubled(master));
         if blocks_failovers {
             self.block_failovers();
         }
@@ -162,22 +165,12 @@ impl History<'_> {
         for action in &picture.latest {
             self.act(action.clone());
         }
+        self.write_to_rivals();
         self.pause(INSTANT);
     }
 
     fn node(&self, node: usize) -> &Node {
         &self.picture.nodes[node]
-    }
-
-    fn is_affected(&self, master: usize) -> bool {
-        let is_troubled = |member: usize| {
-            let node = self.node(member);
-            let is_cut = self.picture.cuts.iter().any(|&(a, b)| a == member || b == member);
-            !node.runs() || node.is_emptied || node.has_moved || node.is_link_down() || is_cut
-        };
-        self.picture.group.is_some()
-            || is_troubled(master)
-            || self.picture.replicas(master).into_iter().any(is_troubled)
     }
 
     /// Returns whether a master may have had writes under way when it lost its replicas.
@@ -263,6 +256,10 @@ impl History<'_> {
         for (i, node) in picture.nodes.iter().enumerate() {
             let name = picture.name(i);
             match (node.presence, self.guess.fate) {
+                (Presence::Gone, _) => {
+                    self.command(i, "CLUSTER RESET HARD");
+                    self.act(Action::Kill { node: name });
+                }
                 (_, Fate::Moved) => {
                     self.act(Action::Move { node: name, ip: ip(9, i), wipe: false })
                 }
@@ -271,9 +268,9 @@ impl History<'_> {
                     self.act(Action::Pause { node: name });
                 }
                 (Presence::Stopped, _)
-                | (_, Fate::StoppedWithFiles | Fate::StoppedWithoutFiles) => {
+                | (_, Fate::Stopped) => {
                     self.act(Action::Kill { node: name });
-                    if self.guess.fate == Fate::StoppedWithoutFiles && node.tag.is_some() {
+                    if !self.guess.has_files && node.tag.is_some() {
                         self.remove_data(i);
                     }
                 }
@@ -335,7 +332,7 @@ impl History<'_> {
         self.picture.replicas(master).into_iter().any(|i| {
             let replica = self.node(i);
             let has_more = node.keys().is_some() && replica.keys() > node.keys();
-            has_more && !node.covers(replica) && self.picture.cuts.contains(&(i, master))
+            has_more && !self.picture.covers(master, i) && self.picture.cuts.contains(&(i, master))
         })
     }
 
@@ -369,6 +366,22 @@ impl History<'_> {
                     let tag = self.node(master).tag.as_deref().unwrap_or_default();
                     self.command(node, &format!("SET {{{tag}}}unseen 1"));
                 }
+            }
+        }
+    }
+
+    /// Gives each of several masters under sentinels writes of its own, and most to the largest.
+    fn write_to_rivals(&mut self) {
+        let picture = self.picture;
+        let mut rivals = picture.all(|node| node.runs() && node.field("role") == Some("master"));
+        if picture.group.is_none() || rivals.len() < 2 {
+            return;
+        }
+        rivals.sort_by_key(|&rival| picture.nodes[rival].keys());
+        for (rank, rival) in rivals.into_iter().enumerate() {
+            // Each rank outweighs the keys that only the first master has.
+            for key in 0..=2 * rank {
+                self.command(rival, &format!("SET {}-{key} 1", picture.name(rival)));
             }
         }
     }

@@ -15,6 +15,9 @@ use crate::world::plan::{Action, Formation, NodeSpec, Start};
 
 pub(super) const PORT: u16 = 6379;
 
+/// A master pings its replicas every 10 s.
+const LONG_SILENCE_S: i64 = 12;
+
 /// The settings that matter in an outage, and that CONFIG GET may have shown.
 const SETTINGS: [&str; 7] = [
     "cluster-require-full-coverage",
@@ -69,6 +72,8 @@ pub(super) struct Node {
     pub tag: Option<String>,
     /// What INFO has shown, or what a sentinel knows of it.
     pub fields: Fields,
+    /// Whether it is a silent master from which the majority has taken the slots.
+    pub is_superseded: bool,
     /// Whether it came back without its files.
     pub is_emptied: bool,
     /// Whether the others know it by an old address.
@@ -88,6 +93,8 @@ pub(super) enum Presence {
     Unreachable,
     /// It is stopped, frozen or cut off.
     Silent,
+    /// Only its id is left in the tables of others.
+    Gone,
 }
 
 impl Presence {
@@ -139,6 +146,7 @@ impl Node {
             master: None,
             tag: None,
             fields: Fields::new(),
+            is_superseded: false,
             is_emptied: false,
             has_moved: false,
             is_rejecting: false,
@@ -151,6 +159,9 @@ impl Node {
         self.was_asked = witness.silence.is_some() || !witness.fields.is_empty();
         if self.presence == Presence::Running {
             self.is_witness = witness.table.is_some() || !witness.records.is_empty();
+            if witness.fields.contains_key("role") {
+                self.fields.clear();
+            }
             self.fields.extend(witness.fields.clone());
         }
     }
@@ -203,11 +214,13 @@ impl Node {
         statuses.iter().any(|status| self.field(status) == Some("err"))
     }
 
-    /// Returns whether the node certainly has everything that `other` has.
-    pub fn covers(&self, other: &Node) -> bool {
-        let histories = [self.field("master_replid"), self.field("master_replid2")];
-        let is_related = histories.contains(&other.field("master_replid"));
-        other.keys() == Some(0) || is_related && self.offset() >= other.offset()
+    /// Returns whether a replica has not heard from its master for longer than a reconnection or a
+    /// heartbeat takes.
+    fn has_lost_touch(&self) -> bool {
+        let down = self.number("master_link_down_since_seconds");
+        let down = if self.has_restarted() { self.number("uptime_in_seconds") } else { down };
+        let silence = if self.is_link_down() { down } else { self.number("master_last_io_seconds_ago") };
+        silence > Some(LONG_SILENCE_S) && self.field("master_sync_in_progress") != Some("1")
     }
 }
 
@@ -261,6 +274,45 @@ impl Picture {
         self.all(|node| node.master == Some(master))
     }
 
+    /// Returns whether anything is wrong in the shard of a master.
+    pub fn is_troubled(&self, master: usize) -> bool {
+        let is_troubled = |member: usize| {
+            let node = &self.nodes[member];
+            !node.runs() || node.is_emptied || node.has_moved || node.is_link_down() || self.is_cut(member)
+        };
+        self.group.is_some() || is_troubled(master) || self.replicas(master).into_iter().any(is_troubled)
+    }
+
+    fn is_cut(&self, node: usize) -> bool {
+        self.cuts.iter().any(|&(from, to)| from == node || to == node)
+    }
+
+    /// Returns whether the evidence shows that one server of a shard has all writes of another.
+    pub fn covers(&self, holder: usize, other: usize) -> bool {
+        let [has, had] = [&self.nodes[holder], &self.nodes[other]];
+        if holder == other || had.keys() == Some(0) {
+            return true;
+        }
+        if !has.runs() || !had.runs() {
+            // A master that has stopped had whatever it sent to its replicas.
+            return had.runs() && had.master == Some(holder);
+        }
+        let (Some(history), Some(_)) = (had.field("master_replid"), has.field("master_replid")) else {
+            let is_apart = |i: usize| {
+                let node = &self.nodes[i];
+                let has_master = node.master.is_some_and(|master| self.nodes[master].runs());
+                self.is_cut(i) || has_master && (node.is_link_down() || node.field("role") == Some("master"))
+            };
+            return !is_apart(holder) && !is_apart(other) && !has.is_emptied;
+        };
+        if has.field("master_replid") == Some(history) {
+            // The replies were not written at the same moment.
+            let follows = has.field("master_link_status") == Some("up") && !self.is_cut(holder);
+            return follows || has.field("role") == Some("master") || has.offset() >= had.offset();
+        }
+        has.field("master_replid2") == Some(history) && has.number("second_repl_offset") > had.offset()
+    }
+
     pub fn name(&self, node: usize) -> String {
         self.nodes[node].spec.name.clone()
     }
@@ -296,8 +348,19 @@ impl Picture {
         }
     }
 
-    /// Adds the facts that do not depend on the kind of deployment.
+    /// Adds the cuts and facts that do not depend on the kind of deployment.
     pub fn add_common_facts(&mut self) {
+        for replica in self.all(|node| node.runs() && node.has_lost_touch()) {
+            let node = &self.nodes[replica];
+            let followed = node.field("master_host").zip(node.field("master_port"));
+            let is_followed = |&master: &usize| {
+                let master = &self.nodes[master];
+                let address = master.entry.address.as_ref();
+                let is_there = |(host, port): &(String, u16)| followed == Some((host, &port.to_string()));
+                master.runs() && master.field("role") != Some("slave") && address.is_some_and(is_there)
+            };
+            self.cuts.extend((0..self.nodes.len()).find(is_followed).map(|master| (replica, master)));
+        }
         let is = |presence: Presence| {
             move |node: &Node| node.presence == presence && node.entry.address.is_some()
         };
@@ -311,11 +374,12 @@ impl Picture {
         self.add_fact(is_unsure, |names| tr!("no reply from {names}", "{names} 没有回复"));
         if let Some(&(from, to)) = self.cuts.first() {
             let [from, to] = [from, to].map(|node| self.names(&[node]));
-            self.facts.push(match self.cuts.len() - 1 {
-                0 => tr!("{from} cannot reach {to}, which runs", "{from} 连不上仍在运行的 {to}"),
-                more => tr!(
-                    "{from} cannot reach {to}, which runs ({more} more links are down)",
-                    "{from} 连不上仍在运行的 {to}（另有 {more} 条链路不通）"
+            let links: BTreeSet<_> = self.cuts.iter().map(|&(a, b)| (a.min(b), a.max(b))).collect();
+            self.facts.push(match links.len() {
+                1 => tr!("{from} cannot reach {to}, which runs", "{from} 连不上仍在运行的 {to}"),
+                links => tr!(
+                    "{links} links between running nodes are down, such as from {from} to {to}",
+                    "运行中的节点之间有 {links} 条链路不通，例如从 {from} 到 {to}"
                 ),
             });
         }

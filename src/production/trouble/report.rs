@@ -16,6 +16,17 @@ use crate::report::{Report, Tone};
 /// The number of facts that a report lists without `-v`.
 const MOST_FACTS: usize = 4;
 
+/// What a rehearsal shows for certain.
+#[derive(Clone, Copy, PartialEq, Eq, serde::Serialize)]
+#[serde(rename_all = "lowercase")]
+enum Promise {
+    /// The evidence does not show what led to the state, so the real one may behave differently.
+    Nothing,
+    /// The outage ends, but a node that could not be asked may bring other trouble with it.
+    Writes,
+    Health,
+}
+
 pub(super) fn complaint(Complaint { line, text }: &Complaint) -> String {
     tr!("line {line} says: `{text}`", "第 {line} 行的原话：`{text}`")
 }
@@ -107,6 +118,20 @@ impl Trouble {
         !self.picture.is_complete()
     }
 
+    /// Returns how much of a rehearsal must also hold in the real deployment.
+    fn promise(&self) -> Promise {
+        let picture = &self.picture;
+        let is_untidy = !picture.cuts.is_empty() || !picture.latest.is_empty();
+        let has_silent_nodes = !picture.nodes.iter().all(Node::runs);
+        if is_untidy || self.is_open() {
+            Promise::Nothing
+        } else if has_silent_nodes {
+            Promise::Writes
+        } else {
+            Promise::Health
+        }
+    }
+
     /// Adds the verdict, the facts, and the plan or the question.
     pub fn add_to(&self, report: &mut Report) {
         report.answer(if self.is_outage() { Tone::Bad } else { Tone::Warning }, self.verdict());
@@ -138,7 +163,11 @@ impl Trouble {
     fn add_advice(&self, report: &mut Report, advice: &Advice) {
         let directory = self.picture.directory();
         let depends = matches!(advice.answer, Answer::Depends(_));
-        if let Some(forecast) = advice.forecast().filter(|_| !depends) {
+        let promises_too_much = advice.may_recover && self.promise() == Promise::Nothing;
+        if let Some(forecast) = advice.forecast()
+            && !depends
+            && !promises_too_much
+        {
             report.text(forecast);
         }
         if depends && self.is_open() {
@@ -150,8 +179,8 @@ impl Trouble {
             let unsure = self.picture.all(|node| node.tag.is_some() && node.presence.is_unsure());
             let names = self.picture.names(&unsure);
             report.text(tr!(
-                "No plan is safe in every case. Look on the host whether {names} still runs.",
-                "没有哪个方案在所有情况下都安全。请到主机上看看 {names} 是否还在运行。"
+                "No plan is safe in every case, so first log in to {names} and look.",
+                "没有哪个方案在所有情况下都安全，请先登录 {names} 看一看。"
             ));
         }
         advice.add_to(report, &directory, true);
@@ -164,10 +193,23 @@ impl Trouble {
                  如果 sentinel.conf 里有这些配置，请先备份，事后再恢复"
             ));
         }
-        if self.is_open() {
-            report.blank();
-            Question::about(&self.picture).add_briefly(report);
-        }
+        let reason = match self.promise() {
+            Promise::Health => return,
+            _ if self.is_open() => {
+                tr!("Not all nodes were asked, so ask them afterwards:", "还有节点没有问过，所以事后请询问全部节点：")
+            }
+            Promise::Writes => tr!(
+                "A node that did not reply may hide more, so ask again afterwards:",
+                "没有回复的节点可能还有别的问题，所以事后请再问一次："
+            ),
+            Promise::Nothing => tr!(
+                "The rehearsal only approximates this state, so ask again afterwards:",
+                "演练只是近似地重现了这个状态，所以事后请再问一次："
+            ),
+        };
+        report.blank();
+        report.aside(reason);
+        report.command(format!("slotscope what-if {}", Question::about(&self.picture).url));
     }
 
     /// Returns the addresses of the nodes that do not run, or may not.
@@ -181,6 +223,7 @@ impl Trouble {
             "verdict": self.verdict(),
             "standing": self.standing().map(Standing::name),
             "facts": self.facts(),
+            "promise": self.promise(),
             "gate": self.gate().map(|gate| gate.name().en),
             "evidence": self.picture.citation.as_ref().map(|(witness, line)| {
                 json!({ "from": self.picture.nodes[*witness].entry.name, "line": line })

@@ -8,7 +8,7 @@ use super::picture::{Node, Opinion, PORT, Picture, Presence, ip};
 use crate::base::{Dur, tr};
 use crate::params::{Config, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf};
 use crate::production::evidence::{Address, Evidence, Fields, Witness};
-use crate::world::plan::Formation;
+use crate::world::plan::{Action, Formation};
 
 /// Stands for the real password, so that plans pass it on wherever it would be needed.
 const PASSWORD: &str = "password";
@@ -48,6 +48,13 @@ fn is_rejected(record: &Fields) -> bool {
     hears(record) && number(record, "last-ok-ping-reply").is_some_and(|ms| ms > 2 * FRESH_MS)
 }
 
+/// Returns whether the process of a record says that it is a replica.
+fn is_replica(record: &Fields, evidence: &Evidence) -> bool {
+    let own = evidence.witnesses.iter().find(|witness| witness.address == Address::of_record(record));
+    let role = own.and_then(|witness| witness.fields.get("role")).or(record.get("role-reported"));
+    role.is_some_and(|role| role == "slave")
+}
+
 /// The processes, with the servers first.
 struct Roster<'a> {
     evidence: &'a Evidence,
@@ -66,7 +73,7 @@ impl<'a> Roster<'a> {
         };
         let mut views: Vec<View<'_>> = evidence.witnesses.iter().filter_map(view).collect();
         // The master of the oldest configuration is the one that was there when all was well.
-        views.sort_by_key(|view| number(view.master, "config-epoch"));
+        views.sort_by_key(|view| (is_replica(view.master, evidence), number(view.master, "config-epoch")));
         let records = || views.iter().flat_map(|view| &view.witness.records);
         let mut addresses = vec![Some(Address::of_record(views.first()?.master)?)];
         let add = |addresses: &mut Vec<Option<Address>>, address: Option<Address>| {
@@ -83,6 +90,16 @@ impl<'a> Roster<'a> {
                 add(&mut addresses, address(&witness.fields, "master_host", "master_port"));
             }
         }
+        // Of a process that nobody lists and that does not reply, only the port says what it is.
+        let sentinels = records().filter(|record| has_flag(record, "sentinel")).filter_map(Address::of_record);
+        let asked = views.iter().filter_map(|view| view.witness.address.clone());
+        let ports: BTreeSet<u16> = sentinels.chain(asked).map(|at| at.port).collect();
+        let silent = evidence.witnesses.iter().filter(|witness| witness.silence.is_some());
+        let (silent_sentinels, silent_servers): (Vec<Address>, Vec<Address>) =
+            silent.filter_map(|witness| witness.address.clone()).partition(|at| ports.contains(&at.port) || at.port >= SENTINEL_PORT);
+        for address in silent_servers {
+            add(&mut addresses, Some(address));
+        }
         let servers = addresses.len();
         for record in records().filter(|record| has_flag(record, "sentinel")) {
             add(&mut addresses, Address::of_record(record));
@@ -94,6 +111,9 @@ impl<'a> Roster<'a> {
             if owner.is_none() {
                 addresses.push(view.witness.address.clone());
             }
+        }
+        for address in silent_sentinels {
+            add(&mut addresses, Some(address));
         }
         Some(Roster { evidence, views, addresses, servers, owners })
     }
@@ -158,6 +178,10 @@ fn node(i: usize, roster: &Roster<'_>, assumed: Assumptions) -> Node {
     if i >= roster.servers {
         make_sentinel(&mut node, i - roster.servers, own.unwrap_or(&roster.views[0]).master);
         return node;
+    }
+    if node.runs() && node.field("role").is_none() {
+        // It is only known because a replica follows it.
+        node.fields.insert("role".into(), "master".into());
     }
     node.is_rejecting = records().any(is_rejected) && !node.has_disk_error();
     node.master = (i > 0).then_some(0);
@@ -310,21 +334,44 @@ fn add_denials(picture: &mut Picture, roster: &Roster<'_>) {
 
 /// Gives the servers the roles that they report, and the sentinels the masters that they name.
 fn add_roles(picture: &mut Picture, roster: &Roster<'_>) {
-    let newest = roster.views.len() - 1;
-    let named = roster.find(Address::of_record(roster.views[newest].master)).unwrap_or(0);
     let group = picture.group.clone().unwrap_or_default();
-    if named != 0 {
-        picture.nodes[named].conf().replica_priority = 1;
-        let words = vec!["SENTINEL".into(), "FAILOVER".into(), group];
-        let node = picture.name(roster.owners[newest]);
-        picture.consequences.push(crate::world::plan::Action::Command { node, words });
-        picture.age = picture.age.max(SETTLED);
+    let order = |sentinel: usize, command: &str, rest: &[&str]| {
+        let words = [&["SENTINEL", command, &group], rest].concat();
+        Action::Command { node: format!("s{}", sentinel + 1 - roster.servers), words: words.into_iter().map(Into::into).collect() }
+    };
+    let epoch = |view: &View<'_>| number(view.master, "config-epoch");
+    let mut named = 0;
+    let mut masters = BTreeSet::from([0]);
+    for (view, &sentinel) in roster.views.iter().zip(&roster.owners) {
+        let master = roster.find(Address::of_record(view.master)).unwrap_or(0);
+        let is_newer = epoch(view) > epoch(&roster.views[0]) && !is_replica(view.master, roster.evidence);
+        masters.insert(master);
+        if master == 0 || master == named {
+            continue;
+        }
         picture.opinions.clear();
-        let masters = picture.names(&[0, named]);
-        picture.facts.push(tr!(
-            "the sentinels name different masters: {masters}",
-            "各哨兵指向不同的主节点：{masters}"
-        ));
+        if is_newer && named == 0 {
+            named = master;
+            picture.nodes[named].conf().replica_priority = 1;
+            picture.consequences.push(order(sentinel, "FAILOVER", &[]));
+            picture.age = picture.age.max(SETTLED);
+            continue;
+        }
+        // Without a newer epoch on either side, nothing corrects the sentinel.
+        let Some(own) = picture.nodes[sentinel].spec.sentinel.as_ref().map(|conf| &conf.masters[0]) else {
+            continue;
+        };
+        let [ip, port] = [picture.nodes[master].spec.ip.to_string(), PORT.to_string()];
+        let [quorum, down_after, timeout] = [own.quorum, own.down_after_ms, own.failover_timeout_ms].map(|n| n.to_string());
+        picture.latest.extend([
+            order(sentinel, "REMOVE", &[]),
+            order(sentinel, "MONITOR", &[&ip, &port, &quorum]),
+            order(sentinel, "SET", &["auth-pass", PASSWORD, "down-after-milliseconds", &down_after, "failover-timeout", &timeout]),
+        ]);
+    }
+    if masters.len() > 1 {
+        let masters = picture.names(&Vec::from_iter(masters));
+        picture.facts.push(tr!("the sentinels name different masters: {masters}", "各哨兵指向不同的主节点：{masters}"));
     }
     for server in picture.all(|node| node.runs() && !node.is_sentinel()).into_iter().rev() {
         let name = picture.names(&[server]);

@@ -1,7 +1,9 @@
 //! Matches the lines of all tables, and the replies of all witnesses, to the nodes of a cluster.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::shards::slots_of;
 use crate::base::Dur;
 use crate::production::evidence::{Address, Evidence, Witness};
 use crate::text::{NodeFlags, NodeLine, NodeName, NodesText};
@@ -22,7 +24,9 @@ pub(super) struct Member<'a> {
     pub witnesses: Vec<&'a Witness>,
     /// Whether another node has taken its address.
     pub is_replaced: bool,
-    /// The id of that node, if it is known.
+    /// Whether it is only an entry that nobody has removed.
+    pub is_leftover: bool,
+    /// The id of the node that has taken its address, if it is known.
     pub new_id: Option<NodeName>,
 }
 
@@ -70,6 +74,12 @@ impl<'a> View<'a> {
         line.flags.has(NodeFlags::MYSELF) || !is_unseen
     }
 
+    /// Returns whether the writer of the table reaches most masters with slots.
+    pub fn sees_majority(&self) -> bool {
+        let masters = self.table.nodes.iter().filter(|line| !line.slots.is_empty());
+        2 * masters.clone().filter(|line| self.sees(line)).count() > masters.count()
+    }
+
     fn is_recent(&self, line: &NodeLine) -> bool {
         self.time.saturating_sub(line.pong_received) < Dur::secs(30).as_ms() as i64
     }
@@ -92,7 +102,7 @@ impl<'a> Roster<'a> {
             roster.add_witness(witness);
         }
         roster.merge_successors();
-        roster.drop_leftovers();
+        roster.mark_leftovers();
         for i in 0..roster.views.len() {
             let id = roster.views[i].table.myself().map(|line| line.name);
             let is_own = |member: &Member| id.is_some() && [member.id, member.new_id].contains(&id);
@@ -115,10 +125,10 @@ impl<'a> Roster<'a> {
         self.lines(member).map(|(_, line)| line).find(|line| line.flags.has(NodeFlags::MYSELF))
     }
 
-    /// Returns a member's own line, or else the newest one.
+    /// Returns a member's own line, or else the newest one that credits it with the fewest slots.
     pub fn best_line(&self, member: usize) -> Option<&'a NodeLine> {
         let lines = self.lines(member).map(|(_, line)| line);
-        self.own_line(member).or(lines.max_by_key(|line| (line.epoch, line.slots.is_empty())))
+        self.own_line(member).or(lines.max_by_key(|line| (line.epoch, Reverse(slots_of(line).len()))))
     }
 
     fn add_members(&mut self) {
@@ -180,7 +190,7 @@ impl<'a> Roster<'a> {
                 old != i
                     && has_place
                     && member.new_id.is_none()
-                    && self.matters(old)
+                    && (self.matters(old) || self.lines(i).count() < self.views.len())
                     && !self.lines(old).any(|(view, line)| view.sees(line))
             };
             match (0..self.members.len()).find(is_old).filter(|_| is_new) {
@@ -212,8 +222,8 @@ impl<'a> Roster<'a> {
         all.any(|line| line.master == id || Some(line.name) == id && !line.slots.is_empty())
     }
 
-    /// Leaves out the entries of nodes that were replaced long ago, and do no harm.
-    fn drop_leftovers(&mut self) {
+    /// Finds the entries without slots or replicas for which there is no node any more.
+    fn mark_leftovers(&mut self) {
         let is_leftover = |i: usize| {
             let member = &self.members[i];
             let is_seen = |i: usize| self.lines(i).any(|(view, line)| view.sees(line));
@@ -224,7 +234,8 @@ impl<'a> Roster<'a> {
             let is_gone = member.id.is_some() && !is_seen(i) && member.new_id.is_none();
             is_gone && (member.is_replaced || has_successor()) && !self.matters(i)
         };
-        let mut leftovers = Vec::from_iter((0..self.members.len()).map(is_leftover)).into_iter();
-        self.members.retain(|_| leftovers.next() == Some(false));
+        for i in Vec::from_iter((0..self.members.len()).filter(|&i| is_leftover(i))) {
+            self.members[i] = Member { id: self.members[i].id, is_leftover: true, ..Member::default() };
+        }
     }
 }

@@ -86,9 +86,10 @@ impl Shards {
 
     fn assign_replicas(&mut self, roster: &mut Roster<'_>) {
         for i in 0..roster.members.len() {
-            let Some(line) = roster.best_line(i).filter(|l| l.flags.has(NodeFlags::SLAVE)) else {
+            let Some(line) = roster.best_line(i) else { continue };
+            if !line.flags.has(NodeFlags::SLAVE) || roster.members[i].is_leftover {
                 continue;
-            };
+            }
             let master = line.master.and_then(|id| roster.find(id));
             let is_orphan = master.is_none() && self.claimed.len() < SLOTS;
             self.layout[i].master = master.map(|master| master as u32);
@@ -128,10 +129,12 @@ impl Shards {
         if free.is_empty() || self.claimed.is_empty() {
             return;
         }
-        for i in 0..self.layout.len() {
-            for (_, line) in
-                roster.lines(i).filter(|_| self.layout[i].master.is_none()).collect::<Vec<_>>()
-            {
+        // A master that has replied without claiming a slot has given it up.
+        let mut masters = Vec::from_iter(0..self.layout.len());
+        masters.retain(|&i| self.layout[i].master.is_none());
+        masters.sort_by_key(|&i| roster.own_line(i).is_none());
+        for i in masters {
+            for (_, line) in roster.lines(i) {
                 let believed = slots_of(line);
                 self.layout[i].slots.insert_all(&free.without(&free.without(&believed)));
                 free.remove_all(&believed);
@@ -159,7 +162,8 @@ impl Shards {
             let node = &self.layout[i];
             let is_seen = roster.lines(i).any(|(view, line)| view.sees(line));
             let has_master = node.master.is_some_and(|m| !self.layout[m as usize].slots.is_empty());
-            if !node.slots.is_empty() || has_master || is_seen && node.master.is_none() {
+            let is_idle = node.master.is_none() && (is_seen || roster.members[i].is_leftover);
+            if !node.slots.is_empty() || has_master || is_idle {
                 continue;
             }
             let replicas = |master: usize| {

@@ -1,5 +1,7 @@
 //! Finds the commands that make the tables of a healthy cluster differ as the real ones do.
 
+use std::collections::BTreeSet;
+
 use super::roster::{Roster, View};
 use super::shards::{Shards, slots_of};
 use crate::advice::diagnosis::{Kind, Problem};
@@ -22,7 +24,7 @@ pub(super) fn add(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
         ));
     }
     add_slot_views(picture, roster, shards);
-    add_open_slots(picture, roster);
+    add_open_slots(picture, roster, shards);
     add_strangers(picture, roster);
     let is_idle = |i: &usize| {
         let node = &picture.nodes[*i];
@@ -73,6 +75,9 @@ fn add_slot_views(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
                     picture.latest.push(picture.command(node, &line));
                     outdated.push(node);
                 }
+            } else if picture.nodes[node].tag.is_some() {
+                // No command can assign these slots, but the node's own can at least be given up.
+                unowned.insert_all(&wrong.without(&wrong.without(&shards.layout[node].slots)));
             }
         }
         for range in unowned.ranges() {
@@ -96,7 +101,7 @@ fn add_slot_views(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
     add_problem(picture, Kind::Unassigned, &[], free);
 }
 
-fn add_open_slots(picture: &mut Picture, roster: &Roster<'_>) {
+fn add_open_slots(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
     let mut nodes = Vec::new();
     let mut slots = SlotSet::default();
     for node in 0..picture.nodes.len() {
@@ -106,10 +111,7 @@ fn add_open_slots(picture: &mut Picture, roster: &Roster<'_>) {
         nodes.push(node);
         for open in line.open.iter().take(MOST_SLOTS) {
             slots.insert(open.slot());
-            let (state, other) = match *open {
-                OpenSlot::Migrating(_, to) => ("MIGRATING", to),
-                OpenSlot::Importing(_, from) => ("IMPORTING", from),
-            };
+            let (OpenSlot::Migrating(slot, other) | OpenSlot::Importing(slot, other)) = *open;
             // The other end may have been replaced by its replica, or forgotten.
             let shard = |i: usize| picture.nodes[i].master.unwrap_or(i);
             let master = shard(node);
@@ -118,9 +120,11 @@ fn add_open_slots(picture: &mut Picture, roster: &Roster<'_>) {
             else {
                 continue;
             };
-            let (slot, other) = (open.slot(), picture.name(other));
-            let mut lines = vec![format!("CLUSTER SETSLOT {slot} {state} {{{other}.id}}")];
-            if matches!(open, OpenSlot::Importing(..)) {
+            // A slot that has changed hands stays open, but cannot be opened in the same way.
+            let owns = shards.layout[master].slots.contains(slot) && slots_of(line).contains(slot);
+            let state = if owns { "MIGRATING" } else { "IMPORTING" };
+            let mut lines = vec![format!("CLUSTER SETSLOT {slot} {state} {{{}.id}}", picture.name(other))];
+            if matches!(open, OpenSlot::Importing(..)) && !owns {
                 // Some keys may have arrived already.
                 let mut keys = (0_u32..).map(|number| format!("moved-{number}"));
                 let key = keys.find(|key| key_slot(key.as_bytes()) == slot).unwrap_or_default();
@@ -135,22 +139,36 @@ fn add_open_slots(picture: &mut Picture, roster: &Roster<'_>) {
 }
 
 fn add_strangers(picture: &mut Picture, roster: &Roster<'_>) {
-    let mut strangers = Vec::new();
-    for node in picture.all(|node| node.runs() && !node.is_emptied) {
-        let Some(view) = view_of(roster, node) else { continue };
-        for (other, member) in roster.members.iter().enumerate() {
-            let is_unlisted = member.id.is_none() && member.address.is_some();
-            let is_own_master = picture.nodes[node].master == Some(other);
-            if view.line(member.id).is_some() || is_unlisted || is_own_master || view.is_check {
-                continue;
+    let mut strangers = BTreeSet::new();
+    let running = picture.all(|node| node.runs() && !node.is_emptied);
+    let lacks = |node: usize, other: usize| {
+        let member = &roster.members[other];
+        // The nodes that `redis-cli --cluster check` leaves out are known nonetheless.
+        let is_unlisted = member.id.is_none() && member.address.is_some() || member.is_leftover;
+        view_of(roster, node).is_some_and(|view| {
+            node != other && view.line(member.id).is_none() && !is_unlisted && !view.is_check
+        })
+    };
+    for &node in &running {
+        let unknown = Vec::from_iter((0..picture.nodes.len()).filter(|&other| lacks(node, other)));
+        let is_idle = picture.nodes[node].tag.is_none() && picture.nodes[node].master.is_none();
+        if is_idle && unknown.len() > 1 {
+            picture.latest.push(picture.command(node, "CLUSTER RESET"));
+            strangers.insert(node);
+            continue;
+        }
+        for other in unknown {
+            // Where CLUSTER FORGET spreads, a node that some still know has not been forgotten.
+            let spreads = picture.nodes[node].spec.rules.cluster.forget_gossiped;
+            let is_known = |&n: &usize| n != other && picture.nodes[n].master != Some(other) && !lacks(n, other);
+            if !(spreads && running.iter().any(is_known)) {
+                let line = format!("CLUSTER FORGET {{{}.id}}", picture.name(other));
+                picture.latest.push(picture.command(node, &line));
             }
-            let line = format!("CLUSTER FORGET {{{}.id}}", picture.name(other));
-            picture.latest.push(picture.command(node, &line));
-            let stranger = if view.table.nodes.len() == 1 { node } else { other };
-            if member.id.is_some() && !strangers.contains(&stranger) {
-                strangers.push(stranger);
+            if roster.members[other].id.is_some() {
+                strangers.insert(other);
             }
         }
     }
-    add_problem(picture, Kind::Strangers, &strangers, SlotSet::default());
+    add_problem(picture, Kind::Strangers, &Vec::from_iter(strangers), SlotSet::default());
 }
