@@ -117,7 +117,7 @@ impl<'a> Trials<'a> {
         let mut fallback = None;
         let answer = match self.choose(&all) {
             Some(chosen) => {
-printed.push(chosen);
+                printed.push(chosen);
                 if let Some(remedy) = self.fallback(chosen, &all) {
                     printed.push(remedy);
                     fallback = Some(self.plan(remedy, &all, ""));
@@ -193,13 +193,16 @@ printed.push(chosen);
 
     /// Returns the remedies that help, except those for when nothing can be repaired.
     fn complete(&self) -> impl Iterator<Item = usize> {
-        (0..self.candidates.len()).filter(|&i| self.candidates[i].intent != Intent::Fallback && self.improves(i))
+        (0..self.candidates.len())
+            .filter(|&i| self.candidates[i].intent != Intent::Fallback && self.improves(i))
     }
 
     /// Returns the outcome of the best remedy for one case.
     fn best(&self, case: usize) -> &Outcome {
         let outcomes = self.complete().map(|remedy| &self.candidates[remedy].outcomes[case]);
-        outcomes.min_by_key(|outcome| rank(outcome)).unwrap_or(&self.candidates[IDLE].outcomes[case])
+        outcomes
+            .min_by_key(|outcome| rank(outcome))
+            .unwrap_or(&self.candidates[IDLE].outcomes[case])
     }
 
     /// Returns the best of the remedies that are safe in all these cases, and that achieve in each
@@ -290,7 +293,7 @@ printed.push(chosen);
 
 /// Returns the steps that give a remedy its intent: the promotions, or the start of the masters.
 fn obvious_steps(intent: Intent, remedy: &Remedy, case: &Case, diagnosis: &Diagnosis) -> Vec<Step> {
-    let mut steps = remedy.steps.clone();
+    let mut steps: Vec<Step> = remedy.steps.iter().map(|step| step.plain().clone()).collect();
     if intent == Intent::Replace {
         steps.retain(Step::is_promotion);
         return steps;

@@ -16,7 +16,7 @@ const ROUNDS: usize = 5;
 pub(super) enum Intent {
     /// Leaves them to the deployment.
     Wait,
-    
+
     /// Brings them back as masters.
     Restore,
     /// Promotes replicas, and then brings them back.
@@ -152,7 +152,8 @@ impl Operator<'_> {
     /// act on what it was sent meanwhile before it learns of that.
     fn is_superseded(&self, node: HostId) -> bool {
         let w = self.world();
-        let is_frozen_master = w.hosts[node].paused && w.server(node).is_some_and(|s| s.is_master());
+        let is_frozen_master =
+            w.hosts[node].paused && w.server(node).is_some_and(|s| s.is_master());
         let is_replaced = || self.diagnosis().standing().is_writable();
         self.case.superseded.contains(&node) || is_frozen_master && is_replaced()
     }
@@ -162,7 +163,8 @@ impl Operator<'_> {
         if self.case.superseded.contains(&node) {
             return Step::Restart(node);
         }
-        let is_running_master = self.case.masters.contains(&node) && self.world().hosts[node].is_up();
+        let is_running_master =
+            self.case.masters.contains(&node) && self.world().hosts[node].is_up();
         if is_running_master { Step::Reconnect(node) } else { Step::BringBack(node) }
     }
 

@@ -130,10 +130,21 @@ impl Rehearsal {
         match step {
             Step::Wait(sign) => return self.wait(sign, limit),
             Step::Tool { .. } => return self.wait_until(limit, |w| w.tools().all(|t| t.is_done())),
+            Step::Insist(command, heirs) => return self.insist(command, heirs),
             Step::Sleep(time) => self.pass(*time),
             _ => {}
         }
         true
+    }
+
+    fn insist(&mut self, command: &Step, heirs: &[HostId]) -> bool {
+        let end = self.world.now() + calm(&self.world);
+        let is_promoted = Sign::IsMaster(heirs.to_vec());
+        while !is_promoted.shows(&self.world) && self.world.now() < end {
+            self.take(command);
+            self.pass(RETRY);
+        }
+        is_promoted.shows(&self.world)
     }
 
     pub fn wait(&mut self, sign: &Sign, limit: Dur) -> bool {

@@ -47,6 +47,8 @@ pub(crate) enum Step {
         arguments: Vec<Word>,
     },
     Wait(Sign),
+    /// Sends a command once per second until one of these nodes is a master.
+    Insist(Box<Step>, Vec<HostId>),
     Sleep(Dur),
 }
 
@@ -193,7 +195,7 @@ impl Step {
                 let words = words(vec!["--cluster", name], arguments);
                 vec![Action::RedisCli { words, answers: Vec::new() }]
             }
-            Step::Wait(_) | Step::Sleep(_) => Vec::new(),
+            Step::Wait(_) | Step::Insist(..) | Step::Sleep(_) => Vec::new(),
         }
     }
 
@@ -206,14 +208,22 @@ impl Step {
         }
     }
 
+    /// Returns the step without its repetitions.
+    pub fn plain(&self) -> &Step {
+        if let Step::Insist(command, _) = self { command } else { self }
+    }
+
     pub fn is_promotion(&self) -> bool {
         let promotes = |name: &str| name.contains("FAILOVER") || name.ends_with("NO ONE");
-        matches!(self, Step::Command { name, .. } if promotes(name))
+        matches!(self.plain(), Step::Command { name, .. } if promotes(name))
     }
 
     /// Returns whether the step is done on a machine or in the network, not with redis-cli.
     pub fn is_repair(&self) -> bool {
-        !matches!(self, Step::Command { .. } | Step::Tool { .. } | Step::Wait(_) | Step::Sleep(_))
+        !matches!(
+            self.plain(),
+            Step::Command { .. } | Step::Tool { .. } | Step::Wait(_) | Step::Sleep(_)
+        )
     }
 }
 

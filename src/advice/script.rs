@@ -17,20 +17,8 @@ const WAIT_FOR: &str =
 pub(crate) fn lines(remedy: &Remedy, directory: &Directory) -> Vec<String> {
     let mut script = Script { directory, variables: BTreeMap::new(), waits: false };
     let mut body = Vec::new();
-    for steps in remedy.steps.chunk_by(|a, b| a.is_repair() && is_alike(a, b)) {
-        match &steps[0] {
-            Step::Command { node, name, arguments } => {
-                let words = script.words(&name.to_lowercase(), arguments);
-                body.push(format!("{} {words}", script.cli(*node)));
-            }
-            Step::Tool { name, arguments } => {
-                let tls = if directory.entries.iter().any(|e| e.is_tls) { " --tls" } else { "" };
-                body.push(format!("redis-cli{tls} --cluster {}", script.words(name, arguments)));
-            }
-            Step::Wait(sign) => body.push(script.wait(sign)),
-            Step::Sleep(time) => body.push(format!("sleep {}", time.as_ms().div_ceil(1000))),
-            _ => body.extend(steps.iter().filter_map(|step| comment(step, directory))),
-        }
+    for step in &remedy.steps {
+        body.extend(script.lines(step));
     }
     let mut lines: Vec<String> = script.variables.into_values().collect();
     if script.waits {
@@ -48,7 +36,10 @@ fn comment(step: &Step, directory: &Directory) -> Option<String> {
         }
         Step::Restart(node) => {
             let name = directory.names(&[*node]);
-            tr!("kill {name} if it runs, then start and reconnect it", "如果 {name} 还在运行就杀死它，然后启动它并确保网络连通")
+            tr!(
+                "kill {name} if it runs, then start and reconnect it",
+                "如果 {name} 还在运行就杀死它，然后启动它并确保网络连通"
+            )
         }
         _ => clause(std::slice::from_ref(step), directory)?,
     };
@@ -66,7 +57,7 @@ pub(crate) fn sentence(clause: &str) -> String {
 /// Returns what a remedy does, as one clause for each group of similar steps.
 pub(crate) fn clauses(remedy: &Remedy, directory: &Directory) -> Vec<String> {
     let mut clauses = Vec::new();
-    let mut steps = remedy.steps.clone();
+    let mut steps: Vec<Step> = remedy.steps.iter().map(|step| step.plain().clone()).collect();
     // A wait for a master that no step has promoted is a wait for the deployment's own failover.
     let is_own = !steps.iter().any(Step::is_promotion);
     steps.retain(|step| {
@@ -100,7 +91,7 @@ pub(super) fn clause(steps: &[Step], directory: &Directory) -> Option<String> {
             | Step::Reconnect(node)
             | Step::FreeDisk(node)
             | Step::Command { node, .. } => nodes.extend([node]),
-            Step::Tool { .. } | Step::Wait(_) | Step::Sleep(_) => {}
+            Step::Tool { .. } | Step::Wait(_) | Step::Insist(..) | Step::Sleep(_) => {}
         }
     }
     let names = directory.names(&Vec::from_iter(nodes));
@@ -117,7 +108,7 @@ pub(super) fn clause(steps: &[Step], directory: &Directory) -> Option<String> {
             tr!("run `redis-cli --cluster {name}`", "执行 `redis-cli --cluster {name}`")
         }
         Step::Wait(Sign::IsMaster(_)) => tr!("wait for the failover", "等待故障转移完成"),
-        Step::Wait(_) | Step::Sleep(_) => return None,
+        Step::Wait(_) | Step::Insist(..) | Step::Sleep(_) => return None,
     })
 }
 
@@ -130,6 +121,35 @@ struct Script<'a> {
 }
 
 impl Script<'_> {
+    fn lines(&mut self, step: &Step) -> Vec<String> {
+        match step {
+            Step::Command { node, name, arguments } => {
+                let words = self.words(&name.to_lowercase(), arguments);
+                vec![format!("{} {words}", self.cli(*node))]
+            }
+            Step::Tool { name, arguments } => {
+                let has_tls = self.directory.entries.iter().any(|entry| entry.is_tls);
+                let tls = if has_tls { " --tls" } else { "" };
+                vec![format!("redis-cli{tls} --cluster {}", self.words(name, arguments))]
+            }
+            Step::Wait(Sign::IsMaster(heirs)) if heirs.len() > 1 => {
+                vec![self.until_promoted(heirs), "do sleep 1; done".into()]
+            }
+            Step::Wait(sign) => vec![self.wait(sign)],
+            Step::Insist(command, heirs) => {
+                let command = self.lines(command).join("; ");
+                vec![self.until_promoted(heirs), format!("do {command}; sleep 1; done")]
+            }
+            Step::Sleep(time) => vec![format!("sleep {}", time.as_ms().div_ceil(1000))],
+            _ => Vec::from_iter(comment(step, self.directory)),
+        }
+    }
+
+    fn until_promoted(&mut self, heirs: &[HostId]) -> String {
+        let asks: Vec<String> = heirs.iter().map(|&heir| self.cli(heir) + " info;").collect();
+        format!("until {{ {} }} | grep -q role:master", asks.join(" "))
+    }
+
     /// Returns the command that connects to a node.
     fn cli(&mut self, node: HostId) -> String {
         let entry = self.directory.entry(node);
@@ -205,11 +225,6 @@ impl Script<'_> {
 
     fn wait(&mut self, sign: &Sign) -> String {
         let (text, node, question) = match sign {
-            Sign::IsMaster(nodes) if nodes.len() > 1 => {
-                let asks: Vec<String> = nodes.iter().map(|&n| self.cli(n) + " info;").collect();
-                let asks = asks.join(" ");
-                return format!("until {{ {asks} }} | grep -q role:master; do sleep 1; done");
-            }
             Sign::IsMaster(nodes) => ("role:master".into(), nodes[0], "info"),
             Sign::Replies(node) => ("PONG".into(), *node, "ping"),
             Sign::IsReplica(node) => ("role:slave".into(), *node, "info"),

@@ -167,7 +167,11 @@ impl Case<'_> {
         if self.slotscope("ingest logs").contains("slotscope what-if redis://") {
             // What is untrue of that answer is counted there.
             let is_enough = *after_asking_all == End::HealthyAtOnce;
-            return if is_enough { End::HealthyAfterQuestion } else { End::NotHealthy(String::new()) };
+            return if is_enough {
+                End::HealthyAfterQuestion
+            } else {
+                End::NotHealthy(String::new())
+            };
         }
         let is_healthy = self.truth.clone().comes_true(Truth::is_healthy);
         if is_healthy { End::HealthyAtOnce } else { End::NotHealthy(String::new()) }
@@ -202,8 +206,7 @@ impl Case<'_> {
         }
         end
     }
-
-    }
+}
 
 /// Compares what the advice has promised with what has happened.
 fn judge(
@@ -224,7 +227,9 @@ fn judge(
     if promise != "nothing" && ends_outage && !after.is_writable() {
         return End::Untrue(format!("clients cannot write after the plan ({state})"));
     }
-    if promise == "health" && plan["standing"] == "healthy" && !is_healthy && !after.has_outcasts() { return End::Untrue(format!("it is not healthy after the plan ({state})"));
+    if promise == "health" && plan["standing"] == "healthy" && !is_healthy && !after.has_outcasts()
+    {
+        return End::Untrue(format!("it is not healthy after the plan ({state})"));
     }
     after.pass(Dur::secs(5));
     if is_healthy && followed.is_ok() { End::HealthyAtOnce } else { End::NotHealthy(state) }

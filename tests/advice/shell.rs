@@ -18,7 +18,7 @@ pub struct Shell<'a> {
 impl Shell<'_> {
     /// Follows a plan. The error is the line at which the operator gave up.
     pub fn follow(&mut self, script: &[&str]) -> Result<(), String> {
-        for line in script {
+        for line in script.join("\n").replace("\ndo ", "; do ").lines() {
             if self.run(line).is_none() {
                 return Err(line.to_string());
             }
@@ -53,14 +53,15 @@ impl Shell<'_> {
         }
         if let Some(rest) = line.strip_prefix("until { ") {
             let (commands, rest) = rest.split_once(" } | grep -q ")?;
-            let commands = commands.split(';').filter(|command| !command.trim().is_empty());
-            let commands: Option<Vec<_>> = commands.map(|command| self.words(command)).collect();
-            return self.wait(rest.split(';').next()?, &commands?);
+            let (text, body) = rest.strip_suffix("sleep 1; done")?.split_once("; do ")?;
+            let commands = self.commands(commands)?;
+            let body = self.commands(body)?;
+            return self.wait(text, &commands, &body);
         }
         let words = self.words(line)?;
         match &*words[0] {
             "sleep" => self.truth.pass(Dur::secs(words[1].parse().ok()?)),
-            "wait_for" => self.wait(&words[1], &[words[2..].to_vec()])?,
+            "wait_for" => self.wait(&words[1], &[words[2..].to_vec()], &[])?,
             _ => drop(self.redis_cli(&words)?),
         }
         Some(())
@@ -80,12 +81,21 @@ impl Shell<'_> {
         shlex::split(&line)
     }
 
-    fn wait(&mut self, text: &str, commands: &[Vec<String>]) -> Option<()> {
+    fn commands(&mut self, list: &str) -> Option<Vec<Vec<String>>> {
+        let commands = list.split(';').filter(|command| !command.trim().is_empty());
+        commands.map(|command| self.words(command)).collect()
+    }
+
+    /// Repeats `body` until one of the commands prints `text`.
+    fn wait(&mut self, text: &str, commands: &[Vec<String>], body: &[Vec<String>]) -> Option<()> {
         for _ in 0..PATIENCE {
             for command in commands {
                 if self.redis_cli(command)?.lines().any(|line| matches(text, line)) {
                     return Some(());
                 }
+            }
+            for command in body {
+                self.redis_cli(command)?;
             }
             self.truth.pass(Dur::secs(1));
         }
@@ -130,12 +140,16 @@ impl Shell<'_> {
         } else if comment.starts_with("Repair the network of ") {
             reconnect(everybody.clone())
         } else if let Some(node) = name("Start, resume or reconnect ") {
-            let revive = [Action::Resume { node: node.clone() }, Action::Start { node: node.clone(), wipe: false }];
+            let revive = [
+                Action::Resume { node: node.clone() },
+                Action::Start { node: node.clone(), wipe: false },
+            ];
             [&reconnect(vec![node])[..], &revive].concat()
         } else if let Some(node) = name("Resume or reconnect ") {
             [reconnect(vec![node.clone()]), vec![Action::Resume { node }]].concat()
         } else if let Some(node) = name("Kill ") {
-            [vec![Action::Restart { node: node.clone(), wipe: false }], reconnect(vec![node])].concat()
+            [vec![Action::Restart { node: node.clone(), wipe: false }], reconnect(vec![node])]
+                .concat()
         } else if let Some(node) = name("Start ") {
             vec![Action::Start { node, wipe: false }]
         } else if let Some(node) = name("Resume ") {

@@ -157,8 +157,7 @@ fn change_slots(
     slots: &SlotSet,
     [one_by_one, by_range]: [&'static str; 2],
 ) {
-    let has_ranges =
-        operator.world().hosts[node].rules.version >= Version::REDIS_70;
+    let has_ranges = operator.world().hosts[node].rules.version >= Version::REDIS_70;
     if slots.len() > FEW_SLOTS && has_ranges {
         let ranges = slots.ranges();
         let ends = ranges.iter().flat_map(|range| [range.start(), range.end()]);

@@ -5,19 +5,15 @@ use super::family::{Family, active, master_of};
 use crate::advice::diagnosis::{Kind, Standing};
 use crate::advice::operator::{Approach, Intent, Operator, sides};
 use crate::advice::remedy::{Sign, Step, Word, password};
-use crate::base::Dur;
+
 use crate::explain::copies::{has_all_of, holders};
 use crate::params::MonitorConf;
 use crate::redis::users::DEFAULT;
 use crate::trace::HostId;
 use crate::world::World;
 
-/// The time that sentinels need to reconnect to a server, and to read its INFO.
-const RECONNECTION: Dur = Dur::secs(3);
-
 pub(in crate::advice) const APPROACHES: &[Approach] = &[
     (Intent::Wait, wait_for_failovers),
-    
     (Intent::Restore, restore_the_masters),
     (Intent::Replace, |operator| order_failovers(operator).and_then(|()| restore(operator))),
     (Intent::Replace, |operator| promote_by_hand(operator, richest)),
@@ -71,7 +67,8 @@ fn restore_the_masters(operator: &mut Operator<'_>) -> Option<()> {
 /// Brings everything back as it is, the masters first.
 fn restore(operator: &mut Operator<'_>) -> Option<()> {
     operator.repair_running_nodes()?;
-    let is_promoted = |step: &Step| matches!(step, Step::Wait(Sign::IsMaster(_)));
+    let is_promoted =
+        |step: &Step| matches!(step, Step::Wait(Sign::IsMaster(_)) | Step::Insist(..));
     if !operator.steps().iter().any(is_promoted) {
         let w = operator.world();
         let heads: Vec<HostId> = Family::all(w).iter().map(|family| family.head(w)).collect();
@@ -88,11 +85,7 @@ fn order_failovers(operator: &mut Operator<'_>) -> Option<()> {
     let families = headless(operator);
     families.first()?;
     for family in families {
-        let steps = operator.steps().len();
         admit_sentinels(operator, &family);
-        if operator.steps().len() > steps {
-            operator.take(Step::Sleep(RECONNECTION));
-        }
         let w = operator.world();
         let heirs = family.replicas(w);
         heirs.first()?;
@@ -101,8 +94,10 @@ fn order_failovers(operator: &mut Operator<'_>) -> Option<()> {
         };
         let watchers = family.watchers(w).map(|(sentinel, ..)| sentinel);
         let sentinel = watchers.min_by_key(|&sentinel| std::cmp::Reverse(reached(sentinel)))?;
-        operator.command(sentinel, "SENTINEL FAILOVER", [Word::of(&family.group)]);
-        operator.expect(Sign::IsMaster(heirs))?;
+        // A sentinel refuses while its last INFO from the replicas is more than 5 s old.
+        let arguments = vec![Word::of(&family.group)];
+        let command = Step::Command { node: sentinel, name: "SENTINEL FAILOVER", arguments };
+        operator.take(Step::Insist(Box::new(command), heirs))?;
         wait_for_the_switch(operator, &family)?;
     }
     Some(())
@@ -162,7 +157,7 @@ fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Option<()> {
 /// Mends what is still wrong when all nodes run.
 fn mend(operator: &mut Operator<'_>) -> Option<()> {
     // No step may name a master that the sentinels were free to choose.
-    let is_choice = |step: &Step| matches!(step, Step::Wait(Sign::IsMaster(all)) if all.len() > 1);
+    let is_choice = |step: &Step| matches!(step, Step::Wait(Sign::IsMaster(all)) | Step::Insist(_, all) if all.len() > 1);
     if operator.steps().iter().any(is_choice) {
         return Some(());
     }

@@ -18,6 +18,8 @@ pub(super) enum Task {
         shown: String,
     },
     Wait(Sign),
+    /// A wait during which the line before it has to be repeated.
+    Repeat(Sign),
     Sleep(Dur),
 }
 
@@ -28,6 +30,10 @@ pub(super) fn all(remedy: &Remedy, world: &World) -> Vec<Task> {
         match step {
             Step::Wait(sign) => tasks.push(Task::Wait(sign.clone())),
             Step::Sleep(time) => tasks.push(Task::Sleep(*time)),
+            Step::Insist(command, heirs) => {
+                tasks.extend(all(&Remedy { steps: vec![Step::clone(command)] }, world));
+                tasks.push(Task::Repeat(Sign::IsMaster(heirs.clone())));
+            }
             _ => {
                 let public = actions(&without_passwords(step), world);
                 for (action, public) in actions(step, world).into_iter().zip(public) {
@@ -89,7 +95,7 @@ impl Task {
     pub fn line(&self) -> Option<&str> {
         match self {
             Task::Type { shown, .. } => Some(shown),
-            Task::Wait(_) | Task::Sleep(_) => None,
+            Task::Wait(_) | Task::Repeat(_) | Task::Sleep(_) => None,
         }
     }
 
@@ -106,7 +112,7 @@ impl Task {
     pub fn is_over(&self, world: &World, since: SimTime) -> bool {
         match self {
             Task::Type { .. } => false,
-            Task::Wait(sign) => sign.shows(world),
+            Task::Wait(sign) | Task::Repeat(sign) => sign.shows(world),
             Task::Sleep(time) => world.now() >= since + *time,
         }
     }
@@ -115,6 +121,10 @@ impl Task {
         match self {
             Task::Type { shown, .. } => shown.clone(),
             Task::Wait(sign) => wait_for(sign, directory),
+            Task::Repeat(sign) => {
+                let wait = wait_for(sign, directory);
+                tr!("repeat that if it is refused, and {wait}", "如果被拒绝就再试，并{wait}")
+            }
             Task::Sleep(time) => tr!("wait for {}", "等待 {}", time.rounded()),
         }
     }

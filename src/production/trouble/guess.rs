@@ -67,7 +67,9 @@ impl Guess {
                 guesses.push(Guess { fate, has_files: false, twist: None });
             }
         }
-        let mut add = |twist| guesses.push(Guess { fate: Fate::Stopped, has_files: true, twist: Some(twist) });
+        let mut add = |twist| {
+            guesses.push(Guess { fate: Fate::Stopped, has_files: true, twist: Some(twist) })
+        };
         let heirs: Vec<Vec<&Node>> = picture.heirs().collect();
         if heirs.iter().flatten().any(|heir| heir.keys().is_none()) {
             add(Twist::ReplicasEmpty);

@@ -267,8 +267,7 @@ impl History<'_> {
                 (Presence::Frozen, _) | (Presence::Silent, Fate::Frozen) => {
                     self.act(Action::Pause { node: name });
                 }
-                (Presence::Stopped, _)
-                | (_, Fate::Stopped) => {
+                (Presence::Stopped, _) | (_, Fate::Stopped) => {
                     self.act(Action::Kill { node: name });
                     if !self.guess.has_files && node.tag.is_some() {
                         self.remove_data(i);

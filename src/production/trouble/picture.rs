@@ -219,7 +219,8 @@ impl Node {
     fn has_lost_touch(&self) -> bool {
         let down = self.number("master_link_down_since_seconds");
         let down = if self.has_restarted() { self.number("uptime_in_seconds") } else { down };
-        let silence = if self.is_link_down() { down } else { self.number("master_last_io_seconds_ago") };
+        let silence =
+            if self.is_link_down() { down } else { self.number("master_last_io_seconds_ago") };
         silence > Some(LONG_SILENCE_S) && self.field("master_sync_in_progress") != Some("1")
     }
 }
@@ -278,9 +279,15 @@ impl Picture {
     pub fn is_troubled(&self, master: usize) -> bool {
         let is_troubled = |member: usize| {
             let node = &self.nodes[member];
-            !node.runs() || node.is_emptied || node.has_moved || node.is_link_down() || self.is_cut(member)
+            !node.runs()
+                || node.is_emptied
+                || node.has_moved
+                || node.is_link_down()
+                || self.is_cut(member)
         };
-        self.group.is_some() || is_troubled(master) || self.replicas(master).into_iter().any(is_troubled)
+        self.group.is_some()
+            || is_troubled(master)
+            || self.replicas(master).into_iter().any(is_troubled)
     }
 
     fn is_cut(&self, node: usize) -> bool {
@@ -297,11 +304,13 @@ impl Picture {
             // A master that has stopped had whatever it sent to its replicas.
             return had.runs() && had.master == Some(holder);
         }
-        let (Some(history), Some(_)) = (had.field("master_replid"), has.field("master_replid")) else {
+        let (Some(history), Some(_)) = (had.field("master_replid"), has.field("master_replid"))
+        else {
             let is_apart = |i: usize| {
                 let node = &self.nodes[i];
                 let has_master = node.master.is_some_and(|master| self.nodes[master].runs());
-                self.is_cut(i) || has_master && (node.is_link_down() || node.field("role") == Some("master"))
+                self.is_cut(i)
+                    || has_master && (node.is_link_down() || node.field("role") == Some("master"))
             };
             return !is_apart(holder) && !is_apart(other) && !has.is_emptied;
         };
@@ -310,7 +319,8 @@ impl Picture {
             let follows = has.field("master_link_status") == Some("up") && !self.is_cut(holder);
             return follows || has.field("role") == Some("master") || has.offset() >= had.offset();
         }
-        has.field("master_replid2") == Some(history) && has.number("second_repl_offset") > had.offset()
+        has.field("master_replid2") == Some(history)
+            && has.number("second_repl_offset") > had.offset()
     }
 
     pub fn name(&self, node: usize) -> String {
@@ -356,10 +366,14 @@ impl Picture {
             let is_followed = |&master: &usize| {
                 let master = &self.nodes[master];
                 let address = master.entry.address.as_ref();
-                let is_there = |(host, port): &(String, u16)| followed == Some((host, &port.to_string()));
-                master.runs() && master.field("role") != Some("slave") && address.is_some_and(is_there)
+                let is_there =
+                    |(host, port): &(String, u16)| followed == Some((host, &port.to_string()));
+                master.runs()
+                    && master.field("role") != Some("slave")
+                    && address.is_some_and(is_there)
             };
-            self.cuts.extend((0..self.nodes.len()).find(is_followed).map(|master| (replica, master)));
+            self.cuts
+                .extend((0..self.nodes.len()).find(is_followed).map(|master| (replica, master)));
         }
         let is = |presence: Presence| {
             move |node: &Node| node.presence == presence && node.entry.address.is_some()

@@ -196,7 +196,10 @@ impl Trouble {
         let reason = match self.promise() {
             Promise::Health => return,
             _ if self.is_open() => {
-                tr!("Not all nodes were asked, so ask them afterwards:", "还有节点没有问过，所以事后请询问全部节点：")
+                tr!(
+                    "Not all nodes were asked, so ask them afterwards:",
+                    "还有节点没有问过，所以事后请询问全部节点："
+                )
             }
             Promise::Writes => tr!(
                 "A node that did not reply may hide more, so ask again afterwards:",

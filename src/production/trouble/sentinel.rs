@@ -50,7 +50,8 @@ fn is_rejected(record: &Fields) -> bool {
 
 /// Returns whether the process of a record says that it is a replica.
 fn is_replica(record: &Fields, evidence: &Evidence) -> bool {
-    let own = evidence.witnesses.iter().find(|witness| witness.address == Address::of_record(record));
+    let own =
+        evidence.witnesses.iter().find(|witness| witness.address == Address::of_record(record));
     let role = own.and_then(|witness| witness.fields.get("role")).or(record.get("role-reported"));
     role.is_some_and(|role| role == "slave")
 }
@@ -73,7 +74,9 @@ impl<'a> Roster<'a> {
         };
         let mut views: Vec<View<'_>> = evidence.witnesses.iter().filter_map(view).collect();
         // The master of the oldest configuration is the one that was there when all was well.
-        views.sort_by_key(|view| (is_replica(view.master, evidence), number(view.master, "config-epoch")));
+        views.sort_by_key(|view| {
+            (is_replica(view.master, evidence), number(view.master, "config-epoch"))
+        });
         let records = || views.iter().flat_map(|view| &view.witness.records);
         let mut addresses = vec![Some(Address::of_record(views.first()?.master)?)];
         let add = |addresses: &mut Vec<Option<Address>>, address: Option<Address>| {
@@ -91,12 +94,14 @@ impl<'a> Roster<'a> {
             }
         }
         // Of a process that nobody lists and that does not reply, only the port says what it is.
-        let sentinels = records().filter(|record| has_flag(record, "sentinel")).filter_map(Address::of_record);
+        let sentinels =
+            records().filter(|record| has_flag(record, "sentinel")).filter_map(Address::of_record);
         let asked = views.iter().filter_map(|view| view.witness.address.clone());
         let ports: BTreeSet<u16> = sentinels.chain(asked).map(|at| at.port).collect();
         let silent = evidence.witnesses.iter().filter(|witness| witness.silence.is_some());
-        let (silent_sentinels, silent_servers): (Vec<Address>, Vec<Address>) =
-            silent.filter_map(|witness| witness.address.clone()).partition(|at| ports.contains(&at.port) || at.port >= SENTINEL_PORT);
+        let (silent_sentinels, silent_servers): (Vec<Address>, Vec<Address>) = silent
+            .filter_map(|witness| witness.address.clone())
+            .partition(|at| ports.contains(&at.port) || at.port >= SENTINEL_PORT);
         for address in silent_servers {
             add(&mut addresses, Some(address));
         }
@@ -337,14 +342,18 @@ fn add_roles(picture: &mut Picture, roster: &Roster<'_>) {
     let group = picture.group.clone().unwrap_or_default();
     let order = |sentinel: usize, command: &str, rest: &[&str]| {
         let words = [&["SENTINEL", command, &group], rest].concat();
-        Action::Command { node: format!("s{}", sentinel + 1 - roster.servers), words: words.into_iter().map(Into::into).collect() }
+        Action::Command {
+            node: format!("s{}", sentinel + 1 - roster.servers),
+            words: words.into_iter().map(Into::into).collect(),
+        }
     };
     let epoch = |view: &View<'_>| number(view.master, "config-epoch");
     let mut named = 0;
     let mut masters = BTreeSet::from([0]);
     for (view, &sentinel) in roster.views.iter().zip(&roster.owners) {
         let master = roster.find(Address::of_record(view.master)).unwrap_or(0);
-        let is_newer = epoch(view) > epoch(&roster.views[0]) && !is_replica(view.master, roster.evidence);
+        let is_newer =
+            epoch(view) > epoch(&roster.views[0]) && !is_replica(view.master, roster.evidence);
         masters.insert(master);
         if master == 0 || master == named {
             continue;
@@ -358,20 +367,36 @@ fn add_roles(picture: &mut Picture, roster: &Roster<'_>) {
             continue;
         }
         // Without a newer epoch on either side, nothing corrects the sentinel.
-        let Some(own) = picture.nodes[sentinel].spec.sentinel.as_ref().map(|conf| &conf.masters[0]) else {
+        let Some(own) = picture.nodes[sentinel].spec.sentinel.as_ref().map(|conf| &conf.masters[0])
+        else {
             continue;
         };
         let [ip, port] = [picture.nodes[master].spec.ip.to_string(), PORT.to_string()];
-        let [quorum, down_after, timeout] = [own.quorum, own.down_after_ms, own.failover_timeout_ms].map(|n| n.to_string());
+        let [quorum, down_after, timeout] =
+            [own.quorum, own.down_after_ms, own.failover_timeout_ms].map(|n| n.to_string());
         picture.latest.extend([
             order(sentinel, "REMOVE", &[]),
             order(sentinel, "MONITOR", &[&ip, &port, &quorum]),
-            order(sentinel, "SET", &["auth-pass", PASSWORD, "down-after-milliseconds", &down_after, "failover-timeout", &timeout]),
+            order(
+                sentinel,
+                "SET",
+                &[
+                    "auth-pass",
+                    PASSWORD,
+                    "down-after-milliseconds",
+                    &down_after,
+                    "failover-timeout",
+                    &timeout,
+                ],
+            ),
         ]);
     }
     if masters.len() > 1 {
         let masters = picture.names(&Vec::from_iter(masters));
-        picture.facts.push(tr!("the sentinels name different masters: {masters}", "各哨兵指向不同的主节点：{masters}"));
+        picture.facts.push(tr!(
+            "the sentinels name different masters: {masters}",
+            "各哨兵指向不同的主节点：{masters}"
+        ));
     }
     for server in picture.all(|node| node.runs() && !node.is_sentinel()).into_iter().rev() {
         let name = picture.names(&[server]);

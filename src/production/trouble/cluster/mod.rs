@@ -51,9 +51,15 @@ pub(super) fn picture(evidence: &Evidence, assumed: Assumptions) -> Picture {
     views::add(&mut picture, &roster, &shards);
     // Leftovers are common, and harmless enough not to get in the way of a quick look.
     if picture.is_complete() || !picture.facts.is_empty() {
-        picture.add_fact(|node| node.presence == Presence::Gone, |names| {
-            tr!("the tables still list {names}, but no node has such an id", "节点表里还留着 {names}，但已经没有节点使用这样的 ID")
-        });
+        picture.add_fact(
+            |node| node.presence == Presence::Gone,
+            |names| {
+                tr!(
+                    "the tables still list {names}, but no node has such an id",
+                    "节点表里还留着 {names}，但已经没有节点使用这样的 ID"
+                )
+            },
+        );
     }
     picture
 }
@@ -75,7 +81,7 @@ fn node(
     if member.is_leftover {
         node.presence = Presence::Gone;
         node.entry.former_id = id;
-        
+
         return node;
     }
     let lines = || roster.lines(i);
@@ -92,7 +98,8 @@ fn node(
         node.is_emptied = true;
         node.presence = Presence::Running;
     }
-    let is_bare_master = |line: &NodeLine| line.flags.has(NodeFlags::MASTER) && line.slots.is_empty();
+    let is_bare_master =
+        |line: &NodeLine| line.flags.has(NodeFlags::MASTER) && line.slots.is_empty();
     node.is_superseded = matches!(node.presence, Presence::Frozen | Presence::Silent)
         && lines().all(|(_, line)| is_bare_master(line))
         && lines().any(|(view, _)| view.sees_majority());
@@ -110,7 +117,7 @@ fn node(
 
     let age = node.number("master_link_down_since_seconds").unwrap_or(0).max(0) as u64;
     let conf = node.conf();
-    
+
     let declines = lines().any(|(_, line)| line.flags.has(NodeFlags::NOFAILOVER));
     conf.cluster_replica_no_failover = declines || is_too_old(conf, age);
     node
@@ -143,7 +150,12 @@ fn add_age(picture: &mut Picture, roster: &Roster, timeout: Dur) {
     let settled = timeout * 2 + Dur::secs(5);
     let lost = picture.all(|node| node.tag.is_some() && (!node.runs() || node.is_emptied));
     let ages: Vec<Dur> = lost.iter().map(|&master| age_of(master).unwrap_or_default()).collect();
-    let oldest = picture.all(|node| node.presence != Presence::Gone).into_iter().filter_map(age_of).max().unwrap_or_default();
+    let oldest = picture
+        .all(|node| node.presence != Presence::Gone)
+        .into_iter()
+        .filter_map(age_of)
+        .max()
+        .unwrap_or_default();
     let age = ages.iter().copied().min().unwrap_or(oldest);
     // A more recent failure is simulated from before its detection, so that no forecast is early.
     picture.age = if age >= settled { settled } else { age.min(Dur(timeout.0 / 2)) };
@@ -169,7 +181,10 @@ fn add_age(picture: &mut Picture, roster: &Roster, timeout: Dur) {
 
 fn add_facts(picture: &mut Picture, roster: &Roster) {
     let witnesses = picture.witnesses();
-    if picture.all(|node| node.presence.is_unsure()).len() > 1 && picture.all(Node::runs) == witnesses && witnesses.len() == 1 {
+    if picture.all(|node| node.presence.is_unsure()).len() > 1
+        && picture.all(Node::runs) == witnesses
+        && witnesses.len() == 1
+    {
         let witness = picture.names(&witnesses);
         picture.facts =
             vec![tr!("{witness} reaches no other node", "{witness} 连不上任何其他节点")];

@@ -128,7 +128,8 @@ impl<'a> Roster<'a> {
     /// Returns a member's own line, or else the newest one that credits it with the fewest slots.
     pub fn best_line(&self, member: usize) -> Option<&'a NodeLine> {
         let lines = self.lines(member).map(|(_, line)| line);
-        self.own_line(member).or(lines.max_by_key(|line| (line.epoch, Reverse(slots_of(line).len()))))
+        self.own_line(member)
+            .or(lines.max_by_key(|line| (line.epoch, Reverse(slots_of(line).len()))))
     }
 
     fn add_members(&mut self) {
@@ -235,7 +236,8 @@ impl<'a> Roster<'a> {
             is_gone && (member.is_replaced || has_successor()) && !self.matters(i)
         };
         for i in Vec::from_iter((0..self.members.len()).filter(|&i| is_leftover(i))) {
-            self.members[i] = Member { id: self.members[i].id, is_leftover: true, ..Member::default() };
+            self.members[i] =
+                Member { id: self.members[i].id, is_leftover: true, ..Member::default() };
         }
     }
 }

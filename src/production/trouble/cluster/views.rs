@@ -123,7 +123,8 @@ fn add_open_slots(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
             // A slot that has changed hands stays open, but cannot be opened in the same way.
             let owns = shards.layout[master].slots.contains(slot) && slots_of(line).contains(slot);
             let state = if owns { "MIGRATING" } else { "IMPORTING" };
-            let mut lines = vec![format!("CLUSTER SETSLOT {slot} {state} {{{}.id}}", picture.name(other))];
+            let mut lines =
+                vec![format!("CLUSTER SETSLOT {slot} {state} {{{}.id}}", picture.name(other))];
             if matches!(open, OpenSlot::Importing(..)) && !owns {
                 // Some keys may have arrived already.
                 let mut keys = (0_u32..).map(|number| format!("moved-{number}"));
@@ -160,7 +161,9 @@ fn add_strangers(picture: &mut Picture, roster: &Roster<'_>) {
         for other in unknown {
             // Where CLUSTER FORGET spreads, a node that some still know has not been forgotten.
             let spreads = picture.nodes[node].spec.rules.cluster.forget_gossiped;
-            let is_known = |&n: &usize| n != other && picture.nodes[n].master != Some(other) && !lacks(n, other);
+            let is_known = |&n: &usize| {
+                n != other && picture.nodes[n].master != Some(other) && !lacks(n, other)
+            };
             if !(spreads && running.iter().any(is_known)) {
                 let line = format!("CLUSTER FORGET {{{}.id}}", picture.name(other));
                 picture.latest.push(picture.command(node, &line));
