@@ -53,8 +53,8 @@ pub(crate) struct Case {
     pub silent: Vec<HostId>,
     /// The silent nodes that were masters when they were last seen.
     pub masters: Vec<HostId>,
-    /// The silent nodes that are known to have been replaced as masters.
-    pub superseded: Vec<HostId>,
+    /// The silent nodes that will only copy the data of a running master when they are back.
+    pub dispensable: Vec<HostId>,
     /// The nodes that may have writes which the world lacks, each with the nodes that certainly
     /// have them too. Unless one of those ends as a master, the writes count as discarded.
     pub unchecked: BTreeMap<HostId, Vec<HostId>>,
@@ -77,7 +77,7 @@ impl Case {
             book: None,
             silent: Vec::new(),
             masters: Vec::new(),
-            superseded: Vec::new(),
+            dispensable: Vec::new(),
             unchecked: BTreeMap::new(),
             supposition: String::new(),
             finding: Some(String::new()),

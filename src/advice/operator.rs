@@ -131,7 +131,7 @@ impl Operator<'_> {
         let mut absent = nodes.to_vec();
         absent.retain(|&node| !self.world().hosts[node].is_active());
         for &node in &absent {
-            let step = if self.is_superseded(node) {
+            let step = if self.is_dispensable(node) {
                 Step::Restart(node)
             } else if self.case.silent.contains(&node) {
                 self.revival(node)
@@ -148,19 +148,19 @@ impl Operator<'_> {
         Some(())
     }
 
-    /// Returns whether a node may be a frozen master that has been replaced. If it woke up, it would
-    /// act on what it was sent meanwhile before it learns of that.
-    fn is_superseded(&self, node: HostId) -> bool {
+    /// Returns whether a node may be frozen, and has nothing that is still needed. If it woke up, it
+    /// would act on what it was sent meanwhile, before it learns what has changed.
+    fn is_dispensable(&self, node: HostId) -> bool {
         let w = self.world();
         let is_frozen_master =
             w.hosts[node].paused && w.server(node).is_some_and(|s| s.is_master());
         let is_replaced = || self.diagnosis().standing().is_writable();
-        self.case.superseded.contains(&node) || is_frozen_master && is_replaced()
+        self.case.dispensable.contains(&node) || is_frozen_master && is_replaced()
     }
 
     /// Returns the step for a silent node. It does not start a master that is thought to run.
     fn revival(&self, node: HostId) -> Step {
-        if self.case.superseded.contains(&node) {
+        if self.case.dispensable.contains(&node) {
             return Step::Restart(node);
         }
         let is_running_master =

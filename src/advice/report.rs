@@ -226,8 +226,8 @@ fn cost(outcome: &Outcome, directory: &Directory) -> Vec<String> {
             sentences.push(tr!("It loses up to {writes}.", "最多丢失 {writes}。"));
         }
         None if !losers.is_empty() => sentences.push(tr!(
-            "Any writes that only {names} had are lost.",
-            "只有 {names} 才有的写入会丢失。"
+            "Writes that only {names} had may be lost.",
+            "只有 {names} 才有的写入可能丢失。"
         )),
         None if outcome.restarted.is_empty() && outcome.demoted.is_empty() => {
             sentences.push(tr!("It destroys no data.", "不会毁掉任何数据。"));

@@ -135,12 +135,12 @@ impl Case<'_> {
     /// Asks every node, follows the plan, and does both again if the answer says so.
     fn with_all_views(&self, witness: HostId) -> End {
         let mut truth = self.truth.clone();
-        let answer = self.what_if("all.txt", &truth.transcript());
+        let answer = self.what_if("all.txt", &truth.transcript(""));
         let end = self.follow(&answer, &mut truth, witness);
         if !matches!(end, End::NotHealthy(_)) {
             return end;
         }
-        let again = self.what_if("again.txt", &truth.transcript());
+        let again = self.what_if("again.txt", &truth.transcript(""));
         after_question(self.follow(&again, &mut truth, witness))
     }
 
@@ -159,6 +159,7 @@ impl Case<'_> {
         }
         let question = lines(&answer["question"]["script"]);
         text += &Shell { truth: &mut truth, asked: None }.ask(&question);
+        text += &truth.transcript(&question.join(" "));
         after_question(self.follow(&self.what_if("more.txt", &text), &mut truth, witness))
     }
 

@@ -91,10 +91,13 @@ impl Truth {
         String::new()
     }
 
-    /// Asks every process, as an operator with a list of them would.
-    pub fn transcript(&mut self) -> String {
+    /// Asks every process that `asked` does not name, as an operator with a list of them would.
+    pub fn transcript(&mut self, asked: &str) -> String {
         let mut text = String::new();
         for node in self.world.node_hosts() {
+            if asked.contains(&self.address(node)) {
+                continue;
+            }
             let questions: &[&str] = match (self.world.is_cluster(), self.is_sentinel(node)) {
                 (true, _) => &NODE,
                 (_, true) => &SENTINEL,

@@ -78,7 +78,7 @@ impl<'a> Stage<'a> {
         let case = Case {
             silent: hosts(&picture.all(|node| node.presence.is_unsure())),
             masters: hosts(&picture.all(|node| node.presence.is_unsure() && node.tag.is_some())),
-            superseded: hosts(&picture.all(|node| node.is_superseded)),
+            dispensable: hosts(&picture.all(|node| node.is_dispensable)),
             unchecked: unchecked(picture),
             supposition: guess.supposition(picture),
             finding: guess.finding(picture),
@@ -125,8 +125,14 @@ fn unchecked(picture: &Picture) -> BTreeMap<HostId, Vec<HostId>> {
     for master in picture.masters().into_iter().filter(|&master| picture.is_troubled(master)) {
         let shard = [picture.replicas(master), vec![master]].concat();
         for &node in &shard {
-            let holders = shard.iter().copied().filter(|&other| picture.covers(other, node));
-            unchecked.insert(HostId::new(node), hosts(&Vec::from_iter(holders)));
+            let mut holders = shard.clone();
+            holders.retain(|&other| picture.covers(other, node));
+            // While a master that still runs is suspected, any replica may win an election.
+            let may_win = |other: &usize| picture.nodes[*other].runs() && !holders.contains(other);
+            if picture.is_suspected(master) && shard.iter().any(may_win) {
+                holders.clear();
+            }
+            unchecked.insert(HostId::new(node), hosts(&holders));
         }
     }
     unchecked

@@ -65,7 +65,7 @@ impl Trouble {
 
     fn rehearse(&mut self, workers: &dyn Workers) -> Option<()> {
         let picture = &self.picture;
-        if picture.facts.is_empty() || picture.is_too_small() {
+        if picture.facts.is_empty() || picture.is_too_small() || picture.is_changing {
             return None;
         }
         let stage = Stage::new(picture)?;

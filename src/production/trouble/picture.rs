@@ -44,6 +44,8 @@ pub(super) struct Picture {
     pub consequences: Vec<Action>,
     /// What happens just before the evidence is taken.
     pub latest: Vec<Action>,
+    /// Whether a failover is under way, so that the evidence is already outdated.
+    pub is_changing: bool,
     /// The trouble that the evidence shows, as sentences without a full stop.
     pub facts: Vec<String>,
     /// A line of the evidence about the first lost master, and the node that wrote it.
@@ -72,8 +74,8 @@ pub(super) struct Node {
     pub tag: Option<String>,
     /// What INFO has shown, or what a sentinel knows of it.
     pub fields: Fields,
-    /// Whether it is a silent master from which the majority has taken the slots.
-    pub is_superseded: bool,
+    /// Whether it may be frozen, and will only copy the data of a running master when it is back.
+    pub is_dispensable: bool,
     /// Whether it came back without its files.
     pub is_emptied: bool,
     /// Whether the others know it by an old address.
@@ -146,7 +148,7 @@ impl Node {
             master: None,
             tag: None,
             fields: Fields::new(),
-            is_superseded: false,
+            is_dispensable: false,
             is_emptied: false,
             has_moved: false,
             is_rejecting: false,
@@ -241,6 +243,7 @@ impl Picture {
             opinions: Vec::new(),
             consequences: Vec::new(),
             latest: Vec::new(),
+            is_changing: false,
             facts: Vec::new(),
             citation: None,
         };
@@ -288,6 +291,14 @@ impl Picture {
         self.group.is_some()
             || is_troubled(master)
             || self.replicas(master).into_iter().any(is_troubled)
+    }
+
+    /// Returns whether others cannot reach a master that may be running.
+    pub fn is_suspected(&self, master: usize) -> bool {
+        match self.nodes[master].presence {
+            Presence::Running => self.is_cut(master),
+            presence => presence != Presence::Stopped,
+        }
     }
 
     fn is_cut(&self, node: usize) -> bool {

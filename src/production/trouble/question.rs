@@ -53,8 +53,8 @@ impl Question {
             return;
         }
         report.text(tr!(
-            "Or add the output of this to the text:",
-            "也可以把下面命令的输出追加到这段文本后面："
+            "Or run this, with any node that it lacks, and add its output to the text:",
+            "也可以运行下面的命令（如有遗漏的节点请补上），再把输出追加到这段文本后面："
         ));
         for line in &self.script {
             report.command(line);

@@ -151,6 +151,12 @@ impl Trouble {
         match &self.advice {
             Some(advice) => self.add_advice(report, advice),
             None if self.picture.is_too_small() => {}
+            None if self.picture.is_changing => {
+                report.text(tr!(
+                    "Change nothing, and ask again when it has ended.",
+                    "请不要改动，等它结束后再问一次。"
+                ));
+            }
             None if self.is_open() => Question::about(&self.picture).add_to(report),
             None => report.text(tr!(
                 "No simulation reproduces this, so there is no plan. The logs may say more: \

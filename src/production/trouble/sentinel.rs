@@ -156,6 +156,19 @@ pub(super) fn picture(evidence: &Evidence, assumed: Assumptions) -> Option<Pictu
     let nodes = (0..roster.addresses.len()).map(|i| node(i, &roster, assumed)).collect();
     let mut picture = Picture::new(nodes, Formation::Sentinel);
     picture.group = roster.views[0].master.get("name").cloned();
+    let is_promoted =
+        |record: &Fields| has_flag(record, "promoted") && !is_replica(record, evidence);
+    let promoted = |&server: &usize| roster.records(server).any(|(_, record)| is_promoted(record));
+    if let Some(server) = (0..roster.servers).find(promoted)
+        && roster
+            .views
+            .iter()
+            .all(|view| roster.find(Address::of_record(view.master)) != Some(server))
+    {
+        let name = picture.names(&[server]);
+        picture.facts.push(tr!("a failover to {name} is under way", "正在向 {name} 进行故障转移"));
+        picture.is_changing = true;
+    }
     add_links(&mut picture, &roster);
     add_age(&mut picture, &roster);
     picture.add_common_facts();

@@ -98,11 +98,15 @@ fn node(
         node.is_emptied = true;
         node.presence = Presence::Running;
     }
-    let is_bare_master =
-        |line: &NodeLine| line.flags.has(NodeFlags::MASTER) && line.slots.is_empty();
-    node.is_superseded = matches!(node.presence, Presence::Frozen | Presence::Silent)
-        && lines().all(|(_, line)| is_bare_master(line))
-        && lines().any(|(view, _)| view.sees_majority());
+    let is_spare = |(view, line): (&View, &NodeLine)| match line.master {
+        Some(master) => view.line(Some(master)).is_some_and(|master| view.sees(master)),
+        None => line.slots.is_empty(),
+    };
+    let is_agreed =
+        |(view, line): (&View, &NodeLine)| view.sees_majority() && line.flags.has(NodeFlags::FAIL);
+    node.is_dispensable = matches!(node.presence, Presence::Frozen | Presence::Silent)
+        && lines().filter(|(view, _)| view.sees_majority()).all(is_spare)
+        && lines().any(is_agreed);
     node.entry.is_tls = lines().any(|(_, line)| line.client_port().1);
     if node.is_emptied {
         node.entry.former_id = id;
