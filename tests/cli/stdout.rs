@@ -31,7 +31,7 @@ const PRINTING: [&[&str]; 15] = [
     &["run", PLAN],
     &["run", PLAN, "--format", "json"],
     &["explain", PLAN],
-    &["explain", PLAN, "--format", "json"],
+    &["explain", PLAN, "--no-plan", "--format", "json"],
     &["lessons"],
     &["lessons", "01-one-node"],
     &["lessons", "01-one-node", "--check"],

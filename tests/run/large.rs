@@ -35,7 +35,7 @@ fn summarises_the_loss_of_many_masters() {
     all.has(&["is killed (kill -9) (and 20 more like this until 1.000 s)\n", "slowest of 21"]);
     assert!(all.out.lines().count() < 300, "{} lines", all.out.lines().count());
 
-    let explained = tell(&["explain"]).out;
+    let explained = tell(&["explain", "--no-plan"]).out;
     for name in ["outage", "silence"] {
         let is_row = |line: &str| line.trim_start().starts_with(name) && line.ends_with(" 21");
         assert!(explained.lines().any(is_row), "no row {name} in {explained}");
