@@ -117,13 +117,14 @@ fn assumes_the_worst_host_for_the_sentinel_that_was_asked() {
             "--hosts",
             "FATAL host 10.0.0.1 ",
             // Three sentinels need three machines.
-            "on another host: start a sentinel with\n sentinel monitor cache 10.0.0.1 6379 1\n",
+            "# Start new sentinel 1 on another host.",
+            "sentinel monitor cache 10.0.0.1 6379 1\n",
             "No new single point of failure appears after a failover",
         ]);
         output.lacks(&[SURVIVES]);
     }
     let output = what_if(&["--single", "two-machines.txt", "--hosts", "two-machines.hosts"]);
-    output.has(&["FATAL host A ", "on another host: start a sentinel"]);
+    output.has(&["FATAL host A ", "# Start new sentinel 1 on another host."]);
     output.lacks(&["is unknown"]);
     // The prompt shows which sentinel was asked.
     let output = what_if(&["--single", "three-machines.txt"]);

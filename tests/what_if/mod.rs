@@ -90,7 +90,8 @@ fn proposed_moves_remove_the_fatal_losses() {
     assert_eq!(code, Some(0), "{text}");
     let all: Value = serde_json::from_str(&text).expect("JSON");
     let commands = all["commands"].as_array().expect("moves");
-    assert!(!commands.is_empty() && commands.len() <= 4, "{commands:?}");
+    let has = |text: &str| commands.iter().filter(|line| line.to_string().contains(text)).count();
+    assert!((1..=4).contains(&has("cluster replicate")) && has("wait_for") == 0, "{commands:?}");
     assert_eq!(all["proof"], serde_json::json!({"losses": 2, "served_again": 2}));
     let (code, text) =
         what_if(&quick(&["-", "--single", "--hosts", &hosts, "--gate", "fatal = 0"]), &nodes);
@@ -199,7 +200,8 @@ fn judges_replies_of_a_sentinel() {
     // master back.
     assert!(text.contains("This change removes the only single point of failure:"), "{text}");
     assert!(
-        text.contains("on b: start a sentinel with\n sentinel monitor mymaster 10.0.0.1 6379 2"),
+        text.contains("# Start new sentinel 1 on b.")
+            && text.contains("sentinel monitor mymaster 10.0.0.1 6379 2"),
         "{text}"
     );
     assert!(text.contains("the deployment survives the failure of host a."), "{text}");
