@@ -8,6 +8,7 @@ use super::{Procedure, entry, is_remote, new_entry};
 use crate::advice::directory::Entry;
 use crate::advice::remedy::{Sign, Step, Word};
 use crate::base::{Dur, Id as _, tr};
+use crate::params::Config;
 use crate::production::evidence::Address;
 use crate::trace::HostId;
 use crate::world::plan::{Action, Start};
@@ -68,6 +69,11 @@ fn stage(all: &Watch, asked: Option<&Address>) -> Procedure {
         let is_peer = |other: &&Process| (other.part == Part::Sentinel) == is_sentinel;
         let peers = || all.processes[..=i].iter().filter(is_peer);
         node.name = format!("{}{}", if is_sentinel { 's' } else { 'n' }, peers().count());
+        // These are the only start and the only sentinel's settings that a scenario file has.
+        node.start = Start::Random(Dur::secs(1));
+        if is_sentinel {
+            Arc::make_mut(&mut node.conf).save = Config::default().save;
+        }
         let number = peers().filter(|peer| peer.addr.is_empty()).count();
         entries.push(match (p.addr.as_str(), asked) {
             ("", _) if is_sentinel => {
