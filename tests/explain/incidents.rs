@@ -102,7 +102,7 @@ const INCIDENTS: &[Incident] = &[
     (
         "sentinel/rotated",
         &["At the end, clients can write", "NOAUTH", "sentinel set orders auth-pass"],
-        &["failed and was not replaced", "n1 is down", "Why nobody"],
+        &["failed and was not replaced", "Still, n1 is down", "Why nobody"],
     ),
     (
         "sentinel/moved",

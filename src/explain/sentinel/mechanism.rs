@@ -90,8 +90,8 @@ fn needless(c: &Scene<'_>, master: Option<HostId>) -> Option<String> {
             ago.rounded()
         ),
         None => tr!(
-            "{by} had no answer from it for {}.",
-            "{by} 有 {} 没有得到它的回应。",
+            "{by} had no valid reply from it for {}.",
+            "{by} 有 {} 没有得到它的有效回复。",
             silent.rounded()
         ),
     });
