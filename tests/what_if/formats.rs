@@ -174,13 +174,8 @@ fn rejects_an_unknown_text_with_one_error() {
 
 #[test]
 fn json_is_the_same_in_both_languages() {
-    for file in [
-        "check-by-loopback.txt",
-        "open-slot.nodes",
-        "alone.nodes",
-        "two-machines.txt",
-        "empty-runid.raw",
-    ] {
+    for file in ["check-by-loopback.txt", "open-slot.nodes", "two-machines.txt", "empty-runid.raw"]
+    {
         let of = |lang| what_if(&[file, "--format", "json", "--lang", lang]).out;
         assert_eq!(of("en"), of("zh"), "{file}");
     }

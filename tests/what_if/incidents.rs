@@ -161,7 +161,7 @@ fn optimised_incidents_get_the_right_answer() {
 fn a_compose_file_gets_one_error() {
     let output = slotscope(["what-if", "sentinel/compose.yaml"]);
     assert_eq!((output.code, output.err.matches("error:").count()), (Some(2), 1), "{output:?}");
-    output.has(&["this is YAML", "CLUSTER NODES"]);
+    output.has(&["this is YAML", "cluster nodes", "what-if redis://"]);
 }
 
 #[test]
