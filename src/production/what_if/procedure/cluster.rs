@@ -85,6 +85,7 @@ fn write(layout: &Layout, tasks: &[Task], node_timeout_ms: u64) -> Procedure {
         new_masters: BTreeSet::new(),
         reassigned: BTreeSet::new(),
         departures: Vec::new(),
+        demoted: BTreeSet::new(),
         pinned: BTreeSet::new(),
         exposed: BTreeSet::new(),
     };
@@ -145,6 +146,8 @@ struct Writer {
     reassigned: BTreeSet<usize>,
     /// Each node that was sent CLUSTER REPLICATE, and the master that it left.
     departures: Vec<(usize, Option<usize>)>,
+    /// The former masters. Until a node hears from one, its successor may seem to have no replica.
+    demoted: BTreeSet<usize>,
     /// The nodes on which replica migration is turned off.
     pinned: BTreeSet<usize>,
     /// The masters whose last replica has left at some point.
@@ -166,7 +169,11 @@ impl Writer {
                 self.pin(&after);
                 self.replicate(node, master);
             }
-            Task::Move(Move { node, deed: Deed::Failover }) => self.fail_over(node),
+            Task::Move(Move { node, deed: Deed::Failover }) => {
+                self.demoted.extend(self.layout.members[node].master);
+                self.pin(&after);
+                self.fail_over(node);
+            }
         }
         self.layout = after;
         self.procedure.changes += 1;
@@ -250,13 +257,13 @@ impl Writer {
         self.reassigned.extend(self.layout.replicas(master).chain([master]));
     }
 
-    /// Turns migration off on the replicas that would otherwise move to a master without one. They
-    /// do that after five seconds, which is less than a full sync takes.
+    /// Turns migration off on the spare replicas, if another master lacks a replica or seems to.
+    /// They would move there after five seconds, which is less than a sync or the gossip takes.
     fn pin(&mut self, after: &Layout) {
-        if orphans(after).is_empty() {
-            return;
-        }
-        let shards = after.voters().map(|master| running_replicas(after, master));
+        let mut lures = orphans(after);
+        lures.extend(self.demoted.iter().map(|&node| after.members[node].master.unwrap_or(node)));
+        let donors = after.voters().filter(|master| lures.iter().any(|lure| lure != master));
+        let shards = donors.map(|master| running_replicas(after, master));
         for replica in shards.filter(|replicas| replicas.len() > 1).flatten() {
             if self.pinned.insert(replica) {
                 let words = [Word::of(MIGRATION), Word::of("no")];
@@ -276,6 +283,12 @@ impl Writer {
                 let Some(master) = layout.members[other].master else { continue };
                 let is_alone = running_replicas(&layout, master) == [other];
                 if other != node && (former == Some(own) || is_spare && is_alone) {
+                    self.wait_until_known(node, master, other);
+                }
+            }
+            for other in self.demoted.clone() {
+                let Some(master) = layout.members[other].master else { continue };
+                if is_spare && master != own {
                     self.wait_until_known(node, master, other);
                 }
             }
