@@ -205,7 +205,9 @@ fn recommends_a_third_host() {
         "remove the only single point of failure",
         "survives the failure of host",
     ];
-    says(&text, 0, &has, &["cluster replicate"]);
+    // Only the new node is given a master.
+    let moves = [7004, 7005, 7006].map(|port| format!("-p {port} cluster replicate"));
+    says(&text, 0, &has, &moves.each_ref().map(String::as_str));
 }
 
 #[test]
