@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use super::diagnosis::{Diagnosis, Kind, Standing};
 use super::operator::{Intent, approaches, propose};
-use super::rehearsal::{Outcome, patience, rehearse};
+use super::rehearsal::{MANY_NODES, Outcome, patience, rehearse};
 use super::remedy::{Remedy, Step};
 use super::script::is_alike;
 use super::{Advice, Answer, Case, Plan, Warning, Workers, each};
@@ -13,8 +13,6 @@ use crate::trace::HostId;
 
 /// The number of seeds with which a remedy is rehearsed before it is printed.
 const SEEDS: u64 = 4;
-/// From this number of nodes on, a rehearsal takes about a second, and gets only two seeds.
-const MANY_NODES: usize = 50;
 /// Times to recover that differ by less than this count as equal, so the milder remedy wins.
 const WORTH_HURRYING: Dur = Dur::secs(60);
 /// The index of the remedy without steps.
@@ -24,9 +22,16 @@ const IDLE: usize = 0;
 /// `None` if the work was cancelled.
 pub(crate) fn advise(cases: &[Case], workers: &dyn Workers) -> Option<Advice> {
     let mut trials = Trials::new(cases, workers)?;
+    trials.add(&[Intent::Wait, Intent::Restore, Intent::Replace], workers)?;
+    let mut has_fallbacks = false;
     loop {
-        // More seeds can only make a remedy look worse, so only the winners need them.
         let (advice, mut printed) = trials.advice();
+        if !has_fallbacks && matches!(advice.answer, Answer::Plan(_)) && trials.needs_fallback(printed[0]) {
+            trials.add(&[Intent::Fallback], workers)?;
+            has_fallbacks = true;
+            continue;
+        }
+        // More seeds can only make a remedy look worse, so only the winners need them.
         printed.push(IDLE);
         printed.sort_unstable();
         printed.dedup();
@@ -55,40 +60,49 @@ struct Trials<'a> {
 }
 
 impl<'a> Trials<'a> {
-    /// Collects the remedies of all cases, and rehearses each one once in every case.
+    /// Rehearses doing nothing.
     fn new(cases: &'a [Case], workers: &dyn Workers) -> Option<Trials<'a>> {
-        let idle = each(workers, cases, |case| rehearse(case, &Remedy::default(), 0))?;
+        let remedy = Remedy::default();
+        let outcomes = each(workers, cases, |case| rehearse(case, &remedy, 0))?;
+        // Only a forecast of recovery has to hold with other seeds.
+        let is_confirmed = outcomes.iter().any(|outcome| outcome.writable_after.is_none());
+        let candidates = vec![Candidate { intent: Intent::Wait, remedy, outcomes, is_confirmed }];
+        let diagnoses = cases.iter().map(|case| Diagnosis::of(&case.world)).collect();
+        Some(Trials { cases, diagnoses, candidates })
+    }
+
+    /// Collects the remedies with these intents from all cases, and rehearses each in every case.
+    fn add(&mut self, intents: &[Intent], workers: &dyn Workers) -> Option<()> {
+        let cases = self.cases;
         let mut attempts = Vec::new();
-        for &approach in approaches(&cases.first()?.world) {
-            for (case, idle) in cases.iter().zip(&idle) {
-                if approach.0 != Intent::Wait || idle.standing.is_writable() {
+        for &approach @ (intent, _) in approaches(&cases.first()?.world) {
+            for (case, idle) in cases.iter().zip(&self.candidates[IDLE].outcomes) {
+                let is_futile = intent == Intent::Wait && !idle.standing.is_writable();
+                if intents.contains(&intent) && !is_futile {
                     attempts.push((approach, case));
                 }
             }
         }
         let proposed = each(workers, &attempts, |&(approach, case)| propose(case, approach))?;
-        let mut remedies: Vec<(Intent, Remedy)> = Vec::new();
-        for (((intent, _), _), proposals) in attempts.into_iter().zip(proposed) {
-            for remedy in proposals {
-                if !remedy.steps.is_empty() && remedies.iter().all(|(_, known)| *known != remedy) {
-                    remedies.push((intent, remedy));
+        let first = self.candidates.len();
+        for (((intent, _), _), remedies) in attempts.into_iter().zip(proposed) {
+            for remedy in remedies {
+                if self.candidates.iter().all(|known| known.remedy != remedy) {
+                    let outcomes = Vec::new();
+                    self.candidates.push(Candidate { intent, remedy, outcomes, is_confirmed: false });
                 }
             }
         }
-        let pairs: Vec<_> =
-            remedies.iter().flat_map(|(_, r)| cases.iter().map(move |case| (r, case))).collect();
-        let outcomes = each(workers, &pairs, |(remedy, case)| rehearse(case, remedy, 0))?;
-        // Only a forecast of recovery has to hold with other seeds.
-        let is_confirmed = idle.iter().all(|outcome| outcome.writable_after.is_none());
-        let remedy = Remedy::default();
-        let mut candidates =
-            vec![Candidate { intent: Intent::Wait, remedy, outcomes: idle, is_confirmed }];
-        for ((intent, remedy), outcomes) in remedies.into_iter().zip(outcomes.chunks(cases.len())) {
-            let outcomes = outcomes.to_vec();
-            candidates.push(Candidate { intent, remedy, outcomes, is_confirmed: false });
+        let mut jobs = Vec::new();
+        for remedy in first..self.candidates.len() {
+            jobs.extend(cases.iter().map(|case| (remedy, case)));
         }
-        let diagnoses = cases.iter().map(|case| Diagnosis::of(&case.world)).collect();
-        Some(Trials { cases, diagnoses, candidates })
+        let outcomes =
+            each(workers, &jobs, |&(i, case)| rehearse(case, &self.candidates[i].remedy, 0))?;
+        for ((remedy, _), outcome) in jobs.into_iter().zip(outcomes) {
+            self.candidates[remedy].outcomes.push(outcome);
+        }
+        Some(())
     }
 
     /// Rehearses these remedies with the other seeds.
@@ -245,11 +259,18 @@ impl<'a> Trials<'a> {
         victims
     }
 
+    /// Returns whether a remedy ends an outage by repairs that may be impossible.
+    fn needs_fallback(&self, chosen: usize) -> bool {
+        let Candidate { intent, remedy, .. } = &self.candidates[chosen];
+        let mut idle = self.candidates[IDLE].outcomes.iter();
+        *intent == Intent::Restore
+            && remedy.steps.iter().any(Step::is_repair)
+            && idle.any(|outcome| outcome.standing == Standing::Outage)
+    }
+
     /// Returns the best remedy that ends an outage without repairs, if the chosen one needs them.
     fn fallback(&self, chosen: usize, cases: &[usize]) -> Option<usize> {
-        let Candidate { intent, remedy, .. } = &self.candidates[chosen];
-        let needs_repair = *intent == Intent::Restore && remedy.steps.iter().any(Step::is_repair);
-        if !needs_repair || self.worst(IDLE, cases).standing != Standing::Outage {
+        if !self.needs_fallback(chosen) {
             return None;
         }
         let works = |&remedy: &usize| {

@@ -60,6 +60,8 @@ pub(crate) enum Kind {
     DiskFull,
     /// The nodes run at other addresses than those that sentinels or replicas know.
     Moved,
+    /// Other nodes still list an earlier id of these nodes.
+    Ghosts,
     /// The nodes are masters beside the one that the sentinels name.
     Stray,
     /// The nodes do not let the sentinels use this command or channel.
@@ -72,8 +74,7 @@ pub(crate) enum Kind {
     /// The nodes, or the sentinels, have an outdated view.
     Outdated,
     OpenSlots,
-    /// Other nodes still list an earlier id of these nodes.
-    Ghosts,
+    
     /// The nodes are sentinels in TILT mode.
     Tilt,
     /// The sentinels cannot use these running processes, which reply with this error if any.
@@ -131,7 +132,7 @@ impl Diagnosis {
     pub(super) fn brief(w: &World) -> Diagnosis {
         let mut diagnosis = Diagnosis::default();
         for check in checks(w) {
-            if diagnosis.problems.is_empty() {
+            if diagnosis.standing() == Standing::Healthy {
                 check(w, &mut diagnosis);
             }
         }
@@ -140,7 +141,8 @@ impl Diagnosis {
 
     pub fn standing(&self) -> Standing {
         let worst = self.problems.iter().map(|problem| problem.kind.standing()).min();
-        worst.unwrap_or(Standing::Healthy)
+        let best = if self.unserved.is_empty() { Standing::Healthy } else { Standing::Outage };
+        worst.unwrap_or(best).min(best)
     }
 
     /// Returns the nodes that have a problem of this kind.
@@ -245,7 +247,7 @@ impl Problem {
             ),
             Kind::Stopped => ("{0} is down", "{0} are down", "{0} 没有运行"),
             Kind::Frozen => ("{0} is frozen", "{0} are frozen", "{0} 卡住了"),
-            Kind::CutOff => ("", "the network of {0} is broken", "{0} 的网络有故障"),
+            Kind::CutOff => ("", "links of {0} are down", "{0} 有链路不通"),
             Kind::DiskFull => {
                 ("the disk of {0} is full", "the disks of {0} are full", "{0} 的磁盘已满")
             }

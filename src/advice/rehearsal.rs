@@ -8,8 +8,10 @@ use super::loss::{self, Discard};
 use super::remedy::{Remedy, Sign, Step};
 use crate::base::{Dur, SimTime};
 use crate::check::{Book, ledger};
+use crate::explain::gate::Gate;
 use crate::trace::HostId;
 use crate::world::World;
+use crate::world::host::Power;
 use crate::world::plan::Action;
 
 /// The time that a shell needs for one command.
@@ -20,6 +22,10 @@ const LOOK: Dur = Dur::ms(500);
 const RETRY: Dur = Dur::secs(1);
 /// For how long a deployment has to stay healthy.
 const STEADY: Dur = Dur::secs(5);
+/// A manual failover has either happened within this time, or been given up.
+const BRIEF: Dur = Dur::secs(7);
+/// From this number of nodes on, a rehearsal takes about a second, so they are shorter and fewer.
+pub(super) const MANY_NODES: usize = 50;
 /// The longest timer that does not depend on the configuration: the ban after CLUSTER FORGET.
 const LONGEST_TIMER: Dur = Dur::secs(60);
 
@@ -27,6 +33,8 @@ const LONGEST_TIMER: Dur = Dur::secs(60);
 #[derive(Clone, Debug)]
 pub(crate) struct Outcome {
     pub standing: Standing,
+    /// The first gate that is closed in the end.
+    pub gate: Option<Gate>,
     /// Whether all waits of the remedy ended.
     pub is_finished: bool,
     /// From when on clients could write without a break.
@@ -54,6 +62,9 @@ impl Outcome {
         if other.standing < self.standing {
             self.standing = other.standing;
             self.problems.clone_from(&other.problems);
+        }
+        if self.gate != other.gate {
+            self.gate = None;
         }
         self.is_finished &= other.is_finished;
         self.writable_after = later(self.writable_after, other.writable_after);
@@ -85,6 +96,8 @@ pub(crate) struct Rehearsal {
     seen: Diagnosis,
     writable_since: Option<SimTime>,
     healthy_since: Option<SimTime>,
+    /// Whether the latest step has ordered a promotion.
+    is_promoting: bool,
     /// What has been done so far, and when.
     pub actions: Vec<(SimTime, Action)>,
 }
@@ -102,6 +115,7 @@ impl Rehearsal {
             seen: Diagnosis::default(),
             writable_since: None,
             healthy_since: None,
+            is_promoting: false,
             actions: Vec::new(),
             world,
         };
@@ -126,6 +140,9 @@ impl Rehearsal {
             self.world.act(&action);
             self.actions.push((self.world.now(), action));
         }
+        if !matches!(step, Step::Wait(_)) {
+            self.is_promoting = step.is_promotion();
+        }
         let limit = patience(&self.world);
         match step {
             Step::Wait(sign) => return self.wait(sign, limit),
@@ -149,7 +166,17 @@ impl Rehearsal {
 
     pub fn wait(&mut self, sign: &Sign, limit: Dur) -> bool {
         self.pass(COMMAND);
-        self.wait_until(limit, |w| sign.shows(w))
+        let is_absent = |node: &HostId| {
+            let host = &self.world.hosts[*node];
+            host.paused || matches!(host.power, Power::Off | Power::Stopped)
+        };
+        // Nothing is gained by simulating a long wait that cannot end.
+        let is_brief = match sign {
+            Sign::Replies(node) => is_absent(node),
+            Sign::IsMaster(_) => self.is_promoting,
+            _ => false,
+        };
+        self.wait_until(if is_brief { limit.min(BRIEF) } else { limit }, |w| sign.shows(w))
     }
 
     pub fn wait_until(&mut self, limit: Dur, is_over: impl Fn(&World) -> bool) -> bool {
@@ -222,6 +249,7 @@ impl Rehearsal {
         Outcome {
             demoted: rivals.filter(|master| !diagnosis.writers.contains(master)).collect(),
             standing: diagnosis.standing(),
+            gate: diagnosis.stall(&self.world).map(|stall| stall.gate),
             is_finished,
             writable_after: self.writable_since.map(|at| at.since(self.began)),
             healthy_after: self.healthy_since.map(|at| at.since(self.began)),
@@ -238,6 +266,9 @@ impl Rehearsal {
 
 /// Returns how long a deployment may take to recover by itself.
 pub(super) fn patience(w: &World) -> Dur {
+    if w.plan.nodes.len() >= MANY_NODES && w.is_cluster() {
+        return calm(w) + w.plan.detection_time() * 2;
+    }
     w.plan.recovery_time() + LONGEST_TIMER
 }
 

@@ -8,6 +8,7 @@ use super::remedy::Step;
 use super::script::{self, sentence};
 use super::{Advice, Answer, Plan, Warning};
 use crate::base::{Dur, Lang, tr};
+use crate::explain::gate::Gate;
 use crate::report::{Report, Tone, counted};
 use crate::trace::HostId;
 use crate::world::World;
@@ -42,7 +43,7 @@ fn causes(problems: &[Problem]) -> Vec<&Problem> {
             any(|kind| kind.needs_repair() || kind <= Kind::NoMaster || kind == Kind::Moved)
         }
         Kind::Refusing(error) if error.starts_with("CLUSTERDOWN") => {
-            any(|kind| matches!(kind, Kind::LostMaster | Kind::Unassigned))
+            any(|kind| kind == Kind::LostMaster)
         }
         Kind::Stopped => problem.nodes.iter().all(is_lost),
         _ => false,
@@ -67,10 +68,21 @@ impl Advice {
                 "Whether it recovers by itself depends on what is not known.",
                 "它能否自行恢复，取决于还不清楚的情况。"
             ),
-            None => tr!(
-                "Left alone, it does not recover (simulated for {patience}).",
-                "如果不干预，它不会恢复（模拟了 {patience}）。"
+            None if self.idle.standing == Standing::Split => tr!(
+                "Left alone, two masters go on accepting writes (simulated for {patience}).",
+                "如果不干预，两个主节点会一直接受写入（模拟了 {patience}）。"
             ),
+            None => match self.idle.gate.map(Gate::name) {
+                Some(gate) => tr!(
+                    "Left alone, it does not recover: the gate \"{gate}\" stays closed (simulated for \
+                     {patience}).",
+                    "如果不干预，它不会恢复，一直卡在“{gate}”这一关（模拟了 {patience}）。"
+                ),
+                None => tr!(
+                    "Left alone, it does not recover (simulated for {patience}).",
+                    "如果不干预，它不会恢复（模拟了 {patience}）。"
+                ),
+            },
         })
     }
 
@@ -136,6 +148,9 @@ impl Plan {
     pub fn headline(&self, directory: &Directory) -> String {
         let summary = self.summary(directory);
         let finding = &self.finding;
+        if finding.is_empty() && self.remedy.steps.is_empty() {
+            return tr!("Nothing needs to be done.", "什么都不用做。");
+        }
         if finding.is_empty() {
             return spaced(&tr!("Plan: {summary}.", "方案：{summary}。"));
         }
@@ -190,6 +205,10 @@ fn recovery(outcome: &Outcome) -> String {
         (None, _) => {
             tr!("In rehearsal, that does not end the outage.", "演练中，这样做不能恢复服务。")
         }
+        (Some(writable), _) if !outcome.demoted.is_empty() => tr!(
+            "In rehearsal, one master is left within {writable}.",
+            "演练中，{writable} 内只剩一个主节点。"
+        ),
         (Some(writable), Some(healthy)) if is_outage && writable != healthy => tr!(
             "In rehearsal, writes resume within {writable}, and all is healthy within {healthy}.",
             "演练中，{writable} 内恢复写入，{healthy} 内完全恢复。"

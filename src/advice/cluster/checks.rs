@@ -16,7 +16,7 @@ use crate::trace::{HostId, NodeId};
 use crate::world::World;
 
 pub(in crate::advice) const CHECKS: &[Check] =
-    &[find_members, check_service, check_machines, check_replicas, check_views];
+    &[find_members, check_service, explain_outage, check_machines, check_replicas, check_views];
 
 /// A node is a member unless it has been removed, or has never joined.
 fn find_members(w: &World, diagnosis: &mut Diagnosis) {
@@ -68,10 +68,7 @@ fn check_service(w: &World, diagnosis: &mut Diagnosis) {
         let rivals = diagnosis.writers.iter().copied().filter(|&n| claims_any(w, n, &contested));
         diagnosis.add_slots(Kind::TwoMasters, rivals.collect(), contested);
     }
-    if !unserved.is_empty() {
-        diagnosis.unserved = unserved;
-        explain_outage(w, diagnosis);
-    }
+    diagnosis.unserved = unserved;
 }
 
 fn claims_any(w: &World, node: HostId, slots: &SlotSet) -> bool {
@@ -79,6 +76,9 @@ fn claims_any(w: &World, node: HostId, slots: &SlotSet) -> bool {
 }
 
 fn explain_outage(w: &World, diagnosis: &mut Diagnosis) {
+    if diagnosis.unserved.is_empty() {
+        return;
+    }
     let (owners, free) = last_owners(w);
     let mut found: BTreeMap<Kind, Vec<HostId>> = BTreeMap::new();
     for (node, id) in owners {
@@ -99,7 +99,7 @@ fn explain_outage(w: &World, diagnosis: &mut Diagnosis) {
     for (kind, nodes) in found {
         diagnosis.add(kind, nodes);
     }
-    if diagnosis.standing().is_writable() {
+    if diagnosis.problems.is_empty() {
         diagnosis.add_slots(Kind::Unassigned, BTreeSet::new(), diagnosis.unserved.clone());
     }
 }

@@ -1,5 +1,7 @@
 //! Finds the gate at which the failover of a cluster's master is stuck.
 
+use std::cmp::Reverse;
+
 use super::views;
 use crate::advice::diagnosis::{Diagnosis, Kind, Stall};
 use crate::explain::gate::Gate;
@@ -15,10 +17,15 @@ pub(in crate::advice) fn stall(w: &World, diagnosis: &Diagnosis) -> Option<Stall
     let is_suspected = |id: NodeId| {
         views(w, &diagnosis.members).any(|(_, bus)| row(bus, id).is_some_and(is_flagged))
     };
-    let mut owners = last_owners(w).0;
-    owners.retain(|&(node, id)| lost.contains(&node) || is_suspected(id));
-    let stalls = owners.iter().filter_map(|&(node, id)| stall_of(w, diagnosis, node, id));
-    stalls.min_by_key(|stall| stall.gate).or_else(|| unassigned(w, diagnosis))
+    let (lost, running): (Vec<_>, Vec<_>) =
+        last_owners(w).0.into_iter().partition(|(node, _)| lost.contains(node));
+    let stall_of = |&(node, id): &(HostId, NodeId)| stall_of(w, diagnosis, node, id);
+    // In a partition, each side suspects the other. The side that has got further matters.
+    let suspected = running.iter().filter(|(_, id)| is_suspected(*id)).filter_map(stall_of);
+    let first = lost.iter().filter_map(stall_of).min_by_key(|stall| stall.gate);
+    first
+        .or_else(|| suspected.min_by_key(|stall| Reverse(stall.gate)))
+        .or_else(|| unassigned(w, diagnosis))
 }
 
 fn row(bus: &Bus, id: NodeId) -> Option<&Row> {
