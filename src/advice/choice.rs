@@ -26,12 +26,20 @@ pub(crate) fn advise(cases: &[Case], workers: &dyn Workers) -> Option<Advice> {
     let mut has_fallbacks = false;
     loop {
         let (advice, mut printed) = trials.advice();
-        if !has_fallbacks && matches!(advice.answer, Answer::Plan(_)) && trials.needs_fallback(printed[0]) {
+        if !has_fallbacks
+            && matches!(advice.answer, Answer::Plan(_))
+            && trials.needs_fallback(printed[0])
+        {
             trials.add(&[Intent::Fallback], workers)?;
             has_fallbacks = true;
             continue;
         }
         // More seeds can only make a remedy look worse, so only the winners need them.
+        if cases[0].world.plan.nodes.len() >= MANY_NODES
+            && matches!(advice.answer, Answer::Depends(_))
+        {
+            return Some(advice);
+        }
         printed.push(IDLE);
         printed.sort_unstable();
         printed.dedup();
@@ -89,7 +97,12 @@ impl<'a> Trials<'a> {
             for remedy in remedies {
                 if self.candidates.iter().all(|known| known.remedy != remedy) {
                     let outcomes = Vec::new();
-                    self.candidates.push(Candidate { intent, remedy, outcomes, is_confirmed: false });
+                    self.candidates.push(Candidate {
+                        intent,
+                        remedy,
+                        outcomes,
+                        is_confirmed: false,
+                    });
                 }
             }
         }

@@ -74,7 +74,7 @@ pub(crate) enum Kind {
     /// The nodes, or the sentinels, have an outdated view.
     Outdated,
     OpenSlots,
-    
+
     /// The nodes are sentinels in TILT mode.
     Tilt,
     /// The sentinels cannot use these running processes, which reply with this error if any.

@@ -108,22 +108,22 @@ impl Operator<'_> {
     }
 
     /// Lets the deployment come to rest, and calls `mend` for what is still wrong, until it is
-    /// healthy or `mend` takes no step.
-    pub fn tidy(&mut self, mend: fn(&mut Operator<'_>) -> Option<()>) -> Option<()> {
+    /// healthy, or `mend` takes no step or gets stuck.
+    pub fn tidy(&mut self, mend: fn(&mut Operator<'_>) -> Option<()>) {
         for _ in 0..ROUNDS {
             let calm = calm(self.world());
             if self.rehearsal.settle(calm) {
                 break;
             }
-            let steps = self.brisk.len();
+            let brisk = self.brisk.len();
+            let patient = self.patient.len();
             self.patient.push(Step::Sleep(calm));
-            mend(self)?;
-            if self.brisk.len() == steps {
-                self.patient.pop();
+            if mend(self).is_none() || self.brisk.len() == brisk {
+                self.brisk.truncate(brisk);
+                self.patient.truncate(patient);
                 break;
             }
         }
-        Some(())
     }
 
     /// Starts or resumes the nodes that need it, and waits for them.

@@ -267,7 +267,7 @@ impl Rehearsal {
 /// Returns how long a deployment may take to recover by itself.
 pub(super) fn patience(w: &World) -> Dur {
     if w.plan.nodes.len() >= MANY_NODES && w.is_cluster() {
-        return calm(w) + w.plan.detection_time() * 2;
+        return calm(w);
     }
     w.plan.recovery_time() + LONGEST_TIMER
 }

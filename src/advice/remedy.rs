@@ -1,5 +1,6 @@
 //! Remedies as data. The same steps are carried out in a world and printed as a script.
 
+use super::cluster;
 use super::diagnosis::{broken_links, is_responsive};
 use crate::base::{Dur, Id as _, address};
 use crate::redis::repl::LinkState;
@@ -79,6 +80,11 @@ pub(crate) enum Sign {
     InSync(HostId),
     ClusterOk(HostId),
     Knows {
+        node: HostId,
+        other: HostId,
+    },
+    /// A node of a cluster has the current address of another one.
+    Finds {
         node: HostId,
         other: HostId,
     },
@@ -261,6 +267,9 @@ impl Sign {
             Sign::ClusterOk(node) => bus(*node).is_some_and(|bus| bus.state_ok),
             Sign::Knows { node, other } => {
                 bus(*node).zip(w.node_id(*other)).is_some_and(|(bus, id)| bus.find(id).is_some())
+            }
+            Sign::Finds { node, other } => {
+                bus(*node).is_some_and(|bus| cluster::knows(w, bus, *other))
             }
             Sign::KnowsMaster { node, master } => {
                 row(*node, *master).is_some_and(|(_, row)| row.is_master())

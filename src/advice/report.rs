@@ -289,6 +289,6 @@ impl Warning {
         } else {
             tr!("If {supposition}, {harm}.", "如果{supposition}，{harm}。")
         };
-        Some(spaced(&tr!("Do not {step} first. {reason}", "不要先{step}。{reason}")))
+        Some(spaced(&tr!("Do not {step} now. {reason}", "现在不要{step}。{reason}")))
     }
 }

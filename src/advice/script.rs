@@ -25,6 +25,12 @@ pub(crate) fn lines(remedy: &Remedy, directory: &Directory) -> Vec<String> {
         lines.push(WAIT_FOR.into());
     }
     lines.extend(body);
+    // At an unset variable, an interactive shell would skip a wait and go on. A subshell ends.
+    if lines.iter().any(|line| line.contains(":?}")) {
+        let comments = lines.iter().take_while(|line| line.starts_with('#')).count();
+        lines.insert(comments, "(".into());
+        lines.push(")".into());
+    }
     lines
 }
 
@@ -50,8 +56,10 @@ fn comment(step: &Step, directory: &Directory) -> Option<String> {
 pub(crate) fn sentence(clause: &str) -> String {
     let mut letters = clause.chars();
     // The name of a node keeps its spelling.
-    let is_word = clause.split(' ').next().is_some_and(|word| word.chars().all(char::is_alphabetic));
-    let first = letters.next().map(|letter| if is_word { letter.to_ascii_uppercase() } else { letter });
+    let is_word =
+        clause.split(' ').next().is_some_and(|word| word.chars().all(char::is_alphabetic));
+    let first =
+        letters.next().map(|letter| if is_word { letter.to_ascii_uppercase() } else { letter });
     let text: String = first.into_iter().chain(letters).collect();
     tr!("{text}.", "{text}。")
 }
@@ -236,6 +244,11 @@ impl Script<'_> {
                 let id = self.directory.entry(*other).id.as_deref().and_then(|id| id.get(..8));
                 let id = id.map_or(Word::Id(*other), Word::of);
                 (self.word(&id), *node, "cluster nodes")
+            }
+            Sign::Finds { node, other } => {
+                let [id, address] =
+                    [Word::Id(*other), Word::Address(*other)].map(|w| self.word(&w));
+                (format!("{id}' '{address}@"), *node, "cluster nodes")
             }
             Sign::KnowsMaster { node, master } => {
                 (self.word(&Word::Id(*master)) + "'.* master'", *node, "cluster nodes")

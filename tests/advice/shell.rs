@@ -48,7 +48,7 @@ impl Shell<'_> {
         if let Some(comment) = line.strip_prefix("# ") {
             return self.by_hand(comment.trim_end_matches('.'));
         }
-        if line.starts_with("wait_for()") {
+        if line.starts_with("wait_for()") || ["(", ")"].contains(&line) {
             return Some(());
         }
         if let Some(rest) = line.strip_prefix("until { ") {

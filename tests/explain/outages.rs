@@ -120,7 +120,7 @@ fn explains_who_stands_in_the_way() {
         // n2 and n3 are fine, although they cannot reach n1.
         (
             vec![("5s", cut), ("6s", "kill = \"n4\"")],
-            ["n4, its replica", "the network of n1 is broken"],
+            ["n4, its replica", "links of n1 are down"],
             "n2 and n3 failed",
         ),
         (

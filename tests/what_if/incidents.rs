@@ -22,14 +22,19 @@ const INCIDENTS: &[Incident] = &[
         arguments: "cluster/1-two-masters-down.txt",
         says: &[
             "have stopped: run CLUSTER FAILOVER TAKEOVER on 10.1.0.4 and 10.1.0.5, then bring back",
-            "Do not start 10.1.0.1 and 10.1.0.2 first",
+            "Do not start 10.1.0.1 and 10.1.0.2 now",
             "destroys data on 10.1.0.4 and 10.1.0.5",
         ],
         never: &["cluster failover takeover"],
     },
     Incident {
         arguments: "cluster/1-two-masters-down.txt --lang zh",
-        says: &["客户端可能无法写入", "先不要改动", "10.1.0.4 和 10.1.0.5", "不要先启动 10.1.0.1"],
+        says: &[
+            "客户端可能无法写入",
+            "先不要改动",
+            "10.1.0.4 和 10.1.0.5",
+            "现在不要启动 10.1.0.1",
+        ],
         never: &["Clients", "stopped", "first"],
     },
     Incident {
@@ -98,7 +103,7 @@ const INCIDENTS: &[Incident] = &[
     },
     Incident {
         arguments: "sentinel/restart-wipes.txt",
-        says: &["Do not start 10.20.0.1 first", "destroys data on 10.20.0.2 and 10.20.0.3"],
+        says: &["Do not start 10.20.0.1 now", "destroys data on 10.20.0.2 and 10.20.0.3"],
         never: &["Plan: start", "Plan: bring back 10.20.0.1."],
     },
     Incident {
@@ -180,6 +185,7 @@ fn optimised_saved_rehearsals_end_well() {
         assert_eq!(standing(), "healthy", "{incident}");
         // The plan begins with its caption. Without it, the outage goes on.
         let scenario = std::fs::read_to_string(&path).expect("a scenario");
+        assert!(scenario.starts_with("# n1: 10."), "{scenario}");
         let (history, _) = scenario.split_once("\nsay = ").expect("a caption");
         let (history, _) = history.rsplit_once("[[step]]").expect("a step");
         std::fs::write(&path, history).expect("a file");

@@ -181,7 +181,7 @@ fn check_views(w: &World, diagnosis: &mut Diagnosis) {
 }
 
 /// Returns whether a table has a node under its current id and address.
-pub(super) fn knows(w: &World, bus: &Bus, node: HostId) -> bool {
+pub(in crate::advice) fn knows(w: &World, bus: &Bus, node: HostId) -> bool {
     let Some(row) = w.node_id(node).and_then(|id| bus.find(id)).map(|row| bus.row(row)) else {
         return false;
     };

@@ -15,8 +15,6 @@ use crate::slot::{SLOTS, SlotSet};
 use crate::trace::HostId;
 use crate::world::World;
 
-/// Enough time for CLUSTER MEET to correct the address of a known node.
-const HANDSHAKE: Dur = Dur::secs(3);
 /// Up to this number, slots are listed one by one, which all versions understand.
 const FEW_SLOTS: u16 = 8;
 
@@ -54,7 +52,9 @@ fn introduce(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
     let (hub, table) =
         views(w, members).min_by_key(|(_, bus)| std::cmp::Reverse(bus.nodes.len()))?;
     // Gossip does not always tell a replica the new address of its master.
-    let is_lost = |&(replica, master): &(HostId, HostId)| w.bus(replica).is_some_and(|bus| !knows(w, bus, master));
+    let is_lost = |&(replica, master): &(HostId, HostId)| {
+        w.bus(replica).is_some_and(|bus| !knows(w, bus, master))
+    };
     let pairs = views(w, members).filter_map(|(node, _)| Some((node, master_of(w, node)?)));
     let orphans: Vec<(HostId, HostId)> = pairs.filter(is_lost).collect();
     let mut meetings = Vec::new();
@@ -78,22 +78,21 @@ fn introduce(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
     }
     let all = meetings.clone();
     meetings.retain(|&(node, other)| node != hub || !all.contains(&(other, hub)));
-    meetings.extend(orphans.iter().filter(|orphan| !all.contains(orphan)));
+
+    let mut strangers = meetings.clone();
+    strangers.retain(|&(node, other)| !Sign::Knows { node, other }.shows(w));
     if longest_ban > 0 {
         operator.take(Step::Sleep(Dur::secs(longest_ban.div_ceil(1000) + 2)));
     }
     for &(node, other) in &meetings {
         operator.command(node, "CLUSTER MEET", meet_arguments(operator.world(), other));
     }
-    for (node, other) in meetings {
+    for (node, other) in strangers {
         operator.wait(Sign::Knows { node, other })?;
     }
-    if !orphans.is_empty() {
-        operator.take(Step::Sleep(HANDSHAKE));
-    }
     for (replica, master) in orphans {
+        operator.wait(Sign::Finds { node: replica, other: master })?;
         operator.command(replica, "CLUSTER REPLICATE", [Word::Id(master)]);
-        operator.wait(Sign::InSync(replica))?;
     }
     Some(())
 }

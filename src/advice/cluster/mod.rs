@@ -5,7 +5,7 @@ mod mend;
 mod repair;
 mod stall;
 
-pub(super) use checks::CHECKS;
+pub(super) use checks::{CHECKS, knows};
 pub(super) use repair::APPROACHES;
 pub(super) use stall::stall;
 

@@ -2,7 +2,7 @@
 
 use super::checks::saved_masters;
 use super::mend::mend;
-use super::{master_of, views};
+use super::views;
 use crate::advice::diagnosis::Kind;
 use crate::advice::operator::{Approach, Intent, Operator, sides};
 use crate::advice::remedy::Sign;
@@ -84,7 +84,8 @@ fn restore(operator: &mut Operator<'_>) -> Option<()> {
     operator.bring_back(&diagnosis.nodes(Kind::LostMaster))?;
     operator.bring_back(&saved_masters(operator.world(), &diagnosis.members))?;
     operator.bring_back(&diagnosis.members)?;
-    operator.tidy(mend)
+    operator.tidy(mend);
+    Some(())
 }
 
 fn replace_stopped_masters(operator: &mut Operator<'_>, command: &'static str) -> Option<()> {
@@ -148,13 +149,13 @@ fn start_replicas_if_all_are_down(operator: &mut Operator<'_>) -> Option<()> {
 fn promote(operator: &mut Operator<'_>, heirs: &[HostId], command: &'static str) -> Option<()> {
     heirs.first()?;
     operator.bring_back(heirs)?;
+    // A former master first has to learn that it was replaced.
     for &heir in heirs {
-        // A former master first has to learn that it was replaced.
-        if master_of(operator.world(), heir).is_none()
-            && !Sign::IsReplica(heir).shows(operator.world())
-        {
+        if !Sign::IsReplica(heir).shows(operator.world()) {
             operator.expect(Sign::IsReplica(heir))?;
         }
+    }
+    for &heir in heirs {
         operator.command(heir, command, []);
         operator.expect(Sign::IsMaster(vec![heir]))?;
     }

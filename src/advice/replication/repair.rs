@@ -78,7 +78,8 @@ fn restore(operator: &mut Operator<'_>) -> Option<()> {
     for family in Family::all(operator.world()) {
         admit_sentinels(operator, &family);
     }
-    operator.tidy(mend)
+    operator.tidy(mend);
+    Some(())
 }
 
 fn order_failovers(operator: &mut Operator<'_>) -> Option<()> {

@@ -157,7 +157,12 @@ impl Present {
             ));
             return Ok(());
         };
-        write_whole(path, scenario::write(&scenario)?.as_bytes())?;
+        let mut text = String::new();
+        for (node, real) in self.trouble.iter().flat_map(Trouble::names) {
+            text += &format!("# {node}: {}\n", real.escape_debug());
+        }
+        text += &scenario::write(&scenario)?;
+        write_whole(path, text.as_bytes())?;
         let file = shell_quote(&name);
         output::note(tr!(
             "the rehearsal is saved. To watch it: `slotscope play {file}`",

@@ -149,6 +149,7 @@ fn wait_for(sign: &Sign, directory: &Directory) -> String {
             tr!("wait until {} says cluster_state:ok", "等到 {} 报告 cluster_state:ok", name(node))
         }
         Sign::Knows { node, other }
+        | Sign::Finds { node, other }
         | Sign::KnowsMaster { node, master: other }
         | Sign::KnowsReplica { node, replica: other, .. }
         | Sign::Lists { sentinel: node, replica: other, .. } => {

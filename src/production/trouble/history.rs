@@ -274,7 +274,13 @@ impl History<'_> {
                     self.act(Action::Pause { node: name });
                 }
                 (Presence::Stopped, _) | (_, Fate::Stopped) => {
-                    self.act(Action::Kill { node: name });
+                    // A host that is off is noticed later than a process that has ended.
+                    let is_refused = node.presence == Presence::Stopped;
+                    self.act(if is_refused {
+                        Action::Kill { node: name }
+                    } else {
+                        Action::Crash { node: name }
+                    });
                     if !self.guess.has_files && node.tag.is_some() {
                         self.remove_data(i);
                     }

@@ -65,7 +65,11 @@ impl Trouble {
 
     fn rehearse(&mut self, workers: &dyn Workers) -> Option<()> {
         let picture = &self.picture;
-        if picture.facts.is_empty() || picture.is_too_small() || picture.is_changing {
+        if picture.facts.is_empty()
+            || picture.is_too_small()
+            || picture.is_changing
+            || picture.is_cut_short
+        {
             return None;
         }
         let stage = Stage::new(picture)?;
@@ -83,6 +87,11 @@ impl Trouble {
         }
         self.advice = advise(&self.cases, workers);
         Some(())
+    }
+
+    /// Returns each node's name in [`Trouble::scenario`], and what the operator calls it.
+    pub fn names(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.picture.nodes.iter().map(|node| (node.spec.name.as_str(), node.entry.name.as_str()))
     }
 
     /// Returns the rehearsal of the first plan, or else the first case that fits the evidence.

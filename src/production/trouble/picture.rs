@@ -46,6 +46,8 @@ pub(super) struct Picture {
     pub latest: Vec<Action>,
     /// Whether a failover is under way, so that the evidence is already outdated.
     pub is_changing: bool,
+    /// Whether the text may lack nodes that matter, so that no plan can be based on it.
+    pub is_cut_short: bool,
     /// The trouble that the evidence shows, as sentences without a full stop.
     pub facts: Vec<String>,
     /// A line of the evidence about the first lost master, and the node that wrote it.
@@ -244,6 +246,7 @@ impl Picture {
             consequences: Vec::new(),
             latest: Vec::new(),
             is_changing: false,
+            is_cut_short: false,
             facts: Vec::new(),
             citation: None,
         };
@@ -311,6 +314,9 @@ impl Picture {
         if holder == other || had.keys() == Some(0) {
             return true;
         }
+        if had.is_emptied && !had.was_asked {
+            return false;
+        }
         if !has.runs() || !had.runs() {
             // A master that has stopped had whatever it sent to its replicas.
             return had.runs() && had.master == Some(holder);
@@ -344,7 +350,8 @@ impl Picture {
     }
 
     pub fn is_complete(&self) -> bool {
-        self.nodes.iter().all(|node| node.was_asked || node.entry.address.is_none())
+        !self.is_cut_short
+            && self.nodes.iter().all(|node| node.was_asked || node.entry.address.is_none())
     }
 
     /// Returns whether the nodes are not a cluster yet, and too few to become one.

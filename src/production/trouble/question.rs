@@ -8,6 +8,7 @@ use crate::report::{Report, Tone};
 
 /// Prints a prompt and the reply, as [`crate::production::evidence`] reads them.
 const ASK: &str = r#"ask() { echo "$n> $*"; timeout 5 redis-cli -u "redis://$n" "$@" 2>&1; }"#;
+const ANY_ADDRESS: &str = "HOST:PORT";
 /// With more nodes, a script that discovers them is shorter.
 const MOST_NODES: usize = 12;
 /// The length of a line that fits into a report.
@@ -32,7 +33,17 @@ impl Question {
             "Not all nodes were asked. To ask them:",
             "还有节点没有问过。要询问全部节点："
         ));
+        self.add_command(report);
+    }
+
+    pub(super) fn add_command(&self, report: &mut Report) {
         report.command(format!("slotscope what-if {}", self.url));
+        if self.url.ends_with(ANY_ADDRESS) {
+            report.aside(tr!(
+                "{ANY_ADDRESS} is any node or sentinel that runs.",
+                "{ANY_ADDRESS} 是任意一个运行中的节点或哨兵。"
+            ));
+        }
     }
 
     /// Adds both ways to ask, as the answer of a report.
@@ -44,7 +55,7 @@ impl Question {
                 "先不要改动。请询问全部节点（只读）："
             ),
         );
-        report.command(format!("slotscope what-if {}", self.url));
+        self.add_command(report);
         if self.script.is_empty() {
             report.text(tr!(
                 "Or run the script of `--collect` there, and add its output to this text.",
@@ -72,7 +83,7 @@ fn url(picture: &Picture) -> String {
     nodes.retain(|node| node.is_sentinel() == picture.group.is_some());
     nodes.sort_by_key(|node| !node.is_witness);
     let address = nodes.into_iter().find_map(address);
-    format!("redis://{}", address.as_deref().unwrap_or("HOST:PORT"))
+    format!("redis://{}", address.as_deref().unwrap_or(ANY_ADDRESS))
 }
 
 fn script(picture: &Picture) -> Vec<String> {

@@ -218,7 +218,7 @@ impl Trouble {
         };
         report.blank();
         report.aside(reason);
-        report.command(format!("slotscope what-if {}", Question::about(&self.picture).url));
+        Question::about(&self.picture).add_command(report);
     }
 
     /// Returns the addresses of the nodes that do not run, or may not.

@@ -169,6 +169,13 @@ pub(super) fn picture(evidence: &Evidence, assumed: Assumptions) -> Option<Pictu
         picture.facts.push(tr!("a failover to {name} is under way", "正在向 {name} 进行故障转移"));
         picture.is_changing = true;
     }
+    let count = |view: &View<'_>, kind: &str| {
+        view.witness.records.iter().filter(|r| has_flag(r, kind)).count() as i64
+    };
+    picture.is_cut_short = roster.views.iter().all(|view| {
+        number(view.master, "num-slaves") > Some(count(view, "slave"))
+            || number(view.master, "num-other-sentinels") > Some(count(view, "sentinel"))
+    });
     add_links(&mut picture, &roster);
     add_age(&mut picture, &roster);
     picture.add_common_facts();
@@ -181,7 +188,11 @@ pub(super) fn picture(evidence: &Evidence, assumed: Assumptions) -> Option<Pictu
 fn node(i: usize, roster: &Roster<'_>, assumed: Assumptions) -> Node {
     let mut node = Node::new(i, roster.addresses[i].as_ref(), assumed.version);
     let records = || roster.records(i).map(|(_, record)| record);
-    if records().next().is_some() && !records().any(hears) {
+    let greets =
+        |record: &Fields| number(record, "last-hello-message").is_some_and(|ms| ms < 2 * FRESH_MS);
+    let shows_life =
+        |record: &Fields| hears(record) || has_flag(record, "s_down") && greets(record);
+    if records().next().is_some() && !records().any(shows_life) {
         node.presence = Presence::Silent;
     }
     let newest = records().filter(|record| hears(record)).min_by_key(|r| number(r, "info-refresh"));
@@ -197,7 +208,7 @@ fn node(i: usize, roster: &Roster<'_>, assumed: Assumptions) -> Node {
         make_sentinel(&mut node, i - roster.servers, own.unwrap_or(&roster.views[0]).master);
         return node;
     }
-    if node.runs() && node.field("role").is_none() {
+    if node.runs() && node.field("role").is_none() && records().next().is_none() {
         // It is only known because a replica follows it.
         node.fields.insert("role".into(), "master".into());
     }

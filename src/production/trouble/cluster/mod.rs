@@ -44,11 +44,20 @@ pub(super) fn picture(evidence: &Evidence, assumed: Assumptions) -> Picture {
         return picture;
     }
     let mut picture = Picture::new(nodes, Formation::Seats(shards.layout.clone()));
+    if shards.has_gap {
+        picture.is_cut_short = !picture.is_complete();
+    }
     add_links(&mut picture, &roster);
     add_age(&mut picture, &roster, Dur::ms(assumed.node_timeout_ms));
     picture.add_common_facts();
     add_facts(&mut picture, &roster);
     views::add(&mut picture, &roster, &shards);
+    if shards.has_gap {
+        picture.facts.push(tr!(
+            "a master that is not listed may have had these slots, and their keys",
+            "这些槽和其中的键，可能原本属于一个没有列出的主节点"
+        ));
+    }
     // Leftovers are common, and harmless enough not to get in the way of a quick look.
     if picture.is_complete() || !picture.facts.is_empty() {
         picture.add_fact(

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::shards::slots_of;
 use crate::base::Dur;
 use crate::production::evidence::{Address, Evidence, Witness};
+use crate::slot::SLOTS;
 use crate::text::{NodeFlags, NodeLine, NodeName, NodesText};
 
 /// A PING that is older than this has been lost.
@@ -78,6 +79,12 @@ impl<'a> View<'a> {
     pub fn sees_majority(&self) -> bool {
         let masters = self.table.nodes.iter().filter(|line| !line.slots.is_empty());
         2 * masters.clone().filter(|line| self.sees(line)).count() > masters.count()
+    }
+
+    /// Returns whether the table omits failing nodes, or the owner of some slots.
+    fn may_lack_nodes(&self) -> bool {
+        let owned: u32 = self.table.nodes.iter().map(|line| u32::from(slots_of(line).len())).sum();
+        self.is_check || owned < SLOTS.into()
     }
 
     fn is_recent(&self, line: &NodeLine) -> bool {
@@ -159,8 +166,8 @@ impl<'a> Roster<'a> {
                 member.witnesses.push(witness);
                 member.address = member.address.take().or(witness.address.clone());
             }
-            // `redis-cli --cluster check` only names the address of a node that it cannot reach.
-            None if witness.silence.is_some() && self.views.iter().all(|view| view.is_check) => {
+
+            None if witness.silence.is_some() && self.views.iter().all(View::may_lack_nodes) => {
                 let address = witness.address.clone();
                 self.members.push(Member {
                     address,

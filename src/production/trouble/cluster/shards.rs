@@ -1,6 +1,7 @@
 //! Works out the shards that a cluster had when it was healthy.
 
 use std::cmp::Reverse;
+use std::ops::RangeInclusive;
 
 use super::roster::{Member, Roster};
 use crate::slot::{SLOTS, SlotSet, key_slot};
@@ -19,6 +20,8 @@ pub(super) struct Shards {
     pub usurpers: Vec<usize>,
     /// The slots about which not all tables agree, or that are open.
     pub disputed: SlotSet,
+    /// Whether a range of slots that a whole master may have had is not in any table.
+    pub has_gap: bool,
 }
 
 pub(super) fn slots_of(line: &NodeLine) -> SlotSet {
@@ -38,6 +41,7 @@ impl Shards {
             claimed: SlotSet::default(),
             usurpers: Vec::new(),
             disputed: SlotSet::default(),
+            has_gap: false,
         };
         shards.assign_claims(roster);
         shards.assign_replicas(roster);
@@ -142,6 +146,11 @@ impl Shards {
         }
         let is_unlisted = |&i: &usize| roster.members[i].id.is_none();
         let unlisted: Vec<usize> = (0..self.layout.len()).filter(is_unlisted).collect();
+        let is_hole = |range: &RangeInclusive<u16>| {
+            let before = range.start().checked_sub(1).and_then(|slot| self.owner(slot));
+            before.is_some() && *range.end() < SLOTS - 1 && before == self.owner(range.end() + 1)
+        };
+        self.has_gap = unlisted.is_empty() && !free.ranges().iter().all(is_hole);
         let count = usize::from(free.len());
         let mut last = self.layout.iter().position(|node| !node.slots.is_empty()).unwrap_or(0);
         for (number, slot) in free.iter().enumerate() {

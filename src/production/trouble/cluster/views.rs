@@ -144,10 +144,8 @@ fn add_strangers(picture: &mut Picture, roster: &Roster<'_>) {
     let running = picture.all(|node| node.runs() && !node.is_emptied);
     let lacks = |node: usize, other: usize| {
         let member = &roster.members[other];
-        // The nodes that `redis-cli --cluster check` leaves out are known nonetheless.
-        let is_unlisted = member.id.is_none() && member.address.is_some() || member.is_leftover;
         view_of(roster, node).is_some_and(|view| {
-            node != other && view.line(member.id).is_none() && !is_unlisted && !view.is_check
+            node != other && view.line(member.id).is_none() && !member.is_leftover && !view.is_check
         })
     };
     for &node in &running {

@@ -138,14 +138,7 @@ impl Procedure {
     }
 
     fn script(&self) -> Vec<String> {
-        let mut lines = script::lines(&Remedy { steps: self.steps.clone() }, &self.directory);
-        // At an unset variable, an interactive shell would skip a wait and go on. A subshell ends.
-        if lines.iter().any(|line| line.contains(":?}")) {
-            let comments = lines.iter().take_while(|line| line.starts_with('#')).count();
-            lines.insert(comments, "(".into());
-            lines.push(")".into());
-        }
-        lines
+        script::lines(&Remedy { steps: self.steps.clone() }, &self.directory)
     }
 
     /// Returns `None` if a wait does not end, a key is lost, the result is not the intended one,
