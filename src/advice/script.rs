@@ -12,22 +12,36 @@ use crate::trace::HostId;
 const WAIT_FOR: &str =
     r#"wait_for() { t=$1; shift; until "$@" 2>&1 | grep -q "$t"; do sleep 1; done; }"#;
 
+const READ: &str = "read -r _ </dev/tty";
+
 /// Returns the lines of a script. What redis-cli cannot do is a comment, and the wait after it
 /// holds the script up until it has been done.
 pub(crate) fn lines(remedy: &Remedy, directory: &Directory) -> Vec<String> {
     let mut script = Script { directory, variables: BTreeMap::new(), waits: false };
     let mut body = Vec::new();
-    for step in &remedy.steps {
+    for (i, step) in remedy.steps.iter().enumerate() {
         body.extend(script.lines(step));
+        // No reply shows whether these repairs have been done, so the operator has to say it.
+        let is_unseen = matches!(step, Step::RepairNetwork(_) | Step::FreeDisk(_));
+        let changes =
+            |later: &Step| matches!(later.plain(), Step::Command { .. } | Step::Tool { .. });
+        if let Some(clause) = clause(std::slice::from_ref(step), directory)
+            && is_unseen
+            && remedy.steps[i..].iter().any(changes)
+        {
+            let prompt = tr!("Press Enter after you {clause}.", "{clause}之后，按回车键。");
+            body.push(format!("echo {}; {READ}", shell_quote(&prompt)));
+        }
     }
     let mut lines: Vec<String> = script.variables.into_values().collect();
+    let comments = lines.iter().take_while(|line| line.starts_with('#')).count();
     if script.waits {
         lines.push(WAIT_FOR.into());
     }
     lines.extend(body);
-    // At an unset variable, an interactive shell would skip a wait and go on. A subshell ends.
-    if lines.iter().any(|line| line.contains(":?}")) {
-        let comments = lines.iter().take_while(|line| line.starts_with('#')).count();
+    // At an unset variable, an interactive shell would skip a wait and go on, and `read` would take
+    // the next pasted line. A subshell prevents both.
+    if lines.iter().any(|line| line.contains(":?}") || line.ends_with(READ)) {
         lines.insert(comments, "(".into());
         lines.push(")".into());
     }

@@ -2,7 +2,7 @@
 //! the printed plan in the true world. No advice may lose more than it says, or promise a recovery
 //! that does not come.
 //!
-//! SLOTSCOPE_STATES sets the number of broken states, and SLOTSCOPE_FIRST the first seed.
+//! SLOTSCOPE_STATES sets the number of broken states, and SLOTSCOPE_FIRST_STATE the first seed.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -34,7 +34,7 @@ enum End {
 fn optimised_advice_holds_when_it_is_followed() {
     let states = setting("SLOTSCOPE_STATES").unwrap_or(12) as usize;
     let is_broken = |seed: &u64| !Truth::after(&broken::scenario(*seed)).is_healthy();
-    let first = setting("SLOTSCOPE_FIRST").unwrap_or(1);
+    let first = setting("SLOTSCOPE_FIRST_STATE").unwrap_or(1);
     let seeds: Vec<u64> = (first..).filter(is_broken).take(states).collect();
     let ends: Vec<_> = seeds.par_iter().map(|&seed| (seed, follow_all(seed))).collect();
 

@@ -48,7 +48,8 @@ impl Shell<'_> {
         if let Some(comment) = line.strip_prefix("# ") {
             return self.by_hand(comment.trim_end_matches('.'));
         }
-        if line.starts_with("wait_for()") || ["(", ")"].contains(&line) {
+        if line.starts_with("wait_for()") || line.starts_with("echo ") || ["(", ")"].contains(&line)
+        {
             return Some(());
         }
         if let Some(rest) = line.strip_prefix("until { ") {
