@@ -18,6 +18,7 @@ use slotscope::trace::{Fact, FailoverKind, HostId, Level, LogLevel};
 use slotscope::world::World;
 use slotscope::world::plan::{Action, Step};
 
+use crate::support::broken::{self, setting};
 use crate::support::program::{optimised, output};
 
 /// The replicas have synced before this step, and the faults begin a second after it.
@@ -29,8 +30,8 @@ fn has_sentinels(seed: u64) -> bool {
     seed % 3 == 2
 }
 
-/// Returns a scenario with random faults, and without the steps that heal them in the end.
-fn broken(seed: u64) -> Scenario {
+/// Returns a scenario with random faults that nobody heals, and with time for their effects.
+fn settled(seed: u64) -> Scenario {
     let disk = if seed.is_multiple_of(2) { "save = \"\"" } else { "appendonly = \"yes\"" };
     let deployment = if has_sentinels(seed) {
         format!(
@@ -200,37 +201,40 @@ fn found(answer: &Value) -> Vec<Value> {
 #[test]
 #[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
 fn optimised_logs_of_broken_deployments_give_their_failovers_and_their_verdict() {
-    let number = |name: &str| std::env::var(name).ok().map(|n| n.parse::<u64>().expect("a number"));
-    let states = number("SLOTSCOPE_STATES").unwrap_or(200);
-    let first = number("SLOTSCOPE_FIRST_STATE").unwrap_or(1);
+    let states = setting("SLOTSCOPE_STATES").unwrap_or(100);
+    let first = setting("SLOTSCOPE_FIRST_STATE").unwrap_or(1);
     let mut wrong = Vec::new();
     let mut failovers = 0;
     let mut decided = 0;
     for seed in first..first + states {
-        let mut world = broken(seed).run(seed, Level::Notice).world;
-        let folder = tempfile::tempdir().expect("a folder");
-        write_logs(&world, folder.path(), seed % 5 < 3);
-        let args = ["ingest", "--format", "json", "--node-timeout", "2s"];
-        let read = output(Command::new(optimised()).args(args).arg(folder.path()));
-        let answer: Value = serde_json::from_str(&read.out).expect(&read.err);
-        let real = if has_sentinels(seed) {
-            sentinel_failovers(&world)
-        } else {
-            cluster_failovers(&world)
-        };
-        failovers += real.len();
-        let real = sorted(real);
-        let found = sorted(found(&answer));
-        let said = answer["verdict"]["writable"].as_bool();
-        let truth = is_writable(&mut world);
-        decided += u64::from(said.is_some());
-        if found != real || said.zip(truth).is_some_and(|(said, truth)| said != truth) {
-            let logs = folder.keep();
-            wrong.push(format!(
-                "seed {seed}, logs in {}: writable {truth:?}, said {said:?}\n\
-                 real  {real:?}\nfound {found:?}",
-                logs.display()
-            ));
+        // The runs in which advice is followed may end before any process could log an outage.
+        for (scenario, is_settled) in [(settled(seed), true), (broken::scenario(seed), false)] {
+            let mut world = scenario.run(seed, Level::Notice).world;
+            let folder = tempfile::tempdir().expect("a folder");
+            write_logs(&world, folder.path(), seed % 5 < 3);
+            let timeout = world.plan.nodes[0].conf.cluster_node_timeout.to_string();
+            let args = ["ingest", "--format", "json", "--node-timeout", &timeout];
+            let read = output(Command::new(optimised()).args(args).arg(folder.path()));
+            let answer: Value = serde_json::from_str(&read.out).expect(&read.err);
+            let real = if world.plan.has_sentinels() {
+                sentinel_failovers(&world)
+            } else {
+                cluster_failovers(&world)
+            };
+            failovers += real.len();
+            let real = sorted(real);
+            let found = sorted(found(&answer));
+            let said = if is_settled { answer["verdict"]["writable"].as_bool() } else { None };
+            let truth = is_writable(&mut world);
+            decided += u64::from(said.is_some());
+            if found != real || said.zip(truth).is_some_and(|(said, truth)| said != truth) {
+                let logs = folder.keep();
+                wrong.push(format!(
+                    "seed {seed}, logs in {}: writable {truth:?}, said {said:?}\n\
+                     real  {real:?}\nfound {found:?}",
+                    logs.display()
+                ));
+            }
         }
     }
     println!("{states} states, {failovers} failovers, {decided} verdicts that say yes or no");
