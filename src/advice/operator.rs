@@ -148,8 +148,8 @@ impl Operator<'_> {
         Some(())
     }
 
-    /// Returns whether a node may be frozen, and has nothing that is still needed. If it woke up, it
-    /// would act on what it was sent meanwhile, before it learns what has changed.
+    /// Returns whether a node may be frozen, and has nothing that is still needed. If it woke up,
+    /// it would act on what it was sent meanwhile, before it learns what has changed.
     fn is_dispensable(&self, node: HostId) -> bool {
         let w = self.world();
         let is_frozen_master =

@@ -22,8 +22,8 @@ use crate::tui::theme::Palette;
 #[doc(hidden)]
 pub use crate::deprecated::cli::*;
 
-pub mod ending;
-mod explain;
+mod ending;
+pub mod explain;
 pub mod export;
 mod help;
 pub mod hunt;
@@ -357,7 +357,6 @@ impl Job {
     }
 }
 
-/// Formats the progress of interrupted work, such as `1,101 of 6,000`.
 impl crate::advice::Workers for Job {
     fn run(&self, count: usize, job: &(dyn Fn(usize) + Sync)) {
         self.bar.inc_length(count as u64);
@@ -368,6 +367,7 @@ impl crate::advice::Workers for Job {
     }
 }
 
+/// Formats the progress of interrupted work, such as `1,101 of 6,000`.
 fn part(done: u64, all: u64) -> String {
     tr!("{} of {}", "{}/{}", grouped(done), grouped(all))
 }
