@@ -19,7 +19,7 @@ const COMMAND: Dur = Dur::ms(10);
 /// The time between two looks at the deployment.
 const LOOK: Dur = Dur::ms(500);
 /// The time between two attempts of a wait, as in the script.
-const RETRY: Dur = Dur::secs(1);
+pub(crate) const RETRY: Dur = Dur::secs(1);
 /// For how long a deployment has to stay healthy.
 const STEADY: Dur = Dur::secs(5);
 /// A manual failover has either happened within this time, or been given up.

@@ -49,7 +49,7 @@ fn follow_plan(v: &mut Visitor) -> (Vec<String>, u64) {
         let Some((_, step)) = screen.lines().find_map(|row| row.split_once("┃ ▶ ")) else {
             break;
         };
-        if step.starts_with("wait ") {
+        if step.starts_with("wait ") || step.starts_with("repeat ") {
             v.wait(0.1);
         } else {
             v.type_in(step).press(KeyCode::Enter);

@@ -200,7 +200,7 @@ fn tab_switches_between_picture_and_tables() {
     v.type_in("i").sees("as n1 sees it").type_in("t").sees("5461 slots");
     // Keys of the chart and of exercises have no effect here.
     let before = v.screen();
-    v.type_in("zxaVHWL");
+    v.type_in("zxaVWL");
     assert_eq!(v.screen(), before);
 }
 

@@ -179,6 +179,9 @@ impl Consultation {
         while self.next().is_some_and(|task| task.is_over(world, self.done_at)) {
             self.tick(world.now());
         }
+        if self.next().is_some_and(|task| task.was_refused(world, self.done_at)) {
+            self.done -= 1;
+        }
         if world.now() < self.next_look {
             return true;
         }

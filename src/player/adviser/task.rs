@@ -1,9 +1,11 @@
 //! The steps of a remedy as lines for the console, and as waits.
 
 use crate::advice::directory::Directory;
+use crate::advice::rehearsal::RETRY;
 use crate::advice::remedy::{Remedy, Sign, Step, Word};
 use crate::base::{Dur, SimTime, tr};
 use crate::player::steps;
+use crate::resp::Value;
 use crate::trace::HostId;
 use crate::world::{World, plan::Action};
 
@@ -115,6 +117,15 @@ impl Task {
             Task::Wait(sign) | Task::Repeat(sign) => sign.shows(world),
             Task::Sleep(time) => world.now() >= since + *time,
         }
+    }
+
+    /// Returns whether this task repeats a line that was typed at `since` and got an error, and it
+    /// is time to type it again.
+    pub fn was_refused(&self, world: &World, since: SimTime) -> bool {
+        let last_reply = world.replies.last().filter(|(at, ..)| *at >= since);
+        matches!(self, Task::Repeat(_))
+            && world.now() >= since + RETRY
+            && matches!(last_reply, Some((.., Value::Error(_))))
     }
 
     pub fn describe(&self, directory: &Directory) -> String {
