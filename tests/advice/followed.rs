@@ -86,6 +86,10 @@ impl Case<'_> {
         let mut command = Command::new(optimised());
         command.args(arguments.split(' ')).current_dir(self.folder).env("LC_ALL", "C.UTF-8");
         let printed = output(&mut command);
+        // Nothing can be rehearsed then, so the state counts as not repaired.
+        if printed.err.contains("no sentinel that has replied monitors the master") {
+            return Value::Null.to_string();
+        }
         assert!(matches!(printed.code, Some(0 | 1)), "seed {}: {}", self.seed, printed.text());
         printed.out
     }
@@ -184,7 +188,7 @@ impl Case<'_> {
         let before = truth.clone();
         let advice = &answer["trouble"]["advice"];
         let mut plans = advice["plans"].as_array().into_iter().flatten();
-        let plan = plans.find(|plan| is_true(&truth, &plan["if"])).unwrap_or(&Value::Null);
+        let plan = plans.find(|plan| is_true(truth, &plan["if"])).unwrap_or(&Value::Null);
         let promise = answer["trouble"]["promise"].as_str().unwrap_or("nothing");
         let script = lines(&plan["script"]);
         let followed = Shell { truth, asked: Some(witness) }.follow(&script);

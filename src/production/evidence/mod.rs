@@ -14,6 +14,7 @@ use std::fmt;
 
 use super::what_if::is_loopback;
 use crate::base::tr;
+use crate::report::with_help;
 use crate::text::paste::host_and_port;
 use crate::text::{NodeLine, NodeName, NodesText};
 pub(crate) use connection::Connection;
@@ -53,6 +54,20 @@ impl Evidence {
     /// Returns an error about the first silence or complaint in the file `name`, which may explain
     /// why a reply is missing.
     pub fn first_trouble(&self, name: &str) -> Option<String> {
+        let has_records = self.witnesses.iter().any(|witness| !witness.records.is_empty());
+        if !has_records && self.witnesses.iter().any(Witness::lacks_the_master) {
+            let message = tr!(
+                "{name}: no sentinel that has replied monitors the master",
+                "{name}: 有回复的哨兵都没有监控这个主节点"
+            );
+            let help = tr!(
+                "check its name with SENTINEL MASTERS, and ask the other sentinels. If none knows \
+                 it, run SENTINEL MONITOR on each",
+                "请用 SENTINEL MASTERS 核对名称，并询问其他哨兵。如果都不认识它，请在每个哨兵上执行 \
+                 SENTINEL MONITOR"
+            );
+            return Some(with_help(message, help));
+        }
         for witness in &self.witnesses {
             if let Some(silence) = &witness.silence {
                 let address = witness.address.as_ref().map(Address::to_string);
@@ -121,6 +136,12 @@ impl Witness {
     /// Returns whether any reply of the process is known.
     pub fn has_replied(&self) -> bool {
         self.table.is_some() || !self.fields.is_empty() || !self.records.is_empty()
+    }
+
+    /// Returns whether the process is a sentinel that does not monitor the master in question.
+    fn lacks_the_master(&self) -> bool {
+        matches!(&self.silence, Some(Silence::Error(error)) if error.contains("No such master"))
+            || self.fields.get("sentinel_masters").is_some_and(|count| count == "0")
     }
 }
 

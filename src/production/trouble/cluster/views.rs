@@ -6,9 +6,9 @@ use super::roster::{Roster, View};
 use super::shards::{Shards, slots_of};
 use crate::advice::diagnosis::{Kind, Problem};
 use crate::base::tr;
-use crate::production::trouble::picture::{Picture, hosts};
+use crate::production::trouble::picture::{Node, Picture, hosts};
 use crate::slot::{SLOTS, SlotSet, key_slot};
-use crate::text::OpenSlot;
+use crate::text::{NodeFlags, NodeLine, OpenSlot};
 
 /// The most slots of one node that are reassigned or opened one by one.
 const MOST_SLOTS: usize = 16;
@@ -26,6 +26,7 @@ pub(super) fn add(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
     add_slot_views(picture, roster, shards);
     add_open_slots(picture, roster, shards);
     add_strangers(picture, roster);
+    add_unknown_masters(picture, roster);
     let is_idle = |i: &usize| {
         let node = &picture.nodes[*i];
         node.is_witness && node.tag.is_none() && node.master.is_none()
@@ -137,6 +138,20 @@ fn add_open_slots(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
         }
     }
     add_problem(picture, Kind::OpenSlots, &nodes, slots);
+}
+
+/// Names the replicas whose line has `-` for the master, unless other trouble may explain that.
+fn add_unknown_masters(picture: &mut Picture, roster: &Roster<'_>) {
+    let lacks_master = |line: &NodeLine| line.flags.has(NodeFlags::SLAVE) && line.master.is_none();
+    let mut replicas = picture.all(Node::runs);
+    replicas.retain(|&node| roster.best_line(node).is_some_and(lacks_master));
+    if picture.facts.is_empty() && !replicas.is_empty() {
+        let names = picture.names(&replicas);
+        picture.facts.push(tr!(
+            "the table has no master for {names}, as after CLUSTER FORGET",
+            "节点表里没有 {names} 的主节点，执行 CLUSTER FORGET 之后就会这样"
+        ));
+    }
 }
 
 fn add_strangers(picture: &mut Picture, roster: &Roster<'_>) {
