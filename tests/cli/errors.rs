@@ -164,9 +164,14 @@ fn a_flood_of_errors_fits_one_screen() {
 #[test]
 fn other_text_is_not_read_as_cluster_nodes() {
     let dir = tempfile::tempdir().expect("a folder");
-    let output = on_text(dir.path(), &COMPOSE.repeat(10), &["what-if"], "80");
-    assert!(output.err.starts_with("error: s.toml: this is not the output of CLUSTER NODES\n"));
-    assert!(output.err.lines().count() <= 3, "{}", output.err);
+    for (text, error) in [
+        ("a note\nof two lines\n", "error: s.toml: this is not the output of CLUSTER NODES\n"),
+        (COMPOSE, "error: s.toml: this is YAML, not the reply of a running node or sentinel\n"),
+    ] {
+        let output = on_text(dir.path(), &text.repeat(10), &["what-if"], "120");
+        assert!(output.err.starts_with(error), "{}", output.err);
+        assert!(output.err.lines().count() <= 3, "{}", output.err);
+    }
 }
 
 #[test]

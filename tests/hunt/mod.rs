@@ -13,7 +13,7 @@ use slotscope::base::Dur;
 use slotscope::check::{Finding, Held};
 use slotscope::lab::hunt::{self, Hunt, shrink::shrink};
 use slotscope::scenario::{self, Scenario};
-use slotscope::trace::Fact;
+use slotscope::trace::{Fact, Level};
 use slotscope::world::plan::{Action, Step};
 
 use crate::support::program::{output, program, slotscope};
@@ -47,9 +47,14 @@ fn written_scenarios_give_the_same_run() {
         let again = scenario::parse(&s.name, &text, Path::new(""))
             .unwrap_or_else(|e| panic!("{name}: {e}"));
         assert_eq!(scenario::write(&again).as_ref(), Ok(&text), "{name}: written twice");
-        // The same plan and seed give the same run.
+        // The same plan and seed give the same run. A plan may differ in where sentinels keep their
+        // files, which is not written.
         let [before, after] = [&s, &again].map(|s| format!("{:?}", s.plan));
-        assert!(before == after, "{name}: another plan:\n{text}");
+        if before != after {
+            assert!(s.plan.has_sentinels(), "{name}: another plan:\n{text}");
+            let digest = |s: &Scenario| s.run(s.seed, Level::Headline).world.trace.digest;
+            assert_eq!(digest(&s), digest(&again), "{name}: another run:\n{text}");
+        }
     }
 }
 

@@ -20,6 +20,10 @@ fn explain(file: &str) -> Output {
     in_inputs("run", &["explain", file, "-v", "--no-plan"])
 }
 
+fn explain_with_plan(file: &str) -> Output {
+    in_inputs("run", &["explain", file, "-v"])
+}
+
 /// Returns a function that reads the log of a node.
 fn logs(file: &str) -> impl Fn(&str) -> String {
     let dir = tempfile::tempdir().expect("a folder");
@@ -35,7 +39,7 @@ fn marked(log: &str, mark: &str) -> usize {
 
 #[test]
 fn recommends_force_if_a_majority_can_vote() {
-    let output = explain("takeover-advice.toml");
+    let output = explain_with_plan("takeover-advice.toml");
     output.has(&["n3 was not replaced", "run CLUSTER FAILOVER FORCE on n6"]);
     output.lacks(&["TAKEOVER"]);
     // The advice works.
@@ -45,14 +49,14 @@ fn recommends_force_if_a_majority_can_vote() {
 
 #[test]
 fn recommends_force_for_a_replica_without_automatic_failover() {
-    let output = explain("no-failover.toml");
+    let output = explain_with_plan("no-failover.toml");
     output.has(&["cluster-replica-no-failover is yes", "CLUSTER FAILOVER FORCE on n4"]);
     output.lacks(&["TAKEOVER", "keeps trying"]);
 }
 
 #[test]
 fn recommends_takeover_without_a_majority() {
-    let output = explain("no-majority.toml");
+    let output = explain_with_plan("no-majority.toml");
     output.has(&[
         "1 of 3 masters with slots can vote, and an election needs 2",
         "CLUSTER FAILOVER TAKEOVER on n4",
@@ -144,9 +148,8 @@ fn counts_sentinels_that_no_longer_exist() {
         "1 more sentinel that s1 remembers",
         "2 votes are needed, but s1 knows 2 sentinels, and only 1 can vote",
         "s1 knows 2 sentinels, itself included, of which 1 is running and connected",
-        "cache when the run ends: 2 sentinels, quorum 1, 2 votes to elect a leader",
-        "missing, but counted: 127.0.0.1:26399",
-        "no failover: the sentinels cannot agree",
+        "s1 remembers a sentinel at 127.0.0.1:26399",
+        "first closed gate: votes",
     ]);
     output.lacks(&["  failover\n", "a failover is possible\n", "1 of 1"]);
 }

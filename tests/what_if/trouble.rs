@@ -161,7 +161,7 @@ fn names_leftovers_at_the_address_of_another_node() {
 }
 
 #[test]
-fn closes_a_slot_on_the_master_of_the_node_that_was_asked() {
+fn asks_the_masters_about_a_slot_that_is_open_on_a_replica() {
     let open = " connected [100->-0202020202020202020202020202020202020202]\n0505";
     let asked = NODES
         .replace("myself,", "")
@@ -171,10 +171,11 @@ fn closes_a_slot_on_the_master_of_the_node_that_was_asked() {
         &text,
         0,
         &[
-            "redis-cli -h 10.0.0.1 -p 6379 cluster setslot 100 stable",
+            "10.0.0.4 has an open migration of slot 100",
+            "Change nothing yet",
             "Apart from that, the cluster",
         ],
-        &["--cluster fix", "harmless"],
+        &["--cluster fix", "setslot", "harmless"],
     );
 }
 
