@@ -28,7 +28,7 @@ impl Shell<'_> {
 
     /// Runs the script of a question, and returns its output.
     pub fn ask(&mut self, script: &[&str]) -> String {
-        let script = script[1..].join("\n").replace("\\\n", "");
+        let script = script.join("\n").replace("\\\n", "");
         let mut output = String::new();
         for part in script.split("for n in ").skip(1) {
             let (addresses, body) = part.split_once("; do").expect("a loop");
