@@ -144,12 +144,12 @@ fn add_open_slots(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
 fn add_unknown_masters(picture: &mut Picture, roster: &Roster<'_>) {
     let lacks_master = |line: &NodeLine| line.flags.has(NodeFlags::SLAVE) && line.master.is_none();
     let mut replicas = picture.all(Node::runs);
-    replicas.retain(|&node| roster.best_line(node).is_some_and(lacks_master));
+    replicas.retain(|&node| roster.lines(node).any(|(_, line)| lacks_master(line)));
     if picture.facts.is_empty() && !replicas.is_empty() {
         let names = picture.names(&replicas);
         picture.facts.push(tr!(
-            "the table has no master for {names}, as after CLUSTER FORGET",
-            "节点表里没有 {names} 的主节点，执行 CLUSTER FORGET 之后就会这样"
+            "a table has no master for {names}, as after CLUSTER FORGET",
+            "有的节点表里没有 {names} 的主节点，执行 CLUSTER FORGET 之后就会这样"
         ));
     }
 }
