@@ -129,7 +129,9 @@ fn row_in_a_process_of_its_own(nodes: u32) {
 #[inline(never)] // a profiler can limit itself to this function
 fn simulate(w: &mut World, at_least: u64) -> (f64, f64) {
     let limit = numbers("--seconds").and_then(|n| n.first().copied());
-    let (mut step, mut done, mut spent) = (Dur::secs(1), 0u64, Duration::ZERO);
+    let mut step = Dur::secs(1);
+    let mut done = 0u64;
+    let mut spent = Duration::ZERO;
     let began = Instant::now();
     let enough = |spent, done| spent >= Duration::from_millis(1500) && done >= at_least;
     while !limit.map_or_else(|| enough(spent, done), |limit| done >= limit) {
@@ -146,7 +148,8 @@ fn row(nodes: u32, floor: Option<f64>) {
     let before = resident();
     let mut w = formed(nodes, TIMEOUT_MS);
     w.run_for(warm_up(nodes));
-    let (e0, m0) = (w.dispatched(), w.net.bus_messages.iter().sum::<u64>());
+    let e0 = w.dispatched();
+    let m0 = w.net.bus_messages.iter().sum::<u64>();
     let (done, secs) = simulate(&mut w, TIMEOUT_MS / 1000);
     let memory = resident().saturating_sub(before) as f64;
     let events = (w.dispatched() - e0) as f64;
@@ -194,9 +197,12 @@ fn writes() {
     let acked = |w: &World| -> u64 {
         w.hosts.iter().filter_map(|h| h.client()?.app()).map(|a| a.history.counts.acked).sum()
     };
-    let (before, e0, a0) = (resident(), w.dispatched(), acked(&w));
+    let before = resident();
+    let e0 = w.dispatched();
+    let a0 = acked(&w);
     let (simulated, spent) = simulate(&mut w, 60);
-    let (events, done) = ((w.dispatched() - e0) as f64, (acked(&w) - a0) as f64);
+    let events = (w.dispatched() - e0) as f64;
+    let done = (acked(&w) - a0) as f64;
     let grown = resident().saturating_sub(before) as f64;
     println!(
         "3+3 with 10 clients at 1,000 writes/s: {:.0} sim s per s, floor {:.1} x; {:.2} us and \
@@ -358,7 +364,9 @@ fn main() {
     }
     if let Some(nodes) = numbers("--row") {
         let own = |&&(n, _): &&(u32, Option<f64>)| nodes.contains(&u64::from(n));
-        CLUSTERS.iter().filter(own).for_each(|&(n, floor)| row(n, floor));
+        for &(n, floor) in CLUSTERS.iter().filter(own) {
+            row(n, floor);
+        }
         return;
     }
     let sizes = numbers("--nodes");

@@ -43,7 +43,8 @@ fn main() {
     let words: Vec<String> = std::env::args().skip(1).filter(|a| !a.starts_with("--")).collect();
     let alone = words.first().is_some_and(|w| w == "table");
     let chosen = if alone { &words[1..] } else { &[] };
-    let (mut workloads, mut all) = (workloads(), everyone());
+    let mut workloads = workloads();
+    let mut all = everyone();
     if workloads.iter().any(|w| chosen.contains(&w.name)) {
         workloads.retain(|w| chosen.contains(&w.name));
     }

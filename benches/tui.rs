@@ -65,7 +65,8 @@ fn pictures_of(m: &mut Model, size: (u16, u16)) -> (Duration, Duration) {
     m.size = size;
     let mut terminal =
         Terminal::new(TestBackend::new(size.0, size.1)).expect("a terminal in memory");
-    let (from, span) = (m.timeline().formed_at().expect("formed"), m.end().0);
+    let from = m.timeline().formed_at().expect("formed");
+    let span = m.end().0;
     let mut best = vec![Duration::MAX; MOMENTS as usize];
     for _ in 0..ROUNDS {
         for (i, best) in best.iter_mut().enumerate() {
@@ -87,7 +88,8 @@ fn pictures_of(m: &mut Model, size: (u16, u16)) -> (Duration, Duration) {
 /// How long it takes until the packets around a moment are known, after everything else is: median
 /// and longest. The screen is drawn meanwhile.
 fn searches(m: &mut Model) -> (Duration, Duration) {
-    let (from, span) = (m.timeline().formed_at().expect("formed"), m.end().0);
+    let from = m.timeline().formed_at().expect("formed");
+    let span = m.end().0;
     let mut times: Vec<Duration> = Vec::new();
     for i in 0..50 {
         m.show_panel(Panel::Events);
@@ -260,7 +262,8 @@ fn seeks(s: &Scenario) -> bool {
         times.push(begun.elapsed());
     }
     times.sort_unstable();
-    let (median, worst) = (times[times.len() / 2], times[times.len() - 1]);
+    let median = times[times.len() / 2];
+    let worst = times[times.len() - 1];
     println!(
         "\n10 minutes of six nodes with a client: run in {} ms; {} events, {} checkpoints; {} MiB \
          of the process, {before} MiB before",

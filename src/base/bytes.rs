@@ -69,7 +69,9 @@ impl Bytes {
         let room = &mut held[..len];
         let (name, digits) = room.split_at_mut(text.len());
         // For strings this short, a loop is faster than calling `memcpy`.
-        name.iter_mut().zip(text).for_each(|(to, from)| *to = *from);
+        for (to, from) in name.iter_mut().zip(text) {
+            *to = *from;
+        }
         digits.iter_mut().rfold(n, |left, digit| {
             *digit = b'0' + (left % 10) as u8;
             left / 10
@@ -85,10 +87,13 @@ impl Bytes {
             return Bytes::from(long);
         }
         // Build the text as an integer whose least significant byte is the first character.
-        let (mut text, mut digits, mut left) = (0u128, 0, n);
+        let mut text = 0u128;
+        let mut digits = 0;
+        let mut left = n;
         while left > 0 || digits == 0 {
-            (text, digits, left) =
-                (text << 8 | u128::from(b'0' + (left % 10) as u8), digits + 1, left / 10);
+            text = text << 8 | u128::from(b'0' + (left % 10) as u8);
+            digits = digits + 1;
+            left = left / 10;
         }
         let len = len.max(digits);
         let first = |bytes: usize| if bytes < 16 { (1u128 << (8 * bytes)) - 1 } else { u128::MAX };

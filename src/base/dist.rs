@@ -104,7 +104,8 @@ impl Quantiles {
 
     #[cold]
     fn at_steep(&self, part: usize, place: u64) -> Dur {
-        let [low, high] = [self.bounds[part].0, self.bounds[part + 1].0];
+        let low = self.bounds[part].0;
+        let high = self.bounds[part + 1].0;
         let width = ENDS[part + 1] - ENDS[part];
         Dur(low
             + (u128::from(high.saturating_sub(low)) * u128::from(place) / u128::from(width)) as u64)

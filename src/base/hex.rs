@@ -37,6 +37,7 @@ impl fmt::Display for Hex<'_> {
 #[test]
 fn pads_each_byte_to_two_digits() {
     let mut id = [0; 20];
-    (id[1], id[19]) = (0xa7, 0xff);
+    id[1] = 0xa7;
+    id[19] = 0xff;
     assert_eq!(Hex(&id).to_string(), format!("00a7{}ff", "0".repeat(34)));
 }

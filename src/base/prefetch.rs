@@ -30,5 +30,7 @@ pub(crate) fn prefetch_all<T>(values: &[T]) {
 /// Asks the processor to load the bytes at these distances from a field.
 #[inline(always)]
 pub(crate) fn prefetch_after(field: &bool, bytes: std::ops::Range<usize>) {
-    bytes.step_by(LINE).for_each(|distance| prefetch_index(std::slice::from_ref(field), distance));
+    for distance in bytes.step_by(LINE) {
+        prefetch_index(std::slice::from_ref(field), distance);
+    }
 }

@@ -152,11 +152,12 @@ mod tests {
     #[test]
     fn a_branch_depends_on_its_salt_and_position() {
         let after = |draws: u32, salt: u64| {
-            let (mut long, mut small) = (Rng::named(1, "n1 cron"), Counter::named(1, 2, 3, 4));
-            (0..draws).for_each(|_| {
+            let mut long = Rng::named(1, "n1 cron");
+            let mut small = Counter::named(1, 2, 3, 4);
+            for _ in 0..draws {
                 long.u32();
                 small.u32();
-            });
+            }
             long.branch(salt);
             small.branch(salt);
             (long.u64(), small.u64())

@@ -411,7 +411,8 @@ impl Monitor {
             Fact::FollowedByMaster { master }
                 if w.hosts[e.host].rules.cluster.sub_replica == SubReplica::MasterChanges =>
             {
-                let (who, whom) = (w.names.host_name(e.host), w.names.nick(master));
+                let who = w.names.host_name(e.host);
+                let whom = w.names.nick(master);
                 self.broke(What::NoLoops, e.at, violation::LOOP.of(&[&who, &whom]));
             }
             Fact::SlotsMoved { to, from, .. } => {
@@ -432,7 +433,8 @@ impl Monitor {
 
     fn epoch(&mut self, w: &World, e: &Event) {
         let Some(bus) = w.bus(e.host) else { return };
-        let (id, epoch) = (bus.me().id, bus.current_epoch);
+        let id = bus.me().id;
+        let epoch = bus.current_epoch;
         let before = self.epochs.insert(id, epoch).unwrap_or(0);
         if epoch < before {
             let who = w.names.host_name(e.host);
@@ -445,8 +447,9 @@ impl Monitor {
         let master = bus.find(to).map(|r| bus.row(r).slaveof).filter(|&master| master != NO_ROW);
         let is_down = master.is_some_and(|master| bus.row(master).is(flag::PFAIL | flag::FAIL));
         if let Some(before) = self.votes.insert((bus.me().id, epoch), Vote { to, is_down }) {
-            let (who, a, b) =
-                (w.names.host_name(e.host), w.names.nick(before.to), w.names.nick(to));
+            let who = w.names.host_name(e.host);
+            let a = w.names.nick(before.to);
+            let b = w.names.nick(to);
             self.broke(What::OneVote, e.at, violation::TWO_VOTES.of(&[&who, &a, &b, &epoch]));
         }
     }
@@ -484,7 +487,8 @@ impl Monitor {
             && voters.count() as u32 > bus.size / 2
             && running(w).all(|(_, other)| other.me().id != master)
         {
-            let (who, master) = (w.names.host_name(e.host), w.names.nick(master));
+            let who = w.names.host_name(e.host);
+            let master = w.names.nick(master);
             self.broke(
                 What::NeededElection,
                 e.at,
@@ -499,7 +503,8 @@ impl Monitor {
         let epoch = bus.election.epoch;
         self.votes_for(w, e, kind);
         if let Some(before) = self.wins.insert(epoch, e.host) {
-            let (a, b) = (w.names.host_name(before), w.names.host_name(e.host));
+            let a = w.names.host_name(before);
+            let b = w.names.host_name(e.host);
             let seen = match a == b {
                 true => violation::WON_TWICE.of(&[&a, &epoch]),
                 false => violation::TWO_WINNERS.of(&[&a, &b, &epoch]),
@@ -512,7 +517,8 @@ impl Monitor {
     /// failover, that a voter considered its master down.
     fn votes_for(&mut self, w: &World, e: &Event, kind: FailoverKind) {
         let Some(bus) = w.bus(e.host) else { return };
-        let (me, epoch) = (bus.me().id, bus.election.epoch);
+        let me = bus.me().id;
+        let epoch = bus.election.epoch;
         let counted = |e: &Event| match e.fact {
             Fact::VoteReceived { needed, .. } => Some(needed),
             _ => None,
@@ -539,7 +545,8 @@ impl Monitor {
     /// Checks the invariants that a replica can violate by taking over the slots of `from`.
     fn promoted(&mut self, w: &World, e: &Event, from: NodeId, has_data: bool) {
         let how = self.won.take().unwrap_or(FailoverKind::Takeover);
-        let (who, old) = (w.names.host_name(e.host), w.names.nick(from));
+        let who = w.names.host_name(e.host);
+        let old = w.names.nick(from);
         if !has_data && matches!(how, FailoverKind::Automatic | FailoverKind::Manual) {
             let seen = violation::WITHOUT_DATA.of(&[&who, &old]);
             self.broke(What::PromotedHasData, e.at, seen);
@@ -590,7 +597,8 @@ impl Monitor {
         if let Some((other, _)) = rivals(w, e.host, &[first, slots]).find(newer)
             && !w.trace.get(e.cause).is_some_and(is_bump)
         {
-            let (who, other) = (w.names.host_name(e.host), w.names.host_name(other));
+            let who = w.names.host_name(e.host);
+            let other = w.names.host_name(other);
             let seen = violation::WITHOUT_VOTE.of(&[&who, &other, &now]);
             self.broke(What::ReturnsByVote, e.at, seen);
         }
@@ -604,7 +612,8 @@ impl Monitor {
                 let epoch = s.groups[g].failover_epoch;
                 let other = self.leaders.insert((about.group.clone(), epoch), e.host);
                 if let Some(other) = other.filter(|&other| other != e.host) {
-                    let (a, b) = (w.names.host_name(other), w.names.host_name(e.host));
+                    let a = w.names.host_name(other);
+                    let b = w.names.host_name(e.host);
                     self.broke(What::OneLeader, e.at, violation::TWO_LEADERS.of(&[&a, &b, &epoch]));
                 }
             }
@@ -612,7 +621,8 @@ impl Monitor {
                 let here = |n: &NodeSpec| n.is_at(about.at.ip, about.at.port);
                 let chosen = w.plan.nodes.iter().position(here).map(|i| HostId(i as u32));
                 if let Some(chosen) = chosen.filter(|h| self.unsynced.contains(h)) {
-                    let (who, whom) = (w.names.host_name(e.host), w.names.host_name(chosen));
+                    let who = w.names.host_name(e.host);
+                    let whom = w.names.host_name(chosen);
                     let seen = violation::UNSYNCED_CHOSEN.of(&[&who, &whom]);
                     self.broke(What::ChosenHasData, e.at, seen);
                 }
@@ -628,7 +638,8 @@ impl Monitor {
         let Some(theirs) = bus.find(to).map(|r| bus.row(r).config_epoch) else { return };
         let mine = bus.me().config_epoch;
         if theirs <= mine {
-            let (me, to) = (w.names.host_name(e.host), w.names.nick(to));
+            let me = w.names.host_name(e.host);
+            let to = w.names.nick(to);
             let seen = violation::OLDER_WON.of(&[&me, &mine, &to, &theirs]);
             self.broke(What::NewerWins, e.at, seen);
         }
@@ -650,7 +661,8 @@ impl Monitor {
         if let Some((other, _)) =
             rivals(w, e.host, &[slots]).find(|(_, bus)| bus.me().config_epoch == epoch)
         {
-            let (a, b) = (w.names.host_name(e.host), w.names.host_name(other));
+            let a = w.names.host_name(e.host);
+            let b = w.names.host_name(other);
             self.broke(What::OneOwner, e.at, violation::SHARED_SLOTS.of(&[&a, &b, &epoch]));
         }
     }
@@ -663,7 +675,9 @@ impl Monitor {
     /// Clears the suspicions held by a process that has stopped.
     fn silence(&mut self, host: HostId, at: SimTime) {
         let own = self.suspicions.values_mut().filter_map(|by| by.get_mut(&host));
-        own.filter(|t| **t == SimTime::MAX).for_each(|t| *t = at);
+        for t in own.filter(|t| **t == SimTime::MAX) {
+            *t = at;
+        }
     }
 
     /// Records which nodes a starting process suspects according to its nodes.conf.
@@ -688,7 +702,8 @@ impl Monitor {
             .filter(|&(&by, &until)| recent(until) && is_or_was_master(w, by));
         let masters = suspecting.take(needed as usize).count() as u32;
         if masters < needed {
-            let (who, about) = (w.names.host_name(e.host), w.names.nick(node));
+            let who = w.names.host_name(e.host);
+            let about = w.names.nick(node);
             let seen = violation::FEW_REPORTS.of(&[&who, &about, &masters, &needed]);
             self.broke(What::FailMajority, e.at, seen);
         }
@@ -719,7 +734,8 @@ impl Monitor {
         let sentinels = w.node_hosts().filter_map(|h| w.sentinel(h));
         let long = sentinels.flat_map(|s| {
             s.order.iter().map(|&g| {
-                let (group, master) = (&s.groups[g], s.master(g));
+                let group = &s.groups[g];
+                let master = s.master(g);
                 2 * group.failover_timeout + master.down_after
             })
         });
@@ -750,10 +766,12 @@ impl Monitor {
                     let seen = violation::PHANTOM.of(&[&w.names.host_name(host), &phantom.name]);
                     self.broke(What::NoPhantoms, w.now(), seen);
                 }
-                let (name, addr) = (s.groups[g].name.clone(), s.current_address(g));
+                let name = s.groups[g].name.clone();
+                let addr = s.current_address(g);
                 let (first, other) = *named.entry(name.clone()).or_insert((host, addr));
                 if other != addr {
-                    let (a, b) = (w.names.host_name(first), w.names.host_name(host));
+                    let a = w.names.host_name(first);
+                    let b = w.names.host_name(host);
                     let seen = violation::TWO_MASTERS.of(&[&a, &other, &name, &b, &addr]);
                     self.broke(What::SentinelsAgree, w.now(), seen);
                 }
@@ -778,7 +796,8 @@ impl Monitor {
             && let Some((b, other)) = nodes.iter().find(|(_, bus)| bus.state_ok != first.state_ok)
         {
             let says = |ok| if ok { "ok" } else { "fail" };
-            let (a, b) = (w.names.host_name(*a), w.names.host_name(*b));
+            let a = w.names.host_name(*a);
+            let b = w.names.host_name(*b);
             let seen =
                 violation::TWO_STATES.of(&[&a, &says(first.state_ok), &b, &says(other.state_ok)]);
             self.broke(What::StatesAgree, at, seen);
@@ -794,7 +813,8 @@ impl Monitor {
             if let Some(owner) =
                 serves.filter(|&owner| !bus.me().may_vote() && w.names.owner(mine) != Some(owner))
             {
-                let (who, owner) = (w.names.host_name(host), w.names.host_name(owner));
+                let who = w.names.host_name(host);
+                let owner = w.names.host_name(owner);
                 match bus.me().is_master() {
                     true => {
                         let seen = violation::EMPTY_MASTER.of(&[&who, &owner]);
@@ -809,7 +829,8 @@ impl Monitor {
             let master =
                 w.names.owner(mine).filter(|&h| w.bus(h).is_some_and(|bus| !bus.me().is_master()));
             if let Some(master) = master.filter(|&h| h != host) {
-                let (a, b) = (w.names.host_name(host), w.names.host_name(master));
+                let a = w.names.host_name(host);
+                let b = w.names.host_name(master);
                 self.broke(What::NoSubReplicas, at, violation::SUB_REPLICA.of(&[&a, &b]));
             }
             let open = |slot| {
@@ -869,7 +890,8 @@ impl Monitor {
             !bus.conf.cluster_replica_no_failover && !is_too_old(&bus.conf, then)
         });
         if let Some((host, bus)) = waits {
-            let (who, master) = (w.names.host_name(host), w.names.nick(served_by(bus)));
+            let who = w.names.host_name(host);
+            let master = w.names.nick(served_by(bus));
             let seen = violation::NOT_REPLACED.of(&[&who, &master]);
             self.broke(What::ReplicaServes, w.now(), seen);
         }
@@ -891,7 +913,8 @@ impl Monitor {
         for pair in nodes.windows(2) {
             let [(a, x), (b, y)] = pair else { continue };
             if !x.owners.same_as(&y.owners) {
-                let (a, b) = (w.names.host_name(*a), w.names.host_name(*b));
+                let a = w.names.host_name(*a);
+                let b = w.names.host_name(*b);
                 self.broke(What::ViewsConverge, at, violation::TWO_OWNERS.of(&[&a, &b]));
             }
         }
@@ -899,7 +922,8 @@ impl Monitor {
         for (h, bus) in nodes.iter().filter(|(_, bus)| bus.me().is_master()) {
             let epoch = bus.me().config_epoch;
             if let Some(other) = epochs.insert(epoch, *h) {
-                let (a, b) = (w.names.host_name(other), w.names.host_name(*h));
+                let a = w.names.host_name(other);
+                let b = w.names.host_name(*h);
                 self.broke(What::EpochsUnique, at, violation::SAME_EPOCH.of(&[&a, &b, &epoch]));
             }
         }
@@ -920,7 +944,9 @@ fn rivals<'a>(
 ) -> impl Iterator<Item = (HostId, &'a Bus)> {
     let mut slots = [u64::MAX; 256];
     for &set in sets {
-        slots.iter_mut().zip(w.names.slots(set).words()).for_each(|(common, word)| *common &= word);
+        for (common, word) in slots.iter_mut().zip(w.names.slots(set).words()) {
+            *common &= word;
+        }
     }
     let others = w.servers().filter(move |(other, _)| *other != host);
     others.filter_map(|(other, server)| Some((other, server.bus.as_ref()?))).filter(

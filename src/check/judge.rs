@@ -454,7 +454,8 @@ fn agreement(w: &World, lang: Lang) -> Answer {
     let Some((first, reference)) = views.next() else { return (false, NO_NODE.get(lang).into()) };
     let wanted = roles(w, reference);
     for (h, bus) in views {
-        let (a, b) = (w.names.host_name(first), w.names.host_name(h));
+        let a = w.names.host_name(first);
+        let b = w.names.host_name(h);
         if !bus.owners.same_as(&reference.owners) {
             let text = localized(
                 "{0} and {1} disagree about the owner of a slot",

@@ -165,7 +165,8 @@ impl Run {
     /// Starts a run and advances it only as far as other seeds share it. See [`Plan::formations`].
     #[cfg(feature = "lab")]
     pub(crate) fn shared(plan: &Arc<Plan>, seed: u64, level: Level) -> Run {
-        let (mut world, mut monitor) = (World::new(plan.clone(), seed, level), Monitor::default());
+        let mut world = World::new(plan.clone(), seed, level);
+        let mut monitor = Monitor::default();
         form_until(&mut world, &mut monitor, |world| world.agreed_at.is_some());
         Run { world, monitor, verdicts: Vec::new(), wording: Wording::Stored }
     }
@@ -227,7 +228,8 @@ fn triggered(w: &World, wording: Wording) -> Vec<Verdict> {
     let lang = wording.lang();
     let since = |t: SimTime| Dur::ms(w.since_formed(t) as u64 / 1000);
     let verdict = |Waiting { step, trigger, due }: &Waiting| {
-        let (from, end) = (w.plan.steps[*step].at, since(w.now()));
+        let from = w.plan.steps[*step].at;
+        let end = since(w.now());
         let text = if trigger.by == Dur::ZERO {
             localized("the step after \"{0}\" is carried out", "“{0}”之后的步骤得到执行")
         } else {

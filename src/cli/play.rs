@@ -186,7 +186,8 @@ fn watch(args: &PlayArgs, port: u16) -> Result<(), String> {
             ),
         ));
     }
-    let (lang, theme) = (lessons::language(args.lang), theme(args.palette)?);
+    let lang = lessons::language(args.lang);
+    let theme = theme(args.palette)?;
     let dir = tempfile::tempdir()
         .map_err(|e| tr!("cannot create a temporary folder: {e}", "无法创建临时目录：{e}"))?;
     let mut count = 0;
@@ -270,7 +271,9 @@ pub(super) fn palette(text: &str) -> Result<Palette, String> {
 /// SLOTSCOPE_PALETTE.
 fn theme(chosen: Option<Palette>) -> Result<Theme, String> {
     let var = |name: &str| std::env::var(name).ok().filter(|v| !v.is_empty());
-    let (no_color, colorterm, term) = (var("NO_COLOR"), var("COLORTERM"), var("TERM"));
+    let no_color = var("NO_COLOR");
+    let colorterm = var("COLORTERM");
+    let term = var("TERM");
     let depth = Depth::detect(no_color.as_deref(), colorterm.as_deref(), term.as_deref());
     let named = || {
         var("SLOTSCOPE_PALETTE").map(|v| palette(&v).map_err(|e| format!("SLOTSCOPE_PALETTE: {e}")))

@@ -207,19 +207,24 @@ fn build(s: Story<'_>, b: Begun, end: Option<(FactId, HostId)>, to: SimTime) -> 
 /// its slots.
 fn times(s: Story<'_>, f: &mut Failover, won: Option<SimTime>, to: SimTime) -> Option<FactId> {
     let mut t = Times { won, ..Times::default() };
-    let (node, winner) = (f.victim_node, f.winner);
+    let node = f.victim_node;
+    let winner = f.winner;
     let running = s.running(won.unwrap_or(to));
     let live = |h: HostId| h != f.victim && running.contains(&h);
     let widen = |first: &mut Option<SimTime>, last: &mut Option<SimTime>, at: SimTime| {
         first.get_or_insert(at);
         *last = Some(at);
     };
-    let (mut suspecting, mut failing) = (BTreeSet::new(), BTreeSet::new());
-    let (mut views, mut states) = (BTreeMap::new(), BTreeMap::new());
-    let (mut served, mut says_ok) = (None, None);
+    let mut suspecting = BTreeSet::new();
+    let mut failing = BTreeSet::new();
+    let mut views = BTreeMap::new();
+    let mut states = BTreeMap::new();
+    let mut served = None;
+    let mut says_ok = None;
     let winner_node = |n: NodeId| winner.is_some() && s.owner(n) == winner;
     for (id, e) in s.between(f.injected_at, to).filter(|(_, e)| live(e.host)) {
-        let (before, after) = (won.is_none_or(|w| e.at <= w), won.is_some_and(|w| e.at >= w));
+        let before = won.is_none_or(|w| e.at <= w);
+        let after = won.is_some_and(|w| e.at >= w);
         let mine = Some(e.host) == winner;
         match e.fact {
             Fact::Pfail { node: n } if n == node && suspecting.insert(e.host) => {
@@ -231,7 +236,8 @@ fn times(s: Story<'_>, f: &mut Failover, won: Option<SimTime>, to: SimTime) -> O
                 widen(&mut t.fail_first, &mut t.fail_last, e.at);
             }
             Fact::ElectionScheduled { delay_ms, .. } if mine && before => {
-                (t.scheduled, t.announced_delay_ms) = (Some(e.at), Some(delay_ms));
+                t.scheduled = Some(e.at);
+                t.announced_delay_ms = Some(delay_ms);
             }
             Fact::ElectionStarted { .. } if mine && before => t.election_start = Some(e.at),
             Fact::VoteGranted { to, .. } if winner_node(to) && before => {

@@ -141,7 +141,9 @@ fn blips(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Mechanism> {
         }
     }
     let won = f.times.won.unwrap_or(SimTime::MAX);
-    let (mut flapped, mut uncovered, mut longest) = (Vec::new(), Vec::new(), Dur::ZERO);
+    let mut flapped = Vec::new();
+    let mut uncovered = Vec::new();
+    let mut longest = Dur::ZERO;
     for (host, list) in changes {
         let blip = |w: &&[(SimTime, bool)]| {
             !w[0].1 && w[1].1 && w[1].0.since(w[0].0) < BLIP && w[0].0 > won
@@ -160,7 +162,8 @@ fn blips(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Mechanism> {
 }
 
 fn delayed_ack(s: Story<'_>, f: &Failover, to: SimTime) -> Option<Mechanism> {
-    let (won, winner) = (f.times.won?, f.winner?);
+    let won = f.times.won?;
+    let winner = f.winner?;
     let running = s.running(won);
     let mut heard: BTreeMap<HostId, Dur> = BTreeMap::new();
     for (_, e) in s.between(won, to) {

@@ -58,7 +58,8 @@ pub fn rules_at(trace: &Trace, plan: &Plan, host: HostId, at: SimTime) -> Arc<Ru
 impl Index {
     pub fn new(trace: &Trace, names: &Registry, plan: &Plan) -> Index {
         let mut index = Index::default();
-        let (mut running, mut masters) = (BTreeSet::new(), first_masters(plan));
+        let mut running = BTreeSet::new();
+        let mut masters = first_masters(plan);
         for (i, e) in trace.events.iter().enumerate() {
             match subject(e, names) {
                 Some(host) => index.about.entry(host).or_default().push(i as u32),
@@ -72,11 +73,15 @@ impl Index {
             };
             match e.fact {
                 Fact::SlotsMoved { to, .. } => {
-                    names.owner(to).into_iter().for_each(|h| change(h, true))
+                    if let Some(h) = names.owner(to) {
+                        change(h, true);
+                    }
                 }
                 Fact::Promoted { from } => {
                     change(e.host, true);
-                    names.owner(from).into_iter().for_each(|h| change(h, false));
+                    if let Some(h) = names.owner(from) {
+                        change(h, false);
+                    }
                 }
                 Fact::Reconfigured { .. } => change(e.host, false),
                 Fact::Started { .. } | Fact::Resumed if running.insert(e.host) => {
@@ -190,7 +195,9 @@ impl<'a> Story<'a> {
             hosts.extend(self.index.candidates.get(&of).into_iter().flatten());
         }
         let mut all = self.index.rest.clone();
-        hosts.iter().filter_map(|h| self.index.about.get(h)).for_each(|some| all.extend(some));
+        for some in hosts.iter().filter_map(|h| self.index.about.get(h)) {
+            all.extend(some);
+        }
         all.sort_unstable();
         all
     }

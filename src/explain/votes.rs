@@ -82,7 +82,9 @@ pub(super) fn ballots(s: Story<'_>, victim: NodeId, from: SimTime, to: SimTime) 
             }),
             Fact::VoteGranted { to, epoch } => {
                 let mine = |b: &&mut Ballot| Some(b.candidate) == s.owner(*to) && b.epoch == *epoch;
-                out.iter_mut().rfind(mine).into_iter().for_each(|b| b.granted.push((e.host, e.at)));
+                if let Some(b) = out.iter_mut().rfind(mine) {
+                    b.granted.push((e.host, e.at));
+                }
             }
             Fact::VoteDenied { to, why } if let Some(b) = latest(&mut out, s.owner(*to)) => {
                 b.denied.push(Refusal { by: e.host, at: e.at, why: *why });
@@ -90,7 +92,8 @@ pub(super) fn ballots(s: Story<'_>, victim: NodeId, from: SimTime, to: SimTime) 
             Fact::VoteReceived { votes, needed, .. }
                 if let Some(b) = latest(&mut out, Some(e.host)) =>
             {
-                (b.received, b.needed) = (*votes, *needed);
+                b.received = *votes;
+                b.needed = *needed;
             }
             Fact::ElectionWon { .. } if let Some(b) = latest(&mut out, Some(e.host)) => {
                 b.won = true
@@ -121,7 +124,10 @@ fn is_about(s: Story<'_>, id: crate::trace::FactId, victim: NodeId) -> bool {
 /// Returns the replicas that did not win, including replicas that never planned an election but
 /// later followed the winner.
 pub(super) fn losers(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Loser> {
-    let (victim, winner, from, won) = (f.victim_node, f.winner, f.injected_at, f.times.won);
+    let victim = f.victim_node;
+    let winner = f.winner;
+    let from = f.injected_at;
+    let won = f.times.won;
     let until = won.unwrap_or(to);
     let mut plans: BTreeMap<HostId, Option<ElectionPlan>> = BTreeMap::new();
     let mut refused: BTreeMap<HostId, CantFailover> = BTreeMap::new();

@@ -187,7 +187,8 @@ impl Watch {
     /// Returns the obstacles to a failover, as sentences without a full stop. Empty if a failover
     /// can succeed.
     pub fn obstacles(&self, reaches: &dyn Fn(&str, &str) -> bool) -> Vec<String> {
-        let (group, master) = (&self.group, &self.master);
+        let group = &self.group;
+        let master = &self.master;
         if self.sentinels.is_empty() {
             return vec![Obstacle::Unwatched { master: master.clone() }.cause()];
         }
@@ -214,7 +215,8 @@ impl Watch {
             running.iter().copied().filter(|s| test(s)).collect()
         };
         let is_agreed = best.detects() && best.authorises();
-        let (known, quorum) = (best.by.known(), best.by.quorum);
+        let known = best.by.known();
+        let quorum = best.by.quorum;
         let strangers = those(&|s| {
             let knows = |id: &String| *id == s.myid || s.others.iter().any(|other| other.id == *id);
             running.iter().any(|other| !knows(&other.myid))
@@ -222,7 +224,9 @@ impl Watch {
         if !is_agreed && !strangers.is_empty() {
             out.push(lost_contact(&strangers, master));
         } else if !best.authorises() {
-            let (by, votes, needed) = (&best.by.name, best.votes, best.needed);
+            let by = &best.by.name;
+            let votes = best.votes;
+            let needed = best.needed;
             let are = if votes == 1 { "is" } else { "are" };
             out.push(tr!(
                 "{by} knows {known} sentinels, itself included, of which {votes} {are} running \

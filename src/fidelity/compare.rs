@@ -271,7 +271,9 @@ fn compare_except(
     let nothing = VariantSamples::default();
     let variants: BTreeSet<&String> =
         simulated.variants.keys().chain(recorded.variants.keys()).collect();
-    let (mut pairs, mut never, mut trials) = (Vec::new(), Vec::new(), BTreeMap::new());
+    let mut pairs = Vec::new();
+    let mut never = Vec::new();
+    let mut trials = BTreeMap::new();
     for variant in variants {
         let s = simulated.variants.get(variant).unwrap_or(&nothing);
         let r = recorded.variants.get(variant).unwrap_or(&nothing);
@@ -324,7 +326,8 @@ impl Pair<'_> {
     }
 
     fn rows(&self, options: &Options) -> Vec<Row> {
-        let (s, r) = (self.values(self.simulated), self.values(self.recorded));
+        let s = self.values(self.simulated);
+        let r = self.values(self.recorded);
         if PARAMETER_METRICS.contains(&self.metric) {
             return vec![self.row(Kind::Parameter, Verdict::NotCompared)];
         }
@@ -366,7 +369,8 @@ impl Pair<'_> {
     }
 
     fn compare_values(&self, options: &Options) -> Row {
-        let (s, r) = (self.values(self.simulated), self.values(self.recorded));
+        let s = self.values(self.simulated);
+        let r = self.values(self.recorded);
         let mut row = self.row(Kind::Value, Verdict::Agrees);
         (row.ks_distance, row.p) = stats::ks_two_sample(s, r).map(|ks| (ks.distance, ks.p)).unzip();
         row.median_difference = row.simulated.median.zip(row.recorded.median).map(|(s, r)| s - r);
@@ -415,7 +419,9 @@ fn judge(rows: &mut [Row], options: &Options) {
         let of_kind = |r: &&mut Row| r.kind == kind && r.p.is_some();
         let p: Vec<f64> = rows.iter_mut().filter(of_kind).filter_map(|r| r.p).collect();
         let adjusted = stats::holm(&p);
-        rows.iter_mut().filter(of_kind).zip(adjusted).for_each(|(row, p)| row.p_holm = Some(p));
+        for (row, p) in rows.iter_mut().filter(of_kind).zip(adjusted) {
+            row.p_holm = Some(p);
+        }
     }
     for row in rows.iter_mut() {
         let Some(p) = row.p_holm else { continue };
@@ -499,9 +505,11 @@ mod tests {
     /// split separately, which makes the metrics independent. This is the worst case for false
     /// alarms.
     fn split(all: &Samples, rng: &mut Rng, size: impl Fn(usize) -> usize) -> (Samples, Samples) {
-        let (mut one, mut two) = (Samples::default(), Samples::default());
+        let mut one = Samples::default();
+        let mut two = Samples::default();
         for (name, v) in &all.variants {
-            let (mut a, mut b) = (VariantSamples::default(), VariantSamples::default());
+            let mut a = VariantSamples::default();
+            let mut b = VariantSamples::default();
             a.trials = size(v.trials);
             b.trials = v.trials - a.trials;
             for (metric, values) in &v.metrics {
@@ -525,7 +533,8 @@ mod tests {
     fn accepted(name: &str, rounds: u32, options: Options, size: impl Fn(usize) -> usize) -> u32 {
         let all = fixture(name);
         let mut rng = Rng::named(11, name);
-        let (mut count, mut rejected) = (0, Vec::new());
+        let mut count = 0;
+        let mut rejected = Vec::new();
         for _ in 0..rounds {
             let (recorded, simulated) = split(&all, &mut rng, &size);
             let c = compare(&simulated, &recorded, options);
@@ -542,7 +551,9 @@ mod tests {
         for v in s.variants.values_mut() {
             if let Some(values) = v.metrics.get_mut(metric) {
                 let median = stats::quantile(&stats::sorted(values), 0.5).unwrap_or(0.0);
-                values.iter_mut().for_each(|x| *x += by * median);
+                for x in values.iter_mut() {
+                    *x += by * median;
+                }
             }
         }
         s

@@ -366,7 +366,8 @@ impl RecordingError {
     }
 
     fn json(file: &str, text: &str, e: &serde_json::Error) -> RecordingError {
-        let (line, column) = (e.line(), e.column());
+        let line = e.line();
+        let column = e.column();
         let message = e.to_string();
         let message = message.rsplit_once(" at line ").map_or(message.as_str(), |(m, _)| m);
         let place = text.lines().nth(line.saturating_sub(1)).unwrap_or_default();
@@ -706,7 +707,8 @@ mod tests {
             assert_eq!(s["n"], v.len());
             for (field, q) in [("p10", 0.1), ("p50", 0.5), ("p90", 0.9), ("min", 0.0), ("max", 1.0)]
             {
-                let (got, want) = (stats::quantile(&v, q).unwrap(), s[field].as_f64().unwrap());
+                let got = stats::quantile(&v, q).unwrap();
+                let want = s[field].as_f64().unwrap();
                 assert!((got - want).abs() <= 0.0551, "{name} {field}: {got} {want}");
             }
         }

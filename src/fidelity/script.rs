@@ -91,7 +91,8 @@ pub(crate) trait Script {
     ) -> Trial {
         let metrics = std::mem::take(self.metrics());
         let w = self.world();
-        let (digest, events) = (w.trace.digest.to_string(), w.dispatched() - before);
+        let digest = w.trace.digest.to_string();
+        let events = w.dispatched() - before;
         Trial { number, seed, variant: variant.into(), victim, metrics, digest, events }
     }
 }

@@ -113,7 +113,8 @@ fn legacy_encoding(bytes: &[u8]) -> &'static Encoding {
 fn half_empty(bytes: &[u8]) -> Option<&'static Encoding> {
     let begin = &bytes[..bytes.len().min(64) & !1];
     let zeros = |first: usize| begin.iter().skip(first).step_by(2).filter(|&&b| b == 0).count();
-    let (even, odd) = (zeros(0), zeros(1));
+    let even = zeros(0);
+    let odd = zeros(1);
     let most = |n: usize| n * 4 > begin.len() && !begin.is_empty();
     match () {
         () if most(odd) && even == 0 => Some(UTF_16LE),

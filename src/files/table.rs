@@ -225,7 +225,8 @@ impl<R: BufRead> Rows<R> {
             self.bytes.push(b'"');
             self.input.consume(1);
         }
-        let (closed, line) = (self.bytes.len(), self.line);
+        let closed = self.bytes.len();
+        let line = self.line;
         let more = self.rest_of_cell(line)?;
         let after = &self.bytes[closed..];
         if !after.trim_ascii().is_empty() {

@@ -280,7 +280,8 @@ mod tests {
     fn keeps_links_devices_and_permissions() {
         use std::os::unix::fs::{PermissionsExt as _, symlink};
         let dir = tempfile::tempdir().expect("a folder");
-        let (file, link) = (dir.path().join("a.txt"), dir.path().join("link.txt"));
+        let file = dir.path().join("a.txt");
+        let link = dir.path().join("link.txt");
         fs::write(&file, "old").expect("written");
         fs::set_permissions(&file, fs::Permissions::from_mode(0o640)).expect("set");
         symlink("a.txt", &link).expect("linked");

@@ -85,7 +85,8 @@ impl std::str::FromStr for Pauses {
 impl Pauses {
     /// Returns the share of pauses that last at least `least`, multiplied by 2^32.
     fn beyond(&self, least: Dur) -> u64 {
-        let (mut low, mut high) = (0u64, 1u64 << 32);
+        let mut low = 0u64;
+        let mut high = 1u64 << 32;
         while low < high {
             let middle = (low + high) / 2;
             if self.length.at(middle.min(u64::from(u32::MAX)) as u32) < least {

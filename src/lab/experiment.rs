@@ -492,7 +492,8 @@ mod tests {
         let labels: Vec<&str> = e.grid.points.iter().map(|p| p.label.as_str()).collect();
         assert_eq!(labels[0], "cluster-node-timeout=1000 loss=0%");
         assert_eq!((labels[4], labels.len()), ("cluster-node-timeout=2000 loss=1%", 6));
-        let (a, b) = (e.trial(0, 1), e.trial(4, 1));
+        let a = e.trial(0, 1);
+        let b = e.trial(4, 1);
         assert_eq!((a.seed, b.seed), (2, 2));
         assert_ne!(a.digest, b.digest);
         assert_eq!(a, e.trial(0, 1));

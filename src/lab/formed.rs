@@ -81,7 +81,8 @@ mod tests {
             let world = formed.run(&s, seed, Level::Headline, RunLength::Fixed).world;
             (world.agreed_at, world.formed_at)
         };
-        let ((agreed, begun), (same, other)) = (times(0), times(2));
+        let (agreed, begun) = times(0);
+        let (same, other) = times(2);
         assert!(
             agreed.is_some() && agreed == same && begun != other,
             "copies diverge before the steps begin"

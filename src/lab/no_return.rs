@@ -371,7 +371,8 @@ pub(crate) fn examine_runs_of_length(
     let mut is_stopped = run < q.futures;
     let mut leaps = Vec::new();
     for i in largest_changes(&moments) {
-        let (mut before, mut after) = (moments[i].clone(), moments[i + 1].clone());
+        let mut before = moments[i].clone();
+        let mut after = moments[i + 1].clone();
         let mut gradual = false;
         while !is_stopped && after.at_us - before.at_us > CLOSE.0 {
             let middle = search.moments(&[Dur(u64::midpoint(before.at_us, after.at_us))]).remove(0);
@@ -380,7 +381,8 @@ pub(crate) fn examine_runs_of_length(
                 break;
             }
             let height = |a: &Moment, b: &Moment| (b.share() - a.share()).abs();
-            let (first, second) = (height(&before, &middle), height(&middle, &after));
+            let first = height(&before, &middle);
+            let second = height(&middle, &after);
             search.found.push(middle.clone());
             let larger =
                 if first > second { middle.leaps_from(&before) } else { after.leaps_from(&middle) };

@@ -26,7 +26,9 @@ pub(crate) fn par_filter_map<T: Send>(
 ) -> Vec<T> {
     let results = Results::default();
     par_while(usize::MAX, count, &|i| {
-        f(i).into_iter().for_each(|value| push(&results, i, value));
+        if let Some(value) = f(i) {
+            push(&results, i, value);
+        }
         true
     });
     in_order(results)

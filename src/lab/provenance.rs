@@ -323,7 +323,8 @@ fn lines_differ(what: &str, x: &[String], y: &[String], here: &str, there: &str)
         shown.extend((rest > 0).then(|| tr!("{rest} more", "另外 {rest} 行")));
         shown.join(", ")
     };
-    let (mine, others) = (only(x, y), only(y, x));
+    let mine = only(x, y);
+    let others = only(y, x);
     Some(match (mine.as_str(), others.as_str()) {
         ("", "") => {
             tr!("{what}: the same lines in a different order", "{what}：各行相同，但顺序不同")
@@ -406,7 +407,8 @@ mod tests {
                  {word}\n"
             ))
         };
-        let (old, new) = (with("hunter2"), with("tr0ub4dor"));
+        let old = with("hunter2");
+        let new = with("tr0ub4dor");
         assert_eq!(differ(&old, &with("hunter2")), "");
         assert!(differ(&old, &new).contains("requirepass (not shown"), "{}", differ(&old, &new));
         let kept = serde_json::to_string(&old).unwrap();

@@ -86,7 +86,9 @@ impl<'a> Remaining<'a> {
                 values[p].push((r.trial, x));
             }
         }
-        values.iter_mut().for_each(|v| v.sort_by_key(|(i, _)| *i));
+        for v in values.iter_mut() {
+            v.sort_by_key(|(i, _)| *i);
+        }
         values
     }
 }

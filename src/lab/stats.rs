@@ -81,10 +81,14 @@ pub fn ks_two_sample(a: &[f64], b: &[f64]) -> Option<Ks> {
     if a.is_empty() || b.is_empty() {
         return None;
     }
-    let (a, b) = (sorted(a), sorted(b));
-    let (m, n) = (a.len(), b.len());
+    let a = sorted(a);
+    let b = sorted(b);
+    let m = a.len();
+    let n = b.len();
     let mut group_ends = vec![false; m + n + 1];
-    let (mut i, mut j, mut far) = (0, 0, 0);
+    let mut i = 0;
+    let mut j = 0;
+    let mut far = 0;
     while i < m || j < n {
         let x = if j == n || (i < m && a[i] <= b[j]) { a[i] } else { b[j] };
         i += a[i..].iter().take_while(|&&v| v <= x).count();
@@ -244,7 +248,8 @@ impl Bootstrap {
         level: f64,
     ) -> Option<Interval> {
         let [(a, m), (b, n)] = sides;
-        let (in_a, in_b) = (position(m, 0.5)?, position(n, 0.5)?);
+        let in_a = position(m, 0.5)?;
+        let in_b = position(n, 0.5)?;
         let mut draw = Resampler::new(self.seed, name);
         let difference = |_| draw.quantile(a, m, in_a) - draw.quantile(b, n, in_b);
         Some(percentile_interval((0..self.resamples.max(1)).map(difference).collect(), level))
@@ -458,7 +463,8 @@ impl Resampler {
     /// Generates the next bit of each draw and returns the number of zeros.
     fn zeros(&mut self, draws: usize) -> usize {
         const WORD: usize = 64;
-        let (mut zeros, mut left) = (0, draws);
+        let mut zeros = 0;
+        let mut left = draws;
         while left > WORD {
             zeros += self.stream.u64().count_ones() as usize;
             left -= WORD;

@@ -198,7 +198,9 @@ pub struct Merged {
 /// # Errors
 /// Same as [`merge`].
 pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
-    let (mut rows, mut notes, mut older) = (Vec::new(), Vec::new(), 0);
+    let mut rows = Vec::new();
+    let mut notes = Vec::new();
+    let mut older = 0;
     let mut provenances: Vec<(&PathBuf, Provenance)> = Vec::new();
     for dir in dirs {
         let provenance = Provenance::read(&dir.join(PROVENANCE))?;

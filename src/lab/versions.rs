@@ -345,7 +345,8 @@ mod tests {
         let trials = Trials { count: 16, first_seed: 1 };
         let run =
             |version| figures(&s, &Rules::of(version), trials, &|| true).expect("not stopped");
-        let (older, newer) = (run(Version::REDIS_74), run(Version::VALKEY_91));
+        let older = run(Version::REDIS_74);
+        let newer = run(Version::VALKEY_91);
         let sooner = newer.longer_than(&older).expect("nearly all runs agree");
         assert!((-1200.0..-300.0).contains(&sooner), "{sooner}");
         assert_eq!(newer.longer_than(&newer), None);

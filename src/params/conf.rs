@@ -295,7 +295,8 @@ impl<'a> Reader<'a> {
             (Some(first), Some(last)) => at(first.start, last.start + last.len),
             _ => name_place,
         };
-        let (known, later) = (directive(&name), later(&name));
+        let known = directive(&name);
+        let later = later(&name);
         if let Some(kind) = known.map(|known| known.kind).or_else(|| later.map(|later| later.kind))
         {
             let words: Vec<&str> = values.iter().map(String::as_str).collect();

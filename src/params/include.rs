@@ -74,7 +74,8 @@ impl Whole {
         let file = self.files.len();
         self.files.push((path.display().to_string(), text.clone()));
         above.push(path.to_path_buf());
-        let (mut begun, mut start) = (0, 0);
+        let mut begun = 0;
+        let mut start = 0;
         for line in text.split_inclusive('\n') {
             let place = start..start + line.trim_end().len();
             start += line.len();
@@ -82,7 +83,9 @@ impl Whole {
             match self.find(&named, above, read) {
                 Ok(found) => {
                     self.put(&text, file, begun..place.start);
-                    found.into_iter().for_each(|(path, text)| self.add(&path, text, above, read));
+                    for (path, text) in found {
+                        self.add(&path, text, above, read);
+                    }
                     begun = start;
                 }
                 Err((message, help)) => {
@@ -173,7 +176,9 @@ pub fn ascii_comments(mut bytes: Vec<u8>) -> Option<String> {
     }
     for line in bytes.split_mut(|&b| b == b'\n') {
         if line.trim_ascii_start().starts_with(b"#") {
-            line.iter_mut().filter(|b| !b.is_ascii()).for_each(|b| *b = b'?');
+            for b in line.iter_mut().filter(|b| !b.is_ascii()) {
+                *b = b'?';
+            }
         }
     }
     String::from_utf8(bytes).ok()

@@ -158,7 +158,8 @@ impl Config {
         }
         let mut found: Vec<(usize, &'static str, &str)> = Vec::new();
         for pair in words.chunks_exact(2) {
-            let (name, value) = (&pair[0], &pair[1]);
+            let name = &pair[0];
+            let value = &pair[1];
             let (index, canonical) =
                 self.lookup(name).ok_or_else(|| SetError::Unknown(name.clone()))?;
             let refuse = |why: &str| Err(SetError::Refused { name: name.clone(), why: why.into() });
@@ -341,7 +342,9 @@ impl Config {
         let mut split = split_words(kind, words)?;
         if kind == Kind::Notify {
             let later = |letter| later::EVENTS.iter().any(|(letters, _)| letters.contains(letter));
-            split.iter_mut().for_each(|word| word.retain(|letter| !later(letter)));
+            for word in split.iter_mut() {
+                word.retain(|letter| !later(letter));
+            }
         }
         let mut words: Vec<&str> = split.iter().map(String::as_str).collect();
         let old = self.text(index);
@@ -381,7 +384,8 @@ impl Config {
     }
 
     fn names(&self, index: usize) -> impl Iterator<Item = &'static str> + use<> {
-        let (directive, release) = (at(index), self.release);
+        let directive = at(index);
+        let release = self.release;
         let later =
             later::NAMES.iter().filter(move |row| row.1 == directive.name && release.has(row.2));
         [Some(directive.name), directive.alias].into_iter().flatten().chain(later.map(|row| row.0))

@@ -24,7 +24,9 @@ pub fn rewrite(old: &str, config: &Config, sentinel: Option<&SentinelConf>) -> S
             (&config.text(index), config.usual(index)),
             sentinel.is_some(),
         );
-        lines.into_iter().for_each(|line| file.put(directive.name, line, forced));
+        for line in lines {
+            file.put(directive.name, line, forced);
+        }
         file.over(directive.name);
     }
     if let Some(sentinel) = sentinel {
@@ -34,7 +36,9 @@ pub fn rewrite(old: &str, config: &Config, sentinel: Option<&SentinelConf>) -> S
         }
         let known: Vec<String> =
             file.places.keys().filter(|k| k.starts_with("sentinel ")).cloned().collect();
-        known.iter().for_each(|name| file.over(name));
+        for name in known.iter() {
+            file.over(name);
+        }
     }
     file.text()
 }
@@ -117,7 +121,8 @@ fn lines_of(
     (value, usual): (&str, &str),
     sentinel: bool,
 ) -> (Vec<String>, bool) {
-    let (name, differs) = (directive.name, value != usual);
+    let name = directive.name;
+    let differs = value != usual;
     let line = |value: &str| vec![format!("{name} {value}")];
     match directive.kind {
         Kind::Save if sentinel => (Vec::new(), false),

@@ -37,7 +37,8 @@ impl Config {
     /// Returns the value that CONFIG GET prints, falling back to the default if this release does
     /// not support the current value.
     pub(super) fn told(&self, index: usize) -> String {
-        let (text, directive) = (self.text(index), at(index));
+        let text = self.text(index);
+        let directive = at(index);
         let known = |word: &str, all: bool| {
             let mut rows = VALUES.iter().filter(|row| row.0 == directive.name && row.3 == word);
             rows.any(|row| if all { self.release.has(row.2) } else { row.1 == word })

@@ -172,7 +172,8 @@ impl Accounts {
                 self.next = self.next.min(self.last + APART);
             }
             if world.formed_at.is_some() && world.now() >= self.next {
-                (self.last, self.next) = (world.now(), world.now() + PERIOD);
+                self.last = world.now();
+                self.next = world.now() + PERIOD;
                 self.page(&world, &book);
             }
         }

@@ -37,7 +37,8 @@ mod tests {
 
     #[test]
     fn drops_the_oldest_branch_but_never_the_original_run() {
-        let (mut all, mut current) = (vec![0], 0);
+        let mut all = vec![0];
+        let mut current = 0;
         for i in 1..MAX_BRANCHES {
             assert_eq!(add(&mut all, &mut current, i), None);
         }

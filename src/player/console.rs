@@ -389,7 +389,8 @@ fn verb_line(
                 all.find(|o| o.word().eq_ignore_ascii_case(word)).ok_or(unknown.get(lang))
             };
             let opinion = words.get(2).map(parse).transpose()?;
-            let (believer, about) = (find(plan, believer, lang)?, find(plan, about, lang)?);
+            let believer = find(plan, believer, lang)?;
+            let about = find(plan, about, lang)?;
             Ok(Request::When { believer, about, opinion })
         }
         _ => Err(usage()),

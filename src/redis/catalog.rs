@@ -159,7 +159,8 @@ impl Entry {
 
     /// redis: setImplicitACLCategories @7.0.15
     pub(super) fn categories(&self) -> impl Iterator<Item = &'static str> {
-        let (metadata, props) = (self.metadata, self.props);
+        let metadata = self.metadata;
+        let props = self.props;
         CATEGORIES.split(' ').filter(move |&category| {
             let marked = |sign| metadata.marks().any(|m| m.strip_prefix(sign) == Some(category));
             let implied = match category {

@@ -486,7 +486,10 @@ impl Cx<'_> {
         if level == Level::Headline {
             self.report_next_event();
         }
-        let (at, clock, host, cause) = (self.at, self.now.0, self.host, self.cause);
+        let at = self.at;
+        let clock = self.now.0;
+        let host = self.host;
+        let cause = self.cause;
         self.trace.emit(Event { at, clock, host, cause, fact });
     }
 

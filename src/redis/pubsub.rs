@@ -162,7 +162,9 @@ impl PubSub {
     pub fn client_gone(&mut self, conn: ConnId) {
         let Some(own) = self.clients.remove(&conn) else { return };
         for (which, names) in Table::ALL.into_iter().zip(own) {
-            names.iter().for_each(|name| self.forget(conn, which, name));
+            for name in names.iter() {
+                self.forget(conn, which, name);
+            }
         }
     }
 
@@ -179,7 +181,9 @@ impl PubSub {
     ) -> i64 {
         let mut receivers = 0;
         let mut tell = |conns: &[ConnId], words: Command| {
-            conns.iter().for_each(|&conn| send(conn, Message::Published(words.clone())));
+            for &conn in conns.iter() {
+                send(conn, Message::Published(words.clone()));
+            }
             receivers += conns.len() as i64;
         };
         if let Some(conns) = self.tables[which as usize].get(channel) {

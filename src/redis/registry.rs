@@ -75,7 +75,9 @@ impl NodeName {
     /// first masters.
     #[must_use]
     pub fn of_shard(mut self) -> NodeName {
-        self.0[4..].iter_mut().for_each(|byte| *byte = !*byte);
+        for byte in self.0[4..].iter_mut() {
+            *byte = !*byte;
+        }
         self
     }
 }

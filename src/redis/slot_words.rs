@@ -47,7 +47,8 @@ pub fn slots_of(command: &Command) -> Option<SlotSet> {
 fn returns_the_slots_in_the_arguments_of_a_cached_command() {
     for first in 0..40 {
         let slots = SlotSet::from_range(first..=first + 300);
-        let (made, again) = (add_slots(&slots), add_slots(&slots));
+        let made = add_slots(&slots);
+        let again = add_slots(&slots);
         assert_eq!(made, again);
         let expected: SlotSet =
             made[2..].iter().map(|w| String::from_utf8_lossy(w).parse::<u16>().unwrap()).collect();

@@ -265,8 +265,14 @@ impl User {
         match (rule.to_ascii_lowercase().as_str(), rule.split_at_checked(1)) {
             ("on", _) => self.on = true,
             ("off", _) => self.on = false,
-            ("nopass", _) => (self.any_password, self.passwords) = (true, BTreeSet::new()),
-            ("resetpass", _) => (self.any_password, self.passwords) = (false, BTreeSet::new()),
+            ("nopass", _) => {
+                self.any_password = true;
+                self.passwords = BTreeSet::new();
+            }
+            ("resetpass", _) => {
+                self.any_password = false;
+                self.passwords = BTreeSet::new();
+            }
             ("reset", _) => *self = User::new(all_channels),
             ("sanitize-payload" | "skip-sanitize-payload", _) => {}
             ("clearselectors", _) => self.selectors.clear(),
@@ -343,7 +349,8 @@ impl Permissions {
             ("allchannels" | "&*", _) => self.channels = vec!["*".into()],
             ("resetchannels", _) => self.channels.clear(),
             ("allcommands" | "+@all", _) => {
-                (self.commands, self.rules) = (Commands::All, vec!["+@all".into()])
+                self.commands = Commands::All;
+                self.rules = vec!["+@all".into()];
             }
             ("nocommands" | "-@all", _) => (self.commands, self.rules) = Default::default(),
             (_, Some(("~" | "%", _))) if self.has_all_keys() => {
@@ -431,7 +438,8 @@ impl Permissions {
 impl Denial {
     /// Returns the text after `NOPERM`. redis: acl.c getAclErrorMessage @7.0.15
     pub fn text(self, user: &str, command: &str, release: Release) -> String {
-        let (new, no) = (release.has("Redis 7.2"), "has no permissions to");
+        let new = release.has("Redis 7.2");
+        let no = "has no permissions to";
         match self {
             Denial::Command if new => format!("User {user} {no} run the '{command}' command"),
             Denial::Command if release.has("Redis 7.0") => {
@@ -510,7 +518,8 @@ mod tests {
 
     #[test]
     fn authenticates_users_with_their_passwords() {
-        let (mut users, mut conf) = (Users::default(), Config::default());
+        let mut users = Users::default();
+        let mut conf = Config::default();
         let auth = |users: &Users, conf: &Config, name: &str, password: &str| {
             users.accepts(conf, name.as_bytes(), password.as_bytes())
         };
@@ -541,7 +550,8 @@ mod tests {
 
     #[test]
     fn reads_acl_files() {
-        let (mut users, conf) = (Users::default(), Config::default());
+        let mut users = Users::default();
+        let conf = Config::default();
         let hash = "2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b";
         let text = format!("user default off\n\nuser ann on #{hash} ~* +@all (~a +get)\n");
         assert_eq!(users.load(&text, false), Ok(()));

@@ -124,7 +124,8 @@ pub fn quote_if_needed(word: &str) -> Cow<'_, str> {
 /// redis: util.c stringmatchlen @7.0.15
 pub fn glob_match(pattern: &[u8], text: &[u8], ignore_case: bool) -> bool {
     let fold = |byte: u8| if ignore_case { byte.to_ascii_lowercase() } else { byte };
-    let (mut p, mut t) = (0, 0);
+    let mut p = 0;
+    let mut t = 0;
     // Backtracking point for the last `*`: the pattern position after the star, and the end of the
     // text it has matched so far.
     let mut star: Option<(usize, usize)> = None;
@@ -147,9 +148,14 @@ pub fn glob_match(pattern: &[u8], text: &[u8], ignore_case: bool) -> bool {
             Some(&byte) => (fold(byte) == fold(text[t])).then_some(p + 1),
         };
         match (step, star) {
-            (Some(next), _) => (p, t) = (next, t + 1),
+            (Some(next), _) => {
+                p = next;
+                t = t + 1;
+            }
             (None, Some((resume, taken))) => {
-                (star, p, t) = (Some((resume, taken + 1)), resume, taken + 1)
+                star = Some((resume, taken + 1));
+                p = resume;
+                t = taken + 1;
             }
             (None, None) => return false,
         }

@@ -49,7 +49,9 @@ pub fn amended(
             let at = told.get("at").and_then(|at| Dur::parse(at.get_ref().as_str()?).ok());
             if at.is_some_and(|at| at >= from) {
                 let texts = [told.get("say"), told.get("text")].into_iter().flatten();
-                texts.for_each(|text| mark_text(text, remarks.lang, mark, &mut edits));
+                for text in texts {
+                    mark_text(text, remarks.lang, mark, &mut edits);
+                }
             }
         }
     }
@@ -82,7 +84,9 @@ pub fn amended(
     }
     let mut out = text.to_string();
     edits.sort_by_key(|(place, _)| place.start);
-    edits.into_iter().rev().for_each(|(place, new)| out.replace_range(place, &new));
+    for (place, new) in edits.into_iter().rev() {
+        out.replace_range(place, &new);
+    }
     Ok(out)
 }
 

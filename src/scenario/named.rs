@@ -75,7 +75,9 @@ mod tests {
                 dir: dir.path().into(),
             };
             let all = named(&s).unwrap_or_else(|e| panic!("{e}"));
-            all.iter().for_each(|n| assert_eq!(n.text, format!("# {}\n", n.name)));
+            for n in all.iter() {
+                assert_eq!(n.text, format!("# {}\n", n.name));
+            }
             all.into_iter().map(|n| text[n.place].to_string()).collect::<Vec<_>>()
         };
         let both = "[sentinel]\nconf-files = ['s.conf']\n[replication]\nconf-files = [\n  \

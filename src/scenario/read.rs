@@ -285,7 +285,8 @@ mod tests {
         let text: String = (0..200).map(|i| format!("k{i} = 1\n")).collect();
         let tree = DeTable::parse(&text).expect("TOML");
         let tree = Spanned::new(tree.span(), DeValue::Table(tree.into_inner()));
-        let (mut r, mut seen) = (Reader::default(), 0);
+        let mut r = Reader::default();
+        let mut seen = 0;
         r.entries(&tree, &mut |key, _, r| {
             seen += 1;
             r.wrong(key.span(), "unknown", None);

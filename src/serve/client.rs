@@ -25,7 +25,8 @@ pub fn send_command(port: u16, words: &[&str]) -> Result<Value, String> {
     let mut out = Vec::new();
     encode_command(words, &mut out);
     stream.write_all(&out).map_err(fail)?;
-    let (mut reader, mut buffer) = (ReplyReader::default(), vec![0; 16 << 10]);
+    let mut reader = ReplyReader::default();
+    let mut buffer = vec![0; 16 << 10];
     loop {
         match stream.read(&mut buffer).map_err(fail)? {
             0 => {

@@ -91,7 +91,8 @@ impl Folder {
 
     /// redis: aof.c aofLoadManifestFromDisk, aofUpgradePrepare, loadAppendOnlyFiles @7.0.15
     fn read_aof(&mut self) -> Result<Option<Box<AofImage>>, String> {
-        let (dir, name) = (self.aof_folder(), self.conf.appendfilename.clone());
+        let dir = self.aof_folder();
+        let name = self.conf.appendfilename.clone();
         let list = dir.join(file_name(&name));
         let wrong = |e: &dyn std::fmt::Display| format!("{}: {e}", list.display());
         match (read(&list)?, self.at(&name)) {
@@ -156,7 +157,8 @@ impl Folder {
     /// Writes a new base file, starts a new incremental file, or both, and removes the files that
     /// they replace.
     fn begin_aof(&mut self, image: &AofImage, now: u64) -> Result<(), String> {
-        let (dir, name) = (self.aof_folder(), self.conf.appendfilename.clone());
+        let dir = self.aof_folder();
+        let name = self.conf.appendfilename.clone();
         let wrong = |e: std::io::Error| format!("{}: {e}", dir.display());
         let mut list = Manifest::of(&name, image);
         if self.manifest.base.as_ref().map(|base| base.number) == Some(image.sequence) {

@@ -484,7 +484,9 @@ impl Server {
             self.pending.insert(number);
         }
         let asking: Vec<u32> = self.pending.iter().copied().collect();
-        asking.into_iter().for_each(|number| self.run_deferred(number));
+        for number in asking {
+            self.run_deferred(number);
+        }
     }
 
     /// Writes the queued replies to the sockets.

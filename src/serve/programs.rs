@@ -322,7 +322,8 @@ impl Programs {
         for i in self.logged..events.len() {
             let mut lines = Vec::new();
             self.logger.lines(events, i, &server.world.names, &mut lines);
-            let (host, fact) = (events[i].host, &events[i].fact);
+            let host = events[i].host;
+            let fact = &events[i].fact;
             let Some((&connection, program)) = self.running.iter().find(|(_, p)| p.host == host)
             else {
                 continue;

@@ -76,7 +76,8 @@ impl Record {
             let name = file.with_extension("session");
             let name = name.file_name().unwrap_or_default().to_string_lossy().into_owned();
             let value = toml::Value::String(name.clone()).to_string();
-            let (before, client) = (source.text.trim_end(), &self.client);
+            let before = source.text.trim_end();
+            let client = &self.client;
             source.text = format!(
                 "{before}\n\n[[client]]\nkind = \"outside\"\nname = \"{client}\"\nsession = \
                  {value}\n"
@@ -134,7 +135,8 @@ mod tests {
         );
         let mut live = World::new(Arc::new(plan.clone()), 7, Level::Headline);
         assert!(live.run_until_formed());
-        let (formed, outside) = (live.now(), live.host(OUTSIDE).expect("it is there"));
+        let formed = live.now();
+        let outside = live.host(OUTSIDE).expect("it is there");
         live.outside(outside).expect("a client").listen();
         let mut record = Record::new(OUTSIDE);
         let mut heard = 0;

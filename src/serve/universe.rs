@@ -160,7 +160,9 @@ mod tests {
         let here = Address { port: 7999, word: "secret".into() };
         let (give, take) = std::sync::mpsc::channel();
         let mut start = || {
-            let (at, here, give) = (at.clone(), here.clone(), give.clone());
+            let at = at.clone();
+            let here = here.clone();
+            let give = give.clone();
             std::thread::spawn(move || {
                 let mut claim = Claim::new(&at).expect("the folder is free");
                 claim.publish(&here).expect("it is written");

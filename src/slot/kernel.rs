@@ -241,7 +241,8 @@ impl<'a> Keys<'a> {
     }
 
     pub fn get(&self, index: usize) -> Option<&'a [u8]> {
-        let (&start, &end) = (self.starts.get(index)?, self.ends.get(index)?);
+        let &start = self.starts.get(index)?;
+        let &end = self.ends.get(index)?;
         self.bytes.get(start as usize..end as usize)
     }
 

@@ -29,8 +29,10 @@ pub(super) static PARTS: Lanes<[[u8; 16]; 4], ROUND> = Lanes({
     let mut parts = [[[0; 16]; 4]; ROUND];
     let mut i = 0;
     while i < 16 * ROUND {
-        let (at, half) = (i / 16, i % 16);
-        let (low, high) = (all[ROUND - 1 - at][half], all[ROUND - 1 - at][half << 4]);
+        let at = i / 16;
+        let half = i % 16;
+        let low = all[ROUND - 1 - at][half];
+        let high = all[ROUND - 1 - at][half << 4];
         parts[at][0][half] = low as u8;
         parts[at][1][half] = (low >> 8) as u8;
         parts[at][2][half] = high as u8;

@@ -90,7 +90,8 @@ pub fn plan_moves(
     let mean = total / n;
     let slack = u64::try_from(u128::from(total) * u128::from(permille) / (1000 * u128::from(n)))
         .unwrap_or(u64::MAX);
-    let (low, high) = (mean.saturating_sub(slack), total.div_ceil(n).saturating_add(slack));
+    let low = mean.saturating_sub(slack);
+    let high = total.div_ceil(n).saturating_add(slack);
     let over: u64 = load.iter().map(|&l| l.saturating_sub(high)).sum();
     let under: u64 = load.iter().map(|&l| low.saturating_sub(l)).sum();
     let mut moves = Vec::new();
@@ -143,7 +144,9 @@ mod tests {
 
     fn tally(load: impl Fn(u16) -> u64) -> Tally {
         let mut t = Tally::default();
-        (0..SLOTS).for_each(|s| t.add(s, Load { keys: load(s), bytes: 0 }));
+        for s in 0..SLOTS {
+            t.add(s, Load { keys: load(s), bytes: 0 });
+        }
         t
     }
 

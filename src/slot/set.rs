@@ -40,15 +40,21 @@ impl SlotSet {
     }
     /// Adds every slot in `other` to this set.
     pub fn insert_all(&mut self, other: &SlotSet) {
-        self.words.iter_mut().zip(&other.words).for_each(|(mine, w)| *mine |= w);
+        for (mine, w) in self.words.iter_mut().zip(&other.words) {
+            *mine |= w;
+        }
     }
     /// Removes every slot in `other` from this set.
     pub fn remove_all(&mut self, other: &SlotSet) {
-        self.words.iter_mut().zip(&other.words).for_each(|(mine, w)| *mine &= !w);
+        for (mine, w) in self.words.iter_mut().zip(&other.words) {
+            *mine &= !w;
+        }
     }
     /// Keeps only the slots that are also in `other`.
     pub fn keep_all(&mut self, other: &SlotSet) {
-        self.words.iter_mut().zip(&other.words).for_each(|(mine, w)| *mine &= w);
+        for (mine, w) in self.words.iter_mut().zip(&other.words) {
+            *mine &= w;
+        }
     }
     /// Returns the slots in this set that are not in the other.
     pub fn without(&self, other: &SlotSet) -> SlotSet {

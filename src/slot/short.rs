@@ -73,7 +73,8 @@ pub(super) fn one(bytes: &[u8]) -> u64 {
     let len = bytes.len();
     if let (Some(first), Some(last)) = (bytes.first_chunk(), bytes.last_chunk()) {
         // The overlapping bytes land in the same positions, so ORing them twice is harmless.
-        let (first, last) = (u32::from_be_bytes(*first), u32::from_be_bytes(*last));
+        let first = u32::from_be_bytes(*first);
+        let last = u32::from_be_bytes(*last);
         return u64::from(first) << (8 * (len - 4) % 64) | u64::from(last);
     }
     let [first, .., last] = bytes else { return bytes.first().map_or(0, |&only| u64::from(only)) };
@@ -86,7 +87,8 @@ pub(super) fn one(bytes: &[u8]) -> u64 {
 /// Loads nine to sixteen bytes.
 #[inline(always)]
 fn two(bytes: &[u8]) -> Option<Short> {
-    let (first, last) = (bytes.first_chunk()?, bytes.last_chunk()?);
+    let first = bytes.first_chunk()?;
+    let last = bytes.last_chunk()?;
     // Shift the overlapping bytes out of the first half.
     let both = 8 * (16 - bytes.len().clamp(9, 16));
     Some(Short::Two(u64::from_be_bytes(*first) >> both, u64::from_be_bytes(*last)))

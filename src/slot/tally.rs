@@ -79,7 +79,9 @@ impl Tally {
 
     fn sum(&self, slots: impl IntoIterator<Item = u16>) -> Load {
         let mut all = Load::default();
-        slots.into_iter().for_each(|s| all.add(self.slot(s)));
+        for s in slots {
+            all.add(self.slot(s));
+        }
         all
     }
 }

@@ -53,7 +53,8 @@ impl<'a> Reader<'a> {
     /// Parses an array, set or map whose indexes start at `column`.
     fn list(&mut self, column: usize, first: Index, depth: usize) -> Result<Value, TextError> {
         let inner = column + first.width + 2;
-        let (mut items, mut pairs) = (Vec::new(), Vec::new());
+        let mut items = Vec::new();
+        let mut pairs = Vec::new();
         loop {
             if first.mark == b'#' {
                 pairs.push(self.pair(inner, depth)?);
@@ -129,7 +130,8 @@ fn index(text: &str) -> Option<Index> {
 /// Finds ` => ` outside quotes.
 fn find_arrow(text: &str) -> Option<usize> {
     let bytes = text.as_bytes();
-    let (mut quoted, mut escaped) = (false, false);
+    let mut quoted = false;
+    let mut escaped = false;
     for i in 0..bytes.len() {
         match bytes[i] {
             _ if escaped => escaped = false,

@@ -388,7 +388,8 @@ fn open_slot(line: &Line<'_>, word: &str) -> Result<OpenSlot, TextError> {
 /// Parses `0-5460` or `5462`.
 pub(super) fn slots(line: &Line<'_>, word: &str) -> Result<(u16, u16), TextError> {
     let (first, last) = word.split_once('-').unwrap_or((word, word));
-    let (first, last) = (slot(line, first)?, slot(line, last)?);
+    let first = slot(line, first)?;
+    let last = slot(line, last)?;
     if first > last {
         return Err(line.error_at(
             word,

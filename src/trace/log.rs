@@ -28,7 +28,9 @@ pub struct LogLine {
 
 impl fmt::Display for LogLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (pid, role, mark) = (self.pid, self.role, self.level.mark());
+        let pid = self.pid;
+        let role = self.role;
+        let mark = self.level.mark();
         write!(f, "{pid}:{role} {} {mark} {}", Date(self.clock), self.text)
     }
 }
@@ -42,7 +44,8 @@ pub struct Date(pub u64);
 
 impl fmt::Display for Date {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (ms, secs) = (self.0 / 1000 % 1000, self.0 / 1_000_000);
+        let ms = self.0 / 1000 % 1000;
+        let secs = self.0 / 1_000_000;
         let (year, month, day) = civil(secs / 86_400);
         let s = secs % 86_400;
         let month = MONTHS[month as usize - 1];
@@ -76,7 +79,8 @@ fn civil(days: u64) -> (u64, u64, u64) {
 pub fn ctime(secs: u64) -> String {
     const DAYS: [&str; 7] = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"];
     let day = DAYS[(secs / 86_400 % 7) as usize];
-    let ((year, month, d), s) = (civil(secs / 86_400), secs % 86_400);
+    let (year, month, d) = civil(secs / 86_400);
+    let s = secs % 86_400;
     let month = MONTHS[month as usize - 1];
     format!("{day} {month} {d:>2} {:02}:{:02}:{:02} {year}", s / 3600, s / 60 % 60, s % 60)
 }
@@ -136,7 +140,8 @@ impl Logger {
         names: &impl Names,
         out: &mut Vec<LogLine>,
     ) {
-        let (e, begin) = (&events[i], out.len());
+        let e = &events[i];
+        let begin = out.len();
         self.lines_of_7_0(events, i, names, out);
         let Some(p) = self.processes.get(&e.host).filter(|p| p.release != Release::default())
         else {
@@ -173,7 +178,8 @@ impl Logger {
             Fact::Ready { port } => p.port = Some(port),
             Fact::ElectionStarted { .. } => p.votes = 0,
             Fact::VoteReceived { votes, needed, .. } => {
-                (p.votes, self.needed) = (votes, Some(needed))
+                p.votes = votes;
+                self.needed = Some(needed);
             }
             Fact::FailQuorum { needed, .. } if needed > 0 => self.needed = Some(needed),
             // Redis derives the role letter in its log from `masterhost`, which changes before
@@ -186,7 +192,8 @@ impl Logger {
             Fact::ChildForked { .. } => p.children += 1,
             _ => {}
         }
-        let (pid, version) = (p.pid, p.release.version_text());
+        let pid = p.pid;
+        let version = p.release.version_text();
         let role = match p.replica {
             _ if p.sentinel => 'X',
             true => 'S',

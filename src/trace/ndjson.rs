@@ -55,7 +55,8 @@ struct Line<'a, N> {
 
 impl<N: Names> Serialize for Line<'_, N> {
     fn serialize<S: Serializer>(&self, s: S) -> Result<S::Ok, S::Error> {
-        let (e, names) = (self.event, self.names);
+        let e = self.event;
+        let names = self.names;
         let mut map = s.serialize_map(None)?;
         map.serialize_entry("time_us", &(e.at.0 as i64 - self.formed.0 as i64))?;
         map.serialize_entry("host", names.host(e.host))?;
@@ -89,7 +90,9 @@ fn named(value: Value, names: &impl Names) -> Value {
             if let Some(n) = id(HOST) {
                 return names.host(HostId(n)).into();
             }
-            map.values_mut().for_each(|v| *v = named(v.take(), names));
+            for v in map.values_mut() {
+                *v = named(v.take(), names);
+            }
             Value::Object(map)
         }
         Value::Array(bytes) if bytes.len() == 20 && bytes.iter().all(Value::is_u64) => bytes
@@ -107,7 +110,8 @@ fn named(value: Value, names: &impl Names) -> Value {
 /// # Errors
 /// Propagates any I/O error from `out`.
 pub fn write(trace: &Trace, names: &impl Names, out: &mut impl Write) -> io::Result<()> {
-    let (formed, out): (_, &mut dyn Write) = (trace.time_zero(), out);
+    let formed = trace.time_zero();
+    let out: &mut dyn Write = out;
     for event in &trace.events {
         serde_json::to_writer(&mut *out, &Line { event, formed, names })?;
         out.write_all(b"\n")?;

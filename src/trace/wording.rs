@@ -169,7 +169,9 @@ impl<N: Names> Writer<'_, N> {
 
     fn replaced(&self, text: &str, old: &str, new: &str) -> Option<String> {
         let (ids, rest) = after(old, text)?;
-        let (mut ids, mut last, mut out) = (ids.into_iter(), "", String::new());
+        let mut ids = ids.into_iter();
+        let mut last = "";
+        let mut out = String::new();
         for c in new.chars() {
             match c {
                 '@' | '#' => {
@@ -211,7 +213,8 @@ impl<N: Names> Writer<'_, N> {
         match *fact {
             Fact::Promoted { from } if self.release.has("Valkey 8.1") => {
                 let id = self.names.node_hex(from);
-                let (shard, name) = (self.shard(&id), self.name(&id));
+                let shard = self.shard(&id);
+                let name = self.name(&id);
                 Some(format!(
                     "Setting myself to primary in shard {shard} after failover; my old primary is \
                      {id} ({name})"
@@ -232,7 +235,8 @@ impl<N: Names> Writer<'_, N> {
 /// Returns the ids and the rest of the text.
 fn after<'a>(phrase: &str, text: &'a str) -> Option<(Vec<&'a str>, &'a str)> {
     let mut parts = phrase.split('@');
-    let (mut ids, mut rest) = (Vec::new(), text.strip_prefix(parts.next()?)?);
+    let mut ids = Vec::new();
+    let mut rest = text.strip_prefix(parts.next()?)?;
     for part in parts {
         let id = rest.get(..40).filter(|id| is_id(id))?;
         ids.push(id);
@@ -283,7 +287,8 @@ mod tests {
     /// ids.
     fn logged(server: &str, number: &str) -> Vec<String> {
         let names = Few(Release::of(Some(server), number).expect("a release"));
-        let (one, two) = (NodeId(1), NodeId(2));
+        let one = NodeId(1);
+        let two = NodeId(2);
         let start = |host: u32| {
             [Fact::Started { boot: 1, pid: 7 }, Fact::Ready { port: 7000 }]
                 .map(|fact| (HostId(host), fact))
@@ -307,8 +312,11 @@ mod tests {
             .chain(facts.into_iter().map(|fact| (HostId(3), fact)))
             .map(|(host, fact)| Event { at: SimTime(0), clock: 0, host, cause: FactId::NONE, fact })
             .collect();
-        let (mut logger, mut lines) = (Logger::default(), Vec::new());
-        (0..events.len()).for_each(|i| logger.lines(&events, i, &names, &mut lines));
+        let mut logger = Logger::default();
+        let mut lines = Vec::new();
+        for i in 0..events.len() {
+            logger.lines(&events, i, &names, &mut lines);
+        }
         let short = |text: String| {
             "123f".chars().fold(text, |t, c| t.replace(&c.to_string().repeat(40), &c.to_string()))
         };

@@ -105,7 +105,8 @@ const LOW: u16 = 34;
 /// Returns the layout of the details: the slots, the nodes, the chart and a panel.
 pub fn areas(m: &Model) -> Areas {
     let screen = m.area();
-    let (w, h) = (screen.width, screen.height);
+    let w = screen.width;
+    let h = screen.height;
     let mut y = 0;
     let mut take = |rows: u16| {
         let r = Rect::new(0, y.min(h), w, rows.min(h.saturating_sub(y)));
@@ -176,7 +177,8 @@ pub fn areas(m: &Model) -> Areas {
         let part = |r: Rect| {
             (Rect { width: events, ..r }, Rect { x: events + 1, width: w - events - 1, ..r })
         };
-        let ((title, panel_title), (rows, panel)) = (part(log_title), part(log_rows));
+        let (title, panel_title) = part(log_title);
+        let (rows, panel) = part(log_rows);
         (title, rows, Some((panel_title, panel)))
     } else {
         (log_title, log_rows, None)
@@ -220,7 +222,8 @@ fn tabs(m: &Model, title: Rect) -> Vec<(Panel, Rect)> {
     };
     let room = title.width.saturating_sub(right);
     let at = all.iter().position(|p| *p == m.panel).unwrap_or(0);
-    let (mut first, mut last) = (at, at);
+    let mut first = at;
+    let mut last = at;
     let mut used = all.get(at).map_or(0, width);
     loop {
         let before = first.checked_sub(1).filter(|&i| used + width(&all[i]) <= room);
@@ -228,7 +231,8 @@ fn tabs(m: &Model, title: Rect) -> Vec<(Panel, Rect)> {
         let Some(nearest) = before.into_iter().chain(after).min_by_key(|i| i.abs_diff(at)) else {
             break;
         };
-        (first, last) = (first.min(nearest), last.max(nearest));
+        first = first.min(nearest);
+        last = last.max(nearest);
         used += width(&all[nearest]);
     }
     let mut x = title.x + 2;

@@ -180,7 +180,8 @@ fn keys(m: &Model, lang: Lang, items: &mut Vec<Item>) {
         items.push(Item::new(&key.name(lang), name, what, &also, Command::Press(key)));
     }
     for p in Panel::of(m) {
-        let (name, what) = (p.title().get(lang), p.what().get(lang));
+        let name = p.title().get(lang);
+        let what = p.what().get(lang);
         items.push(Item::new(PANEL.get(lang), name, what, p.name(), Command::Show(p)));
     }
 }
@@ -232,7 +233,8 @@ pub(super) fn best_first(mut found: Vec<(usize, usize)>) -> Vec<usize> {
 /// Ranks an item against a query (lower is better), or returns `None` if it does not match. Each
 /// query word must be a substring of the name or description, or a subsequence of the name.
 pub(super) fn rank(query: &str, name: &str, what: &str) -> Option<usize> {
-    let (name, what) = (name.to_lowercase(), what.to_lowercase());
+    let name = name.to_lowercase();
+    let what = what.to_lowercase();
     let one = |word: &str| {
         let inside = |text: &str| {
             let at = text.find(word)?;

@@ -296,7 +296,8 @@ impl List {
             KeyCode::Esc => self.quit = true,
             KeyCode::Char('q') => self.request = Some(Request::Quit),
             KeyCode::Char('/') => {
-                (self.query, self.chosen) = (Some(String::new()), 0);
+                self.query = Some(String::new());
+                self.chosen = 0;
                 self.update_rows();
             }
             KeyCode::Char('?' | 'h') => self.help = true,

@@ -149,7 +149,8 @@ pub struct Session {
 
 impl Session {
     pub fn new(first: AnyScreen, catalog: Box<dyn Catalog>) -> Session {
-        let (screens, size) = (vec![first], super::layout::SMALLEST);
+        let screens = vec![first];
+        let size = super::layout::SMALLEST;
         Session { screens, catalog, palette: None, size, chosen: None, unkept: None, quit: false }
     }
 
@@ -293,7 +294,8 @@ impl Session {
     /// to the first screen.
     fn open(&mut self, entry: usize) {
         let Some(screen) = self.catalog.open(entry) else {
-            (self.chosen, self.quit) = (Some(entry), true);
+            self.chosen = Some(entry);
+            self.quit = true;
             return;
         };
         self.close_lesson();
@@ -343,10 +345,20 @@ impl Session {
         match does {
             Command::Press(key) => top.update(Msg::Term(Event::Key(KeyEvent::new(key.0, key.1)))),
             Command::Line(line) => top.update(Msg::Line(line)),
-            Command::Show(panel) => top.player().into_iter().for_each(|m| m.show_panel(panel)),
-            Command::Select(node) => top.player().into_iter().for_each(|m| m.select(node)),
+            Command::Show(panel) => {
+                if let Some(m) = top.player() {
+                    m.show_panel(panel);
+                }
+            }
+            Command::Select(node) => {
+                if let Some(m) = top.player() {
+                    m.select(node);
+                }
+            }
             Command::Type(line) => {
-                top.player().into_iter().for_each(|m| m.open_console(line.clone()))
+                if let Some(m) = top.player() {
+                    m.open_console(line.clone());
+                }
             }
             Command::Open(entry) => self.open(entry),
             Command::List => self.list(),

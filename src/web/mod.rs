@@ -83,7 +83,8 @@ impl Session {
 
     /// Opens an already parsed scenario.
     pub fn of(scenario: Scenario, source: Source, seed: Option<u64>, lang: Lang) -> Session {
-        let (plan, end) = (Arc::clone(&scenario.plan), scenario.script.end);
+        let plan = Arc::clone(&scenario.plan);
+        let end = scenario.script.end;
         let seed = seed.unwrap_or(scenario.seed);
         let branches = vec![Branch::new(&plan, seed)];
         Session {
@@ -223,7 +224,9 @@ impl Session {
         let end = self.end_time();
         let b = self.branch_mut();
         b.work(end, events)?;
-        let (formed, known, done) = (b.is_formed(), b.relative(b.reached()), b.is_known(end));
+        let formed = b.is_formed();
+        let known = b.relative(b.reached());
+        let done = b.is_known(end);
         let is_ready = |b: &Branch| b.is_known(end) && b.is_counted();
         if is_ready(b)
             && let Some(other) = self.branches.iter_mut().find(|b| !is_ready(b))

@@ -266,7 +266,8 @@ fn a_recording_has_the_vote_in_slow_motion_and_stays_small() {
 
 #[test]
 fn lists_every_scenario_in_both_languages() {
-    let (en, zh) = (library(Lang::En), library(Lang::Zh));
+    let en = library(Lang::En);
+    let zh = library(Lang::Zh);
     let all = en.as_array().expect("a list");
     assert!(
         all.len() > 60 && all.iter().filter(|s| !s["lesson"].is_null()).count() == lessons().len()

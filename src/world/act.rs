@@ -19,7 +19,9 @@ impl World {
         let Some(formed) = self.formed_at else { return };
         debug_assert!(at > self.now, "a step is in the future");
         let i = Arc::make_mut(&mut self.plan).insert_step(at.since(formed), action);
-        self.waiting.iter_mut().filter(|w| w.step >= i).for_each(|w| w.step += 1);
+        for w in self.waiting.iter_mut().filter(|w| w.step >= i) {
+            w.step += 1;
+        }
         self.queue.each_mut(|ev| {
             if let Ev::Step(j) = ev
                 && *j as usize >= i
@@ -256,7 +258,8 @@ impl World {
         let ids = |names: &[String]| -> Vec<HostId> {
             names.iter().filter_map(|n| self.host(n)).collect()
         };
-        let (from, to) = (ids(from), ids(to));
+        let from = ids(from);
+        let to = ids(to);
         let pairs =
             from.iter().flat_map(|&a| to.iter().map(move |&b| (a, b))).filter(|(a, b)| a != b);
         pairs.flat_map(|(a, b)| [Some((a, b)), both.then_some((b, a))]).flatten().collect()
@@ -280,7 +283,8 @@ impl World {
         let known =
             self.operator_conns.get(&host).copied().filter(|&conn| self.is_open(host, conn));
         let conn = known.unwrap_or_else(|| {
-            let (conn, client) = (self.conns.take(), HostId(u32::MAX));
+            let conn = self.conns.take();
+            let client = HostId(u32::MAX);
             self.net.open(
                 conn,
                 net::Attempt { client, server: host, at: self.now, ..Default::default() },

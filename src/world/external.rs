@@ -120,11 +120,15 @@ impl World {
             h.rng = Rng::named(self.key, &format!("{} host", node.name));
             h.name.clone_from(&node.name);
         }
-        (h.ip, h.place, h.disk) = (node.ip, node.place.clone(), node.disk.clone());
+        h.ip = node.ip;
+        h.place = node.place.clone();
+        h.disk = node.disk.clone();
         h.rules = node.rules.clone();
         self.names.rename_host(host, &node.name);
         self.names.move_host(host, node.ip);
-        node.aliases().for_each(|name| self.names.add_alias(name, host));
+        for name in node.aliases() {
+            self.names.add_alias(name, host);
+        }
         Arc::make_mut(&mut self.plan).nodes[host.index()] = node;
         self.machines = Arc::new(machines(&self.plan));
         self.execute(host, pid, FactId::NONE);

@@ -146,9 +146,12 @@ impl CronTimer {
     fn arm(&mut self, from: SimTime, period: Dur, random: u64, model: &HostModel) -> SimTime {
         // The timer is re-armed when the handler returns, so add the handler's run time.
         let end = SimTime(from.0 + model.cron.at(random as u32).0);
-        (self.at, self.period, self.wake) =
-            (SimTime(end.0 + period.0), period, model.wake.at((random >> 32) as u32));
-        (self.look, self.armed, self.runs) = (self.fires(end, period), true, self.runs + 1);
+        self.at = SimTime(end.0 + period.0);
+        self.period = period;
+        self.wake = model.wake.at((random >> 32) as u32);
+        self.look = self.fires(end, period);
+        self.armed = true;
+        self.runs = self.runs + 1;
         end
     }
     /// Returns the time at which the timer fires if the process last polled at `last_poll`. Poll
@@ -323,20 +326,25 @@ impl Host {
     /// Catches up on the idle cron runs that were skipped, up to `now`.
     #[inline(never)]
     pub(super) fn rest(&mut self, now: SimTime, model: &HostModel) {
-        let (mut at, mut last, mut runs) = (self.next_run(), now, 0);
+        let mut at = self.next_run();
+        let mut last = now;
+        let mut runs = 0;
         if !self.cron.armed || !self.is_reading(at) {
             return;
         }
         // Working on a copy lets the compiler keep the timer in registers.
-        let (mut cron, mut last_poll) = (self.cron, self.last_poll);
+        let mut cron = self.cron;
+        let mut last_poll = self.last_poll;
         let end = cron.idle_until.min(SimTime(now.0.saturating_add(1)));
         while at < end && runs < cron.idle_runs {
             last_poll = cron.arm(at, cron.period, self.rng.u64(), model);
-            (last, at, runs) = (at, cron.look, runs + 1);
+            last = at;
+            at = cron.look;
+            runs = runs + 1;
         }
         if let Some(Program::Server(server)) = self.program.as_mut().filter(|_| runs > 0) {
-            (self.cron, self.last_poll) =
-                (CronTimer { idle_runs: cron.idle_runs - runs, ..cron }, last_poll);
+            self.cron = CronTimer { idle_runs: cron.idle_runs - runs, ..cron };
+            self.last_poll = last_poll;
             server.rest(runs, self.clock.read(last));
         }
     }

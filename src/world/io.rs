@@ -48,8 +48,8 @@ impl World {
         {
             // The name does not resolve, or the machine is running but none of its nodes uses this
             // port.
-            let (generation, rtt) =
-                (self.net.conn(id).generation, self.net.latency(id, CLIENT, 60, at));
+            let generation = self.net.conn(id).generation;
+            let rtt = self.net.latency(id, CLIENT, 60, at);
             self.queue.push(at + rtt, Ev::Refused { conn: id, generation });
         }
         // Otherwise no machine has this address, and the SYN is never answered.
@@ -57,7 +57,9 @@ impl World {
 
     fn send_syn(&mut self, id: ConnId, at: SimTime) {
         let c = self.net.conn(id);
-        let ([from, to], generation, tries) = (c.hosts, c.generation, c.syn_tries());
+        let [from, to] = c.hosts;
+        let generation = c.generation;
+        let tries = c.syn_tries();
         let off = self.hosts[to].power == Power::Off;
         if off || self.net.is_cut(from, to) {
             self.queue
@@ -70,7 +72,9 @@ impl World {
 
     pub(super) fn syn(&mut self, id: ConnId, generation: u16) {
         let Some(c) = self.net.current(id, generation) else { return };
-        let ([from, to], bus, tries) = (c.hosts, c.is_bus(), c.syn_tries());
+        let [from, to] = c.hosts;
+        let bus = c.is_bus();
+        let tries = c.syn_tries();
         let back = self.net.latency(id, SERVER, 60, self.now);
         if self.net.is_cut(to, from) {
             // The SYN-ACK is lost, so the client sends its SYN again.
@@ -99,7 +103,8 @@ impl World {
     /// Returns whether `to` accepts connections from `from`. A process that is bound only to its
     /// loopback interface does not accept connections from other machines.
     pub fn lets_in(&self, to: HostId, from: HostId) -> bool {
-        let (to, from) = (&self.hosts[to], &self.hosts[from]);
+        let to = &self.hosts[to];
+        let from = &self.hosts[from];
         let conf = match &to.program {
             Some(Program::Server(s)) => &s.conf,
             Some(Program::Sentinel(s)) => &s.conf,
@@ -116,7 +121,8 @@ impl World {
         if c.state() != ConnState::Connecting || !c.open(CLIENT) {
             return;
         }
-        let (host, tag) = (c.hosts[CLIENT], c.tags[CLIENT]);
+        let host = c.hosts[CLIENT];
+        let tag = c.tags[CLIENT];
         self.net.conn_mut(id).establish();
         self.input(host, Input::Connected { conn: id, tag }, FactId::NONE);
         // Data queued during the handshake goes out ahead of this turn's data.
@@ -129,7 +135,9 @@ impl World {
 
     pub(super) fn refused(&mut self, id: ConnId, generation: u16, error: &'static str) {
         let Some(c) = self.net.current(id, generation) else { return };
-        let (host, tag, is_awaited) = (c.hosts[CLIENT], c.tags[CLIENT], c.open(CLIENT));
+        let host = c.hosts[CLIENT];
+        let tag = c.tags[CLIENT];
+        let is_awaited = c.open(CLIENT);
         self.release(id);
         if is_awaited {
             self.input(host, Input::ConnectFailed { conn: id, tag, error }, FactId::NONE);
@@ -168,7 +176,8 @@ impl World {
         if c.hosts[1 - side] == HostId(u32::MAX) {
             return self.tell_operator(host, id, message, cause);
         }
-        let (bus, flows) = (c.is_bus(), c.flows(side, at));
+        let bus = c.is_bus();
+        let flows = c.flows(side, at);
         let bytes = message.wire_len();
         let flight = self.net.put(message, cause);
         if bus {
@@ -210,7 +219,8 @@ impl World {
     #[cold]
     fn hold_back(&mut self, id: ConnId, side: usize, flight: Flight, bytes: u32, at: SimTime) {
         let c = self.net.conn(id);
-        let (connecting, generation) = (c.state() == ConnState::Connecting, c.generation);
+        let connecting = c.state() == ConnState::Connecting;
+        let generation = c.generation;
         if c.stuck(side) && !connecting {
             return self.send_on_cut_link(id, side, flight, at);
         }
@@ -242,8 +252,10 @@ impl World {
     #[inline(always)] // on the hot path of `send`
     fn transmit(&mut self, id: ConnId, side: usize, flight: Flight, bytes: u32, at: SimTime) {
         let c = self.net.conn(id);
-        let (from, to, generation, bus) =
-            (c.hosts[side], c.hosts[1 - side], c.generation, c.is_bus());
+        let from = c.hosts[side];
+        let to = c.hosts[1 - side];
+        let generation = c.generation;
+        let bus = c.is_bus();
         let off = self.hosts.get(to).is_some_and(|h| h.power == Power::Off);
         if off || self.net.is_cut(from, to) || c.stuck(side) {
             self.queue_lost(id, side, Some(flight), at);
@@ -327,8 +339,10 @@ impl World {
             self.net.take(flight);
             return;
         };
-        let (from, to, tag, open) =
-            (c.hosts[side], c.hosts[1 - side], c.tags[1 - side], c.open(1 - side));
+        let from = c.hosts[side];
+        let to = c.hosts[1 - side];
+        let tag = c.tags[1 - side];
+        let open = c.open(1 - side);
         if self.net.is_cut(from, to) || self.hosts[to].power == Power::Off {
             // The message is lost, and the sender's kernel retransmits it.
             self.queue_lost(id, side, Some(flight), self.now);
@@ -381,7 +395,9 @@ impl World {
 
     fn send_fin(&mut self, id: ConnId, side: usize, at: SimTime) {
         let c = self.net.conn(id);
-        let (from, to, generation) = (c.hosts[side], c.hosts[1 - side], c.generation);
+        let from = c.hosts[side];
+        let to = c.hosts[1 - side];
+        let generation = c.generation;
         if to == HostId(u32::MAX) || from == HostId(u32::MAX) {
             self.release(id);
             return;
@@ -401,7 +417,9 @@ impl World {
     pub(super) fn fin(&mut self, id: ConnId, generation: u16, side: u8) {
         let side = usize::from(side);
         let Some(c) = self.net.current(id, generation) else { return };
-        let (to, tag, open) = (c.hosts[1 - side], c.tags[1 - side], c.open(1 - side));
+        let to = c.hosts[1 - side];
+        let tag = c.tags[1 - side];
+        let open = c.open(1 - side);
         if open {
             let fault = self.hosts[self.net.conn(id).hosts[side]].fault;
             self.input(to, Input::Closed { conn: id, tag }, fault);
@@ -420,13 +438,16 @@ impl World {
     fn queue_lost(&mut self, id: ConnId, side: usize, flight: Option<Flight>, at: SimTime) {
         let from = self.net.conn(id).hosts[side];
         if self.hosts.get(from).is_some_and(|h| h.power == Power::Off) {
-            flight.into_iter().for_each(|flight| drop(self.net.take(flight)));
+            if let Some(flight) = flight {
+                drop(self.net.take(flight));
+            }
             return;
         }
         let rtt = flight.map_or(Dur::ZERO, |f| self.acknowledged_after(id, side, f, at));
         self.net.lost(id, side);
         let c = self.net.conn_mut(id);
-        let (generation, first) = (c.generation, !c.stuck(side));
+        let generation = c.generation;
+        let first = !c.stuck(side);
         c.set_stuck(side, true);
         let w = self.net.waiting_mut(id, side);
         w.messages.extend(flight);
@@ -453,8 +474,10 @@ impl World {
     /// cannot send it yet.
     fn send_on_cut_link(&mut self, id: ConnId, side: usize, flight: Flight, at: SimTime) {
         let c = self.net.conn(id);
-        let (from, to, generation, nagle) =
-            (c.hosts[side], c.hosts[1 - side], c.generation, c.has_nagle(side));
+        let from = c.hosts[side];
+        let to = c.hosts[1 - side];
+        let generation = c.generation;
+        let nagle = c.has_nagle(side);
         let through =
             !self.net.is_cut(from, to) && self.hosts.get(to).is_none_or(|h| h.power != Power::Off);
         let w = self.net.waiting_mut(id, side);
@@ -475,7 +498,8 @@ impl World {
     pub(super) fn retry(&mut self, id: ConnId, generation: u16, side: u8) {
         let side = usize::from(side);
         let Some(c) = self.net.current(id, generation) else { return };
-        let (from, to) = (c.hosts[side], c.hosts[1 - side]);
+        let from = c.hosts[side];
+        let to = c.hosts[1 - side];
         if c.state() == ConnState::Connecting && side == CLIENT {
             let tries = self.net.conn_mut(id).try_syn_again();
             if gives_up(tries) {
@@ -503,10 +527,14 @@ impl World {
         self.net.conn_mut(id).set_stuck(side, false);
         let Some(w) = self.net.take_waiting(id, side) else { return };
         let c = self.net.conn(id);
-        let (to, generation, open) = (c.hosts[1 - side], c.generation, c.open(1 - side));
+        let to = c.hosts[1 - side];
+        let generation = c.generation;
+        let open = c.open(1 - side);
         if !open && self.hosts[to].power != Power::Off {
             // The peer no longer knows this connection, so its kernel replies with an RST.
-            w.messages.into_iter().for_each(|flight| drop(self.net.take(flight)));
+            for flight in w.messages {
+                drop(self.net.take(flight));
+            }
             let d = self.net.latency(id, 1 - side, 60, self.now);
             self.queue.push(self.now + d, Ev::Fin { conn: id, generation, side: (1 - side) as u8 });
             return;

@@ -307,7 +307,9 @@ impl World {
             self.hosts[id].place = node.place.clone();
             self.hosts[id].rules = node.rules.clone();
             self.hosts[id].disk = node.disk.clone();
-            node.aliases().for_each(|name| self.names.add_alias(name, id));
+            for name in node.aliases() {
+                self.names.add_alias(name, id);
+            }
             let after = match node.start {
                 Start::Never => continue,
                 Start::At(after) => after,
@@ -462,7 +464,8 @@ impl World {
     pub(crate) fn continue_as(&mut self, seed: u64) {
         if seed != self.key {
             self.branch(seed);
-            (self.seed, self.key) = (seed, seed);
+            self.seed = seed;
+            self.key = seed;
         }
     }
 
@@ -538,12 +541,16 @@ fn machines(plan: &Plan) -> Addresses {
         out.entry(Addr { ip: node.ip, port }.number())
             .or_insert((HostId(i as u32), port != node.conf.port));
     };
-    (0..plan.nodes.len()).for_each(|i| add(i, plan.nodes[i].conf.port));
+    for i in 0..plan.nodes.len() {
+        add(i, plan.nodes[i].conf.port);
+    }
     // On the same machine, one node's bus port can clash with another's client port. The client
     // port takes precedence.
     let has_bus = |node: &plan::NodeSpec| node.conf.cluster_enabled && node.sentinel.is_none();
     let buses = (0..plan.nodes.len()).filter(|&i| has_bus(&plan.nodes[i]));
-    buses.for_each(|i| add(i, plan.nodes[i].cport()));
+    for i in buses {
+        add(i, plan.nodes[i].cport());
+    }
     out
 }
 
@@ -590,7 +597,9 @@ mod tests {
     fn servers_sleep_through_runs_of_the_cron_without_work() {
         let node = |i: u16| {
             let mut conf = Config::default();
-            (conf.port, conf.cluster_enabled, conf.cluster_node_timeout) = (7000 + i, true, 2000);
+            conf.port = 7000 + i;
+            conf.cluster_enabled = true;
+            conf.cluster_node_timeout = 2000;
             NodeSpec { start: Start::At(Dur::ZERO), ..NodeSpec::new(format!("n{i}"), conf) }
         };
         let kill =
@@ -611,7 +620,8 @@ mod tests {
             w.run_until(SimTime(60_000_000));
             (events, crons(&w), w.trace.digest)
         };
-        let ((few, crons, digest), (many, all, same)) = (run(false), run(true));
+        let (few, crons, digest) = run(false);
+        let (many, all, same) = run(true);
         assert_eq!((digest, crons), (same, all));
         assert!(few + 1000 < many, "{few} events instead of {many}");
     }
@@ -620,7 +630,8 @@ mod tests {
     fn client_ports_take_precedence_over_bus_ports() {
         let node = |port, clustered| {
             let mut conf = Config::default();
-            (conf.port, conf.cluster_enabled) = (port, clustered);
+            conf.port = port;
+            conf.cluster_enabled = clustered;
             NodeSpec::new(format!("n{port}"), conf)
         };
         let all = machines(&Plan::new(

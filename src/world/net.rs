@@ -154,7 +154,8 @@ impl Network {
     /// Returns the ends of connections that a host has, as the connection and the side.
     pub(super) fn ends_of(&self, host: HostId) -> Vec<(ConnId, usize)> {
         const LANES: usize = 64;
-        let (all, low) = (self.ends.as_flattened(), host.0 as u16);
+        let all = self.ends.as_flattened();
+        let low = host.0 as u16;
         // `fold` does not stop early, so the compiler can use vector instructions.
         let has_host = |chunk: &[u16]| chunk.iter().fold(false, |has, &end| has | (end == low));
         let chunks =
@@ -169,7 +170,9 @@ impl Network {
     /// Reseeds the latencies of existing and future connections.
     pub fn branch(&mut self, salt: u64) {
         self.key = mix(self.key ^ mix(salt));
-        self.conns.iter_mut().for_each(|c| c.rng.branch(salt));
+        for c in self.conns.iter_mut() {
+            c.rng.branch(salt);
+        }
     }
 
     pub fn conn(&self, id: ConnId) -> &Conn {
@@ -255,7 +258,9 @@ impl Network {
     /// Drops `side`'s unsent messages.
     pub fn drop_waiting(&mut self, id: ConnId, side: usize) {
         let Some(waiting) = self.take_waiting(id, side) else { return };
-        waiting.messages.into_iter().for_each(|flight| drop(self.take(flight)));
+        for flight in waiting.messages {
+            drop(self.take(flight));
+        }
     }
 
     pub fn is_cut(&self, from: HostId, to: HostId) -> bool {
@@ -271,7 +276,9 @@ impl Network {
     /// Asks the processor to load a connection.
     #[inline]
     pub(super) fn prefetch(&self, id: ConnId) {
-        self.conns.get(id.0 as usize).into_iter().for_each(|c| prefetch!(*c, c.hosts, c.bits));
+        if let Some(c) = self.conns.get(id.0 as usize) {
+            prefetch!(*c, c.hosts, c.bits);
+        }
     }
 
     /// Returns the time at which the host finishes transmitting everything it has written to the
@@ -291,7 +298,8 @@ impl Network {
     /// Like [`Network::latency`], for a reader that has been idle for `idle`.
     #[inline(always)] // on the hot path of `carry`
     fn latency_to(&mut self, id: ConnId, side: usize, bytes: u32, idle: Dur, at: SimTime) -> Dur {
-        let (c, model) = (&mut self.conns[id.0 as usize], &self.model);
+        let c = &mut self.conns[id.0 as usize];
+        let model = &self.model;
         if c.is_real() {
             return REAL_WAY
                 + self.slow.get(&(c.hosts[side], c.hosts[1 - side])).copied().unwrap_or_default();
@@ -369,7 +377,8 @@ impl Network {
     /// immediately. linux: tcp_event_data_recv, __tcp_ack_snd_check
     #[inline]
     pub fn received(&mut self, id: ConnId, side: usize, now: SimTime) {
-        let (latency, mss) = (self.ack_latency(), self.model.mss);
+        let latency = self.ack_latency();
+        let mss = self.model.mss;
         let c = self.conn_mut(id);
         if !c.has_nagle(side) {
             return;
@@ -466,7 +475,8 @@ mod tests {
         }
         fn over(model: NetModel) -> Link {
             let mut net = Network::new(model, 1);
-            let [client, server] = [HostId(0), HostId(1)];
+            let client = HostId(0);
+            let server = HostId(1);
             let at = SimTime::ZERO;
             net.open(
                 ConnId(0),
@@ -486,7 +496,8 @@ mod tests {
         }
         fn flush(&mut self) {
             let bytes = std::mem::take(&mut self.held);
-            let (id, now) = (ConnId(0), self.now);
+            let id = ConnId(0);
+            let now = self.now;
             self.net.conn_mut(id).sent(CLIENT, bytes, 1, now);
             self.net.received(id, CLIENT, now);
             self.net.read(id, HostId(1), now);
@@ -572,7 +583,8 @@ mod tests {
     #[test]
     fn messages_of_one_write_share_a_segment() {
         let mut l = Link::new();
-        let (id, arrival) = (ConnId(0), l.now + Dur::us(50));
+        let id = ConnId(0);
+        let arrival = l.now + Dur::us(50);
         l.net.conn_mut(id).sent(CLIENT, PACKET, 7, arrival);
         assert_eq!(l.net.goes_with(id, CLIENT, 7), Some(arrival));
         assert_eq!(l.net.goes_with(id, CLIENT, 8), None, "another write");

@@ -79,14 +79,16 @@ impl Plan {
     }
     /// Switches all nodes to `version`, keeping any individually overridden rules.
     pub fn follow(&mut self, version: Version) {
-        self.nodes
-            .iter_mut()
-            .for_each(|node| node.rules = Arc::new(node.rules.in_version(version)));
+        for node in self.nodes.iter_mut() {
+            node.rules = Arc::new(node.rules.in_version(version));
+        }
     }
     /// Copies the rules of the first node in `of` to all nodes in this plan.
     pub fn take_rules(&mut self, of: &Plan) {
         if let Some(first) = of.nodes.first() {
-            self.nodes.iter_mut().for_each(|node| node.rules.clone_from(&first.rules));
+            for node in self.nodes.iter_mut() {
+                node.rules.clone_from(&first.rules);
+            }
         }
     }
     /// Returns whether the run may depend on how `redis-cli` randomly assigns replicas to masters.

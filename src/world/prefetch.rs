@@ -25,10 +25,14 @@ impl World {
             host.server().into_iter().for_each(Server::prefetch);
         }
         if let Some((host, packet, tag)) = self.receiver(second) {
-            host.bus().into_iter().for_each(|bus| bus.prefetch_tables(tag, packet));
+            if let Some(bus) = host.bus() {
+                bus.prefetch_tables(tag, packet);
+            }
         }
         if let Some((host, Some(packet), tag)) = self.receiver(first) {
-            host.bus().into_iter().for_each(|bus| bus.prefetch_rest(tag, packet));
+            if let Some(bus) = host.bus() {
+                bus.prefetch_rest(tag, packet);
+            }
         }
     }
 

@@ -28,7 +28,8 @@ impl World {
         h.pid = pid;
         self.names.set_lost(host, false);
         let after = self.boot_model.draw(&mut h.rng);
-        let (life, boot) = (h.life, h.boots);
+        let life = h.life;
+        let boot = h.boots;
         self.emit(host, cause, Fact::Started { boot, pid });
         self.queue.push(self.now + after, Ev::Boot { host, life });
     }
@@ -140,13 +141,15 @@ impl World {
             }
             DiskWrite::AofWritten(held, bytes) => {
                 if let Some(aof) = &mut disk.aof {
-                    (aof.written, aof.bytes) = (held, bytes);
+                    aof.written = held;
+                    aof.bytes = bytes;
                 }
                 self.schedule_writeback(host);
             }
             DiskWrite::AofSynced(held, bytes) => {
                 if let Some(aof) = &mut disk.aof {
-                    (aof.synced, aof.synced_bytes) = (held, bytes);
+                    aof.synced = held;
+                    aof.synced_bytes = bytes;
                 }
                 self.schedule_writeback(host);
             }

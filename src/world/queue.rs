@@ -139,15 +139,20 @@ impl Queue {
             self.insert(item);
         }
         // `map` would not be inlined.
-        let (items, mut events) = (self.soon.last_chunk::<N>()?, [Ev::Watch; N]);
-        (0..N).for_each(|i| events[i] = items[i].ev);
+        let items = self.soon.last_chunk::<N>()?;
+        let mut events = [Ev::Watch; N];
+        for i in 0..N {
+            events[i] = items[i].ev;
+        }
         Some(events)
     }
 
     /// Calls `f` with every event, in no particular order. `f` cannot change the times of events.
     pub fn each_mut(&mut self, mut f: impl FnMut(&mut Ev)) {
         let mut items = std::mem::take(&mut self.heap).into_vec();
-        items.iter_mut().chain(&mut self.soon).for_each(|item| f(&mut item.ev));
+        for item in items.iter_mut().chain(&mut self.soon) {
+            f(&mut item.ev);
+        }
         self.heap = items.into();
     }
 
@@ -217,7 +222,8 @@ mod tests {
         let mut rng = Rng::named(4, "queue");
         let mut q = Queue::default();
         let mut model = std::collections::BTreeMap::new();
-        let (mut now, mut pushed) = (0, 0);
+        let mut now = 0;
+        let mut pushed = 0;
         for round in 0..200_000u32 {
             let grow = if round < 100_000 { 55 } else { 45 };
             if rng.below(100) < grow || model.is_empty() {

@@ -28,7 +28,8 @@ impl World {
     /// after a round trip.
     #[inline(never)]
     pub(super) fn refuse_links(&mut self, host: HostId, end: SimTime) {
-        let (h, latency) = (&mut self.hosts[host], &self.net.model.latency);
+        let h = &mut self.hosts[host];
+        let latency = &self.net.model.latency;
         // The event loop sleeps for whole milliseconds, so only the rest of the round trip delays
         // the cron.
         let round_trip = latency.draw(&mut h.rng) + latency.draw(&mut h.rng);
@@ -39,7 +40,9 @@ impl World {
             if let (Some(Program::Server(server)), Some(LinkTag::Out(r))) =
                 (&mut h.program, LinkTag::unpack(tag))
             {
-                server.bus.iter_mut().for_each(|bus| bus.link_failed(&mut cx, r, conn));
+                for bus in server.bus.iter_mut() {
+                    bus.link_failed(&mut cx, r, conn);
+                }
             }
         }
     }
@@ -58,7 +61,9 @@ mod tests {
     fn after_kills(is_large: bool) -> World {
         let node = |i: u16| {
             let mut conf = Config::default();
-            (conf.port, conf.cluster_enabled, conf.cluster_node_timeout) = (7000 + i, true, 1000);
+            conf.port = 7000 + i;
+            conf.cluster_enabled = true;
+            conf.cluster_node_timeout = 1000;
             NodeSpec { start: Start::At(Dur::ZERO), ..NodeSpec::new(format!("n{i}"), conf) }
         };
         let plan = Plan {
@@ -68,7 +73,9 @@ mod tests {
         let mut w = World::new(Arc::new(plan), 1, Level::Debug);
         assert!(w.run_until_formed());
         w.is_large = is_large;
-        ["n1", "n2", "n3"].into_iter().for_each(|node| w.act(&Action::Kill { node: node.into() }));
+        for node in ["n1", "n2", "n3"] {
+            w.act(&Action::Kill { node: node.into() });
+        }
         w
     }
 
@@ -76,7 +83,8 @@ mod tests {
     fn immediate_refusals_take_fewer_events_and_lead_to_the_same_recovery() {
         let [(few, immediate), (many, single)] = [true, false].map(|is_large| {
             let mut w = after_kills(is_large);
-            let (events, ids) = (w.dispatched(), w.conns.next);
+            let events = w.dispatched();
+            let ids = w.conns.next;
             w.run_for(Dur::secs(15));
             let count =
                 |is: fn(&Fact) -> bool| w.trace.events.iter().filter(|e| is(&e.fact)).count();
@@ -85,9 +93,9 @@ mod tests {
                 (w.dispatched() - events, count(|fact| matches!(fact, Fact::LinkRefused { .. })));
             assert!(w.conns.next < ids + 30, "the ids of refused attempts are used again");
 
-            ["n1", "n2", "n3"]
-                .into_iter()
-                .for_each(|node| w.act(&Action::Start { node: node.into(), wipe: false }));
+            for node in ["n1", "n2", "n3"] {
+                w.act(&Action::Start { node: node.into(), wipe: false });
+            }
             w.run_for(Dur::secs(10));
             let buses = w.servers().filter_map(|(_, server)| server.bus.as_ref());
             assert_eq!(

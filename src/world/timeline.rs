@@ -118,7 +118,8 @@ impl Timeline {
     /// Returns the names of all nodes in the record, including nodes that join after the current
     /// time.
     pub fn names(&self) -> &Registry {
-        let (now, last) = (&self.now.names, self.checkpoints.last().map(|c| &c.world.names));
+        let now = &self.now.names;
+        let last = self.checkpoints.last().map(|c| &c.world.names);
         last.filter(|n| n.node_count() > now.node_count()).unwrap_or(now)
     }
 
@@ -375,7 +376,8 @@ impl Timeline {
             for i in self.unanswered(&self.record) {
                 self.record[i] = facts[i].clone();
             }
-            let (known, new) = (self.record.len(), &facts[self.record.len()..]);
+            let known = self.record.len();
+            let new = &facts[self.record.len()..];
             let is_command = |(i, e): (usize, &Event)| {
                 matches!(e.fact, Fact::Command { .. }).then_some(known + i)
             };
@@ -466,7 +468,8 @@ mod tests {
     fn an_action_replaces_the_recorded_future() {
         let mut t = Timeline::spaced(plan(), 1, Level::Headline, 500);
         assert!(t.run_until_formed());
-        let (early, late) = (after(&t, Dur::ms(500)), after(&t, Dur::secs(8)));
+        let early = after(&t, Dur::ms(500));
+        let late = after(&t, Dur::secs(8));
         t.seek(late);
         let record = t.record().len();
         t.seek(early);
@@ -511,7 +514,8 @@ mod tests {
         assert!(t.run_until_formed());
         let words = ["WAIT", "9", "30000"].map(String::from).into();
         t.act(Action::Command { node: "n2".into(), words });
-        let (asked, i) = (t.now(), t.record().len() - 1);
+        let asked = t.now();
+        let i = t.record().len() - 1;
         let reply = |e: &Event| match &e.fact {
             Fact::Command { reply, .. } => reply.to_string(),
             other => panic!("{other:?}"),
@@ -529,7 +533,8 @@ mod tests {
         let mut t = Timeline::spaced(plan(), 1, Level::Debug, 97);
         t.most = MOST;
         assert!(t.run_until_formed());
-        let (early, late) = (after(&t, Dur::ms(100)), after(&t, Dur::secs(8)));
+        let early = after(&t, Dur::ms(100));
+        let late = after(&t, Dur::secs(8));
         t.seek(late);
         let record = t.record().to_vec();
         let is_debug = |e: &Event| e.fact.level() == Level::Debug;

@@ -65,8 +65,8 @@ impl Plan {
 
     /// Inserts a step that has no trigger, keeping the steps sorted by time. Returns its index.
     pub(super) fn insert_step(&mut self, at: Dur, action: Action) -> usize {
-        let [first, end] =
-            [self.steps.partition_point(|s| s.at < at), self.steps.partition_point(|s| s.at <= at)];
+        let first = self.steps.partition_point(|s| s.at < at);
+        let end = self.steps.partition_point(|s| s.at <= at);
         let i = (first..end).find(|&i| Trigger::of(&self.steps[i].action).is_some()).unwrap_or(end);
         self.steps.insert(i, Step { at, action });
         i

@@ -114,7 +114,8 @@ impl World {
         if h.power == Power::Up && h.takes(Some(conn), self.now) {
             return self.turn_of(host, First::Message { conn, tag, flight });
         }
-        let (cause, message) = (self.net.flight(flight).cause, self.net.take(flight));
+        let cause = self.net.flight(flight).cause;
+        let message = self.net.take(flight);
         if h.power == Power::Up {
             h.inbox.push_back((Input::Message { conn, tag, message }, cause));
         }
@@ -232,7 +233,9 @@ impl World {
             self.apply(host);
         }
         if let Some(ended) = ended {
-            ended.into_iter().for_each(|conn| self.release(conn));
+            for conn in ended {
+                self.release(conn);
+            }
         }
         let cron = &self.hosts[host].cron;
         if cron.event > cron.look {
@@ -361,7 +364,9 @@ impl World {
                 _ => {}
             }
         }
-        events.into_iter().for_each(|event| self.trigger_steps(event));
+        for event in events {
+            self.trigger_steps(event);
+        }
         if leave > self.now {
             let h = &mut self.hosts[host];
             h.busy_until = leave;
@@ -407,7 +412,9 @@ impl World {
     }
 
     pub(super) fn all_rest(&mut self) {
-        self.hosts.ids().for_each(|host| self.rest(host));
+        for host in self.hosts.ids() {
+            self.rest(host);
+        }
     }
 
     /// Makes every cron run a separate event, even if it has nothing to do.
@@ -454,7 +461,8 @@ impl World {
         let h = &mut self.hosts[host];
         h.cron.event = SimTime::MAX;
         if h.next_run() > self.now {
-            (h.cron.event, h.cron.idle_runs) = (h.next_run(), 0);
+            h.cron.event = h.next_run();
+            h.cron.idle_runs = 0;
             self.queue.push_tick(h.cron.event, host, Ev::Cron { host, generation });
         } else if h.is_reading(self.now) {
             self.turn_of(host, First::Nothing);
@@ -511,7 +519,8 @@ fn read_all(
     net: &mut Network,
     queue: &mut Queue,
 ) -> Vec<ConnId> {
-    let (host, now) = (cx.host, cx.at);
+    let host = cx.host;
+    let now = cx.at;
     let mut rounds = sort_by_read(inbox, cx.rules.replication.reuses_buffer);
     let mut ended = Vec::new();
     while let Some((mut input, cause)) = next_input(inbox, program.waits_for()) {

@@ -133,7 +133,8 @@ fn counts_as_many_losses_as_a_search_of_the_data() {
     let s = parse(APP);
     for seed in 1..=3 {
         let o = s.run(seed, Level::Debug);
-        let (w, l) = (&o.world, all(&o));
+        let w = &o.world;
+        let l = all(&o);
         adds_up("partition", &l);
         let app = w.host("app").and_then(|h| w.client(h)?.app()).expect("the application");
         let mut gone = 0;

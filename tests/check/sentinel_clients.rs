@@ -28,7 +28,8 @@ fn times(w: &World, kind: Kind) -> Vec<(HostId, u64)> {
 fn libraries_find_the_new_master_by_their_own_rules() {
     let s =
         scenario::load(Path::new("scenarios/sentinel/client-libraries.toml")).expect("it is right");
-    let (mut jedis_after_asking, mut seeds) = (0, 0);
+    let mut jedis_after_asking = 0;
+    let mut seeds = 0;
     for seed in 1..=4 {
         let outcome = s.run(seed, Level::Headline);
         let w = &outcome.world;

@@ -60,7 +60,8 @@ fn publishes_to_subscribers_on_every_node() {
 #[test]
 fn publishes_shard_messages_until_the_slot_moves() {
     let mut c = Cluster::formed(PORTS, 7);
-    let (replica, other) = (c.replica_of(0), c.replica_of(1));
+    let replica = c.replica_of(0);
+    let other = c.replica_of(1);
     let moved = c.ask(1, "SSUBSCRIBE bar");
     assert_eq!(text(&moved), "MOVED 5061 127.0.0.1:7000");
     assert!(text(&c.ask(other, "SSUBSCRIBE bar")).starts_with("MOVED"));
@@ -79,7 +80,8 @@ fn publishes_shard_messages_until_the_slot_moves() {
     assert!(lost.is_empty(), "{lost:?}");
     assert_eq!(messages(&mut c, replica, Dur::ms(100), publish), ["smessage bar hello"]);
     // Move the slot to another master.
-    let (from, to) = (c.id(0), c.id(1));
+    let from = c.id(0);
+    let to = c.id(1);
     let unsubscribed = messages(&mut c, replica, Dur::secs(2), |c| {
         c.ask(1, &format!("CLUSTER SETSLOT 5061 IMPORTING {from}"));
         c.ask(1, &format!("CLUSTER SETSLOT 5061 NODE {to}"));

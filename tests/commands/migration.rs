@@ -11,7 +11,8 @@ use crate::support::Cluster;
 /// Starts a cluster in which n1 migrates the slot of `{bar}` to n2.
 fn open_slot(seed: u64) -> Cluster {
     let mut c = Cluster::formed(PORTS, seed);
-    let (a, b) = (c.id(0), c.id(1));
+    let a = c.id(0);
+    let b = c.id(1);
     for key in ["bar", "{bar}1", "{bar}2"] {
         assert_eq!(c.ask(0, &format!("SET {key} value-{key}")), Value::ok());
     }
@@ -41,7 +42,8 @@ fn migrates_keys_and_redirects_clients() {
     assert_eq!(c.ask(1, "CLUSTER COUNTKEYSINSLOT 5061"), Value::Int(3));
     // Both replicas follow their masters.
     c.run(Dur::secs(2));
-    let (a, b) = (c.replica_of(0), c.replica_of(1));
+    let a = c.replica_of(0);
+    let b = c.replica_of(1);
     assert_eq!(c.ask(a, "CLUSTER COUNTKEYSINSLOT 5061"), Value::Int(0));
     assert_eq!(c.ask(b, "CLUSTER COUNTKEYSINSLOT 5061"), Value::Int(3));
 }

@@ -154,7 +154,8 @@ fn counts_errors_by_code() {
 #[test]
 fn moves_a_slot_with_setslot() {
     let mut c = Cluster::formed(PORTS, 7);
-    let (a, b) = (c.id(0), c.id(1));
+    let a = c.id(0);
+    let b = c.id(1);
     let slot = c.ask(0, "CLUSTER KEYSLOT bar").as_int().unwrap();
     assert!(slot <= 5460, "the test needs a slot of n1");
     assert_eq!(c.ask(1, &format!("CLUSTER SETSLOT {slot} IMPORTING {a}")), Value::ok());

@@ -101,7 +101,8 @@ fn pauses_scripts_during_a_manual_failover() {
     let replica = c.replica_of(0);
     c.ask(replica, "CLUSTER FAILOVER");
     let n1 = c.world.host("n1").expect("a node");
-    let (mut acked, mut waits) = (0, false);
+    let mut acked = 0;
+    let mut waits = false;
     for _ in 0..3000 {
         match c.world.ask(n1, &["EVAL", "return redis.call('incr', KEYS[1])", "1", "bar"]) {
             Some(Value::Int(n)) => acked = n,

@@ -220,7 +220,8 @@ impl Pair {
 
     /// Sends a command to both sides, bypassing the proxies.
     fn ask(&mut self, n: usize, line: &str) {
-        let (real, sim) = (self.fill_in(true, line), self.fill_in(false, line));
+        let real = self.fill_in(true, line);
+        let sim = self.fill_in(false, line);
         let words = |line: &str| -> Vec<String> {
             let words = split_args(line).expect("a line with closed quotes");
             words.iter().map(|w| String::from_utf8_lossy(w).into_owned()).collect()
@@ -266,7 +267,8 @@ impl Pair {
             differ("exit code".into(), &real.code.to_string(), &sim.code.to_string());
         }
         for n in 0..NODES {
-            let (a, b) = (&real.asked[n], &sim.asked[n]);
+            let a = &real.asked[n];
+            let b = &sim.asked[n];
             self.compared += a.len();
             if let Some(i) = (0..a.len().max(b.len())).find(|&i| a.get(i) != b.get(i)) {
                 let show = |list: &[String]| {
@@ -279,7 +281,8 @@ impl Pair {
                 );
             }
         }
-        let (a, b) = (&real.lines, &sim.lines);
+        let a = &real.lines;
+        let b = &sim.lines;
         if let Some(i) = (0..a.len().max(b.len())).find(|&i| a.get(i) != b.get(i)) {
             let show = |list: &[String]| list.get(i).cloned().unwrap_or_else(|| "nothing".into());
             differ(format!("line {i} in sorted order"), &show(a), &show(b));

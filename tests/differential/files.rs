@@ -97,7 +97,9 @@ fn reads_and_writes_the_files_of_a_real_server() {
         let reply = server.ask(0, &line.split(' ').collect::<Vec<_>>());
         assert!(!reply.is_error(), "{line}: {reply}");
     };
-    WRITES.iter().for_each(|line| send(&mut server, line));
+    for line in WRITES.iter() {
+        send(&mut server, line);
+    }
     write_large(&mut server);
 
     // dump.rdb
@@ -208,7 +210,8 @@ fn reads_and_writes_nodes_conf_of_real_nodes() {
     };
     until(&mut nodes, "CLUSTER INFO", "cluster_known_nodes:2");
     until(&mut nodes, "CLUSTER NODES", " 5002-16383");
-    let (first, other) = (send(&mut nodes, 0, "CLUSTER MYID"), send(&mut nodes, 1, "CLUSTER MYID"));
+    let first = send(&mut nodes, 0, "CLUSTER MYID");
+    let other = send(&mut nodes, 1, "CLUSTER MYID");
     assert_eq!(send(&mut nodes, 0, &format!("CLUSTER SETSLOT 7 MIGRATING {other}")), "OK");
     assert_eq!(send(&mut nodes, 1, &format!("CLUSTER SETSLOT 7 IMPORTING {first}")), "OK");
     for (n, open) in [(0, format!("[7->-{other}]")), (1, format!("[7-<-{first}]"))] {

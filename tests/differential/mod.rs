@@ -260,7 +260,9 @@ impl Both {
 
     /// From here on, epochs depend on ids and timing.
     fn loosen_epochs(&mut self) {
-        self.names.iter_mut().for_each(|names| names.epochs = Epochs::ByStructure);
+        for names in self.names.iter_mut() {
+            names.epochs = Epochs::ByStructure;
+        }
     }
 
     /// Waits until a node sees that `master` has the highest configEpoch, above `than`, on both

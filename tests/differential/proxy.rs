@@ -52,8 +52,8 @@ fn carry(n: usize, client: TcpStream, back: u16, log: &Log) {
     for stream in [&client, &server] {
         stream.set_nodelay(true).expect("a socket option");
     }
-    let (mut from, mut to) =
-        (client.try_clone().expect("a socket"), server.try_clone().expect("a socket"));
+    let mut from = client.try_clone().expect("a socket");
+    let mut to = server.try_clone().expect("a socket");
     let log = log.clone();
     std::thread::spawn(move || {
         let mut reader = ReplyReader::default();
@@ -78,7 +78,8 @@ fn carry(n: usize, client: TcpStream, back: u16, log: &Log) {
             }
         });
     });
-    let (mut from, mut to) = (server, client);
+    let mut from = server;
+    let mut to = client;
     std::thread::spawn(move || pump(&mut from, &mut to, |_| {}));
 }
 

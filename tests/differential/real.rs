@@ -82,7 +82,8 @@ impl Servers {
     pub fn start_behind(ports: &[u16], announced: &[u16]) -> Servers {
         let dir = tempfile::tempdir().expect("a temporary folder");
         let node = |(&port, &front): (&u16, &u16)| {
-            let (bus, front) = ((front + 10_000).to_string(), front.to_string());
+            let bus = (front + 10_000).to_string();
+            let front = front.to_string();
             spawn(
                 dir.path(),
                 port,

@@ -44,10 +44,8 @@ impl Side {
             server.into_iter().find(|(k, _)| k == "tcp_port").map_or(String::new(), |(_, v)| v);
         for _ in 0..1500 {
             let up = self.field(replica, "replication", "master_link_status") == "up";
-            let (mine, its) = (
-                self.field(replica, "replication", "master_repl_offset"),
-                self.field(master, "replication", "master_repl_offset"),
-            );
+            let mine = self.field(replica, "replication", "master_repl_offset");
+            let its = self.field(master, "replication", "master_repl_offset");
             let acked = self.info(master, "replication").iter().any(|(k, v)| {
                 k.starts_with("slave")
                     && v.contains(&format!("port={port},state=online,offset={its},"))

@@ -641,7 +641,8 @@ fn watch(b: &mut Both, n: usize) {
 /// Returns the states of a failover as its leader reports them, with the fields in each.
 fn states(b: &mut Both, side: usize, n: usize) -> Vec<String> {
     const LOOK: Duration = Duration::from_millis(5);
-    let (mut seen, mut waited) = (Vec::<String>::new(), Duration::ZERO);
+    let mut seen = Vec::<String>::new();
+    let mut waited = Duration::ZERO;
     while waited < PATIENCE {
         let begin = Instant::now();
         let row = rows(&b.ask(side, n, "SENTINEL MASTER mymaster")).remove(0);

@@ -59,7 +59,8 @@ impl Names {
 
 /// Replaces whole numbers only, because a port's digits can be part of a longer number.
 fn replace_number(text: &str, number: u16, by: &str) -> String {
-    let (number, mut out) = (number.to_string(), String::new());
+    let number = number.to_string();
+    let mut out = String::new();
     let mut parts = text.split(&number).peekable();
     while let Some(part) = parts.next() {
         out += part;
@@ -198,7 +199,9 @@ pub fn slots(names: &Names, value: &Value) -> String {
 /// Formats CLUSTER SHARDS, sorted by slot, without offsets.
 pub fn shards(names: &Names, value: &Value) -> String {
     let mut shards = parse_shards(value).unwrap_or_else(|e| panic!("{e}"));
-    shards.iter_mut().flat_map(|s| &mut s.nodes).for_each(|n| n.replication_offset = 0);
+    for n in shards.iter_mut().flat_map(|s| &mut s.nodes) {
+        n.replication_offset = 0;
+    }
     shards.sort_by(|a, b| (&a.slots, a.nodes.len()).cmp(&(&b.slots, b.nodes.len())));
     names.plain(&format!("{shards:?}"))
 }

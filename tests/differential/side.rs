@@ -110,8 +110,8 @@ pub fn differences(real: &[Chapter], simulated: &[Chapter]) -> Vec<String> {
     assert_eq!(real.len(), simulated.len());
     for ((chapter, a), (_, b)) in real.iter().zip(simulated) {
         for i in 0..a.len().max(b.len()) {
-            let (a, b) =
-                (a.get(i).map_or("-", String::as_str), b.get(i).map_or("-", String::as_str));
+            let a = a.get(i).map_or("-", String::as_str);
+            let b = b.get(i).map_or("-", String::as_str);
             if a != b {
                 out.push(format!("{chapter}: real `{a}`, simulated `{b}`"));
             }

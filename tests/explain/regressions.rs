@@ -62,14 +62,14 @@ fn a_server_exits_after_its_last_dump() {
 
 #[test]
 fn checks_notice_wrong_successors() {
-    ["empty-master", "needless-takeover", "other-shards-data", "sibling-stays"]
-        .iter()
-        .for_each(|name| assert_shows(name, &[]));
+    for name in ["empty-master", "needless-takeover", "other-shards-data", "sibling-stays"].iter() {
+        assert_shows(name, &[]);
+    }
 }
 
 #[test]
 fn checks_notice_wrong_votes_and_epochs() {
-    [
+    for name in [
         "epoch-won-twice",
         "late-votes",
         "moved-slots-return",
@@ -79,7 +79,9 @@ fn checks_notice_wrong_votes_and_epochs() {
         "replaced-target-returns",
     ]
     .iter()
-    .for_each(|name| assert_shows(name, &[]));
+    {
+        assert_shows(name, &[]);
+    }
 }
 
 #[test]
@@ -89,7 +91,9 @@ fn offsets_of_different_histories_are_compared() {
 
 #[test]
 fn commands_to_sentinels_have_side_effects() {
-    ["coordinated-pause", "reset-keeps-old-master"].iter().for_each(|name| assert_shows(name, &[]));
+    for name in ["coordinated-pause", "reset-keeps-old-master"].iter() {
+        assert_shows(name, &[]);
+    }
 }
 
 #[test]

@@ -29,7 +29,8 @@ fn exports_use_no_more_memory_for_more_writes() {
     const MOST: u64 = 160 << 20;
     let dir = tempfile::tempdir().expect("a folder");
     let file = scenario(dir.path(), "80s");
-    let (page, picture) = (dir.path().join("page.html"), dir.path().join("picture.svg"));
+    let page = dir.path().join("page.html");
+    let picture = dir.path().join("picture.svg");
     let output = slotscope(&["export".as_ref(), &file, "--html".as_ref(), &page]);
     assert_eq!(output.code, Some(0), "{}", output.text);
     assert!(output.peak < MOST, "{} MiB", output.peak >> 20);

@@ -18,7 +18,8 @@ fn web_sites_and_pages_need_the_engine_to_run() {
             to.as_os_str(),
         ]))
     };
-    let (page, whole) = (exported("--html", &page), exported("--site", &site));
+    let page = exported("--html", &page);
+    let whole = exported("--site", &site);
     assert_eq!(page.code, Some(0), "{}", page.err);
     page.has(&["page.html (", " kB). It replays the run offline."]);
     if site.join("engine.js").exists() {

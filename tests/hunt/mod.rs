@@ -145,9 +145,10 @@ fn finds_and_shrinks(defects: &[Defect]) {
         // The base scenario has no steps of its own.
         assert!(load(&root().join(&base)).plan.steps.is_empty(), "{base}");
         let kept = dir.path().join(format!("{}.toml", d.file));
-        let (kept_text, seeds) =
-            (kept.display().to_string(), format!("{}..{}", d.seeds.start(), d.seeds.end()));
-        let (faults, checks) = (d.faults.join(","), d.checks.join(","));
+        let kept_text = kept.display().to_string();
+        let seeds = format!("{}..{}", d.seeds.start(), d.seeds.end());
+        let faults = d.faults.join(",");
+        let checks = d.checks.join(",");
         let mut words =
             vec!["hunt", &base, "--seeds", &seeds, "--check", &checks, "--save", &kept_text];
         if !faults.is_empty() {
@@ -210,7 +211,9 @@ fn a_lost_name_stops_resolving_where_sentinels_use_names() {
     assert!(Hunt::new(&base, &names).is_err());
     let sentinels =
         Arc::make_mut(&mut base.plan).nodes.iter_mut().filter_map(|n| n.sentinel.as_mut());
-    sentinels.for_each(|conf| Arc::make_mut(conf).resolve_hostnames = true);
+    for conf in sentinels {
+        Arc::make_mut(conf).resolve_hostnames = true;
+    }
     let plan = Hunt::new(&base, &names).expect("a hunt").scenario(1).plan;
     assert!(
         plan.network.lost_names.is_some() && matches!(plan.steps[0].action, Action::Kill { .. })

@@ -13,7 +13,8 @@ pub(super) fn log(process: &str, lines: &[(&str, &str)]) -> String {
 
 #[test]
 fn sentinels_that_disagree_leave_nobody_as_master() {
-    let [one, two] = ["10.0.0.1", "10.0.0.2"];
+    let one = "10.0.0.1";
+    let two = "10.0.0.2";
     let of = |replica: &str, master: &str| {
         format!("* +convert-to-slave slave {replica}:6379 {replica} 6379 @ cache {master} 6379")
     };
@@ -40,7 +41,8 @@ fn sentinels_in_tilt_do_not_notice_that_the_master_is_gone() {
             ("50.000", "# Unable to connect to MASTER"),
         ],
     );
-    let (s1, s2) = (log("1:X", &sentinel), log("2:X", &sentinel));
+    let s1 = log("1:X", &sentinel);
+    let s2 = log("2:X", &sentinel);
     let output = ingest(&[("s1.log", &s1), ("s2.log", &s2), ("n2.log", &replica)], &["--brief"]);
     output.has(&["cache (cache-0.test:6379) was not replaced", "10:00:02.000 to 10:00:50.000"]);
     output.has(&[
@@ -201,7 +203,8 @@ fn an_election_without_other_logs_is_an_outage() {
 /// again.
 #[test]
 fn a_master_was_replaced_if_all_slots_are_served_again() {
-    let (master, by) = ("a".repeat(40), "b".repeat(40));
+    let master = "a".repeat(40);
+    let by = "b".repeat(40);
     let failed = format!("* FAIL message received from {by} about {master}");
     let lines = [
         ("01.000", &*failed),
@@ -220,7 +223,8 @@ fn a_master_was_replaced_if_all_slots_are_served_again() {
 
 #[test]
 fn a_sentinel_log_may_begin_in_the_middle_of_a_failover() {
-    let [one, two] = ["10.0.0.1", "10.0.0.2"];
+    let one = "10.0.0.1";
+    let two = "10.0.0.2";
     let lines = [
         ("01.000", format!("# +elected-leader master cache {one} 6379")),
         ("01.100", format!("# +selected-slave slave {two}:6379 {two} 6379 @ cache {one} 6379")),

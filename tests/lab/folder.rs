@@ -93,7 +93,8 @@ fn endless(file: &str, out: &Path) -> Child {
 #[test]
 fn a_second_process_cannot_write_to_the_folder() {
     let dir = tempfile::tempdir().expect("a folder");
-    let (file, out) = (super::scenario(dir.path()), dir.path().join("out"));
+    let file = super::scenario(dir.path());
+    let out = dir.path().join("out");
     let mut first = endless(&file, &out);
     let words = [&file, "--trials", "1000000", "--resume", "--out", &out.display().to_string()];
     let second = lab(&words, &[]);
@@ -106,7 +107,8 @@ fn a_second_process_cannot_write_to_the_folder() {
 #[test]
 fn ignores_repeated_and_damaged_rows() {
     let dir = tempfile::tempdir().expect("a folder");
-    let (file, out) = (super::scenario(dir.path()), dir.path().join("out"));
+    let file = super::scenario(dir.path());
+    let out = dir.path().join("out");
     let words = [
         &file,
         "--trials",
@@ -146,7 +148,8 @@ fn resumes_folders_of_format_1_with_a_note() {
     let words = [&file, "--trials", "6", "--resume", "--out", &out.display().to_string()];
     let first = lab(&words, &[]).stdout;
     let text = serde_json::to_string(&fs::read_to_string(&file).expect("there")).expect("a text");
-    let (about, rows) = (out.join("experiment.json"), out.join("trials-0-of-1.jsonl"));
+    let about = out.join("experiment.json");
+    let rows = out.join("trials-0-of-1.jsonl");
     let all = fs::read_to_string(&rows).expect("rows");
     let restore = || {
         fs::write(&about, FORMAT_1.replace("TEXT", &text)).expect("a file");

@@ -45,7 +45,8 @@ fn parts_run_by_a_scheduler_give_the_same_report() {
         let mut merge = vec!["merge".to_string()];
         for index in 0..3 {
             let out = dir.path().join(format!("{kubernetes}{index}")).display().to_string();
-            let (id, index) = ((index + 5).to_string(), index.to_string());
+            let id = (index + 5).to_string();
+            let index = index.to_string();
             let slurm = [
                 ("SLURM_ARRAY_TASK_ID", id.as_str()),
                 ("SLURM_ARRAY_TASK_MIN", "5"),

@@ -53,7 +53,8 @@ fn digest(run: &str) -> u64 {
 #[test]
 fn changed_results_need_a_new_model_version() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let (table, source) = (root.join("tests/lab/model.txt"), root.join("src/trace/digest.rs"));
+    let table = root.join("tests/lab/model.txt");
+    let source = root.join("src/trace/digest.rs");
     let rows: Vec<String> =
         SCENARIOS.par_iter().map(|run| format!("{:016x} {run}\n", digest(run))).collect();
     let now = format!("model {MODEL}\n{}", rows.concat());

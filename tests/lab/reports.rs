@@ -12,7 +12,8 @@ use crate::support::program::program;
 #[test]
 fn rejects_an_unwritable_report_before_the_work() {
     let dir = tempfile::tempdir().expect("a folder");
-    let (file, out) = (scenario(dir.path()), dir.path().join("out"));
+    let file = scenario(dir.path());
+    let out = dir.path().join("out");
     let page = dir.path().join("none/page.html").display().to_string();
     let output =
         lab(&[&file, "--trials", "5", "--html", &page, "--out", &out.display().to_string()], &[]);
@@ -25,7 +26,8 @@ fn rejects_an_unwritable_report_before_the_work() {
 #[test]
 fn a_full_stdout_is_an_error_but_reports_are_written() {
     let dir = tempfile::tempdir().expect("a folder");
-    let (file, page) = (scenario(dir.path()), dir.path().join("page.html"));
+    let file = scenario(dir.path());
+    let page = dir.path().join("page.html");
     let full = fs::File::options().write(true).open("/dev/full").expect("a device");
     let output = program(["lab", &file, "--trials", "5", "--html"])
         .arg(&page)
@@ -43,7 +45,8 @@ fn a_full_stdout_is_an_error_but_reports_are_written() {
 #[test]
 fn an_interrupted_run_reports_its_progress() {
     let dir = tempfile::tempdir().expect("a folder");
-    let (file, out) = (scenario(dir.path()), dir.path().join("out"));
+    let file = scenario(dir.path());
+    let out = dir.path().join("out");
     let child = program(["lab", &file, "--trials", "1000000", "--threads", "1", "--out"])
         .arg(&out)
         .stdout(Stdio::piped())
@@ -58,8 +61,8 @@ fn an_interrupted_run_reports_its_progress() {
     kill_process(Pid::from_child(&child), Signal::TERM).expect("it runs");
     let output = child.wait_with_output().expect("it ends");
     assert_eq!(output.status.code(), Some(130));
-    let (text, error) =
-        (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    let text = String::from_utf8_lossy(&output.stdout);
+    let error = String::from_utf8_lossy(&output.stderr);
     let far = text.split(['(', ')']).nth(1).expect("the number of trials");
     assert!(
         far.ends_with(" of 1,000,000 trials") && error.contains(&format!("stopped after {far}")),

@@ -72,7 +72,9 @@ fn add(
     match above {
         None => {
             more.control("SH", ["EXAMPLES"]);
-            EXAMPLES.iter().for_each(|(line, what)| row(&mut more, line, what));
+            for (line, what) in EXAMPLES.iter() {
+                row(&mut more, line, what);
+            }
             sections(&mut more, PROGRAM);
         }
         Some(above) => {
@@ -122,7 +124,9 @@ fn sections(page: &mut Roff, markdown: &str) {
                 .lines()
                 .skip(2)
                 .filter_map(|line| line.trim_matches(['|', ' ']).split_once(" | "));
-            rows.for_each(|(word, what)| row(page, word, what));
+            for (word, what) in rows {
+                row(page, word, what);
+            }
         } else {
             page.control("PP", []);
             for line in block.lines() {

@@ -65,7 +65,8 @@ fn recorded(folder: &str) -> Vec<String> {
 /// Returns the log of each node from event `from` on.
 fn simulated(w: &World, from: usize) -> Vec<String> {
     let mut logs = vec![String::new(); w.plan.nodes.len()];
-    let (mut logger, mut lines) = (Logger::default(), Vec::new());
+    let mut logger = Logger::default();
+    let mut lines = Vec::new();
     for i in 0..w.trace.events.len() {
         logger.lines(&w.trace.events, i, &w.names, &mut lines);
         let log = logs.get_mut(w.trace.events[i].host.0 as usize);

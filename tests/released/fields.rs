@@ -51,9 +51,15 @@ fn below(value: &Value, at: &str, found: &mut Fields) {
     match value {
         Value::Object(map) => {
             let dot = if at.is_empty() { "" } else { "." };
-            map.iter().for_each(|(key, value)| below(value, &format!("{at}{dot}{key}"), found));
+            for (key, value) in map.iter() {
+                below(value, &format!("{at}{dot}{key}"), found);
+            }
         }
-        Value::Array(list) => list.iter().for_each(|value| below(value, &format!("{at}[]"), found)),
+        Value::Array(list) => {
+            for value in list.iter() {
+                below(value, &format!("{at}[]"), found);
+            }
+        }
         _ => {}
     }
 }

@@ -112,7 +112,8 @@ pub fn fields_of(version: &Path, command: &str, file: &str) -> Result<Fields, St
 
 /// Returns all files below a folder.
 fn files(folder: &Path) -> Vec<PathBuf> {
-    let (mut found, mut open) = (Vec::new(), vec![folder.to_path_buf()]);
+    let mut found = Vec::new();
+    let mut open = vec![folder.to_path_buf()];
     while let Some(path) = open.pop() {
         if path.is_dir() {
             open.extend(fs::read_dir(path).expect("a folder").map(|e| e.expect("an entry").path()));
@@ -229,7 +230,8 @@ const OLD_HEADINGS: [(&str, &str); 4] = [
 
 /// Returns the first cell of each table row, with the heading above the table.
 fn words(page: &str) -> BTreeSet<String> {
-    let (mut found, mut title) = (BTreeSet::new(), "");
+    let mut found = BTreeSet::new();
+    let mut title = "";
     for text in page.lines() {
         if let Some(heading) = text.strip_prefix("## ") {
             title = OLD_HEADINGS

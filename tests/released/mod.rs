@@ -114,7 +114,8 @@ fn resumes_a_killed_experiment() {
         let dir = copied(&version);
         let half = dir.path().join("half");
         let file = half.join("trials-0-of-1.jsonl");
-        let (stored, asked) = (whole_lines(&file), asked(&half));
+        let stored = whole_lines(&file);
+        let asked = asked(&half);
         assert!((1..asked).contains(&(rows(&stored).len() as u64)), "a part of it is done");
         let number = asked.to_string();
         let words = ["lab", "lab.toml", "--trials", &number, "--out", "half", "--format", "json"];

@@ -73,7 +73,8 @@ fn a_cut_without_delay_stops_the_news_of_the_event() {
 fn the_player_can_go_back_and_act_before_the_event() {
     let s = with(PAUSE);
     let straight = s.run(1, Level::Headline).world;
-    let (end, paused) = (straight.now(), times(&straight, "paused", "n6")[0]);
+    let end = straight.now();
+    let paused = times(&straight, "paused", "n6")[0];
     let mut t = Timeline::spaced(s.plan.clone(), 1, Level::Headline, 50);
     for back in [SimTime(paused.0 - 1000), SimTime(paused.0 - 6000)] {
         t.seek(end);

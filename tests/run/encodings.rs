@@ -58,7 +58,9 @@ const CONFS: [(&str, &str); 3] = [
 fn reads_scenarios_and_configurations_in_every_encoding() {
     let dir = tempfile::tempdir().expect("a folder");
     let files: Vec<(&str, &str)> = CONFS.into_iter().chain([("s.toml", SCENARIO)]).collect();
-    files.iter().for_each(|(name, text)| fs::write(dir.path().join(name), text).expect("written"));
+    for (name, text) in files.iter() {
+        fs::write(dir.path().join(name), text).expect("written");
+    }
     let (code, plain, errors) = slotscope(dir.path(), &["run", "-v", "s.toml"]);
     assert!(code == Some(0) && !plain.contains("read as"), "{plain}{errors}");
     for way in 0..5 {
@@ -100,9 +102,9 @@ fn shows_where_an_unclosed_quote_starts() {
             "port 26379\nsentinel monitor 'm 127.0.0.1 7000 1\nsentinel down-after-milliseconds m 1000\n",
         ),
     ] {
-        CONFS
-            .iter()
-            .for_each(|(name, text)| fs::write(dir.path().join(name), text).expect("written"));
+        for (name, text) in CONFS.iter() {
+            fs::write(dir.path().join(name), text).expect("written");
+        }
         fs::write(dir.path().join(file), text).expect("written");
         for command in ["run", "explain", "lab"] {
             let (code, _, errors) = slotscope(dir.path(), &[command, "s.toml"]);
@@ -123,7 +125,8 @@ fn shows_where_an_unclosed_quote_starts() {
 fn nodes() -> String {
     let id = |i: usize| format!("{i:040x}");
     let master = |i: usize| {
-        let (a, b) = (i * 5462, (i * 5462 + 5461).min(16_383));
+        let a = i * 5462;
+        let b = (i * 5462 + 5461).min(16_383);
         format!("{} 10.0.0.{}:7000@17000 master - 0 0 {} connected {a}-{b}\n", id(i), i + 1, i + 1)
     };
     let replica = |i: usize| {

@@ -66,7 +66,8 @@ fn recommends_takeover_without_a_majority() {
 
 #[test]
 fn a_master_without_slots_has_no_vote() {
-    let (ran, explained) = (run("empty-master-votes.toml"), explain("empty-master-votes.toml"));
+    let ran = run("empty-master-votes.toml");
+    let explained = explain("empty-master-votes.toml");
     ran.has(&["move 5,462 slots from n2 to n1 in their slot tables, one by one until "]);
     explained.has(&["has no slots, so it has no vote"]);
     for output in [ran, explained] {

@@ -38,7 +38,8 @@ impl Served {
         // The nodes use the first ports, the control port is the last one.
         let row =
             ports.0.windows(12).find(|w| w[11] - w[0] == 11).expect("free ports in a row").to_vec();
-        let (port, control) = (row[0], row[11]);
+        let port = row[0];
+        let control = row[11];
         let stderr = tempfile::NamedTempFile::new().expect("a file");
         let mut program = program(["serve", "--control", &control.to_string()])
             .args(node_words(port))
@@ -68,9 +69,9 @@ impl Served {
     fn order(&self, line: &str) -> Value {
         let mut words = line.split(' ');
         let mut command = redis::cmd(words.next().expect("a word"));
-        words.for_each(|word| {
+        for word in words {
             command.arg(word);
-        });
+        }
         let mut control = self.to(self.control).expect("the simulator answers");
         command.query(&mut control).unwrap_or_else(|e| panic!("{line}: {e}"))
     }
@@ -142,7 +143,8 @@ fn a_failover_takes_seconds_and_loses_nothing() {
         assert_eq!(output.code, Some(0), "{}", output.text());
         output.out
     };
-    let (first, second) = (run(), run());
+    let first = run();
+    let second = run();
     assert_eq!(first, second);
     assert!(first.contains("n4 replaced n1"), "{first}");
 }

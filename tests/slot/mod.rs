@@ -278,10 +278,12 @@ fn streams_groups() {
             .stdout(Stdio::piped())
             .spawn()
             .unwrap();
-        let (mut stdin, mut stdout) = (child.stdin.take().unwrap(), child.stdout.take().unwrap());
+        let mut stdin = child.stdin.take().unwrap();
+        let mut stdout = child.stdout.take().unwrap();
         let fed = Arc::new(AtomicUsize::new(0));
         let feeder = std::thread::spawn({
-            let (fed, block) = (fed.clone(), b"foo bar\n".repeat(8192));
+            let fed = fed.clone();
+            let block = b"foo bar\n".repeat(8192);
             move || {
                 for _ in 0..BLOCKS {
                     stdin.write_all(&block).unwrap();

@@ -19,7 +19,8 @@ pub fn run(command: &mut Command) -> Measured {
     let mut file = tempfile::tempfile().expect("a file");
     let other = |file: &File| file.try_clone().expect("a file");
     let mut child = command.stdout(other(&file)).stderr(other(&file)).spawn().expect("it starts");
-    let (mut peak, status) = (0, format!("/proc/{}/status", child.id()));
+    let mut peak = 0;
+    let status = format!("/proc/{}/status", child.id());
     let code = loop {
         peak = peak.max(high_water(&status).unwrap_or(0));
         if let Some(ended) = child.try_wait().expect("a child") {

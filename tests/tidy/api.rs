@@ -260,9 +260,9 @@ impl<'a> Listing<'a> {
                 syn::Item::Macro(m) if !m.mac.path.is_ident("macro_rules") => {
                     let mut names = Vec::new();
                     declared(m.mac.tokens.clone(), &mut names);
-                    names
-                        .iter()
-                        .for_each(|name| self.add(module, format!("made {}", join(shown, name))));
+                    for name in names.iter() {
+                        self.add(module, format!("made {}", join(shown, name)));
+                    }
                 }
                 item if head(item)
                     .is_some_and(|(_, vis, name)| is_public(vis) && !hidden(&name)) =>

@@ -98,7 +98,9 @@ fn name_after(tokens: &[TokenTree], found: &mut Vec<Mention>) {
         Some(TokenTree::Group(group)) => {
             let all: Vec<TokenTree> = group.stream().into_iter().collect();
             let paths = all.split(|t| matches!(t, TokenTree::Punct(p) if p.as_char() == ','));
-            paths.for_each(|path| name_after(path, found));
+            for path in paths {
+                name_after(path, found);
+            }
         }
         _ => {}
     }

@@ -83,7 +83,8 @@ fn is_code(word: &str) -> bool {
 fn source(text: &str, names: &Names) -> Result<Source, String> {
     let mut named_file: Option<&str> = None;
     let mut printed_file = String::new();
-    let (mut found, mut out) = (Vec::new(), Vec::new());
+    let mut found = Vec::new();
+    let mut out = Vec::new();
     for raw in text.split_whitespace() {
         let word = raw.trim_matches([',', ';', '(', ')', '`', '+', '.', ':']);
         out.push(raw.to_string());
@@ -131,7 +132,8 @@ struct Entry {
 /// Returns the remarks in a doc comment, or `None` if there are none.
 fn entry(item: Item, names: &Names, mistakes: &mut Vec<String>) -> Option<Entry> {
     let at = format!("{}:{} {}", item.file, item.line, item.path);
-    let (mut sources, mut deviations) = (Vec::new(), Vec::new());
+    let mut sources = Vec::new();
+    let mut deviations = Vec::new();
     for paragraph in item.doc.split("\n\n") {
         let text = paragraph.split_whitespace().collect::<Vec<_>>().join(" ");
         for ((server, version, title), names) in LATER.iter().zip(&*LATER_NAMES) {
@@ -288,7 +290,9 @@ fn sources(entry: &Entry) -> String {
 #[test]
 fn the_fidelity_ledger_is_up_to_date() {
     let names = Names::read();
-    let (mut entries, mut tests, mut mistakes) = (Vec::new(), Vec::new(), Vec::new());
+    let mut entries = Vec::new();
+    let mut tests = Vec::new();
+    let mut mistakes = Vec::new();
     for file in files_ending("src", ".rs").into_iter().chain(files_ending("tests", ".rs")) {
         let text = read(&file);
         mistakes.extend(stray_deviations(&file, &text));

@@ -116,13 +116,15 @@ impl Library {
 
     /// Adds a module and its submodules, whose files are in `folder`.
     fn add(&mut self, path: &str, file: &str, folder: &str, items: Vec<syn::Item>) {
-        let (mut own, mut used) = (Vec::new(), Vec::new());
+        let mut own = Vec::new();
+        let mut used = Vec::new();
         for item in items {
             match item {
                 syn::Item::Use(u) => imports(&u.tree, &[], is_public(&u.vis), &mut used),
                 item if head(&item).is_some_and(|(attributes, ..)| for_tests(attributes)) => {}
                 syn::Item::Mod(mut m) => {
-                    let (name, inside) = (m.ident.to_string(), m.content.take());
+                    let name = m.ident.to_string();
+                    let inside = m.content.take();
                     let below = format!("{folder}/{name}");
                     if let Some((_, items)) = inside {
                         self.add(&join(path, &name), file, &below, items);

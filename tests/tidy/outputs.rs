@@ -86,7 +86,9 @@ fn fits(pattern: &str, path: &str) -> bool {
 
 /// Returns the types that a field and its elements may have. `array of string` has strings at `[]`.
 fn allowed(row: &Row) -> Vec<(String, BTreeSet<&str>)> {
-    let (mut found, mut path, mut kind) = (Vec::new(), row.path.clone(), row.kind.as_str());
+    let mut found = Vec::new();
+    let mut path = row.path.clone();
+    let mut kind = row.kind.as_str();
     loop {
         let (own, inner) =
             kind.split_once(" of ").map_or((kind, None), |(own, inner)| (own, Some(inner)));
@@ -133,7 +135,8 @@ fn differences(rows: &[Row], seen: &Fields) -> Vec<String> {
 
 #[test]
 fn printed_fields_are_described() {
-    let (library, all) = (Library::read(), outputs());
+    let library = Library::read();
+    let all = outputs();
     let mut reader = reader(&library, &all);
     let version = versions().pop().expect("a version");
     let mut mistakes = Vec::new();
@@ -141,9 +144,13 @@ fn printed_fields_are_described() {
         let mut rows = o.rows(&mut reader);
         if o.columns {
             // A map becomes one column per name.
-            rows.iter_mut().for_each(|r| r.kind = "column".into());
+            for r in rows.iter_mut() {
+                r.kind = "column".into();
+            }
             let metrics = rows.iter_mut().filter(|r| r.path == "metrics");
-            metrics.for_each(|r| r.path = "<metric>".into());
+            for r in metrics {
+                r.path = "<metric>".into();
+            }
         }
         for name in &o.also {
             let others = match all.output.iter().find(|other| other.name == *name) {
@@ -161,9 +168,11 @@ fn printed_fields_are_described() {
             let printed = if o.name.contains("jsonl") { "x.jsonl" } else { "x.json" };
             let name = if o.columns { "x.csv" } else { printed };
             match fields_of(&version, command, if file.is_empty() { name } else { file }) {
-                Ok(fields) => fields
-                    .into_iter()
-                    .for_each(|(at, kinds)| seen.entry(at).or_default().extend(kinds)),
+                Ok(fields) => {
+                    for (at, kinds) in fields {
+                        seen.entry(at).or_default().extend(kinds);
+                    }
+                }
                 Err(e) => mistakes.push(format!("{run}: {e}")),
             }
         }
@@ -234,7 +243,9 @@ fn facts<'a>(library: &'a Library, reader: &mut Reader<'a>) -> Vec<Row> {
         reader.field("trace::fact", &f.ty, &name, &meaning);
         let mut rows = std::mem::take(&mut reader.rows).into_iter();
         let Some(row) = rows.next() else { continue };
-        rows.for_each(|below| _ = all.entry(below.path.clone()).or_insert(below));
+        for below in rows {
+            _ = all.entry(below.path.clone()).or_insert(below);
+        }
         let have = all.entry(name).or_insert_with(|| row.clone());
         for kind in row.kind.split(" or ") {
             if !have.kind.split(" or ").any(|h| h == kind) {
@@ -290,7 +301,8 @@ fn metrics() -> String {
 
 #[test]
 fn the_page_of_outputs_is_up_to_date() {
-    let (library, all) = (Library::read(), outputs());
+    let library = Library::read();
+    let all = outputs();
     let mut reader = reader(&library, &all);
     let mut text = String::from(
         "<!-- Generated from the printed structs and tests/tidy/outputs.toml by \

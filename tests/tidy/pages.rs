@@ -263,7 +263,8 @@ fn the_summary_has_the_lessons() {
     for lang in Lang::ALL {
         let row = |t: &Taught| {
             let lesson = t.scenario.lesson.as_ref().expect("a lesson");
-            let (title, folder) = (lesson.title.get(lang), lang.name());
+            let title = lesson.title.get(lang);
+            let folder = lang.name();
             format!("    - [{}. {title}](lessons/{folder}/{}.md)\n", lesson.order, t.name)
         };
         let rows: String = taught().iter().map(row).collect();

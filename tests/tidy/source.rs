@@ -63,7 +63,8 @@ struct Walk<'a> {
 
 impl Walk<'_> {
     fn add(&mut self, name: &str, attributes: &[syn::Attribute], span: proc_macro2::Span) {
-        let (first, last) = (span.start().line, span.end().line);
+        let first = span.start().line;
+        let last = span.end().line;
         let path: Vec<&str> = self.path.iter().map(String::as_str).chain([name]).collect();
         self.found.push(Item {
             file: self.file.to_string(),

@@ -224,7 +224,8 @@ fn walk_functions(
     functions: &[&str],
     mistakes: &mut Vec<String>,
 ) -> usize {
-    let (mut found, mut inside) = (0, false);
+    let mut found = 0;
+    let mut inside = false;
     let mut words = [String::new(), String::new()];
     for token in tokens {
         match token {
@@ -262,7 +263,8 @@ fn literals(tokens: TokenStream, found: &mut Vec<String>) {
 
 #[test]
 fn texts_about_a_run_are_translated() {
-    let (mut mistakes, mut found) = (Vec::new(), 0);
+    let mut mistakes = Vec::new();
+    let mut found = 0;
     for (path, functions) in MADE {
         found += walk_functions(path, tokens(path, &read(path)), functions, &mut mistakes);
     }
@@ -273,7 +275,8 @@ fn texts_about_a_run_are_translated() {
 /// Events have their translations next to each other in tables.
 #[test]
 fn events_are_translated() {
-    let (mut mistakes, mut count) = (Vec::new(), 0);
+    let mut mistakes = Vec::new();
+    let mut count = 0;
     for path in ["table", "text", "sentinel", "thought"].map(|name| format!("src/trace/{name}.rs"))
     {
         let mut all = Vec::new();

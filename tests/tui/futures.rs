@@ -140,7 +140,9 @@ fn a_saved_branch_includes_its_files_and_overwrites_none() {
     );
     put(&at("mine/plan.toml"), &text);
     let theirs = ["theirs/deep/redis.conf", "theirs/deep/conf/redis.conf"].map(at);
-    theirs.iter().for_each(|place| put(place, &conf(7777, 9000)));
+    for place in theirs.iter() {
+        put(place, &conf(7777, 9000));
+    }
     let (m, branch) = saved(&at("mine/plan.toml"), "n2", &at("theirs/deep/branch.toml"));
     same_run(&m, &branch);
     for place in theirs {
@@ -175,7 +177,8 @@ fn a_saved_branch_of_sentinels_has_their_files() {
 #[test]
 fn a_saved_branch_has_its_files_as_they_were_at_the_start() {
     let dir = tempfile::tempdir().expect("a folder");
-    let (plan, conf) = (dir.path().join("plan.toml"), dir.path().join("redis.conf"));
+    let plan = dir.path().join("plan.toml");
+    let conf = dir.path().join("redis.conf");
     put(&conf, "port 6379\n");
     put(&plan, "title = \"t\"\n[replication]\nreplicas = 0\nconf-files = [\"redis.conf\"]\n");
     let mut m = play(plan.to_str().expect("a path"));
@@ -214,7 +217,9 @@ fn branches_of_a_lesson_save_the_same_run() {
             finish(c);
         };
         let write = |c: &mut LessonPlayer, text: &str| {
-            text.chars().for_each(|x| press(c, KeyCode::Char(x)))
+            for x in text.chars() {
+                press(c, KeyCode::Char(x));
+            }
         };
         finish(&mut c);
         press(&mut c, KeyCode::Enter);

@@ -126,7 +126,8 @@ fn a_search_without_a_result_does_not_move() {
     let text = "title = \"Idle\"\nend = \"1s\"\n[replication]\nreplicas = 0\n";
     let mut m = open(&scenario::parse("idle.toml", text, Path::new("")).expect("a scenario"));
     type_keys(&mut m, "$");
-    let (now, window) = (m.now(), m.window());
+    let now = m.now();
+    let window = m.window();
     for key in ['e', 'f'] {
         type_keys(&mut m, &key.to_string());
         assert!(
@@ -181,7 +182,8 @@ fn wraps_console_output() {
 fn going_back_shows_the_same_as_before() {
     let mut m = chapter();
     type_keys(&mut m, "nnnnnn");
-    let (t, shot) = (m.now(), m.shot.clone());
+    let t = m.now();
+    let shot = m.shot.clone();
     type_keys(&mut m, "$0");
     assert_eq!(now(&m), Dur::ZERO);
     m.seek(t);

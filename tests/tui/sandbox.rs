@@ -61,8 +61,9 @@ fn compares_branches_by_outage_and_lost_writes() {
         ["outage", "lost", "refused", "unknown"].iter().all(|what| head.contains(what)),
         "{head}"
     );
-    let (as_written, killed, handed) =
-        (row(&m, "the original run"), row(&m, "kill n1"), row(&m, "CLUSTER FAIL"));
+    let as_written = row(&m, "the original run");
+    let killed = row(&m, "kill n1");
+    let handed = row(&m, "CLUSTER FAIL");
     assert!(as_written.contains("none") && as_written.ends_with("nobody"), "{as_written}");
     assert!(killed.contains("n1 → n4 +1") && handed.contains("n1 → n4 +9."), "{killed}\n{handed}");
     assert!(handed.contains("none"), "nobody waits for a node without slots: {handed}");
@@ -166,10 +167,10 @@ fn waiting_ends_with_a_key_or_at_its_limit() {
     let mut m = play(CLUSTER);
     go(&mut m, 5_000);
     type_keys(&mut m, ":n1> WAIT 5 0\n");
-    (0..30).for_each(|_| {
+    for _ in 0..30 {
         update(&mut m, Msg::Tick(Dur::ms(16)));
         settle(&mut m);
-    });
+    }
     assert!(m.playing);
     key(&mut m, KeyCode::Esc);
     assert!(

@@ -210,7 +210,9 @@ fn menus_and_fields_draw_at_every_size() {
 fn menus_without_colours_use_none() {
     let mut m = suspected((120, 40), Depth::Mono);
     for keys in ["", "w", "w?"] {
-        keys.chars().for_each(|c| press(&mut m, c));
+        for c in keys.chars() {
+            press(&mut m, c);
+        }
         let b = draw(&m);
         assert!(b.content.iter().all(|c| c.fg == Color::Reset && c.bg == Color::Reset), "{keys:?}");
     }
@@ -220,7 +222,8 @@ fn menus_without_colours_use_none() {
 fn characters_tell_as_much_as_colours() {
     // Slot map cells with different colours have different characters.
     let m = suspected((120, 40), Depth::True);
-    let (b, slots) = (draw(&m), layout::areas(&m).slots);
+    let b = draw(&m);
+    let slots = layout::areas(&m).slots;
     let mut seen: Vec<(String, Color)> = Vec::new();
     let cells = slots.positions().map(|p| &b[p]);
     for cell in cells.filter(|c| "■▤▦▥▧▨▩□?×".contains(c.symbol())) {

@@ -110,7 +110,8 @@ fn restores_the_terminal_however_the_player_ends() {
         assert!(ended, "{how:?} does not end it");
         let screen = text(&out);
         for gives in GIVES {
-            let (taken, given) = (screen.find(TAKES), screen.rfind(gives));
+            let taken = screen.find(TAKES);
+            let given = screen.rfind(gives);
             assert!(given > taken, "{how:?}: {gives:?} is missing");
         }
     }

@@ -22,10 +22,12 @@ const SURVIVES: &str = "would survive any single failure.";
 fn cluster(masters: usize, replicas: usize, hosts: usize) -> (String, String) {
     let id = |i: usize| format!("{i:040x}");
     let ip = |i: usize| format!("10.0.{}.{}", i / 250, i % 250 + 1);
-    let (mut nodes, mut map) = (String::new(), String::new());
+    let mut nodes = String::new();
+    let mut map = String::new();
     for i in 0..masters * (replicas + 1) {
         let m = i % masters;
-        let (a, b) = (m * 16_384 / masters, (m + 1) * 16_384 / masters - 1);
+        let a = m * 16_384 / masters;
+        let b = (m + 1) * 16_384 / masters - 1;
         let (role, slots) = match i < masters {
             true => ("master -".to_string(), format!(" {a}-{b}")),
             false => (format!("slave {}", id(m)), String::new()),
@@ -142,7 +144,8 @@ fn redis_cli_check_gives_the_same_as_cluster_nodes() {
     let id = |i: usize| format!("{i:040x}");
     let mut check = String::from(">>> Performing Cluster Check (using node 10.0.0.1:7000)\n");
     for m in 0..3 {
-        let (a, b) = (m * 16_384 / 3, (m + 1) * 16_384 / 3 - 1);
+        let a = m * 16_384 / 3;
+        let b = (m + 1) * 16_384 / 3 - 1;
         check += &format!(
             "M: {} 10.0.0.{}:7000\n   slots:[{a}-{b}] ({} slots) master\n",
             id(m),

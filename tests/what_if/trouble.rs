@@ -27,8 +27,12 @@ const NODES: &str = "\
 fn says(input: &str, code: i32, has: &[&str], lacks: &[&str]) {
     let (found, text) = what_if(&quick(&["-", "--single"]), input);
     assert_eq!(found, Some(code), "{text}");
-    has.iter().for_each(|part| assert!(text.contains(part), "lacks `{part}`:\n{text}"));
-    lacks.iter().for_each(|part| assert!(!text.contains(part), "has `{part}`:\n{text}"));
+    for part in has.iter() {
+        assert!(text.contains(part), "lacks `{part}`:\n{text}");
+    }
+    for part in lacks.iter() {
+        assert!(!text.contains(part), "has `{part}`:\n{text}");
+    }
 }
 
 /// Runs the optimised `what-if --single`, for texts whose rehearsals take long.

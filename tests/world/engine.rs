@@ -37,7 +37,8 @@ fn runs_alike_at_every_level(s: &Scenario, time: Dur) {
         w.run_until(SimTime::ZERO + time);
         w
     };
-    let (much, little) = (run(Level::Packet), run(Level::Headline));
+    let much = run(Level::Packet);
+    let little = run(Level::Headline);
     let name = format!("{}, seed {}", s.plan.title, s.seed);
     assert_eq!(much.trace.digest, little.trace.digest, "{name}");
     assert_same_data(&name, &much, &little);
@@ -59,7 +60,9 @@ pub fn assert_same_data(name: &str, a: &World, b: &World) {
 fn the_trace_level_does_not_change_a_run() {
     let all = scenarios();
     assert!(all.len() > 5);
-    all.iter().for_each(|s| runs_alike_at_every_level(s, Dur::secs(60)));
+    for s in all.iter() {
+        runs_alike_at_every_level(s, Dur::secs(60));
+    }
 }
 
 /// The same with random faults.
@@ -70,7 +73,9 @@ fn the_trace_level_does_not_change_a_run_with_random_faults() {
     assert_eq!(all.iter().filter(|s| bases.contains(&&*s.name)).count(), bases.len());
     for s in all.iter().filter(|s| bases.contains(&&*s.name)) {
         let hunt = Hunt::new(s, &[]).expect("faults fit");
-        (0..6).for_each(|seed| runs_alike_at_every_level(&hunt.scenario(seed), Dur::secs(60)));
+        for seed in 0..6 {
+            runs_alike_at_every_level(&hunt.scenario(seed), Dur::secs(60));
+        }
     }
 }
 
@@ -118,7 +123,8 @@ fn an_idle_cluster_dispatches_little_more_than_its_messages() {
     let (events, messages) = count(&w);
     w.run_for(Dur::secs(60));
     let now = count(&w);
-    let (events, messages) = (now.0 - events, now.1 - messages);
+    let events = now.0 - events;
+    let messages = now.1 - messages;
     // Each node pings one node a second and gets a pong.
     assert!((6 * 60 * 2 - 12..=6 * 60 * 2 + 60).contains(&messages), "{messages} messages");
     assert!(events <= 2 * messages, "{events} events for {messages} messages");

@@ -68,7 +68,8 @@ fn every_run_of_a_scenario_is_identical() {
 /// Compares a straight run with one that has another trace level and is cloned half way, and with
 /// seeking to and fro.
 fn compare_runs(file: &Path) {
-    let (s, name) = (load(file), file.display().to_string());
+    let s = load(file);
+    let name = file.display().to_string();
     let run = |seed: u64, level: Level| World::new(s.plan.clone(), seed, level);
     let mut straight = run(s.seed, Level::Headline);
     let states: Vec<_> = (0..MOMENTS.len())

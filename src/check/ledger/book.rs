@@ -92,7 +92,9 @@ impl Book {
         if self.seen >= events.len() {
             return;
         }
-        let (mut deleted, mut given_up, mut moved) = (false, false, false);
+        let mut deleted = false;
+        let mut given_up = false;
+        let mut moved = false;
         let mut synced = false;
         let mut fixes_started = Vec::new();
         let mut fixes_ended = Vec::new();
@@ -134,7 +136,9 @@ impl Book {
         if moved {
             // A node has moved to another address. Process the clients' histories now, because they
             // identify nodes by address, and another node may soon get the old one.
-            apps(w).for_each(|(host, app)| self.pages.entry(host).or_default().read(w, app));
+            for (host, app) in apps(w) {
+                self.pages.entry(host).or_default().read(w, app);
+            }
         }
         let moves = self.owners.update(w);
         if w.formed_at.is_some() && (synced || !self.begun) {
@@ -196,7 +200,8 @@ impl Book {
                 None => {
                     let cause = self.cause(w, m.from, m.to);
                     let was_reachable = m.from.is_some_and(|from| {
-                        let [old, new] = [from.host, m.to.host];
+                        let old = from.host;
+                        let new = m.to.host;
                         let is_cut = w.net.is_cut(old, new) || w.net.is_cut(new, old);
                         w.hosts[old].is_active() && !is_cut
                     });
@@ -274,11 +279,9 @@ impl Book {
             };
             let survived = self.survived.entry(host).or_default();
             survived.resize(has.len(), 0);
-            survived
-                .iter_mut()
-                .zip(has)
-                .filter(|(_, has)| *has)
-                .for_each(|(survived, _)| *survived = upto);
+            for (survived, _) in survived.iter_mut().zip(has).filter(|(_, has)| *has) {
+                *survived = upto;
+            }
         }
     }
 
@@ -441,7 +444,9 @@ impl Book {
         if let Some(app) = c.app() {
             out.add(&app.history.counts);
             if let Some(page) = self.pages.get(&host) {
-                page.lost_by_cause.iter().for_each(|(&cause, &n)| out.lose(cause, n));
+                for (&cause, &n) in page.lost_by_cause.iter() {
+                    out.lose(cause, n);
+                }
                 out.unserved += page.unserved;
             }
             return;

@@ -64,7 +64,8 @@ impl Page {
         let mut out = SmallVec::new();
         for (i, &(version, by)) in changes.iter().enumerate() {
             let end = changes.get(i + 1).map_or(u32::MAX, |next| next.0 - 1);
-            let (first, last) = (from.max(version - 1), to.min(end));
+            let first = from.max(version - 1);
+            let last = to.min(end);
             if first < last {
                 out.push((first, last, by));
             }

@@ -254,7 +254,8 @@ impl PictureArgs {
         let to = self.end(m)?;
         let per_second = Dur((self.speed * 1e6) as u64);
         let recording = Recording { from: m.now(), to, per_second, frames: self.frames };
-        let (frames, most) = (recording.pictures(), cast::MAX_FRAMES);
+        let frames = recording.pictures();
+        let most = cast::MAX_FRAMES;
         if frames > most {
             return Err(with_help(
                 tr!(

@@ -79,7 +79,10 @@ fn add_in_short(table: &mut Table, w: &World, events: &[&Event]) {
         let is_alike = |&&i: &&usize| discriminant(&groups[i].0.fact) == discriminant(&e.fact);
         let known = latest.iter().find(is_alike).copied();
         match known.filter(|&i| e.at.since(groups[i].0.at) <= TOGETHER) {
-            Some(i) => (groups[i].1, groups[i].2) = (groups[i].1 + 1, e.at),
+            Some(i) => {
+                groups[i].1 = groups[i].1 + 1;
+                groups[i].2 = e.at;
+            }
             None => {
                 latest.retain(|&i| Some(i) != known);
                 latest.push(groups.len());
@@ -120,7 +123,8 @@ impl Move {
         };
         let slots = self.seen.values().map(|seen| seen.0).max().unwrap_or(0);
         let slots = counted(slots, "slot", "个槽");
-        let (from, to) = (name(self.pair.0), name(self.pair.1));
+        let from = name(self.pair.0);
+        let to = name(self.pair.1);
         let last = seconds(w, self.last);
         tr!(
             "move {slots} from {from} to {to} in their slot tables, one by one until {last}",

@@ -103,7 +103,8 @@ pub fn mixed(count: usize) -> Workload {
             54..64 => format!("cache:product:{}:v{}", n % 1_000_000, n % 9),
             64..72 => format!("rate:10.{}.{}.{}", n % 256, n / 256 % 256, n / 65536 % 256),
             72..84 => {
-                let (n, low) = (n as u32, draw.next() & 0xFFFF_FFFF_FFFF);
+                let n = n as u32;
+                let low = draw.next() & 0xFFFF_FFFF_FFFF;
                 format!(
                     "{n:08x}-{:04x}-4{:03x}-a{:03x}-{low:012x}",
                     low % 65536,

@@ -49,7 +49,9 @@ pub fn upper_gamma(a: f64, x: f64) -> f64 {
     }
     let front = (a * x.ln() - x - ln_gamma(a)).exp();
     if x < a + 1.0 {
-        let (mut term, mut sum, mut n) = (1.0 / a, 1.0 / a, a);
+        let mut term = 1.0 / a;
+        let mut sum = 1.0 / a;
+        let mut n = a;
         while term.abs() > sum.abs() * 1e-15 {
             n += 1.0;
             term *= x / n;

@@ -23,9 +23,12 @@ pub fn is_dump(start: &[u8]) -> bool {
 /// only the largest value has to fit in memory.
 pub fn count(mut input: impl Read) -> Result<Counted, InputError> {
     let mut counted = Counted::default();
-    let (mut part, mut done, mut ended) = (Vec::new(), 0, false);
+    let mut part = Vec::new();
+    let mut done = 0;
+    let mut ended = false;
     let mut reader = None;
-    let (mut databases, mut last) = (0, None);
+    let mut databases = 0;
+    let mut last = None;
     loop {
         let mut rest = &part[done..];
         match RdbReader::step(&mut reader, &mut rest) {

@@ -86,7 +86,8 @@ fn lines(
     }
     let sample = list.sample().0;
     notes.extend(decorated::note(sample).or_else(|| decorated::indent_note(sample)));
-    let (end, marked) = (list.end(), list.marked);
+    let end = list.end();
+    let marked = list.marked;
     let counted = count_delimited(list.input(), end, threads)?;
     let mut left_out = Vec::new();
     if marked {
@@ -164,7 +165,8 @@ fn wrong_file(sample: &[u8]) -> Option<String> {
 /// Returns whether the sample begins with a RESP array, set, map or string.
 fn is_resp(sample: &[u8]) -> bool {
     let Some(end) = sample.windows(2).take(16).position(|two| two == b"\r\n") else { return false };
-    let (head, next) = (&sample[..end], sample.get(end + 2).copied().unwrap_or(b'*'));
+    let head = &sample[..end];
+    let next = sample.get(end + 2).copied().unwrap_or(b'*');
     let counts = |number: &[u8]| !number.is_empty() && number.iter().all(u8::is_ascii_digit);
     match head {
         [b'*' | b'~' | b'%', number @ ..] => counts(number) && b"*~%$:+_".contains(&next),

@@ -54,7 +54,8 @@ fn colour(x: f64) -> RGBColor {
     let i = (x as usize).min(3);
     let part = x - i as f64;
     let mix = |a: u8, b: u8| (f64::from(a) + (f64::from(b) - f64::from(a)) * part).round() as u8;
-    let (from, to) = (SCALE[i], SCALE[i + 1]);
+    let from = SCALE[i];
+    let to = SCALE[i + 1];
     RGBColor(mix(from.0, to.0), mix(from.1, to.1), mix(from.2, to.2))
 }
 
@@ -66,7 +67,8 @@ pub fn svg(tally: &Tally, measure: Measure) -> String {
     let max = loads.iter().copied().max().unwrap_or(0);
     let what =
         if measure == Measure::Keys { tr!("keys", "键数") } else { tr!("bytes", "字节数") };
-    let (left, top) = (60, 40);
+    let left = 60;
+    let top = 40;
     let size = ((left + PER_LINE * SIDE + 20) as u32, (top + PER_LINE * SIDE + 40) as u32);
     charts::svg(size, |page| {
         let title = ("sans-serif", 16).into_font();
@@ -84,7 +86,8 @@ pub fn svg(tally: &Tally, measure: Measure) -> String {
             page.draw(&Text::new(label, (14, top + line * SIDE - 3), small.clone()))?;
         }
         for (slot, &load) in (0..).zip(&loads) {
-            let (x, y) = (left + slot % PER_LINE * SIDE, top + slot / PER_LINE * SIDE);
+            let x = left + slot % PER_LINE * SIDE;
+            let y = top + slot / PER_LINE * SIDE;
             let fill = colour(load as f64 / max.max(1) as f64).filled();
             page.draw(&Rectangle::new([(x, y), (x + SIDE, y + SIDE)], fill))?;
         }

@@ -198,7 +198,9 @@ pub fn count_delimited(
                 return Ok([counter.counted, as_is.unwrap_or_default().counted]);
             }
             counter.count(&block[..used]);
-            as_is.iter_mut().for_each(|c| c.count(&block[..used]));
+            for c in as_is.iter_mut() {
+                c.count(&block[..used]);
+            }
         }
     };
     let results: Vec<_> = std::thread::scope(|scope| {
@@ -211,7 +213,8 @@ pub fn count_delimited(
         std::iter::once(mine).chain(others.collect::<Vec<_>>()).collect()
     });
     let source = source.into_inner().unwrap_or_else(|e| e.into_inner());
-    let (mut all, mut as_is) = (source.long, source.long_as_is);
+    let mut all = source.long;
+    let mut as_is = source.long_as_is;
     for counted in results {
         let [meant, literal] = counted?;
         all.merge(meant);
@@ -290,7 +293,8 @@ impl Counter {
             while self.ends[key] as usize <= open {
                 key += 1;
             }
-            let (start, end) = (self.starts[key] as usize, self.ends[key] as usize);
+            let start = self.starts[key] as usize;
+            let end = self.ends[key] as usize;
             if let Some(len) = memchr(b'}', &block[open + 1..end])
                 && len > 0
             {
@@ -327,7 +331,9 @@ impl Counted {
         let load = Load { keys: 1, bytes: key.len as u64 };
         let (slot, tag) = key.end();
         self.tally.add(slot, load);
-        tag.iter().for_each(|tag| self.tags.add(tag, slot, load));
+        for tag in tag.iter() {
+            self.tags.add(tag, slot, load);
+        }
     }
 
     pub fn add(&mut self, key: &[u8], load: Load) {

@@ -53,7 +53,9 @@ impl Layout {
             nodes.nodes.iter().filter(|n| n.flags.has(NodeFlags::MASTER) && !n.slots.is_empty());
         let master = |n: &NodeLine| {
             let mut slots = SlotSet::EMPTY;
-            n.slots.iter().for_each(|&(a, b)| slots.insert_range(a..=b.min(16383)));
+            for &(a, b) in n.slots.iter() {
+                slots.insert_range(a..=b.min(16383));
+            }
             let port = n.client_port().0;
             let host = if n.ip.is_empty() { &n.hostname } else { &n.ip };
             let name = if host.is_empty() {

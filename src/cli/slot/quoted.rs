@@ -66,7 +66,10 @@ fn json_escape(after: &[u8], bytes: &mut Vec<u8>) -> Option<usize> {
 pub fn is_array(sample: &[u8], whole: bool) -> bool {
     let mut rest = sample.trim_ascii_start();
     let json = rest.starts_with(b"[");
-    let (mut lines, mut on_line, mut most, mut commas) = (0, 0, 0, 0);
+    let mut lines = 0;
+    let mut on_line = 0;
+    let mut most = 0;
+    let mut commas = 0;
     let mut comma = true;
     while let Some(&first) = rest.first() {
         let taken = match first {
@@ -130,7 +133,8 @@ fn is_closed(inner: &[u8]) -> bool {
 pub fn count_array(input: impl Read) -> Result<Counted, InputError> {
     let mut input = BufReader::with_capacity(1 << 18, input);
     let mut counted = Counted::default();
-    let (mut at, mut text) = (0_u64, Vec::new());
+    let mut at = 0_u64;
+    let mut text = Vec::new();
     // The first element of the current array, if it is a number. If an array follows it, it is
     // SCAN's cursor, not a key.
     let mut cursor = None::<Vec<u8>>;
@@ -171,7 +175,9 @@ pub fn count_array(input: impl Read) -> Result<Counted, InputError> {
                 return Err(InputError::Syntax { at, what });
             }
         }
-        cursor.take().iter().for_each(|key| counted.add_key(key));
+        for key in cursor.take().iter() {
+            counted.add_key(key);
+        }
         let key = unquoted(&text).unwrap_or(Cow::Borrowed(&text));
         if opened && key.iter().all(u8::is_ascii_digit) {
             cursor = Some(key.into_owned());
@@ -181,7 +187,9 @@ pub fn count_array(input: impl Read) -> Result<Counted, InputError> {
         opened = false;
         at += text.len() as u64;
     }
-    cursor.iter().for_each(|key| counted.add_key(key));
+    for key in cursor.iter() {
+        counted.add_key(key);
+    }
     Ok(counted)
 }
 

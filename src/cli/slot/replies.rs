@@ -21,7 +21,9 @@ pub fn count(input: impl Read) -> Result<Counted, InputError> {
         if let Some(list) = open.last_mut() {
             // If an array follows, the first element is a SCAN cursor.
             let first = list.first.take().filter(|_| !(is_list && list.left == 1));
-            first.iter().for_each(|first| counted.add_key(first));
+            for first in first.iter() {
+                counted.add_key(first);
+            }
             // Attributes do not count as elements of the array.
             list.left -= u64::from(kind != b'|');
         }
@@ -47,7 +49,9 @@ pub fn count(input: impl Read) -> Result<Counted, InputError> {
         }
         while open.last().is_some_and(|list| list.left == 0) {
             let first = open.pop().and_then(|list| list.first);
-            first.iter().for_each(|first| counted.add_key(first));
+            for first in first.iter() {
+                counted.add_key(first);
+            }
         }
     }
     let Some(&List { left, .. }) = open.last() else { return Ok(counted) };

@@ -204,7 +204,9 @@ pub fn report(counted: &Counted, layout: &Layout, options: &Options) -> Distribu
     };
     let masters = layout.masters.iter().map(master).collect();
     let mut unowned = SlotSet::from_range(0..=SLOTS - 1);
-    layout.masters.iter().for_each(|m| unowned.remove_all(&m.slots));
+    for m in layout.masters.iter() {
+        unowned.remove_all(&m.slots);
+    }
     let unowned = tally.of(&unowned);
 
     let tagged = counted.tags.total().keys;
@@ -259,7 +261,8 @@ pub fn report(counted: &Counted, layout: &Layout, options: &Options) -> Distribu
 /// Returns the load distribution, and how much load would move, for cluster sizes from two fewer to
 /// three more masters.
 fn resizes(counted: &Counted, sets: &[SlotSet], measure: Measure) -> Vec<Resize> {
-    let (now, mut all) = (sets.len() as u16, Vec::new());
+    let now = sets.len() as u16;
+    let mut all = Vec::new();
     for n in now.saturating_sub(2).max(1)..=(now + 3).min(SLOTS) {
         let (after, moved_slots) = resize(sets, usize::from(n));
         let loads: Vec<u64> = after.iter().map(|s| counted.tally.of(s).by(measure)).collect();
@@ -291,7 +294,8 @@ fn resize(sets: &[SlotSet], n: usize) -> (Vec<SlotSet>, SlotSet) {
         }
     }
     for share in even_split(n as u16).iter().skip(sets.len()) {
-        let (mut new, wanted) = (SlotSet::EMPTY, share.len());
+        let mut new = SlotSet::EMPTY;
+        let wanted = share.len();
         for _ in 0..wanted {
             let Some((len, from)) = after.iter_mut().max_by_key(|(len, _)| *len) else { break };
             let Some(slot) = from.iter().next() else { break };
@@ -319,7 +323,8 @@ fn rows(plan: &MovePlan, layout: &Layout) -> Plan {
         let [from, to] = [from, to].map(|i| layout.masters[i].name.clone());
         PlanRow { from, to, count: slots.len(), slots: slots.to_string(), load }
     };
-    let (slots, moves) = (plan.moves.len(), pairs.into_iter().map(row).collect());
+    let slots = plan.moves.len();
+    let moves = pairs.into_iter().map(row).collect();
     Plan { reached: plan.reached, slots, moved: plan.moved(), at_least: plan.at_least, moves }
 }
 

@@ -92,7 +92,9 @@ impl<'a> List<'a> {
         let inner = self.start.strip_suffix(b"\r").unwrap_or(&self.start);
         let alone = self.whole && memchr::memchr(b'\n', &self.start).is_none();
         if alone && memchr::memchr(b'\r', inner).is_some() {
-            self.start.iter_mut().filter(|b| **b == b'\r').for_each(|b| *b = b'\n');
+            for b in self.start.iter_mut().filter(|b| **b == b'\r') {
+                *b = b'\n';
+            }
             self.notes.push(tr!(
                 "its lines end with a CR; --raw treats the CR as part of the key",
                 "各行以 CR 结尾；--raw 会把 CR 当作键的一部分"

@@ -17,7 +17,8 @@ impl<'a> Master<'a> {
             let (number, what) = counts.next()??;
             what.starts_with(unit).then(|| number.parse().ok())?
         };
-        let (keys, slots) = (next("key")?, next("slot")?);
+        let keys = next("key")?;
+        let slots = next("slot")?;
         Some(Master { address: node.split(' ').next()?, keys, slots })
     }
 }
@@ -28,9 +29,10 @@ impl<'a> Master<'a> {
 pub fn judgement(text: &str) -> Option<String> {
     let masters: Vec<Master<'_>> = text.lines().filter_map(Master::read).collect();
     let fullest = masters.iter().max_by_key(|m| m.keys)?;
-    let [least, most] =
-        [masters.iter().map(|m| m.slots).min()?, masters.iter().map(|m| m.slots).max()?];
-    let (total, count) = (masters.iter().map(|m| m.keys).sum::<u64>() as f64, masters.len() as f64);
+    let least = masters.iter().map(|m| m.slots).min()?;
+    let most = masters.iter().map(|m| m.slots).max()?;
+    let total = masters.iter().map(|m| m.keys).sum::<u64>() as f64;
+    let count = masters.len() as f64;
     if masters.len() < 2 || total == 0.0 || (most - least) * 100 > most {
         return None;
     }

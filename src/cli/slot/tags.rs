@@ -102,7 +102,9 @@ impl TopTags {
             }
         }
         let off = set.keys.iter().copied().min().unwrap_or(0).min(load.keys);
-        set.keys.iter_mut().for_each(|k| *k -= off);
+        for k in set.keys.iter_mut() {
+            *k -= off;
+        }
         set.taken_off += off;
         if load.keys > off
             && let Some(way) = set.keys.iter().position(|&k| k == 0)
@@ -168,7 +170,8 @@ mod tests {
     #[test]
     fn finds_a_frequent_tag_among_many_rare_ones() {
         let one = Load { keys: 1, bytes: 20 };
-        let (mut tags, mut other) = (TopTags::default(), TopTags::default());
+        let mut tags = TopTags::default();
+        let mut other = TopTags::default();
         for i in 0..200_000u32 {
             let half = if i % 2 == 0 { &mut tags } else { &mut other };
             half.add(format!("t{i}").as_bytes(), 0, one);
@@ -197,7 +200,8 @@ mod tests {
 
     #[test]
     fn long_tags_that_begin_alike_are_counted_apart() {
-        let (mut tags, one) = (TopTags::default(), Load { keys: 1, bytes: 80 });
+        let mut tags = TopTags::default();
+        let one = Load { keys: 1, bytes: 80 };
         tags.add(&[b'a'; 80], 1, one);
         tags.add(&[b'a'; 81], 2, one);
         let top: Vec<(u16, Load)> =

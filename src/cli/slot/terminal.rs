@@ -33,7 +33,8 @@ fn shown(line: &[u8]) -> Shown<'_> {
     while let Some(quoted) = rest.strip_prefix(b"> ") {
         rest = quoted.trim_ascii_start();
     }
-    let (mut number, mut depth) = (0, 0);
+    let mut number = 0;
+    let mut depth = 0;
     while let Some((n, after)) = numbered(rest) {
         number = if depth == 0 { n } else { number };
         depth += 1;
@@ -63,10 +64,14 @@ fn numbered(text: &[u8]) -> Option<(u32, &[u8])> {
 /// not terminal output or has no keys. `whole` is true if the sample is the entire list.
 pub fn is_shown(sample: &[u8], whole: bool) -> Option<bool> {
     let end = if whole { sample.len() } else { memchr::memrchr(b'\n', sample)? };
-    let (mut keys, mut has_numbers) = (false, false);
+    let mut keys = false;
+    let mut has_numbers = false;
     for line in sample[..end].split(|&b| b == b'\n') {
         match shown(line) {
-            Shown::Key { depth, .. } => (keys, has_numbers) = (true, has_numbers || depth > 0),
+            Shown::Key { depth, .. } => {
+                keys = true;
+                has_numbers = has_numbers || depth > 0;
+            }
             Shown::Nothing { .. } => {}
             Shown::Other => return None,
         }
@@ -79,7 +84,8 @@ pub fn is_shown(sample: &[u8], whole: bool) -> Option<bool> {
 /// ways.
 pub fn count_shown(input: impl Read + Send, threads: NonZeroUsize) -> Result<Counted, InputError> {
     let mut input = BufReader::with_capacity(1 << 18, input);
-    let (mut meant, mut as_is) = (Counted::default(), Counted::default());
+    let mut meant = Counted::default();
+    let mut as_is = Counted::default();
     // The first item of a list, if it is a number. If the second item is a list, the number is a
     // SCAN cursor.
     let mut first = None::<Vec<u8>>;
@@ -96,7 +102,9 @@ pub fn count_shown(input: impl Read + Send, threads: NonZeroUsize) -> Result<Cou
             Shown::Nothing { number } => *number == 2,
             Shown::Other => false,
         };
-        first.take().filter(|_| !cursor).iter().for_each(|key| meant.add_key(key));
+        for key in first.take().filter(|_| !cursor).iter() {
+            meant.add_key(key);
+        }
         match item {
             Shown::Key { key, number: 1, depth: 1 } if key.iter().all(u8::is_ascii_digit) => {
                 first = Some(key.into_owned());
@@ -122,7 +130,9 @@ pub fn count_shown(input: impl Read + Send, threads: NonZeroUsize) -> Result<Cou
             as_is.add_key(text);
         }
     }
-    first.iter().for_each(|key| meant.add_key(key));
+    for key in first.iter() {
+        meant.add_key(key);
+    }
     let note = tr!(
         "read as terminal output of redis-cli, without quotes and numbers; --raw treats each line \
          as a key",
@@ -141,7 +151,8 @@ pub fn names_biggest(sample: &[u8]) -> bool {
 /// several times counts once. Sizes are only used if the output gives them in bytes for all keys.
 pub fn count_biggest(input: impl Read) -> Result<Counted, InputError> {
     let mut input = BufReader::new(input);
-    let (mut all, mut line) = (BTreeMap::new(), Vec::new());
+    let mut all = BTreeMap::new();
+    let mut line = Vec::new();
     let mut sampled = None;
     while input.by_ref().take(MAX_LINE_BYTES).read_until(b'\n', &mut line)? > 0 {
         if let Some((key, bytes)) = named(&line) {
@@ -181,7 +192,8 @@ fn named(line: &[u8]) -> Option<(Cow<'_, [u8]>, Option<u64>)> {
     if !text.starts_with(b"Biggest ") && !text.starts_with(b"Hot key ") {
         return None;
     }
-    let (open, close) = (memchr::memchr(b'\'', text)?, memchr::memrchr(b'\'', text)?);
+    let open = memchr::memchr(b'\'', text)?;
+    let close = memchr::memrchr(b'\'', text)?;
     let inner = text.get(open + 1..close)?;
     // Up to Redis 5, redis-cli prints the key only in single quotes. Newer versions add double
     // quotes inside them.

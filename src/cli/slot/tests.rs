@@ -64,7 +64,8 @@ fn counts_keys_across_blocks_once() {
             for len in [1_500_000, 524_288, 524_287, 2_097_152] {
                 let mut long = vec![b'y'; len];
                 if len > 2_000_000 {
-                    (long[10], long[len - 2]) = (b'{', b'}');
+                    long[10] = b'{';
+                    long[len - 2] = b'}';
                 }
                 want.add(key_slot(&long), crate::slot::Load { keys: 1, bytes: long.len() as u64 });
                 text.extend_from_slice(&long);
@@ -138,8 +139,12 @@ fn reports_on_empty_and_uneven_lists() {
     };
     assert_eq!(text_of(&report(&lines(b""), &layout, &options())), "The list has no keys.\n");
     let mut text = String::new();
-    (0..30_000).for_each(|i| text.push_str(&format!("key:{i}\n")));
-    (0..20_000).for_each(|i| text.push_str(&format!("{{hot}}:{i}\n")));
+    for i in 0..30_000 {
+        text.push_str(&format!("key:{i}\n"));
+    }
+    for i in 0..20_000 {
+        text.push_str(&format!("{{hot}}:{i}\n"));
+    }
     let r = report(&lines(text.as_bytes()), &layout, &options());
     assert_eq!(r.tags.top[0].tag, "hot");
     assert!(r.slots.p_value.unwrap() < 1e-9);
@@ -150,7 +155,8 @@ fn reports_on_empty_and_uneven_lists() {
 /// Returns a list's decoded bytes, its line ending and the number of notes.
 fn decoded(bytes: &[u8]) -> (Vec<u8>, End, usize) {
     let list = List::new(Drip(bytes, 7001)).unwrap();
-    let (end, notes) = (list.end(), list.notes.len());
+    let end = list.end();
+    let notes = list.notes.len();
     let mut all = Vec::new();
     io::Read::read_to_end(&mut list.input(), &mut all).unwrap();
     (all, end, notes)

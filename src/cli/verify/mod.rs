@@ -143,7 +143,8 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
     let files = scenario::named(&source).map_err(|d| d.to_string())?;
     let subject = Subject::new(&s).map_err(|wrong| wrong.join("\n\n"))?;
     if let Some(range) = &args.ports {
-        let (nodes, jobs) = (subject.plan.nodes.len() as u64, args.jobs.min(args.trials));
+        let nodes = subject.plan.nodes.len() as u64;
+        let jobs = args.jobs.min(args.trials);
         if (range.len() as u64) < nodes * jobs {
             return Err(tr!(
                 "--ports has {} ports, but needs {}: {nodes} nodes times {jobs} for --jobs",

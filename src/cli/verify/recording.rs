@@ -80,8 +80,8 @@ impl Repeat<'_> {
         recording: Option<&Recording>,
         job: &Job,
     ) -> Result<Vec<TrialRow>, String> {
-        let (of_sentinel, of_replication) =
-            (sentinel::variants(name).is_some(), replication::variants(name).is_some());
+        let of_sentinel = sentinel::variants(name).is_some();
+        let of_replication = replication::variants(name).is_some();
         if !of_sentinel && !of_replication && !SCENARIOS.contains(&name) {
             return Err(tr!(
                 "cannot repeat `{name}`; known are {}",
@@ -98,12 +98,16 @@ impl Repeat<'_> {
         }
         if of_sentinel {
             let mut setup = sentinel::Setup::new(name, scenario.plan.clone());
-            recording.into_iter().for_each(|r| setup.adopt(r));
+            if let Some(r) = recording {
+                setup.adopt(r);
+            }
             return self.separate_trials(job, |k, seed| setup.trial(k, seed));
         }
         if of_replication {
             let mut setup = replication::Setup::new(name, scenario.plan.clone());
-            recording.into_iter().for_each(|r| setup.adopt(r));
+            if let Some(r) = recording {
+                setup.adopt(r);
+            }
             return self.separate_trials(job, |k, seed| setup.trial(k, seed));
         }
         let mut setup = Setup::new(name, scenario.plan.clone());

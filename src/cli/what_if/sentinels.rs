@@ -78,7 +78,8 @@ pub(super) fn run(
     if !present.needs_survey(args) {
         return present.show_alone(args, &run);
     }
-    let (down, unplaced) = (watch.down(), watch.unplaced());
+    let down = watch.down();
+    let unplaced = watch.unplaced();
     let units: Vec<Unit> =
         watch.units().into_iter().filter(|u| !u.nodes.is_subset(&down)).collect();
     let case =
@@ -104,7 +105,9 @@ pub(super) fn run(
         };
         sorted(&(0..args.trials).take_while(|_| run.goes_on()).map(one).collect::<Vec<_>>())
     });
-    singles.iter_mut().zip(outages).for_each(|(c, outages)| c.outages = outages);
+    for (c, outages) in singles.iter_mut().zip(outages) {
+        c.outages = outages;
+    }
     run.bar.finish_and_clear();
     let advice = if run.goes_on() && present.is_calm() {
         lang.scope(|| advice(&watch, asked.as_ref(), &run))
@@ -114,7 +117,8 @@ pub(super) fn run(
     let stopped = (!run.goes_on()).then(|| {
         let is_tried =
             |c: &&Case| c.judged.class != Class::Degraded || c.outages.len() as u64 == args.trials;
-        let (tried, all) = (singles.iter().filter(is_tried).count(), singles.len());
+        let tried = singles.iter().filter(is_tried).count();
+        let all = singles.len();
         ((tried + doubles.len()) as u64, (all + doubles.len()) as u64)
     });
     let findings = Findings { watch: &watch, present, singles, doubles, advice, stopped };

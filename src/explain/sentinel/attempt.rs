@@ -100,7 +100,9 @@ impl Scene<'_> {
 fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<(Attempt, Recap)> {
     let tried = event(e)?;
     let subject = tried.about.as_ref()?;
-    let (group, by, master) = (subject.group.clone(), e.host, subject.at);
+    let group = subject.group.clone();
+    let by = e.host;
+    let master = subject.at;
     let earlier = || {
         s.between(SimTime::ZERO, e.at)
             .rev()

@@ -17,8 +17,8 @@ impl Recorder<'_> {
         } else {
             let step = 16384.0 / masters as f64;
             for i in 0..masters {
-                let (lo, hi) =
-                    ((i as f64 * step).round() as u32, ((i + 1) as f64 * step).round() as u32 - 1);
+                let lo = (i as f64 * step).round() as u32;
+                let hi = ((i + 1) as f64 * step).round() as u32 - 1;
                 self.command(i, &["CLUSTER", "ADDSLOTSRANGE", &lo.to_string(), &hi.to_string()]);
             }
             for i in 0..n {
@@ -31,7 +31,8 @@ impl Recorder<'_> {
             }
         }
         let t0 = self.t0;
-        let (mut meet, mut cli_done) = (None, None);
+        let mut meet = None;
+        let mut cli_done = None;
         let [mut knows, mut slots, mut state]: [BTreeMap<HostId, f64>; 3] = Default::default();
         let end = self.now() + 90000.0;
         while self.now() < end {
@@ -77,7 +78,8 @@ impl Recorder<'_> {
         }
         for (name, x) in [("knows_all", &knows), ("slots_agree", &slots), ("state_ok", &state)] {
             let v: Vec<f64> = x.values().copied().collect();
-            let (a, b) = (min(&v), max(&v).filter(|_| v.len() == n));
+            let a = min(&v);
+            let b = max(&v).filter(|_| v.len() == n);
             self.put_rel(&format!("{name}_first"), a, t0);
             self.put_rel(&format!("{name}_last"), b, t0);
         }

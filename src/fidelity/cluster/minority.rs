@@ -45,7 +45,8 @@ impl Recorder<'_> {
             self.put_rel("survivor_stops_writes", stop, t0);
         }
         // Restart one of the masters that are down.
-        let (back, gone) = (*down.last().expect("at least one"), down[0]);
+        let back = *down.last().expect("at least one");
+        let gone = down[0];
         let base = self.restart(back);
         self.put_rel("back_at", Some(base), t0);
         let now_live = [&live[..], &[back]].concat();
@@ -62,7 +63,8 @@ impl Recorder<'_> {
         let final_ok = |h: HostId| self.states(h, base).last().filter(|s| s.1).map(|s| s.0);
         let firsts: Vec<f64> = now_live.iter().copied().filter_map(first_ok).collect();
         let finals: Vec<f64> = now_live.iter().copied().filter_map(final_ok).collect();
-        let (back_ok, survivor_ok) = (first_ok(back), survivor.and_then(first_ok));
+        let back_ok = first_ok(back);
+        let survivor_ok = survivor.and_then(first_ok);
         let last = |times: &[f64]| max(times).filter(|_| times.len() == now_live.len());
         self.put_rel("first_ok_first_node_after_back", min(&firsts), base);
         self.put_rel("first_ok_last_node_after_back", last(&firsts), base);

@@ -340,7 +340,8 @@ impl<'a> Recorder<'a> {
     /// Returns the total time in ms since `after` during which the node rejected writes, excluding
     /// any ongoing outage.
     fn down_ms(&self, node: HostId, after: f64) -> f64 {
-        let (mut total, mut bad) = (0.0, None::<f64>);
+        let mut total = 0.0;
+        let mut bad = None::<f64>;
         for (t, ok) in self.prober_changes(node) {
             if !ok {
                 bad.get_or_insert(t);
@@ -433,7 +434,8 @@ impl<'a> Recorder<'a> {
 
     /// Adds a client that tests every `period_ms` whether the node accepts writes.
     fn probe(&mut self, node: HostId, tag: &str, period_ms: u64, number: u64) {
-        let (key, period) = (format!("p:{{{tag}}}"), Dur::ms(period_ms));
+        let key = format!("p:{{{tag}}}");
+        let period = Dur::ms(period_ms);
         let spec = ClientSpec::Prober { node: self.addr(node), key, period };
         let client = self.add_client(&format!("prober {} {number}", self.name(node)), spec);
         self.probers.insert(node, client);
@@ -546,7 +548,8 @@ impl<'a> Recorder<'a> {
         if let Some(last) = self.view_ok.values().copied().reduce(f64::max) {
             self.put_rel("views_converged", Some(last), t0);
         }
-        let (mut ff, mut oo) = (Vec::new(), Vec::new());
+        let mut ff = Vec::new();
+        let mut oo = Vec::new();
         for &h in live {
             let s = self.states(h, t0);
             ff.extend(s.iter().find(|x| !x.1).map(|x| x.0));

@@ -58,7 +58,10 @@ impl Recorder<'_> {
         self.t0 = self.now();
         self.w.run_for(SPAWN);
         let id = |h: HostId| self.w.names.node_name(self.about(h)).to_string();
-        let (at, from, to, slots) = (self.addr(source), id(source), id(target), load.slots);
+        let at = self.addr(source);
+        let from = id(source);
+        let to = id(target);
+        let slots = load.slots;
         let line = format!(
             "--cluster reshard {at} --cluster-from {from} --cluster-to {to} --cluster-slots \
              {slots} --cluster-yes"
@@ -66,7 +69,8 @@ impl Recorder<'_> {
         let words: Vec<String> = line.split(' ').map(String::from).collect();
         let cli = self.w.run_redis_cli(&words, &[]);
         self.until(300_000.0, |r| r.is_done(cli));
-        let (t0, t1) = (self.t0, self.now());
+        let t0 = self.t0;
+        let t1 = self.now();
         self.put_rel("reshard_ms", Some(t1), t0);
         self.put("ms_per_slot", Some(((t1 - t0) / f64::from(load.slots) * 100.0).round() / 100.0));
         let agreed = self.agreement(target, &spec);
@@ -190,8 +194,8 @@ impl Recorder<'_> {
     }
 
     fn counters(&mut self, name: &str, client: HostId, before: &Answers, from: usize) {
-        let (after, took) =
-            (self.set_by(client).answers, self.set_by(client).took[from..].to_vec());
+        let after = self.set_by(client).answers;
+        let took = self.set_by(client).took[from..].to_vec();
         let counts = [
             ("moved", after.moved - before.moved),
             ("ask", after.ask - before.ask),

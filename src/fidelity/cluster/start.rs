@@ -84,10 +84,13 @@ pub fn servers(n: usize, rng: &mut Rng) -> Started {
     let work: Vec<i64> = (0..n).map(|_| EXEC + BOOT.draw(rng).0 as i64).collect();
     let mut left = work.clone();
     let mut up = vec![Dur::ZERO; n];
-    let (mut next, mut forking, mut done) = (0, FORK, 0);
+    let mut next = 0;
+    let mut forking = FORK;
+    let mut done = 0;
     // The processor that last ran the script, and how far the script's virtual runtime exceeded the
     // average there.
-    let (mut home, mut more) = (0, 0);
+    let mut home = 0;
+    let mut more = 0;
     cpus[home].add(None, 0, TURN);
     let mut now = 0;
     while left.iter().any(|&us| us > 0) {
@@ -118,7 +121,8 @@ pub fn servers(n: usize, rng: &mut Rng) -> Started {
                         continue;
                     }
                     more = (task.had - cpu.average()).clamp(-TURN, TURN);
-                    (cpu.runs, home) = (None, i);
+                    cpu.runs = None;
+                    home = i;
                     let loads = cpus.each_ref().map(Processor::load);
                     let least = loads.iter().min().expect("processors");
                     let idlest: Vec<usize> =
@@ -171,7 +175,8 @@ mod tests {
     #[test]
     fn the_first_of_six_servers_is_often_not_ready_first() {
         let mut rng = Rng::named(1, "start");
-        let (mut first, mut sum) = (0, 0);
+        let mut first = 0;
+        let mut sum = 0;
         for _ in 0..200 {
             let up = servers(6, &mut rng).up;
             first += u32::from(up[0] == *up.iter().min().expect("six"));

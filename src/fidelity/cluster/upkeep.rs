@@ -23,7 +23,8 @@ impl Recorder<'_> {
         let rich = *self.masters.iter().min().expect("masters");
         self.restart(spare);
         self.sleep(500.0);
-        let (ip, port) = (self.addr(spare).ip.to_string(), self.addr(spare).port.to_string());
+        let ip = self.addr(spare).ip.to_string();
+        let port = self.addr(spare).port.to_string();
         self.send(self.nodes[0], &["CLUSTER", "MEET", &ip, &port]);
         let id = self.w.names.node_name(self.about(rich)).to_string();
         for _ in 0..200 {
@@ -123,7 +124,8 @@ impl Recorder<'_> {
             self.sleep(self.o.lead as f64);
             let s = self.restart(n);
             let end = self.now() + 60000.0;
-            let (mut ok_at, mut stable) = (None, None);
+            let mut ok_at = None;
+            let mut stable = None;
             let is_ready =
                 |r: &Self| r.first(s, |h, f| h == n && matches!(f, Fact::Ready { .. })).is_some();
             self.watch(is_ready, 10000.0, &[]);
@@ -145,7 +147,9 @@ impl Recorder<'_> {
             let ready = self.ready(n, s);
             let logged = self.states(n, s).first().map(|x| x.0);
             let mut add = |field, v: Option<f64>| {
-                v.into_iter().for_each(|v| steps.entry((role, field)).or_default().push(v))
+                if let Some(v) = v {
+                    steps.entry((role, field)).or_default().push(v);
+                }
             };
             add("shutdown_ms", Some(round1(b - a)));
             add("ready_after_start", ready.map(|t| round1(t - s)));

@@ -80,7 +80,8 @@ pub fn obstacles(plan: &Plan) -> Vec<String> {
         ));
     }
     if proxy::is_needed(plan) && plan.nodes.len() > proxy::MAX_NODES {
-        let (nodes, most) = (plan.nodes.len(), proxy::MAX_NODES);
+        let nodes = plan.nodes.len();
+        let most = proxy::MAX_NODES;
         wrong.push(tr!(
             "the scenario has {nodes} nodes, but slow and cut links work with at most {most}",
             "场景有 {nodes} 个节点，但链路延迟和中断最多只支持 {most} 个"
@@ -181,7 +182,8 @@ fn sentinel(s: &SentinelConf, moves: &[(Addr, Addr)]) -> SentinelConf {
         let all = m.replicas.iter_mut().map(|(host, port)| (host, port)).chain(known);
         for (host, port) in all.chain([(&mut m.host, &mut m.port)]) {
             if let Some(to) = moved(host, *port, moves) {
-                (*host, *port) = (to.ip.to_string(), to.port);
+                *host = to.ip.to_string();
+                *port = to.port;
             }
         }
     }
@@ -200,7 +202,8 @@ fn readdressed(words: &[String], moves: &[(Addr, Addr)]) -> Vec<String> {
         } else if let Some(next) = words.get(i + 1)
             && let Some(to) = next.parse().ok().and_then(|port| moved(&words[i], port, moves))
         {
-            (out[i], out[i + 1]) = (to.ip.to_string(), to.port.to_string());
+            out[i] = to.ip.to_string();
+            out[i + 1] = to.port.to_string();
         }
     }
     out

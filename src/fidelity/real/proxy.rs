@@ -63,7 +63,8 @@ impl Proxy {
             .map(|(i, n)| (own_ip(i).into(), n.name.clone()))
             .collect();
         for (i, (n, home)) in plan.nodes.iter().zip(homes).enumerate() {
-            let (ip, conf) = (own_ip(i), &mut home.files[0].1);
+            let ip = own_ip(i);
+            let conf = &mut home.files[0].1;
             TcpListener::bind((ip, 0)).map_err(|e| {
                 tr!(
                     "slow and cut links need the loopback address {ip}, as on Linux: {e}",
@@ -81,7 +82,8 @@ impl Proxy {
                 *conf += "sentinel announce-ip 127.0.0.1\n";
             }
             for port in [n.conf.port, n.cport()] {
-                let (names, to) = (names.clone(), n.name.clone());
+                let names = names.clone();
+                let to = n.name.clone();
                 let link = move |peer| (names.get(&peer).cloned().unwrap_or_default(), to.clone());
                 proxy.listen(port, (ip, port).into(), link)?;
             }
@@ -111,12 +113,14 @@ impl Proxy {
     ) -> Result<SocketAddr, String> {
         let fail = |e| format!("port {port}: {e}");
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).map_err(fail)?;
-        let (at, network) = (listener.local_addr().map_err(fail)?, self.network.clone());
+        let at = listener.local_addr().map_err(fail)?;
+        let network = self.network.clone();
         let thread = spawn(move || {
             while let Ok((client, peer)) = listener.accept()
                 && !network.state().is_closed
             {
-                let (network, link) = (network.clone(), link(peer.ip()));
+                let network = network.clone();
+                let link = link(peer.ip());
                 spawn(move || network.connect(&client, to, &link));
             }
         });
@@ -233,7 +237,8 @@ mod tests {
             .listen(0, listener.local_addr().expect("an address"), |_| ("a".into(), "b".into()));
         let mut a = TcpStream::connect(at.expect("a port")).expect("a connection");
         let mut b = listener.accept().expect("a connection").0;
-        let (from, to) = (|| vec!["a".to_string()], || vec!["b".to_string()]);
+        let from = || vec!["a".to_string()];
+        let to = || vec!["b".to_string()];
         let mut byte = [0];
 
         proxy.apply(&Action::Cut { from: from(), to: to(), both: false });

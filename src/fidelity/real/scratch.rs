@@ -126,7 +126,9 @@ mod tests {
     fn only_the_folders_and_processes_of_dead_runs_are_removed() {
         let parent = tempfile::tempdir().expect("a folder");
         let sleeper = || Command::new("sleep").arg("600").process_group(0).spawn().expect("sleep");
-        let [mut of_live_run, mut orphan, mut unrelated] = [sleeper(), sleeper(), sleeper()];
+        let mut of_live_run = sleeper();
+        let mut orphan = sleeper();
+        let mut unrelated = sleeper();
         let live = Scratch::within(parent.path()).expect("a folder");
         live.record(&of_live_run);
         let dead = parent.path().join(format!("{PREFIX}0123456789"));

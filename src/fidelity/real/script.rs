@@ -39,11 +39,13 @@ pub(crate) struct Script {
 /// Returns a script that forms the deployment on these ports, replays the steps and then checks for
 /// the defect. `broken` lists the invariants that the defect violates.
 pub(crate) fn script(s: &Scenario, broken: &[&Invariant], ports: &[u16]) -> Script {
-    let (plan, outcome) = (placed(&s.plan, ports), hunt::run(s));
+    let plan = placed(&s.plan, ports);
+    let outcome = hunt::run(s);
     let mut formed = World::new(s.plan.clone(), s.seed, Level::Headline);
     formed.run_until_formed();
     let mut steps = Steps { plan: &plan, paused: BTreeSet::new(), left_out: Vec::new() };
-    let (mut body, mut now) = (String::new(), Dur::ZERO);
+    let mut body = String::new();
+    let mut now = Dur::ZERO;
     for (_, step, trigger) in plan.scheduled().filter(|(_, step, _)| !is_talk(&step.action)) {
         if trigger.is_some() {
             steps.left_out.push(one_line(&step_text(&plan, &step.action, trigger.as_ref())));
@@ -166,7 +168,8 @@ pub(crate) fn repeat(
     let trial = || -> Result<Option<String>, String> {
         let ports = Ports::free(s.plan.nodes.len())?;
         let dir = Scratch::new(false)?;
-        let (file, said) = (dir.path().join("reproduce.sh"), dir.path().join("said.txt"));
+        let file = dir.path().join("reproduce.sh");
+        let said = dir.path().join("said.txt");
         write_soon(&file, script(s, broken, &ports.0).text.as_bytes())?;
         let out = File::create(&said).map_err(|e| e.to_string())?;
         let mut command = Command::new("sh");
@@ -346,7 +349,9 @@ fn form(w: &World, plan: &Plan) -> String {
     }
     let mut calm = Dur::ZERO;
     if let Some(first) = clustered().next() {
-        let (mut epoch, mut replicas, mut synced) = (0, Vec::new(), Vec::new());
+        let mut epoch = 0;
+        let mut replicas = Vec::new();
+        let mut synced = Vec::new();
         for n in clustered() {
             let port = n.conf.port;
             if let Role::ReplicaOf(master) = role_of(w, &n.name) {
@@ -689,7 +694,8 @@ mod tests {
             .find(|(names, _)| names == &["no-needless-failover"])
             .expect("a question")
             .1;
-        let (master, replica) = ("a".repeat(40), "b".repeat(40));
+        let master = "a".repeat(40);
+        let replica = "b".repeat(40);
         let found = |between: &str| {
             let log = format!(
                 "2 Marking node {master} as failing\n{between}\n4 Starting a failover election \

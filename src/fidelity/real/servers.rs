@@ -287,7 +287,9 @@ impl Servers {
         for (n, home) in plan.nodes.iter().zip(homes) {
             let path = dir.path().join(&n.name);
             write_home(&path, home)?;
-            let (name, port, file) = (n.name.clone(), n.conf.port, files::conf_name(n));
+            let name = n.name.clone();
+            let port = n.conf.port;
+            let file = files::conf_name(n);
             let conf =
                 home.files.iter().find(|f| f.0 == file).map_or(String::new(), |f| f.1.clone());
             nodes.push(Node { name, port, file, conf, home: path, conn: None, process: None });
@@ -304,7 +306,8 @@ impl Servers {
         if node.process.as_mut().is_some_and(|p| matches!(p.0.try_wait(), Ok(None))) {
             return Ok(());
         }
-        (node.conn, node.process) = (None, None);
+        node.conn = None;
+        node.process = None;
         if wipe {
             for left in ["nodes.conf", "dump.rdb", "appendonlydir"] {
                 let path = node.home.join(left);

@@ -165,7 +165,8 @@ impl Run<'_> {
     /// Returns whether all nodes agree, no node is suspected, and every replica is in sync. The
     /// real-server equivalent of `probe::is_stable`.
     fn is_stable(&mut self, nodes: &[usize]) -> bool {
-        let (mut views, mut groups): (Vec<View>, Vec<Group>) = (Vec::new(), Vec::new());
+        let mut views: Vec<View> = Vec::new();
+        let mut groups: Vec<Group> = Vec::new();
         for &i in nodes {
             let n = &self.plan.nodes[i];
             if n.sentinel.is_some() {
@@ -276,7 +277,8 @@ impl Run<'_> {
     /// Executes the steps while the scenario's writers run. Returns the acknowledged writes of each
     /// writer.
     fn act_with_writers(&mut self, end: Dur) -> Result<Vec<Vec<usize>>, String> {
-        let (plan, done) = (self.plan, &AtomicBool::new(false));
+        let plan = self.plan;
+        let done = &AtomicBool::new(false);
         let mut routes = Vec::new();
         for writer in writers(plan) {
             let n = &plan.nodes[writer.node];
@@ -343,7 +345,11 @@ impl Run<'_> {
                 let words = self.with_ids(words)?;
                 self.servers.redis_cli(&words, self.stop)?;
             }
-            _ => self.proxy.iter().for_each(|proxy| proxy.apply(action)),
+            _ => {
+                for proxy in self.proxy.iter() {
+                    proxy.apply(action);
+                }
+            }
         }
         Ok(())
     }
@@ -355,7 +361,9 @@ impl Run<'_> {
             let mark = format!("{{{}.id}}", self.plan.nodes[i].name);
             if out.iter().any(|w| w.contains(&mark)) {
                 let id = self.servers.id(i)?;
-                out.iter_mut().for_each(|w| *w = w.replace(&mark, &id));
+                for w in out.iter_mut() {
+                    *w = w.replace(&mark, &id);
+                }
             }
         }
         Ok(out)

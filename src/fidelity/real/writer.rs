@@ -36,14 +36,18 @@ impl Writer<'_> {
     /// Sends pipelined SADDs of 0, 1, 2, ... to the key until `done` is set. Returns the numbers
     /// that were acknowledged.
     pub(super) fn run(&self, to: SocketAddr, done: &AtomicBool) -> Vec<usize> {
-        let (began, mut acked, mut next) = (Instant::now(), Vec::new(), 0);
+        let began = Instant::now();
+        let mut acked = Vec::new();
+        let mut next = 0;
         let due = |n: usize| began + Duration::from_micros(self.interval.0 * n as u64);
         while sleep_until(due(next), done).is_ok() {
-            let (mut oldest, mut replies) = (next, ReplyReader::default());
+            let mut oldest = next;
+            let mut replies = ReplyReader::default();
             let mut conn = TcpStream::connect(to).ok();
             conn.take_if(|c| c.set_nodelay(true).and(c.set_nonblocking(true)).is_err());
             loop {
-                let (mut request, mut bytes) = (Vec::new(), Vec::new());
+                let mut request = Vec::new();
+                let mut bytes = Vec::new();
                 encode_command(&["SADD", self.key, &next.to_string()], &mut request);
                 next += 1;
                 let Some(conn) = conn.as_mut() else { break };

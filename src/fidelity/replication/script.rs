@@ -265,13 +265,14 @@ impl Recorder {
                     slave.split(',').find_map(|kv| kv.strip_prefix(name)?.strip_prefix('='));
                 found.and_then(|v| v.parse().ok()).unwrap_or(0.0)
             };
-            let (sent, applied) =
-                (number(&master, "master_repl_offset"), number(&replica, "slave_repl_offset"));
+            let sent = number(&master, "master_repl_offset");
+            let applied = number(&replica, "slave_repl_offset");
             rows.push([t, sent, part("offset"), part("lag"), applied]);
             next += 100.0;
             self.sleep((next - self.since()) / 1000.0);
         }
-        let (first, last) = (*rows.first()?, *rows.last()?);
+        let first = *rows.first()?;
+        let last = *rows.last()?;
         self.put("bytes_per_s", round1((last[1] - first[1]) / (last[0] - first[0]) * 1000.0));
         let column = |f: fn(&[f64; 5]) -> f64| rows.iter().map(f).collect::<Vec<f64>>();
         let max = |v: &[f64]| v.iter().copied().fold(f64::MIN, f64::max);
@@ -297,7 +298,8 @@ impl Recorder {
         self.writer(cut.rate);
         self.sleep(2.0);
         self.t0 = self.now();
-        let (m1, r1) = (vec!["m1".to_string()], vec!["r1".to_string()]);
+        let m1 = vec!["m1".to_string()];
+        let r1 = vec!["r1".to_string()];
         let (heal, target);
         if cut.seconds == 0.0 {
             self.ask(M1, &["CLIENT", "KILL", "TYPE", "replica"], true);
@@ -335,7 +337,8 @@ impl Recorder {
         let pause = self.uniform(0.2, 1.2);
         self.sleep(pause);
         self.t0 = self.now();
-        let (ip, port) = (self.w.hosts[M1].ip.to_string(), PORT.to_string());
+        let ip = self.w.hosts[M1].ip.to_string();
+        let port = PORT.to_string();
         self.ask(R1, &["REPLICAOF", &ip, &port], false);
         if let Some(at) = self.wait_connected(false, 0.002) {
             self.put("connected", round1(at));

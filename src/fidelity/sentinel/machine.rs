@@ -95,7 +95,9 @@ fn quantiles(ms: &[f64]) -> Option<Quantiles> {
     let mut ms = stats::sorted(ms);
     for equal in ms.chunk_by_mut(|a, b| a.round() == b.round()) {
         let n = equal.len() as f64;
-        equal.iter_mut().enumerate().for_each(|(i, v)| *v = v.round() - 0.5 + (i as f64 + 0.5) / n);
+        for (i, v) in equal.iter_mut().enumerate() {
+            *v = v.round() - 0.5 + (i as f64 + 0.5) / n;
+        }
     }
     let at = |q| (stats::quantile(&ms, q).unwrap_or_default().max(0.05) * 1000.0) as u64;
     Some(Quantiles::new(at(0.0), at(0.5), at(0.9), at(0.99), at(1.0)))

@@ -232,7 +232,8 @@ impl<'a> Recorder<'a> {
     fn read_queued_replies(&mut self) {
         let Some((&many, others)) = self.writers.split_last() else { return };
         let heard = |w: &World| w.sentinel_client(many).map_or(0, |c| c.acks.len());
-        let (before, end) = (heard(&self.w), self.w.now() + Dur::ms(100));
+        let before = heard(&self.w);
+        let end = self.w.now() + Dur::ms(100);
         while heard(&self.w) == before && self.w.now() < end {
             self.w.run_for(Dur::us(20));
         }
@@ -359,7 +360,9 @@ impl<'a> Recorder<'a> {
     fn five_sentinels(&mut self) {
         self.resolver();
         let dead = self.random_sentinels(if self.variant == "nomajority" { 3 } else { 0 });
-        dead.iter().for_each(|&s| self.kill(s));
+        for &s in dead.iter() {
+            self.kill(s);
+        }
         self.sleep(if dead.is_empty() { 1.0 } else { 3.0 });
         self.inject();
         self.kill(self.master);

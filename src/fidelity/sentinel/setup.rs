@@ -72,8 +72,14 @@ impl Setup {
     pub fn new(scenario: &str, base: Arc<Plan>) -> Setup {
         let mut knobs = Knobs::default();
         match scenario {
-            "T2" => (knobs.sentinels, knobs.quorum) = (5, 3),
-            "T5" => (knobs.sentinels, knobs.quorum) = (2, 1),
+            "T2" => {
+                knobs.sentinels = 5;
+                knobs.quorum = 3;
+            }
+            "T5" => {
+                knobs.sentinels = 2;
+                knobs.quorum = 1;
+            }
             "T8" => knobs.failover_timeout = 6000,
             _ => {}
         }
@@ -136,7 +142,10 @@ impl Setup {
         let mut k = self.knobs.clone();
         match (self.scenario.as_str(), variant) {
             ("T2", "nomajority") => k.quorum = 2,
-            ("T6", _) => (k.min_replicas, k.max_lag) = (u32::from(variant == "min1"), 2),
+            ("T6", _) => {
+                k.min_replicas = u32::from(variant == "min1");
+                k.max_lag = 2;
+            }
             ("T9", "aof") => k.persist = "aof".into(),
             ("T9", "rdb_shutdown") => k.persist = "rdb".into(),
             _ => {}

@@ -150,7 +150,8 @@ impl Hunt {
     fn search(&self, seed: u64) -> (Scenario, Verdict, u64) {
         let s = self.with_faults(seed);
         let Outcome { world, findings, .. } = run(&s);
-        let (plain, mut tried) = (Verdict { seed, findings }, 0);
+        let plain = Verdict { seed, findings };
+        let mut tried = 0;
         let is_hit = |aim: &Aim, v: &Verdict| {
             !aim.known.has(v) && smallest(std::slice::from_ref(v), &aim.targets).is_some()
         };

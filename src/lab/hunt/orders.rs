@@ -45,7 +45,9 @@ pub(super) fn orders<'a>(
 
 fn news(s: &Scenario, finished: &World) -> Vec<News> {
     let Some(formed) = finished.formed_at else { return Vec::new() };
-    let (events, mut all, mut last) = (&finished.trace.events, Vec::new(), None);
+    let events = &finished.trace.events;
+    let mut all = Vec::new();
+    let mut last = None;
     // Replay the run to find each node's role at the time of each event.
     let mut w = World::new(s.plan.clone(), s.seed, Level::Headline);
     for e in events.iter().filter(|e| e.at >= formed && e.host != HostId(u32::MAX)) {
@@ -69,8 +71,8 @@ fn news(s: &Scenario, finished: &World) -> Vec<News> {
             .max()
             .unwrap_or_default();
         let Some(bus) = w.bus(e.host) else { continue };
-        let (gap, listeners) =
-            (Dur::ms(bus.conf.cluster_node_timeout / 10), listeners(&w, e, &event));
+        let gap = Dur::ms(bus.conf.cluster_node_timeout / 10);
+        let listeners = listeners(&w, e, &event);
         all.extend((listeners.len() > 1).then_some(News { event, from, listeners, gap }));
     }
     all
@@ -94,7 +96,8 @@ fn listeners(w: &World, e: &Event, event: &Pattern) -> Vec<String> {
 /// Returns the permutation of `items` with the zero-based index `number`, in lexicographic order of
 /// item positions.
 fn permutation(items: &[String], mut number: usize) -> Vec<String> {
-    let (mut left, mut out) = (items.to_vec(), Vec::new());
+    let mut left = items.to_vec();
+    let mut out = Vec::new();
     while !left.is_empty() {
         let each: usize = (1..left.len()).product();
         out.push(left.remove(number / each));
@@ -108,7 +111,8 @@ impl News {
     /// the others follow one at a time.
     fn in_order(&self, s: &Scenario, order: Vec<String>) -> Scenario {
         let after = |by| Trigger { event: self.event.clone(), by }.to_action();
-        let (mut hold, mut release) = (vec![after(Dur::ZERO)], Vec::new());
+        let mut hold = vec![after(Dur::ZERO)];
+        let mut release = Vec::new();
         for rank in 1..order.len() {
             // Skip the predecessor, and also later listeners, whose own iterations add longer
             // delays to these links.

@@ -83,7 +83,9 @@ impl<'a> Defect<'a> {
         let mut s = self.scenario.clone();
         s.seed = seed;
         let plan = Arc::make_mut(&mut s.plan);
-        plan.nodes.iter_mut().for_each(|n| change(Arc::make_mut(&mut n.rules)));
+        for n in plan.nodes.iter_mut() {
+            change(Arc::make_mut(&mut n.rules));
+        }
         let outcome = guarded(|| run(&s))?;
         let shows = signatures(&outcome.findings, self.invariants) == self.violations;
         let cost = shows.then(|| Cost::of(&outcome))?;
@@ -221,18 +223,22 @@ pub(crate) fn steady(s: &Scenario, invariants: &[&'static Invariant], runs: u64)
     let outcome = run(s);
     let seeds =
         |scenario: &Scenario| Defect::new(scenario, invariants, &outcome).seeds(runs, &|_| ());
-    let (mut best, mut shown) = (s.clone(), seeds(s));
+    let mut best = s.clone();
+    let mut shown = seeds(s);
     for k in 0..s.plan.steps.len() {
         for pause in [500, 1000, 2000, 4000].map(Dur::ms) {
             if shown.len() as u64 == runs {
                 break;
             }
             let mut slower = best.clone();
-            Arc::make_mut(&mut slower.plan).steps[k..].iter_mut().for_each(|step| step.at += pause);
+            for step in Arc::make_mut(&mut slower.plan).steps[k..].iter_mut() {
+                step.at += pause;
+            }
             slower.script.end += pause;
             let now = seeds(&slower);
             if now.len() > shown.len() {
-                (best, shown) = (slower, now);
+                best = slower;
+                shown = now;
             }
         }
     }
@@ -310,8 +316,8 @@ fn summary(
     if !seen.is_empty() && defect.least == Cost::default() {
         let _ = write!(out, "**Expected:** {}\n\n**Observed:** {seen}.\n\n", rules.join(" "));
     }
-    let (Cost { lost, gap }, acked) =
-        (Cost::of(outcome), ledger(&outcome.world, &outcome.book, None).acked);
+    let Cost { lost, gap } = Cost::of(outcome);
+    let acked = ledger(&outcome.world, &outcome.book, None).acked;
     let _ = write!(
         out,
         "In the simulator, this happens in {} of {runs} runs with different seeds. ",
@@ -419,7 +425,8 @@ fn timeline(s: &Scenario) -> String {
             )
         })
     };
-    let (mut logger, mut lines) = (Logger::default(), Vec::new());
+    let mut logger = Logger::default();
+    let mut lines = Vec::new();
     for (i, e) in w.trace.events.iter().enumerate() {
         logger.lines(&w.trace.events, i, &w.names, &mut lines);
         let is_told = e.fact.level() == Level::Headline
@@ -434,7 +441,8 @@ fn timeline(s: &Scenario) -> String {
     let begin = s.plan.steps.first().map_or(formed, |step| formed + step.at);
     rows.retain(|(at, ..)| *at >= begin);
     rows.sort_by_key(|(at, ..)| *at);
-    let (mut shared, mut told) = (Vec::<(SimTime, Vec<&str>, String)>::new(), BTreeSet::new());
+    let mut shared = Vec::<(SimTime, Vec<&str>, String)>::new();
+    let mut told = BTreeSet::new();
     for (at, node, text) in rows {
         if node == "==>" {
             told.clear();

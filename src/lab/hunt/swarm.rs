@@ -198,7 +198,9 @@ pub(super) fn draw(
         d.upgrade();
     }
     let Draw { mut steps, mut rng, .. } = d;
-    previous.into_iter().for_each(|version| plan.follow(version));
+    if let Some(version) = previous {
+        plan.follow(version);
+    }
     if kinds.contains(&Kind::LostName) {
         plan.network.lost_names.get_or_insert(Dur::ms(rng.below64(5000)));
     }
@@ -216,10 +218,13 @@ pub(super) fn draw(
 /// heal partitions, remove delays and undo CLUSTER SETSLOT. CLUSTER FORGET is undone with CLUSTER
 /// MEET after [`BAN`]. Powered-off machines stay off, and clock errors remain.
 pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
-    let (mut down, mut paused) = (BTreeSet::new(), BTreeSet::new());
+    let mut down = BTreeSet::new();
+    let mut paused = BTreeSet::new();
     // Each slot for which CLUSTER SETSLOT was sent, with the node that received the command.
     let mut moved: BTreeSet<(u16, String)> = BTreeSet::new();
-    let (mut slowed, mut cut, mut forgotten) = (false, false, BTreeSet::new());
+    let mut slowed = false;
+    let mut cut = false;
+    let mut forgotten = BTreeSet::new();
     for s in steps {
         match &s.action {
             Action::Kill { node } => drop(down.insert(node.clone())),
@@ -504,7 +509,8 @@ impl Draw<'_> {
     /// Starts an atomic slot migration between two masters. Usually, one of them is also paused or
     /// failed over around the time of the handover.
     fn move_range(&mut self, at: Dur) {
-        let (plan, masters) = (self.plan, masters(self.plan));
+        let plan = self.plan;
+        let masters = masters(self.plan);
         let Some(command) = move_command(plan) else { return };
         let from = self.rng.below(masters as u32) as usize;
         let to = (from + 1 + self.rng.below(masters as u32 - 1) as usize) % masters;
@@ -552,8 +558,8 @@ impl Draw<'_> {
         }
         let restart = self.later(at, 1000);
         self.strike(Kind::Restart, restart, node.clone());
-        let (then, id) =
-            (self.later(restart, 5000), 1 + self.rng.below(2 * self.plan.nodes.len() as u32));
+        let then = self.later(restart, 5000);
+        let id = 1 + self.rng.below(2 * self.plan.nodes.len() as u32);
         self.command(then, &node, &format!("CLIENT KILL ID {id}"));
     }
 
@@ -575,7 +581,9 @@ impl Draw<'_> {
 
     /// Makes either all or about half of the other nodes forget a replica.
     fn forget(&mut self, at: Dur) {
-        let (plan, replica, all) = (self.plan, self.replica().0, self.one_in(2));
+        let plan = self.plan;
+        let replica = self.replica().0;
+        let all = self.one_in(2);
         for (k, node) in plan.nodes.iter().enumerate().filter(|(_, n)| n.start.is_by_itself()) {
             if k != replica && (all || self.one_in(2)) {
                 self.command(
@@ -590,7 +598,8 @@ impl Draw<'_> {
     /// Performs a rolling upgrade to the plan's versions, spread over the window: first sentinels
     /// and replicas, then each master after a failover.
     fn upgrade(&mut self) {
-        let (plan, masters) = (self.plan, masters(self.plan));
+        let plan = self.plan;
+        let masters = masters(self.plan);
         let nodes: Vec<&NodeSpec> = plan.nodes.iter().filter(|n| n.start.is_by_itself()).collect();
         let each = Dur(self.end.saturating_sub(self.begin).0 / nodes.len() as u64);
         for (turn, (k, node)) in (0..).zip(nodes.iter().enumerate().rev()) {
@@ -618,7 +627,8 @@ impl Draw<'_> {
         let slot = self.slot();
         let owner = owner(slot, masters);
         let other = (owner + 1 + self.rng.below(masters as u32 - 1) as usize) % masters;
-        let (from, to) = (&plan.nodes[owner].name, &plan.nodes[other].name);
+        let from = &plan.nodes[owner].name;
+        let to = &plan.nodes[other].name;
         let mut all = vec![
             (to, format!("IMPORTING {{{from}.id}}")),
             (from, format!("MIGRATING {{{to}.id}}")),

@@ -277,7 +277,8 @@ impl Comparison<'_> {
         } else {
             return None;
         };
-        let [from, to] = [along.first()?, along.last()?];
+        let from = along.first()?;
+        let to = along.last()?;
         let [first, last] = [from, to].map(|at| self.study.short_name(at.point));
         let quantity = quantity(self.study, self.metric);
         Some(say(text, &[&quantity, key, &self.value(from), &first, &self.value(to), &last]))

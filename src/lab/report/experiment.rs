@@ -295,7 +295,8 @@ mod tests {
         {
             let e = grid(&sweeps);
             let r = Results::new(&e, rows(&e).into_iter().take(7).collect(), b);
-            let (text, page) = (text(&r, &[], b, Glyphs::Ascii), html::page(&r, &[], b));
+            let text = text(&r, &[], b, Glyphs::Ascii);
+            let page = html::page(&r, &[], b);
             assert!(text.contains(progress), "{text}");
             assert!(page.contains(progress));
             assert_eq!(Results::new(&e, rows(&e), b).stopped_at(), None);

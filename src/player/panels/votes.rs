@@ -56,7 +56,9 @@ fn failover(m: &Moment<'_>, f: &Failover, out: &mut Vec<Line>) {
     let phases: Vec<String> = f.phases.iter().map(phase).collect();
     out.push(vec![(format!("   {}", phases.join(" · ")), Ink::Text)]);
     let is_open = f.winner.is_none();
-    f.ballots.iter().for_each(|b| ballot(m, b, is_open, out));
+    for b in f.ballots.iter() {
+        ballot(m, b, is_open, out);
+    }
     // While there is no winner yet, skip the replicas whose elections are already listed above.
     let asks = |l: &&Loser| is_open && f.ballots.iter().any(|b| b.candidate == l.host);
     for l in f.losers.iter().filter(|l| !asks(l)) {

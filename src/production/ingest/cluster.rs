@@ -215,7 +215,8 @@ fn refusal(voter: &str, why: &DenyReason) -> String {
 
 impl Reader<'_> {
     fn hear(&mut self, id: FactId, e: &Event) {
-        let (host, now) = (e.host, e.clock);
+        let host = e.host;
+        let now = e.clock;
         let said = self.hosts.entry(host).or_default();
         match &e.fact {
             Fact::Started { .. } | Fact::Resumed => *said = Said::default(),

@@ -124,7 +124,8 @@ impl Looked {
 
     /// Reads a log and returns whether it contains interleaved output from several processes.
     fn read(&mut self, log: &impl Source) -> Result<bool, String> {
-        let (mut unwrapper, mut is_mixed) = (Unwrapper::default(), false);
+        let mut unwrapper = Unwrapper::default();
+        let mut is_mixed = false;
         log.read(&mut |number, text| {
             let unwrapped = unwrapper.line(text);
             let Some(line) = line(unwrapped.text) else {
@@ -217,7 +218,8 @@ fn missing(text: &str) -> Option<String> {
     let is_month = |pair: &[&str]| read::clock(&format!("{} 00:00:00", pair.join(" "))).is_some();
     let all: Vec<&str> = words().take(8).collect();
     let has_date = words().any(is_date) || all.windows(2).any(is_month);
-    let (has_process, has_time) = (words().any(is_process), words().any(is_time));
+    let has_process = words().any(is_process);
+    let has_time = words().any(is_time);
     if !(has_process || has_time && words().any(|word| matches!(word, "*" | "#"))) {
         return None;
     }
@@ -272,7 +274,8 @@ impl Look {
         }
         // This is the last line that a process logs, so the next one must come from a new process.
         let says_bye = l.text.ends_with(" is now ready to exit, bye bye...");
-        (self.last, self.starts) = (l.pid, is_start || says_bye);
+        self.last = l.pid;
+        self.starts = is_start || says_bye;
         self.back.len() > 1
     }
 

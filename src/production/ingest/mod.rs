@@ -400,7 +400,9 @@ fn faults(
             Some(host) => host,
             _ if node.is_some() || is_address => {
                 let host = names.add_host(&f.node, Ipv4Addr::LOCALHOST);
-                node.into_iter().for_each(|node| names.set_owner(node, host));
+                if let Some(node) = node {
+                    names.set_owner(node, host);
+                }
                 host
             }
             _ => {

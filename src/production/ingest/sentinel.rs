@@ -68,7 +68,9 @@ impl Heard {
     fn all(logs: &[Log]) -> Heard {
         let mut heard = Heard::default();
         for log in logs {
-            log.text.lines().filter_map(read::line).for_each(|line| heard.hear(&log.name, &line));
+            for line in log.text.lines().filter_map(read::line) {
+                heard.hear(&log.name, &line);
+            }
         }
         heard
     }

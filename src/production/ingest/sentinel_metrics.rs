@@ -288,8 +288,8 @@ fn replicas(m: &mut Metrics, events: &[Line], old: &str, won_from: Option<f64>) 
 /// Adds metrics for the old master, which came back at time `since`.
 fn old_master(m: &mut Metrics, events: &[Line], name: &str, addr: &str, since: f64) {
     let replica = addr.replace(' ', ":");
-    let (convert, cleared) =
-        (format!("+convert-to-slave slave {replica} "), format!("-sdown slave {replica} "));
+    let convert = format!("+convert-to-slave slave {replica} ");
+    let cleared = format!("-sdown slave {replica} ");
     let mut back: BTreeMap<&str, f64> = BTreeMap::new();
     for e in events.iter().filter(|e| e.ms >= since) {
         if e.node == name {

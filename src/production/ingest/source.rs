@@ -42,7 +42,8 @@ pub trait Source {
     /// # Errors
     /// Fails like [`Source::read`], and also if the log is larger than [`MAX_TURNED_BYTES`].
     fn read_back(&self, hear: &mut Hearer<'_>) -> Result<(), String> {
-        let (mut lines, mut bytes) = (Vec::new(), 0);
+        let mut lines = Vec::new();
+        let mut bytes = 0;
         self.read(&mut |number, line| {
             bytes += line.len();
             lines.push((number, line.to_string()));
@@ -221,7 +222,8 @@ impl Part {
 
     /// Returns the first timestamp.
     fn first_clock(&self) -> u64 {
-        let (mut unwrapper, mut first) = (Unwrapper::default(), None);
+        let mut unwrapper = Unwrapper::default();
+        let mut first = None;
         // The callback returns an error to stop reading after the first timestamp.
         let _ = self.read(&mut |_, text| {
             first = line(unwrapper.line(text).text).map(|l| l.clock);

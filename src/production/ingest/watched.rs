@@ -181,7 +181,8 @@ pub(super) fn shared_ids(trace: &Trace) -> Vec<String> {
     for e in &trace.events {
         let Fact::Sentinel(event) = &e.fact else { continue };
         let Detail::Moved { ip, port, id } = &event.detail else { continue };
-        let (seen, place) = (places.entry(id).or_default(), format!("{ip}:{port}"));
+        let seen = places.entry(id).or_default();
+        let place = format!("{ip}:{port}");
         match seen.iter().position(|known| *known == place) {
             None => seen.push(place),
             // The id has gone back to an earlier address. A repeat of the latest address only means
@@ -191,7 +192,8 @@ pub(super) fn shared_ids(trace: &Trace) -> Vec<String> {
         }
     }
     let finding = |id: &str| {
-        let (places, id) = (listed(&places[id]), &id[..id.len().min(8)]);
+        let places = listed(&places[id]);
+        let id = &id[..id.len().min(8)];
         [
             tr!(
                 "The sentinels at {places} share the id {id}, so the others know only one of them.",

@@ -310,7 +310,8 @@ impl Picture {
 
     /// Returns whether the evidence shows that one server of a shard has all writes of another.
     pub fn covers(&self, holder: usize, other: usize) -> bool {
-        let [has, had] = [&self.nodes[holder], &self.nodes[other]];
+        let has = &self.nodes[holder];
+        let had = &self.nodes[other];
         if holder == other || had.keys() == Some(0) {
             return true;
         }

@@ -395,7 +395,8 @@ fn add_roles(picture: &mut Picture, roster: &Roster<'_>) {
         else {
             continue;
         };
-        let [ip, port] = [picture.nodes[master].spec.ip.to_string(), PORT.to_string()];
+        let ip = picture.nodes[master].spec.ip.to_string();
+        let port = PORT.to_string();
         let [quorum, down_after, timeout] =
             [own.quorum, own.down_after_ms, own.failover_timeout_ms].map(|n| n.to_string());
         picture.latest.extend([

@@ -89,7 +89,8 @@ fn watch(file: &str, records: &[Record]) -> Result<Watch, Vec<String>> {
         }]);
     };
     if let Some((line, second)) = masters.get(1) {
-        let (a, b) = (get(master, "name"), get(second, "name"));
+        let a = get(master, "name");
+        let b = get(second, "name");
         let ask = |what| format!("sentinel {what} {a}");
         let [master, replicas, sentinels] = ["master", "replicas", "sentinels"].map(ask);
         return Err(vec![tr!(
@@ -141,7 +142,8 @@ fn watch(file: &str, records: &[Record]) -> Result<Watch, Vec<String>> {
             wrong.push(no_part(file, *line, r));
             continue;
         };
-        let (ip, port) = (get(r, "ip"), get(r, "port"));
+        let ip = get(r, "ip");
+        let port = get(r, "port");
         let addr = format!("{ip}:{port}");
         if port.parse::<u16>().is_err() || ip.is_empty() {
             wrong.push(tr!(

@@ -37,7 +37,8 @@ mod tests {
         let id = |c: char| String::from(c).repeat(40);
         let mut text = String::new();
         for (i, c) in "abc".chars().enumerate() {
-            let (first, last) = (i * 5461, [5460, 10_921, 16_383][i]);
+            let first = i * 5461;
+            let last = [5460, 10_921, 16_383][i];
             text += &format!(
                 "{} 10.0.0.{c}:7000@17000 master - 0 0 {i} connected {first}-{last}\n",
                 id(c)
@@ -66,7 +67,9 @@ mod tests {
         );
         let mut after = after;
         let d = after.nodes.last_mut().unwrap();
-        (d.master, d.epoch, d.slots) = (None, 9, vec![(0, 5460)]);
+        d.master = None;
+        d.epoch = 9;
+        d.slots = vec![(0, 5460)];
         let views = [after, view('a', &[])];
         assert_eq!(most_credible(&views), 0);
     }

@@ -108,7 +108,8 @@ mod tests {
                 (part.layout.voters().count(), part.layout.members.len()),
                 (masters, masters + lost.len())
             );
-            let (whole, part) = (judge(&l, &lost), judge(&part.layout, &part.losses[0].1));
+            let whole = judge(&l, &lost);
+            let part = judge(&part.layout, &part.losses[0].1);
             assert_eq!((whole.class, whole.slots), (part.class, part.slots));
         }
     }

@@ -177,7 +177,8 @@ mod tests {
     fn gives_slots_to_a_master_without_any() {
         let mut l = ring(3, &["a", "b", "c"]);
         l.members[0].slots = vec![(0, 9999)];
-        (l.members[1].slots, l.members[2].slots) = (vec![(10_000, 16_383)], Vec::new());
+        l.members[1].slots = vec![(10_000, 16_383)];
+        l.members[2].slots = Vec::new();
         let (lines, after) = grow(&l).unwrap();
         assert_eq!((lines.len(), after.voters().count()), (1, 3), "{lines:?}");
     }

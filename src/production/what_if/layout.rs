@@ -85,11 +85,9 @@ impl Layout {
         let mut table = views.get(believed).cloned().unwrap_or_default();
         // Each node lists only its own open slots, so collect them from all tables.
         for me in views.iter().filter_map(NodesText::myself) {
-            table
-                .nodes
-                .iter_mut()
-                .filter(|n| n.name == me.name)
-                .for_each(|n| n.open.clone_from(&me.open));
+            for n in table.nodes.iter_mut().filter(|n| n.name == me.name) {
+                n.open.clone_from(&me.open);
+            }
         }
         let mut layout = read(name, &table).map_err(explain)?;
         reject_twins(name, layout.members.iter().map(|m| m.host.as_str()))?;
@@ -112,7 +110,9 @@ impl Layout {
             places_of(name, text, &self.members.iter().map(key).collect::<Vec<_>>())?;
         self.notes.extend(notes);
         for (m, at) in self.members.iter_mut().zip(found) {
-            (m.host, m.rack, m.zone) = (at.host, at.rack, at.zone);
+            m.host = at.host;
+            m.rack = at.rack;
+            m.zone = at.zone;
             m.maybe.clear();
         }
         Ok(())
@@ -147,7 +147,8 @@ pub(super) mod tests {
         let id = |i: usize| format!("{i:040x}");
         let mut text = String::new();
         for i in 0..masters {
-            let (a, b) = (i * 16384 / masters, (i + 1) * 16384 / masters - 1);
+            let a = i * 16384 / masters;
+            let b = (i + 1) * 16384 / masters - 1;
             text += &format!(
                 "{} 10.0.0.{}:7000@17000 master - 0 0 {} connected {a}-{b}\n",
                 id(i),

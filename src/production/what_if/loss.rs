@@ -86,7 +86,8 @@ impl Layout {
 
 impl Member {
     fn placed(&self) -> Placed<'_> {
-        let (rack, zone) = (self.rack.as_deref(), self.zone.as_deref());
+        let rack = self.rack.as_deref();
+        let zone = self.zone.as_deref();
         Placed { addr: &self.addr, host: &self.host, rack, zone, maybe: &self.maybe }
     }
 }
@@ -121,9 +122,9 @@ pub(super) fn units_of(all: &[Placed<'_>]) -> Vec<Unit> {
                 _ => Some(p.host),
             };
             let maybe = p.maybe.iter().map(String::as_str).filter(|_| kind == Kind::Host);
-            name.into_iter()
-                .chain(maybe)
-                .for_each(|name| _ = found.entry(name).or_default().insert(k));
+            for name in name.into_iter().chain(maybe) {
+                _ = found.entry(name).or_default().insert(k);
+            }
         }
         // Skip hosts with a single node, because losing such a host is the same as losing its node.
         found.retain(|_, nodes| kind != Kind::Host || nodes.len() > 1);
@@ -304,7 +305,8 @@ fn why(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>, toll: &Toll) ->
 /// Determines what happens when one or two nodes, hosts, racks or zones are lost. For two, also
 /// checks losing one after the other.
 pub fn judge_loss(layout: &Layout, loss: &Loss) -> Verdict {
-    let (shards, already) = (Shards::of(layout), layout.failing());
+    let shards = Shards::of(layout);
+    let already = layout.failing();
     let nodes = |u: &Unit| -> BTreeSet<usize> { u.nodes.union(&already).copied().collect() };
     let mut v = verdict(layout, &shards, &loss.units.iter().flat_map(nodes).collect());
     if let [a, b] = &loss.units[..] {

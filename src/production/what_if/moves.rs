@@ -61,8 +61,11 @@ pub fn repair_while(
 ) -> (Vec<Move>, Layout) {
     let start = Exposure::of(layout);
     let moves = necessary(&start, greedy(&mut start.clone(), most, wanted));
-    let (mut exposure, mut after) = (start, layout.clone());
-    moves.iter().for_each(|m| exposure.apply(m));
+    let mut exposure = start;
+    let mut after = layout.clone();
+    for m in moves.iter() {
+        exposure.apply(m);
+    }
     exposure.shards.put_into(&mut after);
     (moves, after)
 }
@@ -130,7 +133,9 @@ pub(super) fn greedy<P: Puzzle>(
             wanted()
         });
         let Some((_, moves)) = best.filter(|_| wanted()) else { break };
-        moves.iter().for_each(|m| puzzle.apply(m));
+        for m in moves.iter() {
+            puzzle.apply(m);
+        }
         done.extend(moves);
     }
     done
@@ -166,12 +171,17 @@ impl Exposure {
         let units = l.units();
         let mut of_node = vec![SmallVec::new(); l.members.len()];
         for (i, unit) in units.iter().enumerate() {
-            unit.nodes.iter().for_each(|&k| of_node[k].push(i));
+            for &k in unit.nodes.iter() {
+                of_node[k].push(i);
+            }
         }
         let down = l.members.iter().map(|m| m.failing).collect();
-        let (shards, units) = (Shards::of(l), vec![Taken::default(); units.len()]);
+        let shards = Shards::of(l);
+        let units = vec![Taken::default(); units.len()];
         let mut e = Exposure { shards, of_node, down, units, fatal: 0, stranded: 0 };
-        e.shards.voters().collect::<Vec<_>>().into_iter().for_each(|m| e.count(m, true));
+        for m in e.shards.voters().collect::<Vec<_>>() {
+            e.count(m, true);
+        }
         e
     }
 
@@ -190,15 +200,18 @@ impl Exposure {
         if !self.shards.votes(master) {
             return;
         }
-        let (one, slots) = (if there { 1 } else { -1 }, i64::from(self.shards.slots(master)));
+        let one = if there { 1 } else { -1 };
+        let slots = i64::from(self.shards.slots(master));
         for i in 0..self.of_node[master].len() {
             let unit = self.of_node[master][i];
             let before = self.fatal(unit);
             let orphan = self.shards.heir(master, |r| self.of_node[r].contains(&unit)).is_none();
             let t = &mut self.units[unit];
-            (t.masters, t.slots) = (t.masters + one, t.slots + one * slots);
+            t.masters = t.masters + one;
+            t.slots = t.slots + one * slots;
             if orphan {
-                (t.orphans, t.orphaned) = (t.orphans + one, t.orphaned + one * slots);
+                t.orphans = t.orphans + one;
+                t.orphaned = t.orphaned + one * slots;
             }
             let after = self.fatal(unit);
             self.fatal = self.fatal + usize::from(after.is_some()) - usize::from(before.is_some());
@@ -238,9 +251,13 @@ impl Exposure {
     /// Changes the master of a node.
     fn hand_over(&mut self, node: usize, to: Option<usize>) {
         let both = [self.shards.master(node), to];
-        both.iter().flatten().for_each(|&m| self.count(m, false));
+        for &m in both.iter().flatten() {
+            self.count(m, false);
+        }
         self.shards.follow(node, to);
-        both.iter().flatten().for_each(|&m| self.count(m, true));
+        for &m in both.iter().flatten() {
+            self.count(m, true);
+        }
     }
 
     /// Returns the cost that the deployment would have after these moves. Undoes them before
@@ -248,10 +265,12 @@ impl Exposure {
     fn after(&mut self, moves: &[Move]) -> (usize, u64) {
         let undo: SmallVec<[Option<Undo>; 2]> = moves.iter().map(|m| self.carry_out(m)).collect();
         let cost = self.cost();
-        undo.into_iter().rev().flatten().for_each(|undo| match undo {
-            Undo::Failover(node) => _ = self.carry_out(&Move { node, deed: Deed::Failover }),
-            Undo::Follow(node, master) => self.hand_over(node, master),
-        });
+        for undo in undo.into_iter().rev().flatten() {
+            match undo {
+                Undo::Failover(node) => _ = self.carry_out(&Move { node, deed: Deed::Failover }),
+                Undo::Follow(node, master) => self.hand_over(node, master),
+            };
+        }
         cost
     }
 
@@ -291,7 +310,8 @@ impl Puzzle for Exposure {
         let threatened: Vec<bool> = (0..self.shards.len()).map(|k| self.is_threatened(k)).collect();
         let mut ask = |e: &mut Exposure, moves: &[Move]| each(moves, e.after(moves));
         let to = |node, m| Move { node, deed: Deed::Replicate(m) };
-        let (down, of_node) = (self.down.clone(), self.of_node.clone());
+        let down = self.down.clone();
+        let of_node = self.of_node.clone();
         // Whether two nodes share a host, rack or zone.
         let together = |a: usize, b: usize| of_node[a].iter().any(|unit| of_node[b].contains(unit));
         let helps = |a: usize, b: usize| a != b && (threatened[a] || threatened[b]);

@@ -61,7 +61,8 @@ fn match_lines(name: &str, text: &str, keys: &[Key]) -> Result<Matched, Vec<Stri
     // Each node's location and the map line that it came from. The flag is false if the line names
     // a host without a port and could therefore match several nodes.
     let mut found: Vec<Option<(bool, u64, Place)>> = vec![None; keys.len()];
-    let (names, mut spellings) = (Names::new(keys), BTreeMap::new());
+    let names = Names::new(keys);
+    let mut spellings = BTreeMap::new();
     let map = host_map::read(text).map_err(|e| vec![format!("{name}: {e}")])?;
     let first_line = map.lines.first().map(|(line, _)| *line);
     for (line, mut words) in map.lines {
@@ -116,7 +117,8 @@ fn match_lines(name: &str, text: &str, keys: &[Key]) -> Result<Matched, Vec<Stri
             match &found[k] {
                 Some((true, ..)) if !exact => {}
                 Some((was_exact, first, other)) if *was_exact == exact && *other != place => {
-                    let (addr, other) = (&keys[k].addr, &other.host);
+                    let addr = &keys[k].addr;
+                    let other = &other.host;
                     wrong.push(tr!(
                         "{at}: {addr} is on `{host}` here, and on `{other}` in line {first}",
                         "{at}: 这一行说 {addr} 在 `{host}` 上，第 {first} 行却说在 `{other}` 上"
@@ -177,7 +179,9 @@ fn complete_hosts(places: &mut [Place]) {
     }
     for p in places.iter_mut().filter(|p| !p.host.contains('.')) {
         let names = full.get(&folded(&p.host)).filter(|names| names.len() == 1);
-        names.into_iter().flatten().for_each(|name| p.host.clone_from(name));
+        for name in names.into_iter().flatten() {
+            p.host.clone_from(name);
+        }
     }
 }
 

@@ -124,7 +124,9 @@ fn mistakes(file: &str, nodes: &[&NodeLine]) -> Vec<String> {
     let mut addrs: BTreeMap<String, NodeName> = BTreeMap::new();
     for (i, n) in nodes.iter().enumerate() {
         if let Some(first) = index.insert(n.name, i) {
-            let (name, first, second) = (n.name, first + 1, i + 1);
+            let name = n.name;
+            let first = first + 1;
+            let second = i + 1;
             wrong.push(tr!(
                 "{file}: node {name} is there twice, as node {first} and {second}",
                 "{file}: 节点 {name} 出现了两次，分别是第 {first} 个和第 {second} 个"
@@ -218,7 +220,9 @@ fn open_slots(nodes: &[&NodeLine], members: &[Member]) -> Option<String> {
 /// other host can reach such an address. Returns a note about this.
 fn misnamed(members: &mut [Member], asked: &str) -> Option<String> {
     let mut here: Vec<&mut Member> = members.iter_mut().filter(|m| is_loopback(&m.host)).collect();
-    here.iter_mut().for_each(|m| m.host = asked.into());
+    for m in here.iter_mut() {
+        m.host = asked.into();
+    }
     if here.is_empty() {
         return None;
     }
@@ -240,7 +244,9 @@ fn place_those_that_were_asked(members: &mut [Member]) {
     }
     let free = is_taken.into_iter().filter(|(_, is_taken)| !is_taken);
     let maybe: Vec<String> = free.map(|(ip, _)| ip.into()).collect();
-    members.iter_mut().filter(|m| is_loopback(&m.host)).for_each(|m| m.maybe = maybe.clone());
+    for m in members.iter_mut().filter(|m| is_loopback(&m.host)) {
+        m.maybe = maybe.clone();
+    }
 }
 
 /// The nodes with a loopback address, whose host had to be guessed.

@@ -68,7 +68,9 @@ pub fn repair(watch: &Watch, most: usize) -> (Vec<Change>, Watch) {
 /// Returns the deployment after these changes.
 fn changed(w: &Watch, changes: &[Change]) -> Watch {
     let mut w = w.clone();
-    changes.iter().for_each(|c| c.apply(&mut w));
+    for c in changes.iter() {
+        c.apply(&mut w);
+    }
     w
 }
 
@@ -200,9 +202,12 @@ impl Change {
     pub(super) fn apply(&self, w: &mut Watch) {
         match self {
             Change::Forget => w.processes.retain(|p| !p.is_dead_sentinel()),
-            Change::Admit => w.processes.iter_mut().filter(|p| p.greets).for_each(|p| {
-                (p.greets, p.down) = (false, false);
-            }),
+            Change::Admit => {
+                for p in w.processes.iter_mut().filter(|p| p.greets) {
+                    p.greets = false;
+                    p.down = false;
+                }
+            }
             Change::Start(i) => w.processes[*i].down = false,
             Change::Quorum(n) => w.quorum = *n,
             Change::Allow(i) => w.processes[*i].priority = USUAL_PRIORITY,
@@ -210,7 +215,8 @@ impl Change {
                 for p in w.processes.iter_mut().filter(|p| p.part == Part::Master) {
                     p.part = Part::Replica;
                 }
-                (w.processes[*i].part, w.processes[*i].priority) = (Part::Master, FIRST_PRIORITY);
+                w.processes[*i].part = Part::Master;
+                w.processes[*i].priority = FIRST_PRIORITY;
             }
             Change::Go(i, at) => {
                 let p = &mut w.processes[*i];
@@ -219,8 +225,11 @@ impl Change {
                     Part::Sentinel => tr!("new sentinel on {host}", "新哨兵（{host}）"),
                     _ => tr!("new replica on {host}", "新从节点（{host}）"),
                 };
-                (p.host, p.rack, p.zone) = (at.host.clone(), at.rack.clone(), at.zone.clone());
-                (p.maybe, p.stale) = (Vec::new(), false);
+                p.host = at.host.clone();
+                p.rack = at.rack.clone();
+                p.zone = at.zone.clone();
+                p.maybe = Vec::new();
+                p.stale = false;
             }
             Change::Add(part, at) => {
                 w.processes.push(Process {

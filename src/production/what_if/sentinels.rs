@@ -103,7 +103,8 @@ pub fn is_sentinel(text: &str) -> bool {
 
 impl Process {
     fn placed(&self) -> Placed<'_> {
-        let (rack, zone) = (self.rack.as_deref(), self.zone.as_deref());
+        let rack = self.rack.as_deref();
+        let zone = self.zone.as_deref();
         Placed { addr: &self.addr, host: &self.host, rack, zone, maybe: &self.maybe }
     }
 }
@@ -141,7 +142,9 @@ impl Watch {
             places_of(name, text, &self.processes.iter().map(key).collect::<Vec<_>>())?;
         self.notes.extend(notes);
         for (p, at) in self.processes.iter_mut().zip(found) {
-            (p.host, p.rack, p.zone) = (at.host, at.rack, at.zone);
+            p.host = at.host;
+            p.rack = at.rack;
+            p.zone = at.zone;
             p.maybe.clear();
         }
         Ok(())

@@ -61,10 +61,14 @@ impl Shards {
             rank: 0,
         };
         let mut nodes: Vec<Node> = l.members.iter().enumerate().map(node).collect();
-        by_name.iter().enumerate().for_each(|(rank, &k)| nodes[k].rank = rank);
+        for (rank, &k) in by_name.iter().enumerate() {
+            nodes[k].rank = rank;
+        }
         let mut replicas = vec![Vec::new(); nodes.len()];
         for (k, n) in nodes.iter().enumerate() {
-            n.master.into_iter().for_each(|m| replicas[m].push(k));
+            if let Some(m) = n.master {
+                replicas[m].push(k);
+            }
         }
         let mut shards = Shards { nodes, replicas, voters: 0, bare: 0 };
         shards.count();
@@ -81,7 +85,8 @@ impl Shards {
         let mut slots: Vec<_> =
             l.members.iter_mut().map(|m| std::mem::take(&mut m.slots)).collect();
         for (m, n) in l.members.iter_mut().zip(&self.nodes) {
-            (m.master, m.slots) = (n.master, std::mem::take(&mut slots[n.estate]));
+            m.master = n.master;
+            m.slots = std::mem::take(&mut slots[n.estate]);
         }
     }
 
@@ -122,7 +127,10 @@ impl Shards {
     /// redis: cluster.c clusterUpdateState, clusterHandleSlaveFailover @7.0.15
     pub fn toll(&self, lost: &BTreeSet<usize>) -> Toll {
         let gone = |k: usize| lost.contains(&k);
-        let (mut masters, mut slots, mut orphaned, mut orphans) = (0, 0, 0, 0);
+        let mut masters = 0;
+        let mut slots = 0;
+        let mut orphaned = 0;
+        let mut orphans = 0;
         for &m in lost.iter().filter(|&&k| self.votes(k)) {
             masters += 1;
             slots += self.slots(m);
@@ -131,7 +139,8 @@ impl Shards {
                 orphaned += self.slots(m);
             }
         }
-        let (votes, needed) = (self.voters - masters, self.needed());
+        let votes = self.voters - masters;
+        let needed = self.needed();
         let class = match masters {
             0 => Class::Survivable,
             _ if votes < needed || orphans > 0 => Class::Fatal,
@@ -165,7 +174,9 @@ impl Shards {
         let gone = |k: usize| lost.contains(&k);
         let mut s = self.clone();
         for &m in lost.iter().filter(|&&m| self.votes(m)) {
-            self.heir(m, gone).into_iter().for_each(|heir| s.promote(heir));
+            if let Some(heir) = self.heir(m, gone) {
+                s.promote(heir);
+            }
         }
         let alive = |s: &Shards, m: usize| s.replicas[m].iter().filter(|&&r| !gone(r)).count();
         for m in s.voters().filter(|&m| !gone(m)).collect::<Vec<_>>() {
@@ -178,7 +189,9 @@ impl Shards {
             if let Some(rich) = richest.filter(|&k| alive(&s, k) >= 2) {
                 let spare = s.replicas[rich].iter().copied().filter(|&r| !gone(r));
                 let mover = spare.min_by_key(|&r| s.nodes[r].rank);
-                mover.into_iter().for_each(|r| s.follow(r, Some(m)));
+                if let Some(r) = mover {
+                    s.follow(r, Some(m));
+                }
             }
         }
         s.count();
@@ -191,9 +204,12 @@ impl Shards {
         for k in std::mem::take(&mut self.replicas[master]).into_iter().chain([master]) {
             self.follow(k, (k != replica).then_some(replica));
         }
-        let (old, new) = (self.nodes[master], self.nodes[replica]);
-        (self.nodes[replica].slots, self.nodes[replica].estate) = (old.slots, old.estate);
-        (self.nodes[master].slots, self.nodes[master].estate) = (new.slots, new.estate);
+        let old = self.nodes[master];
+        let new = self.nodes[replica];
+        self.nodes[replica].slots = old.slots;
+        self.nodes[replica].estate = old.estate;
+        self.nodes[master].slots = new.slots;
+        self.nodes[master].estate = new.estate;
     }
 
     /// Returns whether node `k` is a master with neither slots nor replicas.
@@ -308,7 +324,9 @@ pub(super) mod tests {
             _ => Class::Fatal,
         };
         let bare = voters.iter().filter(|m| left(**m) == usize::from(gone(m))).count() as u32;
-        let (masters, votes, needed) = (masters.len() as u32, votes as u32, needed as u32);
+        let masters = masters.len() as u32;
+        let votes = votes as u32;
+        let needed = needed as u32;
         Toll { class, masters, slots, stranded, votes, needed, bare }
     }
 

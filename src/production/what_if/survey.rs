@@ -89,9 +89,13 @@ impl<'a> Survey<'a> {
     /// [`MOST_NODES`] nodes, also checks pairs of units of the same kind. If the observer cancels
     /// the job, some pairs are left unchecked.
     pub fn new(layout: &'a Layout, with_doubles: bool, watch: &impl Observer) -> Survey<'a> {
-        let (units, shards, already) = (layout.units(), Shards::of(layout), layout.failing());
-        let (unplaced, singles, doubles, kinds) =
-            (layout.unplaced().collect(), vec![], vec![], vec![]);
+        let units = layout.units();
+        let shards = Shards::of(layout);
+        let already = layout.failing();
+        let unplaced = layout.unplaced().collect();
+        let singles = vec![];
+        let doubles = vec![];
+        let kinds = vec![];
         let mut s = Survey {
             layout,
             units,
@@ -122,9 +126,9 @@ impl<'a> Survey<'a> {
     /// counts, because such units overlap only in nodes whose host is unknown.
     fn count_pairs(&self) -> u64 {
         let mut of_kind: BTreeMap<UnitKind, u64> = BTreeMap::new();
-        self.singles
-            .iter()
-            .for_each(|c| *of_kind.entry(self.units[c.first()].kind).or_default() += 1);
+        for c in self.singles.iter() {
+            *of_kind.entry(self.units[c.first()].kind).or_default() += 1;
+        }
         of_kind.into_values().map(|n| n * (n - 1) / 2).sum()
     }
 
@@ -172,8 +176,8 @@ impl<'a> Survey<'a> {
 
     fn sort_into_kinds(&mut self, goes_on: &dyn Fn() -> bool) {
         let mut known: BTreeMap<Likeness, u32> = BTreeMap::new();
-        let (mut singles, mut doubles) =
-            (std::mem::take(&mut self.singles), std::mem::take(&mut self.doubles));
+        let mut singles = std::mem::take(&mut self.singles);
+        let mut doubles = std::mem::take(&mut self.doubles);
         let mut sorted = 0;
         for c in singles.iter_mut().chain(&mut doubles) {
             if !goes_on() {
@@ -192,7 +196,8 @@ impl<'a> Survey<'a> {
             c.kind = Some(kind);
         }
         doubles.truncate(usize::saturating_sub(sorted, singles.len()));
-        (self.singles, self.doubles) = (singles, doubles);
+        self.singles = singles;
+        self.doubles = doubles;
     }
 
     /// Returns the number of simulations that [`Survey::simulate`] will run.
@@ -215,7 +220,9 @@ impl<'a> Survey<'a> {
         let losses: Vec<BTreeSet<usize>> =
             self.kinds.iter().map(|kind| kind.lost.clone()).collect();
         let known = outages(self.layout, &self.shards, &losses, timeout_ms, trials, watch)?;
-        self.kinds.iter_mut().zip(known).for_each(|(kind, outages)| kind.outages = outages);
+        for (kind, outages) in self.kinds.iter_mut().zip(known) {
+            kind.outages = outages;
+        }
         Ok(())
     }
 
@@ -244,10 +251,12 @@ impl<'a> Survey<'a> {
         node_timeout_ms: u64,
         watch: &impl Observer,
     ) -> Result<(usize, usize), String> {
-        let (shards, units) = (Shards::of(after), after.units());
+        let shards = Shards::of(after);
+        let units = after.units();
         let now: BTreeMap<(UnitKind, &str), &Unit> =
             units.iter().map(|u| ((u.kind, u.name.as_str()), u)).collect();
-        let (mut mended, mut kinds) = (0, BTreeMap::new());
+        let mut mended = 0;
+        let mut kinds = BTreeMap::new();
         for unit in self.singles.iter().map(|c| &self.units[c.first()]) {
             let with_dead = |u: &Unit| -> BTreeSet<usize> {
                 u.nodes.iter().copied().chain(self.dead()).collect()
@@ -321,7 +330,8 @@ impl<'a> Survey<'a> {
 /// resulting failovers can make the loss of other units fatal. Returns the failed unit, the first
 /// unit whose loss is now fatal, and the number of such units.
 pub(crate) fn relapse(l: &Layout, watch: &impl Observer) -> Option<(Unit, Unit, usize)> {
-    let (shards, units) = (Shards::of(l), l.units());
+    let shards = Shards::of(l);
+    let units = l.units();
     let is_fatal = |s: &Shards, u: &Unit| s.toll(&u.nodes).class == Class::Fatal;
     let before: Vec<bool> = units.iter().map(|u| is_fatal(&shards, u)).collect();
     let after = |i: usize| {
@@ -426,7 +436,9 @@ mod tests {
         let mut runner = TestRunner::deterministic();
         for seed in 1..4 {
             let mut l = layouts().new_tree(&mut runner).unwrap().current();
-            l.members.iter_mut().for_each(|m| m.no_failover = false);
+            for m in l.members.iter_mut() {
+                m.no_failover = false;
+            }
             let mut s = Survey::new(&l, false, &Counter(AtomicU64::new(0), 1));
             s.simulate(1000, 1, &Counter(AtomicU64::new(0), u64::MAX)).unwrap();
             // Disable replica migration, because the survey's rules ignore it.

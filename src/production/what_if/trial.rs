@@ -183,7 +183,9 @@ pub(super) fn outages(
         let trial = |i: usize| -> Result<(), String> {
             let base = Base::while_wanted(layout, node_timeout_ms, i as u64 + 1, true, &wanted)?;
             let Some(base) = base else { return Ok(()) };
-            losses.iter().enumerate().for_each(|(k, lost)| lose(base.clone(), k, lost));
+            for (k, lost) in losses.iter().enumerate() {
+                lose(base.clone(), k, lost);
+            }
             Ok(())
         };
         let trials = if losses.is_empty() { 0 } else { trials };
@@ -214,9 +216,9 @@ pub(super) fn outages(
 fn covered(w: &World) -> usize {
     let buses = w.servers().filter_map(|(_, s)| s.bus.as_ref());
     let mut all = SlotSet::default();
-    buses
-        .filter(|b| b.state_ok && b.me().is_master())
-        .for_each(|b| all.insert_all(w.names.slots(b.me().slots)));
+    for b in buses.filter(|b| b.state_ok && b.me().is_master()) {
+        all.insert_all(w.names.slots(b.me().slots));
+    }
     all.len().into()
 }
 

@@ -59,7 +59,9 @@ impl Dict {
             order.sort_by_key(|&r| self.bucket(r));
             self.order = order;
             self.index_from(0);
-            (0..self.order.len()).for_each(|at| self.count_sharing(self.bucket(self.order[at])));
+            for at in 0..self.order.len() {
+                self.count_sharing(self.bucket(self.order[at]));
+            }
         }
         let r = usize::from(row);
         if self.hashes.len() <= r {
@@ -76,7 +78,8 @@ impl Dict {
     }
 
     pub fn remove(&mut self, row: RowIdx) {
-        let (at, bucket) = (self.position(row), self.bucket(row));
+        let at = self.position(row);
+        let bucket = self.bucket(row);
         self.order.remove(at);
         self.index_from(at);
         self.sharing[usize::from(row)] = 0;
@@ -123,9 +126,9 @@ impl Dict {
         for &r in &*rows {
             positions.set(self.positions[usize::from(r)], true);
         }
-        rows.iter_mut()
-            .zip(positions.to_vec())
-            .for_each(|(r, at)| *r = self.order[usize::from(at)]);
+        for (r, at) in rows.iter_mut().zip(positions.to_vec()) {
+            *r = self.order[usize::from(at)];
+        }
     }
     /// Returns the index of a row in [`Dict::rows`].
     pub fn position(&self, row: RowIdx) -> usize {
@@ -152,7 +155,8 @@ impl Dict {
 /// random 32-bit number falls below the threshold with probability `1 / n` (never for a free row).
 /// Precomputed to avoid a division.
 const ACCEPTED_BELOW: [u64; 1 << u8::BITS] = {
-    let (mut limits, mut sharing) = ([0; 1 << u8::BITS], 1);
+    let mut limits = [0; 1 << u8::BITS];
+    let mut sharing = 1;
     while sharing < limits.len() {
         limits[sharing] = (1u64 << 32).div_ceil(sharing as u64);
         sharing += 1;
@@ -187,13 +191,15 @@ mod tests {
     fn picks_nodes_of_a_shared_bucket_less_often() {
         let mut rng = Rng::named(2, "picks");
         let mut dict = Dict::new(9);
-        (0..8).for_each(|r| dict.add(r, NodeName::random(&mut rng)));
+        for r in 0..8 {
+            dict.add(r, NodeName::random(&mut rng));
+        }
         dict.remove(4);
         let mut hits = [0u32; 8];
         let used = dict.order.chunk_by(|&a, &b| dict.bucket(a) == dict.bucket(b)).count() as u32;
-        (0..60_000)
-            .map(|_| dict.pick(rng.u32()))
-            .for_each(|(r, hit)| hits[usize::from(r)] += u32::from(hit));
+        for (r, hit) in (0..60_000).map(|_| dict.pick(rng.u32())) {
+            hits[usize::from(r)] += u32::from(hit);
+        }
         let all: u32 = hits.iter().sum();
         for (&got, &sharing) in hits.iter().zip(&dict.sharing) {
             let expected = (all / used).checked_div(sharing.into()).unwrap_or(0);

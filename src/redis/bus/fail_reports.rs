@@ -85,7 +85,8 @@ impl Reports {
         else {
             return;
         };
-        let (since, mut oldest) = (self.since, u64::MAX);
+        let since = self.since;
+        let mut oldest = u64::MAX;
         self.retain_at(place, |at| {
             let at = since + u64::from(at);
             if at >= time {
@@ -184,7 +185,9 @@ mod tests {
     #[test]
     fn counts_reports_until_they_expire_or_are_removed() {
         let mut all = Reports::default();
-        let (a, b, c) = (7, 9, 8);
+        let a = 7;
+        let b = 9;
+        let c = 8;
         assert!(all.add(3, a, 10_000) && all.add(3, b, 12_000) && all.add(4, b, 12_000));
         assert!(!all.add(3, a, 15_000), "a repeats its report");
         assert_eq!((all.about(3), all.about(4), all.about(5)), (2, 1, 0));
@@ -202,7 +205,8 @@ mod tests {
 
     #[test]
     fn survives_a_clock_that_is_set_by_months() {
-        let (day, mut all) = (24 * 3_600_000, Reports::default());
+        let day = 24 * 3_600_000;
+        let mut all = Reports::default();
         all.add(1, 0, 150 * day);
         all.add(1, 1, 30 * day);
         all.drop_before(1, 30 * day);

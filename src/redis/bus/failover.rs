@@ -192,7 +192,8 @@ impl Bus {
 
     fn schedule_election(&mut self, cx: &mut Cx<'_>, host: &Host, now: u64) {
         let me_master = Some(self.me().slaveof).filter(|&m| m != NO_ROW);
-        let (rank, shard_rank) = (self.replica_rank(cx, host), self.shard_rank(cx));
+        let rank = self.replica_rank(cx, host);
+        let shard_rank = self.shard_rank(cx);
         let rules = &cx.rules.cluster;
         let delay = rules.election_delay_ms(self.node_timeout);
         let never_synced =
@@ -203,13 +204,16 @@ impl Bus {
             + u64::from(rank) * delay.per_rank
             + u64::from(shard_rank) * delay.per_master
             + never_synced;
-        (self.election.count, self.election.refusals) = (0, 0);
+        self.election.count = 0;
+        self.election.refusals = 0;
         self.election.sent = false;
-        (self.election.rank, self.election.shard_rank) = (rank, shard_rank);
+        self.election.rank = rank;
+        self.election.shard_rank = shard_rank;
         if self.manual.end != 0 {
             // A manual failover has no delay. This also applies to an automatic election that is
             // scheduled during one.
-            (self.election.rank, self.election.shard_rank) = (0, 0);
+            self.election.rank = 0;
+            self.election.shard_rank = 0;
         }
         if self.manual.end != 0 || self.is_best(cx, host) {
             self.election.time = now;
@@ -299,7 +303,8 @@ impl Bus {
         {
             return;
         }
-        let (to, master) = (self.row(s).id, self.row(s).slaveof);
+        let to = self.row(s).id;
+        let master = self.row(s).slaveof;
         let (kind, body) = match self.reason_to_deny(cx, s, p) {
             Some(why) => {
                 cx.emit(Fact::VoteDenied { to, why });
@@ -339,7 +344,8 @@ impl Bus {
     /// Returns the reason to deny the candidate in row `s` a vote, if any. The checks run in the
     /// same order as in Redis.
     fn reason_to_deny(&self, cx: &Cx<'_>, s: RowIdx, p: &Packet) -> Option<DenyReason> {
-        let (now, master) = (cx.now.ms(), self.row(s).slaveof);
+        let now = cx.now.ms();
+        let master = self.row(s).slaveof;
         let guard = self.node_timeout * 2;
         let since_vote = || now.saturating_sub(self.row(master).rare().voted_time);
         Some(if cx.rules.cluster.no_vote_after_restart && self.has_just_started(now) {
@@ -407,10 +413,12 @@ impl Bus {
     /// redis: the AUTH_ACK branch of clusterProcessPacket @7.0.15
     pub(super) fn receive_vote(&mut self, cx: &mut Cx<'_>, s: RowIdx, p: &Packet) {
         let row = self.row(s);
-        let (from, may_vote) = (row.id, row.may_vote());
+        let from = row.id;
+        let may_vote = row.may_vote();
         if may_vote && p.current_epoch >= self.election.epoch {
             self.election.count += 1;
-            let (votes, needed) = (self.election.count, self.size / 2 + 1);
+            let votes = self.election.count;
+            let needed = self.size / 2 + 1;
             self.election.because = cx.emit(Fact::VoteReceived { from, votes, needed });
             self.todo |= todo::HANDLE_FAILOVER;
         }
@@ -471,7 +479,8 @@ impl Bus {
                 self.because = cx.emit(Fact::ManualAccepted { forced: false });
                 self.manual.kind = FailoverKind::Manual;
                 let r = self.me().slaveof;
-                let (link, id) = (self.row(r).link, self.row(r).id);
+                let link = self.row(r).link;
+                let id = self.row(r).id;
                 let packet = self.packet(cx, host, kind::MFSTART, Body::Empty);
                 self.post(cx, link, id, packet);
             }

@@ -58,12 +58,16 @@ impl NodeTable {
     fn draw(&self, rng: &mut Counter, skipped: Option<RowIdx>, section: &mut [Gossip]) -> usize {
         const WORDS: usize = LARGE_CLUSTER.div_ceil(64);
         // `mentioned` has the nodes that are already in the section, and the one to skip.
-        let (mut mentioned, ineligible) = ([0u64; WORDS], self.ineligible.words());
+        let mut mentioned = [0u64; WORDS];
+        let ineligible = self.ineligible.words();
         let bit = |r: RowIdx| (usize::from(r) / 64 % WORDS, 1 << (r % 64));
-        skipped.map(bit).into_iter().for_each(|(word, bit)| mentioned[word] |= bit);
+        if let Some((word, bit)) = skipped.map(bit) {
+            mentioned[word] |= bit;
+        }
         // Number of nodes that can still be picked: initially all but the sender and the receiver.
         let mut fresh = self.len().saturating_sub(2);
-        let (mut tries, mut filled) = (section.len() * TRIES_PER_ENTRY, 0);
+        let mut tries = section.len() * TRIES_PER_ENTRY;
+        let mut filled = 0;
         while let mut left @ 1.. = (section.len() - filled).min(fresh).min(tries).min(ROUND) {
             tries -= left;
             while left > 0 {
@@ -78,7 +82,8 @@ impl NodeTable {
                     } else if mentioned[word] & bit == 0 {
                         mentioned[word] |= bit;
                         section[filled].about = self.profiles[usize::from(r)];
-                        (filled, fresh) = (filled + 1, fresh - 1);
+                        filled = filled + 1;
+                        fresh = fresh - 1;
                     }
                     left -= 1;
                     if left == 0 {
@@ -113,16 +118,22 @@ impl NodeTable {
         s: &mut Section,
     ) {
         if !std::mem::replace(&mut self.has_odds, true) {
-            (0..self.profiles.len()).for_each(|r| self.update_odds(r as RowIdx));
+            for r in 0..self.profiles.len() {
+                self.update_odds(r as RowIdx);
+            }
         }
-        skipped.into_iter().for_each(|r| self.sampler.set(self.profiles[usize::from(r)], 0));
+        if let Some(r) = skipped {
+            self.sampler.set(self.profiles[usize::from(r)], 0);
+        }
         s.entries.clear();
         s.base = self.recent.base;
         s.len = self.sampler.pick(rng, self.wanted(), |block, picked| {
             let entry = |about| Gossip { about, pong_received: self.unlisted_time(names, about) };
             s.blocks.push(self.recent.tell(block, picked, |node| s.entries.push(entry(node))));
         });
-        skipped.into_iter().for_each(|r| self.update_odds(r));
+        if let Some(r) = skipped {
+            self.update_odds(r);
+        }
     }
 
     /// Gives a node its [odds](super::sampler). All blocks together then yield about as many nodes
@@ -166,7 +177,9 @@ impl Bus {
         receiver: Option<RowIdx>,
         section: &mut Section,
     ) {
-        let (rules, nodes, rng) = (&cx.rules.cluster, &mut self.nodes, &mut self.rng_gossip);
+        let rules = &cx.rules.cluster;
+        let nodes = &mut self.nodes;
+        let rng = &mut self.rng_gossip;
         if !nodes.changed.is_empty() {
             nodes.intern_profiles(cx.names);
         }
@@ -175,7 +188,8 @@ impl Bus {
         if nodes.is_large() {
             nodes.sample(cx.names, rng, skipped, section);
         } else {
-            let (entries, wanted) = (&mut section.entries, nodes.wanted());
+            let entries = &mut section.entries;
+            let wanted = nodes.wanted();
             // A reused packet usually has the right length already.
             if entries.len() != wanted {
                 entries.resize(wanted, Gossip::default());
@@ -237,7 +251,9 @@ impl Bus {
         s: &Section,
     ) {
         let mut news = Vec::new();
-        s.blocks.iter().for_each(|block| self.nodes.recent.hear(block, s.base, latest, &mut news));
+        for block in s.blocks.iter() {
+            self.nodes.recent.hear(block, s.base, latest, &mut news);
+        }
         if !news.is_empty() {
             self.process_news(cx, host, by, latest, &news);
         }
@@ -266,8 +282,8 @@ impl Bus {
         while let [entry, rest @ ..] = self.nodes.recent.advance(section, latest) {
             section = rest;
             let g = cx.names.profile_of(entry.about);
-            let (is_failing, has_address) =
-                (g.flags & (flag::PFAIL | flag::FAIL) != 0, g.flags & flag::NOADDR == 0);
+            let is_failing = g.flags & (flag::PFAIL | flag::FAIL) != 0;
+            let has_address = g.flags & flag::NOADDR == 0;
             let Some(r) = self.find(g.node) else {
                 if sender.is_some() && has_address && !self.blacklisted(host, g.node) {
                     let name = cx.names.node_name(g.node);
@@ -331,7 +347,8 @@ mod tests {
     fn a_large_cluster_mentions_each_node_about_as_often_as_redis_draws_it() {
         const NODES: usize = 250;
         const SECTIONS: usize = 6000;
-        let (mut rig, mut rng) = (Rig::new(&["n1"]), Rng::named(1, "names"));
+        let mut rig = Rig::new(&["n1"]);
+        let mut rng = Rng::named(1, "names");
         let mut bus = Bus::new(&mut rig.cx(), Default::default());
         for i in 1..NODES {
             let name = NodeName::random(&mut rng);
@@ -341,22 +358,28 @@ mod tests {
             bus.row_mut(r).numslots = u16::from(i >= 50);
             bus.nodes.set_heartbeat(r, 0, 1_000_000);
         }
-        let (nodes, mut rng) = (&mut bus.nodes, Counter::named(1, 0, 0, 0));
+        let nodes = &mut bus.nodes;
+        let mut rng = Counter::named(1, 0, 0, 0);
         nodes.intern_profiles(&mut rig.names);
-        let (mut sampled, mut drawn) = ([0u32; NODES], [0u32; NODES]);
+        let mut sampled = [0u32; NODES];
+        let mut drawn = [0u32; NODES];
         for _ in 0..SECTIONS {
-            let (mut section, mut entries) = (Section::default(), [Gossip::default(); NODES / 10]);
+            let mut section = Section::default();
+            let mut entries = [Gossip::default(); NODES / 10];
             nodes.sample(&rig.names, &mut rng, Some(60), &mut section);
             assert_eq!(section.len as usize, entries.len());
             // Everything is news to an empty list.
             let mut empty = crate::redis::bus::recent::RecentPongs::default();
-            section
-                .blocks
-                .iter()
-                .for_each(|b| empty.hear(b, section.base, u32::MAX, &mut section.entries));
-            section.entries.iter().for_each(|g| sampled[g.about.0 as usize] += 1);
+            for b in section.blocks.iter() {
+                empty.hear(b, section.base, u32::MAX, &mut section.entries);
+            }
+            for g in section.entries.iter() {
+                sampled[g.about.0 as usize] += 1;
+            }
             let filled = nodes.draw(&mut rng, Some(60), &mut entries);
-            entries[..filled].iter().for_each(|g| drawn[g.about.0 as usize] += 1);
+            for g in entries[..filled].iter() {
+                drawn[g.about.0 as usize] += 1;
+            }
         }
         assert_eq!(sampled.map(|times| times > 0), std::array::from_fn(|r| r >= 50 && r != 60));
         let is_close = |(a, b): (u32, u32), percent: u32| a.abs_diff(b) * 100 <= b * percent;

@@ -75,8 +75,9 @@ impl Bus {
     pub fn link_connected(&mut self, cx: &mut Cx<'_>, host: &Host, r: RowIdx) {
         let pinged = self.nodes.heartbeat(r).ping_sent;
         self.row_mut(r).link_up = true;
-        let (meet, id, endpoint) =
-            (self.row(r).is(flag::MEET), self.row(r).id, self.row(r).endpoint);
+        let meet = self.row(r).is(flag::MEET);
+        let id = self.row(r).id;
+        let endpoint = self.row(r).endpoint;
         // A reconnection never resets the failure timer of a ping that is still unanswered.
         self.send_ping(cx, host, r, if meet { kind::MEET } else { kind::PING });
         if pinged != 0 {
@@ -101,8 +102,8 @@ impl Bus {
             return;
         }
         self.set_link(r, ConnId::NONE);
-        let (node, Endpoint { ip, cport, .. }) =
-            (self.row(r).id, cx.names.endpoint_of(self.row(r).endpoint));
+        let node = self.row(r).id;
+        let Endpoint { ip, cport, .. } = cx.names.endpoint_of(self.row(r).endpoint);
         cx.note(Level::Debug, || Fact::LinkRefused {
             node,
             ip: ip.unwrap_or(Ipv4Addr::UNSPECIFIED),
@@ -135,7 +136,8 @@ impl Bus {
     /// Records the node's inbound connection, or `NONE` if it was closed.
     fn set_inbound(&mut self, cx: &Cx<'_>, r: RowIdx, conn: ConnId) {
         let mut row = self.row_mut(r);
-        (row.inbound, row.inbound_ctime) = (conn, cx.now.ms());
+        row.inbound = conn;
+        row.inbound_ctime = cx.now.ms();
     }
 
     /// Binds an inbound link to the node that opened it, and closes that node's previous inbound
@@ -189,7 +191,8 @@ impl Bus {
     fn send_copy(&mut self, cx: &mut Cx<'_>, r: RowIdx, packet: &Packet) {
         let row = self.row(r);
         if row.link.is_some() && !row.is(flag::MYSELF | flag::HANDSHAKE) {
-            let (link, id) = (row.link, row.id);
+            let link = row.link;
+            let id = row.id;
             self.post(cx, link, id, Box::new(packet.clone()));
         }
     }
@@ -269,7 +272,8 @@ impl Bus {
             self.row_mut(s).slaveof = NO_ROW;
         }
         self.detach_from_master(r);
-        let (link, inbound) = (self.row(r).link, self.row(r).inbound);
+        let link = self.row(r).link;
+        let inbound = self.row(r).inbound;
         if link.is_some() {
             cx.close(link);
         }
@@ -362,7 +366,8 @@ impl Bus {
         self.row_mut(r).endpoint = endpoint;
         self.free_link(cx, r);
         self.set_flags(r, 0, flag::NOADDR);
-        let (node, e) = (self.row(r).id, cx.names.endpoint_of(endpoint));
+        let node = self.row(r).id;
+        let e = cx.names.endpoint_of(endpoint);
         let ip = e.ip.unwrap_or(Ipv4Addr::UNSPECIFIED);
         cx.emit(Fact::AddressUpdated { node, ip, port: e.port });
         if self.me().is(flag::SLAVE) && self.me().slaveof == r {

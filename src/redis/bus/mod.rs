@@ -242,7 +242,9 @@ impl Bus {
     /// Reseeds the random generators so that a cloned run can diverge from the original.
     pub(in crate::redis) fn branch(&mut self, salt: u64) {
         let all = [&mut self.rng_ping, &mut self.rng_election, &mut self.rng_name];
-        all.into_iter().for_each(|rng| rng.branch(salt));
+        for rng in all {
+            rng.branch(salt);
+        }
         self.rng_gossip.branch(salt);
     }
 
@@ -258,9 +260,11 @@ impl Bus {
     /// redis: deriveAnnouncedPorts, clusterUpdateMyselfIp, clusterUpdateMyselfFlags,
     /// clusterUpdateMyselfHostname @7.0.15
     fn update_myself(&mut self, cx: &mut Cx<'_>) {
-        let (rules, nodes) = (&cx.rules.cluster, &mut self.nodes);
+        let rules = &cx.rules.cluster;
+        let nodes = &mut self.nodes;
         nodes.percent = self.conf.set_number(GOSSIP_SHARE).unwrap_or(rules.gossip_percent);
-        (nodes.is_consecutive, nodes.has_odds) = (rules.gossip_consecutive, false);
+        nodes.is_consecutive = rules.gossip_consecutive;
+        nodes.has_odds = false;
         self.derive_my_endpoint(cx);
         let (set, clear) = if self.conf.cluster_replica_no_failover {
             (flag::NOFAILOVER, 0)

@@ -33,7 +33,8 @@ pub mod flag {
     /// The flags and their names in CLUSTER NODES, in the order in which they are printed.
     pub const NAMES: [(u16, &str); 8] = {
         let bits = [MYSELF, MASTER, SLAVE, PFAIL, FAIL, HANDSHAKE, NOADDR, NOFAILOVER];
-        let (mut all, mut i) = ([(0, ""); 8], 0);
+        let mut all = [(0, ""); 8];
+        let mut i = 0;
         while i < all.len() {
             all[i] = (bits[i], crate::text::NodeFlags::NAMES[i]);
             i += 1;

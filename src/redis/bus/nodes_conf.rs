@@ -144,7 +144,8 @@ impl NodesImage {
                 Err(format!("{name} is not a node id: it must consist of 40 hexadecimal digits"))
             }
         };
-        let (mut image, mut ids) = (NodesImage::default(), Vec::new());
+        let mut image = NodesImage::default();
+        let mut ids = Vec::new();
         for line in &found.nodes {
             ids.push((node(line.name)?, line.master.map_or(Ok(NodeId::NONE), &mut node)?));
             for open in &line.open {
@@ -160,7 +161,9 @@ impl NodesImage {
             image.tells_shards |= shard.is_some();
             let ip = (!line.ip.is_empty()).then(|| address::host(&line.ip));
             let mut slots = SlotSet::EMPTY;
-            line.slots.iter().for_each(|&(first, last)| slots.insert_range(first..=last));
+            for &(first, last) in line.slots.iter() {
+                slots.insert_range(first..=last);
+            }
             let flags = line.flags.to_string();
             let has = |name: &str| flags.split(',').any(|flag| flag == name);
             image.nodes.push(NodeLine {
@@ -183,8 +186,8 @@ impl NodesImage {
             });
         }
         if let Some(vars) = found.vars {
-            (image.current_epoch, image.last_vote_epoch) =
-                (vars.current_epoch, vars.last_vote_epoch);
+            image.current_epoch = vars.current_epoch;
+            image.last_vote_epoch = vars.last_vote_epoch;
         }
         Ok(image)
     }
@@ -222,8 +225,12 @@ impl NodeLine {
         }
         let flags = flags_text(self.flags);
         let link = if self.connected { "connected" } else { "disconnected" };
-        let (id, sent, received) = (names.node_name(self.id), self.ping_sent, self.pong_received);
-        let (port, cport, epoch) = (e.port, e.cport, self.config_epoch);
+        let id = names.node_name(self.id);
+        let sent = self.ping_sent;
+        let received = self.pong_received;
+        let port = e.port;
+        let cport = e.cport;
+        let epoch = self.config_epoch;
         let mut out = String::with_capacity(192);
         // Writing to a string never fails.
         let _ = write!(
@@ -244,7 +251,9 @@ impl NodeLine {
             // A slot that is both migrating and importing is shown as migrating.
             items.sort_by_key(|(s, _)| *s);
             items.dedup_by_key(|(s, _)| *s);
-            items.iter().for_each(|(_, t)| out.push_str(t));
+            for (_, t) in items.iter() {
+                out.push_str(t);
+            }
         }
         out
     }

@@ -74,7 +74,9 @@ impl Bus {
     /// valkey: clusterMoveNodeSlots @9.0.0
     pub(super) fn replace_in_open_slots(&mut self, old: NodeId, new: NodeId) {
         for open in [&mut self.migrating_to, &mut self.importing_from] {
-            open.iter_mut().filter(|(_, node)| **node == old).for_each(|(_, node)| *node = new);
+            for (_, node) in open.iter_mut().filter(|(_, node)| **node == old) {
+                *node = new;
+            }
         }
     }
 }

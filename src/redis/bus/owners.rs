@@ -57,7 +57,8 @@ impl SlotOwners {
         mut changed: impl FnMut(RangeInclusive<u16>, Option<NodeId>),
     ) {
         for range in slots.ranges() {
-            let (mut gained, mut left) = (0, 0);
+            let mut gained = 0;
+            let mut left = 0;
             for (run, old) in self.runs_of(range.clone()).filter(|&(_, old)| old != to) {
                 let count = run.end() - run.start() + 1;
                 (gained, left) =
@@ -73,7 +74,8 @@ impl SlotOwners {
     }
     /// Assigns a range of slots to one node, as a single run.
     fn set(&mut self, range: RangeInclusive<u16>, to: NodeId) {
-        let (first, next) = (*range.start(), range.end() + 1);
+        let first = *range.start();
+        let next = range.end() + 1;
         let from = self.runs.partition_point(|run| run.0 < first);
         let mut until = self.runs.partition_point(|run| run.0 < next);
         let mut rest = Some((next, self.runs[until - 1].1)).filter(|_| next < SLOTS);
@@ -99,14 +101,17 @@ mod tests {
     #[test]
     fn runs_match_a_table_of_all_slots() {
         let mut rng = Rng::named(1, "owners");
-        let (mut owners, mut table) = (SlotOwners::default(), vec![None; usize::from(SLOTS)]);
+        let mut owners = SlotOwners::default();
+        let mut table = vec![None; usize::from(SLOTS)];
         for _ in 0..500 {
             let first = rng.below(SLOTS.into()) as u16;
             let last = first.saturating_add(rng.below(2000) as u16).min(SLOTS - 1);
             let to = Some(NodeId(rng.below(4))).filter(|n| n.0 < 3);
             let mut lost = vec![None; usize::from(SLOTS)];
             owners.assign(&SlotSet::from_range(first..=last), to, |run, old| {
-                run.for_each(|slot| lost[usize::from(slot)] = Some(old));
+                for slot in run {
+                    lost[usize::from(slot)] = Some(old);
+                }
             });
             for slot in first..=last {
                 let owner = &mut table[usize::from(slot)];

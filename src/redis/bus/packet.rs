@@ -152,15 +152,21 @@ impl Bus {
     /// redis: clusterBuildMessageHdr @7.0.15
     #[inline(always)] // on the hot path of `send_ping_on`
     pub(super) fn fill_header(&self, cx: &Cx<'_>, host: &Host, kind: u16, p: &mut Packet) {
-        let (rules, me) = (&cx.rules.cluster, self.me());
+        let rules = &cx.rules.cluster;
+        let me = self.me();
         let my_master = self.row(self.my_master_or_me());
         let is_heartbeat = kind::is_heartbeat(kind);
-        (p.kind, p.sender, p.current_epoch, p.offset) =
-            (kind, me.id, self.current_epoch, self.offset(host));
+        p.kind = kind;
+        p.sender = me.id;
+        p.current_epoch = self.current_epoch;
+        p.offset = self.offset(host);
         p.flags = me.flags | if me.master_failed { flag::MASTER_FAILED } else { 0 };
-        (p.myip, p.port, p.cport) = (self.announced.ip, self.announced.port, self.announced.cport);
+        p.myip = self.announced.ip;
+        p.port = self.announced.port;
+        p.cport = self.announced.cport;
         p.slaveof = if me.slaveof == NO_ROW { NodeId::NONE } else { self.row(me.slaveof).id };
-        (p.slots, p.config_epoch) = (my_master.slots, my_master.config_epoch);
+        p.slots = my_master.slots;
+        p.config_epoch = my_master.config_epoch;
         if me.rare.is_some() || p.hostname.is_some() {
             p.hostname.clone_from(&me.rare().hostname);
         }

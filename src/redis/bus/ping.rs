@@ -178,16 +178,20 @@ impl Bus {
             count += usize::from(is_accepted);
         }
         if self.nodes.is_large() {
-            picks.iter().for_each(|&r| self.nodes.prefetch(r));
+            for &r in picks.iter() {
+                self.nodes.prefetch(r);
+            }
             self.prefetch_gossip();
         }
-        let (mut oldest, mut r) = (u64::MAX, NO_ROW);
+        let mut oldest = u64::MAX;
+        let mut r = NO_ROW;
         for pick in picks {
             let Heartbeat { ping_sent, pong_received } = self.nodes.heartbeat(pick);
             let may_ping =
                 |row: &Row| row.link.is_some() && !row.is(flag::MYSELF | flag::HANDSHAKE);
             if pong_received < oldest && ping_sent == 0 && may_ping(self.row(pick)) {
-                (oldest, r) = (pong_received, pick);
+                oldest = pong_received;
+                r = pick;
             }
         }
         if r != NO_ROW {
@@ -217,7 +221,8 @@ impl Bus {
         }
         let Heartbeat { ping_sent, pong_received } = self.nodes.heartbeat(r);
         let pinged = ping_sent != 0;
-        let (ping_delay, data_delay) = (since(ping_sent), since(row.data_received));
+        let ping_delay = since(ping_sent);
+        let data_delay = since(row.data_received);
         if pinged
             && row.link.is_some()
             && since(row.link_ctime) > nt

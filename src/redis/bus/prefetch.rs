@@ -29,7 +29,8 @@ impl Bus {
     /// Prefetches what the next gossip section is made from.
     #[inline]
     pub(super) fn prefetch_gossip(&self) {
-        let (sampler, times) = (&self.nodes.sampler, self.nodes.recent.blocks());
+        let sampler = &self.nodes.sampler;
+        let times = self.nodes.recent.blocks();
         sampler.each_block(self.rng_gossip.clone().u64(), self.nodes.wanted(), |block| {
             prefetch_index(&sampler.odds, block);
             prefetch_index(times, block);
@@ -42,30 +43,25 @@ impl Bus {
     #[inline]
     pub(crate) fn prefetch_rest(&self, tag: u32, packet: &Packet) {
         let Some(section) = packet.gossip() else { return };
-        section
-            .blocks
-            .iter()
-            .for_each(|b| prefetch_index(self.nodes.recent.blocks(), b.index as usize));
+        for b in section.blocks.iter() {
+            prefetch_index(self.nodes.recent.blocks(), b.index as usize);
+        }
         self.prefetch_master(ME);
         let Some(LinkTag::In(r) | LinkTag::Out(r)) = LinkTag::unpack(tag) else {
             return self.find(packet.sender).into_iter().for_each(|r| self.nodes.prefetch_row(r));
         };
         self.prefetch_master(r);
         if !section.entries.is_empty() {
-            self.nodes
-                .reports
-                .reporters
-                .get(usize::from(r))
-                .into_iter()
-                .for_each(|all| prefetch_all(all));
+            if let Some(all) = self.nodes.reports.reporters.get(usize::from(r)) {
+                prefetch_all(all);
+            }
         }
     }
 
     #[inline]
     fn prefetch_master(&self, r: RowIdx) {
-        self.rows()
-            .get(usize::from(r))
-            .into_iter()
-            .for_each(|row| self.nodes.prefetch_row(row.slaveof));
+        if let Some(row) = self.rows().get(usize::from(r)) {
+            self.nodes.prefetch_row(row.slaveof);
+        }
     }
 }

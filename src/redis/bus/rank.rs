@@ -13,7 +13,8 @@ impl Bus {
     ///
     /// redis: clusterGetSlaveRank @7.0.15
     pub(super) fn replica_rank(&self, cx: &Cx<'_>, host: &Host) -> u32 {
-        let (me, mine) = (self.me(), self.offset(host));
+        let me = self.me();
+        let mine = self.offset(host);
         if me.slaveof == NO_ROW {
             return 0;
         }
@@ -33,8 +34,8 @@ impl Bus {
         if !cx.rules.cluster.ranks_failed_masters {
             return 0;
         }
-        let (now, valid) =
-            (cx.now.ms(), self.node_timeout * u64::from(self.conf.cluster_replica_validity_factor));
+        let now = cx.now.ms();
+        let valid = self.node_timeout * u64::from(self.conf.cluster_replica_validity_factor);
         let mine = cx.names.node_name(self.shard(ME));
         let goes_first = |r: &RowIdx| {
             let row = self.row(*r);
@@ -65,13 +66,15 @@ impl Bus {
         let delay = rules.election_delay_ms(self.node_timeout);
         let added = |new: u32, old: u32, each: u64| (i64::from(new) - i64::from(old)) * each as i64;
 
-        let (old, rank) = (self.election.rank, self.replica_rank(cx, host));
+        let old = self.election.rank;
+        let rank = self.replica_rank(cx, host);
         if rank > old || rank < old && rules.rank_tie == RankTie::NodeId {
             self.election.rank = rank;
             let added_ms = added(rank, old, delay.per_rank);
             self.postpone(cx, added_ms, Fact::RankUpdated { rank, added_ms });
         }
-        let (old, rank) = (self.election.shard_rank, self.shard_rank(cx));
+        let old = self.election.shard_rank;
+        let rank = self.shard_rank(cx);
         if rank != old {
             self.election.shard_rank = rank;
             let added_ms = added(rank, old, delay.per_master);

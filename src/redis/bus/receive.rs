@@ -87,7 +87,9 @@ impl Bus {
                 self.receive_update(cx, *node, *config_epoch, *slots);
             }
             Body::Refusal { epoch, of_epoch } => {
-                sender.into_iter().for_each(|r| self.receive_refusal(cx, r, *epoch, *of_epoch));
+                if let Some(r) = sender {
+                    self.receive_refusal(cx, r, *epoch, *of_epoch);
+                }
             }
             Body::Empty => {
                 let Some(r) = sender else { return };
@@ -139,7 +141,9 @@ impl Bus {
                 self.todo |= todo::SAVE_CONFIG;
             } else if self.row(link_row).id != p.sender {
                 let row = self.row(link_row);
-                let (node, age, flags) = (row.id, now.saturating_sub(row.ctime), row.flags);
+                let node = row.id;
+                let age = now.saturating_sub(row.ctime);
+                let flags = row.flags;
                 cx.note(Level::Debug, || Fact::WrongNode { node, age_ms: age, flags });
                 self.set_flags(link_row, flag::NOADDR, 0);
                 self.row_mut(link_row).endpoint = super::super::registry::EndpointId::NOWHERE;

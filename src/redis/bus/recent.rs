@@ -98,7 +98,9 @@ impl RecentPongs {
 
     #[inline]
     pub fn remove(&mut self, node: ProfileId) {
-        self.codes.get_mut(node.0 as usize).into_iter().for_each(|code| *code = UNLISTED);
+        if let Some(code) = self.codes.get_mut(node.0 as usize) {
+            *code = UNLISTED;
+        }
     }
 
     /// Advances the times of listed nodes from gossip, up to the first entry that needs more than
@@ -106,7 +108,9 @@ impl RecentPongs {
     /// after `latest`. Returns the rest of the section, beginning with that entry.
     #[inline]
     pub fn advance<'a>(&mut self, mut section: &'a [Gossip], latest: u32) -> &'a [Gossip] {
-        let (base, last, codes) = (self.base, self.last_code(latest), &mut self.codes[..]);
+        let base = self.base;
+        let last = self.last_code(latest);
+        let codes = &mut self.codes[..];
         while let [g, rest @ ..] = section
             && let Some(code) = codes.get_mut(g.about.0 as usize)
         {
@@ -135,7 +139,8 @@ impl RecentPongs {
     #[inline]
     pub fn tell(&self, index: usize, picked: Lanes, mut unlisted: impl FnMut(ProfileId)) -> Block {
         let own = self.blocks().get(index).unwrap_or(&[UNLISTED; LANES]);
-        let (mut codes, mut missing) = ([UNLISTED; LANES], [0; LANES]);
+        let mut codes = [UNLISTED; LANES];
+        let mut missing = [0; LANES];
         for lane in 0..LANES {
             codes[lane] = picked[lane] & (own[lane] % FROZEN);
             missing[lane] = picked[lane] & mask(own[lane] == UNLISTED);
@@ -149,9 +154,11 @@ impl RecentPongs {
     #[inline]
     pub fn hear(&mut self, block: &Block, base: u32, latest: u32, news: &mut Vec<Gossip>) {
         let last = if base == self.base { self.last_code(latest) as u8 } else { NEVER };
-        let (mut spare, mut is_news) = ([UNLISTED; LANES], [0; LANES]);
+        let mut spare = [UNLISTED; LANES];
+        let mut is_news = [0; LANES];
         let own = self.codes.as_chunks_mut().0.get_mut(block.index as usize).unwrap_or(&mut spare);
-        let (mut codes, new) = (*own, block.codes);
+        let mut codes = *own;
+        let new = block.codes;
         for lane in 0..LANES {
             is_news[lane] = mask((codes[lane] < new[lane].min(FIRST)) | (new[lane] > last));
             codes[lane] = codes[lane].max(new[lane] & !is_news[lane]);
@@ -241,11 +248,12 @@ mod tests {
         let mut rng = Rng::named(1, "blocks");
         // The sender's clock agrees, is a little ahead, or is so far off that its window differs.
         for senders_time in [NOW, NOW + 3, NOW - 70, NOW + 70].repeat(100) {
-            let (sender, mut by_block) =
-                (random_list(&mut rng, senders_time), random_list(&mut rng, NOW));
+            let sender = random_list(&mut rng, senders_time);
+            let mut by_block = random_list(&mut rng, NOW);
             let mut by_entry = by_block.clone();
             let picked: Lanes = std::array::from_fn(|_| mask(rng.below(2) == 0));
-            let (mut unlisted, mut news) = (Vec::new(), Vec::new());
+            let mut unlisted = Vec::new();
+            let mut news = Vec::new();
             by_block.hear(
                 &sender.tell(0, picked, |node| unlisted.push(node)),
                 sender.base,

@@ -246,7 +246,8 @@ impl Bus {
         if cx.rules.cluster.demotion == Demotion::New && self.row(old).numslots > 0 {
             let slots = cx.names.slots(self.row(old).slots).clone();
             self.assign_slots(cx, &slots, Some(new));
-            let (to, from) = (self.row(new).id, self.row(old).id);
+            let to = self.row(new).id;
+            let from = self.row(old).id;
             cx.emit(Fact::SlotsMoved { to, from, count: slots.len() });
         }
         if cx.rules.cluster.setslot_replicated && cx.rules.cluster.demotion == Demotion::New {

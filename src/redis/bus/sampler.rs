@@ -30,7 +30,8 @@ const PRIMES: [usize; 8] = [65_537, 70_001, 80_021, 90_001, 100_003, 110_017, 12
 impl Sampler {
     #[inline]
     pub fn set(&mut self, node: ProfileId, odds: u8) {
-        let (block, lane) = (node.0 as usize / LANES, node.0 as usize % LANES);
+        let block = node.0 as usize / LANES;
+        let lane = node.0 as usize % LANES;
         if block < self.odds.len() || odds > 0 {
             self.odds.resize(self.odds.len().max(block + 1), [0; LANES]);
             self.total += usize::from(odds);
@@ -45,15 +46,16 @@ impl Sampler {
     /// Calls `f` with the index of each block that a section of `wanted` nodes covers.
     #[inline(always)]
     pub fn each_block(&self, random: u64, wanted: usize, mut f: impl FnMut(usize)) {
-        let (all, total) = (self.odds.len() - self.unused, self.total);
+        let all = self.odds.len() - self.unused;
+        let total = self.total;
         if total == 0 {
             return;
         }
         // Rounding at random keeps the average right.
         let count =
             (all as u64 * wanted as u64 * 256 + scale(random as u32, total) as u64) / total as u64;
-        let (mut block, step) =
-            (scale((random >> 32) as u32, all), PRIMES[random as usize % PRIMES.len()] % all);
+        let mut block = scale((random >> 32) as u32, all);
+        let step = PRIMES[random as usize % PRIMES.len()] % all;
         for _ in 0..all.min(count as usize) {
             f(self.unused + block);
             block = (block + step).min((block + step).wrapping_sub(all));
@@ -70,10 +72,13 @@ impl Sampler {
         wanted: usize,
         mut mention: impl FnMut(usize, Lanes),
     ) -> u32 {
-        let (random, mut noise) = (rng.u64(), rng.u64());
+        let random = rng.u64();
+        let mut noise = rng.u64();
         self.each_block(random, wanted, |block| {
             noise = noise.wrapping_mul(PRIMES[0] as u64);
-            let (first, odds, mut picked) = ((noise >> 56) as u8, self.odds[block], [0; LANES]);
+            let first = (noise >> 56) as u8;
+            let odds = self.odds[block];
+            let mut picked = [0; LANES];
             for lane in 0..LANES {
                 picked[lane] =
                     mask(first.wrapping_add(STRIDE.wrapping_mul(lane as u8)) < odds[lane]);

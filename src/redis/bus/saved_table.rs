@@ -142,7 +142,8 @@ impl Bus {
         }
         table.recent.clone_from(&self.nodes.recent);
         (table.migrating, table.importing) = self.open_slots();
-        (table.current_epoch, table.last_vote_epoch) = (self.current_epoch, self.last_vote_epoch);
+        table.current_epoch = self.current_epoch;
+        table.last_vote_epoch = self.last_vote_epoch;
         table.tells_shards = tells_shards;
         self.saved.insert(shared).clone()
     }

@@ -51,7 +51,9 @@ impl Bus {
     ) -> Dur {
         let new_owner = to.map(|r| self.row(r).id);
         let mut lost: BTreeMap<NodeId, SlotSet> = BTreeMap::new();
-        let (mut gained, mut losses, mut moved) = (SlotSet::EMPTY, 0, 0);
+        let mut gained = SlotSet::EMPTY;
+        let mut losses = 0;
+        let mut moved = 0;
         self.owners.assign(slots, new_owner, |run, old| {
             let count = run.end() - run.start() + 1;
             moved += count;
@@ -177,12 +179,14 @@ impl Bus {
         }
         let my_master = if self.me().is_master() { ME } else { self.me().slaveof };
         let cur = if my_master == NO_ROW { NodeId::NONE } else { self.row(my_master).id };
-        let (me, from) = (self.me().id, self.row(sender).id);
+        let me = self.me().id;
+        let from = self.row(sender).id;
         let claimed = cx.names.slots(claim).clone();
         let bound = cx.names.slots(self.row(sender).slots).clone();
         let mut taken = SlotSet::EMPTY;
         let mut dirty = Vec::new();
-        let (mut ours, sender_slots) = (0, claimed.len());
+        let mut ours = 0;
+        let sender_slots = claimed.len();
         let mut last_loser = NodeId::NONE;
         let new = claimed.without(&bound);
 
@@ -296,7 +300,8 @@ impl Bus {
 
     /// Sends `to` an UPDATE with the slots of `owner`.
     pub(super) fn send_update(&mut self, cx: &mut Cx<'_>, host: &Host, to: RowIdx, owner: RowIdx) {
-        let (sender, about) = (self.row(to).id, self.row(owner).id);
+        let sender = self.row(to).id;
+        let about = self.row(owner).id;
         cx.note(Level::Debug, || Fact::UpdateSent { to: sender, about });
         let link = self.row(to).link;
         if !link.is_some() {
@@ -345,7 +350,8 @@ impl Bus {
     ///
     /// redis: clusterHandleConfigEpochCollision @7.0.15
     pub(super) fn resolve_collision(&mut self, cx: &mut Cx<'_>, s: RowIdx) {
-        let (mine, theirs) = (cx.names.node_name(self.me().id), cx.names.node_name(self.row(s).id));
+        let mine = cx.names.node_name(self.me().id);
+        let theirs = cx.names.node_name(self.row(s).id);
         if theirs <= mine {
             return;
         }

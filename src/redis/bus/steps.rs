@@ -141,7 +141,8 @@ impl Steps {
     ) -> Vec<String> {
         let bus = self.bus.as_mut().expect("a script begins with a cluster");
         let mut cx = self.rig.cx();
-        (self.host.mstime, self.host.unixtime) = (cx.now.ms(), cx.now.unix());
+        self.host.mstime = cx.now.ms();
+        self.host.unixtime = cx.now.unix();
         if self.host.repl_connected {
             self.host.repl_last_io = self.host.unixtime;
         }
@@ -153,7 +154,8 @@ impl Steps {
                     match order {
                         Order::UpdateState => bus.update_state(&mut cx),
                         Order::Follow { .. } => {
-                            (self.host.has_masterhost, self.host.repl_connected) = (true, false)
+                            self.host.has_masterhost = true;
+                            self.host.repl_connected = false;
                         }
                         Order::Lead => self.host.has_masterhost = false,
                         _ => {}
@@ -255,7 +257,9 @@ impl Steps {
             self.peers[i].epoch = 1 + master.unwrap_or(i) as u64;
         }
         let mut conf = Config::default();
-        (conf.port, conf.cluster_port, conf.cluster_node_timeout) = (PORT, CPORT, 5000);
+        conf.port = PORT;
+        conf.cluster_port = CPORT;
+        conf.cluster_node_timeout = 5000;
         let replica = self.peers[0].of.is_some();
         self.host = Host { has_masterhost: replica, repl_connected: replica, ..Host::default() };
         self.bus = Some(Bus::load(&mut self.rig.cx(), conf.into(), &image));
@@ -272,7 +276,8 @@ impl Steps {
     /// Runs the cron for the given time. Peers answer unless they are silent. Returns all events
     /// except heartbeats and new connections, each with its time.
     fn run(&mut self, time: Dur) -> Vec<String> {
-        let (from, mut lines) = (self.rig.now, Vec::new());
+        let from = self.rig.now;
+        let mut lines = Vec::new();
         while self.rig.now < from + time {
             self.rig.now += Dur::ms(100);
             let mut seen = self.turn(Bus::cron);
@@ -338,8 +343,12 @@ impl Steps {
     /// packets.
     fn packet(&mut self, from: usize, what: &str, words: &[&str]) -> Vec<String> {
         let number = kind::names().position(|name| name == what).expect("a kind of packet") as u16;
-        let (mut about, mut body_epoch, mut body_slots) = (None, 0, SlotSet::EMPTY);
-        let (mut mflags, mut gossip, mut of_epoch) = (0, Vec::new(), false);
+        let mut about = None;
+        let mut body_epoch = 0;
+        let mut body_slots = SlotSet::EMPTY;
+        let mut mflags = 0;
+        let mut gossip = Vec::new();
+        let mut of_epoch = false;
         for word in words {
             let Some((key, value)) = word.split_once('=') else {
                 match *word {
@@ -367,12 +376,13 @@ impl Steps {
                     self.peers[from].forgotten = Some(node);
                 }
                 node => {
-                    let (other, now) = (self.peer(node), self.rig.cx().now.unix() as u32);
+                    let other = self.peer(node);
+                    let now = self.rig.cx().now.unix() as u32;
                     let failing =
                         flag::NAMES.iter().find(|(_, name)| *name == value).map_or(0, |f| f.0);
                     let endpoint = Endpoint { ip: Some(address(other)), port: PORT, cport: CPORT };
-                    let (node, endpoint) =
-                        (self.peers[other].id, self.rig.names.endpoint(endpoint));
+                    let node = self.peers[other].id;
+                    let endpoint = self.rig.names.endpoint(endpoint);
                     gossip.push(Gossip {
                         about: self.rig.names.profile(Profile {
                             node,
@@ -502,7 +512,8 @@ impl Steps {
                 self.turn(|bus, cx, _| assert!(bus.set_my_master(cx, row), "it has no slots"))
             }
             ["SETSLOT", slot, who] => {
-                let (slot, row) = (slot.parse().expect("a slot"), self.row(self.peer(who)));
+                let slot = slot.parse().expect("a slot");
+                let row = self.row(self.peer(who));
                 self.turn(|bus, cx, host| bus.assign_slot(cx, host, slot, row, false))
             }
             ["config", name, value] => {
@@ -586,7 +597,8 @@ impl Steps {
         match &packet.body {
             Body::Fail(node) => text += &format!(" {}", self.rig.names.nick(*node)),
             Body::Update { node, config_epoch, slots } => {
-                let (node, slots) = (self.rig.names.nick(*node), self.rig.names.slots(*slots));
+                let node = self.rig.names.nick(*node);
+                let slots = self.rig.names.slots(*slots);
                 text += &format!(" {node} epoch={config_epoch} slots={slots}");
             }
             Body::Gossip(section) => {
@@ -608,10 +620,10 @@ impl Steps {
             text += if packet.mflags & bit != 0 { word } else { "" };
         }
         if self.shows_gossip {
-            packet.gossip().into_iter().flat_map(|section| &section.entries).for_each(|g| {
+            for g in packet.gossip().into_iter().flat_map(|section| &section.entries) {
                 text +=
                     &format!(" {}", self.rig.names.nick(self.rig.names.profile_of(g.about).node))
-            });
+            }
         }
         if self.shows_lengths {
             text += &format!(" of {} bytes", packet.wire_len());

@@ -136,7 +136,8 @@ impl NodeTable {
     fn store_heartbeat(&mut self, r: RowIdx, heartbeat: Heartbeat) {
         self.heartbeats[usize::from(r)] = heartbeat;
         self.mark_unsaved(r);
-        let (row, profile) = (self.row(r), self.profiles[usize::from(r)]);
+        let row = self.row(r);
+        let profile = self.profiles[usize::from(r)];
         let is_other = row.id.is_some() && r != ME;
         let is_pinged = heartbeat.ping_sent != 0;
         let is_healthy =
@@ -194,7 +195,9 @@ impl NodeTable {
         let mut rows = self.irregular.to_vec();
         // The first test saves loading an empty set.
         let is_linked = |r: &&RowIdx| !self.has_unlinked() || !self.unlinked.has(**r);
-        rows.iter().filter(is_linked).for_each(|&r| self.prefetch(r));
+        for &r in rows.iter().filter(is_linked) {
+            self.prefetch(r);
+        }
         rows.retain(|&r| {
             let heartbeat = self.heartbeat(r);
             if heartbeat.ping_sent == 0 && u64::from(heartbeat.second()) * 1000 >= since {
@@ -310,8 +313,9 @@ impl NodeTable {
     pub(super) fn drop_reports_without_vote(&mut self) {
         if std::mem::take(&mut self.voter_lost) {
             let rows = (0..).zip(&self.rows);
-            rows.filter(|(_, row)| !row.may_vote())
-                .for_each(|(by, _)| self.reports.forget_reporter(by));
+            for (by, _) in rows.filter(|(_, row)| !row.may_vote()) {
+                self.reports.forget_reporter(by);
+            }
         }
     }
 
@@ -357,7 +361,9 @@ impl NodeTable {
                     &mut self.unlinked,
                     &mut self.changed,
                 ];
-                sets.into_iter().for_each(|set| set.grow(self.rows.len()));
+                for set in sets {
+                    set.grow(self.rows.len());
+                }
                 self.rows.len() as RowIdx - 1
             }
         };
@@ -444,7 +450,8 @@ impl Drop for RowMut<'_> {
         if let Some(master) = before.master() {
             table.replicas[master] -= 1;
         }
-        let (new, old) = (after.voters(), before.voters());
+        let new = after.voters();
+        let old = before.voters();
         table.voters.all = table.voters.all + new.all - old.all;
         table.voters.reachable = table.voters.reachable + new.reachable - old.reachable;
         table.voters.failed = table.voters.failed + new.failed - old.failed;
@@ -489,7 +496,8 @@ impl Bus {
     #[inline]
     pub(super) fn set_link(&mut self, r: RowIdx, conn: ConnId) {
         let row = self.nodes.plain_row_mut(r);
-        (row.link, row.link_up) = (conn, false);
+        row.link = conn;
+        row.link_up = false;
         self.nodes.update_sets(r);
     }
 
@@ -576,7 +584,9 @@ impl Bus {
         self.nodes.dict.remove(r);
         self.nodes.reordered();
         let mut row = self.row_mut(r);
-        (row.id, row.flags, row.slaveof) = (NodeId::NONE, 0, NO_ROW);
+        row.id = NodeId::NONE;
+        row.flags = 0;
+        row.slaveof = NO_ROW;
         drop(row);
         self.nodes.reports.clear(r);
         self.nodes.free.push(r);
@@ -611,14 +621,17 @@ mod tests {
 
     #[test]
     fn finds_silent_nodes_even_after_the_clock_was_set_back() {
-        let (mut table, mut names) = (NodeTable::new(1, false), Rng::named(1, "names"));
+        let mut table = NodeTable::new(1, false);
+        let mut names = Rng::named(1, "names");
         for i in 0..5 {
             table.add(NodeId(i), NodeName::random(&mut names), Row::new(0));
         }
         let mut registry = Registry::default();
         table.intern_profiles(&mut registry);
         let mut silent = |heard: &[(RowIdx, u64)], since: u64| {
-            heard.iter().for_each(|&(r, at)| table.set_heartbeat(r, 0, at));
+            for &(r, at) in heard.iter() {
+                table.set_heartbeat(r, 0, at);
+            }
             let mut all = table.silent(&registry, since);
             all.sort_unstable();
             all

@@ -35,7 +35,8 @@ impl Syntax {
     /// Parses arguments up to their group's closing bracket or the end of the text. Also returns
     /// their names joined together.
     fn arguments(&mut self) -> (String, Vec<Value>) {
-        let (mut names, mut all) = (Vec::new(), Vec::new());
+        let mut names = Vec::new();
+        let mut all = Vec::new();
         while !self.rest.is_empty() && !self.eat(")") && !self.eat("}") {
             let (name, argument) = self.argument();
             names.push(name);
@@ -51,7 +52,9 @@ impl Syntax {
             |word: &str| !word.is_empty() && !word.contains(|c: char| c.is_ascii_lowercase());
         let optional = self.eat("[");
         let mut name = self.word();
-        let (mut token, mut parts, mut key) = (None, None, None);
+        let mut token = None;
+        let mut parts = None;
+        let mut key = None;
         let introduces = |rest: &str| {
             let next = rest.strip_prefix(' ').and_then(|rest| rest.chars().next());
             next.is_some_and(|c| c.is_ascii_lowercase() || c == '(' || c == '{')

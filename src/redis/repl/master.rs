@@ -85,7 +85,8 @@ impl Repl {
     /// Returns the log message explaining why a partial resynchronisation is impossible, or `None`
     /// if it is possible.
     fn why_not_partial(&self, id: &[u8], from: i64, addr: &str) -> Option<String> {
-        let (mine, second) = (replid_text(&self.replid), replid_text(&self.replid2));
+        let mine = replid_text(&self.replid);
+        let second = replid_text(&self.replid2);
         let asked = String::from_utf8_lossy(id);
         let is = |other: &str| asked.eq_ignore_ascii_case(other);
         if !(is(&mine) || is(&second) && from <= self.second_offset) {
@@ -132,7 +133,8 @@ impl Repl {
             self.replicas.push(ReplicaLink { state: ReplicaState::WaitRdbChannel, ..link });
             return Psync::Accepted;
         }
-        let (eof_capable, may_join) = (link.eof_capable, !link.is_rdb_channel());
+        let eof_capable = link.eof_capable;
+        let may_join = !link.is_rdb_channel();
         self.replicas.push(link);
         match child {
             Some(Job::Disk) if may_join => self.join(cx),
@@ -209,7 +211,8 @@ impl Repl {
         for r in
             self.replicas.iter_mut().filter(|r| channels.contains(&Channel::Rdb { main: r.conn }))
         {
-            (r.state, r.next_offset) = (ReplicaState::SendBulkAndStream, next);
+            r.state = ReplicaState::SendBulkAndStream;
+            r.next_offset = next;
         }
         self.selected_db = None;
     }
@@ -252,7 +255,9 @@ impl Repl {
         let now = cx.now.unix();
         let is_done =
             |r: &mut ReplicaLink| r.state == ReplicaState::WaitBgsaveEnd && r.is_rdb_channel();
-        self.replicas.extract_if(.., is_done).for_each(|r| cx.close(r.conn));
+        for r in self.replicas.extract_if(.., is_done) {
+            cx.close(r.conn);
+        }
         for r in self.replicas.iter_mut().filter(|r| r.state == ReplicaState::WaitBgsaveEnd) {
             // Nothing may be sent after the EOF marker until the replica has acknowledged the
             // transfer.
@@ -284,7 +289,8 @@ impl Repl {
     /// deviates: replicas that are receiving files at the same time get their chunks in lockstep.
     pub fn send_file(&mut self, cx: &mut Cx<'_>) {
         let now = cx.now.unix();
-        let (mut conns, mut longest) = (Vec::new(), 0);
+        let mut conns = Vec::new();
+        let mut longest = 0;
         let mut begins = false;
         for r in self.replicas.iter_mut().filter(|r| r.state == ReplicaState::SendBulk) {
             let Some(file) = &r.file else { continue };
@@ -483,7 +489,8 @@ impl Repl {
         let limit = conf.client_output_buffer_limit.replica;
         let hard =
             if limit.hard_bytes > 0 { limit.hard_bytes.max(conf.repl_backlog_size) } else { 0 };
-        let (now, offset) = (cx.now.unix(), self.offset);
+        let now = cx.now.unix();
+        let offset = self.offset;
         let mut gone = Vec::new();
         for r in self.replicas.iter_mut().filter(|r| r.is_fed()) {
             let waits = (offset + 1 - r.next_offset).max(0) as u64;

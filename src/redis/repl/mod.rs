@@ -378,7 +378,8 @@ impl Repl {
     /// Appends a command to the backlog. The offset must already have been advanced past the
     /// command.
     fn keep(&mut self, command: Command) {
-        let (end, size) = (self.offset, self.backlog_size);
+        let end = self.offset;
+        let size = self.backlog_size;
         let Some(b) = &mut self.backlog else { return };
         b.push(end, command, size);
         if b.is_overfull(end, size) {

@@ -331,7 +331,8 @@ impl Repl {
             let swap = to_parser && conf.repl_diskless_load == DisklessLoad::SwapDb;
             let total = Some(part.total.unwrap_or(0));
             self.transfer = Transfer { begun: true, total, read: 0, to_parser, swap };
-            let (eof, bytes) = (part.total.is_none(), part.total.unwrap_or(0));
+            let eof = part.total.is_none();
+            let bytes = part.total.unwrap_or(0);
             cx.emit(Fact::SyncTransfer { eof, bytes, to_parser });
         }
         self.transfer.read += u64::from(part.len);
@@ -560,7 +561,8 @@ impl Repl {
 
     /// Records when data last arrived on the replication stream, in unix seconds.
     pub fn note_stream(&mut self, unix: u64) {
-        (self.transfer_last_io, self.last_io) = (unix, unix);
+        self.transfer_last_io = unix;
+        self.last_io = unix;
     }
 
     /// Advances the offset past a command from the master's stream, and forwards the command to

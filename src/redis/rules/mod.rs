@@ -81,14 +81,19 @@ impl Version {
         if valkey && matches!(rest, b"unstable") {
             return Some(Version::VALKEY_UNSTABLE);
         }
-        let (mut number, mut part, mut digits) = ([0; 3], 0, 0);
+        let mut number = [0; 3];
+        let mut part = 0;
+        let mut digits = 0;
         while let [byte, after @ ..] = rest {
             match *byte {
                 b'0'..=b'9' if digits < 3 => {
                     number[part] = number[part] * 10 + (*byte - b'0') as u32;
                     digits += 1;
                 }
-                b'.' if digits > 0 && part < 2 => (part, digits) = (part + 1, 0),
+                b'.' if digits > 0 && part < 2 => {
+                    part = part + 1;
+                    digits = 0;
+                }
                 _ => return None,
             }
             rest = after;
@@ -421,7 +426,8 @@ pub fn reference_markdown() -> String {
             |release: &str| format!("{release}: `{}`", Rules::of(since(release)).value(rule));
         let since: Vec<String> =
             ["redis-6.2"].iter().chain(rule.changes).map(|release| value(release)).collect();
-        let (takes, since) = (rule.takes(), since.join(", "));
+        let takes = rule.takes();
+        let since = since.join(", ");
         out.push_str(&format!(
             "| `{}` | {} | {takes} | {since} | {} |\n",
             rule.key, rule.doc, rule.source
@@ -462,7 +468,9 @@ mod tests {
             "valkey-8.0.0",
             "valkey-9.0.0",
         ];
-        let [nobody, old, new] = [Demotion::Nobody, Demotion::Old, Demotion::New];
+        let nobody = Demotion::Nobody;
+        let old = Demotion::Old;
+        let new = Demotion::New;
         assert_eq!(demotion.map(|v| rules(v).demotion), [nobody, new, new, nobody, old, new]);
         let checks = [
             "redis-7.2.4",
@@ -559,10 +567,11 @@ mod tests {
     /// keys appear only in tests.
     #[test]
     fn every_rule_has_a_test() {
-        let (mut tests, root) = (String::new(), Path::new(env!("CARGO_MANIFEST_DIR")));
-        ["src/redis", "src/scenario"]
-            .iter()
-            .for_each(|folder| texts(&root.join(folder), &mut tests));
+        let mut tests = String::new();
+        let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+        for folder in ["src/redis", "src/scenario"].iter() {
+            texts(&root.join(folder), &mut tests);
+        }
         let is_tested = |key: &str| tests.contains(key);
         let is_excused = |key: &str| UNSEEN.iter().any(|(unseen, _)| *unseen == key);
         let left: Vec<&str> =

@@ -23,7 +23,8 @@ pub struct Client {
 
 impl Sentinel {
     pub(super) fn accepted(&mut self, cx: &mut Cx<'_>, conn: ConnId, peer: Addr, trusted: bool) {
-        let (id, now) = (self.next_client, cx.now.unix());
+        let id = self.next_client;
+        let now = cx.now.unix();
         let authenticated = self.access.is_authenticated(&self.conf, self.ip, peer.ip, trusted);
         let client =
             Client { id, peer, since: now, last_io: now, authenticated, ..Client::default() };

@@ -22,7 +22,8 @@ impl Sentinel {
     /// redis: sentinelCheckSubjectivelyDown @7.0.15
     pub(super) fn check_subjectively_down(&mut self, cx: &mut Cx<'_>, x: InstanceId, now: Ms) {
         let instance = &self.instances[x];
-        let (id, down_after) = (instance.link, instance.down_after);
+        let id = instance.link;
+        let down_after = instance.down_after;
         let link = &self.links[id];
         let elapsed = self.silent_for(x, now);
         // Replace a connection that is open but gets no replies.
@@ -94,7 +95,8 @@ impl Sentinel {
     /// redis: sentinelCheckObjectivelyDown @7.0.15
     pub(super) fn check_objectively_down(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
         let group = &self.groups[g];
-        let (me, quorum) = (group.me, group.quorum);
+        let me = group.me;
+        let quorum = group.quorum;
         let master = &self.instances[me];
         let was = master.is(flag::O_DOWN);
         let agreeing =
@@ -146,7 +148,9 @@ impl Sentinel {
     pub(super) fn ask_others(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms, forced: bool) {
         let group = &self.groups[g];
         let master = &self.instances[group.me];
-        let (down, addr, because) = (master.is(flag::S_DOWN), master.addr, master.because);
+        let down = master.is(flag::S_DOWN);
+        let addr = master.addr;
+        let because = master.because;
         let announced = self.announced(group.me);
         let seeks_vote = group.state > State::None;
         if !down && cx.rules.sentinel.opinions_kept {
@@ -164,7 +168,8 @@ impl Sentinel {
                 continue;
             }
             let id = if seeks_vote { self.myid.clone() } else { "*".into() };
-            let (ip, port) = (address::shown(announced.ip), announced.port.to_string());
+            let ip = address::shown(announced.ip);
+            let port = announced.port.to_string();
             let epoch = self.current_epoch.to_string();
             let words = ["SENTINEL", "is-master-down-by-addr", &ip, &port, &epoch, &id];
             let before = cx.cause;
@@ -189,7 +194,8 @@ impl Sentinel {
         else {
             return;
         };
-        let (down, epoch) = (*down == 1, *epoch as u64);
+        let down = *down == 1;
+        let epoch = *epoch as u64;
         let peer = &mut self.instances[s];
         peer.peer.last_down_reply = now;
         match down {
@@ -232,7 +238,8 @@ impl Sentinel {
             .copied()
             .find(|&g| addr.is_some_and(|addr| self.master(g).is_at(addr)));
         let down = !self.tilt && found.is_some_and(|g| self.master(g).is(flag::S_DOWN));
-        let (mut leader, mut leader_epoch) = (None, 0);
+        let mut leader = None;
+        let mut leader_epoch = 0;
         if let Some(g) = found.filter(|_| candidate != "*") {
             let before = self.groups[g].leader_epoch;
             (leader, leader_epoch) = self.vote(cx, g, epoch, candidate);

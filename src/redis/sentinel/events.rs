@@ -13,7 +13,8 @@ impl Sentinel {
     pub(super) fn subject(&self, x: InstanceId) -> Subject {
         let instance = &self.instances[x];
         let group = &self.groups[instance.group];
-        let (at, master) = (place(self.announced(x)), place(self.announced(group.me)));
+        let at = place(self.announced(x));
+        let master = place(self.announced(group.me));
         Subject {
             kind: instance.kind,
             name: instance.name.clone(),
@@ -47,7 +48,8 @@ impl Sentinel {
     ) -> FactId {
         let event = SentinelEvent { event, about: about.map(|x| self.subject(x)), detail };
         if event.event.is_published() && !self.pubsub.is_empty() {
-            let (channel, message) = (event.event.name().into(), event.payload().into());
+            let channel = event.event.name().into();
+            let message = event.payload().into();
             self.pubsub.publish(Table::Channels, &channel, &message, |conn, message| {
                 cx.send(conn, message)
             });

@@ -156,7 +156,8 @@ impl Sentinel {
     /// hands over to it.
     fn start_coordinated(&mut self, cx: &mut Cx<'_>, g: GroupId, r: InstanceId, now: Ms) {
         let group = &self.groups[g];
-        let (me, left) = (group.me, group.failover_timeout - (now - group.state_change));
+        let me = group.me;
+        let left = group.failover_timeout - (now - group.state_change);
         if left < MIN_COORDINATED {
             return self.abort(cx, g, Kind::AbortMasterTimeout, now);
         }
@@ -164,7 +165,9 @@ impl Sentinel {
             return;
         }
         let to = self.announced(r);
-        let (host, port, ms) = (address::shown(to.ip), to.port.to_string(), left.to_string());
+        let host = address::shown(to.ip);
+        let port = to.port.to_string();
+        let ms = left.to_string();
         let cause = std::mem::replace(&mut cx.cause, self.groups[g].because);
         self.send(cx, me, Pending::Discard, &["MULTI"]);
         self.send(cx, me, Pending::Discard, &["CLIENT", "PAUSE", &ms, "WRITE"]);
@@ -238,7 +241,9 @@ impl Sentinel {
     /// failover does not end while the new master is down. redis: sentinelFailoverDetectEnd @7.0.15
     fn detect_end(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
         let group = &self.groups[g];
-        let (me, elapsed, limit) = (group.me, now - group.state_change, group.failover_timeout);
+        let me = group.me;
+        let elapsed = now - group.state_change;
+        let limit = group.failover_timeout;
         let Some(promoted) = group.promoted.filter(|&p| !self.instances[p].is(flag::S_DOWN)) else {
             return;
         };
@@ -272,9 +277,11 @@ impl Sentinel {
         let group = &self.groups[g];
         let me = group.me;
         let new = group.promoted.unwrap_or(me);
-        let (from, to) = (place(self.announced(me)), place(self.announced(new)));
+        let from = place(self.announced(me));
+        let to = place(self.announced(new));
         self.step_event(cx, g, Kind::Switch, me, Detail::Switch { from, to });
-        let (addr, host) = (self.instances[new].addr, self.instances[new].host);
+        let addr = self.instances[new].addr;
+        let host = self.instances[new].host;
         self.change_address(cx, g, addr, host);
     }
 

@@ -137,7 +137,8 @@ impl Sentinel {
                     // The older entry's address is invalidated, but the entry still counts as a
                     // voter.
                     let peer = &mut self.instances[other];
-                    (peer.addr.port, peer.peer.last_hello_text) = (0, None);
+                    peer.addr.port = 0;
+                    peer.peer.last_hello_text = None;
                     self.update_address_everywhere(cx, other);
                 } else if let Some(obsolete) = self.instances[other].runid.clone() {
                     for group in self.order.clone() {

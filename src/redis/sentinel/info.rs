@@ -49,8 +49,10 @@ impl Sentinel {
         let mut role = Role::Unknown;
         for line in relevant_lines(text) {
             let Some(colon) = memchr::memchr(b':', line.as_bytes()) else { continue };
-            let (name, value) = (&line[..colon], &line[colon + 1..]);
-            let (slave, is_slave) = (&mut self.instances[x].slave, role == Role::Slave);
+            let name = &line[..colon];
+            let value = &line[colon + 1..];
+            let slave = &mut self.instances[x].slave;
+            let is_slave = role == Role::Slave;
             match name {
                 "run_id" if value.len() >= 40 => self.saw_run_id(cx, x, &value[..40], now),
                 "master_link_down_since_seconds" => slave.master_link_down = number(value) * 1000,
@@ -58,13 +60,15 @@ impl Sentinel {
                 "role" if value.starts_with("slave") => role = Role::Slave,
                 "master_host" if is_slave => {
                     if slave.master_host.as_deref().is_none_or(|h| !h.eq_ignore_ascii_case(value)) {
-                        (slave.master_host, slave.conf_change) = (Some(value.into()), now);
+                        slave.master_host = Some(value.into());
+                        slave.conf_change = now;
                     }
                 }
                 "master_port" if is_slave => {
                     let port = atoi(value);
                     if slave.master_port != port {
-                        (slave.master_port, slave.conf_change) = (port, now);
+                        slave.master_port = port;
+                        slave.conf_change = now;
                     }
                 }
                 "master_link_status" if is_slave => {
@@ -150,7 +154,8 @@ impl Sentinel {
         group.config_epoch = group.failover_epoch;
         group.state = State::ReconfSlaves;
         group.state_change = now;
-        let (me, cause) = (group.me, group.because);
+        let me = group.me;
+        let cause = group.because;
         self.flush(cx);
         self.groups[g].because =
             self.event_because(cx, Kind::Promoted, Some(x), Detail::None, cause);

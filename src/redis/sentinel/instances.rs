@@ -63,7 +63,8 @@ impl Sentinel {
         at: (Addr, &str),
         now: Ms,
     ) -> InstanceId {
-        let (addr, host) = (at.0, address::host(at.1));
+        let addr = at.0;
+        let host = address::host(at.1);
         let down_after = match kind {
             Watched::Master => self.periods.default_down_after,
             _ => self.master(group).down_after,
@@ -269,7 +270,9 @@ impl Sentinel {
         if by_command {
             gone.extend(std::mem::take(&mut group.sentinels));
         }
-        gone.into_iter().for_each(|x| self.release(cx, x));
+        for x in gone {
+            self.release(cx, x);
+        }
         let group = &mut self.groups[g];
         let me = group.me;
         group.leader = None;
@@ -308,7 +311,8 @@ impl Sentinel {
             all.filter(|x| x.addr != to).map(|x| (x.host, x.addr.port)).collect();
         self.reset(cx, g, false);
         let master = &mut self.instances[me];
-        (master.addr, master.host) = (to, host);
+        master.addr = to;
+        master.host = host;
         master.o_down_since = 0;
         master.s_down_since = 0;
         for (host, port) in others {

@@ -28,7 +28,8 @@ impl Sentinel {
     /// address.
     pub(super) fn reconnect(&mut self, cx: &mut Cx<'_>, x: InstanceId, now: Ms) {
         let instance = &mut self.instances[x];
-        let (id, kind) = (instance.link, instance.kind);
+        let id = instance.link;
+        let kind = instance.kind;
         let link = &mut self.links[id];
         if !link.disconnected
             || instance.addr.port == 0
@@ -37,8 +38,9 @@ impl Sentinel {
             return;
         }
         link.last_reconn = now;
-        let (is_closed, host, port) =
-            (link.cc.is_none(), instance.host, i64::from(instance.addr.port));
+        let is_closed = link.cc.is_none();
+        let host = instance.host;
+        let port = i64::from(instance.addr.port);
         if is_closed && self.settings.resolve_hostnames && cx.rules.sentinel.names_again {
             // The host name may now resolve to a different address.
             if let Ok(found) = self.resolve(cx, &address::shown(host), port, false) {
@@ -191,7 +193,9 @@ impl Sentinel {
             Pending::Publish(x) if !value.is_error() => self.instances[x].last_pub = now,
             Pending::Ping(x) => self.ping_reply(cx, x, value, now),
             Pending::Info(x) if !value.is_error() => {
-                value.as_str().into_iter().for_each(|text| self.refresh_info(cx, x, text, now))
+                if let Some(text) = value.as_str() {
+                    self.refresh_info(cx, x, text, now);
+                }
             }
             Pending::MasterDown(x) => self.master_down_reply(cx, x, value, now),
             Pending::Discard | Pending::Publish(_) | Pending::Info(_) => {}
@@ -289,14 +293,16 @@ impl Sentinel {
     /// redis: sentinelUpdateSentinelAddressInAllMasters @7.0.15
     pub(super) fn update_address_everywhere(&mut self, cx: &mut Cx<'_>, x: InstanceId) {
         use crate::trace::sentinel::{Detail, Kind};
-        let (addr, host) = (self.instances[x].addr, self.instances[x].host);
+        let addr = self.instances[x].addr;
+        let host = self.instances[x].host;
         let id = self.instances[x].runid.clone();
         let mut updated = 0;
         for g in self.order.clone() {
             let Some(found) = self.peer(g, id.as_deref(), None) else { continue };
             self.close_link(cx, self.instances[found].link);
             if found != x {
-                (self.instances[found].addr, self.instances[found].host) = (addr, host);
+                self.instances[found].addr = addr;
+                self.instances[found].host = host;
                 self.instances[found].peer.last_hello_text = None;
                 updated += 1;
             }

@@ -19,7 +19,8 @@ impl Sentinel {
         if link.disconnected || link.pending >= MAX_PENDING * i64::from(link.users) {
             return;
         }
-        let (kind, last_pub) = (instance.kind, instance.last_pub);
+        let kind = instance.kind;
+        let last_pub = instance.last_pub;
         let ping_period = instance.down_after.min(self.periods.ping);
         let wants_ping =
             now - link.last_pong > ping_period && now - link.last_ping > ping_period / 2;

@@ -122,7 +122,8 @@ impl Steps {
         self.links.clear();
         self.unanswered.clear();
         let mut group = MonitorConf::new("m", &*master.0, DATA_PORT, count(quorum) as i64);
-        (group.down_after_ms, group.failover_timeout_ms) = (5000, 60_000);
+        group.down_after_ms = 5000;
+        group.failover_timeout_ms = 60_000;
         for (i, name) in names.iter().enumerate().skip(2) {
             let ip = address(i).to_string();
             match name.starts_with('r') {
@@ -145,7 +146,8 @@ impl Steps {
     }
 
     fn run(&mut self, time: Dur) -> Vec<String> {
-        let (from, mut lines) = (self.rig.now, Vec::new());
+        let from = self.rig.now;
+        let mut lines = Vec::new();
         loop {
             let mut seen = Vec::new();
             while !self.rig.out.is_empty() {
@@ -291,7 +293,8 @@ impl Steps {
         match &process.of {
             None => text += "role:master\r\n",
             Some((host, port)) => {
-                let (offset, priority) = (OFFSET - process.lags, process.priority);
+                let offset = OFFSET - process.lags;
+                let priority = process.priority;
                 text += &format!(
                     "role:slave\r\nmaster_host:{host}\r\nmaster_port:{port}\r\nmaster_link_status:\
                      up\r\nslave_repl_offset:{offset}\r\nslave_priority:{priority}\r\n"
@@ -344,7 +347,8 @@ impl Steps {
                 return vec![sentinel.groups[sentinel.order[0]].voters().to_string()];
             }
             ["hello", "of", who, "at", place] => {
-                let (ip, master) = (address(self.at(place)), address(1));
+                let ip = address(self.at(place));
+                let master = address(1);
                 let hello = format!("{ip},{SENTINEL_PORT},{},0,m,{master},{DATA_PORT},0", id(who));
                 let sentinel =
                     self.sentinel.as_mut().expect("a script begins with what is watched");

@@ -116,7 +116,8 @@ const fn cmd(
     summary: &'static str,
     metadata: &'static str,
 ) -> Spec {
-    let (keys, subs): (&[KeySpec], &[Spec]) = (&[], &[]);
+    let keys: &[KeySpec] = &[];
+    let subs: &[Spec] = &[];
     Spec {
         name,
         arity,
@@ -272,7 +273,8 @@ static INDEX: [Option<(u64, u16)>; 512] = {
 
 /// Returns the first eight letters of a name, in lower case, packed into an integer.
 const fn head(name: &[u8]) -> u64 {
-    let (mut head, mut next) = (0, 0);
+    let mut head = 0;
+    let mut next = 0;
     while next < name.len() && next < 8 {
         // Setting bit 0x20 lower-cases an ASCII letter.
         head = head << 8 | (name[next] | 0x20) as u64;

@@ -144,7 +144,9 @@ impl Server {
             Value::Error(text) => self.stats.error(text),
             // A transaction replies with an array, which can contain errors.
             Value::Array(items) if items.iter().any(Value::is_error) => {
-                items.iter().for_each(|item| self.count_errors(item));
+                for item in items.iter() {
+                    self.count_errors(item);
+                }
             }
             _ => {}
         }
@@ -163,11 +165,16 @@ impl Server {
         sent: &Command,
     ) -> Outcome {
         let unix = cx.now.unix();
-        let (mut asking, mut readonly, mut in_multi, mut known, mut db) =
-            (false, false, false, true, 0);
+        let mut asking = false;
+        let mut readonly = false;
+        let mut in_multi = false;
+        let mut known = true;
+        let mut db = 0;
         if let Some(c) = self.client_mut(conn) {
-            (asking, readonly, in_multi, known) =
-                (c.asking, c.readonly, c.multi.is_some(), c.authenticated);
+            asking = c.asking;
+            readonly = c.readonly;
+            in_multi = c.multi.is_some();
+            known = c.authenticated;
             c.last_io = unix;
             c.last_command = found;
             db = c.db;
@@ -278,8 +285,8 @@ impl Server {
         if !users.limited || found.spec.is(prop::NO_AUTH) {
             return None;
         }
-        let (user, command) =
-            (self.client(conn)?.user.as_deref().unwrap_or(DEFAULT), found.full_name());
+        let user = self.client(conn)?.user.as_deref().unwrap_or(DEFAULT);
+        let command = found.full_name();
         let denial = users.denial(user, &command, args, &found.spec.key_flags(args))?;
         Some(text(denial, user, &command, cx.release()))
     }
@@ -316,7 +323,8 @@ impl Server {
         conn: ConnId,
         props: Props,
     ) -> Option<&'static str> {
-        let (write, replica) = (props.has(prop::WRITE), self.repl.is_replica());
+        let write = props.has(prop::WRITE);
+        let replica = self.repl.is_replica();
         if write && !replica && self.lacks_good_replicas() {
             return Some(NOREPLICAS);
         }
@@ -401,7 +409,8 @@ impl Server {
         {
             self.stats.commands += 1;
             let calls = self.stats.calls(spec);
-            (calls.done, calls.failed) = (calls.done + 1, calls.failed + 1);
+            calls.done = calls.done + 1;
+            calls.failed = calls.failed + 1;
             return refuse("This instance has cluster support disabled");
         }
         let before = self.dirty;
@@ -450,11 +459,14 @@ impl Server {
     #[cold]
     fn propagate_several(&mut self, as_one: bool) {
         let commands = std::mem::take(&mut self.also_propagate);
-        let (first, last) = (commands[0].0, commands[commands.len() - 1].0);
+        let first = commands[0].0;
+        let last = commands[commands.len() - 1].0;
         if as_one {
             self.propagate_now(first, [Bytes::from(b"MULTI")].into());
         }
-        commands.into_iter().for_each(|(db, command)| self.propagate_now(db, command));
+        for (db, command) in commands {
+            self.propagate_now(db, command);
+        }
         if as_one {
             self.propagate_now(last, [Bytes::from(b"EXEC")].into());
         }
@@ -611,6 +623,7 @@ fn wrong_arity(cx: &Cx<'_>, found: &Found, args: &Command) -> Value {
 
 /// Returns Redis 6.2's error for an unknown subcommand or a wrong argument count.
 fn old_subcommand_error(args: &Command) -> String {
-    let (container, name) = (clip(&args[0], 128).to_uppercase(), clip(&args[1], 128));
+    let container = clip(&args[0], 128).to_uppercase();
+    let name = clip(&args[1], 128);
     format!("Unknown subcommand or wrong number of arguments for '{name}'. Try {container} HELP.")
 }

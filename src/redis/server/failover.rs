@@ -40,14 +40,16 @@ impl Server {
             }
             (true, _) => return self.abort_failover(cx, "Replica never caught up before timeout"),
             (false, wanted) => {
-                let (replicas, offset) = (&self.repl.replicas, self.repl.offset);
+                let replicas = &self.repl.replicas;
+                let offset = self.repl.offset;
                 let has_all = |r: &&ReplicaLink| r.ack_offset == offset;
                 let found = match wanted {
                     Some(to) => replicas.iter().find(|r| r.addr() == to).filter(has_all),
                     None => replicas.iter().find(has_all),
                 };
                 let Some(to) = found.map(ReplicaLink::addr) else { return };
-                (f.to, f.in_progress) = (Some(to), true);
+                f.to = Some(to);
+                f.in_progress = true;
                 cx.emit(Fact::FailoverSynced { to: to.to_string().into() });
                 to
             }

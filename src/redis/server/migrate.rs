@@ -332,10 +332,9 @@ impl Server {
     /// migrateCloseTimedoutSockets @7.0.15
     pub(super) fn close_unused_targets(&mut self, cx: &mut Cx<'_>) {
         let is_unused = |s: &Socket| self.unixtime.saturating_sub(s.last_use) > CACHE_TTL_S;
-        self.migrate_sockets
-            .0
-            .extract_if(.., |_, s| is_unused(s))
-            .for_each(|(_, s)| cx.close(s.conn));
+        for (_, s) in self.migrate_sockets.0.extract_if(.., |_, s| is_unused(s)) {
+            cx.close(s.conn);
+        }
     }
 }
 

@@ -180,7 +180,9 @@ impl Server {
     #[cold]
     fn obey_all(&mut self, cx: &mut Cx<'_>, orders: Vec<Order>) {
         self.duty = None;
-        orders.into_iter().for_each(|order| self.obey(cx, order));
+        for order in orders {
+            self.obey(cx, order);
+        }
     }
 
     fn obey(&mut self, cx: &mut Cx<'_>, order: Order) {
@@ -280,7 +282,9 @@ impl Server {
             Input::ConnectFailed { conn, tag, .. }
                 if let Some(LinkTag::Out(r)) = LinkTag::unpack(tag) =>
             {
-                self.bus.iter_mut().for_each(|b| b.link_failed(cx, r, conn));
+                for b in self.bus.iter_mut() {
+                    b.link_failed(cx, r, conn);
+                }
             }
             input => self.handle_other(cx, input),
         }
@@ -465,7 +469,8 @@ impl Server {
             let manual = self.bus.as_ref().is_some_and(|b| b.manual.end != 0)
                 || self.repl.failover.as_ref().is_some_and(|f| f.deadline_ms != 0);
             let paused = manual && self.is_paused(now);
-            let (job, stalled) = (self.persist.job(), self.transfer_stalls(self.unixtime));
+            let job = self.persist.job();
+            let stalled = self.transfer_stalls(self.unixtime);
             if self.repl.master_cron(cx, &conf, job, paused, stalled) {
                 self.fork_for_replicas(cx);
             }
@@ -554,8 +559,11 @@ impl Server {
         // Every tenth run is also a run of the replication cron.
         self.repl.cron_loops += ((self.cron_loops + 9) % 10 + u64::from(runs)) / 10;
         self.cron_loops += u64::from(runs);
-        (self.mstime, self.unixtime) = (now.ms(), now.unix());
-        self.bus.iter_mut().for_each(|bus| bus.rest(runs));
+        self.mstime = now.ms();
+        self.unixtime = now.unix();
+        for bus in self.bus.iter_mut() {
+            bus.rest(runs);
+        }
     }
 
     /// Returns whether a task that runs `per_second` times a second is due in this cron run.

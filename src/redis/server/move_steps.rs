@@ -103,13 +103,17 @@ impl Steps {
             let cut =
                 |(_, (_, tags)): &(&ConnId, &([usize; 2], [u32; 2]))| tags.contains(&SLOTS_TAG);
             let conns: Vec<ConnId> = self.conns.iter().filter(cut).map(|(conn, _)| *conn).collect();
-            conns.into_iter().for_each(|conn| self.close(conn, None));
+            for conn in conns {
+                self.close(conn, None);
+            }
         } else if let Some(host) = input.strip_prefix("kill n") {
             let host = host.parse::<usize>().expect("a number") - 1;
             self.servers[host] = None;
             let its = |(_, (ends, _)): &(&ConnId, &([usize; 2], [u32; 2]))| ends.contains(&host);
             let conns: Vec<ConnId> = self.conns.iter().filter(its).map(|(conn, _)| *conn).collect();
-            conns.into_iter().for_each(|conn| self.close(conn, Some(host)));
+            for conn in conns {
+                self.close(conn, Some(host));
+            }
         } else {
             let (host, words) = input.split_once("> ").expect("a node and a request");
             let host = host[1..].parse::<usize>().expect("a number") - 1;

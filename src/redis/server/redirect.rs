@@ -42,7 +42,8 @@ impl Server {
         let bus = self.bus.as_ref()?;
         let me = bus.me().id;
         let now = cx.now.ms();
-        let (mut db, has_several) = (self.db.number(), cx.rules.texts.cluster_databases);
+        let mut db = self.db.number();
+        let has_several = cx.rules.texts.cluster_databases;
         let mut keys = commands.flat_map(|(spec, args)| {
             // A SELECT in the transaction applies to the commands after it.
             if has_several
@@ -68,7 +69,9 @@ impl Server {
         let open = migrating.is_some() || importing;
         // Shard channels do not migrate with the keys of a slot.
         let channel = matches!(spec.name, "spublish" | "ssubscribe" | "sunsubscribe");
-        let (mut missing, mut present, mut several) = (false, false, false);
+        let mut missing = false;
+        let mut present = false;
+        let mut several = false;
         for (key, db, leaves) in std::iter::once(found).chain(keys) {
             several |= key != first;
             if key != first && key_slot(key) != slot {

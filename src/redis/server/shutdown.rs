@@ -135,7 +135,8 @@ impl Server {
         if !self.bus.as_ref().is_some_and(|bus| bus.me().is_master()) {
             return;
         }
-        let (replicas, offset) = (&self.repl.replicas, self.repl.offset);
+        let replicas = &self.repl.replicas;
+        let offset = self.repl.offset;
         let has_all = |r: &&ReplicaLink| r.state.is_online() && r.ack_offset == offset;
         let all_know = replicas.iter().all(|r| r.node.is_some());
         let found = replicas.iter().rfind(has_all).and_then(|r| r.node).filter(|_| all_know);

@@ -50,7 +50,8 @@ impl Talk {
     }
 
     fn with_replica() -> Talk {
-        let (mut talk, mut replica) = (Talk::new(), Talk::new().server);
+        let mut talk = Talk::new();
+        let mut replica = Talk::new().server;
         talk.server.repl.backlog = Some(Backlog::new(0));
         replica.repl.masterhost = Some(Addr { ip: address(1), port: 6379 });
         replica.repl.state = LinkState::Connected;

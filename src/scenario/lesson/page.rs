@@ -82,7 +82,8 @@ pub fn markdown(
     }
     let root = images.split("images").next().unwrap_or_default();
     let address = format!("{root}web/index.html#run=lessons/{name}&lesson=1&lang={}", lang.name());
-    let (title, alone) = (RUN.get(lang), ALONE.get(lang));
+    let title = RUN.get(lang);
+    let alone = ALONE.get(lang);
     let frame = format!(
         "<iframe class=\"run\" src=\"{address}\" title=\"{title}\" loading=\"lazy\"></iframe>"
     );
@@ -210,7 +211,8 @@ fn question(p: &Prediction, truth: Option<Truth>, seed: u64, lang: Lang) -> Stri
         }
         out.push('\n');
     }
-    let (answer, because) = (escape(&answer(p, truth, lang)), escape(p.because.get(lang)));
+    let answer = escape(&answer(p, truth, lang));
+    let because = escape(p.because.get(lang));
     folded(&mut out, ANSWER.get(lang), &format!("**{answer}**\n\n{because}\n"));
     let quoted =
         out.trim_end().lines().map(|line| format!("> {line}").trim_end().to_string() + "\n");

@@ -46,7 +46,8 @@ pub struct Shown {
 /// Returns the index in [`SPEEDS`] of a speed such as `1/100` or `20`.
 pub fn speed(text: &str) -> Option<usize> {
     let (by, of) = text.split_once('/').unwrap_or((text, "1"));
-    let (by, of): (u64, u64) = (by.trim().parse().ok()?, of.trim().parse().ok()?);
+    let by: u64 = by.trim().parse().ok()?;
+    let of: u64 = of.trim().parse().ok()?;
     let same = |&(mul, div): &(u64, u64)| {
         u128::from(by) * u128::from(div) == u128::from(of) * u128::from(mul)
     };

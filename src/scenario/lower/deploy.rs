@@ -634,7 +634,8 @@ impl Lower {
                 && !fixed.any(reaches)
         };
         if let Some(n) = self.nodes.iter().find(elsewhere) {
-            let (bind, ip) = (n.conf.bind.join(" "), address::shown(n.ip));
+            let bind = n.conf.bind.join(" ");
+            let ip = address::shown(n.ip);
             let text = tr!(
                 "`bind {bind}` has no effect, because the simulated address is {ip}. Set addresses \
                  with `ips`",

@@ -55,7 +55,8 @@ impl Lower {
             let t = k.get_ref();
             let node = self.needed_node(&t.node, k.span());
             self.need(&t.name, k.span(), "name = \"user:1\"");
-            let (node, key) = (node.unwrap_or_default(), t.name.clone().unwrap_or_default());
+            let node = node.unwrap_or_default();
+            let key = t.name.clone().unwrap_or_default();
             found.push(Expect::Key { node, key, value: t.value.clone() });
         }
         for (who, word) in &e.health {
@@ -294,7 +295,8 @@ pub(super) fn slot_set(text: &str) -> Option<SlotSet> {
     let mut set = SlotSet::EMPTY;
     for part in text.split([' ', ',']).filter(|p| !p.is_empty()) {
         let (first, last) = part.split_once('-').unwrap_or((part, part));
-        let (first, last): (u16, u16) = (first.parse().ok()?, last.parse().ok()?);
+        let first: u16 = first.parse().ok()?;
+        let last: u16 = last.parse().ok()?;
         if first > last || last >= SLOTS {
             return None;
         }

@@ -23,7 +23,8 @@ impl Lower {
         l: &Spanned<schema::Lesson>,
         initial: Vec<Step>,
     ) -> Option<Lesson> {
-        let (t, place) = (l.get_ref(), l.span());
+        let t = l.get_ref();
+        let place = l.span();
         self.need(&t.order, place.clone(), "order = 1");
         let order = self.number(&t.order, 1..=999, "order").unwrap_or(1) as u32;
         self.staging.keys = t.keys.as_ref().map(|keys| self.keys(keys));
@@ -126,7 +127,8 @@ impl Lower {
     }
 
     fn prediction(&mut self, p: &Spanned<schema::Predict>) -> Option<Prediction> {
-        let (t, place) = (p.get_ref(), p.span());
+        let t = p.get_ref();
+        let place = p.span();
         let at = self.time(&t.at, &place, "at");
         let until = self.time(&t.until, &place, "until");
         if until < at {
@@ -206,8 +208,8 @@ impl Lower {
     ) -> Option<Measure> {
         let from = self.need(&b.from, place.clone(), "from = { what = \"killed\" }")?;
         let to = self.need(&b.to, place, "to = { what = \"promoted\" }")?;
-        let (from, to) =
-            (self.what(from.get_ref(), from.span())?, self.what(to.get_ref(), to.span())?);
+        let from = self.what(from.get_ref(), from.span())?;
+        let to = self.what(to.get_ref(), to.span())?;
         Some(Measure::Between { from, to, unit })
     }
 
@@ -226,7 +228,8 @@ impl Lower {
             self.missing(lesson.clone(), tr!("the lesson has no exercise", "课程没有练习"), help);
             return None;
         };
-        let (t, place) = (e.get_ref(), e.span());
+        let t = e.get_ref();
+        let place = e.span();
         let task = self.text(t.task.as_ref(), &place, "task");
         let hints = t.hints.iter().map(|h| self.text(Some(h), &place, "hints")).collect();
         let end = self.time(&t.end, &place, "end");

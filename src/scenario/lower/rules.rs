@@ -56,7 +56,9 @@ impl Lower {
             n.conf.shutdown_on_sigterm.contains("failover") && !n.rules.replication.hands_over
         };
         if let Some(n) = self.nodes.iter().find(in_vain) {
-            let (name, version, since) = (&n.name, n.rules.version, Version::VALKEY_90);
+            let name = &n.name;
+            let version = n.rules.version;
+            let since = Version::VALKEY_90;
             let note = tr!(
                 "{name}: `shutdown-on-sigterm failover` has no effect in {version}; it needs \
                  {since} or later",

@@ -74,7 +74,9 @@ impl Lower {
             let ((conf, access), sentinel) = match files.as_ref().and_then(|f| f.get(i)) {
                 Some(Some((conf, read))) => {
                     let mut read = read.clone();
-                    read.masters.iter_mut().for_each(|m| override_with(m, s, &watched.masters[0]));
+                    for m in read.masters.iter_mut() {
+                        override_with(m, s, &watched.masters[0]);
+                    }
                     (conf.clone(), read)
                 }
                 Some(None) => continue,
@@ -235,7 +237,9 @@ impl Lower {
             }
         }
         for [s, watched, master] in watched_replicas(&self.nodes) {
-            let (s, watched, of) = (&s.name, &watched.name, &master.name);
+            let s = &s.name;
+            let watched = &watched.name;
+            let of = &master.name;
             let at = format!("{} {}", address::shown(master.ip), master.conf.port);
             self.notes.push(tr!(
                 "{s} monitors {watched}, which is a replica of {of}. It should monitor the master, \

@@ -23,7 +23,8 @@ impl Lower {
         }
         self.note_moves(list);
         let mut last = Dur::ZERO;
-        let (mut waiting, mut latest) = (Vec::new(), None);
+        let mut waiting = Vec::new();
+        let mut latest = None;
         let line_ends: Vec<usize> = memchr::memchr_iter(b'\n', self.text.as_bytes()).collect();
         for step in list.iter().take(MAX_STEPS) {
             let s = step.get_ref();
@@ -215,7 +216,8 @@ impl Lower {
                         "",
                     );
                 }
-                let (command, error) = (command.get_ref().clone(), e.with.clone());
+                let command = command.get_ref().clone();
+                let error = e.with.clone();
                 let one =
                     |node| Action::Error { node, command: command.clone(), error: error.clone() };
                 self.group(node, false).into_iter().map(one).collect()

@@ -143,7 +143,9 @@ fn put(out: &mut String, key: &str, value: impl std::fmt::Display) {
 
 /// Writes a key if it has a value.
 fn put_some(out: &mut String, key: &str, value: Option<impl std::fmt::Display>) {
-    value.into_iter().for_each(|value| put(out, key, value));
+    if let Some(value) = value {
+        put(out, key, value);
+    }
 }
 
 /// Writes a key only if `needed` is true.

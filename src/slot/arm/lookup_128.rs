@@ -67,7 +67,9 @@ fn store(first: uint8x16_t, second: uint8x16_t, out: &mut [u16; 16]) {
 #[inline]
 #[target_feature(enable = "neon")]
 fn survey(starts: &[u32; 16], ends: &[u32; 16], hashed: &mut Hashed<16>) -> (usize, usize) {
-    let (mut first, mut last, mut longest) = (u32::MAX, 0, 0);
+    let mut first = u32::MAX;
+    let mut last = 0;
+    let mut longest = 0;
     for i in 0..16 {
         let len = ends[i] - starts[i];
         hashed.lens[i] = len as u8;
@@ -113,7 +115,8 @@ unsafe fn find_tags(
     ends: &[u32; 16],
     hashed: &mut Hashed<16>,
 ) {
-    (hashed.longest, hashed.long) = (0, 0);
+    hashed.longest = 0;
+    hashed.long = 0;
     for i in 0..16 {
         let len = ends[i] - starts[i];
         // SAFETY: guaranteed by the caller.
@@ -121,11 +124,13 @@ unsafe fn find_tags(
             |part: usize| unsafe { vld1q_u8(base.wrapping_add(starts[i] as usize + 16 * part)) };
         let blocks = [block(0), block(1), block(2), block(3)];
         let live = u64::MAX >> (64 - len.clamp(1, 64)) & u64::from(len > 0).wrapping_neg();
-        let (open, close) = (places_of(blocks, b'{') & live, places_of(blocks, b'}') & live);
+        let open = places_of(blocks, b'{') & live;
+        let close = places_of(blocks, b'}') & live;
         // Mask of all bits up to the first `{` (all ones if there is none). The tag runs from there
         // to the next `}`.
         let through = open ^ open.wrapping_sub(1);
-        let (from, to) = (64 - through.leading_zeros(), (close & !through).trailing_zeros());
+        let from = 64 - through.leading_zeros();
+        let to = (close & !through).trailing_zeros();
         // Whether the key has a non-empty tag.
         let tag = to > from && to < 64;
         let long = !tag && len > LONGEST as u32;

@@ -90,8 +90,8 @@ fn slot_pmull_braced(key: &[u8], both: uint8x16_t) -> u16 {
     let open = places_of(block, b'{');
     let through = open ^ open.wrapping_sub(1);
     let close = places_of(block, b'}') & !through;
-    let (start, end) =
-        (open.trailing_zeros() as usize / 4 + 1, close.trailing_zeros() as usize / 4);
+    let start = open.trailing_zeros() as usize / 4 + 1;
+    let end = close.trailing_zeros() as usize / 4;
     if close == 0 || start == end {
         return slot_pmull_more(key);
     }

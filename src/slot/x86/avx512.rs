@@ -499,7 +499,8 @@ pub(super) unsafe fn middle_keys<const WIDE: bool>(
     ends: &[u32; GROUP],
     out: &mut [u16; GROUP],
 ) {
-    let (starts, ends) = (unknown(starts), unknown(ends));
+    let starts = unknown(starts);
+    let ends = unknown(ends);
     // The low word of each lane collects the quotients of four keys, with the latest in the lowest
     // bits. This is a macro, because a function would not be inlined.
     macro_rules! four {

@@ -59,11 +59,14 @@ fn store(first: __m256i, second: __m256i, out: &mut [u16; 32]) {
 #[inline]
 #[target_feature(enable = "avx2")]
 fn survey(starts: &[u32; 32], ends: &[u32; 32], hashed: &mut Hashed<32>) -> (usize, usize) {
-    let (mut first, mut last, mut longest) = (_mm256_set1_epi32(-1), zero(), zero());
+    let mut first = _mm256_set1_epi32(-1);
+    let mut last = zero();
+    let mut longest = zero();
     let mut lens = [zero(); 4];
     let most = _mm256_set1_epi32(255);
     for (i, bytes) in lens.iter_mut().enumerate() {
-        let (start, end) = (eight(starts, i), eight(ends, i));
+        let start = eight(starts, i);
+        let end = eight(ends, i);
         let len = _mm256_sub_epi32(end, start);
         first = _mm256_min_epu32(first, start);
         last = _mm256_max_epu32(last, end);
@@ -141,7 +144,9 @@ unsafe fn find_tags(
     hashed: &mut Hashed<32>,
 ) {
     hashed.long = 0;
-    let (mut open, mut close, mut later) = ([0; 32], [0; 32], [0; 32]);
+    let mut open = [0; 32];
+    let mut close = [0; 32];
+    let mut later = [0; 32];
     let places = |at: usize, byte: u8| {
         // SAFETY: guaranteed by the caller.
         let block = unsafe { _mm256_loadu_si256(base.wrapping_add(at).cast()) };
@@ -156,8 +161,10 @@ unsafe fn find_tags(
             later[i] = places(starts[i] as usize + 32, b'{');
         }
     }
-    let (none, one) = (zero(), _mm256_set1_epi32(1));
-    let (mut longest, mut tags) = (none, none);
+    let none = zero();
+    let one = _mm256_set1_epi32(1);
+    let mut longest = none;
+    let mut tags = none;
     let mut lens = [none; 4];
     for (i, bytes) in lens.iter_mut().enumerate() {
         let start = eight(starts, i);
@@ -180,7 +187,8 @@ unsafe fn find_tags(
         let through = _mm256_xor_si256(open, _mm256_sub_epi32(open, one));
         let close = _mm256_andnot_si256(through, close);
         // Start and end of the tag, both biased by 127.
-        let (from, to) = (_mm256_add_epi32(lowest(open), one), lowest(close));
+        let from = _mm256_add_epi32(lowest(open), one);
+        let to = lowest(close);
         // One element per key: all ones if the key has a non-empty hash tag.
         let tag = _mm256_cmpgt_epi32(to, from);
         tags = _mm256_or_si256(tags, tag);

@@ -59,12 +59,15 @@ fn store(first: __m512i, second: __m512i, out: &mut [u16; 64]) {
 #[inline]
 #[target_feature(enable = "avx512f")]
 fn survey(starts: &[u32; 64], ends: &[u32; 64], hashed: &mut Hashed<64>) -> (usize, usize) {
-    let (mut first, mut last, mut longest) = (_mm512_set1_epi32(-1), zero(), zero());
+    let mut first = _mm512_set1_epi32(-1);
+    let mut last = zero();
+    let mut longest = zero();
     for i in 0..4 {
         // SAFETY: this reads sixteen of the 64 numbers in `all`, because `i` is at most 3.
         let numbers =
             |all: &[u32; 64]| unsafe { _mm512_loadu_si512(all.as_ptr().add(16 * i).cast()) };
-        let (start, end) = (numbers(starts), numbers(ends));
+        let start = numbers(starts);
+        let end = numbers(ends);
         let len = _mm512_sub_epi32(end, start);
         first = _mm512_min_epu32(first, start);
         last = _mm512_max_epu32(last, end);
@@ -117,14 +120,16 @@ unsafe fn find_tags(
     hashed: &mut Hashed<64>,
 ) {
     hashed.long = 0;
-    let (mut open, mut close) = ([0u64; 64], [0u64; 64]);
+    let mut open = [0u64; 64];
+    let mut close = [0u64; 64];
     for i in 0..64 {
         // SAFETY: guaranteed by the caller.
         let block = unsafe { _mm512_loadu_si512(base.wrapping_add(starts[i] as usize).cast()) };
         open[i] = _mm512_cmpeq_epi8_mask(block, _mm512_set1_epi8(b'{' as i8));
         close[i] = _mm512_cmpeq_epi8_mask(block, _mm512_set1_epi8(b'}' as i8));
     }
-    let (none, one) = (zero(), _mm512_set1_epi64(1));
+    let none = zero();
+    let one = _mm512_set1_epi64(1);
     let mut longest = none;
     for i in 0..8 {
         // SAFETY (both closures): this reads eight of the 64 numbers in `all`, because `i` is at

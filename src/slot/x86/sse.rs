@@ -79,7 +79,8 @@ pub(super) fn quotient_near_tag(key: &[u8], both: __m128i) -> Option<u64> {
     let open = places_of(block, b'{');
     let through = open ^ open.wrapping_sub(1);
     let close = places_of(block, b'}') & !through;
-    let (start, end) = (open.trailing_zeros() + 1, close.trailing_zeros());
+    let start = open.trailing_zeros() + 1;
+    let end = close.trailing_zeros();
     if close == 0 || start == end {
         return None;
     }

@@ -20,7 +20,8 @@ const SAID: [&str; 7] = [
 
 /// Removes all lines that do not belong to a reply.
 pub(super) fn leave_out(lines: &mut [Line<'_>]) {
-    let (mut goes_on, mut asked) = (false, false);
+    let mut goes_on = false;
+    let mut asked = false;
     for line in lines.iter_mut().filter(|l| !l.out) {
         let text = line.text.trim();
         // If the newline after a command was lost, the first row of the reply is on the same line.
@@ -90,7 +91,8 @@ pub(super) fn prompt_of_shell(line: &str) -> Option<&str> {
         let after = &line[i + c.len_utf8()..];
         matches!(c, '$' | '#' | '%' | '❯' | '➜') && (after.is_empty() || after.starts_with(' '))
     })?;
-    let (head, command) = (line[..at].trim(), line[at + sign.len_utf8()..].trim_start());
+    let head = line[..at].trim();
+    let command = line[at + sign.len_utf8()..].trim_start();
     let user = head.split_once('@').is_some_and(|(user, host)| {
         !host.is_empty()
             && !user.contains(['"', '=', ':'])

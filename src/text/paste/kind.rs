@@ -159,7 +159,8 @@ pub fn mistaken(text: &str, wanted: &[Kind]) -> Option<String> {
 /// any kind.
 pub(crate) fn kind_of_line(line: &str) -> Option<Kind> {
     let mut words = line.split_ascii_whitespace();
-    let (first, second) = (words.next()?, words.next().unwrap_or_default());
+    let first = words.next()?;
+    let second = words.next().unwrap_or_default();
     let kind = match first {
         _ if is_id(first) && second.contains(':') => Kind::ClusterNodes,
         "M:" | "S:" if is_id(second) => Kind::ClusterCheck,
@@ -237,7 +238,8 @@ pub(super) fn is_id(word: &str) -> bool {
 /// `[12] 20 Dec 10:00:00.000 * ...`, or `pid=12 role=primary ...`.
 fn is_logged(line: &str) -> bool {
     let is_role = |at: usize| {
-        let (before, after) = (&line.as_bytes()[..at], &line.as_bytes()[at + 1..]);
+        let before = &line.as_bytes()[..at];
+        let after = &line.as_bytes()[at + 1..];
         before.last().is_some_and(u8::is_ascii_digit)
             && matches!(after, [b'M' | b'S' | b'C' | b'X', b' ', digit, ..] if digit.is_ascii_digit())
     };

@@ -111,12 +111,14 @@ impl Unwrapper {
             if rest.starts_with('{') {
                 let Some(inner) = self.json(rest) else { break };
                 *text = plain_sentences(&inner).into_owned();
-                (start, noted) = (0, None);
+                start = 0;
+                noted = None;
             } else if let Some(line) = logfmt(rest) {
                 *text = line;
                 return 0;
             } else if let Some(stamp) = stamp(rest) {
-                let (from, to) = (start, start + stamp);
+                let from = start;
+                let to = start + stamp;
                 start = to + text[to..].len()
                     - text[to..].strip_prefix(' ').unwrap_or(&text[to..]).len();
                 if let Some(log) = Syslog::read(&text[start..]) {

@@ -248,7 +248,9 @@ pub(crate) fn joined(lines: &[(usize, &str)]) -> String {
 /// Maps the errors' line numbers back to the original input. `lines` holds the original number of
 /// each line.
 fn at_lines(mut errors: Vec<TextError>, lines: &[usize]) -> Vec<TextError> {
-    errors.iter_mut().for_each(|e| e.line = lines.get(e.line - 1).copied().unwrap_or(e.line));
+    for e in errors.iter_mut() {
+        e.line = lines.get(e.line - 1).copied().unwrap_or(e.line);
+    }
     errors
 }
 

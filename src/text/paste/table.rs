@@ -43,7 +43,8 @@ struct Row {
 /// Finds the node tables in a list of numbered lines. Returns `None` if no line describes a node.
 pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
     let width = lines.iter().map(|(_, l)| l.chars().count()).max()?;
-    let (mut rows, mut left_out): (Vec<Row>, Vec<usize>) = (Vec::new(), Vec::new());
+    let mut rows: Vec<Row> = Vec::new();
+    let mut left_out: Vec<usize> = Vec::new();
     let mut block = 0;
     let mut before = "";
     let mut words = Words::new();
@@ -61,7 +62,8 @@ pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
             let text = if is_short { with_long_ids(line, &mut words) } else { line.to_string() };
             block += usize::from(!open || prefix != before);
             rows.push(Row { line: number, id: id(&text), text, block });
-            (open, before) = (true, prefix);
+            open = true;
+            before = prefix;
         } else if let Some(row) = last.filter(|row| goes_on(&row.text, line)) {
             // If the previous line is shorter than the terminal width, its trailing space was
             // trimmed, so restore it.
@@ -89,7 +91,9 @@ fn split(rows: Vec<Row>) -> Vec<Table> {
         row.text.split_ascii_whitespace().nth(2).is_some_and(|f| f.starts_with("myself"))
     };
     let mut me_ahead: usize = rows.iter().filter(|row| is_me(row)).count();
-    let (mut tables, mut current, mut seen) = (Vec::new(), Vec::<Row>::new(), BTreeMap::new());
+    let mut tables = Vec::new();
+    let mut current = Vec::<Row>::new();
+    let mut seen = BTreeMap::new();
     let mut has_me = false;
     for row in rows {
         let first: Option<usize> = row.id.and_then(|id| seen.get(&id).copied());

@@ -62,7 +62,9 @@ fn usual(text: &[u8]) -> Option<u64> {
     };
     let month = MONTHS.iter().position(|name| name.as_bytes() == &text[3..6])? as u64 + 1;
     let day = since_epoch(number(7..11)?, month, number(0..2)?)?;
-    let (h, m, s) = (number(12..14)?, number(15..17)?, number(18..20)?);
+    let h = number(12..14)?;
+    let m = number(15..17)?;
+    let s = number(18..20)?;
     let of_day = (h < 24 && m < 60 && s <= 60).then_some((h * 60 + m) * 60 + s)?;
     Some(day + of_day * SECOND + number(21..24)? * 1000)
 }
@@ -74,7 +76,9 @@ fn date(year: u64, month: &str, day: &str) -> Option<u64> {
 
 fn iso_date(text: &str) -> Option<u64> {
     let mut parts = text.split('-').map(|p| p.parse::<u64>().ok());
-    let (year, month, day) = (parts.next()??, parts.next()??, parts.next()??);
+    let year = parts.next()??;
+    let month = parts.next()??;
+    let day = parts.next()??;
     if parts.next().is_some() { None } else { since_epoch(year, month, day) }
 }
 
@@ -97,7 +101,9 @@ fn time_of_day(text: &str) -> Option<u64> {
     let zone = text.find(['Z', '+', '-']).unwrap_or(text.len());
     let (hms, part) = text[..zone].split_once(['.', ',']).unwrap_or((&text[..zone], "0"));
     let mut parts = hms.split(':').map(|p| p.parse::<u64>().ok().filter(|_| p.len() <= 2));
-    let (h, m, s) = (parts.next()??, parts.next()??, parts.next()??);
+    let h = parts.next()??;
+    let m = parts.next()??;
+    let s = parts.next()??;
     if parts.next().is_some()
         || h > 23
         || m > 59

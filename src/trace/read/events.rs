@@ -33,7 +33,8 @@ pub(super) fn event(text: &str) -> Option<SentinelEvent> {
     let words: Vec<&str> = payload.split(' ').filter(|w| !w.is_empty()).collect();
     if event == Kind::Switch {
         let [group, ip, port, new_ip, new_port] = words[..] else { return None };
-        let ((from, host), (to, new_host)) = (place(ip, port)?, place(new_ip, new_port)?);
+        let (from, host) = place(ip, port)?;
+        let (to, new_host) = place(new_ip, new_port)?;
         let detail = match (&host, &new_host) {
             (None, None) => Detail::Switch { from, to },
             _ => Detail::Words(format!("from {ip}:{port} to {new_ip}:{new_port}").into()),

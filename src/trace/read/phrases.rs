@@ -273,7 +273,8 @@ fn fits<'a>(mut phrase: &[u8], mut text: &'a str, holes: &mut Holes<'a>) -> bool
                 return found.is_some();
             }
             _ => {
-                let (known, line) = (phrase, text.as_bytes());
+                let known = phrase;
+                let line = text.as_bytes();
                 let begins = |text: &[u8], word: &[u8]| {
                     text.len() >= word.len() && text[..word.len()].eq_ignore_ascii_case(word)
                 };

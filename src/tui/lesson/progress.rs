@@ -112,7 +112,8 @@ impl Progress {
 /// name may contain spaces.
 fn line(text: &str) -> Option<(String, Mark)> {
     let mut words = text.rsplitn(4, ' ');
-    let (questions, right) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
+    let questions = words.next()?.parse().ok()?;
+    let right = words.next()?.parse().ok()?;
     let passed = match words.next()? {
         "passed" => true,
         "begun" => false,

@@ -39,15 +39,19 @@ pub enum Row {
 pub fn merged(a: &[Event], b: &[Event], shown: impl Fn(&Event) -> bool) -> Vec<Row> {
     let keep =
         |all: &[Event]| -> Vec<usize> { (0..all.len()).filter(|&i| shown(&all[i])).collect() };
-    let (left, right) = (keep(a), keep(b));
-    let (mut i, mut j) = (0, 0);
+    let left = keep(a);
+    let right = keep(b);
+    let mut i = 0;
+    let mut j = 0;
     let mut out = Vec::new();
     while i < left.len() || j < right.len() {
-        let (x, y) = (left.get(i).map(|&i| &a[i]), right.get(j).map(|&j| &b[j]));
+        let x = left.get(i).map(|&i| &a[i]);
+        let y = right.get(j).map(|&j| &b[j]);
         match (x, y) {
             (Some(x), Some(y)) if x.at == y.at && x.host == y.host && same(&x.fact, &y.fact) => {
                 out.push(Row::Both(left[i], right[j]));
-                (i, j) = (i + 1, j + 1);
+                i = i + 1;
+                j = j + 1;
             }
             (Some(x), y) if y.is_none_or(|y| x.at <= y.at) => {
                 out.push(Row::Left(left[i]));
@@ -181,7 +185,8 @@ impl Model {
         let accounts = std::mem::replace(&mut self.accounts, Accounts::new(&self.timeline));
         let parent = self.future;
         let left = &mut self.futures[parent];
-        (left.timeline, left.accounts) = (Some(self.timeline.clone()), Some(accounts));
+        left.timeline = Some(self.timeline.clone());
+        left.accounts = Some(accounts);
         let branch = Future { name, timeline: None, parted: Some(self.now()), accounts: None };
         let dropped = branches::add(&mut self.futures, &mut self.future, branch);
         self.other = Some(parent - usize::from(dropped.is_some_and(|i| i < parent)));

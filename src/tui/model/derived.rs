@@ -121,7 +121,8 @@ impl Model {
         self.shot = self.timeline.world().view_in(self.observer, self.lang);
         let said = self.current_narration();
         if self.said != said {
-            (self.said, self.narrated) = (said, Dur::ZERO);
+            self.said = said;
+            self.narrated = Dur::ZERO;
         }
         self.update_picture();
         self.update_advice();

@@ -303,8 +303,12 @@ impl Model {
 
     /// Copies the view settings of another player.
     pub fn copy_view_from(&mut self, other: &Model) {
-        (self.size, self.lang, self.theme) = (other.size, other.lang, other.theme);
-        (self.observer, self.node, self.slot) = (other.observer, other.node, other.slot);
+        self.size = other.size;
+        self.lang = other.lang;
+        self.theme = other.theme;
+        self.observer = other.observer;
+        self.node = other.node;
+        self.slot = other.slot;
         self.panel = other.panel;
         self.expanded = other.expanded;
         self.scroll = other.scroll;

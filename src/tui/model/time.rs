@@ -374,7 +374,8 @@ impl Model {
     /// the last time it changed its opinion of `about`.
     pub(super) fn when(&mut self, believer: usize, about: usize, opinion: Option<Opinion>) {
         let all = self.opinions(believer, about);
-        let (who, whom) = (self.node_name(believer).to_string(), self.node_name(about).to_string());
+        let who = self.node_name(believer).to_string();
+        let whom = self.node_name(about).to_string();
         let last_change = all.iter().skip(1).rfind(|(at, ..)| *at < self.now());
         let (text, opinion) = match (opinion, last_change) {
             (None, Some(&(_, opinion, i))) => {

@@ -25,7 +25,8 @@ impl Model {
     /// Returns a branch's totals up to the current time, which may still be incomplete. Branches
     /// other than the current one are only counted while the branches panel is open.
     pub fn totals(&self, branch: usize) -> Totals<'_> {
-        let (accounts, now) = (self.accounts_of(branch), self.now());
+        let accounts = self.accounts_of(branch);
+        let now = self.now();
         let writes = accounts.filter(|a| a.clients() > 0).and_then(|a| a.at(now));
         Totals {
             writes,
@@ -39,7 +40,8 @@ impl Model {
     /// commands.
     pub fn own_actions(&self, branch: usize, other: Option<usize>) -> Vec<&(SimTime, Action)> {
         let of = |i: usize| self.timeline_of(i).map_or(&[][..], Timeline::actions);
-        let (mine, theirs) = (of(branch), other.map_or(&[][..], of));
+        let mine = of(branch);
+        let theirs = other.map_or(&[][..], of);
         let common = mine.iter().zip(theirs).take_while(|(a, b)| a == b).count();
         mine[common..].iter().filter(|(_, action)| steps::changes(action)).collect()
     }

@@ -139,7 +139,8 @@ fn side_by_side(m: &Model, frame: &mut Frame<'_>, area: Rect, other: &Timeline) 
             Rect { x: area.x + half, y, width: 1, height: u16::from(y != area.y + HEAD - 1) };
         put(frame, rule, 0, "│", t.style(Ink::Faint));
     }
-    let (a, b) = (other.record(), m.record());
+    let a = other.record();
+    let b = m.record();
     let rows = merged(a, b, |e| m.has_listed_level(e));
     let first = rows.iter().position(|r| !matches!(r, Row::Both(..)));
     let at = |r: &Row| match *r {

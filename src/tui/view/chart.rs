@@ -141,7 +141,8 @@ fn lane(m: &Model, frame: &mut Frame<'_>, chart: Rect, row: u16, node: usize, sc
     let states = m.seen.get(node).unwrap_or(&lane.states);
     let mut first = states.partition_point(|(at, _)| *at <= scale.from).saturating_sub(1);
     for x in 0..scale.width {
-        let (start, end) = (scale.start(x), scale.start(x + 1));
+        let start = scale.start(x);
+        let end = scale.start(x + 1);
         if start > known {
             break;
         }
@@ -246,7 +247,8 @@ fn bars(m: &Model, frame: &mut Frame<'_>, area: Rect, f: &FailoverPhases, scale:
             continue;
         }
         let style = m.theme.style(failovers::ink(phase));
-        let (x0, x1) = (scale.clamped(from), scale.clamped(to));
+        let x0 = scale.clamped(from);
+        let x1 = scale.clamped(to);
         let width = usize::from(x1 - x0);
         let label =
             format!("{} {}", m.say(failovers::label(phase, by_sentinels)), about(to.since(from)));

@@ -50,7 +50,9 @@ fn event(m: &Model, frame: &mut Frame<'_>, area: Rect, i: usize, selected: bool)
     let is_future = e.at > m.now();
     let mut line = Line::from(spans(m, e, usize::from(area.width)));
     if is_future {
-        line.spans.iter_mut().for_each(|s| s.style = m.theme.style(Ink::Faint));
+        for s in line.spans.iter_mut() {
+            s.style = m.theme.style(Ink::Faint);
+        }
     }
     put_line(frame, area, 0, line);
     if selected {

@@ -27,7 +27,8 @@ const KEYS: [(&str, Localized); 9] = [
 ];
 
 pub fn draw(l: &List, frame: &mut Frame<'_>) {
-    let (t, all) = (l.theme, frame.area());
+    let t = l.theme;
+    let all = frame.area();
     let head = match (&l.query, &l.banner) {
         (Some(query), _) => {
             let found = localized("  {0} found", "  找到 {0} 个").with(l.lang, &[&l.rows.len()]);
@@ -70,7 +71,8 @@ pub fn draw(l: &List, frame: &mut Frame<'_>) {
             let area = Rect { x: all.x + left + 2, width: all.width - left - 4, ..rows };
             about(l, e, frame, area);
         } else if l.banner.is_none() {
-            let (rows, room) = (l.about_rows(all.height), usize::from(all.width).saturating_sub(4));
+            let rows = l.about_rows(all.height);
+            let room = usize::from(all.width).saturating_sub(4);
             let text = wrap(e.about.get(l.lang), room);
             let last = usize::from(rows).saturating_sub(1);
             for (row, line) in text.iter().take(usize::from(rows)).enumerate() {
@@ -196,7 +198,8 @@ fn foot(l: &List, below: usize) -> Line<'static> {
 
 fn help(l: &List, frame: &mut Frame<'_>) {
     let name = localized("Keys of the list", "列表的按键").get(l.lang);
-    let (t, all) = (l.theme, frame.area());
+    let t = l.theme;
+    let all = frame.area();
     let keys = KEYS.map(|(key, what)| (key, what.get(l.lang)));
     let wide = keys.iter().map(|(_, what)| width(what)).max().unwrap_or(0) as u16 + 14;
     let inside = popup(t, frame, all, (wide, keys.len() as u16 + 2), name);

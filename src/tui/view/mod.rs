@@ -113,7 +113,8 @@ fn lower(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
         tabs(m, frame, a, a.log_title, vec![events::count(m)]);
         events::list(m, frame, a);
     } else if let Some((title_row, _)) = a.panel_rows {
-        let (name, filter) = (m.say(Panel::Events.title()), events::filter_text(m));
+        let name = m.say(Panel::Events.title());
+        let filter = events::filter_text(m);
         title(m, frame, a.log_title, name, &filter, vec![events::count(m)]);
         events::list(m, frame, a);
         tabs(m, frame, a, title_row, view_of(m));
@@ -481,7 +482,8 @@ pub(super) fn clear(frame: &mut Frame<'_>, r: Rect) {
 
 /// Draws an empty popup in the middle of an area and returns its content area.
 fn popup(t: Theme, frame: &mut Frame<'_>, area: Rect, size: (u16, u16), name: &str) -> Rect {
-    let (w, h) = (size.0.min(area.width), size.1.min(area.height));
+    let w = size.0.min(area.width);
+    let h = size.1.min(area.height);
     let r = Rect::new(area.x + (area.width - w) / 2, area.y + (area.height - h) / 2, w, h);
     clear(frame, r);
     let block = ratatui::widgets::Block::bordered()

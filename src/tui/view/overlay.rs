@@ -38,7 +38,8 @@ pub fn glossary(m: &Model, frame: &mut Frame<'_>, all: Rect, skip: u16) {
 /// Returns the glossary's lines: first the terms used in the current lesson, then all others in
 /// lesson order.
 fn glossary_lines(m: &Model) -> Vec<Line<'static>> {
-    let (t, room) = (m.theme, glossary_width(m));
+    let t = m.theme;
+    let room = glossary_width(m);
     let is_here = |term: &&Term| m.lesson.as_ref().is_some_and(|lesson| lesson.uses(term));
     let (first, rest): (Vec<&Term>, Vec<&Term>) = GLOSSARY.iter().partition(is_here);
     let mut lines = Vec::new();
@@ -61,7 +62,8 @@ fn glossary_lines(m: &Model) -> Vec<Line<'static>> {
 /// Returns the full height of the help popup, including borders.
 pub fn help_height(m: &Model) -> u16 {
     let (_, column) = help_columns(m.size.0);
-    let (keys, signs) = (key_lines(m, column).len(), sign_lines(m, column).len());
+    let keys = key_lines(m, column).len();
+    let signs = sign_lines(m, column).len();
     let rows = if m.size.0 >= WIDE { two_columns(keys, signs) } else { keys + signs };
     rows as u16 + 2
 }
@@ -85,7 +87,8 @@ pub fn help(m: &Model, frame: &mut Frame<'_>, all: Rect, position: u16) {
     let Some(skip) = position.checked_sub(1) else { return first_page(m, frame, all) };
     let two = all.width >= WIDE;
     let (width, column) = help_columns(all.width);
-    let (mut keys, signs) = (key_lines(m, column), sign_lines(m, column));
+    let mut keys = key_lines(m, column);
+    let signs = sign_lines(m, column);
     let height = help_height(m).min(all.height);
     let name = if height < help_height(m) { words::HELP_MORE } else { words::HELP };
     let inside = popup(m.theme, frame, all, (width, height), m.say(name));
@@ -253,7 +256,8 @@ pub fn acts(m: &Model, frame: &mut Frame<'_>, all: Rect) {
     let name = words::ACTS.with(m.lang, &[&m.node_name(m.node)]);
     let inside = popup(m.theme, frame, all, (width, rows as u16 + 2), &name);
     for (i, (key, what, _)) in acts.into_iter().enumerate() {
-        let (column, row) = (i / rows, i % rows);
+        let column = i / rows;
+        let row = i % rows;
         let area = Rect { x: inside.x + column as u16 * 36, width: inside.width.min(36), ..inside };
         let line = vec![
             m.theme.span(format!(" {key} "), Ink::Accent),

@@ -136,7 +136,8 @@ fn flight(
         let to = f.to.map_or("?", |h| m.host_name(h));
         return put(frame, at, y, &format!("{} {name} → {to}", m.host_name(f.from)), style);
     };
-    let (left, right) = (from.min(to), from.max(to));
+    let left = from.min(to);
+    let right = from.max(to);
     let inner = usize::from(right - left).saturating_sub(1);
     // Centre the packet name on the arrow if there is room.
     let body = if inner >= name.len() + 4 {

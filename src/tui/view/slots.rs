@@ -23,15 +23,14 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
     let total = m.keys_by_cell.iter().sum();
     let mut run = 0;
     for i in 0..cells {
-        let (first, last) = (bound(i), bound(i + 1).max(bound(i) + 1) - 1);
+        let first = bound(i);
+        let last = bound(i + 1).max(bound(i) + 1) - 1;
         while m.shot.slots[run].last < first {
             run += 1;
         }
         let r = widest(&m.shot.slots[run..], first, last);
-        let (x, y) = (
-            a.slots.x + 1 + (i % u32::from(width)) as u16,
-            a.slots.y + (i / u32::from(width)) as u16,
-        );
+        let x = a.slots.x + 1 + (i % u32::from(width)) as u16;
+        let y = a.slots.y + (i / u32::from(width)) as u16;
         let (glyph, style) = run_style(m, &r);
         let style = style.add_modifier(key_density(m, i as usize, total));
         frame.buffer_mut()[(x, y)].set_char(glyph).set_style(style);
@@ -73,7 +72,8 @@ fn labels(m: &Model, frame: &mut Frame<'_>, a: &Areas, cells: u32, width: u32) {
     for run in &m.shot.slots {
         let Some(owner) = run.owner else { continue };
         let cell = |slot: u16| (u32::from(slot) * cells).div_ceil(u32::from(SLOTS));
-        let (from, to) = (cell(run.first), cell(run.last));
+        let from = cell(run.first);
+        let to = cell(run.last);
         let name = format!(" {} ", m.shot.nodes[owner].name);
         let w = name.len() as u32;
         let x = from % width;
@@ -81,7 +81,8 @@ fn labels(m: &Model, frame: &mut Frame<'_>, a: &Areas, cells: u32, width: u32) {
             continue;
         }
         let (_, style) = run_style(m, run);
-        let (px, py) = (a.slots.x + 1 + (x + 1) as u16, a.slots.y + (from / width) as u16);
+        let px = a.slots.x + 1 + (x + 1) as u16;
+        let py = a.slots.y + (from / width) as u16;
         frame.buffer_mut().set_string(px, py, name, style.bold());
     }
 }

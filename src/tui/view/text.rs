@@ -12,7 +12,9 @@ use crate::tui::{lesson::wrap::fold, model::Model, panel::Panel};
 const INSPECTOR: u16 = 50;
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
-    let (timeline, accounts, details) = (m.timeline(), &m.accounts, &m.details);
+    let timeline = m.timeline();
+    let accounts = &m.accounts;
+    let details = &m.details;
     let moment = Moment { timeline, accounts, view: &m.shot, details, node: m.node, lang: m.lang };
     let columns =
         if m.panel == Panel::Inspector { (area.width / INSPECTOR).clamp(1, 4) } else { 1 };
@@ -31,7 +33,8 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     // Fill the columns left to right. If the lines don't all fit, the user can scroll.
     let rows = all.len().div_ceil(usize::from(columns)).max(usize::from(area.height)).max(1);
     for (i, part) in all.chunks(rows).enumerate() {
-        let (x, width) = (area.x + i as u16 * width, width.saturating_sub(u16::from(columns > 1)));
+        let x = area.x + i as u16 * width;
+        let width = width.saturating_sub(u16::from(columns > 1));
         lines(m, frame, Rect { x, width, ..area }, part.to_vec());
     }
 }

@@ -118,7 +118,8 @@ fn row(m: &Model, i: usize, n: &NodeView, tree: &str) -> Line<'static> {
             spans.push(t.span(m.say(localized("not running", "没有运行")), Ink::Faint));
         }
         Role::Unknown if !n.process.runs() => {
-            let (slots, ranges) = (format!("{:>5}", owned(m, i)), format!("{:<13}", ranges(m, i)));
+            let slots = format!("{:>5}", owned(m, i));
+            let ranges = format!("{:<13}", ranges(m, i));
             let text = localized("{0} slots {1} not running", "{0} 个槽 {1} 没有运行")
                 .with(m.lang, &[&slots, &ranges]);
             spans.push(t.span(text, Ink::Faint));
@@ -244,7 +245,8 @@ fn link(m: &Model, a: usize, b: usize) -> (char, Ink) {
         return (' ', Ink::Faint);
     }
     let at = |l: &LinkView| (l.a.index(), l.b.index());
-    let (low, high) = (a.min(b), a.max(b));
+    let low = a.min(b);
+    let high = a.max(b);
     let Ok(i) = all.binary_search_by(|l| at(l).cmp(&(low, high))) else {
         return ('·', Ink::Faint);
     };

@@ -54,7 +54,8 @@ impl Acks {
     pub(super) fn measure(&mut self) {
         let len = std::mem::take(&mut self.on_way);
         if len >= self.full {
-            (self.full, self.short) = (len, 0);
+            self.full = len;
+            self.short = 0;
         } else if std::mem::replace(&mut self.short, len) == len {
             self.full = len;
         }

@@ -13,7 +13,8 @@ impl World {
     /// Explains why a replica is not in sync, if it was rejected or could not connect.
     pub fn trouble_of(&self, replica: HostId) -> Option<String> {
         let repl = &self.server(replica)?.repl;
-        let (at, why) = (repl.masterhost?, repl.last_error.as_deref()?);
+        let at = repl.masterhost?;
+        let why = repl.last_error.as_deref()?;
         let master = self.host_at(at);
         let who =
             master.map_or_else(|| at.to_string(), |h| format!("{} at {at}", self.hosts[h].name));

@@ -87,7 +87,8 @@ impl World {
             if conn.state() == ConnState::Free || x.index() >= n || y.index() >= n || x == y {
                 continue;
             }
-            let (a, b) = (x.min(y), x.max(y));
+            let a = x.min(y);
+            let b = x.max(y);
             let view = out[a.index() * n + b.index()].get_or_insert_with(|| self.bare_link(a, b));
             let up = conn.state() == ConnState::Established && conn.open(0) && conn.open(1);
             view.bus += u8::from(conn.is_bus() && up);
@@ -97,7 +98,8 @@ impl World {
             }
         }
         for &(x, y) in self.net.cuts.keys() {
-            let (a, b) = (x.min(y), x.max(y));
+            let a = x.min(y);
+            let b = x.max(y);
             if b.index() < n {
                 out[a.index() * n + b.index()].get_or_insert_with(|| self.bare_link(a, b));
             }
@@ -113,7 +115,8 @@ impl World {
 
     /// Returns a detailed description of a node, as name-value entries.
     pub(crate) fn inspect_node_in(&self, host: HostId, lang: Lang) -> Vec<Entry> {
-        let (spec, h) = (&self.plan.nodes[host.index()], &self.hosts[host]);
+        let spec = &self.plan.nodes[host.index()];
+        let h = &self.hosts[host];
         let mut out = Entries { lang, all: Vec::new() };
         out.heading(localized("process", "进程"));
         let process = self.process(host);
@@ -254,8 +257,8 @@ impl World {
             }
         }
         if bus.manual.end > now_ms {
-            let (text, left) =
-                (localized("expires in {0} ms", "{0} ms 之后超时"), bus.manual.end - now_ms);
+            let text = localized("expires in {0} ms", "{0} ms 之后超时");
+            let left = bus.manual.end - now_ms;
             out.warn(localized("manual failover", "手动故障转移"), text.with(lang, &[&left]));
         }
         let slot = localized("slot {0}", "槽 {0}");
@@ -268,7 +271,8 @@ impl World {
         }
         out.heading(localized("packets sent, received", "报文：发出，收到"));
         for (i, name) in kind::names().enumerate() {
-            let (sent, received) = (bus.stats_sent[i], bus.stats_received[i]);
+            let sent = bus.stats_sent[i];
+            let received = bus.stats_received[i];
             if sent + received > 0 {
                 out.field(name, format!("{sent}, {received}"));
             }

@@ -266,7 +266,9 @@ impl Lanes {
         // The end of a slow command is recorded in advance, so there may already be later states.
         // Apply the change to those too.
         let later = lane.states.partition_point(|(since, _)| *since <= at);
-        lane.states[later..].iter_mut().for_each(|(_, state)| f(state));
+        for (_, state) in lane.states[later..].iter_mut() {
+            f(state);
+        }
         let (last_at, last) = lane.states[later - 1];
         let mut state = last;
         f(&mut state);
@@ -328,7 +330,9 @@ impl Lanes {
             .filter(|(_, holder)| *holder == host)
             .map(|(about, _)| *about)
             .collect();
-        about.into_iter().for_each(|a| self.recount(a, at));
+        for a in about {
+            self.recount(a, at);
+        }
     }
 
     fn down(&mut self, host: HostId, at: SimTime, fact: FactId, process: Process) {
@@ -338,7 +342,8 @@ impl Lanes {
     }
 
     fn read_fact(&mut self, id: FactId, e: &Event, names: &Registry) {
-        let (host, at) = (e.host, e.at);
+        let host = e.host;
+        let at = e.at;
         let who = |node: NodeId| names.owner(node).unwrap_or(HostId(u32::MAX));
         match &e.fact {
             Fact::Killed | Fact::Exited { .. } => self.down(host, at, id, Process::Stopped),
@@ -418,7 +423,9 @@ impl Lanes {
                 }
                 let election = self.elections.get(&host).copied();
                 let f = self.failover(who(*from), |_, _| None);
-                (f.winner, f.election, f.won) = (Some(host), election, Some(at));
+                f.winner = Some(host);
+                f.election = election;
+                f.won = Some(at);
                 self.faults.remove(&who(*from));
             }
             Fact::FullResync { .. } => self.change(host, at, |s| s.syncing = true),
@@ -438,7 +445,9 @@ impl Lanes {
                 self.change(host, at, |s| s.role = Role::Replica);
             }
             Fact::SlotsMoved { to, from, .. } => {
-                let (to, from, nodes) = (who(*to), who(*from), self.lanes.len());
+                let to = who(*to);
+                let from = who(*from);
+                let nodes = self.lanes.len();
                 let moved = |f: &&mut FailoverPhases| {
                     f.victim == from && f.winner == Some(to) && host != from && host.index() < nodes
                 };
@@ -511,7 +520,8 @@ impl Lanes {
                 let master = e.about.as_ref().and_then(|s| self.host_at(s.master));
                 if let Some(victim) = master {
                     let f = self.failover(victim, |_, _| None);
-                    (f.winner, f.won) = (Some(winner), Some(at));
+                    f.winner = Some(winner);
+                    f.won = Some(at);
                     self.faults.remove(&victim);
                 }
                 self.mark(winner, at, MarkKind::Won, id);
@@ -519,7 +529,8 @@ impl Lanes {
             }
             (Kind::Switch, _) => {
                 if let Detail::Switch { from, to } = e.detail {
-                    let (from, to) = (self.host_at(from), self.host_at(to));
+                    let from = self.host_at(from);
+                    let to = self.host_at(to);
                     let mine = |f: &&mut FailoverPhases| Some(f.victim) == from && f.winner == to;
                     if let Some(f) = self.failovers.iter_mut().rev().find(mine) {
                         f.spread = Some(at);
@@ -550,8 +561,8 @@ impl Lanes {
                 };
                 let state = self.now(about);
                 let others = self.running().filter(|&h| h != about).count();
-                let (suspected, failed) =
-                    (usize::from(state.suspected_by), usize::from(state.failed_by));
+                let suspected = usize::from(state.suspected_by);
+                let failed = usize::from(state.failed_by);
                 let differ = [suspected, failed, others.saturating_sub(suspected + failed)];
                 if differ.iter().filter(|n| **n > 0).count() > 1 {
                     self.split.insert(about)

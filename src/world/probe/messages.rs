@@ -87,7 +87,8 @@ pub fn recorded(events: &[Event], names: &Registry) -> Vec<Flight> {
             }
             Fact::PacketReceived { from, kind, len } => {
                 let Some(from) = names.owner(from) else { continue };
-                let (to, read) = (Some(e.host), Some(e.at));
+                let to = Some(e.host);
+                let read = Some(e.at);
                 match open.get_mut(&(from, e.host, kind, len)).and_then(VecDeque::pop_front) {
                     Some(i) => out[i].read = read,
                     None => out.push(Flight { from, to, kind, bytes: len, sent: None, read }),

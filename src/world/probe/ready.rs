@@ -91,7 +91,8 @@ impl World {
         if known < of {
             out.push(Lack::Sentinels { group: name(), known, of });
         }
-        let (at, known) = (s.master(g).addr, replicas().count());
+        let at = s.master(g).addr;
+        let known = replicas().count();
         let master = self.host_at(at).and_then(|h| self.server(h)).filter(|m| !m.repl.is_replica());
         let of = master.map_or(known, |m| m.repl.replicas.len());
         if known != of {

@@ -127,7 +127,8 @@ impl World {
             ids.iter().map(|&i| self.watched(s, i, now)).collect()
         };
         let master = self.watched(s, g.me, now);
-        let (replicas, sentinels) = (all(&g.replicas), all(&g.sentinels));
+        let replicas = all(&g.replicas);
+        let sentinels = all(&g.sentinels);
         let agreeing = usize::from(master.s_down) + sentinels.iter().filter(|p| p.agrees).count();
         let wait = |name, since: i64, whole: i64| Wait {
             name,

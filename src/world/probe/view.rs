@@ -313,7 +313,8 @@ impl World {
         let now_ms = self.hosts[me].clock.read(self.now()).ms();
         let mut index = BTreeMap::new();
         for &r in bus.nodes.order() {
-            let (id, seen) = (bus.row(r).id, self.seen(bus, r, now_ms));
+            let id = bus.row(r).id;
+            let seen = self.seen(bus, r, now_ms);
             // A node's old id gets a row of its own.
             let i = self.node_with_id(id).map_or(nodes.len(), HostId::index);
             match nodes.get_mut(i) {
@@ -345,7 +346,8 @@ impl World {
 
     /// Builds the view of the node in row `r` of the observer's node table.
     fn seen(&self, bus: &Bus, r: RowIdx, now_ms: u64) -> NodeView {
-        let (row, pong_received) = (bus.row(r), bus.pong_received(r));
+        let row = bus.row(r);
+        let pong_received = bus.pong_received(r);
         let myself = row.is(flag::MYSELF);
         let master = bus.master_row(row);
         let offset = if myself {
@@ -390,7 +392,9 @@ impl World {
             };
             (owner, state)
         });
-        let (mut up, mut failing, mut epoch) = (0, 0, 0);
+        let mut up = 0;
+        let mut failing = 0;
+        let mut epoch = 0;
         for h in self.node_hosts() {
             if let Some(bus) = self.bus(h).filter(|_| self.process(h) == Process::Up) {
                 up += 1;
@@ -462,7 +466,8 @@ impl World {
             for slot in self.names.slots(bus.me().slots).iter() {
                 let i = usize::from(slot);
                 if owners[i].is_none() || bus.me().config_epoch > epochs[i] {
-                    (owners[i], epochs[i]) = (Some(*host), bus.me().config_epoch);
+                    owners[i] = Some(*host);
+                    epochs[i] = bus.me().config_epoch;
                 }
             }
         }
@@ -524,7 +529,8 @@ fn health(
     let count = |state| {
         slots.iter().filter(|r| r.state == state).map(|r| r.last - r.first + 1).sum::<u16>()
     };
-    let (slots_pfail, slots_fail) = (count(SlotState::Suspected), count(SlotState::Failed));
+    let slots_pfail = count(SlotState::Suspected);
+    let slots_fail = count(SlotState::Failed);
     let slots_assigned = SLOTS - count(SlotState::Unassigned);
     let counts = [
         (

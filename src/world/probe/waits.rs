@@ -37,7 +37,8 @@ impl World {
             }
             if let Some(s) = self.sentinel(by) {
                 out.extend(super::no_cluster::instances(s).filter_map(|x| {
-                    let (instance, silent) = (&s.instances[x], s.silent_for(x, now as _));
+                    let instance = &s.instances[x];
+                    let silent = s.silent_for(x, now as _);
                     let of = self
                         .host_at(instance.addr)
                         .filter(|_| silent > 0 && !instance.is(S_DOWN))?;

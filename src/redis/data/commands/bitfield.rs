@@ -68,7 +68,8 @@ impl Field {
     /// redis: setSignedBitfield, setUnsignedBitfield @7.0.15
     fn set(self, bytes: &mut [u8], value: i64) {
         for i in 0..self.bits as usize {
-            let (at, bit) = (self.at + i, (value >> (self.bits as usize - 1 - i) & 1) as u8);
+            let at = self.at + i;
+            let bit = (value >> (self.bits as usize - 1 - i) & 1) as u8;
             let shift = 7 - (at & 7);
             bytes[at >> 3] = bytes[at >> 3] & !(1 << shift) | bit << shift;
         }

@@ -46,7 +46,8 @@ fn bit_range(len: usize, by_bit: bool, from: i64, to: i64) -> Option<(usize, usi
     let unit = if by_bit { 1 } else { 8 };
     let count = len as i64 * 8 / unit;
     let at = |i: i64| (if i < 0 { count.saturating_add(i) } else { i }).max(0);
-    let (from, to) = (at(from), at(to).min(count - 1));
+    let from = at(from);
+    let to = at(to).min(count - 1);
     (from <= to).then_some(((from * unit) as usize, (to * unit + unit - 1) as usize))
 }
 /// Parses the optional unit of a range. Returns true for BIT and false for BYTE.
@@ -137,7 +138,9 @@ pub fn bitop(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
     let len = sources.iter().map(|source| source.len()).max().unwrap_or(0);
     let mut result = zero_padded(&sources[0], len);
     if args[1].eq_ignore_ascii_case(b"not") {
-        result.iter_mut().for_each(|byte| *byte = !*byte);
+        for byte in result.iter_mut() {
+            *byte = !*byte;
+        }
     }
     for source in &sources[1..] {
         for (at, byte) in result.iter_mut().enumerate() {

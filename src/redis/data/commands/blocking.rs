@@ -149,7 +149,8 @@ variants! {
 
 /// BLMOVE source destination (LEFT | RIGHT) (LEFT | RIGHT) timeout
 pub fn blmove(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let (first, left) = (granted!(is_left(&args[3])), granted!(is_left(&args[4])));
+    let first = granted!(is_left(&args[3]));
+    let left = granted!(is_left(&args[4]));
     let deadline_ms = granted!(deadline(cx, &args[5]));
     let wanted = Pop { kind: Kind::List, first, target: Target::Move(args[2].clone(), left) };
     pop_or_block(s, cx, caller, &args[1..2], Some(deadline_ms), wanted)

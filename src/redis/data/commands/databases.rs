@@ -64,7 +64,9 @@ fn copy_to(
     replace: bool,
 ) -> bool {
     let Some(object) = found else { return false };
-    let (here, encoding, expiry) = (s.db.number(), s.db.string_encoding(key), s.db.expire_at(key));
+    let here = s.db.number();
+    let encoding = s.db.string_encoding(key);
+    let expiry = s.db.expire_at(key);
     s.db.select(db);
     let free = s.lookup_write(cx, caller, name).is_none();
     if free || replace {
@@ -78,13 +80,18 @@ fn copy_to(
 
 /// COPY source destination \[DB destination-db\] \[REPLACE\]. redis: copyCommand @7.0.15
 pub fn copy(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let (from, to) = (&args[1], &args[2]);
-    let (mut replace, mut db) = (false, s.db.number());
+    let from = &args[1];
+    let to = &args[2];
+    let mut replace = false;
+    let mut db = s.db.number();
     let mut rest = &args[3..];
     while let Some(option) = rest.split_off_first() {
         match (option.to_ascii_lowercase().as_slice(), rest) {
             (b"replace", _) => replace = true,
-            (b"db", [word, more @ ..]) => (db, rest) = (granted!(s.database(word)), more),
+            (b"db", [word, more @ ..]) => {
+                db = granted!(s.database(word));
+                rest = more;
+            }
             _ => return refuse(SYNTAX),
         }
     }
@@ -103,7 +110,8 @@ pub fn move_key(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
     if has_one_database(s, cx) {
         return refuse("MOVE is not allowed in cluster mode");
     }
-    let (key, db) = (&args[1], granted!(s.database(&args[2])));
+    let key = &args[1];
+    let db = granted!(s.database(&args[2]));
     if db == s.db.number() {
         return refuse(SAME);
     }
@@ -123,7 +131,8 @@ pub fn swapdb(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Rep
     }
     let first = granted!(number(&args[1]).map_err(|_| error("invalid first DB index")));
     let second = granted!(number(&args[2]).map_err(|_| error("invalid second DB index")));
-    let (first, second) = (granted!(s.check_database(first)), granted!(s.check_database(second)));
+    let first = granted!(s.check_database(first));
+    let second = granted!(s.check_database(second));
     let here = s.db.number();
     if first != second {
         for (number, other) in [(first, second), (second, first)] {
@@ -135,7 +144,9 @@ pub fn swapdb(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Rep
         // Clients may be blocked on keys that the swap has brought into their database.
         for number in [first, second] {
             s.db.select(number);
-            s.sessions.key_waits.keys_of(number).iter().for_each(|key| s.signal(key));
+            for key in s.sessions.key_waits.keys_of(number).iter() {
+                s.signal(key);
+            }
         }
     }
     s.db.select(here);

@@ -16,21 +16,25 @@ pub fn dump(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
 /// RESTORE key ttl payload \[REPLACE\] \[ABSTTL\] \[IDLETIME seconds\] \[FREQ frequency\]. redis:
 /// restoreCommand @7.0.15
 pub fn restore(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let (mut replace, mut absolute) = (false, false);
-    let (mut idle, mut frequency) = (None, None);
+    let mut replace = false;
+    let mut absolute = false;
+    let mut idle = None;
+    let mut frequency = None;
     let mut rest = &args[4..];
     while let Some(option) = rest.split_off_first() {
         match (option.to_ascii_lowercase().as_slice(), rest) {
             (b"replace", _) => replace = true,
             (b"absttl", _) => absolute = true,
             (b"idletime", [n, more @ ..]) if frequency.is_none() => {
-                (idle, rest) = (Some(granted!(int(n))), more);
+                idle = Some(granted!(int(n)));
+                rest = more;
                 if idle < Some(0) {
                     return refuse("Invalid IDLETIME value, must be >= 0");
                 }
             }
             (b"freq", [n, more @ ..]) if idle.is_none() => {
-                (frequency, rest) = (Some(granted!(int(n))), more);
+                frequency = Some(granted!(int(n)));
+                rest = more;
                 if frequency.is_some_and(|n| !(0..=255).contains(&n)) {
                     return refuse("Invalid FREQ value, must be >= 0 and <= 255");
                 }

@@ -45,14 +45,18 @@ fn flush(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
 /// redis: functionListCommand @7.0.15
 fn list(_: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let mut rest = &args[2..];
-    let (mut code, mut pattern) = (false, false);
+    let mut code = false;
+    let mut pattern = false;
     while let Some(word) = rest.split_off_first() {
         match (word.to_ascii_lowercase().as_slice(), rest) {
             (b"withcode", _) if !code => code = true,
             (b"libraryname", []) if !pattern => {
                 return refuse("library name argument was not given");
             }
-            (b"libraryname", [_, more @ ..]) if !pattern => (pattern, rest) = (true, more),
+            (b"libraryname", [_, more @ ..]) if !pattern => {
+                pattern = true;
+                rest = more;
+            }
             _ => return refuse(format!("Unknown argument {}", shown(word))),
         }
     }

@@ -113,7 +113,10 @@ fn expire_generic(
     args: &Command,
     unit: Unit,
 ) -> Reply {
-    let (mut nx, mut xx, mut gt, mut lt) = (false, false, false, false);
+    let mut nx = false;
+    let mut xx = false;
+    let mut gt = false;
+    let mut lt = false;
     for option in &args[3..] {
         let flag = match option.to_ascii_lowercase().as_slice() {
             b"nx" => &mut nx,
@@ -261,7 +264,8 @@ pub(super) fn add_key(
 
 /// redis: renameGenericCommand @7.0.15
 fn rename_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, nx: bool) -> Reply {
-    let (from, to) = (&args[1], &args[2]);
+    let from = &args[1];
+    let to = &args[2];
     let Some(object) = s.lookup_write(cx, caller, from).cloned() else {
         return refuse("no such key");
     };
@@ -269,7 +273,8 @@ fn rename_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, n
     if from == to {
         return done(false);
     }
-    let (encoding, expiry) = (s.db.string_encoding(from), s.db.expire_at(from));
+    let encoding = s.db.string_encoding(from);
+    let expiry = s.db.expire_at(from);
     if s.lookup_write(cx, caller, to).is_some() {
         if nx {
             return done(false);

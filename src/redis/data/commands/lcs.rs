@@ -41,16 +41,23 @@ struct Match {
 
 /// Returns the longest common subsequence and its contiguous matching runs, last run first.
 fn subsequence(a: &[u8], b: &[u8], table: &Table) -> (Vec<u8>, Vec<Match>) {
-    let (mut i, mut j) = (a.len(), b.len());
-    let (mut text, mut matches) = (Vec::new(), Vec::<Match>::new());
+    let mut i = a.len();
+    let mut j = b.len();
+    let mut text = Vec::new();
+    let mut matches = Vec::<Match>::new();
     while i > 0 && j > 0 {
         if a[i - 1] == b[j - 1] {
             match matches.last_mut().filter(|last| (last.a, last.b) == (i, j)) {
-                Some(last) => (last.a, last.b, last.len) = (i - 1, j - 1, last.len + 1),
+                Some(last) => {
+                    last.a = i - 1;
+                    last.b = j - 1;
+                    last.len = last.len + 1;
+                }
                 None => matches.push(Match { a: i - 1, b: j - 1, len: 1 }),
             }
             text.push(a[i - 1]);
-            (i, j) = (i - 1, j - 1);
+            i = i - 1;
+            j = j - 1;
         } else if table.at(i - 1, j) > table.at(i, j - 1) {
             i -= 1;
         } else {
@@ -69,8 +76,10 @@ pub fn lcs(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> R
     else {
         return refuse("The specified keys must contain string values");
     };
-    let (mut with_indexes, mut length_only, mut with_length, mut min_len) =
-        (false, false, false, 0);
+    let mut with_indexes = false;
+    let mut length_only = false;
+    let mut with_length = false;
+    let mut min_len = 0;
     let mut rest = &args[3..];
     while let Some(option) = rest.split_off_first() {
         match (option.to_ascii_lowercase().as_slice(), rest) {
@@ -78,7 +87,8 @@ pub fn lcs(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> R
             (b"len", _) => length_only = true,
             (b"withmatchlen", _) => with_length = true,
             (b"minmatchlen", [length, more @ ..]) => {
-                (min_len, rest) = (granted!(int(length)).max(0), more)
+                min_len = granted!(int(length)).max(0);
+                rest = more;
             }
             _ => return refuse(SYNTAX),
         }

@@ -78,7 +78,8 @@ variants! {
 }
 
 pub fn lrange(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let (from, to) = (granted!(int(&args[2])), granted!(int(&args[3])));
+    let from = granted!(int(&args[2]));
+    let to = granted!(int(&args[3]));
     let list = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::list));
     let Some(list) = list else { return Some(Value::Array(Vec::new())) };
     let range = range(list.len(), from, to);
@@ -118,7 +119,8 @@ pub fn lset(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
 
 /// LTRIM key start stop. redis: ltrimCommand @7.0.15
 pub fn ltrim(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let (from, to) = (granted!(int(&args[2])), granted!(int(&args[3])));
+    let from = granted!(int(&args[2]));
+    let to = granted!(int(&args[3]));
     let removed = granted!(change_existing(s, cx, caller, &args[1], LIST, |list| {
         let (len, keep) = (list.len(), range(list.len(), from, to));
         let front = if keep.is_empty() { len } else { keep.start };
@@ -147,7 +149,9 @@ pub fn lrem(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
         let mut indexes: Vec<usize> =
             if count < 0 { equal.rev().take(max).collect() } else { equal.take(max).collect() };
         indexes.sort_unstable();
-        indexes.iter().rev().for_each(|&i| list.remove(i));
+        for &i in indexes.iter().rev() {
+            list.remove(i);
+        }
         indexes.len()
     })
 }
@@ -226,7 +230,9 @@ pub fn rpoplpush(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
 
 /// LPOS key element [RANK rank] [COUNT count] [MAXLEN length]. redis: lposCommand @7.0.15
 pub fn lpos(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let (mut rank, mut count, mut max_len) = (1i64, None, 0);
+    let mut rank = 1i64;
+    let mut count = None;
+    let mut max_len = 0;
     for pair in args[3..].chunks(2) {
         let [option, value] = pair else { return refuse(SYNTAX) };
         match option.to_ascii_lowercase().as_slice() {

@@ -165,7 +165,8 @@ fn object_size(object: &Object, encoding: StringEncoding) -> u64 {
             },
             Object::List(l) => {
                 let bytes = Listpack::of(l.iter().map(|item| &**item)).len() as u64;
-                let (full, last) = (bytes / LIST_NODE_BYTES, bytes % LIST_NODE_BYTES);
+                let full = bytes / LIST_NODE_BYTES;
+                let last = bytes % LIST_NODE_BYTES;
                 LIST + full * (LIST_NODE + LIST_NODE_BYTES) + LIST_NODE + usable(last)
             }
             Object::Hash(h) if h.is_listpack() => {

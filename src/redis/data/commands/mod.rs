@@ -237,6 +237,7 @@ pub(super) fn store(
 pub(super) fn range(len: usize, from: i64, to: i64) -> std::ops::Range<usize> {
     let len = len as i64;
     let at = |i: i64| if i < 0 { len.saturating_add(i) } else { i };
-    let (from, to) = (at(from).max(0), at(to).min(len - 1));
+    let from = at(from).max(0);
+    let to = at(to).min(len - 1);
     if from > to { 0..0 } else { from as usize..to as usize + 1 }
 }

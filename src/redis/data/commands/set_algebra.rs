@@ -53,7 +53,9 @@ fn combine(keys: &[Bytes], sets: &[Option<Object>], op: Op) -> Set {
                 // encoding: the result starts as a copy of the first set, and removing members
                 // never changes the encoding.
                 out.add_all(first.iter());
-                rest.iter().flat_map(Set::iter).for_each(|m| _ = out.remove(&m));
+                for m in rest.iter().flat_map(Set::iter) {
+                    _ = out.remove(&m);
+                }
             }
         }
     }

@@ -44,7 +44,9 @@ pub fn smembers(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
 
 /// SMOVE source destination member. redis: smoveCommand @7.0.15
 pub fn smove(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let (from, to, member) = (&args[1], &args[2], &args[3]);
+    let from = &args[1];
+    let to = &args[2];
+    let member = &args[3];
     let found = s.lookup_write(cx, caller, from).cloned();
     let target = s.lookup_write(cx, caller, to).cloned();
     let Some(set) = granted!(typed(found.as_ref(), Object::set)) else {
@@ -92,7 +94,9 @@ pub fn spop(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
             .collect()
     };
     s.rewritten = replicated.pop();
-    replicated.into_iter().for_each(|command| s.propagate(command));
+    for command in replicated {
+        s.propagate(command);
+    }
     Some(match count {
         None => Value::bulk(&**chosen[0]),
         Some(_) => Value::Set(chosen.into_iter().map(Value::bulk).collect()),

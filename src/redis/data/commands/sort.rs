@@ -32,14 +32,21 @@ fn parse_options<'a>(
             (b"desc", _) => o.descending = true,
             (b"alpha", _) => o.alpha = true,
             (b"limit", [first, count, more @ ..]) => {
-                (o.skip, o.take) = (int(first)?.max(0) as usize, usize::try_from(int(count)?).ok());
+                o.skip = int(first)?.max(0) as usize;
+                o.take = usize::try_from(int(count)?).ok();
                 rest = more;
             }
-            (b"store", [key, more @ ..]) if can_store => (o.store, rest) = (Some(key), more),
+            (b"store", [key, more @ ..]) if can_store => {
+                o.store = Some(key);
+                rest = more;
+            }
             (b"by", [pattern, ..]) if s.cluster_enabled && pattern.contains(&b'*') => {
                 return denied("BY");
             }
-            (b"by", [pattern, more @ ..]) => (o.by, rest) = (Some(pattern), more),
+            (b"by", [pattern, more @ ..]) => {
+                o.by = Some(pattern);
+                rest = more;
+            }
             (b"get", [_, ..]) if s.cluster_enabled => return denied("GET"),
             (b"get", [pattern, more @ ..]) => {
                 o.get.push(pattern);
@@ -66,7 +73,8 @@ fn lookup_by_pattern(
         return Some(element.clone());
     }
     let star = pattern.iter().position(|&b| b == b'*')?;
-    let (before, after) = (&pattern[..star], &pattern[star + 1..]);
+    let before = &pattern[..star];
+    let after = &pattern[star + 1..];
     let arrow = after.windows(2).position(|pair| pair == b"->").filter(|at| at + 2 < after.len());
     let (after, field) = arrow.map_or((after, None), |at| (&after[..at], Some(&after[at + 2..])));
     let found = s.lookup_read(cx, caller, &[before, &element[..], after].concat())?;
@@ -105,7 +113,9 @@ fn sort_generic(
             if !sorts && o.store.is_some() {
                 // Set iteration order differs between master and replica, so force a sort to make
                 // both store the same list.
-                (sorts, o.alpha, o.by) = (true, true, None);
+                sorts = true;
+                o.alpha = true;
+                o.by = None;
             }
             set.iter().map(Bytes::from).collect()
         }
@@ -151,7 +161,9 @@ fn sort_generic(
         ));
     };
     let mut list = List::default();
-    out.into_iter().for_each(|value| list.push(value.unwrap_or(Bytes::EMPTY), false));
+    for value in out {
+        list.push(value.unwrap_or(Bytes::EMPTY), false);
+    }
     let len = store(s, cx, caller, to, Object::List(Arc::new(list)));
     // Redis counts one change for each element, and `store` has counted only one.
     s.dirty += len.saturating_sub(1) as u64;

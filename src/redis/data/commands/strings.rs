@@ -249,7 +249,8 @@ pub fn strlen(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -
 
 /// redis: appendCommand @7.0.15
 pub fn append(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let (key, more) = (&args[1], &args[2]);
+    let key = &args[1];
+    let more = &args[2];
     let found = granted!(typed(s.lookup_write(cx, caller, key), Object::string));
     let encoding = if found.is_some() { StringEncoding::Raw } else { StringEncoding::Shortest };
     let new: Bytes = match found {
@@ -265,7 +266,8 @@ pub fn append(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -
 
 /// GETRANGE key start end, and SUBSTR
 pub fn getrange(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let (from, to) = (granted!(int(&args[2])), granted!(int(&args[3])));
+    let from = granted!(int(&args[2]));
+    let to = granted!(int(&args[3]));
     let found = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::string));
     let Some(value) = found else { return Some(Value::bulk("")) };
     // redis: getrangeCommand: unlike LRANGE, this clamps an end index that falls before the start
@@ -275,7 +277,8 @@ pub fn getrange(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
         return Some(Value::bulk(""));
     }
     let at = |i: i64| (if i < 0 { len.saturating_add(i) } else { i }).max(0);
-    let (from, to) = (at(from), at(to).min(len - 1));
+    let from = at(from);
+    let to = at(to).min(len - 1);
     let part = if from > to || len == 0 { &[][..] } else { &value[from as usize..=to as usize] };
     Some(Value::bulk(part))
 }
@@ -328,7 +331,8 @@ pub(super) fn zero_padded(old: &[u8], len: usize) -> Vec<u8> {
 
 /// SETRANGE key offset value. redis: setrangeCommand @7.0.15
 pub fn setrange(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let (key, value) = (&args[1], &args[3]);
+    let key = &args[1];
+    let value = &args[3];
     let Ok(offset) = usize::try_from(granted!(int(&args[2]))) else {
         return refuse("offset is out of range");
     };

@@ -171,7 +171,8 @@ fn combine(mut request: Request, op: Op) -> ZSet {
 
 fn reply(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, op: Op) -> Reply {
     let request = granted!(parse(s, cx, caller, (&args[0], &args[1..]), op, Purpose::Reply));
-    let (with_scores, nested) = (request.with_scores, s.speaks_resp3(caller));
+    let with_scores = request.with_scores;
+    let nested = s.speaks_resp3(caller);
     let result = combine(request, op);
     Some(members_reply(
         result.iter().map(|(score, member)| (*score, &**member)),

@@ -145,7 +145,8 @@ impl<'a> Range<'a> {
 /// Returns the members at `ranks`, counted from the end if `reverse` is set. Iterates from
 /// whichever end is closer.
 fn by_rank(set: &ZSet, ranks: std::ops::Range<usize>, reverse: bool) -> Vec<&(Score, Bytes)> {
-    let (before, after) = (ranks.start, set.len() - ranks.end);
+    let before = ranks.start;
+    let after = set.len() - ranks.end;
     let take = ranks.len();
     let from_start = before <= after;
     let mut chosen: Vec<&(Score, Bytes)> = match from_start != reverse {
@@ -195,13 +196,17 @@ fn parse(
     mut reverse: Option<bool>,
     stores: bool,
 ) -> Result<Query<'_>, Value> {
-    let (mut with_scores, mut offset, mut limit) = (false, 0, -1);
+    let mut with_scores = false;
+    let mut offset = 0;
+    let mut limit = -1;
     let mut rest = &words[2..];
     while let Some(option) = rest.split_off_first() {
         match (option.to_ascii_lowercase().as_slice(), rest) {
             (b"withscores", _) if !stores => with_scores = true,
             (b"limit", [first, count, more @ ..]) => {
-                (offset, limit, rest) = (int(first)?, int(count)?, more)
+                offset = int(first)?;
+                limit = int(count)?;
+                rest = more;
             }
             (b"rev", _) if reverse.is_none() => reverse = Some(true),
             (b"bylex", _) if by.is_none() => by = Some(By::Lex),
@@ -209,7 +214,8 @@ fn parse(
             _ => return Err(error(SYNTAX)),
         }
     }
-    let (by, reverse) = (by.unwrap_or(By::Rank), reverse.unwrap_or(false));
+    let by = by.unwrap_or(By::Rank);
+    let reverse = reverse.unwrap_or(false);
     if limit != -1 && by == By::Rank {
         return Err(error(
             "syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX",

@@ -86,7 +86,8 @@ fn add_member(
 /// ZADD key [NX | XX] [GT | LT] [CH] [INCR] score member [score member...], and ZINCRBY. redis:
 /// zaddGenericCommand @7.0.15
 fn add_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, mut f: Flags) -> Reply {
-    let (mut count_updates, mut at) = (false, 2);
+    let mut count_updates = false;
+    let mut at = 2;
     while let Some(word) = args.get(at) {
         let flag = match word.to_ascii_lowercase().as_slice() {
             b"nx" => &mut f.nx,
@@ -201,7 +202,9 @@ pub(super) fn pop_members(
             true => set.iter().take(count).cloned().collect(),
             false => set.iter().rev().take(count).cloned().collect(),
         };
-        chosen.iter().for_each(|(_, member)| _ = set.remove(member));
+        for (_, member) in chosen.iter() {
+            _ = set.remove(member);
+        }
         chosen
     })?;
     let popped = popped.unwrap_or_default();

@@ -105,7 +105,8 @@ impl Manifest {
 fn parse_line(line: &[u8]) -> Option<(Part, u8)> {
     let words = split_args(line).ok()?;
     let (pairs, []) = words.as_chunks::<2>() else { return None };
-    let (mut part, mut kind) = (Part { file: String::new(), number: 0 }, None);
+    let mut part = Part { file: String::new(), number: 0 };
+    let mut kind = None;
     for [name, value] in pairs {
         match name.to_ascii_lowercase().as_slice() {
             b"file" => part.file = String::from_utf8(value.clone()).ok()?,

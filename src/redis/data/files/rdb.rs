@@ -136,7 +136,8 @@ impl RdbFile {
             return Err(FileError::truncated(end as u64, "the file ends before its checksum"));
         };
         // Zero means that checksums are disabled.
-        let (sum, expected) = (u64::from_le_bytes(*sum), checksum(&file[..end]));
+        let sum = u64::from_le_bytes(*sum);
+        let expected = checksum(&file[..end]);
         if sum != 0 && sum != expected {
             let text = format!(
                 "the checksum is {sum:016x}, but should be {expected:016x}: the file is corrupt"
@@ -164,7 +165,9 @@ impl RdbFile {
             b"repl-stream-db" => self.history().2 = number as u32,
             b"repl-offset" => self.history().1 = number as i64,
             b"repl-id" => {
-                NodeName::from_hex(text).into_iter().for_each(|id| self.history().0 = id.0)
+                if let Some(id) = NodeName::from_hex(text) {
+                    self.history().0 = id.0;
+                }
             }
             _ => {}
         }
@@ -261,7 +264,8 @@ impl RdbReader {
                 "not an RDB file, because it does not begin with REDIS and a version",
             )),
             Some(version) if !SUPPORTED.contains(&version) => {
-                let (first, last) = (SUPPORTED.start(), SUPPORTED.end());
+                let first = SUPPORTED.start();
+                let last = SUPPORTED.end();
                 let text = format!(
                     "the RDB version is {version}, but only {first} to {last} are supported \
                      (Redis 3.2 to 7.2)"
@@ -291,8 +295,10 @@ impl RdbReader {
     }
 
     pub fn next<'a>(&mut self, rest: &mut &'a [u8]) -> Result<Item<'a>, FileError> {
-        let (mut input, mut db) = (Input(rest), self.db);
-        let (before, len) = (self.at, rest.len());
+        let mut input = Input(rest);
+        let mut db = self.db;
+        let before = self.at;
+        let len = rest.len();
         let offset = |input: &Input<'_>| before + (len - input.0.len()) as u64;
         let mut item =
             next_item(&mut input, &mut db).map_err(|reason| (reason, "an entry".to_string()));
@@ -306,7 +312,9 @@ impl RdbReader {
         let at = offset(&input);
         match item {
             Ok(item) => {
-                (self.at, self.db, *rest) = (at, db, input.0);
+                self.at = at;
+                self.db = db;
+                *rest = input.0;
                 Ok(item)
             }
             Err((TRUNCATED, what)) => {

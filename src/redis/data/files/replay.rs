@@ -26,7 +26,9 @@ pub fn load(
     open: &mut dyn FnMut(&str) -> Option<Vec<u8>>,
 ) -> Result<(AofImage, Option<Truncation>), FileError> {
     let mut replay = Replay::default();
-    let (mut base_bytes, mut bytes, mut truncation) = (0, 0, None);
+    let mut base_bytes = 0;
+    let mut bytes = 0;
+    let mut truncation = None;
     let parts: Vec<_> = manifest.base.iter().chain(&manifest.commands).collect();
     for (i, part) in parts.iter().enumerate() {
         let missing = || {

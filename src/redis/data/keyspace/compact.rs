@@ -61,7 +61,9 @@ impl Default for Listpack {
 impl Listpack {
     pub fn of<'a>(words: impl Iterator<Item = &'a [u8]>) -> Vec<u8> {
         let mut all = Listpack::default();
-        words.for_each(|word| all.push(word));
+        for word in words {
+            all.push(word);
+        }
         all.finish()
     }
     pub fn is_empty(&self) -> bool {

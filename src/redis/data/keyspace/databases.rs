@@ -72,7 +72,8 @@ impl Databases {
     fn exchange(&mut self, next: u32, last: u32) {
         let next = self.others.remove(&next).unwrap_or_default();
         let mut before = std::mem::replace(&mut self.selected, next);
-        (self.selected.journal, self.selected.now) = (before.journal.take(), before.now);
+        self.selected.journal = before.journal.take();
+        self.selected.now = before.now;
         self.others.insert(last, before);
     }
 
@@ -146,7 +147,8 @@ impl Databases {
     /// Removes a slot's keys from every database and returns how many were removed. redis:
     /// delKeysInSlot @7.0.15
     pub fn clear_slot(&mut self, slot: u16) -> u64 {
-        let (here, mut removed) = (self.number, 0);
+        let here = self.number;
+        let mut removed = 0;
         for number in self.each().map(|(number, _)| number).collect::<Vec<_>>() {
             self.select(number);
             removed += self.selected.clear_slot(slot);
@@ -164,7 +166,8 @@ impl Databases {
     /// Returns a copy without the journal, with database 0 selected.
     pub fn snapshot(&self) -> Databases {
         let selected = self.selected.snapshot();
-        let (others, arrivals) = (self.others.clone(), self.arrivals.clone());
+        let others = self.others.clone();
+        let arrivals = self.arrivals.clone();
         let mut all = Databases { selected, number: self.number, others, arrivals };
         all.select(0);
         all
@@ -173,7 +176,9 @@ impl Databases {
     /// Returns the slots that are being imported. Clients can't see their keys yet.
     pub(crate) fn arriving(&self) -> SlotSet {
         let mut all = SlotSet::EMPTY;
-        self.arrivals.iter().for_each(|(_, slots)| all.insert_all(slots));
+        for (_, slots) in self.arrivals.iter() {
+            all.insert_all(slots);
+        }
         all
     }
     /// Returns whether the key is hidden from clients because its slot is still being imported.

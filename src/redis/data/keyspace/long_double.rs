@@ -49,7 +49,8 @@ impl LongDouble {
     pub fn text(self) -> String {
         // 64 bits of mantissa, 15 of exponent, and the sign.
         let bits = self.0.to_bits();
-        let (mantissa, exponent) = (bits as u64, (bits >> 64) as i32 & 0x7fff);
+        let mantissa = bits as u64;
+        let exponent = (bits >> 64) as i32 & 0x7fff;
         let exponent = exponent - 16_383 - 63;
         if exponent >= 0 {
             // The value is an integer, so print all of its digits (at most 4,933).

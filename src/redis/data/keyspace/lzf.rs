@@ -65,9 +65,11 @@ impl Compressor {
 }
 
 fn compress(text: &[u8], table: &mut [u32], begin: u32) -> Option<Vec<u8>> {
-    let (end, room) = (text.len(), text.len().checked_sub(4)?);
+    let end = text.len();
+    let room = text.len().checked_sub(4)?;
     let mut out = vec![0];
-    let (mut at, mut literals) = (0, 0);
+    let mut at = 0;
+    let mut literals = 0;
     while at + 2 < end {
         let earlier = std::mem::replace(&mut table[slot(text, at)], begin + at as u32);
         let earlier = earlier.saturating_sub(begin) as usize;
@@ -106,7 +108,9 @@ fn compress(text: &[u8], table: &mut [u32], begin: u32) -> Option<Vec<u8>> {
     if out.len() + 3 > room {
         return None;
     }
-    text[at..].iter().for_each(|&byte| push_literal(&mut out, &mut literals, byte));
+    for &byte in text[at..].iter() {
+        push_literal(&mut out, &mut literals, byte);
+    }
     end_run(&mut out, literals);
     Some(out)
 }

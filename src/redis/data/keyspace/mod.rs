@@ -147,8 +147,9 @@ impl Keyspace {
         if let Some(entry) = self.keys.get_mut_at(place, key) {
             journal::record(&mut self.journal, &self.expires, key, Some(&*entry));
             self.bytes = self.bytes - entry.object.bytes() + object.bytes();
-            (entry.object, entry.encoding, entry.used) =
-                (object, StringEncoding::default(), self.now);
+            entry.object = object;
+            entry.encoding = StringEncoding::default();
+            entry.used = self.now;
             return;
         }
         journal::record(&mut self.journal, &self.expires, key, None);
@@ -249,9 +250,9 @@ impl Keyspace {
     /// Removes all keys in a slot and returns how many there were. redis: delKeysInSlot @7.0.15
     pub fn clear_slot(&mut self, slot: u16) -> u64 {
         let keys: Vec<Bytes> = self.keys_in_slot(slot).into_iter().cloned().collect();
-        keys.iter().for_each(|key| {
+        for key in keys.iter() {
             self.remove(key);
-        });
+        }
         keys.len() as u64
     }
     /// Iterates in ascending order over the slots that have keys.

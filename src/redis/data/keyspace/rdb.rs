@@ -90,7 +90,9 @@ pub fn digest(object: Option<&Object>) -> String {
 /// redis: debug.c computeDatasetDigest @7.0.15
 /// deviates: computes a different digest.
 pub fn digest_of_all(all: &Databases) -> String {
-    let (mut first, mut second, mut bytes) = (0u64, 0u64, 0u32);
+    let mut first = 0u64;
+    let mut second = 0u64;
+    let mut bytes = 0u32;
     for (number, db) in all.each() {
         for (key, object) in db.iter() {
             let mut entry = dump(object);
@@ -109,7 +111,8 @@ pub fn digest_of_all(all: &Databases) -> String {
 pub fn verify(payload: &[u8]) -> Option<&[u8]> {
     let (signed, sum) = payload.split_last_chunk()?;
     let (body, version) = signed.split_last_chunk()?;
-    let (version, sum) = (u16::from_le_bytes(*version), u64::from_le_bytes(*sum));
+    let version = u16::from_le_bytes(*version);
+    let sum = u64::from_le_bytes(*sum);
     // Zero means that checksums are disabled.
     (version <= VERSION && (sum == 0 || sum == checksum(signed))).then_some(body)
 }
@@ -189,7 +192,9 @@ impl Output {
                 Some(numbers) => self.string(&intset(numbers)),
                 None => {
                     self.length(s.len() as u64);
-                    s.iter().for_each(|m| self.string(&m));
+                    for m in s.iter() {
+                        self.string(&m);
+                    }
                 }
             },
             Object::ZSet(z) if z.is_listpack() => {
@@ -283,7 +288,8 @@ impl Input<'_> {
             Len::Plain(n) => self.take(check_len(n)?)?.to_vec(),
             Len::Encoded(code @ 0..3) => self.integer(1 << code)?.to_string().into_bytes(),
             Len::Encoded(3) => {
-                let (compressed, full) = (self.length()?, self.length()?);
+                let compressed = self.length()?;
+                let full = self.length()?;
                 lzf::decompress(self.take(compressed)?, full)
                     .ok_or("a compressed string in it is corrupt")?
             }
@@ -357,7 +363,9 @@ impl Input<'_> {
 
 fn list_of(words: Vec<Bytes>) -> Object {
     let mut list = List::default();
-    words.into_iter().for_each(|word| list.push(word, false));
+    for word in words {
+        list.push(word, false);
+    }
     Object::List(Arc::new(list))
 }
 
@@ -416,7 +424,9 @@ pub(crate) mod tests {
             b"\x00\xc3&1\x08the cat s \x03\x03on t \x0e\x00m \n\x02and`\x0b\x00r \x0b\xe0\x02\x1a )\n\x00\x85\xdf\xf3\xfa\x14\x95\x9c\xea"
         );
         let mut set = Set::default();
-        ["1", "2", "3"].iter().for_each(|m| assert!(set.add(m.as_bytes())));
+        for m in ["1", "2", "3"].iter() {
+            assert!(set.add(m.as_bytes()));
+        }
         assert_eq!(
             dump(&Object::Set(Arc::new(set))),
             b"\x0b\x0e\x02\x00\x00\x00\x03\x00\x00\x00\x01\x00\x02\x00\x03\x00\n\x00\xa5\x02\\\xe2mnM\x1b"
@@ -436,7 +446,9 @@ pub(crate) mod tests {
             b"\x11\x14\x14\x00\x00\x00\x04\x00\x81a\x02\x01\x01\x81b\x02\x832.5\x04\xff\n\x00\xd4Ln\xa4\xf6D\xd9\xd7"
         );
         let mut list = List::default();
-        ["a", "b", "c", "7", "70000"].iter().for_each(|item| list.push(bytes(item), false));
+        for item in ["a", "b", "c", "7", "70000"].iter() {
+            list.push(bytes(item), false);
+        }
         assert_eq!(
             dump(&Object::List(Arc::new(list))),
             b"\x12\x01\x02\x17\x17\x00\x00\x00\x05\x00\x81a\x02\x81b\x02\x81c\x02\x07\x01\xf2p\x11\x01\x04\xff\n\x00@+^\x1c\xf3\xfc}\xd7"

@@ -46,7 +46,9 @@ fn child(place: u64, depth: u32) -> usize {
 
 fn split<T>(leaf: Vec<Item<T>>, depth: u32) -> Node<T> {
     let mut parts: [Vec<Item<T>>; CHILDREN] = std::array::from_fn(|_| Vec::new());
-    leaf.into_iter().for_each(|item| parts[child(item.place, depth)].push(item));
+    for item in leaf {
+        parts[child(item.place, depth)].push(item);
+    }
     Node::Branch(parts.map(|part| (!part.is_empty()).then(|| Arc::new(Node::Leaf(part)))))
 }
 
@@ -83,7 +85,8 @@ impl<T> Trie<T> {
         self.get_at(hash(key), key)
     }
     pub fn get_at(&self, place: u64, key: &[u8]) -> Option<&T> {
-        let (mut node, mut depth) = (self.root.as_deref()?, 0);
+        let mut node = self.root.as_deref()?;
+        let mut depth = 0;
         loop {
             match node {
                 Node::Leaf(leaf) => return search(leaf, place, key).ok().map(|i| &leaf[i].value),
@@ -140,7 +143,8 @@ impl<T> Trie<T> {
         map: impl Fn((&'a Bytes, &'a T)) -> R,
     ) -> (u64, Vec<R>) {
         const UNUSED: u32 = 16;
-        let (mut found, mut last) = (Vec::new(), 0);
+        let mut found = Vec::new();
+        let mut last = 0;
         for (place, key, value) in self.from_place(cursor << UNUSED) {
             // Items with the same cursor have to be returned together.
             let cursor = place >> UNUSED;
@@ -164,7 +168,8 @@ impl<T: Clone> Trie<T> {
         Some(&mut leaf[i].value)
     }
     fn leaf_mut(&mut self, place: u64) -> Option<&mut Vec<Item<T>>> {
-        let (mut node, mut depth) = (Arc::make_mut(self.root.as_mut()?), 0);
+        let mut node = Arc::make_mut(self.root.as_mut()?);
+        let mut depth = 0;
         loop {
             match node {
                 Node::Leaf(leaf) => return Some(leaf),
@@ -224,7 +229,9 @@ impl<T: Clone> Trie<T> {
 impl<T: Clone> FromIterator<(Bytes, T)> for Trie<T> {
     fn from_iter<I: IntoIterator<Item = (Bytes, T)>>(items: I) -> Self {
         let mut trie = Trie::default();
-        items.into_iter().for_each(|(key, value)| _ = trie.insert(key, value));
+        for (key, value) in items {
+            _ = trie.insert(key, value);
+        }
         trie
     }
 }
@@ -340,7 +347,8 @@ mod tests {
 
     #[test]
     fn compares_the_items_not_the_nodes() {
-        let (mut a, mut b) = (Trie::default(), Trie::default());
+        let mut a = Trie::default();
+        let mut b = Trie::default();
         for n in 0..100 {
             a.insert(key(n), ());
         }

@@ -48,7 +48,8 @@ impl RunCtx<'_, '_> {
     /// redis: scriptCall @7.0.15
     /// deviates: MIGRATE is refused, because it would have to block.
     fn run(&mut self, words: Command) -> std::result::Result<resp::Value, String> {
-        let (release, whose) = (self.cx.release(), self.cx.rules.texts.command_of_whom);
+        let release = self.cx.release();
+let whose = self.cx.rules.texts.command_of_whom;
         let renamed = &self.server.sessions.access.renamed;
         let words = if renamed.is_empty() { Some(words) } else { renamed.resolve(&words) };
         let Some(words) = words else {

@@ -195,14 +195,17 @@ impl Encoder<'_> {
     /// Returns the length of a non-empty array, or `None` for other tables. redis: lua_cjson.c
     /// lua_array_length @7.0.15
     fn array_len(&self, table: &Table) -> Result<Option<i64>> {
-let (mut max, mut items) = (0, 0);
+let mut max = 0;
+let mut items = 0;
 for pair in table.pairs::<Value, Value>() {
 let Value::Integer(i @ 1..) = pair?.0 else { return spend(self.lua, items as u64).map(|()| None) };
-(max, items) = (max.max(i), items + 1);
+max = max.max(i);
+items = items + 1;
 }
 spend(self.lua, items as u64)?;
 let o = &self.options;
-let (ratio, safe) = (i64::from(o.sparse_ratio), i64::from(o.sparse_safe));
+let ratio = i64::from(o.sparse_ratio);
+let safe = i64::from(o.sparse_safe);
 let sparse = ratio > 0 && max > items * ratio && max > safe;
 if sparse && o.sparse_convert == 0 {
 return self.error(&Value::Table(table.clone()), "excessively sparse array");

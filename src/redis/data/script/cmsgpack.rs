@@ -98,10 +98,12 @@ fn encode_integer(n: i64, out: &mut Vec<u8>) {
 ///
 /// redis: lua_cmsgpack.c table_is_an_array @7.0.15
 fn array_len(table: &Table) -> Result<Option<usize>> {
-    let (mut max, mut count) = (0, 0);
+    let mut max = 0;
+let mut count = 0;
     for pair in table.pairs::<Value, Value>() {
 let Value::Integer(i @ 1..=0x7fff_ffff) = pair?.0 else { return Ok(None) };
-(max, count) = (max.max(i), count + 1);
+max = max.max(i);
+count = count + 1;
     }
     Ok((max == count).then_some(count as usize))
 }
@@ -185,7 +187,8 @@ impl<'a> Decoder<'a> {
 fn unpack(args: &Args<'_>, limit: i64, offset: i64) -> Result<MultiValue> {
     let text = args.string(1)?;
     let text = &*text.as_bytes();
-    let (lua, len) = (args.lua, text.len());
+    let lua = args.lua;
+let len = text.len();
     if offset < 0 || limit < 0 {
 let text = format!("Invalid request to unpack with offset of {offset} and limit of {len}.");
 return Err(lua_error(lua, text));

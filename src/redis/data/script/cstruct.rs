@@ -116,7 +116,8 @@ fn pack(args: &Args<'_>) -> Result<MultiValue> {
     let values = args.values.iter().cloned().chain([Value::Nil]).collect();
     let args = &Args { lua: args.lua, values };
     let mut format = Format::new(args)?;
-    let (mut out, mut n) = (Vec::new(), 1);
+    let mut out = Vec::new();
+let mut n = 1;
     while let Some(Item { letter, size, padding }) = format.next(out.len())? {
         out.resize(out.len() + padding, 0);
         let mut argument = || {

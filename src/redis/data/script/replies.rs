@@ -107,7 +107,9 @@ fn table_to_reply(lua: &Lua, table: &Table, resp3: bool, depth: usize) -> Result
             (inner.raw_get("format")?, inner.raw_get("string")?)
     {
         let mut letters = [b' '; 3];
-        letters.iter_mut().zip(&*format.as_bytes()).for_each(|(to, from)| *to = *from);
+        for (to, from) in letters.iter_mut().zip(&*format.as_bytes()) {
+*to = *from;
+}
         return Ok(resp::Value::Verbatim { format: letters, text: text.as_bytes().to_vec() });
     }
     if let Value::Table(map) = field("map")? {

@@ -97,7 +97,8 @@ let outcome = interpret(run, request);
         self.scripts.running = false;
         self.db.select(database);
         if let (Some(c), Some((db, protocol))) = (self.client_mut(caller.conn), client) {
-            (c.db, c.protocol) = (db, protocol);
+            c.db = db;
+c.protocol = protocol;
         }
         match outcome {
             Ok(outcome) => {

@@ -53,10 +53,15 @@ fn line(s: &Sentinel, now: u64, conn: ConnId, c: &Client) -> String {
     let flags = if s.pubsub.listens(conn) { "P" } else { "N" };
     let resp = if c.protocol == Protocol::Resp3 { 3 } else { 2 };
     let here = Addr { ip: s.ip, port: s.conf.port };
-    let (id, peer, here, fd, name) = (c.id, c.peer.bracketed(), here.bracketed(), conn.0, &c.name);
-    let (age, idle) = (now.saturating_sub(c.since), now.saturating_sub(c.last_io));
-    let (cmd, user) =
-        (c.last_command.as_deref().unwrap_or("NULL"), c.user.as_deref().unwrap_or(DEFAULT));
+    let id = c.id;
+    let peer = c.peer.bracketed();
+    let here = here.bracketed();
+    let fd = conn.0;
+    let name = &c.name;
+    let age = now.saturating_sub(c.since);
+    let idle = now.saturating_sub(c.last_io);
+    let cmd = c.last_command.as_deref().unwrap_or("NULL");
+    let user = c.user.as_deref().unwrap_or(DEFAULT);
     format!(
         "id={id} addr={peer} laddr={here} fd={fd} name={name} age={age} idle={idle} flags={flags} \
          db=0 sub={sub} psub={psub} ssub=0 multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 \
@@ -68,13 +73,15 @@ fn line(s: &Sentinel, now: u64, conn: ConnId, c: &Client) -> String {
 /// CLIENT KILL addr | \[TYPE type\] \[ID id\] \[ADDR addr\] \[USER user\] \[SKIPME yes|no\]. redis:
 /// clientCommand @7.0.15
 fn kill(s: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply {
-    let (mut wanted, mut spare_me) = (Vec::new(), true);
+    let mut wanted = Vec::new();
+    let mut spare_me = true;
     if let [_, _, addr] = words {
         wanted.push(("addr".to_string(), text(addr)));
         spare_me = false;
     }
     for pair in words[2..].chunks_exact(2) {
-        let (what, value) = (text(&pair[0]).to_ascii_lowercase(), text(&pair[1]));
+        let what = text(&pair[0]).to_ascii_lowercase();
+        let value = text(&pair[1]);
         match what.as_str() {
             "skipme" => spare_me = !value.eq_ignore_ascii_case("no"),
             "user" if value != DEFAULT && s.access.users.named(value.as_bytes()).is_none() => {

@@ -60,7 +60,8 @@ pub const ACL: &[Spec] = &[
 
 /// Returns the error for a subcommand that real sentinels have but the simulator does not support.
 pub fn not_simulated(_: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
-    let (container, name) = (text(&words[0]).to_uppercase(), text(&words[1]).to_uppercase());
+    let container = text(&words[0]).to_uppercase();
+    let name = text(&words[1]).to_uppercase();
     refuse(format!("{container} {name} is not simulated on a sentinel"))
 }
 
@@ -78,7 +79,8 @@ fn entry(container: Option<&Spec>, spec: &Spec) -> Entry {
     match catalog::CATALOG.named(name.as_bytes(), Release::default()) {
         Some(same) => Entry { arity: spec.arity, subs, ..same },
         None => {
-            let (props, summary) = (props(&name), summary(&name));
+            let props = props(&name);
+            let summary = summary(&name);
             let metadata = Metadata::parse(spec.metadata);
             Entry { name, arity: spec.arity, props, keys: &[], summary, metadata, subs }
         }

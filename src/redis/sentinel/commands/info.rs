@@ -83,14 +83,17 @@ fn sentinel(s: &Sentinel, cx: &Cx<'_>, out: &mut Fields) {
     out.put("sentinel_scripts_queue_length", 0);
     out.put("sentinel_simulate_failure_flags", failures);
     for (i, &g) in s.order.iter().enumerate() {
-        let (group, master) = (&s.groups[g], s.master(g));
+        let group = &s.groups[g];
+        let master = s.master(g);
         let status = match () {
             () if master.is(flag::O_DOWN) => "odown",
             () if master.is(flag::S_DOWN) => "sdown",
             () => "ok",
         };
-        let (name, addr, slaves, voters) =
-            (&group.name, master.addr, group.replicas.len(), group.voters());
+        let name = &group.name;
+        let addr = master.addr;
+        let slaves = group.replicas.len();
+        let voters = group.voters();
         let fields = format!(
             "name={name},status={status},address={addr},slaves={slaves},sentinels={voters}"
         );

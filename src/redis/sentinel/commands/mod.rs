@@ -139,7 +139,8 @@ impl Sentinel {
                 None => (c, Cow::from(c.name)),
                 Some(Some(sub)) => (sub, Cow::from(format!("{}|{}", c.name, sub.name))),
                 Some(None) => {
-                    let (shown, container) = (clip(&words[1], 128), c.name.to_uppercase());
+                    let shown = clip(&words[1], 128);
+                    let container = c.name.to_uppercase();
                     return refuse(format!("unknown subcommand '{shown}'. Try {container} HELP."));
                 }
             };

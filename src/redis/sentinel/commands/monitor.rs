@@ -112,14 +112,17 @@ pub fn remove(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Re
 pub fn reset(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
     let matching = |g: &GroupId| glob_match(&words[2], s.groups[*g].name.as_bytes(), false);
     let chosen: Vec<GroupId> = s.order.iter().copied().filter(matching).collect();
-    chosen.iter().for_each(|&g| s.reset(cx, g, true));
+    for &g in chosen.iter() {
+        s.reset(cx, g, true);
+    }
     Some(Value::Int(chosen.len() as i64))
 }
 
 /// SENTINEL SIMULATE-FAILURE crash-after-election|crash-after-promotion|help... redis:
 /// sentinelCommand @7.0.15
 pub fn simulate_failure(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
-    (s.crash_after_election, s.crash_after_promotion) = (false, false);
+    s.crash_after_election = false;
+    s.crash_after_promotion = false;
     for word in &words[2..] {
         match text(word).to_ascii_lowercase().as_str() {
             "crash-after-election" => {

@@ -93,7 +93,8 @@ fn set_one(
             if old.is_empty() || new.is_empty() {
                 return Err(bad(if new.is_empty() { new } else { old }));
             }
-            let (old, new) = (text(old), text(new));
+            let old = text(old);
+            let new = text(new);
             let renamed = &mut s.groups[g].renamed;
             renamed.retain(|(o, _)| !o.eq_ignore_ascii_case(&old));
             if !old.eq_ignore_ascii_case(&new) {
@@ -134,8 +135,14 @@ fn config_set(s: &mut Sentinel, cx: &mut Cx<'_>, option: &str, value: &[u8]) -> 
             Some(port) => settings.announce_port = port,
             None => return bad(),
         },
-        ("sentinel-user", _) => (settings.sentinel_user, drop) = (some, true),
-        ("sentinel-pass", _) => (settings.sentinel_pass, drop) = (some, true),
+        ("sentinel-user", _) => {
+            settings.sentinel_user = some;
+            drop = true;
+        }
+        ("sentinel-pass", _) => {
+            settings.sentinel_pass = some;
+            drop = true;
+        }
         _ => return refuse(format!("Invalid argument '{option}' to SENTINEL CONFIG SET")),
     }
     s.hello_version += 1;

@@ -14,7 +14,9 @@ impl Fields {
         self.0.push((Value::bulk(name), Value::bulk(value.to_string())));
     }
     fn put_some(&mut self, name: &str, value: Option<impl std::fmt::Display>) {
-        value.into_iter().for_each(|value| self.put(name, value));
+        if let Some(value) = value {
+            self.put(name, value);
+        }
     }
 }
 

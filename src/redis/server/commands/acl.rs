@@ -56,7 +56,9 @@ fn setuser(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> R
 
 /// ACL DRYRUN name command \[argument...\]
 fn dryrun(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let (users, user, words) = (&s.sessions.access.users, shown(&args[2]), &args[3..]);
+    let users = &s.sessions.access.users;
+    let user = shown(&args[2]);
+    let words = &args[3..];
     if users.names().all(|name| name != user) {
         return refuse(format!("User '{user}' not found"));
     }

@@ -50,7 +50,8 @@ pub fn reset(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) -> Re
     client.user = None;
     client.protocol = Protocol::Resp2;
     client.name.clear();
-    (client.asking, client.readonly) = (false, false);
+    client.asking = false;
+    client.readonly = false;
     Some(Value::status("RESET"))
 }
 
@@ -64,7 +65,11 @@ pub fn time(_: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
 /// redis: shutdownCommand @7.0.15
 /// deviates: FORCE has no effect.
 pub fn shutdown(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let (mut save, mut nosave, mut now, mut force, mut abort) = (false, false, false, false, false);
+    let mut save = false;
+    let mut nosave = false;
+    let mut now = false;
+    let mut force = false;
+    let mut abort = false;
     let mut failover = false;
     for word in &args[1..] {
         let flag = match word.to_ascii_lowercase().as_slice() {

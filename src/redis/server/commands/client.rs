@@ -202,7 +202,8 @@ fn is_replica(s: &Server, conn: ConnId) -> bool {
 /// redis: catClientInfoString @7.0.15
 /// deviates: the link to a master is not listed, and buffer sizes are zero.
 fn line(s: &Server, cx: &Cx<'_>, conn: ConnId, c: &Client) -> String {
-    let (now, texts) = (cx.now.unix(), &cx.rules.texts);
+    let now = cx.now.unix();
+    let texts = &cx.rules.texts;
     let [sub, psub, ssub] = s.sessions.pubsub.counts(conn);
     let tracked = s.sessions.tracking.of(conn);
     let marks = [
@@ -223,15 +224,20 @@ fn line(s: &Server, cx: &Cx<'_>, conn: ConnId, c: &Client) -> String {
     let flags = if flags.is_empty() { "N" } else { &flags };
     let resp = if c.protocol == Protocol::Resp3 { 3 } else { 2 };
     let here = Addr { ip: s.ip, port: s.conf.port };
-    let (id, peer, here, fd, name, db) =
-        (c.id, c.peer.bracketed(), here.bracketed(), conn.0, &c.name, c.db);
-    let (age, idle) = (now.saturating_sub(c.since), now.saturating_sub(c.last_io));
+    let id = c.id;
+    let peer = c.peer.bracketed();
+    let here = here.bracketed();
+    let fd = conn.0;
+    let name = &c.name;
+    let db = c.db;
+    let age = now.saturating_sub(c.since);
+    let idle = now.saturating_sub(c.last_io);
     let multi = c.multi.as_ref().map_or(-1, |t| t.queue.len() as i64);
     let watch =
         if texts.counts_watchers { format!(" watch={}", c.watched.len()) } else { String::new() };
     let cmd = c.last_command.map_or("NULL".into(), |f| f.full_name());
-    let (user, redir) =
-        (c.user.as_deref().unwrap_or(DEFAULT), tracked.map_or(-1, |t| t.redirect as i64));
+    let user = c.user.as_deref().unwrap_or(DEFAULT);
+    let redir = tracked.map_or(-1, |t| t.redirect as i64);
     let [lib, ver] = &c.library;
     let library =
         if texts.tells_library { format!(" lib-name={lib} lib-ver={ver}") } else { String::new() };

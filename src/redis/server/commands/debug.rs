@@ -65,9 +65,11 @@ fn object(s: &Server, cx: &Cx<'_>, key: &[u8]) -> Reply {
     let Some(object) = s.db.get(key) else { return refuse("no such key") };
     let mut stored = Output::default();
     stored.value(object);
-    let (encoding, idle) = (object.encoding(s.db.string_encoding(key)), idle_time(s, cx, key));
+    let encoding = object.encoding(s.db.string_encoding(key));
+    let idle = idle_time(s, cx, key);
     // Redis's LRU clock keeps only the low 24 bits of the time.
-    let (length, lru) = (stored.bytes.len(), (cx.now.unix() - idle) % (1 << 24));
+    let length = stored.bytes.len();
+    let lru = (cx.now.unix() - idle) % (1 << 24);
     Some(Value::status(format!(
         "Value at:0x0 refcount:1 encoding:{encoding} serializedlength:{length} lru:{lru} \
          lru_seconds_idle:{idle}"

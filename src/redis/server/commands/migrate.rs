@@ -32,7 +32,9 @@ pub fn find_keys(args: &[Bytes]) -> Vec<usize> {
 ///
 /// redis: migrateCommand @7.0.15
 pub fn migrate(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let (mut copy, mut replace, mut auth) = (false, false, None);
+    let mut copy = false;
+    let mut replace = false;
+    let mut auth = None;
     let mut keys = &args[3..4];
     let mut rest = &args[6..];
     while let Some(option) = rest.split_off_first() {

@@ -113,7 +113,8 @@ impl Server {
         let blocked_us = |effect: &Effect| if let Effect::Busy(time) = effect { time.0 } else { 0 };
         let us = self.work_of_command(cx.machine, Some(spec)) / 1000
             + cx.out.iter().skip(effects).map(blocked_us).sum::<u64>();
-        let (unix, ms) = (cx.now.unix(), us / 1000);
+        let unix = cx.now.unix();
+        let ms = us / 1000;
         let threshold = self.conf.latency_monitor_threshold;
         if threshold > 0 && ms >= threshold {
             let event = if spec.is(prop::FAST) { "fast-command" } else { "command" };
@@ -151,8 +152,8 @@ impl Server {
                 format!("... ({} more arguments)", args.len() - MOST_WORDS + 1).into();
         }
         let client = self.client(caller.conn);
-        let (peer, name) =
-            (self.peer_of(caller.conn), client.map_or(String::new(), |c| c.name.clone()));
+        let peer = self.peer_of(caller.conn);
+        let name = client.map_or(String::new(), |c| c.name.clone());
         let log = &mut self.sessions.slow_log;
         log.entries.push_front(Slow { id: log.next_id, unix, us, words, peer, name });
         log.next_id += 1;
@@ -167,7 +168,8 @@ impl Server {
 
     pub(crate) fn show_monitors(&mut self, cx: &mut Cx<'_>, by: ConnId, args: &Command) {
         let words: Vec<String> = shown_words(args).iter().map(|w| quote(w)).collect();
-        let (s, us) = (cx.now.0 / 1_000_000, cx.now.0 % 1_000_000);
+        let s = cx.now.0 / 1_000_000;
+        let us = cx.now.0 % 1_000_000;
         let peer = if self.scripts.running { "lua".to_string() } else { self.peer_of(by) };
         let line = format!("{s}.{us:06} [{} {peer}] {}", self.db.number(), words.join(" "));
         for &conn in &self.sessions.monitors {
@@ -189,7 +191,8 @@ pub(in crate::redis::server) fn shown_words(args: &Command) -> Vec<Bytes> {
         args.get(at).is_some_and(|w| w.eq_ignore_ascii_case(name.as_bytes()))
     };
     let secret = |at: usize| {
-        let (before, two_before) = (at - 1, at.wrapping_sub(2));
+        let before = at - 1;
+        let two_before = at.wrapping_sub(2);
         match () {
             () if is(0, "auth") => true,
             () if is(0, "hello") => is(before, "auth") || is(two_before, "auth"),
@@ -275,7 +278,8 @@ fn latency_histogram(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command)
     let called = s.stats.by_command().iter().filter(|(_, calls)| calls.done > 0);
     let mut all = Vec::new();
     for (spec, calls) in called {
-        let (name, count) = (full_name(spec), Value::Int(calls.done as i64));
+        let name = full_name(spec);
+        let count = Value::Int(calls.done as i64);
         let is_meant = |word: &Bytes| {
             let word = shown(word).to_ascii_lowercase();
             name == word || name.split('|').next() == Some(&*word)

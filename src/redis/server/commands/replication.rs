@@ -109,7 +109,8 @@ pub fn sync(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
         supports_setslot: client.supports_setslot,
         channel: client.channel,
     };
-    let (conf, job) = (s.conf.clone(), s.persist.job());
+    let conf = s.conf.clone();
+    let job = s.persist.job();
     match s.repl.sync(cx, &conf, job, link, wish) {
         Psync::Refused(value) => return Some(value),
         Psync::Fork => s.fork_for_replicas(cx),
@@ -150,18 +151,22 @@ pub fn failover(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> R
         s.abort_failover(cx, "Failover manually aborted");
         return Some(Value::ok());
     }
-    let (mut timeout, mut force, mut to) = (0, false, None);
+    let mut timeout = 0;
+    let mut force = false;
+    let mut to = None;
     let mut rest = &args[1..];
     while let Some(option) = rest.split_off_first() {
         match (option.to_ascii_lowercase().as_slice(), rest) {
             (b"timeout", [ms, more @ ..]) if timeout == 0 => {
-                (timeout, rest) = (granted!(int(ms)), more);
+                timeout = granted!(int(ms));
+                rest = more;
                 if timeout <= 0 {
                     return refuse("FAILOVER timeout must be greater than 0");
                 }
             }
             (b"to", [host, port, more @ ..]) if to.is_none() => {
-                (to, rest) = (Some((shown(host), granted!(int(port)))), more)
+                to = Some((shown(host), granted!(int(port))));
+                rest = more;
             }
             (b"force", _) if !force => force = true,
             _ => return refuse(SYNTAX),

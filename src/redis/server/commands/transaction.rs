@@ -43,7 +43,9 @@ pub fn watch(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
         return refuse("WATCH inside MULTI is not allowed");
     }
     if !client.touched {
-        args[1..].iter().for_each(|key| s.watch(caller.conn, key, cx.now.ms()));
+        for key in args[1..].iter() {
+            s.watch(caller.conn, key, cx.now.ms());
+        }
     }
     Some(Value::ok())
 }

@@ -33,9 +33,9 @@ impl CommandLog {
     /// Drains the pending commands and encodes them in AOF format.
     fn take(&mut self) -> DiskWrite {
         let mut out = Vec::new();
-        self.waiting
-            .drain(..)
-            .for_each(|(db, command)| self.feed.push(&mut out, db, &command, None));
+        for (db, command) in self.waiting.drain(..) {
+            self.feed.push(&mut out, db, &command, None);
+        }
         DiskWrite::AofCommands(out)
     }
 }
@@ -117,7 +117,8 @@ impl Aof {
     /// Resumes numbering from the existing files' sequence numbers. redis:
     /// aofLoadManifestFromDisk @7.0.15
     pub(super) fn continue_numbers(&mut self, image: &AofImage) {
-        (self.sequence, self.incremental) = (image.sequence, image.incremental);
+        self.sequence = image.sequence;
+        self.incremental = image.incremental;
         self.has_incremental = image.incremental > 0;
     }
 
@@ -136,7 +137,8 @@ impl Aof {
     /// Brings `image` up to date with the writes that went unreported while `dirty` was set.
     pub fn complete(&self, image: &mut AofImage) {
         if self.dirty {
-            (image.written, image.bytes) = (self.written.clone(), self.bytes);
+            image.written = self.written.clone();
+            image.bytes = self.bytes;
         }
     }
 
@@ -151,7 +153,9 @@ impl Aof {
     fn release(&mut self, db: &mut Databases) {
         if db.remembered() > db.total().0.max(MAX_JOURNAL) {
             let now = Some(db.remember());
-            self.held().filter(|held| held.then() != now).for_each(|held| held.settle(db));
+            for held in self.held().filter(|held| held.then() != now) {
+                held.settle(db);
+            }
         }
         match self.held().filter_map(|held| held.then()).min() {
             Some(first) => db.forget_before(first),
@@ -202,7 +206,8 @@ impl Server {
         aof.known_bytes = aof.bytes;
         match found {
             Some(image) => {
-                (aof.written, aof.synced) = (image.written.clone(), image.synced.clone());
+                aof.written = image.written.clone();
+                aof.synced = image.synced.clone();
                 aof.synced_bytes = image.synced_bytes;
             }
             None => {
@@ -251,7 +256,8 @@ impl Server {
     ///
     /// redis: flushAppendOnlyFile @7.0.15
     pub(crate) fn flush_aof(&mut self, cx: &mut Cx<'_>, forced: bool) {
-        let (now, policy) = (cx.now.unix(), self.conf.appendfsync);
+        let now = cx.now.unix();
+        let policy = self.conf.appendfsync;
         let child = self.persist.child.is_some();
         let aof = &mut self.persist.aof;
         if !aof.on || aof.is_flushed() {
@@ -415,7 +421,8 @@ impl Server {
     /// Starts or stops the append-only file after CONFIG SET appendonly. redis: startAppendOnly,
     /// stopAppendOnly @7.0.15
     pub(crate) fn switch_aof(&mut self, cx: &mut Cx<'_>) {
-        let (want, on) = (self.conf.appendonly, self.persist.aof.on);
+        let want = self.conf.appendonly;
+        let on = self.persist.aof.on;
         if want && !on {
             self.rewrite_aof_soon(cx);
         } else if !want && on {
@@ -431,7 +438,9 @@ impl Server {
         let aof = &mut self.persist.aof;
         aof.on = false;
         if self.db.remembers() {
-            aof.held().for_each(|held| held.settle(&self.db));
+            for held in aof.held() {
+                held.settle(&self.db);
+            }
             aof.release(&mut self.db);
             cx.persist(aof.image());
         }

@@ -42,7 +42,9 @@ impl Loading {
         let keys = data.total().0;
         let time = self.time.saturating_sub(key_delay(self.delay, keys)) + key_delay(delay, keys);
         let left = u128::from(self.left.0) * u128::from(time.0) / u128::from(self.time.0.max(1));
-        (self.time, self.left, self.delay) = (time, Dur(left as u64), delay);
+        self.time = time;
+        self.left = Dur(left as u64);
+        self.delay = delay;
     }
 }
 
@@ -90,7 +92,8 @@ impl Server {
     }
 
     fn begin_loading(&mut self, cx: &mut Cx<'_>, data: Arc<Databases>, bytes: u64, from: From) {
-        let (since, time) = (cx.now.unix(), cx.machine.load(data.total().0, bytes));
+        let since = cx.now.unix();
+        let time = cx.machine.load(data.total().0, bytes);
         let data = Some(data);
         let mut loading =
             Loading { since, bytes, time, left: time, delay: 0, data, swap: false, from };
@@ -196,7 +199,9 @@ impl Server {
         cx.emit(Fact::SyncLoading);
         // Only serve the old data if it has the same replication history as the incoming data.
         let swap = swap && self.repl.expected.is_some_and(|h| h.replid == self.repl.replid);
-        let (since, time, from) = (cx.now.unix(), Dur::ZERO, From::Master);
+        let since = cx.now.unix();
+        let time = Dur::ZERO;
+        let from = From::Master;
         let loading =
             Loading { since, bytes: 0, time, left: time, delay: 0, data: None, swap, from };
         self.persist.loading = Some(loading);
@@ -210,7 +215,10 @@ impl Server {
         if parsed {
             // The data was parsed as it arrived, so the only remaining time is `key-load-delay`.
             if let Some(l) = &mut self.persist.loading {
-                (l.data, l.bytes, l.time, l.left) = (Some(data), bytes, Dur::us(1), Dur::us(1));
+                l.data = Some(data);
+                l.bytes = bytes;
+                l.time = Dur::us(1);
+                l.left = Dur::us(1);
                 l.set_delay(self.conf.key_load_delay);
                 if l.delay > 0 {
                     cx.arm(Timer::Load, l.left.min(Dur::secs(1)));

@@ -110,7 +110,8 @@ impl Clients {
 impl Server {
     pub(crate) fn accepted(&mut self, cx: &mut Cx<'_>, conn: ConnId, peer: Addr, trusted: bool) {
         cx.tag(conn, CLIENT_TAG);
-        let (s, now) = (&self.sessions, cx.now.unix());
+        let s = &self.sessions;
+        let now = cx.now.unix();
         let id = s.accepted + 1;
         let authenticated = s.access.is_authenticated(&self.conf, self.ip, peer.ip, trusted);
         let client =

@@ -98,10 +98,9 @@ impl Server {
     /// resetClient @7.0.15
     pub(super) fn after_command(&mut self, cx: &mut Cx<'_>, conn: ConnId, name: &[u8]) {
         if !self.sessions.after_reply.is_empty() {
-            self.sessions
-                .after_reply
-                .drain(..)
-                .for_each(|line| cx.send(conn, Message::Reply(line)));
+            for line in self.sessions.after_reply.drain(..) {
+                cx.send(conn, Message::Reply(line));
+            }
         }
         if self.sessions.key_waits.has_ready() {
             self.serve_key_waits(cx);

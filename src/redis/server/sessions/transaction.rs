@@ -106,7 +106,8 @@ impl Server {
 
     /// redis: watchForKey @7.0.15
     pub(crate) fn watch(&mut self, conn: ConnId, key: &[u8], now_ms: u64) {
-        let (db, expired) = (self.db.number(), self.has_expired(key, now_ms));
+        let db = self.db.number();
+        let expired = self.has_expired(key, now_ms);
         let Some(client) = self.client_mut(conn) else { return };
         if client.watched.iter().any(|w| w.db == db && w.key == key) {
             return;
@@ -197,7 +198,8 @@ impl Server {
         for ((_, key), conns) in
             self.sessions.watchers.clone().into_iter().filter(|((db, _), _)| *db == number)
         {
-            let (was, comes) = (self.db.contains(&key), new.is_some_and(|n| n.contains(&key)));
+            let was = self.db.contains(&key);
+            let comes = new.is_some_and(|n| n.contains(&key));
             if !was && !comes {
                 continue;
             }

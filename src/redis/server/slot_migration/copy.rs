@@ -52,7 +52,8 @@ impl Server {
             return;
         };
         let most = part_len(copy.bytes);
-        let (mut part, mut len) = (Stretch::new(), 0);
+        let mut part = Stretch::new();
+        let mut len = 0;
         for (db, command) in rest {
             if len >= most {
                 break;

@@ -14,7 +14,8 @@ const ITEMS_PER_COMMAND: usize = 64;
 /// deviates: follows Valkey. Redis sends functions first, and uses RESTORE for all but strings and
 /// large keys.
 pub(super) fn rewrite_commands(db: &Databases, slots: &SlotSet) -> (u64, Vec<(u32, Command)>) {
-    let (mut keys, mut all) = (0, Vec::new());
+    let mut keys = 0;
+    let mut all = Vec::new();
     for (number, db) in db.each() {
         let mut out = Vec::new();
         for key in slots.iter().flat_map(|slot| db.keys_in_slot(slot)) {

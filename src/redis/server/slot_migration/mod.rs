@@ -138,8 +138,9 @@ impl Server {
         let Some(spec) = command.first().and_then(|name| lookup(name)) else { return };
         let Some(slot) = spec.keys_of(command).next().map(|key| key_slot(key)) else { return };
         let jobs = self.slot_migrations.jobs.iter_mut();
-        jobs.filter(|job| job.wants_writes_to(slot))
-            .for_each(|job| job.waiting.push(db, command.clone()));
+        for job in jobs.filter(|job| job.wants_writes_to(slot)) {
+            job.waiting.push(db, command.clone());
+        }
         if let Some(task) =
             self.slot_migrations.task.as_mut().filter(|task| task.wants_writes_to(slot))
         {
@@ -194,7 +195,8 @@ impl Server {
     /// deviates: replicates the deletion of each key, not of whole slots.
     pub(super) fn delete_slot_keys(&mut self, slot: u16, lazily: bool) -> u32 {
         let command: &[u8] = if lazily { b"UNLINK" } else { b"DEL" };
-        let (here, mut count) = (self.db.number(), 0);
+        let here = self.db.number();
+        let mut count = 0;
         for number in self.db.each().map(|(number, _)| number).collect::<Vec<u32>>() {
             self.db.select(number);
             let keys: Vec<Bytes> = self.db.keys_in_slot(slot).into_iter().cloned().collect();
@@ -221,9 +223,11 @@ impl Server {
     /// Returns the number of keys that clients can see in a database, and how many of them have an
     /// expiry.
     pub(crate) fn visible_keys(&self, db: &Keyspace) -> (u64, u64) {
-        let (mut all, mut expiring) = (db.len(), db.expires_len());
+        let mut all = db.len();
+        let mut expiring = db.expires_len();
         for key in self.db.arriving().iter().flat_map(|slot| db.keys_in_slot(slot)) {
-            (all, expiring) = (all - 1, expiring - u64::from(db.expire_at(key).is_some()));
+            all = all - 1;
+            expiring = expiring - u64::from(db.expire_at(key).is_some());
         }
         (all, expiring)
     }

@@ -17,7 +17,9 @@ pub(crate) struct Ranges {
 impl Ranges {
     pub fn new(list: Vec<(u16, u16)>) -> Ranges {
         let mut slots = SlotSet::EMPTY;
-        list.iter().for_each(|&(first, last)| slots.insert_range(first..=last));
+        for &(first, last) in list.iter() {
+            slots.insert_range(first..=last);
+        }
         let text: Vec<String> =
             list.iter().map(|(first, last)| format!("{first}-{last}")).collect();
         Ranges { text: text.join(" ").into(), list: list.into(), slots: Arc::new(slots) }

@@ -23,7 +23,8 @@ type Member = (usize, u32, bool, usize);
 ///
 /// redis: redis-cli.c clusterManagerCommandCreate @7.0.15
 pub(super) fn allocate(t: &mut Tool, cx: &mut Cx<'_>) -> bool {
-    let (n, r) = (t.list.len(), t.options.replicas as usize);
+    let n = t.list.len();
+    let r = t.options.replicas as usize;
     let masters = n / (r + 1);
     if masters < 3 {
         t.println(cx, "*** ERROR: Invalid configuration for cluster creation.");
@@ -116,7 +117,8 @@ impl Layout {
         members.clear();
         members.extend(leaders.chain(followers));
         members.sort();
-        let (mut score, mut offenders) = (0, Vec::new());
+        let mut score = 0;
+        let mut offenders = Vec::new();
         for here in members.chunk_by(|a, b| (a.0, a.1) == (b.0, b.1)).filter(|here| here.len() > 1)
         {
             let others = here.len() as u64 - 1;
@@ -134,7 +136,9 @@ impl Layout {
     /// redis-cli tries 500 per node.
     fn spread(&mut self, t: &mut Tool, cx: &mut Cx<'_>, masters: &[usize]) {
         let mut rank = vec![usize::MAX; self.ips.len()];
-        masters.iter().enumerate().for_each(|(k, &m)| rank[m] = k);
+        for (k, &m) in masters.iter().enumerate() {
+            rank[m] = k;
+        }
         let mut members = Vec::new();
         let (mut score, mut offenders) = self.score(masters, &rank, &mut members);
         if score == 0 {
@@ -162,7 +166,8 @@ impl Layout {
             if new > score {
                 self.master.swap(first, second);
             } else {
-                (score, offenders) = (new, off);
+                score = new;
+                offenders = off;
             }
         }
         let text = match score {
@@ -177,7 +182,8 @@ impl Layout {
 /// Returns the slot range of master `i` out of `masters`. Matches redis-cli, which accumulates
 /// 16384/masters in a float and rounds.
 pub fn master_range(i: u32, masters: u32) -> (u16, u16) {
-    let (n, slots) = (u64::from(masters), u64::from(SLOTS));
+    let n = u64::from(masters);
+    let slots = u64::from(SLOTS);
     let round = |num: u64| ((2 * num + n) / (2 * n)) as u16;
     let last = |k: u64| if k + 1 == n { SLOTS - 1 } else { round(slots * (k + 1) - n) };
     let i = u64::from(i);

@@ -141,7 +141,8 @@ mod tests {
 
     #[test]
     fn writes_the_same_json_as_redis_cli() {
-        let (a, b) = ("a".repeat(40), "b".repeat(40));
+        let a = "a".repeat(40);
+        let b = "b".repeat(40);
         let line = format!(
             "{a} 10.0.0.1:7000@17000 myself,master - 0 0 3 connected 0-5460 5462 [5462->-{b}]\n"
         );

@@ -19,7 +19,8 @@ impl Call {
         match event {
             Event::Go => {
                 say!(t, cx, ">>> Calling {}", self.words.join(" "));
-                let (masters, replicas) = (t.options.only_masters, t.options.only_replicas);
+                let masters = t.options.only_masters;
+                let replicas = t.options.only_replicas;
                 let wanted = |n: usize| match t.nodes[n].replicate {
                     Some(_) => !masters,
                     None => !replicas,

@@ -28,7 +28,8 @@ impl ShowInfo {
                     |&&r: &&usize| t.nodes[r].slave && t.nodes[r].replicate.as_ref() == Some(&n.id);
                 let replicas = t.list.iter().filter(of_it).count();
                 let id = n.id.get(..8).unwrap_or("");
-                let (addr, slots) = (n.addr, n.slots_count);
+                let addr = n.addr;
+                let slots = n.slots_count;
                 say!(t, cx, "{addr} ({id}...) -> {keys} keys | {slots} slots | {replicas} slaves.");
                 self.keys += keys as u32;
                 self.at += 1;
@@ -159,7 +160,8 @@ impl Check {
                     open.insert(*slot);
                 }
                 let slots: Vec<String> = slots.iter().map(|(slot, _)| slot.to_string()).collect();
-                let (addr, slots) = (t.addr(node), slots.join(","));
+                let addr = t.addr(node);
+                let slots = slots.join(",");
                 t.on_error(
                     cx,
                     format!("[WARNING] Node {addr} has slots in {state} state {slots}."),

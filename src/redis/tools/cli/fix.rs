@@ -101,7 +101,8 @@ impl FixOpen {
     }
 
     fn counted(&mut self, t: &mut Tool, cx: &mut Cx<'_>, node: usize, keys: i64) -> Flow {
-        let (addr, slot) = (t.addr(node), self.slot);
+        let addr = t.addr(node);
+        let slot = self.slot;
         match self.at {
             At::Owners => {
                 if keys > 0 {
@@ -199,7 +200,8 @@ impl FixOpen {
 
     /// Leaves the slot with a single owner. The other owners release it and mark it as importing.
     fn make_single(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        let (slot, owner) = (self.slot, self.owner.unwrap_or_default());
+        let slot = self.slot;
+        let owner = self.owner.unwrap_or_default();
         self.at = At::Single;
         if self.owners.len() < 2 {
             return self.cases(t, cx);
@@ -221,7 +223,8 @@ impl FixOpen {
         let slot = self.slot;
         match (self.migrating.len(), self.importing.len()) {
             (1, 1) => {
-                let (from, to) = (self.migrating[0], self.importing[0]);
+                let from = self.migrating[0];
+                let to = self.importing[0];
                 say!(
                     t,
                     cx,
@@ -249,7 +252,8 @@ impl FixOpen {
 
     /// Case 2: no node is migrating the slot. Moves all its keys to the owner.
     fn gather_at_owner(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        let (slot, owner) = (self.slot, self.owner.unwrap_or_default());
+        let slot = self.slot;
+        let owner = self.owner.unwrap_or_default();
         say!(t, cx, ">>> Case 2: Moving all the {slot} slot keys to its owner {}", t.addr(owner));
         let mut steps: Vec<Step> = Vec::new();
         for &node in self.importing.iter().filter(|&&n| n != owner) {
@@ -268,7 +272,8 @@ impl FixOpen {
         if let Some(&node) = self.importing.get(self.asked) {
             return Flow::count_keys(node, self.slot);
         }
-        let (slot, from) = (self.slot, self.migrating[0]);
+        let slot = self.slot;
+        let from = self.migrating[0];
         let mut steps: Vec<Step> = Vec::new();
         if let Some(to) = self.target {
             let moving = format!("Moving slot {slot} from {} to {}", t.addr(from), t.addr(to));
@@ -286,7 +291,8 @@ impl FixOpen {
 
     /// Case 4: no node is importing the slot, and the migrating node is the owner or has no keys.
     fn close(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        let (slot, node) = (self.slot, self.migrating[0]);
+        let slot = self.slot;
+        let node = self.migrating[0];
         say!(t, cx, ">>> Case 4: Closing slot {slot} on {addr}", addr = t.addr(node));
         Flow::Then(vec![SetSlot::stable(node, slot).into()])
     }

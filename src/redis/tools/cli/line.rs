@@ -113,7 +113,9 @@ impl Line {
         }
         let mut name = None;
         let mut args: Vec<String> = Vec::new();
-        let (timeout, pipeline, threshold) = (60_000, 10, Single::from_int(2));
+        let timeout = 60_000;
+        let pipeline = 10;
+        let threshold = Single::from_int(2);
         let mut o = Options { timeout, pipeline, threshold, ..Options::default() };
         let mut rest = words.iter().peekable();
         let plain = |w: &&String| !w.starts_with('-');

@@ -114,7 +114,8 @@ impl AddNode {
             },
             AddAt::Joined => {
                 let master = self.master.unwrap_or_default();
-                let (addr, id) = (t.addr(master), t.nodes[master].id.clone());
+                let addr = t.addr(master);
+                let id = t.nodes[master].id.clone();
                 say!(t, cx, ">>> Configure node as replica of {addr}.");
                 self.at = AddAt::Replicate;
                 Flow::ask(self.node, format!("CLUSTER REPLICATE {id}"))

@@ -267,7 +267,8 @@ impl Admin {
                 Flow::Exit(code) => return self.end(cx, code),
             }
             let Some(next) = self.script.pop() else { return self.end(cx, u8::from(failed)) };
-            (step, event) = (next, if failed { Event::Failed } else { Event::Go });
+            step = next;
+            event = if failed { Event::Failed } else { Event::Go };
         };
         self.waiting = Some((step, wait));
     }

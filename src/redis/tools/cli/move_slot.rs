@@ -176,7 +176,8 @@ impl SetOwner {
         if matches!(event, Event::Go) {
             return Flow::ask(self.node, &self.commands[0]);
         }
-        let (first, last) = (self.asked == 0, self.asked + 1 == self.commands.len());
+        let first = self.asked == 0;
+        let last = self.asked + 1 == self.commands.len();
         let reply = t.checked(cx, self.node, event);
         if !last {
             if first && reply.is_none() {
@@ -266,7 +267,10 @@ impl MoveSlot {
     }
 
     pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, _: Event) -> Flow {
-        let (source, target, slot, how) = (self.source, self.target, self.slot, self.how);
+        let source = self.source;
+        let target = self.target;
+        let slot = self.slot;
+        let how = self.how;
         if self.moved {
             if how.update {
                 t.nodes[source].slots.remove(slot);
@@ -277,7 +281,8 @@ impl MoveSlot {
         self.moved = true;
         t.error = None;
         if !how.quiet {
-            let (from, to) = (t.addr(source), t.addr(target));
+            let from = t.addr(source);
+            let to = t.addr(target);
             t.routine();
             t.print(cx, format!("Moving slot {slot} from {from} to {to}: "));
         }
@@ -458,8 +463,10 @@ impl MigrateKeys {
 
     fn migrate(&self, t: &Tool, replace: bool) -> Flow {
         let to = t.addr(self.target);
-        let (ip, port) = (address::shown(to.ip), to.port.to_string());
-        let (db, timeout) = (self.db.to_string(), t.options.timeout.to_string());
+        let ip = address::shown(to.ip);
+        let port = to.port.to_string();
+        let db = self.db.to_string();
+        let timeout = t.options.timeout.to_string();
         let mut words = vec!["MIGRATE", &ip, &port, "", &db, &timeout];
         words.extend(replace.then_some("REPLACE"));
         words.extend(t.options.password.iter().flat_map(|password| ["AUTH", password.as_str()]));
@@ -494,7 +501,8 @@ impl MigrateKeys {
         let pairs = self.digests.iter().zip(theirs).zip(&self.keys);
         let differing: Vec<String> = pairs
             .filter_map(|((mine, its), key)| {
-                let (mine, its) = (mine.as_str()?, its.as_str()?);
+                let mine = mine.as_str()?;
+                let its = its.as_str()?;
                 let both = mine != absent && its != absent;
                 (both && mine != its).then(|| String::from_utf8_lossy(key).into_owned())
             })

@@ -36,7 +36,8 @@ impl MoveSlots {
     pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match (self.at, event) {
             (At::Begin, _) => {
-                let (from, to) = (t.addr(self.source), t.addr(self.target));
+                let from = t.addr(self.source);
+                let to = t.addr(self.target);
                 let ranges =
                     self.bounds().chunks(2).map(|b| b.join("-")).collect::<Vec<_>>().join(",");
                 say!(

@@ -95,7 +95,8 @@ impl Node {
         let role = if is_planned_replica || self.slave { 'S' } else { 'M' };
         let mut text = format!("{space}{role}: {} {}", self.id, self.addr);
         if !is_planned_replica {
-            let (slots, flags) = (ranges(&self.slots), self.flag_text());
+            let slots = ranges(&self.slots);
+            let flags = self.flag_text();
             text += &format!("\n{space}   slots:{slots} ({} slots) {flags}", self.slots_count);
         }
         if let Some(master) = &self.replicate {

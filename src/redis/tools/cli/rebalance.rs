@@ -56,7 +56,8 @@ impl Rebalance {
                     );
                     return Flow::Done;
                 }
-                let (n, weight) = (self.nodes.len(), self.total_weight);
+                let n = self.nodes.len();
+                let weight = self.total_weight;
                 say!(t, cx, ">>> Rebalancing across {n} nodes. Total weight = {weight}");
                 self.ends = (0, n - 1);
                 self.transfer(t, cx)
@@ -91,11 +92,12 @@ impl Rebalance {
     fn balance(&mut self, t: &mut Tool) -> bool {
         let threshold = t.options.threshold;
         let part = Single::from_int(16_384).div(self.total_weight);
-        let (mut over, mut total) = (false, 0);
+        let mut over = false;
+        let mut total = 0;
         for &n in &self.nodes {
             let node = &mut t.nodes[n];
-            let (has, expected) =
-                (i32::from(node.slots_count), part.mul(node.weight).floor() as i32);
+            let has = i32::from(node.slots_count);
+            let expected = part.mul(node.weight).floor() as i32;
             node.balance = has - expected;
             total += node.balance;
             over |= match has {
@@ -122,7 +124,8 @@ impl Rebalance {
     /// largest deficit.
     fn transfer(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         while self.ends.0 < self.ends.1 {
-            let (to, from) = (self.nodes[self.ends.0], self.nodes[self.ends.1]);
+            let to = self.nodes[self.ends.0];
+            let from = self.nodes[self.ends.1];
             let slots =
                 t.nodes[to].balance.unsigned_abs().min(t.nodes[from].balance.unsigned_abs());
             if slots == 0 {
@@ -147,7 +150,8 @@ impl Rebalance {
     }
 
     fn next(&mut self, t: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
-        let (to, from) = (self.nodes[self.ends.0], self.nodes[self.ends.1]);
+        let to = self.nodes[self.ends.0];
+        let from = self.nodes[self.ends.1];
         match self.table.get(i) {
             Some(_) if t.options.atomic => {
                 self.at = At::Moved(self.table.len());
@@ -174,7 +178,8 @@ impl Rebalance {
     }
 
     fn settle(&mut self, t: &mut Tool, slots: i32) {
-        let (to, from) = (self.nodes[self.ends.0], self.nodes[self.ends.1]);
+        let to = self.nodes[self.ends.0];
+        let from = self.nodes[self.ends.1];
         t.nodes[to].balance += slots;
         t.nodes[from].balance -= slots;
         self.ends.0 += usize::from(t.nodes[to].balance == 0);

@@ -86,7 +86,8 @@ impl FixCoverage {
             }
             At::MostKeys => {
                 let Some(target) = t.found else { return Flow::Fail };
-                let (addr, slot) = (t.addr(target), self.groups[2][0].0);
+                let addr = t.addr(target);
+                let slot = self.groups[2][0].0;
                 say!(t, cx, ">>> Covering slot {slot} moving keys to {addr}");
                 self.cover(2, target)
             }

@@ -21,9 +21,11 @@ impl Single {
             .max(0) as u32;
         let shift = shift.min(n.leading_zeros());
         let scaled = n << shift;
-        let (quotient, rest) = (scaled / d, scaled % d);
+        let quotient = scaled / d;
+        let rest = scaled % d;
         let cut = (128 - quotient.leading_zeros()).saturating_sub(BITS);
-        let (kept, lost) = (quotient >> cut, quotient & ((1 << cut) - 1));
+        let kept = quotient >> cut;
+        let lost = quotient & ((1 << cut) - 1);
         let half = if cut == 0 { 0 } else { 1u128 << (cut - 1) };
         let up = cut > 0 && (lost > half || (lost == half && (rest > 0 || kept & 1 == 1)));
         let mut mantissa = (kept + u128::from(up)) as u32;
@@ -51,7 +53,8 @@ impl Single {
     }
 
     pub fn div(self, other: Single) -> Single {
-        let (n, d) = (u128::from(self.mantissa) << 60, u128::from(other.mantissa));
+        let n = u128::from(self.mantissa) << 60;
+        let d = u128::from(other.mantissa);
         Single::ratio(n, d, self.exponent - other.exponent - 60)
     }
     pub fn mul(self, other: Single) -> Single {
@@ -102,7 +105,8 @@ impl Single {
 impl std::fmt::Display for Single {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let (n, d) = self.fraction();
-        let (whole, rest) = (n * 100 / d, n * 100 % d);
+        let whole = n * 100 / d;
+        let rest = n * 100 % d;
         let up = rest * 2 > d || (rest * 2 == d && whole % 2 == 1);
         let cents = whole + u128::from(up);
         write!(f, "{}.{:02}", cents / 100, cents % 100)
@@ -123,7 +127,9 @@ mod tests {
     fn matches_hardware_floats() {
         let mut rng = Rng::named(7, "single");
         for _ in 0..20_000 {
-            let (a, b, c) = (1 + rng.below(16_384), 1 + rng.below(16_384), rng.below(16_384));
+            let a = 1 + rng.below(16_384);
+            let b = 1 + rng.below(16_384);
+            let c = rng.below(16_384);
             let hard = a as f32 / b as f32 * c as f32;
             let soft = Single::from_int(a).div(Single::from_int(b)).mul(Single::from_int(c));
             assert_eq!(value(soft), hard, "{a} / {b} * {c}");

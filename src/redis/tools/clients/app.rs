@@ -359,7 +359,8 @@ impl App {
             return self.await_map(cx, at, None);
         }
         let lane = &self.lanes[at as usize];
-        let (slot, read) = (lane.slot, !lane.write);
+        let slot = lane.slot;
+        let read = !lane.write;
         let node = match self.topology.shard(slot) {
             Some(s)
                 if read && self.spec.read_from == ReadFrom::Replica && !s.replicas.is_empty() =>
@@ -385,7 +386,8 @@ impl App {
                 if self.waits_for_links() { rules.timeout } else { rules.connect_timeout };
             let deadline = timeout.map_or(NEVER, |t| cx.now + t);
             let lane = &mut self.lanes[at as usize];
-            (lane.stage, lane.deadline) = (Stage::Connecting, deadline);
+            lane.stage = Stage::Connecting;
+            lane.deadline = deadline;
             self.links.wait(link, at);
             self.expire_by(cx, deadline);
         }
@@ -403,7 +405,8 @@ impl App {
         lane.stage = Stage::Sent;
         lane.serial = lane.serial.wrapping_add(1);
         lane.deadline = deadline;
-        let (link, serial) = (lane.link, lane.serial);
+        let link = lane.link;
+        let serial = lane.serial;
         let asking = std::mem::take(&mut lane.asking);
         let name = Bytes::numbered(&self.prefix, lane.key);
         let words: Command = if lane.write {
@@ -530,7 +533,8 @@ impl App {
         lane.maybe |= matches!(lane.stage, Stage::Sent | Stage::Waits);
         lane.failures += 1;
         lane.deadline = NEVER;
-        let (failures, node) = (lane.failures, lane.node);
+        let failures = lane.failures;
+        let node = lane.node;
         let text = match why {
             Why::Refused => "connection refused",
             Why::Closed => "connection lost",
@@ -602,7 +606,10 @@ impl App {
     /// Records the final outcome of a command.
     pub(super) fn end(&mut self, cx: &mut Cx<'_>, at: u32, outcome: Outcome, text: &str) {
         let lane = &self.lanes[at as usize];
-        let (key, version, node, slot) = (lane.key, lane.version, lane.node, lane.slot);
+        let key = lane.key;
+        let version = lane.version;
+        let node = lane.node;
+        let slot = lane.slot;
         // If an earlier attempt may have been executed, a refusal leaves the outcome unknown.
         let outcome =
             if outcome == Outcome::Refused && lane.maybe { Outcome::Unknown } else { outcome };

@@ -67,9 +67,9 @@ impl Client {
         self.probe.conn = ConnId::NONE;
         self.probe.connected = false;
         if let ClientSpec::Writer { reconnects, .. } = self.spec {
-            self.writes[self.probe.oldest..]
-                .iter_mut()
-                .for_each(|w| w.done = Some((cx.now, unanswered)));
+            for w in self.writes[self.probe.oldest..].iter_mut() {
+                w.done = Some((cx.now, unanswered));
+            }
             self.probe.oldest = self.writes.len();
             self.running &= reconnects;
         } else {
@@ -167,7 +167,8 @@ impl Client {
         if self.probe.last_ok.replace(ok) == Some(ok) {
             return;
         }
-        let (by, slot) = (cx.host, self.writes.get(self.probe.oldest).map_or(0, |w| w.slot));
+        let by = cx.host;
+        let slot = self.writes.get(self.probe.oldest).map_or(0, |w| w.slot);
         cx.emit(match ok {
             true => Fact::WriteAccepted { by, slot },
             false => Fact::WriteRefused { by, slot, error: v.as_str().unwrap_or("").into() },

@@ -199,7 +199,9 @@ impl SentinelClient {
             self.running = true;
             self.next_send = cx.now;
             if self.spec.preset == Preset::Jedis {
-                (0..self.spec.sentinels.len()).for_each(|s| self.subscribe(cx, s));
+                for s in 0..self.spec.sentinels.len() {
+                    self.subscribe(cx, s);
+                }
             }
             return self.find(cx);
         }
@@ -261,7 +263,8 @@ impl SentinelClient {
         if !news || self.at_once {
             return;
         }
-        let (by, slot) = (cx.host, key_slot(format!("{}:{n}", self.spec.prefix).as_bytes()));
+        let by = cx.host;
+        let slot = key_slot(format!("{}:{n}", self.spec.prefix).as_bytes());
         cx.emit(match error {
             None => Fact::WriteAccepted { by, slot },
             Some(text) => Fact::WriteRefused { by, slot, error: text.into() },
@@ -370,7 +373,9 @@ impl SentinelClient {
     /// jedis: JedisSentinelPool.MasterListener.run, subscribeRetryWaitTimeMillis
     fn listen_again(&mut self, cx: &mut Cx<'_>) {
         let due: Vec<_> = self.lost_subscriptions.extract_if(.., |(at, _)| *at <= cx.now).collect();
-        due.into_iter().for_each(|(_, s)| self.subscribe(cx, s));
+        for (_, s) in due {
+            self.subscribe(cx, s);
+        }
         if let Some(next) = self.lost_subscriptions.iter().map(|(at, _)| *at).min() {
             cx.arm(Timer::Tick(LISTEN), next.since(cx.now));
         }

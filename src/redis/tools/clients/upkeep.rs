@@ -140,7 +140,8 @@ impl App {
     /// asked for the map first.
     pub(super) fn await_map(&mut self, cx: &mut Cx<'_>, lane: u32, first: Option<Node>) {
         let at = &mut self.lanes[lane as usize];
-        (at.stage, at.deadline) = (Stage::NeedsMap, NEVER);
+        at.stage = Stage::NeedsMap;
+        at.deadline = NEVER;
         if self.refresh.is_none() {
             self.start_refresh(cx, first);
         }
@@ -197,7 +198,8 @@ impl App {
         let timeout = if up { self.spec.rules.timeout } else { self.spec.rules.connect_timeout };
         let deadline = timeout.map_or(NEVER, |t| cx.now + t);
         if let Some(r) = &mut self.refresh {
-            (r.link, r.deadline) = (link, deadline);
+            r.link = link;
+            r.deadline = deadline;
         }
         self.expire_by(cx, deadline);
         if up {

@@ -86,7 +86,8 @@ impl Deployment {
         let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, self.control))?;
         writeln!(stream, "{command}\r")?;
         let mut reply = BufReader::new(stream);
-        let (mut texts, mut missing) = (Vec::new(), 1_usize);
+        let mut texts = Vec::new();
+        let mut missing = 1_usize;
         while missing > 0 {
             let mut line = String::new();
             reply.read_line(&mut line)?;

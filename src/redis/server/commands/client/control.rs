@@ -83,9 +83,11 @@ pub fn part_with(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, gone: Vec<Conn
 /// redis: clientCommand @7.0.15
 /// deviates: the link to the master has no ID.
 pub fn kill(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let (mut filter, mut spare_me) = (Filter::default(), true);
+    let mut filter = Filter::default();
+    let mut spare_me = true;
     if let [_, _, addr] = &args[..] {
-        (filter.addr, spare_me) = (Some(shown(addr)), false);
+        filter.addr = Some(shown(addr));
+        spare_me = false;
     } else {
         for pair in args[2..].chunks(2) {
             let [option, value] = pair else { return refuse(SYNTAX) };

@@ -121,7 +121,9 @@ impl Server {
         for key in std::mem::take(&mut self.sessions.tracking.changed) {
             let Some(key) = key else {
                 let all: Vec<ConnId> = self.sessions.tracking.clients.keys().copied().collect();
-                all.into_iter().for_each(|conn| self.invalidate(cx, conn, Value::Nil));
+                for conn in all {
+                    self.invalidate(cx, conn, Value::Nil);
+                }
                 self.sessions.tracking.readers = Trie::default();
                 continue;
             };
@@ -206,7 +208,9 @@ impl Server {
 /// redis: clientCommand, enableTracking @7.0.15
 pub fn tracking(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let (mut new, mut prefixes) = (Tracker::default(), Vec::new());
-    let (mut broadcast, mut opt_in, mut opt_out) = (false, false, false);
+    let mut broadcast = false;
+    let mut opt_in = false;
+    let mut opt_out = false;
     let mut rest = &args[3..];
     while let Some(option) = rest.split_off_first() {
         match (option.to_ascii_lowercase().as_slice(), rest.split_first()) {

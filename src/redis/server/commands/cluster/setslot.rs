@@ -126,7 +126,8 @@ fn replicate_first(
     }
     let Some(client) = s.client_mut(caller.conn) else { return false };
     client.blocked = true;
-    let (conn, offset) = (caller.conn, s.repl.offset + 1);
+    let conn = caller.conn;
+    let offset = s.repl.offset + 1;
     let wait = ReplicaWait { conn, deadline_ms, replicas, offset, then: Some(args.clone()) };
     s.sessions.replica_waits.insert(0, wait);
     s.repl.feed(s.db.number(), args.clone());

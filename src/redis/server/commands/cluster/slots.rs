@@ -158,7 +158,9 @@ pub fn slot_stats(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) ->
     if !is(3, b"key-count") {
         return refuse("Unrecognized sort metric for ORDERBY.");
     }
-    let (mut limit, mut descending, mut i) = (None, None, 4);
+    let mut limit = None;
+    let mut descending = None;
+    let mut i = 4;
     while i < args.len() {
         let again = if is(i, b"limit") && i + 1 < args.len() {
             i += 1;

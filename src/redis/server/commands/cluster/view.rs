@@ -112,7 +112,8 @@ fn info_with(bus: &Bus, texts: &Texts) -> String {
 /// voters only.
 fn lost_nodes(bus: &Bus) -> String {
     let count = |is: fn(&Row) -> bool| bus.in_order().filter(|row| is(row)).count();
-    let (suspected, failed) = (count(|r| !r.failed() && r.timed_out()), count(Row::failed));
+    let suspected = count(|r| !r.failed() && r.timed_out());
+    let failed = count(Row::failed);
     let voters = (
         count(|r| !r.failed() && r.timed_out() && r.may_vote()),
         count(|r| r.failed() && r.may_vote()),
@@ -256,7 +257,9 @@ impl View<'_, '_> {
                 None => shards.push((shard, vec![r])),
             }
         }
-        shards.iter_mut().for_each(|(_, nodes)| nodes.sort());
+        for (_, nodes) in shards.iter_mut() {
+            nodes.sort();
+        }
         shards.into_iter().map(|(_, nodes)| nodes).collect()
     }
 }

@@ -49,7 +49,9 @@ impl Fields {
         self.0.push_str("\r\n");
     }
     fn all<const N: usize>(&mut self, fields: [(&str, u64); N]) {
-        fields.iter().for_each(|(name, value)| self.put(name, value));
+        for (name, value) in fields.iter() {
+            self.put(name, value);
+        }
     }
 }
 
@@ -89,7 +91,8 @@ pub fn run(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply 
     let chosen: Vec<String> =
         args[1..].iter().map(|word| shown(word).to_ascii_lowercase()).collect();
     let has = |name: &str| chosen.iter().any(|word| word == name);
-    let (all, default) = (has("all") || has("everything"), chosen.is_empty() || has("default"));
+    let all = has("all") || has("everything");
+    let default = chosen.is_empty() || has("default");
     let mut text = Fields(String::with_capacity(4096));
     for section in SECTIONS {
         let named = has(section.name) || section.name == "module_list" && has("modules");

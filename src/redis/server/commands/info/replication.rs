@@ -75,7 +75,8 @@ fn of_replica(s: &Server, cx: &Cx<'_>, master: Addr, out: &mut Fields) {
     }
     if r.state == LinkState::Transfer {
         let t = r.transfer;
-        let (total, read) = (t.total.map_or(-1, |n| n as i64), t.read as i64);
+        let total = t.total.map_or(-1, |n| n as i64);
+        let read = t.read as i64;
         out.put("master_sync_total_bytes", total);
         out.put("master_sync_read_bytes", read);
         out.put("master_sync_left_bytes", total - read);

@@ -48,7 +48,9 @@ pub fn memory(s: &Server, _: &Cx<'_>, out: &mut Fields) {
 /// data. Commands loaded from the AOF do not count as changes since the last save. All keys of the
 /// AOF count as loaded, not only the keys in its base file.
 pub fn persistence(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
-    let (p, aof, now) = (&s.persist, &s.persist.aof, cx.now.unix());
+    let p = &s.persist;
+    let aof = &s.persist.aof;
+    let now = cx.now.unix();
     let child = p.child.as_ref();
     let dump = child.filter(|c| matches!(c.job, Job::Disk | Job::Sockets));
     let rewrite = child.filter(|c| c.job == Job::Aof);
@@ -109,7 +111,8 @@ pub fn persistence(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
         ]);
     }
     if let Some(l) = &p.loading {
-        let (read, total) = (l.read(), l.bytes);
+        let read = l.read();
+        let total = l.bytes;
         out.all([
             ("loading_start_time", l.since),
             ("loading_total_bytes", total),

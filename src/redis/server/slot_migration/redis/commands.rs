@@ -114,8 +114,9 @@ fn import(s: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
         None => {}
     }
     let id: Arc<str> = Hex(&random_replid(&mut s.random)).to_string().into();
-    let (from, to, slots) =
-        (cx.names.node_name(source), cx.names.node_name(me), ranges.text.clone());
+    let from = cx.names.node_name(source);
+    let to = cx.names.node_name(me);
+    let slots = ranges.text.clone();
     log!(cx, false, "Import task {id} created: src={from}, dest={to}, slots={slots}");
     s.slot_migrations.task =
         Some(Box::new(Task::new(id.clone(), true, ranges, (source, me), ms(cx))));
@@ -203,8 +204,9 @@ pub fn syncslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
             let Some(task) = s.slot_migrations.task.as_mut().filter(fits) else {
                 return refuse("No slot migration task in progress");
             };
-            (task.keys, task.state, task.keys_state) =
-                (caller.conn, State::WaitBgsaveStart, State::WaitBgsaveStart);
+            task.keys = caller.conn;
+            task.state = State::WaitBgsaveStart;
+            task.keys_state = State::WaitBgsaveStart;
             None
         }
         (b"ack", [_, applied]) => {
@@ -256,10 +258,12 @@ fn sync(
         heard: cx.now.unix(),
         ..task.unwrap_or_else(new)
     };
-    let (from, to, text) = (cx.names.node_name(me), cx.names.node_name(dest), ranges.text.clone());
+    let from = cx.names.node_name(me);
+    let to = cx.names.node_name(dest);
+    let text = ranges.text.clone();
     log!(cx, false, "Migrate task {id} created: src={from}, dest={to}, slots={text}");
-    let (text, keys) =
-        (&ranges.text, ranges.slots.iter().map(|slot| s.db.total_in_slot(slot)).sum::<u64>());
+    let text = &ranges.text;
+    let keys = ranges.slots.iter().map(|slot| s.db.total_in_slot(slot)).sum::<u64>();
     log!(
         cx,
         false,

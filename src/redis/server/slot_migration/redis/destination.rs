@@ -23,7 +23,8 @@ impl Server {
         }
         // Delete any keys left over from earlier migrations.
         let ranges = task.ranges.clone();
-        let (id, slots) = (task.id.clone(), ranges.text.clone());
+        let id = task.id.clone();
+        let slots = ranges.text.clone();
         self.delete_foreign_keys(&ranges.slots);
         let source = match super::commands::source_of(self, &ranges, true) {
             Ok(source) => source,
@@ -33,7 +34,9 @@ impl Server {
             return self.cancel_task(cx, "slots owned by myself now");
         }
         let Some(task) = &mut self.slot_migrations.task else { return };
-        (task.source, task.state, task.started) = (source, State::Connecting, ms(cx));
+        task.source = source;
+        task.state = State::Connecting;
+        task.started = ms(cx);
         task.heard = cx.now.unix();
         log!(cx, false, "Import task {id} started for slots: {slots}");
         self.set_task_hidden(true);
@@ -77,8 +80,9 @@ impl Server {
             {
                 Some(b"SNAPSHOT-EOF") => {
                     cx.close(task.keys);
-                    (task.keys, task.keys_state, task.state) =
-                        (ConnId::NONE, State::Completed, State::ReadyToStream);
+                    task.keys = ConnId::NONE;
+                    task.keys_state = State::Completed;
+                    task.state = State::ReadyToStream;
                     log!(cx, false, "RDB channel snapshot transfer completed for the import task.");
                 }
                 Some(b"STREAM-EOF") if task.state == State::WaitStreamEof => {
@@ -98,7 +102,8 @@ impl Server {
             .map(|bus| cx.names.node_name(bus.me().id).to_string())
             .unwrap_or_default();
         let Some(task) = &mut self.slot_migrations.task else { return };
-        let (conn, source) = (task.main, task.source);
+        let conn = task.main;
+        let source = task.source;
         if value.is_error() {
             let to = match task.state {
                 State::AuthReply => "AUTH",
@@ -134,7 +139,8 @@ impl Server {
             }
             State::SyncslotsReply => {
                 log!(cx, false, "Source node replied to SYNCSLOTS SYNC, syncslots can continue...");
-                (task.state, task.keys_state) = (State::InitRdbchannel, State::Connecting);
+                task.state = State::InitRdbchannel;
+                task.keys_state = State::Connecting;
                 if let Some((conn, _)) = connect(self, cx, source) {
                     self.slot_migrations.task.as_mut().expect("it is there").keys = conn;
                 }
@@ -170,7 +176,8 @@ impl Server {
                 false,
                 "Source node replied to SLOTSSNAPSHOT, syncing slots snapshot can continue..."
             );
-            (task.state, task.keys_state) = (State::AccumulateBuf, State::RdbchannelTransfer);
+            task.state = State::AccumulateBuf;
+            task.keys_state = State::RdbchannelTransfer;
         }
     }
 
@@ -192,7 +199,8 @@ impl Server {
         let Some(task) = &mut self.slot_migrations.task else { return };
         let waiting = std::mem::take(&mut task.waiting);
         let bytes = waiting.bytes;
-        (task.applied, task.state) = (bytes, State::WaitStreamEof);
+        task.applied = bytes;
+        task.state = State::WaitStreamEof;
         log!(
             cx,
             false,
@@ -219,8 +227,11 @@ impl Server {
         let Some(task) = &mut self.slot_migrations.task else { return };
         log!(cx, false, "CLUSTER SYNCSLOTS STREAM-EOF received when waiting for STREAM-EOF");
         cx.close(task.main);
-        (task.main, task.state) = (ConnId::NONE, State::Takeover);
-        let (id, ranges, from) = (task.id.clone(), task.ranges.clone(), task.source);
+        task.main = ConnId::NONE;
+        task.state = State::Takeover;
+        let id = task.id.clone();
+        let ranges = task.ranges.clone();
+        let from = task.source;
         log!(cx, false, "Import task {id} is ready to takeover slots: {}", ranges.text);
         cx.emit(Fact::SlotMoveTaken { slots: ranges.text.clone(), from });
         self.take_over_slots(cx, &ranges.slots);

@@ -190,12 +190,15 @@ impl Server {
     /// Fails the current attempt. The destination retries within a second.
     pub(crate) fn fail_task(&mut self, cx: &mut Cx<'_>, why: &str) {
         let Some(task) = &mut self.slot_migrations.task else { return };
-        let (state, keys_state) = (task.state, task.keys_state);
+        let state = task.state;
+        let keys_state = task.keys_state;
         task.error =
             format!("{why} (state: {}, rdb_channel_state: {})", state.text(), keys_state.text())
                 .into();
-        let (id, kind, slots, error) =
-            (task.id.clone(), task.kind(), task.ranges.text.clone(), task.error.clone());
+        let id = task.id.clone();
+        let kind = task.kind();
+        let slots = task.ranges.text.clone();
+        let error = task.error.clone();
         log!(cx, true, "{kind} task {id} failed: slots={slots}, err={error}");
         if state == State::Failed {
             return;
@@ -204,7 +207,9 @@ impl Server {
         task.waiting = PendingWrites::default();
         let conns =
             [&mut task.main, &mut task.keys].map(|conn| std::mem::replace(conn, ConnId::NONE));
-        conns.into_iter().for_each(|conn| self.close_migration_conn(cx, conn));
+        for conn in conns {
+            self.close_migration_conn(cx, conn);
+        }
         log!(cx, false, "{kind} task {id} failed for slots: {slots}");
         cx.emit(Fact::SlotMoveFailed { slots, why: error });
         self.replicate_task(cx);
@@ -226,16 +231,20 @@ impl Server {
 
     fn archive_task(&mut self, cx: &mut Cx<'_>, state: State) {
         let Some(mut task) = self.slot_migrations.task.take() else { return };
-        (task.state, task.ended) = (state, ms(cx));
+        task.state = state;
+        task.ended = ms(cx);
         self.slot_migrations.archive.insert(0, *task);
     }
 
     /// Completes the task after the destination has claimed the slots.
     fn complete_task(&mut self, cx: &mut Cx<'_>) {
         let Some(task) = &mut self.slot_migrations.task else { return };
-        (task.state, task.error) = (State::Completed, "".into());
-        let (id, imports, ranges, to) =
-            (task.id.clone(), task.imports, task.ranges.clone(), task.dest);
+        task.state = State::Completed;
+        task.error = "".into();
+        let id = task.id.clone();
+        let imports = task.imports;
+        let ranges = task.ranges.clone();
+        let to = task.dest;
         let paused = ms(cx) - task.paused;
         let keys: u64 = ranges.slots.iter().map(|slot| self.db.total_in_slot(slot)).sum();
         let (kind, did) = if imports { ("Import", "imported") } else { ("Migrate", "migrated") };
@@ -342,7 +351,8 @@ impl Server {
         if !task.imports && !cx.rules.cluster.tells_exports {
             return;
         }
-        let (source, dest) = (cx.names.node_name(task.source), cx.names.node_name(task.dest));
+        let source = cx.names.node_name(task.source);
+        let dest = cx.names.node_name(task.dest);
         let what = if task.imports { "import" } else { "migrate" };
         let text = format!(
             "{}:{source}:{dest}:{what}:{}:{}",

@@ -13,9 +13,13 @@ impl Server {
         else {
             return;
         };
-        (task.state, task.keys_state) = (State::SendBulkAndStream, State::RdbchannelTransfer);
-        (task.dest_state, task.copied_since) = (State::AccumulateBuf, ms(cx));
-        let (conn, slots, to) = (task.keys, task.ranges.slots.clone(), task.dest);
+        task.state = State::SendBulkAndStream;
+        task.keys_state = State::RdbchannelTransfer;
+        task.dest_state = State::AccumulateBuf;
+        task.copied_since = ms(cx);
+        let conn = task.keys;
+        let slots = task.ranges.slots.clone();
+        let to = task.dest;
         cx.send(conn, Message::Reply(Value::status("SLOTSSNAPSHOT")));
         let keys = self.start_slot_copy(
             cx,
@@ -36,8 +40,9 @@ impl Server {
         if !worked {
             return self.fail_task(cx, "RDB channel - Failed to send slots snapshot");
         }
-        (task.state, task.keys_state, task.heard) =
-            (State::SendStream, State::Completed, cx.now.unix());
+        task.state = State::SendStream;
+        task.keys_state = State::Completed;
+        task.heard = cx.now.unix();
         let to = task.dest;
         log!(cx, false, "Streamed slots snapshot transfer succeeded");
         cx.emit(Fact::SlotMoveStreams { to });
@@ -60,8 +65,11 @@ impl Server {
         if !matches!(task.state, State::SendBulkAndStream | State::SendStream) || lag > most {
             return;
         }
-        (task.state, task.paused) = (State::Handoff, ms(cx));
-        let (id, slots, to) = (task.id.clone(), task.ranges.text.clone(), task.dest);
+        task.state = State::Handoff;
+        task.paused = ms(cx);
+        let id = task.id.clone();
+        let slots = task.ranges.text.clone();
+        let to = task.dest;
         log!(
             cx,
             false,
@@ -87,10 +95,12 @@ impl Server {
             );
             cx.send(task.main, Message::Request(request(&["CLUSTER", "SYNCSLOTS", "STREAM-EOF"])));
             // The destination will close the connection, so the source just drops its handle.
-            (task.main, task.state) = (ConnId::NONE, State::StreamEof);
+            task.main = ConnId::NONE;
+            task.state = State::StreamEof;
         }
         let Some(task) = &self.slot_migrations.task else { return };
-        let (owner, me) = (owner_of(self, &task.ranges), self.bus.as_ref().map(|bus| bus.me().id));
+        let owner = owner_of(self, &task.ranges);
+        let me = self.bus.as_ref().map(|bus| bus.me().id);
         if owner == Some(task.dest) && task.state == State::StreamEof {
             self.complete_task(cx);
         } else if owner != me {
@@ -101,8 +111,8 @@ impl Server {
     /// redis: asmCron, the migrate task @8.4
     pub(super) fn source_cron(&mut self, cx: &mut Cx<'_>, is_silent: bool) {
         let now = ms(cx);
-        let (drain, pause) =
-            (self.conf.number_of(DRAIN_TIMEOUT), self.conf.number_of(PAUSE_TIMEOUT));
+        let drain = self.conf.number_of(DRAIN_TIMEOUT);
+        let pause = self.conf.number_of(PAUSE_TIMEOUT);
         let Some(task) = &self.slot_migrations.task else { return };
         let copy_time = (task.caught_up - task.copied_since) * 2;
         match task.state {

@@ -29,7 +29,9 @@ fn check_start(s: &Server) -> Result<(), Value> {
 /// valkey: parseSlotRangesOrReply @9.1
 fn parse_ranges(s: &Server, args: &[Bytes], from: usize) -> Result<(Ranges, NodeId, usize), Value> {
     let no = |text: String| Err(error(&text));
-    let (mut list, mut owner, mut at) = (Vec::<(u16, u16)>::new(), NodeId::NONE, from);
+    let mut list = Vec::<(u16, u16)>::new();
+    let mut owner = NodeId::NONE;
+    let mut at = from;
     while args.get(at).is_some_and(|word| integer(word).is_some()) {
         let Some(first) = slot(&args[at]) else { return no(BAD_SLOT.into()) };
         let Some(word) = args.get(at + 1) else {
@@ -71,7 +73,8 @@ pub fn migrateslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comm
     let me = s.bus.as_ref()?.me().id;
     let is =
         |at: usize, word: &[u8]| args.get(at).is_some_and(|arg| arg.eq_ignore_ascii_case(word));
-    let (mut new, mut at) = (Vec::<Job>::new(), 2);
+    let mut new = Vec::<Job>::new();
+    let mut at = 2;
     while at < args.len() {
         if !is(at, b"slotsrange") {
             return refuse(SYNTAX);
@@ -170,7 +173,10 @@ fn establish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
         granted!(check_start(s));
     }
     let me = s.bus.as_ref()?.me().id;
-    let (mut source, mut name, mut found, mut at) = (None, None::<ReplId>, None, 3);
+    let mut source = None;
+    let mut name = None::<ReplId>;
+    let mut found = None;
+    let mut at = 3;
     while at < args.len() {
         match args[at].to_ascii_lowercase().as_slice() {
             b"source" if source.is_none() => {
@@ -185,11 +191,13 @@ fn establish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
                 if node == me {
                     return refuse("Source node is target node itself");
                 }
-                (source, at) = (Some(node), at + 2);
+                source = Some(node);
+                at = at + 2;
             }
             b"name" if name.is_none() => {
                 let Some(id) = name_after(args, at) else { return refuse(SYNTAX) };
-                (name, at) = (Some(id.0), at + 2);
+                name = Some(id.0);
+                at = at + 2;
             }
             b"slotsrange" if found.is_none() => {
                 let (ranges, owner, next) = granted!(parse_ranges(s, args, at + 1));
@@ -199,7 +207,8 @@ fn establish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
                         "Slot is already being imported on the target by a different migration",
                     );
                 }
-                (found, at) = (Some((ranges, owner)), next);
+                found = Some((ranges, owner));
+                at = next;
             }
             _ => return refuse(SYNTAX),
         }

@@ -110,7 +110,8 @@ impl Job {
         };
         let other =
             if other.is_some() { cx.names.node_name(other).to_string() } else { "unknown".into() };
-        let (hex, slots) = (Hex(&name), &ranges.text);
+        let hex = Hex(&name);
+        let slots = &ranges.text;
         let about =
             format!("{{name: {hex}, operation: {what}, {role}_id: {other}, slots: {slots}}}");
         let now = cx.now.unix();
@@ -142,7 +143,8 @@ impl Job {
     }
 
     fn set(&mut self, cx: &mut Cx<'_>, state: State) {
-        let (about, from) = (&self.about, self.state.text());
+        let about = &self.about;
+        let from = self.state.text();
         log!(cx, false, "Slot migration {about} state transition: {from} -> {}", state.text());
         self.changed = cx.now.unix();
         self.state = state;
@@ -192,7 +194,8 @@ impl Server {
     /// Finishes a job. A failed import stays open until its keys are deleted at the end of the
     /// turn. valkey: finishSlotMigrationJob @9.1
     fn finish_job(&mut self, cx: &mut Cx<'_>, i: usize, state: State, message: Option<&str>) {
-        let (is_master, loads) = (self.is_master(), self.loading);
+        let is_master = self.is_master();
+        let loads = self.loading;
         let job = &mut self.slot_migrations.jobs[i];
         job.message = message.map(Into::into);
         job.paused_until = 0;
@@ -205,9 +208,12 @@ impl Server {
         job.set(cx, state);
         self.disconnect_job(cx, i);
         let job = &self.slot_migrations.jobs[i];
-        let (exports, name, slots, about) =
-            (job.exports, job.name, job.ranges.text.clone(), job.about.clone());
-        let (name_of_state, said) = (state.text(), job.message.clone().unwrap_or_default());
+        let exports = job.exports;
+        let name = job.name;
+        let slots = job.ranges.text.clone();
+        let about = job.about.clone();
+        let name_of_state = state.text();
+        let said = job.message.clone().unwrap_or_default();
         let failed = state == State::Failed;
         log!(
             cx,
@@ -248,7 +254,9 @@ impl Server {
         let Some(i) = jobs.iter().position(|job| job.conn == conn) else { return };
         let job = &mut jobs[i];
         job.conn = ConnId::NONE;
-        let (about, exports, state) = (job.about.clone(), job.exports, job.state);
+        let about = job.about.clone();
+        let exports = job.exports;
+        let state = job.state;
         self.stop_slot_copy(conn);
         if !state.is_under_way() {
             return;

@@ -86,7 +86,9 @@ impl Server {
             State::WaitingToSnapshot if self.persist.child.is_some() || job.wrote => {}
             State::WaitingToSnapshot => {
                 log!(cx, false, "Beginning snapshot of slot migration {about}.");
-                let (slots, conn, to) = (job.ranges.slots.clone(), job.conn, job.target);
+                let slots = job.ranges.slots.clone();
+                let conn = job.conn;
+                let to = job.target;
                 let keys = self.start_slot_copy(cx, &slots, conn, syncslots("SNAPSHOT-EOF"));
                 // Use the same process id that other log lines show for this child.
                 let child = u64::from(self.pid) + 50 + self.persist.forks % 50;
@@ -187,8 +189,10 @@ impl Server {
         }
         let why = format!("to allow slot migration {} to finalize failover", job.about);
         log!(cx, false, "Pausing writes (remaining_repl_size is {left}) {why}.");
-        (job.paused_since, job.paused_until) = (now, now + PAUSE_MULT * u64::from(timeout));
-        let (to, until) = (job.target, job.paused_until);
+        job.paused_since = now;
+        job.paused_until = now + PAUSE_MULT * u64::from(timeout);
+        let to = job.target;
+        let until = job.paused_until;
         job.send(cx, "PAUSED");
         job.set(cx, State::Paused);
         cx.emit(Fact::SlotMovePauses { to });
@@ -237,7 +241,9 @@ impl Server {
     pub(super) fn emit_export_end(&mut self, cx: &mut Cx<'_>, i: usize) {
         let now = cx.now.ms();
         let job = &self.slot_migrations.jobs[i];
-        let (slots, to, keys) = (job.ranges.text.clone(), job.target, job.deleted);
+        let slots = job.ranges.text.clone();
+        let to = job.target;
+        let keys = job.deleted;
         if job.state == State::Success {
             cx.emit(Fact::SlotMoveDone { to, ms: now.saturating_sub(job.paused_since), keys });
         } else {
@@ -251,8 +257,8 @@ impl Job {
     /// valkey: generateSyncSlotsEstablishCommand @9.1
     fn establish(&mut self, cx: &mut Cx<'_>) {
         self.set(cx, State::SendEstablish);
-        let (source, name) =
-            (cx.names.node_name(self.source).to_string(), crate::base::Hex(&self.name).to_string());
+        let source = cx.names.node_name(self.source).to_string();
+        let name = crate::base::Hex(&self.name).to_string();
         let words =
             ["CLUSTER", "SYNCSLOTS", "ESTABLISH", "SOURCE", &source, "NAME", &name, "SLOTSRANGE"];
         let words: Command = request(&words).iter().cloned().chain(self.ranges.words()).collect();

@@ -147,7 +147,8 @@ impl Server {
     /// was saved.
     pub(super) fn track_import(&mut self, cx: &mut Cx<'_>, name: ReplId, ranges: Ranges) {
         let mut job = Job::new(cx, name, false, ranges, (NodeId::NONE, NodeId::NONE));
-        (job.tracks_master, job.state) = (true, State::OnMaster);
+        job.tracks_master = true;
+        job.state = State::OnMaster;
         self.add_import(cx, job);
     }
 }
