@@ -44,12 +44,15 @@ use crate::world::{FORMATION_LIMIT, World, plan::Plan, trigger::Waiting};
 pub use expect::{Count, Expect, Role};
 pub use happening::{Happening, Pattern};
 pub use instead::untrue;
-pub use invariant::{Finding, Held, Invariant, Monitor};
+pub use invariant::{Finding, Invariant, Judgement, Monitor};
 pub use judge::judge;
 pub(crate) use judge::{judge_in, last_reply, role_of, running};
 pub use ledger::{Book, Cause, Ledger, ledger};
 pub(crate) use violation::reword;
 pub(crate) use wording::Wording;
+
+#[doc(hidden)]
+pub use crate::deprecated::check::*;
 
 /// The expectations and the length of a run.
 #[derive(Clone, Debug, Default)]

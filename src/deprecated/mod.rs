@@ -16,6 +16,8 @@
 
 #[cfg(feature = "engine")]
 pub mod base;
+#[cfg(feature = "engine")]
+pub mod check;
 #[cfg(all(feature = "lab", feature = "terminal"))]
 pub mod cli;
 #[cfg(feature = "lab")]

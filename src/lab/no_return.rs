@@ -19,7 +19,7 @@ use super::recovery::{Recovery, RunLength, recovery};
 use super::stats::{fisher_exact, wilson};
 use super::{hunt, metric};
 use crate::base::{Dur, Lang, listed, tr};
-use crate::check::invariant::Held;
+use crate::check::invariant::Judgement;
 use crate::check::{Outcome, Run, reword};
 use crate::report::with_help;
 use crate::scenario::Scenario;
@@ -156,8 +156,8 @@ impl Ending {
             Ending::Breaks { invariant } => {
                 let found = outcome.findings.iter().find(|f| f.invariant.name == *invariant);
                 match found.map(|f| &f.held) {
-                    Some(Held::No { seen, .. }) => (Some(true), seen.clone()),
-                    Some(Held::Unjudged(why)) => {
+                    Some(Judgement::No { seen, .. }) => (Some(true), seen.clone()),
+                    Some(Judgement::Unjudged(why)) => {
                         (Some(false), tr!("not checked: {}", "未检查：{}", reword(why)))
                     }
                     _ => (Some(false), tr!("it held", "它没有被违反")),

@@ -1,6 +1,6 @@
 //! Invariants that no saved scenario violates.
 
-use slotscope::check::Held;
+use slotscope::check::Judgement;
 use slotscope::trace::Level;
 
 use super::parse;
@@ -38,7 +38,7 @@ fn a_replica_without_a_rival_must_win_its_first_election() {
     assert!(seen.contains("n6 needed another election to replace n1"), "{seen}");
     let late = text.replace("}\ndo.start", ", by = \"1400ms\" }\ndo.start");
     let findings = parse(&late).run(1, Level::Headline).findings;
-    let held = |name| findings.iter().any(|f| f.invariant.name == name && f.held == Held::Yes);
+    let held = |name| findings.iter().any(|f| f.invariant.name == name && f.held == Judgement::Yes);
     assert!(
         held("election-repeated") && held("no-needless-election"),
         "a voter that has just started is a reason"
@@ -63,7 +63,7 @@ fn nodes_need_not_agree_while_links_are_slow() {
                 }\n[[step]]\nat = \"1s\"\ndo.slow = { from = \"n1\", extra = \"100ms\" }\n";
     let findings = parse(text).run(1, Level::Headline).findings;
     let agree = findings.iter().find(|f| f.invariant.name == "views-converge").expect("a check");
-    assert_eq!(agree.held, Held::Unjudged("links are slow at the end"));
+    assert_eq!(agree.held, Judgement::Unjudged("links are slow at the end"));
 }
 
 #[test]

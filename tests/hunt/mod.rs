@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use slotscope::base::Dur;
-use slotscope::check::{Finding, Held};
+use slotscope::check::{Finding, Judgement};
 use slotscope::lab::hunt::{self, Hunt, shrink::shrink};
 use slotscope::scenario::{self, Scenario};
 use slotscope::trace::{Fact, Level};
@@ -185,7 +185,8 @@ fn a_cluster_recovers_from_forgetting_and_from_an_upgrade() {
     let base = load(&root().join("scenarios/hunt/cluster.toml"));
     let run = |fault: &str| {
         let outcome = hunt::run(&Hunt::new(&base, &[fault.into()]).expect("a hunt").scenario(1));
-        let judged = |f: &Finding| f.invariant.name == "coverage-returns" && f.held == Held::Yes;
+        let judged =
+            |f: &Finding| f.invariant.name == "coverage-returns" && f.held == Judgement::Yes;
         assert!(
             outcome.ok() && outcome.findings.iter().any(judged),
             "{fault}: {:?}",

@@ -40,7 +40,7 @@ fn the_page_of_scenario_files_is_up_to_date() {
 
 #[test]
 fn the_page_of_faults_and_checks_is_up_to_date() {
-    let text = made_by("src/lab/hunt/swarm.rs and src/check/invariant.rs")
+    let text = made_by("src/lab/hunt/swarm.rs and src/check/invariant")
         + &slotscope::lab::hunt::reference_markdown();
     page("book/src/reference/checks.md", &text);
 }

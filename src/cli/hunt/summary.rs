@@ -5,7 +5,7 @@ use std::path::Path;
 use super::HuntArgs;
 use crate::base::{Lang, listed, tr};
 use crate::check::invariant::{INVARIANTS, Kind};
-use crate::check::{Finding, Held, Invariant, reword};
+use crate::check::{Finding, Invariant, Judgement, reword};
 use crate::files::shell_quote;
 use crate::lab::hunt::results::Results;
 use crate::lab::hunt::search::{Hit, Search};
@@ -371,7 +371,7 @@ pub(super) fn catalogue(report: &mut Report) {
 }
 
 fn is_example(tally: &Tally, finding: &Finding) -> bool {
-    let Held::No { seen, .. } = &finding.held else { return false };
+    let Judgement::No { seen, .. } = &finding.held else { return false };
     tally.first.as_ref().is_some_and(|(_, example)| example == seen)
 }
 

@@ -1,7 +1,7 @@
 //! The results of expectations and invariants in the report of a run.
 
 use crate::base::{Lang, localized, tr};
-use crate::check::invariant::{Finding, Held, Kind};
+use crate::check::invariant::{Finding, Judgement, Kind};
 use crate::check::{Outcome, reword};
 use crate::report::{Cell, Column, Report, Table, Tone, counted};
 
@@ -90,9 +90,9 @@ pub(super) fn add_all(report: &mut Report, outcome: &Outcome) {
     for finding in outcome.findings.iter().filter(|f| f.invariant.kind != Kind::Sometimes) {
         let name = finding.invariant.name;
         match finding.held {
-            Held::Yes => held.push(name),
-            Held::No { .. } => report.item(finding.to_string()),
-            Held::Unjudged(why) => match skipped.iter_mut().find(|(known, _)| *known == why) {
+            Judgement::Yes => held.push(name),
+            Judgement::No { .. } => report.item(finding.to_string()),
+            Judgement::Unjudged(why) => match skipped.iter_mut().find(|(known, _)| *known == why) {
                 Some((_, names)) => names.push(name),
                 None => skipped.push((why, vec![name])),
             },

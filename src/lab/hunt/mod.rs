@@ -19,7 +19,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use crate::base::{Dur, tr};
 use crate::check::invariant::{self, INVARIANTS};
-use crate::check::{Finding, Held, Invariant, Outcome};
+use crate::check::{Finding, Invariant, Judgement, Outcome};
 use crate::report::with_help;
 use crate::scenario::Scenario;
 use crate::trace::Level;
@@ -204,7 +204,7 @@ fn signatures(findings: &[Finding], among: &[&'static Invariant]) -> Vec<String>
     let is_meant = |i: &Invariant| among.is_empty() || among.iter().any(|a| a.name == i.name);
     let broken = findings.iter().filter(|f| f.is_broken() && is_meant(f.invariant));
     let signature = |f: &Finding| match &f.held {
-        Held::No { seen, .. } => Some(signature(f.invariant.name, seen)),
+        Judgement::No { seen, .. } => Some(signature(f.invariant.name, seen)),
         _ => None,
     };
     broken.filter_map(signature).collect()
@@ -234,11 +234,12 @@ pub fn tally(verdicts: &[Verdict]) -> Vec<Tally> {
         let mut t = Tally { invariant: i.name, kind: i.kind, judged: 0, hits: 0, first: None };
         for v in verdicts {
             let hit = match (&v.findings[k].held, i.kind) {
-                (Held::Unjudged(_), _) => continue,
-                (Held::Yes, invariant::Kind::Sometimes) => Some(String::new()),
-                (Held::No { seen, .. }, invariant::Kind::Always | invariant::Kind::Eventually) => {
-                    Some(seen.clone())
-                }
+                (Judgement::Unjudged(_), _) => continue,
+                (Judgement::Yes, invariant::Kind::Sometimes) => Some(String::new()),
+                (
+                    Judgement::No { seen, .. },
+                    invariant::Kind::Always | invariant::Kind::Eventually,
+                ) => Some(seen.clone()),
                 _ => None,
             };
             t.judged += 1;

@@ -6,7 +6,9 @@ use std::{collections::BTreeSet, path::Path, sync::Arc};
 
 use super::{guarded, run, signatures};
 use crate::base::{Dur, SimTime};
-use crate::check::{Expect, Held, Invariant, Outcome, Role, ledger, ledger::longest_gaps, role_of};
+use crate::check::{
+    Expect, Invariant, Judgement, Outcome, Role, ledger, ledger::longest_gaps, role_of,
+};
 use crate::files::{self, printable};
 use crate::lab::parallel::{par_filter_map, par_map};
 use crate::redis::rules::{Rule, Rules, Version, all};
@@ -391,9 +393,9 @@ fn source(source: &str) -> String {
     pulls.chain(functions).collect::<Vec<_>>().join(", ")
 }
 
-fn violation(held: &Held) -> Option<(SimTime, &str)> {
+fn violation(held: &Judgement) -> Option<(SimTime, &str)> {
     match held {
-        Held::No { at, seen } => Some((*at, seen)),
+        Judgement::No { at, seen } => Some((*at, seen)),
         _ => None,
     }
 }

@@ -1,0 +1,137 @@
+//! Checks of epochs, votes and elections in a cluster.
+
+use super::{InvariantId, Monitor, served_by};
+use crate::base::Dur;
+use crate::check::{judge::running, violation};
+use crate::redis::bus::node::{NO_ROW, flag};
+use crate::trace::{Event, Fact, FailoverKind, NodeId};
+use crate::world::{World, plan::Action};
+
+/// A master's vote in a failover election.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Vote {
+    to: NodeId,
+    /// Whether the voter considered the candidate's master down.
+    is_down: bool,
+}
+
+impl Monitor {
+    pub(super) fn epoch(&mut self, w: &World, e: &Event) {
+        let Some(bus) = w.bus(e.host) else { return };
+        let id = bus.me().id;
+        let epoch = bus.current_epoch;
+        let before = self.epochs.insert(id, epoch).unwrap_or(0);
+        if epoch < before {
+            let who = w.names.host_name(e.host);
+            self.broke(
+                InvariantId::EpochGrows,
+                e.at,
+                violation::EPOCH_FELL.of(&[&who, &before, &epoch]),
+            );
+        }
+    }
+
+    pub(super) fn vote(&mut self, w: &World, e: &Event, to: NodeId, epoch: u64) {
+        let Some(bus) = w.bus(e.host) else { return };
+        let master = bus.find(to).map(|r| bus.row(r).slaveof).filter(|&master| master != NO_ROW);
+        let is_down = master.is_some_and(|master| bus.row(master).is(flag::PFAIL | flag::FAIL));
+        if let Some(before) = self.votes.insert((bus.me().id, epoch), Vote { to, is_down }) {
+            let who = w.names.host_name(e.host);
+            let a = w.names.nick(before.to);
+            let b = w.names.nick(to);
+            self.broke(
+                InvariantId::OneVote,
+                e.at,
+                violation::TWO_VOTES.of(&[&who, &a, &b, &epoch]),
+            );
+        }
+    }
+
+    /// When a replica requests votes again, checks that there was a reason why it lost its previous
+    /// election.
+    pub(super) fn election(&mut self, w: &World, e: &Event) {
+        let [last, earlier] = self.campaigns;
+        self.campaigns = [Some((e.at, e.host)), last];
+        let (Some((lost, _)), Some(bus)) =
+            (last.filter(|&(_, host)| host == e.host), w.bus(e.host))
+        else {
+            return;
+        };
+        let timeout = Dur::ms(bus.conf.cluster_node_timeout);
+        // Slow links and disks do not update `last_fault`, and delayed messages may still arrive
+        // after the slowdown ends.
+        let delays = w.step_times().filter(|(_, step)| {
+            matches!(step.action, Action::Slow { .. } | Action::SlowDisk { .. })
+        });
+        let faults = delays.map(|(at, _)| at + timeout).filter(|at| *at <= e.at + timeout);
+        let fault = faults
+            .chain([self.last_fault, self.busy_until, self.clocks_right])
+            .max()
+            .unwrap_or_default();
+        // A master that has voted refuses other replicas of the same master for two node timeouts.
+        let had_rival = earlier.is_some_and(|(at, _)| lost <= at + timeout + timeout);
+        let is_calm = fault + timeout <= lost && w.net.cuts.is_empty() && w.net.slow.is_empty();
+        let master = served_by(bus);
+        let voters = running(w)
+            .filter(|(_, voter)| voter.me().may_vote() && voter.find(bus.me().id).is_some());
+        if is_calm
+            && !had_rival
+            && w.hosts.iter().all(|host| host.slow_disk == Dur::ZERO)
+            && voters.count() as u32 > bus.size / 2
+            && running(w).all(|(_, other)| other.me().id != master)
+        {
+            let who = w.names.host_name(e.host);
+            let master = w.names.nick(master);
+            self.broke(
+                InvariantId::NeededElection,
+                e.at,
+                violation::ANOTHER_ELECTION.of(&[&who, &master]),
+            );
+        }
+    }
+
+    pub(super) fn win(&mut self, w: &World, e: &Event, kind: FailoverKind) {
+        self.won = Some(kind);
+        let Some(bus) = w.bus(e.host) else { return };
+        let epoch = bus.election.epoch;
+        self.votes_for(w, e, kind);
+        if let Some(before) = self.wins.insert(epoch, e.host) {
+            let a = w.names.host_name(before);
+            let b = w.names.host_name(e.host);
+            let seen = match a == b {
+                true => violation::WON_TWICE.of(&[&a, &epoch]),
+                false => violation::TWO_WINNERS.of(&[&a, &b, &epoch]),
+            };
+            self.broke(InvariantId::OneWin, e.at, seen);
+        }
+    }
+
+    /// Checks that the winner of an election had enough votes and, unless an operator asked for the
+    /// failover, that a voter considered its master down.
+    fn votes_for(&mut self, w: &World, e: &Event, kind: FailoverKind) {
+        let Some(bus) = w.bus(e.host) else { return };
+        let me = bus.me().id;
+        let epoch = bus.election.epoch;
+        let counted = |e: &Event| match e.fact {
+            Fact::VoteReceived { needed, .. } => Some(needed),
+            _ => None,
+        };
+        let needed =
+            w.trace.events.iter().rev().filter(|v| v.host == e.host).find_map(counted).unwrap_or(0);
+        let mine = self.votes.iter().filter(|((_, of), vote)| *of == epoch && vote.to == me);
+        let (votes, doubts) =
+            mine.fold((0, 0), |(n, down), (_, vote)| (n + 1, down + u32::from(vote.is_down)));
+        let who = w.names.host_name(e.host);
+        if votes < needed {
+            let seen = violation::FEW_VOTES.of(&[&who, &epoch, &votes, &needed]);
+            self.broke(InvariantId::WinMajority, e.at, seen);
+        } else if votes > 0
+            && doubts == 0
+            && kind == FailoverKind::Automatic
+            && !self.ordered.contains(&e.host)
+        {
+            let seen = violation::HEALTHY_REPLACED.of(&[&who, &votes]);
+            self.broke(InvariantId::NeededFailover, e.at, seen);
+        }
+    }
+}

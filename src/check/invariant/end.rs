@@ -1,0 +1,199 @@
+//! Checks of the cluster and the writes at the end of a run, and the conditions for them to apply.
+
+use std::collections::BTreeMap;
+
+use super::{InvariantId, Monitor, served_by};
+use crate::base::Dur;
+use crate::check::ledger::{Cause, ledger};
+use crate::check::{judge::running, violation};
+use crate::redis::bus::{Bus, failover::is_too_old};
+use crate::trace::{HostId, NodeId};
+use crate::world::{World, plan::NodeSpec};
+
+/// After the last fault, views may disagree for two node timeouts plus this margin.
+const SETTLING_MARGIN: Dur = Dur::secs(3);
+
+impl Monitor {
+    /// Checks that the deployment was formed and has had time to settle: no link is cut or slow,
+    /// and the last fault or command was long enough ago.
+    pub(super) fn settled(&self, w: &World) -> Result<(), &'static str> {
+        if w.formed_at.is_none() {
+            return Err(violation::NEVER_FORMED.stored);
+        }
+        if !w.net.cuts.is_empty() {
+            return Err(violation::CUT.stored);
+        }
+        if !w.net.slow.is_empty() {
+            return Err(violation::SLOW.stored);
+        }
+        let timeout = running(w).map(|(_, bus)| bus.conf.cluster_node_timeout).max().unwrap_or(0);
+        if w.now().since(self.last_fault) < Dur::ms(2 * timeout) + SETTLING_MARGIN {
+            return Err(violation::TOO_SOON.stored);
+        }
+        Ok(())
+    }
+
+    pub(super) fn converged(&mut self, w: &World) {
+        let at = w.now();
+        let nodes: Vec<_> = running(w).filter(|(_, bus)| bus.nodes.len() > 1).collect();
+        for pair in nodes.windows(2) {
+            let [(a, x), (b, y)] = pair else { continue };
+            if !x.owners.same_as(&y.owners) {
+                let a = w.names.host_name(*a);
+                let b = w.names.host_name(*b);
+                self.broke(InvariantId::ViewsConverge, at, violation::TWO_OWNERS.of(&[&a, &b]));
+            }
+        }
+        let mut epochs: BTreeMap<u64, HostId> = BTreeMap::new();
+        for (h, bus) in nodes.iter().filter(|(_, bus)| bus.me().is_master()) {
+            let epoch = bus.me().config_epoch;
+            if let Some(other) = epochs.insert(epoch, *h) {
+                let a = w.names.host_name(other);
+                let b = w.names.host_name(*h);
+                self.broke(
+                    InvariantId::EpochsUnique,
+                    at,
+                    violation::SAME_EPOCH.of(&[&a, &b, &epoch]),
+                );
+            }
+        }
+    }
+
+    /// Checks the states, roles and keys of all running nodes after everything has settled.
+    pub(super) fn cluster_at_rest(&mut self, w: &World) {
+        let at = w.now();
+        let nodes: Vec<(HostId, &Bus)> =
+            running(w).filter(|(_, bus)| bus.nodes.len() > 1).collect();
+        if let Some((a, first)) = nodes.first()
+            && let Some((b, other)) = nodes.iter().find(|(_, bus)| bus.state_ok != first.state_ok)
+        {
+            let says = |ok| if ok { "ok" } else { "fail" };
+            let a = w.names.host_name(*a);
+            let b = w.names.host_name(*b);
+            let seen =
+                violation::TWO_STATES.of(&[&a, &says(first.state_ok), &b, &says(other.state_ok)]);
+            self.broke(InvariantId::StatesAgree, at, seen);
+        }
+        // The master that serves the slots of each shard.
+        let masters = nodes.iter().filter(|(_, bus)| bus.me().may_vote());
+        let serving: BTreeMap<NodeId, HostId> =
+            masters.map(|&(host, bus)| (self.shards.of(bus.me().id), host)).collect();
+        for (host, bus) in nodes {
+            let Some(server) = w.server(host) else { continue };
+            let mine = served_by(bus);
+            let serves = serving.get(&self.shards.of(mine)).copied();
+            if let Some(owner) =
+                serves.filter(|&owner| !bus.me().may_vote() && w.names.owner(mine) != Some(owner))
+            {
+                let who = w.names.host_name(host);
+                let owner = w.names.host_name(owner);
+                match bus.me().is_master() {
+                    true => {
+                        let seen = violation::EMPTY_MASTER.of(&[&who, &owner]);
+                        self.broke(InvariantId::NoEmptyMasters, at, seen);
+                    }
+                    false => {
+                        let seen = violation::WRONG_MASTER.of(&[&who, &w.names.nick(mine), &owner]);
+                        self.broke(InvariantId::FollowOwner, at, seen);
+                    }
+                }
+            }
+            let master =
+                w.names.owner(mine).filter(|&h| w.bus(h).is_some_and(|bus| !bus.me().is_master()));
+            if let Some(master) = master.filter(|&h| h != host) {
+                let a = w.names.host_name(host);
+                let b = w.names.host_name(master);
+                self.broke(InvariantId::NoSubReplicas, at, violation::SUB_REPLICA.of(&[&a, &b]));
+            }
+            let open = |slot| {
+                let importer = w.names.owner(mine).and_then(|h| w.bus(h)).unwrap_or(bus);
+                importer.importing_from.contains_key(&slot)
+            };
+            let ghosts = |slot: &u16| bus.owners.get(*slot) != Some(mine) && !open(*slot);
+            if let Some(slot) = server.db.used_slots().find(ghosts) {
+                let seen = violation::GHOST_KEYS.of(&[&w.names.host_name(host), &slot]);
+                self.broke(InvariantId::NoGhosts, at, seen);
+            }
+        }
+    }
+
+    pub(super) fn covered(&mut self, w: &World) {
+        if let Some((host, _)) = running(w).find(|(_, bus)| bus.nodes.len() > 1 && !bus.state_ok) {
+            let seen = violation::STILL_DOWN.of(&[&w.names.host_name(host)]);
+            self.broke(InvariantId::CoverageReturns, w.now(), seen);
+        }
+    }
+
+    /// Checks that a majority of the masters is running, and that there was enough time for an
+    /// election after the last fault.
+    pub(super) fn elected(&self, w: &World) -> Result<(), &'static str> {
+        let masters = running(w).filter(|(_, bus)| bus.me().may_vote()).count() as u32;
+        if running(w).any(|(_, bus)| masters < bus.size / 2 + 1) {
+            return Err(violation::FEW_MASTERS.stored);
+        }
+        let long = running(w).map(|(_, bus)| election_time(bus)).max().unwrap_or_default();
+        match w.now() < self.last_fault.max(self.clocks_right) + long {
+            true => Err(violation::TOO_SOON.stored),
+            false => Ok(()),
+        }
+    }
+
+    /// Checks that a master that is down has been replaced if it has a replica with recent enough
+    /// data.
+    pub(super) fn served(&mut self, w: &World) {
+        let runs = |id: NodeId| {
+            w.names.owner(id).is_some_and(|h| w.bus(h).is_some() && !w.hosts[h].paused)
+        };
+        let waits = running(w).find(|&(host, bus)| {
+            let master = bus.my_master_or_me();
+            let row = bus.row(master);
+            let Some(server) =
+                w.server(host).filter(|_| master != 0 && row.numslots > 0 && !runs(row.id))
+            else {
+                return false;
+            };
+            let clock = w.hosts[host].clock.read(w.now()).unix();
+            let age = clock.saturating_sub(server.repl.last_io_for_failover());
+            // The age of the replica's data, in seconds, when the election following the last fault
+            // should have finished.
+            let then = age.saturating_sub(
+                (w.now().since(self.last_fault) - election_time(bus)).as_ms() / 1000,
+            );
+            !bus.conf.cluster_replica_no_failover && !is_too_old(&bus.conf, then)
+        });
+        if let Some((host, bus)) = waits {
+            let who = w.names.host_name(host);
+            let master = w.names.nick(served_by(bus));
+            let seen = violation::NOT_REPLACED.of(&[&who, &master]);
+            self.broke(InvariantId::ReplicaServes, w.now(), seen);
+        }
+    }
+
+    pub(super) fn losses(&mut self, w: &World) {
+        if w.plan.clients.is_empty() {
+            return;
+        }
+        let all = ledger(w, &self.book, None);
+        if let Some(n) = all.lost_by_cause.get(&Cause::Unexplained) {
+            self.broke(InvariantId::LossesExplained, w.now(), violation::UNEXPLAINED.of(&[&n]));
+        }
+    }
+}
+
+/// Returns the time allowed for a replica to detect that its master is down, lose an election, and
+/// win the next one.
+fn election_time(bus: &Bus) -> Dur {
+    Dur::ms(8 * bus.conf.cluster_node_timeout) + SETTLING_MARGIN
+}
+
+/// Checks that all nodes that formed the cluster are running.
+pub(super) fn all_run(w: &World) -> Result<(), &'static str> {
+    let formed =
+        |n: &&NodeSpec| n.conf.cluster_enabled && n.sentinel.is_none() && n.start.is_by_itself();
+    let runs =
+        |n: &NodeSpec| w.host(&n.name).is_some_and(|h| w.bus(h).is_some() && !w.hosts[h].paused);
+    match w.plan.nodes.iter().filter(formed).all(runs) {
+        true => Ok(()),
+        false => Err(violation::NODE_DOWN.stored),
+    }
+}

@@ -1,0 +1,68 @@
+//! Checks that a node is marked FAIL only if a majority suspects it.
+
+use super::{InvariantId, Monitor};
+use crate::base::{Dur, SimTime};
+use crate::check::violation;
+use crate::redis::bus::node::flag;
+use crate::trace::{Event, HostId, NodeId};
+use crate::world::World;
+
+/// Failure reports are valid for this many node timeouts. redis: cluster.h
+/// CLUSTER_FAIL_REPORT_VALIDITY_MULT @7.0.15
+const REPORT_VALIDITY: u64 = 2;
+/// Extra report age to tolerate, to allow for network delay and full socket buffers.
+const REPORT_SLACK: Dur = Dur::secs(5);
+
+impl Monitor {
+    /// Records the time until which `host` suspects `node`.
+    pub(super) fn suspect(&mut self, host: HostId, node: NodeId, until: SimTime) {
+        self.suspicions.entry(node).or_default().insert(host, until);
+    }
+
+    /// Clears the suspicions held by a process that has stopped.
+    pub(super) fn silence(&mut self, host: HostId, at: SimTime) {
+        let own = self.suspicions.values_mut().filter_map(|by| by.get_mut(&host));
+        for t in own.filter(|t| **t == SimTime::MAX) {
+            *t = at;
+        }
+    }
+
+    /// Records which nodes a starting process suspects according to its nodes.conf.
+    pub(super) fn suspicions_of(&mut self, w: &World, host: HostId) {
+        let Some(bus) = w.bus(host) else { return };
+        for row in bus.in_order().filter(|r| r.is(flag::PFAIL | flag::FAIL)) {
+            self.suspect(host, row.id, SimTime::MAX);
+        }
+    }
+
+    pub(super) fn fail(&mut self, w: &World, e: &Event, node: NodeId, needed: u32) {
+        self.suspect(e.host, node, SimTime::MAX);
+        let Some(bus) = w.bus(e.host) else { return };
+        if bus.me().is(flag::SLAVE) {
+            self.met.insert(InvariantId::FailByReplica);
+        }
+        let window = Dur::ms(bus.conf.cluster_node_timeout * REPORT_VALIDITY) + REPORT_SLACK;
+        let since = e.at.since(SimTime::ZERO + window);
+        let recent = |until: SimTime| until.since(SimTime::ZERO) >= since;
+        let suspecting = self.suspicions[&node]
+            .iter()
+            .filter(|&(&by, &until)| recent(until) && is_or_was_master(w, by));
+        let masters = suspecting.take(needed as usize).count() as u32;
+        if masters < needed {
+            let who = w.names.host_name(e.host);
+            let about = w.names.nick(node);
+            let seen = violation::FEW_REPORTS.of(&[&who, &about, &masters, &needed]);
+            self.broke(InvariantId::FailMajority, e.at, seen);
+        }
+    }
+}
+
+/// Returns whether a host considers itself a master or, if it is down, whether its saved state says
+/// it was one.
+fn is_or_was_master(w: &World, host: HostId) -> bool {
+    if let Some(bus) = w.bus(host) {
+        return bus.me().is_master();
+    }
+    let file = w.hosts.get(host).and_then(|h| h.disk.nodes_conf.as_ref());
+    file.and_then(|f| f.myself()).is_some_and(|(_, flags)| flags & flag::MASTER != 0)
+}
