@@ -43,9 +43,9 @@ impl Count {
     /// # Errors
     /// Returns a message that lists the accepted forms.
     pub fn parse(text: &str) -> Result<Count, String> {
-        let t = text.trim();
-        let split = t.find(|c: char| c.is_ascii_digit()).unwrap_or(t.len());
-        let (sign, digits) = t.split_at(split);
+        let trimmed = text.trim();
+        let split = trimmed.find(|c: char| c.is_ascii_digit()).unwrap_or(trimmed.len());
+        let (sign, digits) = trimmed.split_at(split);
         let bad = || {
             tr!(
                 "`{text}` is not a condition on a number: write for example 5, \">= 5\" or \"<= \
@@ -253,9 +253,10 @@ impl Expect {
                     .with(lang, &[&who(node), &want.text(lang)])
             }
             Expect::Failover { of, by, within } => {
-                let by = match by.is_empty() {
-                    true => localized("a replica", "某个从节点").get(lang).into(),
-                    false => by.join(localized(" or ", " 或 ").get(lang)),
+                let by = if by.is_empty() {
+                    localized("a replica", "某个从节点").get(lang).into()
+                } else {
+                    by.join(localized(" or ", " 或 ").get(lang))
                 };
                 match within {
                     Some(d) => localized(
@@ -286,18 +287,18 @@ impl Expect {
                 localized("{0} migrates to another master", "{0} 迁移到另一个主节点")
                     .with(lang, &[node])
             }
-            Expect::Knows { who: w, node, knows: true } => {
-                localized("{0} knows {1}", "{0} 认识 {1}").with(lang, &[&who(w), node])
+            Expect::Knows { who: observer, node, knows: true } => {
+                localized("{0} knows {1}", "{0} 认识 {1}").with(lang, &[&who(observer), node])
             }
-            Expect::Knows { who: Some(w), node, knows: false } => {
-                localized("{0} does not know {1}", "{0} 不认识 {1}").with(lang, &[w, node])
+            Expect::Knows { who: Some(observer), node, knows: false } => {
+                localized("{0} does not know {1}", "{0} 不认识 {1}").with(lang, &[observer, node])
             }
             Expect::Knows { who: None, node, knows: false } => {
                 localized("no running node knows {0}", "没有运行中的节点认识 {0}")
                     .with(lang, &[node])
             }
-            Expect::Writes(w) if wording == Wording::Stored => w.stored(),
-            Expect::Writes(w) => w.clause(lang),
+            Expect::Writes(want) if wording == Wording::Stored => want.stored(),
+            Expect::Writes(want) => want.clause(lang),
             Expect::Link { node, up: true } => {
                 localized("{0} is in sync with its master", "{0} 已与主节点同步")
                     .with(lang, &[node])

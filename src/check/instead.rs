@@ -59,12 +59,12 @@ fn instead(w: &World, book: &Book, expect: &Expect) -> Option<Expect> {
             Overall::ALL.map(|overall| Expect::Health { node: node.clone(), overall }).to_vec()
         }
         Expect::Writes(mut want) => {
-            let l = ledger(w, book, want.client.as_deref());
-            for (want, n) in want.counts.iter_mut().zip(l.counts()) {
+            let counted = ledger(w, book, want.client.as_deref());
+            for (want, n) in want.counts.iter_mut().zip(counted.counts()) {
                 *want = want.map(|c| c.otherwise(n));
             }
             for (cause, want) in &mut want.lost_by {
-                *want = want.otherwise(l.lost_by_cause.get(cause).copied().unwrap_or(0));
+                *want = want.otherwise(counted.lost_by_cause.get(cause).copied().unwrap_or(0));
             }
             vec![Expect::Writes(want)]
         }

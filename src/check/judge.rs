@@ -12,15 +12,26 @@ use crate::trace::{Event, Fact, HostId, NodeId};
 use crate::world::World;
 
 /// Checks the expectation in the current state of the world, which the caller must have advanced to
-/// `e.at`.
-pub fn judge(w: &World, book: &Book, e: &Expectation) -> Verdict {
-    judge_in(w, book, e, Wording::Stored)
+/// `expectation.at`.
+pub fn judge(w: &World, book: &Book, expectation: &Expectation) -> Verdict {
+    judge_in(w, book, expectation, Wording::Stored)
 }
 
 /// Like [`judge`], in the given wording.
-pub(crate) fn judge_in(w: &World, book: &Book, e: &Expectation, wording: Wording) -> Verdict {
-    let (ok, seen) = answer(w, book, &e.expect, wording);
-    Verdict { at: e.at, line: e.line, text: e.expect.worded(wording), ok, seen }
+pub(crate) fn judge_in(
+    w: &World,
+    book: &Book,
+    expectation: &Expectation,
+    wording: Wording,
+) -> Verdict {
+    let (ok, seen) = answer(w, book, &expectation.expect, wording);
+    Verdict {
+        at: expectation.at,
+        line: expectation.line,
+        text: expectation.expect.worded(wording),
+        ok,
+        seen,
+    }
 }
 
 pub(super) type Answer = (bool, String);
@@ -29,7 +40,7 @@ const DOWN: Localized = localized("it is down", "它没有运行");
 const SAYS: Localized = localized("{0} says {1}", "{0} 报告 {1}");
 const DOES: Localized = localized("{0} {1}", "{0} {1}");
 /// A verdict for people names this many of the nodes that do not meet an expectation.
-const MOST_NAMED: usize = 3;
+const MAX_NAMED_NODES: usize = 3;
 const NO_NODE: Localized = localized("no node is running", "没有节点在运行");
 
 /// Joins items with the language's list separator.
@@ -78,11 +89,10 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, wording: Wording) 
                 Wording::People(_) => refusal_name(why).into(),
             };
             let said: Vec<String> = on(w, node).filter_map(reason).map(name).collect();
-            let seen = match said.is_empty() {
-                true => say(localized("it logged no reason", "它没有记录原因")),
-                false => {
-                    localized("it logged {0}", "它记录了 {0}").with(lang, &[&list(&said, lang)])
-                }
+            let seen = if said.is_empty() {
+                say(localized("it logged no reason", "它没有记录原因"))
+            } else {
+                localized("it logged {0}", "它记录了 {0}").with(lang, &[&list(&said, lang)])
             };
             (ok, seen)
         }
@@ -93,10 +103,10 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, wording: Wording) 
             let moves: Vec<String> =
                 on(w, node).filter_map(target).map(|to| w.names.nick(to)).collect();
             let ok = to.as_ref().map_or(!moves.is_empty(), |to| moves.contains(to));
-            let seen = match moves.is_empty() {
-                true => say(localized("it stayed", "它没有迁移")),
-                false => localized("it moved to {0}", "它迁移到了 {0}")
-                    .with(lang, &[&list(&moves, lang)]),
+            let seen = if moves.is_empty() {
+                say(localized("it stayed", "它没有迁移"))
+            } else {
+                localized("it moved to {0}", "它迁移到了 {0}").with(lang, &[&list(&moves, lang)])
             };
             (ok, seen)
         }
@@ -244,11 +254,11 @@ fn each(
     node: &Option<String>,
     wording: Wording,
     clause: Localized,
-    f: impl Fn(HostId, &Bus) -> Answer,
+    check: impl Fn(HostId, &Bus) -> Answer,
 ) -> Answer {
     let lang = wording.lang();
     if let Some(name) = node {
-        return match w.host(name).and_then(|h| Some(f(h, w.bus(h)?))) {
+        return match w.host(name).and_then(|h| Some(check(h, w.bus(h)?))) {
             Some((ok, seen)) => (ok, wording.either("{1}", clause, &[name, &seen])),
             None => (false, DOWN.get(lang).into()),
         };
@@ -258,14 +268,15 @@ fn each(
     }
     let mut wrong = Vec::new();
     for (host, bus) in running(w) {
-        if let (false, seen) = f(host, bus) {
+        let (ok, seen) = check(host, bus);
+        if !ok {
             wrong.push(wording.either("{0}: {1}", clause, &[&w.names.host_name(host), &seen]));
         }
     }
     if wrong.is_empty() {
         return (true, localized("all of them", "全部如此").get(lang).into());
     }
-    if wording != Wording::Stored && wrong.len() > MOST_NAMED {
+    if wording != Wording::Stored && wrong.len() > MAX_NAMED_NODES {
         let all = localized("{0} ({1} nodes differ)", "{0}（共 {1} 个节点不符）");
         return (false, all.with(lang, &[&wrong[0], &wrong.len()]));
     }
@@ -436,13 +447,13 @@ fn order(w: &World, patterns: &[Pattern], wording: Wording) -> Answer {
     let lang = wording.lang();
     let formed = w.formed_at.unwrap_or_default();
     let mut from = w.trace.events.partition_point(|e| e.at < formed);
-    for p in patterns {
-        let Some(i) = w.trace.events[from..].iter().position(|e| p.matches(w, e)) else {
+    for pattern in patterns {
+        let Some(i) = w.trace.events[from..].iter().position(|e| pattern.matches(w, e)) else {
             let none = localized(
                 "there was no \"{0}\" after the events before it",
                 "前面的事件之后没有“{0}”",
             );
-            return (false, none.with(lang, &[&event(p, wording)]));
+            return (false, none.with(lang, &[&event(pattern, wording)]));
         };
         from += i + 1;
     }

@@ -185,9 +185,16 @@ impl Run {
     /// that fall due.
     pub fn advance(&mut self, script: &Script, to: Dur) {
         let Some(formed) = self.world.formed_at else { return };
-        while let Some(e) = script.expectations.get(self.verdicts.len()).filter(|e| e.at <= to) {
-            advance(&mut self.world, &mut self.monitor, formed + e.at);
-            self.verdicts.push(judge_in(&self.world, &self.monitor.book, e, self.wording));
+        while let Some(expectation) =
+            script.expectations.get(self.verdicts.len()).filter(|e| e.at <= to)
+        {
+            advance(&mut self.world, &mut self.monitor, formed + expectation.at);
+            self.verdicts.push(judge_in(
+                &self.world,
+                &self.monitor.book,
+                expectation,
+                self.wording,
+            ));
         }
         advance(&mut self.world, &mut self.monitor, formed + to);
     }
@@ -218,8 +225,8 @@ impl Run {
         }
         self.verdicts.extend(triggered(&self.world, self.wording));
         let mut findings = self.monitor.finish(&self.world);
-        for f in &mut findings {
-            f.expected = script.breaks.iter().any(|i| i.name == f.invariant.name);
+        for finding in &mut findings {
+            finding.expected = script.breaks.iter().any(|i| i.name == finding.invariant.name);
         }
         Outcome { world: self.world, verdicts: self.verdicts, findings, book: self.monitor.book }
     }

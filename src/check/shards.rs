@@ -39,13 +39,19 @@ impl Shards {
             Fact::Command { ref text, ref reply }
                 if text.starts_with("CLUSTER RESET") && **reply == *"OK" =>
             {
-                w.node_id(e.host).and_then(|id| self.of.remove(&id));
+                if let Some(id) = w.node_id(e.host) {
+                    self.of.remove(&id);
+                }
             }
             Fact::Promoted { from } => {
                 let shard = self.of(from);
-                w.node_id(e.host).and_then(|id| self.of.insert(id, shard));
+                if let Some(id) = w.node_id(e.host) {
+                    self.of.insert(id, shard);
+                }
                 // The old master had the data, too, even if it never received it from another node.
-                w.names.owner(from).and_then(|old| self.data.insert(old, shard));
+                if let Some(old) = w.names.owner(from) {
+                    self.data.insert(old, shard);
+                }
                 return self.data.insert(e.host, shard) == Some(shard);
             }
             _ => {}

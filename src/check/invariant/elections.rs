@@ -52,11 +52,8 @@ impl Monitor {
     pub(super) fn election(&mut self, w: &World, e: &Event) {
         let [last, earlier] = self.campaigns;
         self.campaigns = [Some((e.at, e.host)), last];
-        let (Some((lost, _)), Some(bus)) =
-            (last.filter(|&(_, host)| host == e.host), w.bus(e.host))
-        else {
-            return;
-        };
+        let Some((lost, _)) = last.filter(|&(_, host)| host == e.host) else { return };
+        let Some(bus) = w.bus(e.host) else { return };
         let timeout = Dur::ms(bus.conf.cluster_node_timeout);
         // Slow links and disks do not update `last_fault`, and delayed messages may still arrive
         // after the slowdown ends.
@@ -74,12 +71,10 @@ impl Monitor {
         let master = served_by(bus);
         let voters = running(w)
             .filter(|(_, voter)| voter.me().may_vote() && voter.find(bus.me().id).is_some());
-        if is_calm
-            && !had_rival
-            && w.hosts.iter().all(|host| host.slow_disk == Dur::ZERO)
-            && voters.count() as u32 > bus.size / 2
-            && running(w).all(|(_, other)| other.me().id != master)
-        {
+        let are_disks_fast = w.hosts.iter().all(|host| host.slow_disk == Dur::ZERO);
+        let has_majority = voters.count() as u32 > bus.size / 2;
+        let is_master_down = running(w).all(|(_, other)| other.me().id != master);
+        if is_calm && !had_rival && are_disks_fast && has_majority && is_master_down {
             let who = w.names.host_name(e.host);
             let master = w.names.nick(master);
             self.broke(
@@ -98,9 +93,10 @@ impl Monitor {
         if let Some(before) = self.wins.insert(epoch, e.host) {
             let a = w.names.host_name(before);
             let b = w.names.host_name(e.host);
-            let seen = match a == b {
-                true => violation::WON_TWICE.of(&[&a, &epoch]),
-                false => violation::TWO_WINNERS.of(&[&a, &b, &epoch]),
+            let seen = if a == b {
+                violation::WON_TWICE.of(&[&a, &epoch])
+            } else {
+                violation::TWO_WINNERS.of(&[&a, &b, &epoch])
             };
             self.broke(InvariantId::OneWin, e.at, seen);
         }
@@ -119,17 +115,14 @@ impl Monitor {
         let needed =
             w.trace.events.iter().rev().filter(|v| v.host == e.host).find_map(counted).unwrap_or(0);
         let mine = self.votes.iter().filter(|((_, of), vote)| *of == epoch && vote.to == me);
-        let (votes, doubts) =
-            mine.fold((0, 0), |(n, down), (_, vote)| (n + 1, down + u32::from(vote.is_down)));
+        let votes = mine.clone().count() as u32;
+        let doubts = mine.filter(|(_, vote)| vote.is_down).count();
         let who = w.names.host_name(e.host);
+        let is_automatic = kind == FailoverKind::Automatic && !self.ordered.contains(&e.host);
         if votes < needed {
             let seen = violation::FEW_VOTES.of(&[&who, &epoch, &votes, &needed]);
             self.broke(InvariantId::WinMajority, e.at, seen);
-        } else if votes > 0
-            && doubts == 0
-            && kind == FailoverKind::Automatic
-            && !self.ordered.contains(&e.host)
-        {
+        } else if votes > 0 && doubts == 0 && is_automatic {
             let seen = violation::HEALTHY_REPLACED.of(&[&who, &votes]);
             self.broke(InvariantId::NeededFailover, e.at, seen);
         }

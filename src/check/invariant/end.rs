@@ -87,15 +87,12 @@ impl Monitor {
             {
                 let who = w.names.host_name(host);
                 let owner = w.names.host_name(owner);
-                match bus.me().is_master() {
-                    true => {
-                        let seen = violation::EMPTY_MASTER.of(&[&who, &owner]);
-                        self.broke(InvariantId::NoEmptyMasters, at, seen);
-                    }
-                    false => {
-                        let seen = violation::WRONG_MASTER.of(&[&who, &w.names.nick(mine), &owner]);
-                        self.broke(InvariantId::FollowOwner, at, seen);
-                    }
+                if bus.me().is_master() {
+                    let seen = violation::EMPTY_MASTER.of(&[&who, &owner]);
+                    self.broke(InvariantId::NoEmptyMasters, at, seen);
+                } else {
+                    let seen = violation::WRONG_MASTER.of(&[&who, &w.names.nick(mine), &owner]);
+                    self.broke(InvariantId::FollowOwner, at, seen);
                 }
             }
             let master =
@@ -132,10 +129,10 @@ impl Monitor {
             return Err(violation::FEW_MASTERS.stored);
         }
         let long = running(w).map(|(_, bus)| election_time(bus)).max().unwrap_or_default();
-        match w.now() < self.last_fault.max(self.clocks_right) + long {
-            true => Err(violation::TOO_SOON.stored),
-            false => Ok(()),
+        if w.now() < self.last_fault.max(self.clocks_right) + long {
+            return Err(violation::TOO_SOON.stored);
         }
+        Ok(())
     }
 
     /// Checks that a master that is down has been replaced if it has a replica with recent enough
@@ -147,11 +144,11 @@ impl Monitor {
         let waits = running(w).find(|&(host, bus)| {
             let master = bus.my_master_or_me();
             let row = bus.row(master);
-            let Some(server) =
-                w.server(host).filter(|_| master != 0 && row.numslots > 0 && !runs(row.id))
-            else {
+            let is_master_down = master != 0 && row.numslots > 0 && !runs(row.id);
+            if !is_master_down {
                 return false;
-            };
+            }
+            let Some(server) = w.server(host) else { return false };
             let clock = w.hosts[host].clock.read(w.now()).unix();
             let age = clock.saturating_sub(server.repl.last_io_for_failover());
             // The age of the replica's data, in seconds, when the election following the last fault
@@ -192,8 +189,9 @@ pub(super) fn all_run(w: &World) -> Result<(), &'static str> {
         |n: &&NodeSpec| n.conf.cluster_enabled && n.sentinel.is_none() && n.start.is_by_itself();
     let runs =
         |n: &NodeSpec| w.host(&n.name).is_some_and(|h| w.bus(h).is_some() && !w.hosts[h].paused);
-    match w.plan.nodes.iter().filter(formed).all(runs) {
-        true => Ok(()),
-        false => Err(violation::NODE_DOWN.stored),
+    if w.plan.nodes.iter().filter(formed).all(runs) {
+        Ok(())
+    } else {
+        Err(violation::NODE_DOWN.stored)
     }
 }

@@ -22,8 +22,8 @@ impl Monitor {
     /// Clears the suspicions held by a process that has stopped.
     pub(super) fn silence(&mut self, host: HostId, at: SimTime) {
         let own = self.suspicions.values_mut().filter_map(|by| by.get_mut(&host));
-        for t in own.filter(|t| **t == SimTime::MAX) {
-            *t = at;
+        for until in own.filter(|until| **until == SimTime::MAX) {
+            *until = at;
         }
     }
 

@@ -77,7 +77,6 @@ pub struct Monitor {
 
 impl Monitor {
     /// Processes any events recorded since the last call. Usually there are none.
-    #[inline]
     pub fn watch(&mut self, w: &World) {
         if self.seen != w.trace.events.len() {
             self.look(w);
@@ -117,19 +116,24 @@ impl Monitor {
             self.served(w);
         }
         self.losses(w);
-        let held = |i: &Invariant| match (i.kind, self.broken.get(&i.what)) {
-            (Kind::Sometimes, _) if self.met.contains(&i.what) => Judgement::Yes,
+        let held = |row: &Invariant| match (row.kind, self.broken.get(&row.what)) {
+            (Kind::Sometimes, _) if self.met.contains(&row.what) => Judgement::Yes,
             (Kind::Sometimes, _) => {
                 Judgement::No { at: w.now(), seen: violation::DID_NOT_OCCUR.stored.into() }
             }
             (_, Some((at, seen))) => Judgement::No { at: *at, seen: seen.clone() },
-            (Kind::Eventually, None) => match i.what {
-                InvariantId::SentinelsAgree | InvariantId::NoPhantoms => sentinels,
-                InvariantId::CoverageReturns => covered,
-                InvariantId::ReplicaServes => served,
-                _ => settled,
+            (Kind::Eventually, None) => {
+                let precondition = match row.what {
+                    InvariantId::SentinelsAgree | InvariantId::NoPhantoms => sentinels,
+                    InvariantId::CoverageReturns => covered,
+                    InvariantId::ReplicaServes => served,
+                    _ => settled,
+                };
+                match precondition {
+                    Ok(()) => Judgement::Yes,
+                    Err(why) => Judgement::Unjudged(why),
+                }
             }
-            .map_or_else(Judgement::Unjudged, |()| Judgement::Yes),
             (Kind::Always, None) => Judgement::Yes,
         };
         let finding = |invariant| Finding { invariant, held: held(invariant), expected: false };
@@ -190,7 +194,9 @@ impl Monitor {
             }
             Fact::FailQuorum { node, needed, .. } => self.fail(w, e, node, needed),
             Fact::VoteGranted { to, epoch } => self.vote(w, e, to, epoch),
-            Fact::VoteDenied { .. } => drop(self.met.insert(InvariantId::VoteDenied)),
+            Fact::VoteDenied { .. } => {
+                self.met.insert(InvariantId::VoteDenied);
+            }
             Fact::ElectionStarted { epoch, .. } => {
                 self.election(w, e);
                 if *self.elections.entry(epoch).or_insert(e.host) != e.host {
@@ -199,10 +205,11 @@ impl Monitor {
                 if !self.asked.insert(e.host) {
                     self.met.insert(InvariantId::ElectionRepeated);
                 }
-                match w.bus(e.host).is_some_and(|bus| bus.manual.end != 0) {
-                    true => self.ordered.insert(e.host),
-                    false => self.ordered.remove(&e.host),
-                };
+                if w.bus(e.host).is_some_and(|bus| bus.manual.end != 0) {
+                    self.ordered.insert(e.host);
+                } else {
+                    self.ordered.remove(&e.host);
+                }
             }
             Fact::StateChanged { ok: false } => {
                 let downs = self.downs.entry(e.host).or_default();
@@ -230,10 +237,14 @@ impl Monitor {
             }
             Fact::EpochSet { .. } => self.owners(w, e),
             Fact::Formed => {
-                self.claims.extend(w.servers().map(|(host, _)| (host, claim(w, host))));
-                let claims = self.claims.iter().filter_map(|(&host, &claim)| Some((host, claim?)));
-                self.first_slots
-                    .extend(claims.map(|(host, (epoch, slots))| ((host, epoch), slots)));
+                for (host, _) in w.servers() {
+                    self.claims.insert(host, claim(w, host));
+                }
+                for (&host, &claim) in &self.claims {
+                    if let Some((epoch, slots)) = claim {
+                        self.first_slots.insert((host, epoch), slots);
+                    }
+                }
             }
             _ => {}
         }

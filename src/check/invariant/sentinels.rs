@@ -13,11 +13,11 @@ use crate::world::{World, plan::NodeSpec};
 
 impl Monitor {
     pub(super) fn sentinel(&mut self, w: &World, e: &Event, event: &SentinelEvent) {
-        let (Some(s), Some(about)) = (w.sentinel(e.host), &event.about) else { return };
+        let (Some(observer), Some(about)) = (w.sentinel(e.host), &event.about) else { return };
         match event.event {
             sentinel::Kind::Elected => {
-                let Some(g) = s.group(&about.group) else { return };
-                let epoch = s.groups[g].failover_epoch;
+                let Some(g) = observer.group(&about.group) else { return };
+                let epoch = observer.groups[g].failover_epoch;
                 let other = self.leaders.insert((about.group.clone(), epoch), e.host);
                 if let Some(other) = other.filter(|&other| other != e.host) {
                     let a = w.names.host_name(other);
@@ -67,22 +67,22 @@ impl Monitor {
 
     pub(super) fn sentinels_at_rest(&mut self, w: &World) {
         let mut named: BTreeMap<Arc<str>, (HostId, Addr)> = BTreeMap::new();
-        for (host, s) in w.node_hosts().filter_map(|h| Some((h, w.sentinel(h)?))) {
+        for (host, observer) in w.node_hosts().filter_map(|h| Some((h, w.sentinel(h)?))) {
             if w.hosts[host].paused {
                 continue;
             }
-            for &g in &s.order {
-                let known = s.groups[g].replicas.iter().map(|&r| &s.instances[r]);
+            for &g in &observer.order {
+                let mut known = observer.groups[g].replicas.iter().map(|&r| &observer.instances[r]);
                 let exists = |at: Addr| {
                     w.last_host_at(at).is_some()
                         || w.plan.nodes.iter().any(|n| n.is_at(at.ip, at.port))
                 };
-                if let Some(phantom) = { known }.find(|r| !exists(r.addr)) {
+                if let Some(phantom) = known.find(|r| !exists(r.addr)) {
                     let seen = violation::PHANTOM.of(&[&w.names.host_name(host), &phantom.name]);
                     self.broke(InvariantId::NoPhantoms, w.now(), seen);
                 }
-                let name = s.groups[g].name.clone();
-                let addr = s.current_address(g);
+                let name = observer.groups[g].name.clone();
+                let addr = observer.current_address(g);
                 let (first, other) = *named.entry(name.clone()).or_insert((host, addr));
                 if other != addr {
                     let a = w.names.host_name(first);

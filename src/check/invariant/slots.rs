@@ -33,12 +33,11 @@ impl Monitor {
             let moved = |bus: &Bus| {
                 self.shards.of(bus.me().id) != shard && bus.me().config_epoch > old_epoch
             };
-            let mine = claim(w, e.host).filter(|_| how != FailoverKind::Takeover);
-            let rival = mine.and_then(|(epoch, slots)| {
-                rivals(w, e.host, &[slots])
+            if how != FailoverKind::Takeover
+                && let Some((epoch, slots)) = claim(w, e.host)
+                && let Some((other, _)) = rivals(w, e.host, &[slots])
                     .find(|(_, bus)| moved(bus) && bus.me().config_epoch <= epoch)
-            });
-            if let Some((other, _)) = rival {
+            {
                 let seen = violation::MOVED_SLOTS.of(&[&who, &w.names.host_name(other)]);
                 self.broke(InvariantId::MovedSlotsStay, e.at, seen);
             }

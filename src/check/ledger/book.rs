@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::owners::{Move, Owners, Process};
-use super::page::Page;
+use super::record::WriteRecord;
 use super::{Cause, Ledger, WriteSet, clients};
 use crate::base::SimTime;
 use crate::check::shards::Shards;
@@ -22,7 +22,7 @@ use crate::world::{World, host::Program};
 
 /// Slots that moved from one owner to another at the same time.
 #[derive(Clone, Debug)]
-pub(super) struct Cut {
+pub(super) struct OwnerChange {
     at: SimTime,
     from: Option<Process>,
     pub to: Process,
@@ -48,7 +48,7 @@ pub(super) enum Fate {
 enum Fault {
     Died,
     Frozen,
-    Cut,
+    CutOff,
 }
 
 /// Tracks the outcome of all writes during a run. Call [`Book::watch`] after every event.
@@ -68,8 +68,8 @@ pub struct Book {
     /// Promoted replicas that did not have their shard's data.
     strangers: Vec<HostId>,
     shards: Shards,
-    pages: BTreeMap<HostId, Page>,
-    pub(super) cuts: Vec<Cut>,
+    pages: BTreeMap<HostId, WriteRecord>,
+    pub(super) cuts: Vec<OwnerChange>,
     /// Nodes that have not synchronised with a master since their last restart.
     restarted: BTreeSet<HostId>,
     /// The largest number of replicas that a master has had.
@@ -110,7 +110,7 @@ impl Book {
                     self.faults.insert(e.host, Fault::Frozen);
                 }
                 Fact::LinkCut { from, to } => {
-                    self.faults.extend([(*from, Fault::Cut), (*to, Fault::Cut)]);
+                    self.faults.extend([(*from, Fault::CutOff), (*to, Fault::CutOff)]);
                 }
                 Fact::TakingOver | Fact::ManualAccepted { forced: true } => {
                     self.forced.push(e.host)
@@ -193,57 +193,78 @@ impl Book {
 
     /// Handles slots that changed owner. Writes that the new owner does not have are lost.
     fn cut(&mut self, w: &World, moves: &[Move]) {
-        let mut groups: Vec<Cut> = Vec::new();
-        for m in moves {
-            match groups.iter_mut().find(|c| c.from == m.from && c.to == m.to) {
-                Some(c) => c.slots.extend(m.slots.clone()),
+        let mut groups: Vec<OwnerChange> = Vec::new();
+        for moved in moves {
+            match groups
+                .iter_mut()
+                .find(|change| change.from == moved.from && change.to == moved.to)
+            {
+                Some(change) => change.slots.extend(moved.slots.clone()),
                 None => {
-                    let cause = self.cause(w, m.from, m.to);
-                    let was_reachable = m.from.is_some_and(|from| {
+                    let cause = self.cause(w, moved.from, moved.to);
+                    let was_reachable = moved.from.is_some_and(|from| {
                         let old = from.host;
-                        let new = m.to.host;
+                        let new = moved.to.host;
                         let is_cut = w.net.is_cut(old, new) || w.net.is_cut(new, old);
                         w.hosts[old].is_active() && !is_cut
                     });
-                    groups.push(Cut {
+                    groups.push(OwnerChange {
                         at: w.now(),
-                        from: m.from,
-                        to: m.to,
-                        slots: m.slots.clone().collect(),
+                        from: moved.from,
+                        to: moved.to,
+                        slots: moved.slots.clone().collect(),
                         cause,
                         was_reachable,
-                        was_restarted: self.restarted.contains(&m.to.host),
+                        was_restarted: self.restarted.contains(&moved.to.host),
                     });
                 }
             }
         }
         for (host, app) in apps(w) {
-            let mut page = self.pages.remove(&host).unwrap_or_default();
-            page.read(w, app);
-            for (n, r) in app.history.registers.iter() {
-                let of = |c: &&Cut| c.slots.binary_search(&r.slot).is_ok();
-                if r.issued > 0
-                    && let Some(c) = groups.iter().find(of)
+            let mut record = self.pages.remove(&host).unwrap_or_default();
+            record.read(w, app);
+            for (key, register) in app.history.registers.iter() {
+                let of = |change: &&OwnerChange| change.slots.binary_search(&register.slot).is_ok();
+                if register.issued > 0
+                    && let Some(change) = groups.iter().find(of)
                 {
-                    self.settle(w, &mut page, &app.history, n, c.from, Some(c.to.host));
-                    page.recover(&app.history, n, version_on(w, c.to.host, app, n));
-                    page.keys.entry(n).era += 1;
-                    let has = self.holds(w, c.to, app, n);
-                    if c.cause == Cause::DiedFirst && has < r.acked {
-                        let is_other = |host| c.from.is_none_or(|from| from.host != host);
+                    self.settle(
+                        w,
+                        &mut record,
+                        &app.history,
+                        key,
+                        change.from,
+                        Some(change.to.host),
+                    );
+                    record.recover(&app.history, key, version_on(w, change.to.host, app, key));
+                    record.keys.entry(key).era += 1;
+                    let has = self.holds(w, change.to, app, key);
+                    if change.cause == Cause::DiedFirst && has < register.acked {
+                        let is_other = |host| change.from.is_none_or(|from| from.host != host);
                         let replicas =
                             w.servers().filter(|(host, s)| s.repl.is_replica() && is_other(*host));
                         let best = replicas
-                            .map(|(host, _)| version_on(w, host, app, n))
+                            .map(|(host, _)| version_on(w, host, app, key))
                             .max()
                             .unwrap_or(0);
-                        self.on_other_replica +=
-                            page.lose(&app.history, n, has, best.min(r.acked), c.cause);
+                        self.on_other_replica += record.lose(
+                            &app.history,
+                            key,
+                            has,
+                            best.min(register.acked),
+                            change.cause,
+                        );
                     }
-                    page.cut(&app.history, n, has, c, self.comes_back(c, r.slot));
+                    record.cut(
+                        &app.history,
+                        key,
+                        has,
+                        change,
+                        self.comes_back(change, register.slot),
+                    );
                 }
             }
-            self.pages.insert(host, page);
+            self.pages.insert(host, record);
         }
         self.cuts.append(&mut groups);
         self.note_survivors(w);
@@ -260,40 +281,46 @@ impl Book {
         for (host, h) in w.hosts.enumerate() {
             let owner = |slot: u16| self.owners.of(slot);
             let has: Vec<bool> = match &h.program {
-                Some(Program::Client(c)) => {
-                    let ClientSpec::Writer { key, .. } = &c.spec else { continue };
-                    let writes = c.writes.iter().enumerate();
+                Some(Program::Client(client)) => {
+                    let ClientSpec::Writer { key, .. } = &client.spec else { continue };
+                    let writes = client.writes.iter().enumerate();
                     writes
                         .map(|(i, write)| {
                             owner(write.slot).is_some_and(|o| has_member(w, o, key, i))
                         })
                         .collect()
                 }
-                Some(Program::SentinelClient(c)) => {
+                Some(Program::SentinelClient(client)) => {
                     let has = |key: String| {
                         owner(key_slot(key.as_bytes())).is_some_and(|o| has_key(w, o, &key))
                     };
-                    c.acks.iter().map(|(n, ..)| has(format!("{}:{n}", c.spec.prefix))).collect()
+                    client
+                        .acks
+                        .iter()
+                        .map(|(n, ..)| has(format!("{}:{n}", client.spec.prefix)))
+                        .collect()
                 }
                 _ => continue,
             };
             let survived = self.survived.entry(host).or_default();
             survived.resize(has.len(), 0);
-            for (survived, _) in survived.iter_mut().zip(has).filter(|(_, has)| *has) {
-                *survived = upto;
+            for (survived, has) in survived.iter_mut().zip(has) {
+                if has {
+                    *survived = upto;
+                }
             }
         }
     }
 
     /// Returns whether a former owner got the slot back without an orderly handover.
-    fn comes_back(&self, c: &Cut, slot: u16) -> bool {
-        let was = |before: &Cut| {
-            before.from.is_some_and(|f| f.host == c.to.host)
+    fn comes_back(&self, change: &OwnerChange, slot: u16) -> bool {
+        let was = |before: &OwnerChange| {
+            before.from.is_some_and(|f| f.host == change.to.host)
                 && before.slots.binary_search(&slot).is_ok()
         };
-        let other = c.from.is_some_and(|f| f.host != c.to.host);
+        let other = change.from.is_some_and(|f| f.host != change.to.host);
         other
-            && !matches!(c.cause, Cause::LeftBehind | Cause::Superseded | Cause::Resynced)
+            && !matches!(change.cause, Cause::LeftBehind | Cause::Superseded | Cause::Resynced)
             && self.cuts.iter().any(was)
     }
 
@@ -326,7 +353,7 @@ impl Book {
         match self.faults.get(&host) {
             Some(Fault::Died) => Cause::DiedFirst,
             Some(Fault::Frozen) => Cause::Frozen,
-            Some(Fault::Cut) => Cause::Partitioned,
+            Some(Fault::CutOff) => Cause::Partitioned,
             None => Cause::Superseded,
         }
     }
@@ -337,28 +364,28 @@ impl Book {
     fn settle(
         &self,
         w: &World,
-        page: &mut Page,
-        h: &History,
+        record: &mut WriteRecord,
+        history: &History,
         key: u32,
         owner: Option<Process>,
         next: Option<HostId>,
     ) {
-        let acked = h.register(key).acked;
-        let s = *page.keys.entry(key);
-        if acked <= s.upto {
+        let acked = history.register(key).acked;
+        let settled = *record.keys.entry(key);
+        if acked <= settled.upto {
             return;
         }
-        for (from, to, by) in page.runs(key, s.upto, acked) {
+        for (from, to, by) in record.runs(key, settled.upto, acked) {
             let is_owner = |o: Process| o.host == by || self.is_being_merged(w, by, o.host);
             let stale = !owner.is_some_and(is_owner) && next != Some(by);
             // Writes up to `base` are safe, because the current owner already had them when it
             // became the owner.
-            let from = from.max(s.base);
+            let from = from.max(settled.base);
             if stale && from < to {
-                page.lose(h, key, from, to, self.fault(by));
+                record.lose(history, key, from, to, self.fault(by));
             }
         }
-        page.keys.entry(key).upto = acked;
+        record.keys.entry(key).upto = acked;
     }
 
     /// Returns whether `redis-cli --cluster fix` may be about to move keys from a node to an owner.
@@ -386,30 +413,30 @@ impl Book {
     /// `cause`, or due to [`Cause::Overtaken`] if an older write replaced them.
     fn verify(&mut self, w: &World, cause: Cause) {
         for (host, app) in apps(w) {
-            let mut page = self.pages.remove(&host).unwrap_or_default();
-            page.read(w, app);
-            page.unserved = 0;
-            for (n, r) in app.history.registers.iter() {
-                if r.acked == 0 {
+            let mut record = self.pages.remove(&host).unwrap_or_default();
+            record.read(w, app);
+            record.unserved = 0;
+            for (key, register) in app.history.registers.iter() {
+                if register.acked == 0 {
                     continue;
                 }
-                let owner = self.owners.of(r.slot);
-                let importer = owner.and_then(|owner| importer(w, owner, r.slot));
-                self.settle(w, &mut page, &app.history, n, owner, importer);
-                match owner.filter(|&o| self.owners.serves(w, o)) {
-                    Some(o) => {
-                        page.recover(&app.history, n, version_on(w, o.host, app, n));
-                        let has = self.holds(w, o, app, n);
+                let owner = self.owners.of(register.slot);
+                let importer = owner.and_then(|owner| importer(w, owner, register.slot));
+                self.settle(w, &mut record, &app.history, key, owner, importer);
+                match owner.filter(|&process| self.owners.serves(w, process)) {
+                    Some(process) => {
+                        record.recover(&app.history, key, version_on(w, process.host, app, key));
+                        let has = self.holds(w, process, app, key);
                         // An unacknowledged write can arrive after newer, acknowledged ones and
                         // replace them.
-                        let late = has > 0 && app.history.acked_between(n, has - 1, has) == 0;
+                        let late = has > 0 && app.history.acked_between(key, has - 1, has) == 0;
                         let cause = if late { Cause::Overtaken } else { cause };
-                        page.lose(&app.history, n, has, r.acked, cause);
+                        record.lose(&app.history, key, has, register.acked, cause);
                     }
-                    None => page.unserved += page.held(&app.history, n),
+                    None => record.unserved += record.held(&app.history, key),
                 }
             }
-            self.pages.insert(host, page);
+            self.pages.insert(host, record);
         }
     }
 
@@ -425,47 +452,49 @@ impl Book {
     /// Marks the unserved writes of erased slots as lost if no other node has them.
     fn lose_erased(&mut self, w: &World) {
         for (host, app) in apps(w) {
-            let mut page = self.pages.remove(&host).unwrap_or_default();
-            for (n, r) in app.history.registers.iter() {
-                if r.acked == 0 || !self.is_erased(w, r.slot) {
+            let mut record = self.pages.remove(&host).unwrap_or_default();
+            for (key, register) in app.history.registers.iter() {
+                if register.acked == 0 || !self.is_erased(w, register.slot) {
                     continue;
                 }
-                let key = app.key(n);
-                let newest = copies(w, &key).map(|value| write_number(Some(value))).max();
+                let name = app.key(key);
+                let newest = copies(w, &name).map(|value| write_number(Some(value))).max();
                 let has = newest.unwrap_or(0);
-                page.unserved -= page.lose(&app.history, n, has, r.acked, Cause::EmptyRestart);
+                record.unserved -=
+                    record.lose(&app.history, key, has, register.acked, Cause::EmptyRestart);
             }
-            self.pages.insert(host, page);
+            self.pages.insert(host, record);
         }
     }
 
     /// Adds the write counts of a client that does not use sentinels to `out`.
-    pub(super) fn count(&self, w: &World, host: HostId, c: &Client, out: &mut Ledger) {
-        if let Some(app) = c.app() {
+    pub(super) fn count(&self, w: &World, host: HostId, client: &Client, out: &mut Ledger) {
+        if let Some(app) = client.app() {
             out.add(&app.history.counts);
-            if let Some(page) = self.pages.get(&host) {
-                for (&cause, &n) in page.lost_by_cause.iter() {
+            if let Some(record) = self.pages.get(&host) {
+                for (&cause, &n) in &record.lost_by_cause {
                     out.lose(cause, n);
                 }
-                out.unserved += page.unserved;
+                out.unserved += record.unserved;
             }
             return;
         }
-        out.sent += c.writes.len() as u64;
-        for (i, write) in c.writes.iter().enumerate() {
+        out.sent += client.writes.len() as u64;
+        for (i, write) in client.writes.iter().enumerate() {
             match write.done {
                 Some((_, Outcome::Refused)) => out.refused += 1,
                 Some((_, Outcome::Unknown)) => out.unknown += 1,
-                Some((_, Outcome::Acked)) => out.add_acked(self.fate(w, host, c, i)),
+                Some((_, Outcome::Acked)) => out.add_acked(self.fate(w, host, client, i)),
                 None => {}
             }
         }
     }
 
     /// Returns what has become of a writer's acknowledged write with index `i`.
-    fn fate(&self, w: &World, host: HostId, c: &Client, i: usize) -> Fate {
-        let write = &c.writes[i];
-        let (ClientSpec::Writer { node, key, .. }, Some((at, _))) = (&c.spec, write.done) else {
+    fn fate(&self, w: &World, host: HostId, client: &Client, i: usize) -> Fate {
+        let write = &client.writes[i];
+        let (ClientSpec::Writer { node, key, .. }, Some((at, _))) = (&client.spec, write.done)
+        else {
             return Fate::Kept;
         };
         let has_copy = || copies(w, key.as_bytes()).any(|set| is_member(set, i));
@@ -486,30 +515,36 @@ impl Book {
         &self,
         w: &World,
         host: HostId,
-        c: &SentinelClient,
+        client: &SentinelClient,
         out: &mut Ledger,
     ) {
-        let acked = c.acks.len() as u64;
-        let unknown = c.unacked.len() as u64;
-        out.sent += c.sent;
+        let acked = client.acks.len() as u64;
+        let unknown = client.unacked.len() as u64;
+        out.sent += client.sent;
         out.unknown += unknown;
-        out.refused += c.sent.saturating_sub(acked + unknown + c.under_way());
-        for i in 0..c.acks.len() {
-            out.add_acked(self.fate_with_sentinels(w, host, c, i));
+        out.refused += client.sent.saturating_sub(acked + unknown + client.under_way());
+        for i in 0..client.acks.len() {
+            out.add_acked(self.fate_with_sentinels(w, host, client, i));
         }
     }
 
     /// Like [`Book::fate`], for a Sentinel client.
-    fn fate_with_sentinels(&self, w: &World, host: HostId, c: &SentinelClient, i: usize) -> Fate {
-        let (n, at, addr) = c.acks[i];
-        let key = format!("{}:{n}", c.spec.prefix);
+    fn fate_with_sentinels(
+        &self,
+        w: &World,
+        host: HostId,
+        client: &SentinelClient,
+        i: usize,
+    ) -> Fate {
+        let (n, at, addr) = client.acks[i];
+        let key = format!("{}:{n}", client.spec.prefix);
         let slot = key_slot(key.as_bytes());
         match self.owners.of(slot).filter(|&o| self.owners.serves(w, o)) {
             None => Fate::Unserved,
             Some(o) if has_key(w, o, &key) => Fate::Kept,
             Some(_) => {
                 let at = SimTime(at.0.saturating_sub(w.plan.epoch_us));
-                let by = w.last_host_at(c.addrs[addr]);
+                let by = w.last_host_at(client.addrs[addr]);
                 Fate::Lost(self.killer(by, slot, at, self.survived(host, i)))
             }
         }
@@ -518,23 +553,25 @@ impl Book {
     /// Returns the lost writes. The book must be closed.
     pub(crate) fn lost_writes(&self, w: &World) -> WriteSet {
         let mut set = WriteSet::default();
-        for (host, c) in clients(w) {
-            if let (Some(app), Some(page)) = (c.app(), self.pages.get(&host)) {
-                for (&key, losses) in &page.lost {
+        for (host, client) in clients(w) {
+            if let (Some(app), Some(record)) = (client.app(), self.pages.get(&host)) {
+                for (&key, losses) in &record.lost {
                     for loss in losses {
                         let acked = app.history.acked_between(key, loss.from, loss.to);
                         set.add(host, key, (loss.from, loss.to), acked);
                     }
                 }
             }
-            for i in c.acked().filter(|&i| matches!(self.fate(w, host, c, i), Fate::Lost(_))) {
+            for i in
+                client.acked().filter(|&i| matches!(self.fate(w, host, client, i), Fate::Lost(_)))
+            {
                 set.add_one(host, i);
             }
         }
         for host in w.hosts.ids() {
-            let Some(c) = w.sentinel_client(host) else { continue };
-            for i in 0..c.acks.len() {
-                if matches!(self.fate_with_sentinels(w, host, c, i), Fate::Lost(_)) {
+            let Some(client) = w.sentinel_client(host) else { continue };
+            for i in 0..client.acks.len() {
+                if matches!(self.fate_with_sentinels(w, host, client, i), Fate::Lost(_)) {
                     set.add_one(host, i);
                 }
             }
@@ -552,7 +589,7 @@ impl Book {
 
     /// Returns whether an application has lost writes for this reason.
     pub(super) fn has_lost(&self, client: HostId, cause: Cause) -> bool {
-        self.pages.get(&client).is_some_and(|page| page.lost_by_cause.contains_key(&cause))
+        self.pages.get(&client).is_some_and(|record| record.lost_by_cause.contains_key(&cause))
     }
 
     fn survived(&self, client: HostId, write: usize) -> usize {
@@ -562,21 +599,18 @@ impl Book {
     /// Returns why a write that `by` acknowledged at time `at` was lost. The write is known to have
     /// survived the first `survived` ownership changes in `cuts`.
     fn killer(&self, by: Option<HostId>, slot: u16, at: SimTime, survived: usize) -> Cause {
-        let of_slot = |c: &&Cut| c.slots.binary_search(&slot).is_ok();
+        let of_slot = |change: &&OwnerChange| change.slots.binary_search(&slot).is_ok();
         let (by, at) = match self.cuts[..survived].iter().rfind(of_slot) {
             // The write survived this ownership change, so the new owner had it.
-            Some(c) => (Some(c.to.host), SimTime(c.at.0 + 1)),
+            Some(change) => (Some(change.to.host), SimTime(change.at.0 + 1)),
             None => (by, at),
         };
-        let after = self.cuts.iter().filter(of_slot).find(|c| c.at >= at);
-        let before = self.cuts.iter().filter(of_slot).rfind(|c| c.at < at);
+        let after = self.cuts.iter().filter(of_slot).find(|change| change.at >= at);
+        let before = self.cuts.iter().filter(of_slot).rfind(|change| change.at < at);
         match (by, before, after) {
             (Some(by), Some(before), _) if before.to.host != by => self.fault(by),
             (_, _, Some(after)) => after.cause,
-            (Some(by), None, None) => match self.faults.contains_key(&by) {
-                true => self.fault(by),
-                false => Cause::Unexplained,
-            },
+            (Some(by), None, None) if self.faults.contains_key(&by) => self.fault(by),
             _ => Cause::Unexplained,
         }
     }
@@ -630,13 +664,13 @@ fn may_delete(text: &str) -> bool {
         .any(|c| first.eq_ignore_ascii_case(c))
 }
 
-fn has_key(w: &World, p: Process, key: &str) -> bool {
-    w.server(p.host).is_some_and(|s| s.db.get(key.as_bytes()).is_some())
+fn has_key(w: &World, process: Process, key: &str) -> bool {
+    w.server(process.host).is_some_and(|s| s.db.get(key.as_bytes()).is_some())
 }
 
 /// Returns whether a node's data contains the writer's write with index `i`.
-fn has_member(w: &World, p: Process, key: &str, i: usize) -> bool {
-    let found = w.server(p.host).and_then(|s| s.db.get(key.as_bytes()));
+fn has_member(w: &World, process: Process, key: &str, i: usize) -> bool {
+    let found = w.server(process.host).and_then(|s| s.db.get(key.as_bytes()));
     found.is_some_and(|value| is_member(value, i))
 }
 

@@ -12,8 +12,8 @@
 
 mod book;
 mod owners;
-mod page;
 mod prevention;
+mod record;
 mod write_set;
 
 use std::{borrow::Cow, collections::BTreeMap};
@@ -254,13 +254,13 @@ impl Ledger {
             self.stale_reads,
         ]
     }
-    fn add(&mut self, c: &Counts) {
-        self.sent += c.sent;
-        self.acked += c.acked;
-        self.refused += c.refused;
-        self.unknown += c.unknown;
-        self.reads += c.reads;
-        self.stale_reads += c.stale_reads;
+    fn add(&mut self, counts: &Counts) {
+        self.sent += counts.sent;
+        self.acked += counts.acked;
+        self.refused += counts.refused;
+        self.unknown += counts.unknown;
+        self.reads += counts.reads;
+        self.stale_reads += counts.stale_reads;
     }
     fn add_acked(&mut self, fate: Fate) {
         self.acked += 1;
@@ -291,12 +291,14 @@ pub(crate) fn ledger_of(w: &World, book: &Book, is_meant: &dyn Fn(HostId) -> boo
     if !book.is_closed(w) {
         book.to_mut().close(w);
     }
-    for (host, c) in clients(w).filter(|(host, _)| is_meant(*host)) {
-        book.count(w, host, c, &mut out);
+    for (host, client) in clients(w).filter(|(host, _)| is_meant(*host)) {
+        book.count(w, host, client, &mut out);
     }
     for host in w.hosts.ids() {
-        if let Some(c) = w.sentinel_client(host).filter(|_| is_meant(host)) {
-            book.count_sentinels(w, host, c, &mut out);
+        if let Some(client) = w.sentinel_client(host)
+            && is_meant(host)
+        {
+            book.count_sentinels(w, host, client, &mut out);
         }
     }
     if book.has_demoted(w)

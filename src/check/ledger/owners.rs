@@ -57,8 +57,8 @@ impl Owners {
     }
 
     /// Returns whether the process is still running.
-    pub fn serves(&self, w: &World, p: Process) -> bool {
-        w.server(p.host).is_some() && w.hosts[p.host].boots == p.boots
+    pub fn serves(&self, w: &World, process: Process) -> bool {
+        w.server(process.host).is_some() && w.hosts[process.host].boots == process.boots
     }
 
     /// Records that a replica outside a cluster was made a master.
@@ -138,17 +138,19 @@ impl Owners {
         let mut moves = Vec::new();
         self.of_slot.resize(SLOTS.into(), None);
         let before = std::mem::take(&mut self.won);
-        for c in &claims {
+        for claimant in &claims {
             let mut won = free.clone();
-            if let Some(id) = c.slots {
+            if let Some(id) = claimant.slots {
                 won.keep_all(w.names.slots(id));
             }
-            let had = before.iter().find(|(process, _)| *process == c.process).map(|(_, had)| had);
+            let had =
+                before.iter().find(|(process, _)| *process == claimant.process).map(|(_, had)| had);
             // Slots that this process already owned cannot have changed owners.
             let mut new = had.map_or_else(|| won.clone(), |had| won.without(had));
             if !new.is_empty() {
-                for (owner, had) in before.iter().filter(|(owner, _)| *owner != c.process) {
-                    let equal = claims.iter().find(|o| o.process == *owner && o.epoch == c.epoch);
+                for (owner, had) in before.iter().filter(|(owner, _)| *owner != claimant.process) {
+                    let equal =
+                        claims.iter().find(|o| o.process == *owner && o.epoch == claimant.epoch);
                     if let Some(id) = equal.and_then(|o| o.slots) {
                         let mut kept = had.clone();
                         kept.keep_all(w.names.slots(id));
@@ -163,14 +165,18 @@ impl Owners {
                 let slots = &mut self.of_slot[usize::from(first)..=usize::from(*range.end())];
                 for part in slots.chunk_by(|a, b| a == b) {
                     let last = first + (part.len() - 1) as u16;
-                    if part[0] != Some(c.process) {
-                        moves.push(Move { slots: first..=last, from: part[0], to: c.process });
+                    if part[0] != Some(claimant.process) {
+                        moves.push(Move {
+                            slots: first..=last,
+                            from: part[0],
+                            to: claimant.process,
+                        });
                     }
                     first = last.wrapping_add(1);
                 }
-                slots.fill(Some(c.process));
+                slots.fill(Some(claimant.process));
             }
-            self.won.push((c.process, won));
+            self.won.push((claimant.process, won));
         }
         moves.sort_unstable_by_key(|m| *m.slots.start());
         moves
@@ -192,11 +198,11 @@ fn named_masters(w: &World) -> Vec<HostId> {
         let Some(given) = &w.plan.nodes[host.index()].sentinel else { continue };
         let running = w.sentinel(host).map(|s| s.saved());
         let file = w.hosts[host].disk.sentinel_conf.as_ref().unwrap_or(given);
-        for m in &running.as_ref().unwrap_or(file).masters {
-            let rank = (m.config_epoch, running.is_some());
-            if newest.get(&m.name).is_none_or(|(best, _)| rank > *best) {
-                let at = Addr { ip: address::host(&m.host), port: m.port };
-                newest.insert(m.name.clone(), (rank, at));
+        for master in &running.as_ref().unwrap_or(file).masters {
+            let rank = (master.config_epoch, running.is_some());
+            if newest.get(&master.name).is_none_or(|(best, _)| rank > *best) {
+                let at = Addr { ip: address::host(&master.host), port: master.port };
+                newest.insert(master.name.clone(), (rank, at));
             }
         }
     }

@@ -1,7 +1,7 @@
 //! What would have prevented the lost writes of a run. Unlike [`Cause::remedy`], this leaves out
 //! settings that are already in force, and those that would not have helped.
 
-use super::book::{Book, Cut};
+use super::book::{Book, OwnerChange};
 use super::{Cause, clients};
 use crate::base::{Id as _, Localized, localized};
 use crate::params::AppendFsync;
@@ -38,7 +38,7 @@ impl Book {
         }
     }
 
-    fn cuts_by(&self, cause: Cause) -> impl Iterator<Item = &Cut> {
+    fn cuts_by(&self, cause: Cause) -> impl Iterator<Item = &OwnerChange> {
         self.cuts.iter().filter(move |cut| cut.cause == cause)
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use smallvec::SmallVec;
 
 use super::Cause;
-use super::book::Cut;
+use super::book::OwnerChange;
 use crate::base::SparseVec;
 use crate::redis::tools::clients::{App, history::History};
 use crate::trace::HostId;
@@ -34,7 +34,7 @@ pub(super) struct Loss {
 
 /// Bookkeeping for one client's writes.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Page {
+pub(super) struct WriteRecord {
     pub keys: SparseVec<Settled>,
     /// The losses of each key, in ascending order and without overlaps.
     pub lost: BTreeMap<u32, Vec<Loss>>,
@@ -46,13 +46,13 @@ pub(super) struct Page {
     changes_read: usize,
 }
 
-impl Page {
+impl WriteRecord {
     /// Reads the new entries of the client's history.
     pub fn read(&mut self, w: &World, app: &App) {
-        for c in &app.history.changes[self.changes_read..] {
-            let addr = app.topology.nodes[usize::from(c.node)];
+        for change in &app.history.changes[self.changes_read..] {
+            let addr = app.topology.nodes[usize::from(change.node)];
             let host = w.last_host_at(addr).unwrap_or(HostId(u32::MAX));
-            self.changes.entry(c.key).push((c.version, host));
+            self.changes.entry(change.key).push((change.version, host));
         }
         self.changes_read = app.history.changes.len();
     }
@@ -76,20 +76,20 @@ impl Page {
     /// Marks the key's acknowledged writes as lost if they do not survive an ownership change. The
     /// new owner has all writes up to number `has`. `back` is set if a former owner regained the
     /// slot without an orderly handover.
-    pub fn cut(&mut self, h: &History, key: u32, has: u32, c: &Cut, back: bool) {
-        let acked = h.register(key).acked;
+    pub fn cut(&mut self, history: &History, key: u32, has: u32, change: &OwnerChange, back: bool) {
+        let acked = history.register(key).acked;
         let by = self.runs(key, 0, u32::MAX).iter().rfind(|r| r.0 < has).map(|r| r.2);
-        if back && by == Some(c.to.host) {
+        if back && by == Some(change.to.host) {
             // The returning owner has the writes that it accepted itself, but none that others
             // accepted in the meantime.
             let base = self.keys.entry(key).base;
             for (from, to, by) in self.runs(key, base, has.min(acked)) {
-                if by != c.to.host {
-                    self.lose(h, key, from, to, c.cause);
+                if by != change.to.host {
+                    self.lose(history, key, from, to, change.cause);
                 }
             }
         }
-        self.lose(h, key, has, acked, c.cause);
+        self.lose(history, key, has, acked, change.cause);
         let settled = self.keys.entry(key);
         settled.upto = acked;
         settled.base = has;
@@ -97,7 +97,7 @@ impl Page {
 
     /// Marks the writes in the range `(from, to]` as lost. Returns the number of newly marked
     /// writes.
-    pub fn lose(&mut self, h: &History, key: u32, from: u32, to: u32, cause: Cause) -> u64 {
+    pub fn lose(&mut self, history: &History, key: u32, from: u32, to: u32, cause: Cause) -> u64 {
         if from >= to {
             return 0;
         }
@@ -108,7 +108,7 @@ impl Page {
             next = next.max(loss.to);
         }
         gaps.push((next, to));
-        gaps.retain(|&(from, to)| from < to && h.acked_between(key, from, to) > 0);
+        gaps.retain(|&(from, to)| from < to && history.acked_between(key, from, to) > 0);
         if gaps.is_empty() {
             return 0;
         }
@@ -116,27 +116,27 @@ impl Page {
         let list = self.lost.entry(key).or_default();
         list.extend(gaps.iter().map(|&(from, to)| Loss { from, to, cause, era }));
         list.sort_unstable_by_key(|loss| loss.from);
-        let count = gaps.iter().map(|&(from, to)| h.acked_between(key, from, to)).sum();
+        let count = gaps.iter().map(|&(from, to)| history.acked_between(key, from, to)).sum();
         *self.lost_by_cause.entry(cause).or_default() += count;
         count
     }
 
     /// Records that the owner of a key has write number `has`. If that write was lost, it is back,
     /// and so are the earlier ones that were lost along with it.
-    pub fn recover(&mut self, h: &History, key: u32, has: u32) {
+    pub fn recover(&mut self, history: &History, key: u32, has: u32) {
         let Some(list) = self.lost.get_mut(&key) else { return };
         let Some(found) = list.iter().find(|loss| loss.from < has && has <= loss.to) else {
             return;
         };
         // An unacknowledged write may have arrived late, without its predecessors.
-        if h.acked_between(key, has - 1, has) == 0 {
+        if history.acked_between(key, has - 1, has) == 0 {
             return;
         }
         let era = found.era;
         for loss in list.iter_mut().filter(|loss| loss.era == era && loss.from < has) {
             let end = loss.to.min(has);
             *self.lost_by_cause.entry(loss.cause).or_default() -=
-                h.acked_between(key, loss.from, end);
+                history.acked_between(key, loss.from, end);
             loss.from = end;
         }
         list.retain(|loss| loss.from < loss.to);
@@ -144,9 +144,9 @@ impl Page {
     }
 
     /// Returns the number of acknowledged writes to the key that are not lost.
-    pub fn held(&self, h: &History, key: u32) -> u64 {
+    pub fn held(&self, history: &History, key: u32) -> u64 {
         let losses = self.lost.get(&key).into_iter().flatten();
-        let lost = losses.map(|loss| h.acked_between(key, loss.from, loss.to));
-        h.acked_between(key, 0, u32::MAX) - lost.sum::<u64>()
+        let lost = losses.map(|loss| history.acked_between(key, loss.from, loss.to));
+        history.acked_between(key, 0, u32::MAX) - lost.sum::<u64>()
     }
 }
