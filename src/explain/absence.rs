@@ -21,9 +21,9 @@ pub struct Absence {
 /// by the failovers in `told`.
 pub fn absences(trace: &Trace, names: &Registry, plan: &Plan, told: &[Failover]) -> Vec<Absence> {
     let index = Index::new(trace, names, plan);
-    let s = Story::new(trace, names, plan, &index);
+    let story = Story::new(trace, names, plan, &index);
     let is_master = |host: HostId, at: SimTime| match plan.nodes.get(host.index()) {
-        Some(n) if n.conf.cluster_enabled => s.masters(at).contains(&host),
+        Some(n) if n.conf.cluster_enabled => story.masters(at).contains(&host),
         Some(n) => n.sentinel.is_none() && n.conf.replicaof.is_none(),
         None => false,
     };
@@ -32,7 +32,7 @@ pub fn absences(trace: &Trace, names: &Registry, plan: &Plan, told: &[Failover])
         told.iter().any(|f| f.victim == host && covers(f))
     };
     let mut out: Vec<Absence> = Vec::new();
-    for (_, e) in s.in_short().between(trace.time_zero(), s.end()) {
+    for (_, e) in story.in_short().between(trace.time_zero(), story.end()) {
         let away = out.iter_mut().find(|a| a.host == e.host && a.to.is_none());
         match (&e.fact, away) {
             (Fact::Started { .. }, Some(away)) => away.to = Some(e.at),

@@ -19,22 +19,23 @@ pub fn failovers(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Failover> 
 /// Returns the [`failovers`] of a world and then its [`unreplaced`] masters, each with its recap.
 pub(crate) fn analyse(w: &World) -> Vec<(Failover, Recap)> {
     let index = Index::new(&w.trace, &w.names, &w.plan);
-    let s = Story::new(&w.trace, &w.names, &w.plan, &index);
-    let mut all = tried(s);
+    let story = Story::new(&w.trace, &w.names, &w.plan, &index);
+    let mut all = tried(story);
     let known: Vec<&Failover> = all.iter().map(|(f, _)| f).collect();
-    let others = untried(s, &known);
+    let others = untried(story, &known);
     all.extend(others);
     all
 }
 
-pub(super) fn tried(s: Story<'_>) -> Vec<(Failover, Recap)> {
-    let formed = s.trace.time_zero();
+pub(super) fn tried(story: Story<'_>) -> Vec<(Failover, Recap)> {
+    let formed = story.trace.time_zero();
     let promoted = |(id, e): (FactId, &Event)| match e.fact {
-        Fact::Promoted { from } => Some(finished(s, id, e, from)),
+        Fact::Promoted { from } => Some(finished(story, id, e, from)),
         _ => None,
     };
-    let mut out: Vec<_> = s.in_short().between(formed, s.end()).filter_map(promoted).collect();
-    out.extend(unfinished(s, formed, &out));
+    let mut out: Vec<_> =
+        story.in_short().between(formed, story.end()).filter_map(promoted).collect();
+    out.extend(unfinished(story, formed, &out));
     out
 }
 
@@ -48,16 +49,16 @@ pub fn unreplaced(
     tried: &[Failover],
 ) -> Vec<Failover> {
     let index = Index::new(trace, names, plan);
-    let s = Story::new(trace, names, plan, &index);
-    untried(s, &tried.iter().collect::<Vec<_>>()).into_iter().map(|(f, _)| f).collect()
+    let story = Story::new(trace, names, plan, &index);
+    untried(story, &tried.iter().collect::<Vec<_>>()).into_iter().map(|(f, _)| f).collect()
 }
 
-fn untried(s: Story<'_>, tried: &[&Failover]) -> Vec<(Failover, Recap)> {
-    let formed = s.trace.time_zero();
+fn untried(story: Story<'_>, tried: &[&Failover]) -> Vec<(Failover, Recap)> {
+    let formed = story.trace.time_zero();
     // For each suspected node, the time at which a majority first agreed on its failure (`true`),
     // or else the time at which it was first suspected (`false`).
     let mut suspects: BTreeMap<NodeId, (SimTime, bool)> = BTreeMap::new();
-    for (_, e) in s.between(formed, s.end()) {
+    for (_, e) in story.between(formed, story.end()) {
         let (Fact::Pfail { node } | Fact::FailQuorum { node, .. }) = e.fact else { continue };
         let agreed = matches!(e.fact, Fact::FailQuorum { .. });
         let first = suspects.entry(node).or_insert((e.at, agreed));
@@ -65,70 +66,97 @@ fn untried(s: Story<'_>, tried: &[&Failover]) -> Vec<(Failover, Recap)> {
             *first = (e.at, true);
         }
     }
-    let running = s.running(s.end());
+    let running = story.running(story.end());
     let is_tried = |node, at| {
         tried.iter().any(|f| f.victim_node == node && f.times.won.is_none_or(|won| won >= at))
     };
-    let lost = |(victim_node, (at, failed)): (NodeId, (SimTime, bool))| {
-        let victim = s.owner(victim_node).filter(|_| !is_tried(victim_node, at))?;
+    let mut out = Vec::new();
+    for (victim_node, (at, failed)) in suspects {
+        let Some(victim) = story.owner(victim_node) else { continue };
         let is_lost = failed || !running.contains(&victim);
-        (is_lost && s.masters(at).contains(&victim)).then(|| unwon(s, victim, victim_node, at))
-    };
-    suspects.into_iter().filter_map(lost).collect()
+        if is_lost && !is_tried(victim_node, at) && story.masters(at).contains(&victim) {
+            out.push(unwon(story, victim, victim_node, at));
+        }
+    }
+    out
 }
 
 /// Builds a failover without a winner. `at` is any time by which other nodes suspected the master.
-fn unwon(s: Story<'_>, victim: HostId, victim_node: NodeId, at: SimTime) -> (Failover, Recap) {
-    let injected = s.fault(victim, at);
-    build(s, Begun { kind: FailoverKind::Automatic, victim, victim_node, injected }, None, s.end())
+fn unwon(story: Story<'_>, victim: HostId, victim_node: NodeId, at: SimTime) -> (Failover, Recap) {
+    let injected = story.fault(victim, at);
+    build(
+        story,
+        FailoverStart { kind: FailoverKind::Automatic, victim, victim_node, injected },
+        None,
+        story.end(),
+    )
 }
 
 /// Returns whether the event is a fault or a command that can begin a failover.
-pub(crate) fn is_trouble(f: &Fact) -> bool {
-    let is_command = matches!(f, Fact::ManualAccepted { .. } | Fact::TakingOver);
-    is_command || stops(f) || matches!(f, Fact::Busy { .. } | Fact::LinkCut { .. })
+pub(crate) fn is_trouble(fact: &Fact) -> bool {
+    let is_command = matches!(fact, Fact::ManualAccepted { .. } | Fact::TakingOver);
+    is_command || stops(fact) || matches!(fact, Fact::Busy { .. } | Fact::LinkCut { .. })
 }
 
 /// Returns the end of the time window for a failover that completed at `done`: just before the next
 /// fault or CLUSTER FAILOVER, or else the end of the run.
-fn end_after(s: Story<'_>, done: SimTime) -> SimTime {
-    let next =
-        s.in_short().between(done, s.end()).find(|(_, e)| e.at > done && is_trouble(&e.fact));
-    next.map_or(s.end(), |(_, e)| SimTime(e.at.0 - 1))
+fn end_after(story: Story<'_>, done: SimTime) -> SimTime {
+    let next = story
+        .in_short()
+        .between(done, story.end())
+        .find(|(_, e)| e.at > done && is_trouble(&e.fact));
+    next.map_or(story.end(), |(_, e)| SimTime(e.at.0 - 1))
 }
 
-fn finished(s: Story<'_>, promoted: FactId, e: &Event, victim_node: NodeId) -> (Failover, Recap) {
+fn finished(
+    story: Story<'_>,
+    promoted: FactId,
+    e: &Event,
+    victim_node: NodeId,
+) -> (Failover, Recap) {
     let winner = e.host;
-    let victim = s.owner(victim_node).unwrap_or(winner);
-    let order = s.cause(promoted, |f| matches!(f, Fact::ManualAccepted { .. } | Fact::TakingOver));
-    let kind = match order.and_then(|id| s.trace.get(id)).map(|e| &e.fact) {
+    let victim = story.owner(victim_node).unwrap_or(winner);
+    let order = story
+        .cause(promoted, |fact| matches!(fact, Fact::ManualAccepted { .. } | Fact::TakingOver));
+    let kind = match order.and_then(|id| story.trace.get(id)).map(|e| &e.fact) {
         Some(Fact::TakingOver) => FailoverKind::Takeover,
         Some(Fact::ManualAccepted { forced: true }) => FailoverKind::Forced,
         Some(_) => FailoverKind::Manual,
         None => FailoverKind::Automatic,
     };
     let injected = match order {
-        Some(order) => s.cause(order, |f| matches!(f, Fact::Command { .. })).or(Some(order)),
+        Some(order) => {
+            story.cause(order, |fact| matches!(fact, Fact::Command { .. })).or(Some(order))
+        }
         None => {
-            let failed = s.cause(promoted, |f| {
-                matches!(f, Fact::FailQuorum { .. } | Fact::FailMessage { .. })
+            let failed = story.cause(promoted, |fact| {
+                matches!(fact, Fact::FailQuorum { .. } | Fact::FailMessage { .. })
             });
-            s.fault(victim, failed.and_then(|id| s.time(id)).unwrap_or(e.at))
+            story.fault(victim, failed.and_then(|id| story.time(id)).unwrap_or(e.at))
         }
     };
-    let to = end_after(s, e.at);
-    build(s, Begun { kind, victim, victim_node, injected }, Some((promoted, winner)), to)
+    let to = end_after(story, e.at);
+    build(
+        story,
+        FailoverStart { kind, victim, victim_node, injected },
+        Some((promoted, winner)),
+        to,
+    )
 }
 
 /// Returns the failovers without a winner in which a replica scheduled an election or logged why it
 /// could not.
-fn unfinished(s: Story<'_>, formed: SimTime, done: &[(Failover, Recap)]) -> Vec<(Failover, Recap)> {
+fn unfinished(
+    story: Story<'_>,
+    formed: SimTime,
+    done: &[(Failover, Recap)],
+) -> Vec<(Failover, Recap)> {
     // For each victim, the last time at which a replica scheduled an election or could not hold
     // one.
     let mut tried: BTreeMap<NodeId, SimTime> = BTreeMap::new();
-    for (id, e) in s.in_short().between(formed, s.end()) {
+    for (id, e) in story.in_short().between(formed, story.end()) {
         if let Fact::ElectionScheduled { .. } | Fact::CantFailover { .. } = e.fact
-            && let Some(node) = failed_node(s.trace, id)
+            && let Some(node) = failed_node(story.trace, id)
         {
             tried.insert(node, e.at);
         }
@@ -136,8 +164,8 @@ fn unfinished(s: Story<'_>, formed: SimTime, done: &[(Failover, Recap)]) -> Vec<
     // A replica that has not yet heard of the winner may still schedule an election. That is not a
     // new failover, unless the old master has regained slots.
     let has_slots_again = |node: NodeId, won: SimTime, at: SimTime| {
-        s.between(won, at).any(|(_, e)| match e.fact {
-            Fact::Promoted { .. } => s.owner(node) == Some(e.host),
+        story.between(won, at).any(|(_, e)| match e.fact {
+            Fact::Promoted { .. } => story.owner(node) == Some(e.host),
             Fact::SlotsMoved { to, .. } => to == node,
             _ => false,
         })
@@ -147,70 +175,82 @@ fn unfinished(s: Story<'_>, formed: SimTime, done: &[(Failover, Recap)]) -> Vec<
         done.iter().any(|(f, _)| f.victim_node == node && f.times.won.is_some_and(ends_it))
     };
     let open = tried.into_iter().filter(|&(node, at)| !covered(node, at));
-    open.filter_map(|(node, at)| Some(unwon(s, s.owner(node)?, node, at))).collect()
+    open.filter_map(|(node, at)| Some(unwon(story, story.owner(node)?, node, at))).collect()
 }
 
-struct Begun {
+struct FailoverStart {
     kind: FailoverKind,
     victim: HostId,
     victim_node: NodeId,
     injected: Option<FactId>,
 }
 
-fn build(s: Story<'_>, b: Begun, end: Option<(FactId, HostId)>, to: SimTime) -> (Failover, Recap) {
+fn build(
+    story: Story<'_>,
+    start: FailoverStart,
+    end: Option<(FactId, HostId)>,
+    to: SimTime,
+) -> (Failover, Recap) {
     let (promoted, winner) = end.unzip();
-    let focus = s.focus((b.victim, b.victim_node), winner);
-    let s = s.about(&focus);
-    let suspected = |e: &Event| matches!(e.fact, Fact::Pfail { node } if node == b.victim_node);
-    let won_at = promoted.and_then(|id| s.time(id));
+    let focus = story.focus((start.victim, start.victim_node), winner);
+    let story = story.about(&focus);
+    let suspected = |e: &Event| matches!(e.fact, Fact::Pfail { node } if node == start.victim_node);
+    let won_at = promoted.and_then(|id| story.time(id));
     let until = won_at.unwrap_or(to);
     // Without a fault, count from the delay that explains the first suspicion, or else from that
     // suspicion.
-    let without_fault = || match s.events(SimTime::ZERO, until).find(|e| suspected(e)) {
-        Some(e) => s.delayed_since(b.victim, e.at, s.node_timeout(e.host)).unwrap_or(e.at),
+    let without_fault = || match story.events(SimTime::ZERO, until).find(|e| suspected(e)) {
+        Some(e) => {
+            story.delayed_since(start.victim, e.at, story.node_timeout(e.host)).unwrap_or(e.at)
+        }
         None => until,
     };
-    let injected_at = b.injected.and_then(|id| s.time(id)).unwrap_or_else(without_fault);
-    let mut f = Failover {
-        kind: b.kind,
-        victim: b.victim,
-        victim_node: b.victim_node,
+    let injected_at = start.injected.and_then(|id| story.time(id)).unwrap_or_else(without_fault);
+    let mut failover = Failover {
+        kind: start.kind,
+        victim: start.victim,
+        victim_node: start.victim_node,
         winner,
-        injected: b.injected,
+        injected: start.injected,
         injected_at,
         times: Times::default(),
         phases: Vec::new(),
         chain: Vec::new(),
-        ballots: ballots(s, b.victim_node, injected_at, until),
+        ballots: ballots(story, start.victim_node, injected_at, until),
         losers: Vec::new(),
         mechanisms: Vec::new(),
     };
-    let served = times(s, &mut f, won_at, to);
-    f.losers = losers(s, &f, to);
-    let mut recap = steps::recap(s, &f);
-    let served_by = served.and_then(|id| s.trace.get(id)).map(|e| &e.fact);
+    let served = times(story, &mut failover, won_at, to);
+    failover.losers = losers(story, &failover, to);
+    let mut recap = steps::recap(story, &failover);
+    let served_by = served.and_then(|id| story.trace.get(id)).map(|e| &e.fact);
     recap.has_first_write = matches!(served_by, Some(Fact::WriteAccepted { .. }));
-    f.phases = recap.described_phases();
-    f.chain = chain(s, &f, promoted, served);
-    f.mechanisms = mechanisms(s, &f, to);
-    let rules = f.rules(s.trace, s.plan);
-    let costly = f.mechanisms.iter().filter(|mechanism| mechanism.is_costly());
-    recap.remarks = costly.map(|mechanism| mechanism.text_by(s.names, &rules)).collect();
-    if f.winner.is_none() {
-        let losers = f.losers.iter().map(|loser| loser.text(s.names));
+    failover.phases = recap.described_phases();
+    failover.chain = chain(story, &failover, promoted, served);
+    failover.mechanisms = mechanisms(story, &failover, to);
+    let rules = failover.rules(story.trace, story.plan);
+    let costly = failover.mechanisms.iter().filter(|mechanism| mechanism.is_costly());
+    recap.remarks = costly.map(|mechanism| mechanism.text_by(story.names, &rules)).collect();
+    if failover.winner.is_none() {
+        let losers = failover.losers.iter().map(|loser| loser.text(story.names));
         recap.remarks.extend(losers.map(|loser| tr!("{loser}.", "{loser}。")));
     }
-    (f, recap)
+    (failover, recap)
 }
 
 /// Fills in the time of each step of a failover. Returns the event that shows the winner serving
 /// its slots.
-fn times(s: Story<'_>, f: &mut Failover, won: Option<SimTime>, to: SimTime) -> Option<FactId> {
-    let mut t = Times { won, ..Times::default() };
-    let node = f.victim_node;
-    let winner = f.winner;
-    let running = s.running(won.unwrap_or(to));
-    let live = |h: HostId| h != f.victim && running.contains(&h);
+fn times(
+    story: Story<'_>,
+    failover: &mut Failover,
+    won: Option<SimTime>,
+    to: SimTime,
+) -> Option<FactId> {
+    let mut found = Times { won, ..Times::default() };
+    let node = failover.victim_node;
+    let winner = failover.winner;
+    let running = story.running(won.unwrap_or(to));
+    let live = |h: HostId| h != failover.victim && running.contains(&h);
     let widen = |first: &mut Option<SimTime>, last: &mut Option<SimTime>, at: SimTime| {
         first.get_or_insert(at);
         *last = Some(at);
@@ -221,85 +261,90 @@ fn times(s: Story<'_>, f: &mut Failover, won: Option<SimTime>, to: SimTime) -> O
     let mut states = BTreeMap::new();
     let mut served = None;
     let mut says_ok = None;
-    let winner_node = |n: NodeId| winner.is_some() && s.owner(n) == winner;
-    for (id, e) in s.between(f.injected_at, to).filter(|(_, e)| live(e.host)) {
-        let before = won.is_none_or(|w| e.at <= w);
-        let after = won.is_some_and(|w| e.at >= w);
+    let winner_node = |n: NodeId| winner.is_some() && story.owner(n) == winner;
+    for (id, e) in story.between(failover.injected_at, to).filter(|(_, e)| live(e.host)) {
+        let before = won.is_none_or(|won| e.at <= won);
+        let after = won.is_some_and(|won| e.at >= won);
         let mine = Some(e.host) == winner;
         match e.fact {
             Fact::Pfail { node: n } if n == node && suspecting.insert(e.host) => {
-                widen(&mut t.pfail_first, &mut t.pfail_last, e.at);
+                widen(&mut found.pfail_first, &mut found.pfail_last, e.at);
             }
             Fact::FailQuorum { node: n, .. } | Fact::FailMessage { node: n, .. }
                 if n == node && failing.insert(e.host) =>
             {
-                widen(&mut t.fail_first, &mut t.fail_last, e.at);
+                widen(&mut found.fail_first, &mut found.fail_last, e.at);
             }
             Fact::ElectionScheduled { delay_ms, .. } if mine && before => {
-                t.scheduled = Some(e.at);
-                t.announced_delay_ms = Some(delay_ms);
+                found.scheduled = Some(e.at);
+                found.announced_delay_ms = Some(delay_ms);
             }
-            Fact::ElectionStarted { .. } if mine && before => t.election_start = Some(e.at),
+            Fact::ElectionStarted { .. } if mine && before => found.election_start = Some(e.at),
             Fact::VoteGranted { to, .. } if winner_node(to) && before => {
-                _ = t.vote_first.get_or_insert(e.at)
+                found.vote_first.get_or_insert(e.at);
             }
             Fact::SlotsMoved { to, .. } if winner_node(to) && after => {
-                _ = views.insert(e.host, e.at)
+                views.insert(e.host, e.at);
             }
             Fact::StateChanged { ok } => {
                 states.insert(e.host, (e.at, ok));
-                says_ok = says_ok.or((ok && mine && after).then_some(id));
+                if ok && mine && after {
+                    says_ok.get_or_insert(id);
+                }
             }
             Fact::WriteAccepted { by, .. } if mine && by != e.host && after => {
-                served = served.or(Some(id))
+                served.get_or_insert(id);
             }
             _ => {}
         }
     }
     let served = served.or(says_ok);
-    if let (Some(won), Some(w)) = (won, winner) {
+    if let Some(won) = won
+        && let Some(winner) = winner
+    {
         // If the winner's cluster state never left ok, it serves its slots as soon as it wins.
-        let was_ok = !states.contains_key(&w);
-        t.slots_served = served.and_then(|id| s.time(id)).or(was_ok.then_some(won));
-        if running.iter().filter(|&&h| live(h) && h != w).all(|h| views.contains_key(h)) {
-            t.views_converged = views.values().copied().max().or(Some(won));
+        let was_ok = !states.contains_key(&winner);
+        found.slots_served = served.and_then(|id| story.time(id)).or(was_ok.then_some(won));
+        if running.iter().filter(|&&h| live(h) && h != winner).all(|h| views.contains_key(h)) {
+            found.views_converged = views.values().copied().max().or(Some(won));
         }
         if states.values().all(|(_, ok)| *ok) {
-            t.state_ok_last = states.values().map(|(at, _)| *at).max();
+            found.state_ok_last = states.values().map(|(at, _)| *at).max();
         }
     }
-    f.times = t;
+    failover.times = found;
     served
 }
 
 /// Returns the causal chain from the fault or command to the promotion, and on to the first write.
 fn chain(
-    s: Story<'_>,
-    f: &Failover,
+    story: Story<'_>,
+    failover: &Failover,
     promoted: Option<FactId>,
     served: Option<FactId>,
 ) -> Vec<FactId> {
     // Without a winner, the chain ends with the last attempt to hold an election or, if there was
     // none, with the last suspicion.
     let last = promoted.or_else(|| {
-        let mine = |id: FactId| failed_node(s.trace, id).is_none_or(|n| n == f.victim_node);
-        let known = |x: &Fact| match *x {
-            Fact::FailQuorum { node, .. } | Fact::Pfail { node } => node == f.victim_node,
+        let mine =
+            |id: FactId| failed_node(story.trace, id).is_none_or(|n| n == failover.victim_node);
+        let known = |fact: &Fact| match *fact {
+            Fact::FailQuorum { node, .. } | Fact::Pfail { node } => node == failover.victim_node,
             _ => false,
         };
-        let mut all = s.between(f.injected_at, s.end());
+        let mut all = story.between(failover.injected_at, story.end());
         let plan = all.clone().rev().find(|(id, e)| is_candidacy(&e.fact) && mine(*id));
         plan.or_else(|| all.rfind(|(_, e)| known(&e.fact))).map(|(id, _)| id)
     });
-    let mut out = last.map(|id| s.trace.chain(id)).unwrap_or_default();
+    let mut out = last.map(|id| story.trace.chain(id)).unwrap_or_default();
     out.reverse();
-    out.retain(|&id| s.trace.get(id).is_some_and(|e| e.at >= f.injected_at));
-    if let Some(id) = f.injected.filter(|id| !out.contains(id)) {
+    out.retain(|&id| story.trace.get(id).is_some_and(|e| e.at >= failover.injected_at));
+    if let Some(id) = failover.injected.filter(|id| !out.contains(id)) {
         out.insert(0, id);
     }
-    if let (Some(promoted), Some(winner)) = (promoted, f.winner) {
-        let at = s.time(promoted).unwrap_or(SimTime::ZERO);
-        let mut since = s.between(at, f.times.slots_served.unwrap_or(at));
+    if let (Some(promoted), Some(winner)) = (promoted, failover.winner) {
+        let at = story.time(promoted).unwrap_or(SimTime::ZERO);
+        let mut since = story.between(at, failover.times.slots_served.unwrap_or(at));
         let says_ok =
             since.find(|(_, e)| e.host == winner && e.fact == Fact::StateChanged { ok: true });
         for id in says_ok.map(|(id, _)| id).into_iter().chain(served) {

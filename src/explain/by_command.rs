@@ -13,19 +13,19 @@ use crate::world::World;
 /// that was made a master beside its own.
 pub(super) fn promotions(w: &World) -> (Vec<Recap>, Vec<String>) {
     let index = Index::new(&w.trace, &w.names, &w.plan);
-    let s = Story::new(&w.trace, &w.names, &w.plan, &index);
+    let story = Story::new(&w.trace, &w.names, &w.plan, &index);
     let mut failovers = Vec::new();
     let mut remarks = Vec::new();
-    for e in s.events(w.trace.time_zero(), s.end()) {
+    for e in story.events(w.trace.time_zero(), story.end()) {
         let Fact::MasterModeEnabled { request, .. } = e.fact else { continue };
-        let Some(master) = last_master(w, s, e) else { continue };
+        let Some(master) = last_master(w, story, e) else { continue };
         let old = w.names.host_name(master);
         let new = w.names.host_name(e.host);
-        let down_since = s.down_since(master, e.at);
+        let down_since = story.down_since(master, e.at);
         let began = if request == "failover" {
             let is_request =
                 |x: &Event| x.host == master && matches!(x.fact, Fact::FailoverRequested { .. });
-            s.between(SimTime::ZERO, e.at).rfind(|(_, x)| is_request(x))
+            story.between(SimTime::ZERO, e.at).rfind(|(_, x)| is_request(x))
         } else if down_since.is_some() {
             None
         } else {
@@ -48,7 +48,7 @@ pub(super) fn promotions(w: &World) -> (Vec<Recap>, Vec<String>) {
             milestones,
             master: old.into(),
             successor: Some(new.into()),
-            trigger: began.and_then(|(id, _)| s.trigger(id)),
+            trigger: began.and_then(|(id, _)| story.trigger(id)),
             ..Recap::default()
         });
     }
@@ -56,8 +56,9 @@ pub(super) fn promotions(w: &World) -> (Vec<Recap>, Vec<String>) {
 }
 
 /// Returns the node that a replica followed until this event.
-fn last_master(w: &World, s: Story<'_>, promotion: &Event) -> Option<HostId> {
-    let mut own = s.events(SimTime::ZERO, promotion.at).rev().filter(|e| e.host == promotion.host);
+fn last_master(w: &World, story: Story<'_>, promotion: &Event) -> Option<HostId> {
+    let mut own =
+        story.events(SimTime::ZERO, promotion.at).rev().filter(|e| e.host == promotion.host);
     let told = own.find_map(|e| match e.fact {
         Fact::ReplicaofEnabled { ip, port, .. } => Some(Addr { ip, port }),
         _ => None,

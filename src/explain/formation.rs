@@ -5,28 +5,28 @@ use crate::redis::{Addr, repl::LinkState, server::Server};
 use crate::report::counted;
 use crate::trace::text::{Topic, headline_in};
 use crate::trace::{HostId, Names};
-use crate::world::{World, probe::ready::Lack};
+use crate::world::{World, probe::ready::Shortfall};
 
 /// Returns one sentence for each unmet condition that keeps the deployment from forming.
 pub fn waits_for(w: &World) -> Vec<String> {
     let mut out = Vec::new();
     let mut nodes = 0;
     let servers = w.node_hosts().filter(|h| w.plan.nodes[h.index()].sentinel.is_none());
-    for h in servers.filter(|h| w.plan.nodes[h.index()].start.is_by_itself()) {
-        match w.server(h) {
+    for host in servers.filter(|h| w.plan.nodes[h.index()].start.is_by_itself()) {
+        match w.server(host) {
             Some(server) => {
                 nodes += usize::from(server.bus.is_some());
-                out.extend(replica(w, h, server));
+                out.extend(replica(w, host, server));
             }
-            None => out.push(tr!("{} is not running", "{} 没有运行", w.names.host(h))),
+            None => out.push(tr!("{} is not running", "{} 没有运行", w.names.host(host))),
         }
     }
     out.extend(w.sentinels_lack().map(|(h, lack)| sentinel(w, h, &lack)));
-    for (h, server) in w.servers() {
+    for (host, server) in w.servers() {
         let Some(bus) = &server.bus else { continue };
-        let name = w.names.host(h);
+        let name = w.names.host(host);
         let first = HostId(0);
-        if w.closed_to(w.plan.nodes[h.index()].addr(), first).is_some() {
+        if w.closed_to(w.plan.nodes[host.index()].addr(), first).is_some() {
             out.push(only_on_loopback(w.names.host(first), name));
         } else if bus.nodes.len() < nodes {
             out.push(tr!(
@@ -54,12 +54,12 @@ pub fn waits_for(w: &World) -> Vec<String> {
 }
 
 /// Describes why a replica is not in sync.
-fn replica(w: &World, h: HostId, server: &Server) -> Option<String> {
+fn replica(w: &World, host: HostId, server: &Server) -> Option<String> {
     let master = server.repl.masterhost?;
     if server.repl.state == LinkState::Connected {
         return None;
     }
-    let name = w.names.host(h);
+    let name = w.names.host(host);
     let Some(of) = w.host_at(master) else {
         return Some(tr!(
             "{name} follows {master}, where no node listens: see its replicaof",
@@ -68,10 +68,10 @@ fn replica(w: &World, h: HostId, server: &Server) -> Option<String> {
     };
     let asked = &w.plan.nodes[of.index()].conf.requirepass;
     let of = w.names.host(of);
-    if let Some(trouble) = w.trouble_of(h) {
+    if let Some(trouble) = w.trouble_of(host) {
         let wrong = !asked.is_empty() && server.conf.masterauth != *asked;
         let error = server.repl.last_error.as_deref().unwrap_or_default();
-        let trouble = if w.closed_to(master, h).is_some() {
+        let trouble = if w.closed_to(master, host).is_some() {
             tr!("{name} has {trouble}", "{name} 连不上 {of}：它只监听回环地址（`bind`）")
         } else {
             tr!("{name} has {trouble}", "{name} 无法与 {of} 同步：`{error}`")
@@ -86,7 +86,7 @@ fn replica(w: &World, h: HostId, server: &Server) -> Option<String> {
     }
     // The last event about the replica's link to its master.
     let of_link =
-        |e: &&crate::trace::Event| e.host == h && Topic::of(&e.fact) == Topic::Replication;
+        |e: &&crate::trace::Event| e.host == host && Topic::of(&e.fact) == Topic::Replication;
     let Some(last) = w.trace.events.iter().rfind(of_link) else {
         return Some(tr!("{name} is not in sync with {of}", "{name} 还没有与 {of} 同步"));
     };
@@ -102,22 +102,23 @@ fn only_on_loopback(client: &str, server: &str) -> String {
 }
 
 /// Describes what a sentinel still needs before it is ready.
-fn sentinel(w: &World, h: HostId, lack: &Lack) -> String {
-    let name = w.names.host(h);
+fn sentinel(w: &World, host: HostId, lack: &Shortfall) -> String {
+    let name = w.names.host(host);
     let called =
         |at: Addr| w.host_at(at).map_or_else(|| at.to_string(), |h| w.names.host(h).to_string());
     match lack {
-        Lack::Process => tr!("{name} is not running", "{name} 没有运行"),
-        Lack::Info(of) => {
+        Shortfall::Process => tr!("{name} is not running", "{name} 没有运行"),
+        Shortfall::Info(of) => {
             tr!("{name} has no INFO of {}", "{name} 还没有收到 {} 的 INFO", called(*of))
         }
-        Lack::Connection { group, to } => {
+        Shortfall::Connection { group, to } => {
             let asked =
                 w.host_at(*to).and_then(|h| w.server(h)).map(|s| s.conf.requirepass.as_str());
-            let given = w.sentinel(h).and_then(|s| s.groups[s.group(group)?].auth_pass.as_deref());
+            let given =
+                w.sentinel(host).and_then(|s| s.groups[s.group(group)?].auth_pass.as_deref());
             let wrong = asked.is_some_and(|p| !p.is_empty() && given != Some(p));
             let server = called(*to);
-            if w.closed_to(*to, h).is_some() {
+            if w.closed_to(*to, host).is_some() {
                 only_on_loopback(name, &server)
             } else if wrong {
                 tr!(
@@ -129,13 +130,13 @@ fn sentinel(w: &World, h: HostId, lack: &Lack) -> String {
                 tr!("{name} cannot reach {server}", "{name} 连不上 {server}")
             }
         }
-        Lack::Sentinels { group, known, of } => {
+        Shortfall::Sentinels { group, known, of } => {
             tr!(
                 "{name} knows {known} of the {of} sentinels of {group}, itself included",
                 "{name} 只知道 {group} 的 {of} 个哨兵中的 {known} 个（包括它自己）"
             )
         }
-        Lack::Replicas { master, known, of } => {
+        Shortfall::Replicas { master, known, of } => {
             let known = counted(*known, "replica", "个从节点");
             let master = called(*master);
             tr!(
@@ -143,7 +144,7 @@ fn sentinel(w: &World, h: HostId, lack: &Lack) -> String {
                 "{name} 只知道 {master} 的 {known}，实际有 {of} 个"
             )
         }
-        Lack::Agreement { group, with } => {
+        Shortfall::Agreement { group, with } => {
             tr!(
                 "{name} and {} know different masters or replicas of {group}",
                 "{name} 和 {} 所知的 {group} 的主节点或从节点不一致",

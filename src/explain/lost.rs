@@ -14,9 +14,9 @@ use crate::world::World;
 /// A view of the world's current state, for querying which nodes are running and which can reach
 /// each other.
 #[derive(Clone, Copy)]
-struct Now<'a>(&'a World);
+struct Connectivity<'a>(&'a World);
 
-impl Now<'_> {
+impl Connectivity<'_> {
     fn runs(self, h: HostId) -> bool {
         self.0.hosts[h].is_active()
     }
@@ -46,7 +46,7 @@ impl Now<'_> {
 /// Returns what the nodes know about a master when the run ends. `None` if the master is running
 /// and needs no replacement. `node` is `None` for a master outside a cluster.
 pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Option<LostMaster<'_>> {
-    let now = Now(w);
+    let connectivity = Connectivity(w);
     let rules = &w.plan.nodes[host.index()].rules.cluster;
     let mut lost = LostMaster {
         name: w.names.host_name(host).into(),
@@ -56,33 +56,39 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
         replicas: Vec::new(),
         rules,
     };
-    let Some((bus, node)) = node.and_then(|node| Some((observer(now, host, node)?, node))) else {
+    let Some((bus, node)) = node.and_then(|node| Some((observer(connectivity, host, node)?, node)))
+    else {
         if w.is_cluster() {
-            let is_alone = w.node_hosts().all(|other| other == host || !now.runs(other));
+            let is_alone = w.node_hosts().all(|other| other == host || !connectivity.runs(other));
             lost.state = if is_alone { MasterState::Alone } else { MasterState::Forgotten };
         } else {
             lost.state = MasterState::Unwatched;
         }
-        return (!now.runs(host)).then_some(lost);
+        return (!connectivity.runs(host)).then_some(lost);
     };
     let may_vote = || bus.in_order().filter(|n| n.may_vote());
     lost.voters = may_vote().count();
-    let voters: Vec<HostId> = may_vote().filter_map(|n| now.host(n)).collect();
+    let voters: Vec<HostId> = may_vote().filter_map(|n| connectivity.host(n)).collect();
     let row = bus.find(node)?;
     let unmarked = bus.row(row).is(flag::NOADDR) && !bus.row(row).failed();
-    let reached =
-        |by: HostId| voters.iter().copied().filter(move |&v| now.runs(v) && now.can_talk(by, v));
+    let reached = |by: HostId| {
+        voters
+            .iter()
+            .copied()
+            .filter(move |&v| connectivity.runs(v) && connectivity.can_talk(by, v))
+    };
     let majority = lost.voters / 2 + 1;
     let has_majority = |votes: usize| votes >= majority;
     if w.node_id(host) != Some(node) {
         lost.state = MasterState::Emptied { unmarked };
-    } else if now.runs(host) {
-        let others = || w.node_hosts().filter(|&h| h != host && now.runs(h) && w.bus(h).is_some());
+    } else if connectivity.runs(host) {
+        let others =
+            || w.node_hosts().filter(|&h| h != host && connectivity.runs(h) && w.bus(h).is_some());
         lost.state = if has_majority(reached(host).count()) {
             return None;
-        } else if others().any(|h| now.is_cut(h, host)) {
+        } else if others().any(|h| connectivity.is_cut(h, host)) {
             MasterState::CutOff
-        } else if others().any(|h| !now.can_talk(h, host)) {
+        } else if others().any(|h| !connectivity.can_talk(h, host)) {
             MasterState::Moved
         } else {
             // Other masters are down. This one is running and needs no replacement.
@@ -98,7 +104,7 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
         let votes = reached(h).filter(|&v| epoch(v) <= epoch(h)).count();
         Replica {
             name: w.names.host_name(h).into(),
-            is_down: !now.runs(h),
+            is_down: !connectivity.runs(h),
             no_failover: server.is_some_and(|s| s.conf.cluster_replica_no_failover),
             data_too_old: server.is_some_and(|s| {
                 let time = w.hosts[h].clock.read(w.now()).unix();
@@ -114,17 +120,20 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
         }
     }
     let candidate = lost.candidate().and_then(|r| w.host(&r.name));
-    lost.votes = candidate
-        .map_or_else(|| voters.iter().filter(|&&v| now.runs(v)).count(), |c| reached(c).count());
+    lost.votes = candidate.map_or_else(
+        || voters.iter().filter(|&&v| connectivity.runs(v)).count(),
+        |c| reached(c).count(),
+    );
     Some(lost)
 }
 
 /// Returns the cluster as seen by another running node that knows the master. Prefers a node that
 /// knows it as a master with slots, which a node that missed its promotion does not.
-fn observer(now: Now<'_>, host: HostId, node: NodeId) -> Option<&Bus> {
+fn observer(connectivity: Connectivity<'_>, host: HostId, node: NodeId) -> Option<&Bus> {
     let views = || {
-        let others = now.0.node_hosts().filter(move |&h| h != host && now.runs(h));
-        others.filter_map(move |h| now.0.bus(h))
+        let others =
+            connectivity.0.node_hosts().filter(move |&h| h != host && connectivity.runs(h));
+        others.filter_map(move |h| connectivity.0.bus(h))
     };
     let knows_slots = |bus: &&Bus| bus.find(node).is_some_and(|row| bus.row(row).may_vote());
     views().find(knows_slots).or_else(|| views().find(|bus| bus.find(node).is_some()))
@@ -133,13 +142,14 @@ fn observer(now: Now<'_>, host: HostId, node: NodeId) -> Option<&Bus> {
 /// Returns the masters that own slots when the run ends, and the slots without an owner. If several
 /// masters claim a slot, the one with the highest configEpoch owns it.
 pub(crate) fn last_owners(w: &World) -> (Vec<(HostId, NodeId)>, SlotSet) {
-    let now = Now(w);
+    let connectivity = Connectivity(w);
     let mut newest: BTreeMap<NodeId, (u64, ClaimId)> = BTreeMap::new();
     for bus in w.node_hosts().filter_map(|h| w.bus(h)) {
         // A running node is the authority on its own slots, so ignore what other nodes believe
         // about it.
-        let is_told =
-            |row: &Row| row.id == bus.me().id || now.host(row).is_none_or(|h| w.bus(h).is_none());
+        let is_told = |row: &Row| {
+            row.id == bus.me().id || connectivity.host(row).is_none_or(|h| w.bus(h).is_none())
+        };
         for row in bus.in_order().filter(|row| row.may_vote() && is_told(row)) {
             let known = newest.entry(row.id).or_default();
             *known = (*known).max((row.config_epoch, row.slots));
@@ -153,7 +163,11 @@ pub(crate) fn last_owners(w: &World) -> (Vec<(HostId, NodeId)>, SlotSet) {
         let mut won = free.clone();
         won.keep_all(w.names.slots(claim));
         free.remove_all(&won);
-        owners.extend(w.names.owner(node).filter(|_| !won.is_empty()).map(|host| (host, node)));
+        if !won.is_empty()
+            && let Some(host) = w.names.owner(node)
+        {
+            owners.push((host, node));
+        }
     }
     owners.sort_unstable();
     (owners, free)

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 /// Elections that start this close together count as simultaneous, since neither replica is likely
 /// to have known about the other's.
-const NEARLY: Dur = Dur::ms(50);
+const SIMULTANEOUS: Dur = Dur::ms(50);
 /// Range of delays that are attributed to a TCP delayed ACK, in microseconds.
 const ACK_DELAY: std::ops::RangeInclusive<u64> = 25_000..=60_000;
 /// A `cluster_state:fail` shorter than this counts as a blip.
@@ -76,18 +76,18 @@ impl Mechanism {
 
 /// Returns the mechanisms that affected a failover, in a fixed order. `to` is the end of the
 /// failover's time window.
-pub(super) fn mechanisms(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Mechanism> {
-    let mut out = elections(f);
-    let declared =
-        |e: &&Event| matches!(e.fact, Fact::FailQuorum { node, .. } if node == f.victim_node);
-    let first = s.events(f.injected_at, to).find(declared).map(|e| e.host);
-    out.extend(
-        first
-            .filter(|h| !s.masters(f.injected_at).contains(h))
-            .map(|host| Mechanism::FailByReplica { host }),
-    );
-    out.extend(blips(s, f, to));
-    for (_, e) in s.between(f.injected_at, to) {
+pub(super) fn mechanisms(story: Story<'_>, failover: &Failover, to: SimTime) -> Vec<Mechanism> {
+    let mut out = elections(failover);
+    let victim = failover.victim_node;
+    let declared = |e: &&Event| matches!(e.fact, Fact::FailQuorum { node, .. } if node == victim);
+    let first = story.events(failover.injected_at, to).find(declared).map(|e| e.host);
+    if let Some(host) = first
+        && !story.masters(failover.injected_at).contains(&host)
+    {
+        out.push(Mechanism::FailByReplica { host });
+    }
+    out.extend(blips(story, failover, to));
+    for (_, e) in story.between(failover.injected_at, to) {
         match e.fact {
             Fact::RankUpdated { rank, added_ms } if added_ms > 0 => {
                 out.push(Mechanism::RankUpdated { host: e.host, rank, added_ms });
@@ -95,29 +95,33 @@ pub(super) fn mechanisms(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Mechani
             Fact::MigratingTo { master } => {
                 out.push(Mechanism::Migration {
                     host: e.host,
-                    to: s.owner(master).unwrap_or(e.host),
+                    to: story.owner(master).unwrap_or(e.host),
                 });
             }
             _ => {}
         }
     }
-    let stale = f.losers.iter().filter(|l| l.why == LoserWhy::Refused(CantFailover::DataAge));
+    let stale =
+        failover.losers.iter().filter(|l| l.why == LoserWhy::Refused(CantFailover::DataAge));
     out.extend(stale.map(|l| Mechanism::StaleReplica { host: l.host }));
-    out.extend(delayed_ack(s, f, to));
+    out.extend(delayed_ack(story, failover, to));
     out
 }
 
-fn elections(f: &Failover) -> Vec<Mechanism> {
+fn elections(failover: &Failover) -> Vec<Mechanism> {
     let mut out = Vec::new();
-    let mut rest = &f.ballots[..];
+    let mut rest = &failover.ballots[..];
     while let Some(first) = rest.first() {
-        let near = rest.iter().take_while(|b| b.started.since(first.started) <= NEARLY).count();
+        let near = rest
+            .iter()
+            .take_while(|ballot| ballot.started.since(first.started) <= SIMULTANEOUS)
+            .count();
         let (group, later) = rest.split_at(near);
-        let candidates = group.iter().map(|b| b.candidate).collect();
+        let candidates = group.iter().map(|ballot| ballot.candidate).collect();
         let apart = group[near - 1].started.since(first.started);
         match near {
             1 => {}
-            _ if group.iter().any(|b| b.won) => {
+            _ if group.iter().any(|ballot| ballot.won) => {
                 out.push(Mechanism::Contested { candidates, apart })
             }
             _ => out.push(Mechanism::SplitVote { candidates, apart }),
@@ -125,50 +129,60 @@ fn elections(f: &Failover) -> Vec<Mechanism> {
         rest = later;
     }
     let mut last: BTreeMap<HostId, SimTime> = BTreeMap::new();
-    for b in &f.ballots {
-        if let Some(before) = last.insert(b.candidate, b.started) {
-            out.push(Mechanism::Retry { host: b.candidate, waited: b.started.since(before) });
+    for ballot in &failover.ballots {
+        if let Some(before) = last.insert(ballot.candidate, ballot.started) {
+            out.push(Mechanism::Retry {
+                host: ballot.candidate,
+                waited: ballot.started.since(before),
+            });
         }
     }
     out
 }
 
-fn blips(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Mechanism> {
+fn blips(story: Story<'_>, failover: &Failover, to: SimTime) -> Vec<Mechanism> {
     let mut changes: BTreeMap<HostId, Vec<(SimTime, bool)>> = BTreeMap::new();
-    for (_, e) in s.between(f.injected_at, to).filter(|(_, e)| e.host != f.victim) {
+    for (_, e) in story.between(failover.injected_at, to).filter(|(_, e)| e.host != failover.victim)
+    {
         if let Fact::StateChanged { ok } = e.fact {
             changes.entry(e.host).or_default().push((e.at, ok));
         }
     }
-    let won = f.times.won.unwrap_or(SimTime::MAX);
+    let won = failover.times.won.unwrap_or(SimTime::MAX);
     let mut flapped = Vec::new();
     let mut uncovered = Vec::new();
     let mut longest = Dur::ZERO;
     for (host, list) in changes {
-        let blip = |w: &&[(SimTime, bool)]| {
-            !w[0].1 && w[1].1 && w[1].0.since(w[0].0) < BLIP && w[0].0 > won
+        let is_blip = |pair: &&[(SimTime, bool)]| {
+            let [(down, false), (up, true)] = **pair else { return false };
+            up.since(down) < BLIP && down > won
         };
-        if let Some(w) = list.windows(2).find(blip) {
-            longest = longest.max(w[1].0.since(w[0].0));
+        if let Some(blip) = list.windows(2).find(is_blip) {
+            longest = longest.max(blip[1].0.since(blip[0].0));
             uncovered.push(host);
-        } else if list.windows(3).any(|w| w[0].1 && !w[1].1 && w[2].1) {
+        } else if list.windows(3).any(|states| matches!(states, [(_, true), (_, false), (_, true)]))
+        {
             flapped.push(host);
         }
     }
-    let state = (!flapped.is_empty()).then_some(Mechanism::StateBlip { hosts: flapped });
-    let coverage =
-        (!uncovered.is_empty()).then_some(Mechanism::CoverageBlip { hosts: uncovered, longest });
-    state.into_iter().chain(coverage).collect()
+    let mut out = Vec::new();
+    if !flapped.is_empty() {
+        out.push(Mechanism::StateBlip { hosts: flapped });
+    }
+    if !uncovered.is_empty() {
+        out.push(Mechanism::CoverageBlip { hosts: uncovered, longest });
+    }
+    out
 }
 
-fn delayed_ack(s: Story<'_>, f: &Failover, to: SimTime) -> Option<Mechanism> {
-    let won = f.times.won?;
-    let winner = f.winner?;
-    let running = s.running(won);
+fn delayed_ack(story: Story<'_>, failover: &Failover, to: SimTime) -> Option<Mechanism> {
+    let won = failover.times.won?;
+    let winner = failover.winner?;
+    let running = story.running(won);
     let mut heard: BTreeMap<HostId, Dur> = BTreeMap::new();
-    for (_, e) in s.between(won, to) {
+    for (_, e) in story.between(won, to) {
         if let Fact::SlotsMoved { to, .. } = e.fact
-            && s.owner(to) == Some(winner)
+            && story.owner(to) == Some(winner)
             && running.contains(&e.host)
         {
             heard.entry(e.host).or_insert(e.at.since(won));

@@ -167,10 +167,10 @@ impl Phase {
 /// the lengths are added.
 pub fn lengths(phases: &[Phase]) -> Vec<(&'static str, Dur)> {
     let mut all: Vec<(&'static str, Dur)> = Vec::new();
-    for p in phases {
-        match all.iter_mut().find(|(name, _)| *name == p.name) {
-            Some((_, sum)) => *sum += p.length(),
-            None => all.push((p.name, p.length())),
+    for phase in phases {
+        match all.iter_mut().find(|(name, _)| *name == phase.name) {
+            Some((_, sum)) => *sum += phase.length(),
+            None => all.push((phase.name, phase.length())),
         }
     }
     all

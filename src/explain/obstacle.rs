@@ -190,16 +190,21 @@ impl LostMaster<'_> {
         out
     }
 
-    fn obstacles_of(&self, r: &Replica) -> Vec<Obstacle> {
-        let replica = || r.name.clone();
-        let no_failover = r.no_failover.then(|| Obstacle::NoFailover { replica: replica() });
-        let data = r.data_too_old.then(|| Obstacle::DataTooOld { replica: replica() });
+    fn obstacles_of(&self, candidate: &Replica) -> Vec<Obstacle> {
+        let replica = || candidate.name.clone();
+        let mut out = Vec::new();
+        if candidate.no_failover {
+            out.push(Obstacle::NoFailover { replica: replica() });
+        }
+        if candidate.data_too_old {
+            out.push(Obstacle::DataTooOld { replica: replica() });
+        }
         // Since Valkey 8.0.5 and 8.1.2, a master that denies a vote also sends the newer epoch, so
         // a retry can succeed.
-        let is_refused = r.epoch_too_old && !self.rules.denied_vote_sends_update;
-        let epoch = is_refused
-            .then(|| Obstacle::EpochTooOld { replica: replica(), master: self.name.clone() });
-        [no_failover, data, epoch].into_iter().flatten().collect()
+        if candidate.epoch_too_old && !self.rules.denied_vote_sends_update {
+            out.push(Obstacle::EpochTooOld { replica: replica(), master: self.name.clone() });
+        }
+        out
     }
 
     /// Returns a running replica, preferably one that can take over without help.

@@ -7,7 +7,7 @@ use crate::report::{Cell, Column, Report, Table, Tone, bar, counted};
 use crate::trace::phase::{Milestones, Phase, PhaseTime};
 
 /// The width of the longest bar, in columns.
-const BAR: usize = 20;
+const BAR_WIDTH: usize = 20;
 
 /// A failover or a failed attempt, in a cluster or by sentinels. Whatever is unknown is left out
 /// of the sentences.
@@ -109,7 +109,7 @@ impl Recap {
             table.row([
                 Cell::from(time.phase.name().to_string()),
                 Cell::from(time.length().rounded()),
-                Cell::new(Tone::Accent, bar(time.length().0, longest, BAR)),
+                Cell::new(Tone::Accent, bar(time.length().0, longest, BAR_WIDTH)),
                 Cell::new(Tone::Dim, self.note(time).unwrap_or_default()),
             ]);
         }

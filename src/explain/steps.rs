@@ -7,30 +7,31 @@ use crate::trace::phase::{Milestones, Phase};
 use crate::trace::{Event, Fact, FailoverKind, HostId};
 
 /// Condenses a failover whose times and ballots are known.
-pub(super) fn recap(s: Story<'_>, f: &Failover) -> Recap {
-    let name = |host: HostId| s.names.host_name(host).to_string();
-    let won = f.ballots.iter().find(|ballot| ballot.won);
+pub(super) fn recap(story: Story<'_>, failover: &Failover) -> Recap {
+    let name = |host: HostId| story.names.host_name(host).to_string();
+    let won = failover.ballots.iter().find(|ballot| ballot.won);
     let mut recap = Recap {
-        milestones: milestones(s, f),
-        master: name(f.victim),
-        successor: f.winner.map(name),
-        trigger: f.injected.and_then(|id| s.trigger(id)),
+        milestones: milestones(story, failover),
+        master: name(failover.victim),
+        successor: failover.winner.map(name),
+        trigger: failover.injected.and_then(|id| story.trigger(id)),
         votes: won.map(|ballot| ballot.received.max(1)),
         votes_needed: won.map(|ballot| ballot.needed).filter(|needed| *needed > 0),
         ..Recap::default()
     };
-    if let Some((winner, won)) = f.winner.zip(f.times.won) {
-        recap.client = f.times.slots_served.and_then(|at| s.client_of_write(winner, at));
-        recap.stayed_down = f.times.slots_served.is_some_and(|at| stayed_down(s, winner, won, at));
-        recap.rejoined = s.demotion(f.victim, won);
+    if let Some((winner, won)) = failover.winner.zip(failover.times.won) {
+        recap.client = failover.times.slots_served.and_then(|at| story.client_of_write(winner, at));
+        recap.stayed_down =
+            failover.times.slots_served.is_some_and(|at| stayed_down(story, winner, won, at));
+        recap.rejoined = story.demotion(failover.victim, won);
     }
-    match f.kind {
-        FailoverKind::Automatic => detection(s, f, &mut recap),
+    match failover.kind {
+        FailoverKind::Automatic => detection(story, failover, &mut recap),
         FailoverKind::Manual | FailoverKind::Forced => hand_over(&mut recap),
         FailoverKind::Takeover => {}
     }
-    if f.kind != FailoverKind::Automatic {
-        recap.milestones.down_since = s.down_since(f.victim, f.injected_at);
+    if failover.kind != FailoverKind::Automatic {
+        recap.milestones.down_since = story.down_since(failover.victim, failover.injected_at);
     }
     let winner = recap.successor.as_deref().unwrap_or_default();
     let votes = match won {
@@ -59,23 +60,25 @@ pub(super) fn recap(s: Story<'_>, f: &Failover) -> Recap {
 }
 
 /// Returns whether the cluster came up in the second half of the time from `won` to `served`.
-fn stayed_down(s: Story<'_>, winner: HostId, won: SimTime, served: SimTime) -> bool {
+fn stayed_down(story: Story<'_>, winner: HostId, won: SimTime, served: SimTime) -> bool {
     let halfway = won + Dur(served.since(won).0 / 2 + 1);
-    s.events(halfway, served).any(|e| e.host == winner && e.fact == Fact::StateChanged { ok: true })
+    story
+        .events(halfway, served)
+        .any(|e| e.host == winner && e.fact == Fact::StateChanged { ok: true })
 }
 
-fn milestones(s: Story<'_>, f: &Failover) -> Milestones {
-    let times = &f.times;
+fn milestones(story: Story<'_>, failover: &Failover) -> Milestones {
+    let times = &failover.times;
     let common = Milestones {
-        began: Some(f.injected_at),
+        began: Some(failover.injected_at),
         asked: times.election_start,
         promoted: times.won,
         writable: times.slots_served,
         propagated: times.views_converged,
         ..Milestones::default()
     };
-    if f.kind == FailoverKind::Automatic {
-        let is_retry = |at: &SimTime| f.ballots.iter().any(|ballot| ballot.started < *at);
+    if failover.kind == FailoverKind::Automatic {
+        let is_retry = |at: &SimTime| failover.ballots.iter().any(|ballot| ballot.started < *at);
         let retried = times.scheduled.filter(is_retry);
         return Milestones {
             suspected: times.pfail_first,
@@ -86,8 +89,9 @@ fn milestones(s: Story<'_>, f: &Failover) -> Milestones {
     }
     let time_of = |test: fn(&Fact) -> bool| {
         // Other shards may be handing over at the same time.
-        let is_own = |e: &&Event| e.host == f.victim || Some(e.host) == f.winner;
-        let mut own = s.events(f.injected_at, times.election_start.or(times.won)?).filter(is_own);
+        let is_own = |e: &&Event| e.host == failover.victim || Some(e.host) == failover.winner;
+        let mut own =
+            story.events(failover.injected_at, times.election_start.or(times.won)?).filter(is_own);
         own.find(|e| test(&e.fact)).map(|e| e.at)
     };
     Milestones {
@@ -101,17 +105,25 @@ fn milestones(s: Story<'_>, f: &Failover) -> Milestones {
 
 /// Returns the first event matching `test`, starting at the fault or command that triggered the
 /// failover.
-fn first<'a>(s: Story<'a>, f: &Failover, test: impl Fn(&Fact) -> bool) -> Option<&'a Event> {
-    s.events(f.injected_at, f.times.won.unwrap_or(s.end())).find(|e| test(&e.fact))
+fn first<'a>(
+    story: Story<'a>,
+    failover: &Failover,
+    test: impl Fn(&Fact) -> bool,
+) -> Option<&'a Event> {
+    story
+        .events(failover.injected_at, failover.times.won.unwrap_or(story.end()))
+        .find(|e| test(&e.fact))
 }
 
 /// Describes the phases up to the election of an automatic failover.
-fn detection(s: Story<'_>, f: &Failover, recap: &mut Recap) {
-    let victim = f.victim_node;
-    if let Some(e) = first(s, f, |fact| matches!(fact, Fact::Pfail { node } if *node == victim)) {
-        let name = s.names.host_name(e.host);
-        let timeout = s.node_timeout(e.host);
-        let reason = if f.injected.is_none() && f.injected_at == e.at {
+fn detection(story: Story<'_>, failover: &Failover, recap: &mut Recap) {
+    let victim = failover.victim_node;
+    if let Some(e) =
+        first(story, failover, |fact| matches!(fact, Fact::Pfail { node } if *node == victim))
+    {
+        let name = story.names.host_name(e.host);
+        let timeout = story.node_timeout(e.host);
+        let reason = if failover.injected.is_none() && failover.injected_at == e.at {
             tr!(
                 "not measured, because no fault is known. Times count from when {name} had waited \
                  {timeout} ms without an answer",
@@ -127,8 +139,8 @@ fn detection(s: Story<'_>, f: &Failover, recap: &mut Recap) {
         recap.reasons.insert(Phase::Silence, reason);
     }
     let confirms = |fact: &Fact| matches!(fact, Fact::FailQuorum { node, .. } if *node == victim);
-    if let Some(e) = first(s, f, confirms) {
-        let name = s.names.host_name(e.host);
+    if let Some(e) = first(story, failover, confirms) {
+        let name = story.names.host_name(e.host);
         let reason = tr!(
             "until {name} knows from gossip that a majority suspects it",
             "直到 {name} 从 gossip 得知多数主节点都怀疑它"
@@ -145,23 +157,25 @@ fn detection(s: Story<'_>, f: &Failover, recap: &mut Recap) {
     );
     recap.reasons.insert(Phase::FailedAttempt, reason);
     let refuses =
-        |e: &Event| matches!(e.fact, Fact::StateChanged { ok: false }) && e.host != f.victim;
-    let election = f.times.election_start.unwrap_or(s.end());
-    let refusing: Vec<&Event> = s.events(f.injected_at, election).filter(|e| refuses(e)).collect();
+        |e: &Event| matches!(e.fact, Fact::StateChanged { ok: false }) && e.host != failover.victim;
+    let election = failover.times.election_start.unwrap_or(story.end());
+    let refusing: Vec<&Event> =
+        story.events(failover.injected_at, election).filter(|e| refuses(e)).collect();
     // Nodes behind a partition refuse writes, too, so ask the node that marked the master FAIL.
     let confirmer = recap.first_to_confirm.as_deref();
-    recap.is_cluster_down = refusing.iter().any(|e| Some(s.names.host_name(e.host)) == confirmer);
-    if let Some(reason) = election_delay(s, f, !refusing.is_empty()) {
+    recap.is_cluster_down =
+        refusing.iter().any(|e| Some(story.names.host_name(e.host)) == confirmer);
+    if let Some(reason) = election_delay(story, failover, !refusing.is_empty()) {
         recap.reasons.insert(Phase::ElectionDelay, reason);
     }
 }
 
-fn election_delay(s: Story<'_>, f: &Failover, is_cluster_down: bool) -> Option<String> {
-    let delay = f.times.announced_delay_ms?;
-    let winner = s.names.host_name(f.winner?);
-    let parts = s.delay(f.winner?, f.times.scheduled?, delay);
+fn election_delay(story: Story<'_>, failover: &Failover, is_cluster_down: bool) -> Option<String> {
+    let delay = failover.times.announced_delay_ms?;
+    let winner = story.names.host_name(failover.winner?);
+    let parts = story.delay(failover.winner?, failover.times.scheduled?, delay);
     let mut reason = tr!("{winner} waits {delay} ms: {parts}", "{winner} 等待 {delay} ms：{parts}");
-    if let Some(held) = delay_before_scheduling(s, f) {
+    if let Some(held) = delay_before_scheduling(story, failover) {
         reason = tr!(
             "{winner} may not ask for {} ms, because its data is too old for \
              cluster-replica-validity-factor; then {reason}",
@@ -184,12 +198,15 @@ fn election_delay(s: Story<'_>, f: &Failover, is_cluster_down: bool) -> Option<S
 /// winner's data was too old, which Redis does not log at first.
 ///
 /// redis: cluster.c clusterHandleSlaveFailover, clusterLogCantFailover @7.0.15
-fn delay_before_scheduling(s: Story<'_>, f: &Failover) -> Option<Dur> {
-    const USUAL: Dur = Dur(1_000_000);
-    let planned = f.times.scheduled.filter(|&at| f.ballots.iter().all(|b| b.started >= at))?;
-    let knows = |e: &&Event| Some(e.host) == f.winner && failure(&e.fact) == Some(f.victim_node);
-    let known = s.events(f.injected_at, planned).find(knows)?;
-    Some(planned.since(known.at)).filter(|&held| held > USUAL)
+fn delay_before_scheduling(story: Story<'_>, failover: &Failover) -> Option<Dur> {
+    const USUAL_DELAY: Dur = Dur(1_000_000);
+    let planned =
+        failover.times.scheduled.filter(|&at| failover.ballots.iter().all(|b| b.started >= at))?;
+    let knows = |e: &&Event| {
+        Some(e.host) == failover.winner && failure(&e.fact) == Some(failover.victim_node)
+    };
+    let known = story.events(failover.injected_at, planned).find(knows)?;
+    Some(planned.since(known.at)).filter(|&held| held > USUAL_DELAY)
 }
 
 /// Describes the phases up to the election of a manual failover.

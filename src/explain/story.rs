@@ -156,9 +156,9 @@ fn first_masters(plan: &Plan) -> BTreeSet<HostId> {
 fn after(
     mut set: BTreeSet<HostId>,
     changes: &[(SimTime, HostId, bool)],
-    t: SimTime,
+    time: SimTime,
 ) -> BTreeSet<HostId> {
-    for &(_, host, comes) in changes.iter().take_while(|(at, ..)| *at <= t) {
+    for &(_, host, comes) in changes.iter().take_while(|(at, ..)| *at <= time) {
         if comes {
             set.insert(host);
         } else {
@@ -261,13 +261,13 @@ impl<'a> Story<'a> {
     }
 
     /// Returns the nodes whose process is running and not paused at the given time.
-    pub fn running(self, t: SimTime) -> BTreeSet<HostId> {
-        after(BTreeSet::new(), &self.index.running, t)
+    pub fn running(self, time: SimTime) -> BTreeSet<HostId> {
+        after(BTreeSet::new(), &self.index.running, time)
     }
 
     /// Returns the nodes that own slots at the given time, according to the other nodes.
-    pub fn masters(self, t: SimTime) -> BTreeSet<HostId> {
-        after(first_masters(self.plan), &self.index.masters, t)
+    pub fn masters(self, time: SimTime) -> BTreeSet<HostId> {
+        after(first_masters(self.plan), &self.index.masters, time)
     }
 
     /// Returns whether the event stops or freezes the host, or cuts one of its links.
@@ -281,9 +281,9 @@ impl<'a> Story<'a> {
     /// Returns the host's most recent fault at or before `until`. If several happened at the same
     /// time, returns the first.
     pub fn fault(self, host: HostId, until: SimTime) -> Option<FactId> {
-        let s = self.in_short();
-        let at = s.events(SimTime::ZERO, until).rfind(|e| self.hits(e, host))?.at;
-        s.between(at, at).find(|(_, e)| self.hits(e, host)).map(|(id, _)| id)
+        let story = self.in_short();
+        let at = story.events(SimTime::ZERO, until).rfind(|e| self.hits(e, host))?.at;
+        story.between(at, at).find(|(_, e)| self.hits(e, host)).map(|(id, _)| id)
     }
 
     /// Returns when the host's process stopped or froze, if it is not running at `at`.

@@ -25,7 +25,7 @@ use crate::trace::{Event, Fact, HostId, NodeId};
 use crate::world::World;
 
 /// The number of names from which on a list ends with "and N more".
-const MOST_NAMES: usize = 4;
+const MAX_NAMES: usize = 4;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Summary {
@@ -76,7 +76,8 @@ impl Summary {
 
     fn add_cluster_failovers(&mut self, w: &World) {
         let (all, recaps): (Vec<Failover>, Vec<Recap>) = analyse(w).into_iter().unzip();
-        (self.failovers, self.attempts) = recaps.into_iter().partition(|r| r.successor.is_some());
+        (self.failovers, self.attempts) =
+            recaps.into_iter().partition(|recap| recap.successor.is_some());
         for open in all.iter().filter(|f| f.winner.is_none()) {
             self.add_lost(Lost::of(w, open.victim, Some(open.victim_node), Some(open.injected_at)));
         }
@@ -334,11 +335,11 @@ pub(crate) fn unexplained(w: &World, told: &[Failover], away: &[Absence]) -> Vec
 }
 
 /// Returns the time for which the master of an unsuccessful failover was down, if it restarted.
-fn restart_of(w: &World, f: &Failover) -> Option<Absence> {
-    let since = &w.trace.events[f.injected?.index()..];
-    let starts = |e: &&Event| e.host == f.victim && matches!(e.fact, Fact::Started { .. });
+fn restart_of(w: &World, failover: &Failover) -> Option<Absence> {
+    let since = &w.trace.events[failover.injected?.index()..];
+    let starts = |e: &&Event| e.host == failover.victim && matches!(e.fact, Fact::Started { .. });
     let to = since.iter().find(starts)?.at;
-    Some(Absence { host: f.victim, from: f.injected_at, to: Some(to) })
+    Some(Absence { host: failover.victim, from: failover.injected_at, to: Some(to) })
 }
 
 /// Returns when a host stopped or froze, unless it is running.
@@ -356,10 +357,10 @@ fn is_same_failure(done: &Recap, attempt: &Recap) -> bool {
 
 /// Lists the first few names, and counts the rest.
 pub(crate) fn some_names(names: &[impl AsRef<str>]) -> String {
-    if names.len() <= MOST_NAMES {
+    if names.len() <= MAX_NAMES {
         return listed(names);
     }
-    let first: Vec<&str> = names.iter().take(MOST_NAMES - 1).map(AsRef::as_ref).collect();
+    let first: Vec<&str> = names.iter().take(MAX_NAMES - 1).map(AsRef::as_ref).collect();
     let first = first.join(&tr!(", ", "、"));
-    tr!("{first} and {} more", "{first}（另有 {} 个）", names.len() - (MOST_NAMES - 1))
+    tr!("{first} and {} more", "{first}（另有 {} 个）", names.len() - (MAX_NAMES - 1))
 }

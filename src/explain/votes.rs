@@ -65,49 +65,58 @@ pub enum LoserWhy {
 }
 
 /// Returns the elections for the victim's slots in the time range.
-pub(super) fn ballots(s: Story<'_>, victim: NodeId, from: SimTime, to: SimTime) -> Vec<Ballot> {
+pub(super) fn ballots(story: Story<'_>, victim: NodeId, from: SimTime, to: SimTime) -> Vec<Ballot> {
     let mut out: Vec<Ballot> = Vec::new();
-    for (id, e) in s.between(from, to) {
+    for (id, e) in story.between(from, to) {
         match &e.fact {
-            Fact::ElectionStarted { epoch, .. } if is_about(s, id, victim) => out.push(Ballot {
-                candidate: e.host,
-                epoch: *epoch,
-                started: e.at,
-                granted: Vec::new(),
-                denied: Vec::new(),
-                silent: Vec::new(),
-                received: 0,
-                needed: 0,
-                won: false,
-            }),
+            Fact::ElectionStarted { epoch, .. } if is_about(story, id, victim) => {
+                out.push(Ballot {
+                    candidate: e.host,
+                    epoch: *epoch,
+                    started: e.at,
+                    granted: Vec::new(),
+                    denied: Vec::new(),
+                    silent: Vec::new(),
+                    received: 0,
+                    needed: 0,
+                    won: false,
+                })
+            }
             Fact::VoteGranted { to, epoch } => {
-                let mine = |b: &&mut Ballot| Some(b.candidate) == s.owner(*to) && b.epoch == *epoch;
-                if let Some(b) = out.iter_mut().rfind(mine) {
-                    b.granted.push((e.host, e.at));
+                let mine = |ballot: &&mut Ballot| {
+                    Some(ballot.candidate) == story.owner(*to) && ballot.epoch == *epoch
+                };
+                if let Some(ballot) = out.iter_mut().rfind(mine) {
+                    ballot.granted.push((e.host, e.at));
                 }
             }
-            Fact::VoteDenied { to, why } if let Some(b) = latest(&mut out, s.owner(*to)) => {
-                b.denied.push(Refusal { by: e.host, at: e.at, why: *why });
+            Fact::VoteDenied { to, why }
+                if let Some(ballot) = latest(&mut out, story.owner(*to)) =>
+            {
+                ballot.denied.push(Refusal { by: e.host, at: e.at, why: *why });
             }
             Fact::VoteReceived { votes, needed, .. }
-                if let Some(b) = latest(&mut out, Some(e.host)) =>
+                if let Some(ballot) = latest(&mut out, Some(e.host)) =>
             {
-                b.received = *votes;
-                b.needed = *needed;
+                ballot.received = *votes;
+                ballot.needed = *needed;
             }
-            Fact::ElectionWon { .. } if let Some(b) = latest(&mut out, Some(e.host)) => {
-                b.won = true
+            Fact::ElectionWon { .. } if let Some(ballot) = latest(&mut out, Some(e.host)) => {
+                ballot.won = true
             }
             _ => {}
         }
     }
-    for b in &mut out {
-        let up = s.running(b.started);
+    for ballot in &mut out {
+        let up = story.running(ballot.started);
         let answered = |h: &HostId| {
-            b.granted.iter().any(|(g, _)| g == h) || b.denied.iter().any(|d| d.by == *h)
+            ballot.granted.iter().any(|(g, _)| g == h) || ballot.denied.iter().any(|d| d.by == *h)
         };
-        b.silent =
-            s.masters(b.started).into_iter().filter(|h| up.contains(h) && !answered(h)).collect();
+        ballot.silent = story
+            .masters(ballot.started)
+            .into_iter()
+            .filter(|h| up.contains(h) && !answered(h))
+            .collect();
     }
     out
 }
@@ -117,32 +126,36 @@ fn latest(ballots: &mut [Ballot], candidate: Option<HostId>) -> Option<&mut Ball
 }
 
 /// Returns whether an election was caused by the failure of this node or by a command.
-fn is_about(s: Story<'_>, id: crate::trace::FactId, victim: NodeId) -> bool {
-    failed_node(s.trace, id).is_none_or(|n| n == victim)
+fn is_about(story: Story<'_>, id: crate::trace::FactId, victim: NodeId) -> bool {
+    failed_node(story.trace, id).is_none_or(|n| n == victim)
 }
 
 /// Returns the replicas that did not win, including replicas that never planned an election but
 /// later followed the winner.
-pub(super) fn losers(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Loser> {
-    let victim = f.victim_node;
-    let winner = f.winner;
-    let from = f.injected_at;
-    let won = f.times.won;
+pub(super) fn losers(story: Story<'_>, failover: &Failover, to: SimTime) -> Vec<Loser> {
+    let victim = failover.victim_node;
+    let winner = failover.winner;
+    let from = failover.injected_at;
+    let won = failover.times.won;
     let until = won.unwrap_or(to);
     let mut plans: BTreeMap<HostId, Option<ElectionPlan>> = BTreeMap::new();
     let mut refused: BTreeMap<HostId, CantFailover> = BTreeMap::new();
-    for (id, e) in s.between(from, until).filter(|(_, e)| Some(e.host) != winner) {
+    for (id, e) in story.between(from, until).filter(|(_, e)| Some(e.host) != winner) {
         match e.fact {
-            Fact::ElectionScheduled { delay_ms, rank, offset, .. } if is_about(s, id, victim) => {
+            Fact::ElectionScheduled { delay_ms, rank, offset, .. }
+                if is_about(story, id, victim) =>
+            {
                 let due = SimTime(e.at.0.saturating_add_signed(delay_ms * 1000));
                 plans.insert(e.host, Some(ElectionPlan { rank, offset, delay_ms, due }));
             }
             Fact::RankUpdated { added_ms, .. } | Fact::ShardRankUpdated { added_ms, .. } => {
-                let Some(Some(p)) = plans.get_mut(&e.host) else { continue };
-                p.rank = if let Fact::RankUpdated { rank, .. } = e.fact { rank } else { p.rank };
-                p.due = SimTime(p.due.0.saturating_add_signed(added_ms * 1000));
+                let Some(Some(plan)) = plans.get_mut(&e.host) else { continue };
+                if let Fact::RankUpdated { rank, .. } = e.fact {
+                    plan.rank = rank;
+                }
+                plan.due = SimTime(plan.due.0.saturating_add_signed(added_ms * 1000));
             }
-            Fact::CantFailover { why } if is_about(s, id, victim) => {
+            Fact::CantFailover { why } if is_about(story, id, victim) => {
                 refused.insert(e.host, why);
                 plans.entry(e.host).or_insert(None);
             }
@@ -150,23 +163,27 @@ pub(super) fn losers(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Loser> {
         }
     }
     // Add the replicas that followed the winner without starting an election of their own.
-    let winner_node = |n: NodeId| winner.is_some() && s.owner(n) == winner;
-    for e in won
-        .into_iter()
-        .flat_map(|won| s.events(won, to))
-        .filter(|e| s.owner(victim) != Some(e.host))
-    {
-        if matches!(e.fact, Fact::Reconfigured { master } if winner_node(master)) {
-            plans.entry(e.host).or_insert(None);
+    let winner_node = |n: NodeId| winner.is_some() && story.owner(n) == winner;
+    if let Some(won) = won {
+        for e in story.events(won, to) {
+            let follows_winner =
+                matches!(e.fact, Fact::Reconfigured { master } if winner_node(master));
+            if follows_winner && story.owner(victim) != Some(e.host) {
+                plans.entry(e.host).or_insert(None);
+            }
         }
     }
-    let tried = |h: HostId| f.ballots.iter().rev().find(|b| b.candidate == h);
+    let tried = |h: HostId| failover.ballots.iter().rev().find(|ballot| ballot.candidate == h);
     let why =
         |host: HostId, plan: Option<ElectionPlan>| match (tried(host), refused.get(&host), plan) {
-            (Some(b), _, _) => LoserWhy::TooFewVotes {
-                granted: b.granted.len() as u32,
-                needed: if b.needed > 0 { b.needed } else { majority(s, b.started) },
-                denied: b.denied.len() as u32,
+            (Some(ballot), _, _) => LoserWhy::TooFewVotes {
+                granted: ballot.granted.len() as u32,
+                needed: if ballot.needed > 0 {
+                    ballot.needed
+                } else {
+                    majority(story, ballot.started)
+                },
+                denied: ballot.denied.len() as u32,
             },
             (None, Some(&why), _) => LoserWhy::Refused(why),
             (None, None, Some(_)) if won.is_some() => LoserWhy::TooLate,
@@ -178,10 +195,10 @@ pub(super) fn losers(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Loser> {
 
 /// Returns the number of votes needed to win an election: a majority of the masters with slots. If
 /// the trace has an earlier FAIL event, reuses its quorum, which is the same majority.
-fn majority(s: Story<'_>, t: SimTime) -> u32 {
-    let fail = s.between(SimTime::ZERO, t).rev().find_map(|(_, e)| match e.fact {
+fn majority(story: Story<'_>, t: SimTime) -> u32 {
+    let fail = story.between(SimTime::ZERO, t).rev().find_map(|(_, e)| match e.fact {
         Fact::FailQuorum { needed, .. } => Some(needed),
         _ => None,
     });
-    fail.unwrap_or_else(|| s.masters(t).len() as u32 / 2 + 1)
+    fail.unwrap_or_else(|| story.masters(t).len() as u32 / 2 + 1)
 }

@@ -8,7 +8,7 @@ use crate::base::{Dur, listed, tr};
 
 /// A master as seen by its sentinels.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Watch {
+pub(crate) struct MonitoredMaster {
     /// The sentinels' name for the master.
     pub group: String,
     /// Name of the node, or its address if the deployment has no node there.
@@ -16,12 +16,12 @@ pub(crate) struct Watch {
     pub is_down: bool,
     pub sentinels: Vec<Sentinel>,
     /// The master's host name as known to the sentinels, if it no longer resolves.
-    pub lost_name: Option<LostName>,
+    pub lost_name: Option<UnresolvedName>,
 }
 
 /// A host name that does not resolve while its node is down.
 #[derive(Clone, Debug)]
-pub(crate) struct LostName {
+pub(crate) struct UnresolvedName {
     pub name: String,
     /// How long a lookup blocks a sentinel.
     pub lookup: Dur,
@@ -38,8 +38,8 @@ pub(crate) struct Sentinel {
     pub master: String,
     pub config_epoch: u64,
     pub quorum: usize,
-    pub others: Vec<Other>,
-    pub replicas: Vec<Heir>,
+    pub others: Vec<Peer>,
+    pub replicas: Vec<KnownReplica>,
     pub sees_down: bool,
     /// Whether the sentinel is replacing the master because of SENTINEL FAILOVER.
     pub is_forcing: bool,
@@ -50,14 +50,14 @@ pub(crate) struct Sentinel {
 
 /// A peer known to a sentinel.
 #[derive(Clone, Debug)]
-pub(crate) struct Other {
+pub(crate) struct Peer {
     pub id: String,
     pub at: String,
 }
 
 /// A replica known to a sentinel.
 #[derive(Clone, Debug)]
-pub(crate) struct Heir {
+pub(crate) struct KnownReplica {
     pub name: String,
     /// Why the replica cannot be promoted, or `None` if it can.
     pub why_not: Option<&'static str>,
@@ -65,7 +65,7 @@ pub(crate) struct Heir {
 
 /// The prospects of a failover led by one sentinel, given the nodes that it can reach.
 #[derive(Clone, Debug)]
-pub(crate) struct Attempt<'a> {
+pub(crate) struct Prospect<'a> {
     pub by: &'a Sentinel,
     /// Number of sentinels that can agree that the master is down.
     pub agreeing: usize,
@@ -76,7 +76,7 @@ pub(crate) struct Attempt<'a> {
     pub heirs: usize,
 }
 
-impl Attempt<'_> {
+impl Prospect<'_> {
     pub fn detects(&self) -> bool {
         self.agreeing >= self.by.quorum
     }
@@ -137,18 +137,18 @@ pub(crate) fn slow_lookups(name: &str, lookup: Option<Dur>) -> String {
     }
 }
 
-impl Watch {
-    pub fn new(group: &str, master: &str) -> Watch {
-        Watch { group: group.into(), master: master.into(), ..Watch::default() }
+impl MonitoredMaster {
+    pub fn new(group: &str, master: &str) -> MonitoredMaster {
+        MonitoredMaster { group: group.into(), master: master.into(), ..MonitoredMaster::default() }
     }
 
     /// Returns the potential attempt by the sentinel that is best placed to lead a failover.
     /// `reaches(a, b)` tells whether two nodes can reach each other, and `reaches(a, a)` whether a
     /// node is running.
-    pub fn best(&self, reaches: &dyn Fn(&str, &str) -> bool) -> Option<Attempt<'_>> {
+    pub fn best(&self, reaches: &dyn Fn(&str, &str) -> bool) -> Option<Prospect<'_>> {
         let attempts =
             self.running(reaches).map(|by| self.attempt(by, reaches)).collect::<Vec<_>>();
-        let rank = |a: &Attempt<'_>| (a.succeeds(), a.detects(), a.authorises(), a.heirs > 0);
+        let rank = |a: &Prospect<'_>| (a.succeeds(), a.detects(), a.authorises(), a.heirs > 0);
         attempts.into_iter().rev().max_by_key(rank)
     }
 
@@ -161,7 +161,7 @@ impl Watch {
         &'a self,
         by: &'a Sentinel,
         reaches: &dyn Fn(&str, &str) -> bool,
-    ) -> Attempt<'a> {
+    ) -> Prospect<'a> {
         let is_heard = |s: &&Sentinel| {
             let is_known = s.myid != by.myid && by.others.iter().any(|other| other.id == s.myid);
             is_known && reaches(&by.name, &s.name)
@@ -171,7 +171,7 @@ impl Watch {
         let count = |test: &dyn Fn(&Sentinel) -> bool| {
             1 + heard.iter().filter(|s| test(s)).map(|s| &s.myid).collect::<BTreeSet<_>>().len()
         };
-        Attempt {
+        Prospect {
             by,
             agreeing: if by.tilt { 0 } else { count(&|s| !s.tilt) },
             votes: count(&|_| true),
@@ -198,7 +198,7 @@ impl Watch {
         let mut out = Vec::new();
         let lost =
             self.lost_name.as_ref().filter(|lost| !lost.is_recognised && self.sentinels.len() > 1);
-        if let Some(LostName { name, .. }) = lost {
+        if let Some(UnresolvedName { name, .. }) = lost {
             out.push(tr!(
                 "{name} does not resolve any more. Asked about it, the other sentinels answer \
                  that they do not know this master (fixed in Redis 6.2.7)",
@@ -257,7 +257,7 @@ impl Watch {
         if best.by.replicas.is_empty() && strangers.is_empty() {
             out.push(Obstacle::NoReplica { master: master.clone() }.cause());
         } else if best.heirs == 0 {
-            let unfit = |r: &Heir| {
+            let unfit = |r: &KnownReplica| {
                 let why = match r.why_not {
                     Some(why) => why.to_string(),
                     None if reaches(&r.name, &r.name) => tr!("it is cut off", "它的网络不通"),

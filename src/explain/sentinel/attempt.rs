@@ -26,11 +26,12 @@ pub fn attempts(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Attempt> {
 /// Like [`attempts`], with a recap of each.
 pub(crate) fn analyse(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<(Attempt, Recap)> {
     let index = Index::new(trace, names, plan);
-    let s = Story::new(trace, names, plan, &index);
+    let story = Story::new(trace, names, plan, &index);
     let is_try = |(_, e): &(FactId, &Event)| event(e).is_some_and(|x| x.event == Kind::TryFailover);
-    s.between(SimTime::ZERO, s.end())
+    story
+        .between(SimTime::ZERO, story.end())
         .filter(is_try)
-        .filter_map(|(id, e)| attempt(s, id, e))
+        .filter_map(|(id, e)| attempt(story, id, e))
         .collect()
 }
 
@@ -45,29 +46,30 @@ pub(super) fn thought(e: &Event) -> Option<&SentinelThought> {
 }
 
 /// Returns the epoch that a sentinel event announces.
-pub(super) fn epoch_of(x: &SentinelEvent) -> Option<u64> {
-    if let Detail::Epoch(epoch) = x.detail { Some(epoch) } else { None }
+pub(super) fn epoch_of(logged: &SentinelEvent) -> Option<u64> {
+    if let Detail::Epoch(epoch) = logged.detail { Some(epoch) } else { None }
 }
 
-pub(super) fn watches(n: &NodeSpec, group: &str) -> bool {
-    n.sentinel.iter().flat_map(|s| &s.masters).any(|m| m.name == group)
+pub(super) fn watches(node: &NodeSpec, group: &str) -> bool {
+    node.sentinel.iter().flat_map(|s| &s.masters).any(|m| m.name == group)
 }
 
 /// Returns the data node at an address.
-pub(super) fn node_at(s: Story<'_>, at: Place) -> Option<HostId> {
-    let found = s.plan.nodes.iter().position(|n| n.sentinel.is_none() && n.is_at(at.ip, at.port));
+pub(super) fn node_at(story: Story<'_>, at: Place) -> Option<HostId> {
+    let found =
+        story.plan.nodes.iter().position(|n| n.sentinel.is_none() && n.is_at(at.ip, at.port));
     found.map(|i| HostId(i as u32))
 }
 
 /// Returns the name of the node at an address, or the address if there is none.
-pub(super) fn called(s: Story<'_>, at: Place) -> String {
-    let name = node_at(s, at).map(|h| s.names.host_name(h).to_string());
+pub(super) fn called(story: Story<'_>, at: Place) -> String {
+    let name = node_at(story, at).map(|h| story.names.host_name(h).to_string());
     name.unwrap_or_else(|| format!("{}:{}", address::shown(at.ip), at.port))
 }
 
 /// The context needed to analyse one failover attempt.
-pub(super) struct Scene<'a> {
-    pub s: Story<'a>,
+pub(super) struct AttemptContext<'a> {
+    pub story: Story<'a>,
     pub group: &'a str,
     pub by: HostId,
     pub master: Place,
@@ -83,12 +85,12 @@ pub(super) struct Scene<'a> {
     pub promoted: Option<Place>,
 }
 
-impl Scene<'_> {
+impl AttemptContext<'_> {
     pub fn step(&self, kind: Kind) -> Option<SimTime> {
         self.steps.get(&kind).copied()
     }
-    pub fn name(&self, h: HostId) -> String {
-        self.s.names.host_name(h).to_string()
+    pub fn name(&self, host: HostId) -> String {
+        self.story.names.host_name(host).to_string()
     }
     /// Extracts the sentinel event from `e` if it is of kind `kind` and concerns this attempt's
     /// group.
@@ -97,40 +99,42 @@ impl Scene<'_> {
     }
 }
 
-fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<(Attempt, Recap)> {
+fn attempt(story: Story<'_>, id: FactId, e: &Event) -> Option<(Attempt, Recap)> {
     let tried = event(e)?;
     let subject = tried.about.as_ref()?;
     let group = subject.group.clone();
     let by = e.host;
     let master = subject.at;
     let earlier = || {
-        s.between(SimTime::ZERO, e.at)
+        story
+            .between(SimTime::ZERO, e.at)
             .rev()
             .filter(|(i, x)| *i < id && x.host == by)
             .map(|(_, x)| x)
     };
     let epoch = earlier().find_map(|x| epoch_of(event(x)?))?;
-    let (outcome, ended, steps, promoted) = course(s, id, by, &group);
+    let (outcome, ended, steps, promoted) = course(story, id, by, &group);
     let is_manual = |x: &Event| matches!(x.fact, Fact::SentinelNote(SentinelNote::Manual { .. }));
     let manual = earlier().take_while(|x| x.at == e.at).any(is_manual);
-    let seen_down = seen_down(s, &group, master, e.at, ended);
-    let host = node_at(s, master);
+    let seen_down = seen_down(story, &group, master, e.at, ended);
+    let host = node_at(story, master);
     let first = seen_down.first().map_or(e.at, |d| d.1);
-    let injected = match manual {
-        true => s.cause(id, |f| matches!(f, Fact::Command { .. })),
+    let injected = if manual {
+        story.cause(id, |fact| matches!(fact, Fact::Command { .. }))
+    } else {
         // Use the master's last fault before the first suspicion, provided the master was still
         // unreachable at that point.
-        false => host.and_then(|h| s.fault(h, first).filter(|_| is_down(s, h, first))),
+        host.filter(|&host| is_down(story, host, first)).and_then(|host| story.fault(host, first))
     };
     let began = e.at;
     let delayed = || {
         let &(_, at, silent_ms) = seen_down.first()?;
-        s.delayed_since(host?, at, u64::try_from(silent_ms).ok()?)
+        story.delayed_since(host?, at, u64::try_from(silent_ms).ok()?)
     };
     let injected_at =
-        injected.and_then(|id| s.time(id)).or_else(delayed).unwrap_or(first.min(began));
-    let scene = Scene {
-        s,
+        injected.and_then(|id| story.time(id)).or_else(delayed).unwrap_or(first.min(began));
+    let context = AttemptContext {
+        story,
         group: &group,
         by,
         master,
@@ -142,33 +146,33 @@ fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<(Attempt, Recap)> {
         ended,
         promoted,
     };
-    let mut votes = ledger(&scene);
+    let mut votes = ledger(&context);
     if manual && !votes.iter().any(|v| v.granted && v.of != by) {
         // Without COORDINATED, SENTINEL FAILOVER skips the election, so there are no votes to show.
         votes.clear();
     }
-    let mut recap = steps::recap(&scene, &votes, manual);
-    recap.trigger = injected.and_then(|id| s.trigger(id));
-    let mechanisms = mechanisms(&scene, &votes, host);
-    recap.remarks = harmful(&scene, &mechanisms);
+    let mut recap = steps::recap(&context, &votes, manual);
+    recap.trigger = injected.and_then(|id| story.trigger(id));
+    let mechanisms = mechanisms(&context, &votes, host);
+    recap.remarks = harmful(&context, &mechanisms);
     if recap.successor.is_none() && outcome != Outcome::Unfinished {
-        let text = tr!("attempt of {}: {}", "{} 的尝试：{}", scene.name(by), outcome.text());
+        let text = tr!("attempt of {}: {}", "{} 的尝试：{}", context.name(by), outcome.text());
         recap.ending = Some(KeyMoment { at: ended, text });
     }
     let attempt = Attempt {
         by,
         epoch,
         manual,
-        master: called(s, master),
+        master: called(story, master),
         injected,
         injected_at,
         began,
         ended,
-        phases: steps::described_phases(&scene, &recap),
-        choice: choice(&scene),
-        clocks: clocks(&scene),
+        phases: steps::described_phases(&context, &recap),
+        choice: choice(&context),
+        clocks: clocks(&context),
         mechanisms,
-        known: known(&scene, &votes),
+        known: known(&context, &votes),
         votes,
         outcome,
         group: group.to_string(),
@@ -178,62 +182,71 @@ fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<(Attempt, Recap)> {
 
 /// Returns whether the node is unreachable at the given time, because its process is dead, paused
 /// or busy, or one of its links is cut.
-pub(super) fn is_down(s: Story<'_>, h: HostId, at: SimTime) -> bool {
-    if !s.running(at).contains(&h) {
+pub(super) fn is_down(story: Story<'_>, host: HostId, at: SimTime) -> bool {
+    if !story.running(at).contains(&host) {
         return true;
     }
     let mut cuts: BTreeSet<(HostId, HostId)> = BTreeSet::new();
     let mut busy_until = SimTime::ZERO;
-    for (_, e) in s.between(SimTime::ZERO, at) {
+    for (_, e) in story.between(SimTime::ZERO, at) {
         match e.fact {
-            Fact::LinkCut { from, to } => _ = cuts.insert((from, to)),
-            Fact::LinkHealed { from, to } => _ = cuts.remove(&(from, to)),
-            Fact::Busy { time, .. } if e.host == h => busy_until = e.at + time,
+            Fact::LinkCut { from, to } => {
+                cuts.insert((from, to));
+            }
+            Fact::LinkHealed { from, to } => {
+                cuts.remove(&(from, to));
+            }
+            Fact::Busy { time, .. } if e.host == host => busy_until = e.at + time,
             _ => {}
         }
     }
-    busy_until >= at || cuts.iter().any(|&(a, b)| a == h || b == h)
+    busy_until >= at || cuts.iter().any(|&(a, b)| a == host || b == host)
 }
 
 type Course = (Outcome, SimTime, BTreeMap<Kind, SimTime>, Option<Place>);
 
 /// Returns how and when the attempt ended, the time of each step, and the selected replica.
-fn course(s: Story<'_>, id: FactId, by: HostId, group: &str) -> Course {
+fn course(story: Story<'_>, id: FactId, by: HostId, group: &str) -> Course {
     use Kind::*;
     let mut steps: BTreeMap<Kind, SimTime> = BTreeMap::new();
     let mut chosen: Option<Place> = None;
-    let began = s.time(id).unwrap_or(SimTime::ZERO);
-    for (_, e) in s.between(began, s.end()).filter(|(i, e)| *i >= id && e.host == by) {
+    let began = story.time(id).unwrap_or(SimTime::ZERO);
+    for (_, e) in story.between(began, story.end()).filter(|(i, e)| *i >= id && e.host == by) {
         if matches!(e.fact, Fact::Killed | Fact::Crashed | Fact::Exited { .. }) {
             return (Outcome::Died, e.at, steps, chosen);
         }
-        let Some(x) = event(e).filter(|x| x.group().is_none_or(|g| g == group)) else { continue };
-        let over = match x.event {
+        let Some(logged) = event(e).filter(|logged| logged.group().is_none_or(|g| g == group))
+        else {
+            continue;
+        };
+        let over = match logged.event {
             AbortNotElected => Some(Outcome::NotElected),
             AbortNoGoodSlave => Some(Outcome::NoGoodSlave),
             AbortSlaveTimeout | AbortMasterTimeout => Some(Outcome::SlaveTimeout),
-            ConfigUpdate => {
-                Some(Outcome::Superseded(s.sentinel_name(x.about.as_ref().map_or("", |a| &a.name))))
+            ConfigUpdate => Some(Outcome::Superseded(
+                story.sentinel_name(logged.about.as_ref().map_or("", |a| &a.name)),
+            )),
+            Switch => {
+                Some(Outcome::Promoted(chosen.map_or_else(String::new, |at| called(story, at))))
             }
-            Switch => Some(Outcome::Promoted(chosen.map_or_else(String::new, |at| called(s, at)))),
             Selected => {
-                chosen = x.about.as_ref().map(|a| a.at);
+                chosen = logged.about.as_ref().map(|a| a.at);
                 None
             }
             _ => None,
         };
-        steps.entry(x.event).or_insert(e.at);
+        steps.entry(logged.event).or_insert(e.at);
         if let Some(outcome) = over {
             return (outcome, e.at, steps, chosen);
         }
     }
-    (Outcome::Unfinished, s.end(), steps, chosen)
+    (Outcome::Unfinished, story.end(), steps, chosen)
 }
 
 /// Returns when each sentinel marked the master at this address as down, and how long the master
 /// had been silent by then, in ms. Ignores down states that were cleared before the attempt began.
 fn seen_down(
-    s: Story<'_>,
+    story: Story<'_>,
     group: &str,
     master: Place,
     began: SimTime,
@@ -241,23 +254,29 @@ fn seen_down(
 ) -> Vec<(HostId, SimTime, i64)> {
     let mut seen: BTreeMap<HostId, (SimTime, i64)> = BTreeMap::new();
     let mut silent: BTreeMap<HostId, i64> = BTreeMap::new();
-    for (_, e) in s.between(SimTime::ZERO, ended) {
+    for (_, e) in story.between(SimTime::ZERO, ended) {
         if let Some(SentinelThought::Down { about, for_ms, why: DownWhy::Silent, .. }) = thought(e)
             && about.kind == Watched::Master
             && about.at == master
         {
             silent.insert(e.host, *for_ms);
         }
-        let Some(x) = event(e).filter(|x| x.group() == Some(group)) else { continue };
-        let about = x.about_master() && x.about.as_ref().is_some_and(|a| a.at == master);
-        match x.event {
+        let Some(logged) = event(e).filter(|logged| logged.group() == Some(group)) else {
+            continue;
+        };
+        let about = logged.about_master() && logged.about.as_ref().is_some_and(|a| a.at == master);
+        match logged.event {
             Kind::Sdown if about => {
                 seen.entry(e.host).or_insert((e.at, silent.get(&e.host).copied().unwrap_or(0)));
             }
-            Kind::SdownCleared if about && e.at < began => _ = seen.remove(&e.host),
+            Kind::SdownCleared if about && e.at < began => {
+                seen.remove(&e.host);
+            }
             // When a sentinel switches to another master, its down state for the old one no longer
             // counts.
-            Kind::Switch if e.at < began => _ = seen.remove(&e.host),
+            Kind::Switch if e.at < began => {
+                seen.remove(&e.host);
+            }
             _ => {}
         }
     }
@@ -266,39 +285,40 @@ fn seen_down(
     out
 }
 
-fn choice(c: &Scene<'_>) -> Vec<Eligible> {
+fn choice(cx: &AttemptContext<'_>) -> Vec<Eligible> {
     let of = |e: &Event| {
         let SentinelThought::Choice { group, replicas } = thought(e)? else { return None };
-        (e.host == c.by && **group == *c.group).then(|| replicas.clone())
+        (e.host == cx.by && **group == *cx.group).then(|| replicas.clone())
     };
-    let mut all = c.s.between(c.began, c.ended).find_map(|(_, e)| of(e)).unwrap_or_default();
-    all.sort_by_key(|r| (Some(r.at) != c.promoted, r.unfit.is_some()));
+    let mut all = cx.story.between(cx.began, cx.ended).find_map(|(_, e)| of(e)).unwrap_or_default();
+    all.sort_by_key(|r| (Some(r.at) != cx.promoted, r.unfit.is_some()));
     all
 }
 
 /// Returns the number of sentinels that the candidate knows, including itself, and the number of
 /// votes that it needs.
-pub(super) fn candidate(c: &Scene<'_>) -> Option<(u32, u32)> {
-    c.s.events(c.began, c.began).find_map(|e| {
+pub(super) fn candidate(cx: &AttemptContext<'_>) -> Option<(u32, u32)> {
+    cx.story.events(cx.began, cx.began).find_map(|e| {
         let SentinelThought::Candidate { epoch, voters, needed, .. } = thought(e)? else {
             return None;
         };
-        (e.host == c.by && *epoch == c.epoch).then_some((*voters, *needed))
+        (e.host == cx.by && *epoch == cx.epoch).then_some((*voters, *needed))
     })
 }
 
 /// Returns the number of sentinels that the candidate knows, including itself.
-pub(super) fn known(c: &Scene<'_>, votes: &[Vote]) -> usize {
-    candidate(c).map_or(votes.len(), |(voters, _)| voters as usize)
+pub(super) fn known(cx: &AttemptContext<'_>, votes: &[Vote]) -> usize {
+    candidate(cx).map_or(votes.len(), |(voters, _)| voters as usize)
 }
 
 /// Returns how long the master had reported itself as a replica, in ms. `None` if the sentinel
 /// considered the master down for another reason.
-pub(super) fn says_replica(c: &Scene<'_>, by: HostId) -> Option<i64> {
+pub(super) fn says_replica(cx: &AttemptContext<'_>, by: HostId) -> Option<i64> {
     let of = |e: &Event| {
         let SentinelThought::Down { about, for_ms, why, .. } = thought(e)? else { return None };
-        let is_it = e.host == by && about.kind == Watched::Master && about.at == c.master;
-        is_it.then_some((*why == DownWhy::SaysReplica).then_some(*for_ms))
+        let is_it = e.host == by && about.kind == Watched::Master && about.at == cx.master;
+        is_it.then_some((*why, *for_ms))
     };
-    c.s.between(SimTime::ZERO, c.began).rev().find_map(|(_, e)| of(e)).flatten()
+    let (why, for_ms) = cx.story.between(SimTime::ZERO, cx.began).rev().find_map(|(_, e)| of(e))?;
+    (why == DownWhy::SaysReplica).then_some(for_ms)
 }

@@ -1,7 +1,7 @@
 //! The timers that run during an attempt, with their start, end and effect.
 
 use super::Clock;
-use super::attempt::{Scene, called, event, thought};
+use super::attempt::{AttemptContext, called, event, thought};
 use crate::base::{Dur, SimTime, tr};
 use crate::trace::sentinel::{Kind, Place, Watched};
 use crate::trace::thought::{DownWhy, SentinelThought};
@@ -12,10 +12,10 @@ use crate::trace::{Event, FactId, HostId};
 /// redis: sentinelFailoverReconfNextSlave, sentinelCheckTiltCondition @7.0.15
 const RECONF_TIMEOUT: Dur = Dur::secs(10);
 /// Duration of TILT mode.
-const TILT: Dur = Dur::secs(30);
+const TILT_PERIOD: Dur = Dur::secs(30);
 /// Once a replica has reported itself as a master for this long (4 x SENTINEL_PUBLISH_PERIOD), a
 /// sentinel demotes it.
-const CONVERT: Dur = Dur::secs(8);
+const DEMOTION_DELAY: Dur = Dur::secs(8);
 
 fn ms(n: i64) -> Dur {
     Dur::ms(n.max(0) as u64)
@@ -30,35 +30,35 @@ fn clock(host: HostId, name: &'static str, [from, due, ended]: [SimTime; 3], wha
 }
 
 /// Returns all timers, ordered by start time.
-pub(super) fn clocks(c: &Scene<'_>) -> Vec<Clock> {
+pub(super) fn clocks(cx: &AttemptContext<'_>) -> Vec<Clock> {
     let mut out = Vec::new();
-    silences(c, &mut out);
-    elections(c, &mut out);
-    own_steps(c, &mut out);
-    others(c, &mut out);
+    silences(cx, &mut out);
+    elections(cx, &mut out);
+    own_steps(cx, &mut out);
+    others(cx, &mut out);
     out.sort_by_key(|k| (k.from, k.host, k.name));
     out
 }
 
 /// Returns the events from the trigger to the end of the attempt.
-fn window<'a>(c: &Scene<'a>) -> impl Iterator<Item = (FactId, &'a Event)> + use<'a> {
-    c.s.between(c.injected_at.min(c.began), c.ended)
+fn window<'a>(cx: &AttemptContext<'a>) -> impl Iterator<Item = (FactId, &'a Event)> + use<'a> {
+    cx.story.between(cx.injected_at.min(cx.began), cx.ended)
 }
 
 /// Adds the `down-after-milliseconds` timers of the master and of other silent instances.
-fn silences(c: &Scene<'_>, out: &mut Vec<Clock>) {
-    for (_, e) in window(c) {
+fn silences(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
+    for (_, e) in window(cx) {
         let Some(SentinelThought::Down { about, for_ms, limit_ms, why: DownWhy::Silent }) =
             thought(e)
         else {
             continue;
         };
-        if *about.group != *c.group {
+        if *about.group != *cx.group {
             continue;
         }
         let who = match about.kind {
             Watched::Sentinel => tr!("another sentinel", "另一个哨兵"),
-            _ => called(c.s, about.at),
+            _ => called(cx.story, about.at),
         };
         let from = before(e.at, ms(*for_ms));
         let what = tr!(
@@ -75,15 +75,15 @@ fn silences(c: &Scene<'_>, out: &mut Vec<Clock>) {
 }
 
 /// Adds the election timeout and the delay before the next attempt.
-fn elections(c: &Scene<'_>, out: &mut Vec<Clock>) {
-    for (_, e) in window(c) {
+fn elections(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
+    for (_, e) in window(cx) {
         match thought(e) {
             Some(SentinelThought::Candidate { group, start_in_ms, election_ms, epoch, .. })
-                if **group == *c.group =>
+                if **group == *cx.group =>
             {
                 let from = e.at + ms(*start_in_ms);
                 let over = first(
-                    c,
+                    cx,
                     e.host,
                     e.at,
                     &[Kind::Elected, Kind::AbortNotElected, Kind::ConfigUpdate],
@@ -99,21 +99,21 @@ fn elections(c: &Scene<'_>, out: &mut Vec<Clock>) {
                 out.push(clock(
                     e.host,
                     "election-timeout",
-                    [e.at, due, over.unwrap_or(c.ended)],
+                    [e.at, due, over.unwrap_or(cx.ended)],
                     &what,
                 ));
-                let due = from + ms(2 * failover_timeout(c, e.host));
+                let due = from + ms(2 * failover_timeout(cx, e.host));
                 let ended =
-                    first(c, e.host, e.at, &[Kind::Switch]).unwrap_or(due.min(c.ended.max(from)));
+                    first(cx, e.host, e.at, &[Kind::Switch]).unwrap_or(due.min(cx.ended.max(from)));
                 let what = tr!(
                     "blocks the next attempt, and is cleared when the master changes",
                     "阻止下一次尝试，主节点变更后清除"
                 );
                 out.push(clock(e.host, "2 x failover-timeout", [from, due, ended], &what));
             }
-            Some(SentinelThought::HoldsBack { group, ms: wait }) if **group == *c.group => {
+            Some(SentinelThought::HoldsBack { group, ms: wait }) if **group == *cx.group => {
                 let due = e.at + ms(*wait);
-                let ended = first(c, e.host, e.at, &[Kind::Switch]).unwrap_or(due.min(c.ended));
+                let ended = first(cx, e.host, e.at, &[Kind::Switch]).unwrap_or(due.min(cx.ended));
                 let what = tr!(
                     "having voted, a sentinel cannot start a failover until this timer expires",
                     "投过票的哨兵要等它到期才能发起故障转移"
@@ -126,98 +126,116 @@ fn elections(c: &Scene<'_>, out: &mut Vec<Clock>) {
 }
 
 /// Adds the timeouts that the leader applies to each step of its failover.
-fn own_steps(c: &Scene<'_>, out: &mut Vec<Clock>) {
-    let limit = ms(failover_timeout(c, c.by));
+fn own_steps(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
+    let limit = ms(failover_timeout(cx, cx.by));
     let mut put = |from: Option<SimTime>, ended: Option<SimTime>, what: &str| {
-        let times = from.map(|from| [from, from + limit, ended.unwrap_or(c.ended)]);
-        out.extend(times.map(|times| clock(c.by, "failover-timeout", times, what)));
+        if let Some(from) = from {
+            let times = [from, from + limit, ended.unwrap_or(cx.ended)];
+            out.push(clock(cx.by, "failover-timeout", times, what));
+        }
     };
-    let promoted = c.step(Kind::Promoted);
-    let over = promoted.or(c.step(Kind::AbortSlaveTimeout));
+    let promoted = cx.step(Kind::Promoted);
+    let over = promoted.or(cx.step(Kind::AbortSlaveTimeout));
     put(
-        c.step(Kind::WaitPromotion),
+        cx.step(Kind::WaitPromotion),
         over,
         &tr!("the promotion must show in INFO by then", "在此之前，INFO 必须表明提升已完成"),
     );
     put(
         promoted,
-        c.step(Kind::End),
+        cx.step(Kind::End),
         &tr!(
             "after it the other replicas are told without waiting",
             "到期后不再等待，直接通知其余从节点"
         ),
     );
-    for (_, e) in c.s.between(c.began, c.ended).filter(|(_, e)| e.host == c.by) {
-        let Some(x) = event(e).filter(|x| x.event == Kind::ReconfSent) else { continue };
-        let Some(at) = x.about.as_ref().map(|a| a.at) else { continue };
+    for (_, e) in cx.story.between(cx.began, cx.ended).filter(|(_, e)| e.host == cx.by) {
+        let Some(logged) = event(e).filter(|logged| logged.event == Kind::ReconfSent) else {
+            continue;
+        };
+        let Some(at) = logged.about.as_ref().map(|a| a.at) else { continue };
         let ended =
-            next(c, c.by, e.at, at, &[Kind::ReconfInprog, Kind::ReconfDone, Kind::ReconfTimeout]);
+            next(cx, cx.by, e.at, at, &[Kind::ReconfInprog, Kind::ReconfDone, Kind::ReconfTimeout]);
         let what = tr!(
             "{} must say that it follows the new master",
             "{} 必须表明自己已跟随新的主节点",
-            called(c.s, at)
+            called(cx.story, at)
         );
-        out.push(clock(c.by, "slave-reconf-timeout", [e.at, e.at + RECONF_TIMEOUT, ended], &what));
+        out.push(clock(cx.by, "slave-reconf-timeout", [e.at, e.at + RECONF_TIMEOUT, ended], &what));
     }
 }
 
 /// Adds the TILT timer, and the delay before a sentinel reconfigures a replica that claims to be a
 /// master.
-fn others(c: &Scene<'_>, out: &mut Vec<Clock>) {
-    let from = before(c.injected_at, TILT);
-    for (_, e) in c.s.between(from, c.ended) {
-        let Some(x) = event(e) else { continue };
-        if x.event == Kind::Tilt {
-            let ended = first(c, e.host, e.at, &[Kind::TiltOver]).unwrap_or(c.ended);
+fn others(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
+    let from = before(cx.injected_at, TILT_PERIOD);
+    for (_, e) in cx.story.between(from, cx.ended) {
+        let Some(logged) = event(e) else { continue };
+        if logged.event == Kind::Tilt {
+            let ended = first(cx, e.host, e.at, &[Kind::TiltOver]).unwrap_or(cx.ended);
             out.push(clock(
                 e.host,
                 "tilt-period",
-                [e.at, e.at + TILT, ended],
+                [e.at, e.at + TILT_PERIOD, ended],
                 &tr!("it watches and does not act", "只观察，不采取行动"),
             ));
         }
         let Some(about) =
-            x.about.as_ref().filter(|a| *a.group == *c.group && a.kind == Watched::Slave)
+            logged.about.as_ref().filter(|a| *a.group == *cx.group && a.kind == Watched::Slave)
         else {
             continue;
         };
-        if x.event == Kind::RoleUnexpected && Some(about.at) != c.promoted && e.at >= c.injected_at
+        if logged.event == Kind::RoleUnexpected
+            && Some(about.at) != cx.promoted
+            && e.at >= cx.injected_at
         {
             let ended =
-                next(c, e.host, e.at, about.at, &[Kind::ConvertToSlave, Kind::RoleAsExpected]);
-            let who = called(c.s, about.at);
+                next(cx, e.host, e.at, about.at, &[Kind::ConvertToSlave, Kind::RoleAsExpected]);
+            let who = called(cx.story, about.at);
             let what = tr!(
                 "{who} says it is a master: it is made a replica at the first INFO after this time",
                 "{who} 自称主节点：到期后的第一次 INFO 会让它被改为从节点"
             );
-            out.push(clock(e.host, "4 x publish-period", [e.at, e.at + CONVERT, ended], &what));
+            out.push(clock(
+                e.host,
+                "4 x publish-period",
+                [e.at, e.at + DEMOTION_DELAY, ended],
+                &what,
+            ));
         }
     }
 }
 
 /// Returns when the sentinel next recorded an event of one of these kinds about the node at `at`,
 /// or else the end of the attempt.
-fn next(c: &Scene<'_>, host: HostId, from: SimTime, at: Place, kinds: &[Kind]) -> SimTime {
+fn next(
+    cx: &AttemptContext<'_>,
+    host: HostId,
+    from: SimTime,
+    at: Place,
+    kinds: &[Kind],
+) -> SimTime {
     let about = |e: &Event| Some(event(e).filter(|x| kinds.contains(&x.event))?.about.as_ref()?.at);
-    c.s.events(from, c.ended)
+    cx.story
+        .events(from, cx.ended)
         .find(|e| e.host == host && about(e) == Some(at))
-        .map_or(c.ended, |e| e.at)
+        .map_or(cx.ended, |e| e.at)
 }
 
 /// Returns when the sentinel first recorded an event of one of these kinds, at `from` or later.
 /// Events about other groups are ignored.
-fn first(c: &Scene<'_>, host: HostId, from: SimTime, kinds: &[Kind]) -> Option<SimTime> {
+fn first(cx: &AttemptContext<'_>, host: HostId, from: SimTime, kinds: &[Kind]) -> Option<SimTime> {
     let is = |e: &Event| {
-        let of = |g: Option<&str>| g.is_none_or(|g| g == c.group);
+        let of = |g: Option<&str>| g.is_none_or(|g| g == cx.group);
         e.host == host && event(e).is_some_and(|x| kinds.contains(&x.event) && of(x.group()))
     };
-    c.s.between(from, c.s.end()).find(|(_, e)| is(e)).map(|(_, e)| e.at)
+    cx.story.between(from, cx.story.end()).find(|(_, e)| is(e)).map(|(_, e)| e.at)
 }
 
 /// Returns the sentinel's `failover-timeout` in ms.
-fn failover_timeout(c: &Scene<'_>, h: HostId) -> i64 {
-    let node = c.s.plan.nodes.get(h.0 as usize);
+fn failover_timeout(cx: &AttemptContext<'_>, host: HostId) -> i64 {
+    let node = cx.story.plan.nodes.get(host.0 as usize);
     let masters =
         node.and_then(|n| n.sentinel.as_ref()).map(|s| s.masters.as_slice()).unwrap_or_default();
-    masters.iter().find(|m| m.name == c.group).map_or(180_000, |m| m.failover_timeout_ms)
+    masters.iter().find(|m| m.name == cx.group).map_or(180_000, |m| m.failover_timeout_ms)
 }

@@ -3,7 +3,7 @@
 use super::attempt::event;
 use crate::base::{Id as _, Lang, address, localized};
 use crate::explain::summary::{Lost, stopped_at};
-use crate::explain::watch::{Heir, LostName, Other, Sentinel, Watch};
+use crate::explain::watch::{KnownReplica, MonitoredMaster, Peer, Sentinel, UnresolvedName};
 use crate::params::{MonitorConf, SentinelConf};
 use crate::redis::Addr;
 use crate::redis::sentinel::state::flag::{FORCE_FAILOVER, S_DOWN};
@@ -12,7 +12,7 @@ use crate::world::World;
 
 /// Which obstacles to a failover to take into account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum When {
+pub(super) enum Horizon {
     /// All current obstacles, including transient ones such as TILT, a stale INFO reply or a broken
     /// connection.
     Now,
@@ -22,27 +22,32 @@ pub(super) enum When {
 
 /// Returns what the sentinels know about each master that they monitor or initially monitored. If a
 /// sentinel is down, its configuration file is used instead.
-pub(super) fn watches(w: &World, when: When) -> Vec<Watch> {
-    let mut out: Vec<Watch> = Vec::new();
-    for h in w.node_hosts() {
-        let Some(given) = &w.plan.nodes[h.index()].sentinel else { continue };
-        let disk = &w.hosts[h].disk;
-        let conf = match w.sentinel(h) {
+pub(super) fn watches(w: &World, when: Horizon) -> Vec<MonitoredMaster> {
+    let mut out: Vec<MonitoredMaster> = Vec::new();
+    for host in w.node_hosts() {
+        let Some(given) = &w.plan.nodes[host.index()].sentinel else { continue };
+        let disk = &w.hosts[host].disk;
+        let conf = match w.sentinel(host) {
             Some(s) => s.saved(),
             None => (**disk.sentinel_conf.as_ref().unwrap_or(given)).clone(),
         };
-        let known = conf.masters.iter().map(|m| (m, true));
+        let known = conf.masters.iter().map(|monitor| (monitor, true));
         // Also list masters that this sentinel no longer monitors, but do not count it as one of
         // their sentinels.
-        let removed =
-            given.masters.iter().filter(|m| conf.masters.iter().all(|own| own.name != m.name));
-        for (m, is_known) in known.chain(removed.map(|m| (m, false))) {
-            let at = out.iter().position(|watch| watch.group == m.name).unwrap_or(out.len());
+        let removed = given
+            .masters
+            .iter()
+            .filter(|monitor| conf.masters.iter().all(|own| own.name != monitor.name));
+        for (monitor, is_known) in known.chain(removed.map(|monitor| (monitor, false))) {
+            let at = out.iter().position(|watch| watch.group == monitor.name).unwrap_or(out.len());
             if at == out.len() {
-                out.push(Watch::new(&m.name, &called(w, &m.host, m.port)));
+                out.push(MonitoredMaster::new(
+                    &monitor.name,
+                    &called(w, &monitor.host, monitor.port),
+                ));
             }
             if is_known {
-                out[at].sentinels.push(sentinel(w, h, &conf, m, when));
+                out[at].sentinels.push(sentinel(w, host, &conf, monitor, when));
             }
         }
     }
@@ -62,18 +67,24 @@ pub(super) fn watches(w: &World, when: When) -> Vec<Watch> {
             let name = address::name(s.master(s.group(&watch.group)?).host)?;
             let lookup = w.names.lost_lookup(&name)?;
             let is_recognised = w.hosts[h].rules.sentinel.names_again;
-            Some(LostName { name: name.to_string(), lookup, is_recognised })
+            Some(UnresolvedName { name: name.to_string(), lookup, is_recognised })
         });
     }
     out.sort_by(|a, b| a.group.cmp(&b.group));
     out
 }
 
-fn sentinel(w: &World, h: HostId, conf: &SentinelConf, m: &MonitorConf, when: When) -> Sentinel {
-    let name = w.names.host_name(h).to_string();
-    let running = w.sentinel(h).and_then(|s| Some((s, s.group(&m.name)?)));
-    let now = w.hosts[h].clock.read(w.now()).ms() as i64;
-    let master = w.host_at(Addr { ip: address::host(&m.host), port: m.port });
+fn sentinel(
+    w: &World,
+    sentinel_host: HostId,
+    conf: &SentinelConf,
+    monitor: &MonitorConf,
+    when: Horizon,
+) -> Sentinel {
+    let name = w.names.host_name(sentinel_host).to_string();
+    let running = w.sentinel(sentinel_host).and_then(|s| Some((s, s.group(&monitor.name)?)));
+    let now = w.hosts[sentinel_host].clock.read(w.now()).ms() as i64;
+    let master = w.host_at(Addr { ip: address::host(&monitor.host), port: monitor.port });
     let heir = |(host, port): &(String, u16)| {
         let node = w.host_at(Addr { ip: address::host(host), port: *port });
         // While a replica is cut off from its master, its data only gets older.
@@ -82,7 +93,7 @@ fn sentinel(w: &World, h: HostId, conf: &SentinelConf, m: &MonitorConf, when: Wh
             let is = |x: &&_| s.announced(**x) == Addr { ip: address::host(host), port: *port };
             Some((s, g, *s.groups[g].replicas.iter().find(is)?))
         });
-        let judge = if when == When::Now || is_cut_off { known } else { None };
+        let judge = if when == Horizon::Now || is_cut_off { known } else { None };
         let unfit = judge.and_then(|(s, g, replica)| s.unfit(g, replica, now));
         let priority = node.map(|h| {
             w.server(h).map_or(&w.plan.nodes[h.index()].conf, |s| &s.conf).replica_priority
@@ -93,31 +104,36 @@ fn sentinel(w: &World, h: HostId, conf: &SentinelConf, m: &MonitorConf, when: Wh
             Some(0) => Some(Unfit::PriorityZero.text()),
             Some(_) => None,
         };
-        Heir { name: called(w, host, *port), why_not }
+        KnownReplica { name: called(w, host, *port), why_not }
     };
-    let is_reset = |x: &SentinelEvent| x.event == Kind::Reset && x.group() == Some(&*m.name);
-    let reset = w.trace.events.iter().rev().find(|e| e.host == h && event(e).is_some_and(is_reset));
-    let other = |(host, port, id): &(String, u16, String)| Other {
+    let is_reset = |x: &SentinelEvent| x.event == Kind::Reset && x.group() == Some(&*monitor.name);
+    let reset = w
+        .trace
+        .events
+        .iter()
+        .rev()
+        .find(|e| e.host == sentinel_host && event(e).is_some_and(is_reset));
+    let other = |(host, port, id): &(String, u16, String)| Peer {
         id: id.clone(),
         at: format!("{host}:{port}"),
     };
     // Late in a failover, `m` already names the promoted replica, while the flags are still those
     // of the old master.
     let has_flag = |flag: u16| {
-        let at = Addr { ip: address::host(&m.host), port: m.port };
+        let at = Addr { ip: address::host(&monitor.host), port: monitor.port };
         running.is_some_and(|(s, g)| s.master(g).is(flag) && s.announced(s.groups[g].me) == at)
     };
     Sentinel {
         myid: conf.myid.clone().unwrap_or_else(|| name.clone()),
         name,
-        master: called(w, &m.host, m.port),
-        config_epoch: m.config_epoch,
-        quorum: usize::try_from(m.quorum).unwrap_or(usize::MAX),
-        others: m.sentinels.iter().map(other).collect(),
-        replicas: m.replicas.iter().map(heir).collect(),
+        master: called(w, &monitor.host, monitor.port),
+        config_epoch: monitor.config_epoch,
+        quorum: usize::try_from(monitor.quorum).unwrap_or(usize::MAX),
+        others: monitor.sentinels.iter().map(other).collect(),
+        replicas: monitor.replicas.iter().map(heir).collect(),
         sees_down: has_flag(S_DOWN),
         is_forcing: has_flag(FORCE_FAILOVER),
-        tilt: when == When::Now && running.is_some_and(|(s, _)| s.tilt),
+        tilt: when == Horizon::Now && running.is_some_and(|(s, _)| s.tilt),
         reset_at: reset.map(|e| w.since_formed(e.at)),
     }
 }
@@ -143,7 +159,7 @@ pub(super) fn reaches(w: &World, a: &str, b: &str) -> bool {
 pub(crate) fn lost_masters(w: &World) -> Vec<Lost> {
     let reaches = |a: &str, b: &str| reaches(w, a, b);
     let mut all = Vec::new();
-    for watch in watches(w, When::Now).iter().filter(|watch| watch.is_down) {
+    for watch in watches(w, Horizon::Now).iter().filter(|watch| watch.is_down) {
         let is_forced = watch.sentinels.iter().any(|s| s.is_forcing && reaches(&s.name, &s.name));
         let causes = if is_forced { Vec::new() } else { watch.obstacles(&reaches) };
         let since = w.host(&watch.master).and_then(|host| stopped_at(w, host));

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 
 use super::Vote;
 use super::attempt::{
-    Scene, called, candidate, epoch_of, event, is_down, known, node_at, says_replica, thought,
+    AttemptContext, called, candidate, epoch_of, event, is_down, known, node_at, says_replica,
+    thought,
 };
 use crate::base::{Dur, SimTime, listed, tr};
 use crate::explain::story::stops;
@@ -14,36 +15,41 @@ use crate::trace::{Event, Fact, HostId, thought::SentinelThought};
 
 /// Events less than this far apart count as simultaneous. For example, if two sentinels start
 /// attempts within this time, neither knew of the other's attempt.
-const NEARLY: Dur = Dur::ms(200);
+const SIMULTANEOUS: Dur = Dur::ms(200);
 /// How long another sentinel's reply remains valid. redis:
 /// sentinelAskMasterStateToOtherSentinels @7.0.15
-const REMEMBERED: Dur = Dur::secs(5);
+const REPLY_VALIDITY: Dur = Dur::secs(5);
 
 /// Returns a sentence for each unusual circumstance.
-pub(super) fn mechanisms(c: &Scene<'_>, votes: &[Vote], master: Option<HostId>) -> Vec<String> {
-    let all = [needless(c, master), rivals(c), too_few(c, votes), tilted(c), hangs(c), loading(c)];
+pub(super) fn mechanisms(
+    cx: &AttemptContext<'_>,
+    votes: &[Vote],
+    master: Option<HostId>,
+) -> Vec<String> {
+    let all =
+        [needless(cx, master), rivals(cx), too_few(cx, votes), tilted(cx), hangs(cx), loading(cx)];
     all.into_iter().flatten().collect()
 }
 
 /// Returns the sentences about what did harm. Rivals do none if one of them is elected.
-pub(super) fn harmful(c: &Scene<'_>, mechanisms: &[String]) -> Vec<String> {
-    let harmless = leader(c).and_then(|_| rivals(c));
+pub(super) fn harmful(cx: &AttemptContext<'_>, mechanisms: &[String]) -> Vec<String> {
+    let harmless = leader(cx).and_then(|_| rivals(cx));
     let others = mechanisms.iter().filter(|sentence| Some(*sentence) != harmless.as_ref());
-    others.cloned().chain(left_tilt(c)).collect()
+    others.cloned().chain(left_tilt(cx)).collect()
 }
 
 /// Returns the sentinel that was elected while the attempt or one of its rivals was under way.
-fn leader(c: &Scene<'_>) -> Option<HostId> {
-    let from = SimTime(c.began.0.saturating_sub(NEARLY.0));
-    c.s.events(from, c.ended).find(|e| c.event(e, Kind::Elected).is_some()).map(|e| e.host)
+fn leader(cx: &AttemptContext<'_>) -> Option<HostId> {
+    let from = SimTime(cx.began.0.saturating_sub(SIMULTANEOUS.0));
+    cx.story.events(from, cx.ended).find(|e| cx.event(e, Kind::Elected).is_some()).map(|e| e.host)
 }
 
 /// Names the sentinels that left TILT mode between the first suspicion and the attempt.
-fn left_tilt(c: &Scene<'_>) -> Option<String> {
-    let &(_, suspected, _) = c.seen_down.first()?;
+fn left_tilt(cx: &AttemptContext<'_>) -> Option<String> {
+    let &(_, suspected, _) = cx.seen_down.first()?;
     let leaves = |e: &&Event| event(e).is_some_and(|x| x.event == Kind::TiltOver);
     let names: BTreeSet<String> =
-        c.s.events(suspected, c.began).filter(leaves).map(|e| c.name(e.host)).collect();
+        cx.story.events(suspected, cx.began).filter(leaves).map(|e| cx.name(e.host)).collect();
     let names = listed(&Vec::from_iter(names));
     (!names.is_empty()).then(|| {
         tr!(
@@ -55,21 +61,21 @@ fn left_tilt(c: &Scene<'_>) -> Option<String> {
 
 /// Explains why sentinels replaced a master that was running and reachable. Returns `None` if the
 /// master was down or unreachable.
-fn needless(c: &Scene<'_>, master: Option<HostId>) -> Option<String> {
+fn needless(cx: &AttemptContext<'_>, master: Option<HostId>) -> Option<String> {
     let host = master?;
-    let by = c.name(c.by);
-    let &(_, at, silent) = c.seen_down.iter().find(|d| d.0 == c.by)?;
-    if is_down(c.s, host, at) {
+    let by = cx.name(cx.by);
+    let &(_, at, silent) = cx.seen_down.iter().find(|d| d.0 == cx.by)?;
+    if is_down(cx.story, host, at) {
         return None;
     }
-    let name = called(c.s, c.master);
-    if says_replica(c, c.by).is_some() {
+    let name = called(cx.story, cx.master);
+    if says_replica(cx, cx.by).is_some() {
         return Some(tr!(
             "{name} is running, but it is a replica. A master that reports to be a replica for \
              longer than down-after-milliseconds + 2 x 10 s is seen as down. {}",
             "{name} 在运行，但它是从节点。\
              主节点自称从节点的时间超过 down-after-milliseconds + 2 × 10 s，就会被判定下线。{}",
-            demoted(c, host, at)
+            demoted(cx, host, at)
         ));
     }
     let silent = Dur::ms(silent.max(0) as u64);
@@ -79,10 +85,11 @@ fn needless(c: &Scene<'_>, master: Option<HostId>) -> Option<String> {
     )];
     // Find the sentinel's last master switch, which shows how long it had regarded this node as the
     // master.
-    let taken =
-        c.s.events(SimTime::ZERO, at)
-            .rfind(|e| e.host == c.by && c.event(e, Kind::Switch).is_some());
-    sentences.push(match taken.map(|e| at.since(e.at)).filter(|ago| *ago < silent + NEARLY) {
+    let taken = cx
+        .story
+        .events(SimTime::ZERO, at)
+        .rfind(|e| e.host == cx.by && cx.event(e, Kind::Switch).is_some());
+    sentences.push(match taken.map(|e| at.since(e.at)).filter(|ago| *ago < silent + SIMULTANEOUS) {
         Some(ago) => tr!(
             "{by} had not heard from {name} since it switched to it {} earlier, because a sentinel \
              reconnects at most once per second.",
@@ -95,30 +102,30 @@ fn needless(c: &Scene<'_>, master: Option<HostId>) -> Option<String> {
             silent.rounded()
         ),
     });
-    let opinions = c.s.events(at, c.began).find_map(|e| match thought(e)? {
-        SentinelThought::Opinions { group, yes } if e.host == c.by && **group == *c.group => {
+    let opinions = cx.story.events(at, cx.began).find_map(|e| match thought(e)? {
+        SentinelThought::Opinions { group, yes } if e.host == cx.by && **group == *cx.group => {
             Some(yes)
         }
         _ => None,
     });
-    let old = opinions.into_iter().flatten().filter(|o| o.about != c.master);
-    let old: Vec<String> = old.map(|o| c.s.sentinel_name(&o.of)).collect();
+    let old = opinions.into_iter().flatten().filter(|o| o.about != cx.master);
+    let old: Vec<String> = old.map(|o| cx.story.sentinel_name(&o.of)).collect();
     if !old.is_empty() {
         sentences.push(tr!(
             "The quorum was reached with answers about the old master from {}, which stay valid \
              for {}.",
             "凑够 quorum 靠的是 {} 此前关于旧主节点的答复，这些答复在 {} 内一直有效。",
             listed(&old),
-            REMEMBERED.rounded()
+            REPLY_VALIDITY.rounded()
         ));
     }
     Some(sentences.join(&tr!(" ", "")))
 }
 
 /// Explains which sentinel or command demoted a monitored master to a replica.
-fn demoted(c: &Scene<'_>, host: HostId, until: SimTime) -> String {
-    let name = c.name(host);
-    let before = |t: SimTime| c.s.events(SimTime::ZERO, t).rev();
+fn demoted(cx: &AttemptContext<'_>, host: HostId, until: SimTime) -> String {
+    let name = cx.name(host);
+    let before = |t: SimTime| cx.story.events(SimTime::ZERO, t).rev();
     let told = before(until).find_map(|e| match e.fact {
         Fact::ReplicaofEnabled { ip, port, .. } if e.host == host => {
             Some((e.at, Place { ip, port }))
@@ -131,24 +138,24 @@ fn demoted(c: &Scene<'_>, host: HostId, until: SimTime) -> String {
             "{name} 从一开始就是从节点：`sentinel monitor` 应当指向它的主节点。"
         );
     };
-    let new = called(c.s, to);
-    let when = told_at.since(c.s.trace.time_zero()).rounded();
+    let new = called(cx.story, to);
+    let when = told_at.since(cx.story.trace.time_zero()).rounded();
     // A sentinel that turns a node into a replica records one of these events at the same time.
     let kinds =
         [Kind::ConvertToSlave, Kind::FixSlaveConfig, Kind::ReconfSent, Kind::ReconfSentBestEffort];
     let of_node = |e: &&Event| {
         let of = event(e).filter(|x| kinds.contains(&x.event)).and_then(|x| x.about.as_ref());
-        of.is_some_and(|about| node_at(c.s, about.at) == Some(host))
+        of.is_some_and(|about| node_at(cx.story, about.at) == Some(host))
     };
-    let by = before(told_at).take_while(|e| told_at.since(e.at) < NEARLY).find(of_node);
+    let by = before(told_at).take_while(|e| told_at.since(e.at) < SIMULTANEOUS).find(of_node);
     let mut text = match by {
         None => tr!(
             "A command made {name} a replica of {new} at {when}.",
             "在 {when} 时，一条命令把 {name} 改成了 {new} 的从节点。"
         ),
         Some(e) => {
-            let by = c.name(e.host);
-            let why = match led(c, e.host, told_at, to) {
+            let by = cx.name(e.host);
+            let why = match led(cx, e.host, told_at, to) {
                 Some(epoch) => {
                     tr!(
                         "its own failover, in epoch {epoch}, had made {new} the master",
@@ -163,15 +170,20 @@ fn demoted(c: &Scene<'_>, host: HostId, until: SimTime) -> String {
             )
         }
     };
-    let role =
-        before(told_at).filter(|e| node_at(c.s, to) == Some(e.host)).find_map(|e| match e.fact {
-            Fact::ReplicaofEnabled { ip, port, .. } => Some(node_at(c.s, Place { ip, port })),
+    let role = before(told_at).filter(|e| node_at(cx.story, to) == Some(e.host)).find_map(|e| {
+        match e.fact {
+            Fact::ReplicaofEnabled { ip, port, .. } => Some(node_at(cx.story, Place { ip, port })),
             Fact::MasterModeEnabled { .. } => Some(None),
             _ => None,
-        });
-    let next =
-        c.s.events(told_at, c.s.end()).find(|e| matches!(e.fact, Fact::MasterModeEnabled { .. }));
-    if let Some(next) = next.filter(|_| role == Some(Some(host))) {
+        }
+    });
+    let next = cx
+        .story
+        .events(told_at, cx.story.end())
+        .find(|e| matches!(e.fact, Fact::MasterModeEnabled { .. }));
+    if let Some(next) = next
+        && role == Some(Some(host))
+    {
         let gap = next.at.since(told_at).rounded();
         text += &tr!(
             " {new} already followed {name}, so there was no master for {gap}.",
@@ -183,46 +195,54 @@ fn demoted(c: &Scene<'_>, host: HostId, until: SimTime) -> String {
 
 /// Returns the epoch of the sentinel's last failover before `until`, provided that failover
 /// promoted the node at `to`.
-fn led(c: &Scene<'_>, by: HostId, until: SimTime, to: Place) -> Option<u64> {
-    let mut own = c.s.events(SimTime::ZERO, until).rev().filter(|e| e.host == by).filter_map(event);
+fn led(cx: &AttemptContext<'_>, by: HostId, until: SimTime, to: Place) -> Option<u64> {
+    let mut own =
+        cx.story.events(SimTime::ZERO, until).rev().filter(|e| e.host == by).filter_map(event);
     let promoted = own.find(|x| x.event == Kind::Promoted)?.about.as_ref()?.at;
-    own.skip_while(|x| x.event != Kind::TryFailover).find_map(epoch_of).filter(|_| promoted == to)
+    if promoted != to {
+        return None;
+    }
+    own.skip_while(|x| x.event != Kind::TryFailover).find_map(epoch_of)
 }
 
 /// Explains a failed promotion of a replica that was still loading its data. Returns `None` if that
 /// did not happen.
-fn loading(c: &Scene<'_>) -> Option<String> {
-    let sent = c.step(Kind::WaitPromotion).filter(|_| c.step(Kind::Promoted).is_none())?;
-    let host = node_at(c.s, c.promoted?)?;
+fn loading(cx: &AttemptContext<'_>) -> Option<String> {
+    if cx.step(Kind::Promoted).is_some() {
+        return None;
+    }
+    let sent = cx.step(Kind::WaitPromotion)?;
+    let host = node_at(cx.story, cx.promoted?)?;
     let starts =
         |e: &&Event| e.host == host && matches!(e.fact, Fact::Started { .. } | Fact::Ready { .. });
-    let last = c.s.events(SimTime::ZERO, sent).rfind(starts)?;
+    let last = cx.story.events(SimTime::ZERO, sent).rfind(starts)?;
     matches!(last.fact, Fact::Started { .. }).then(|| {
         tr!(
             "{} was loading its dump and answered LOADING to REPLICAOF NO ONE, so it stayed a \
              replica.",
             "{} 正在加载快照，对 REPLICAOF NO ONE 回复了 LOADING，所以仍是从节点。",
-            c.name(host)
+            cx.name(host)
         )
     })
 }
 
 /// Describes any other sentinels that attempted a failover of the same master at almost the same
 /// time.
-fn rivals(c: &Scene<'_>) -> Option<String> {
-    let from = SimTime(c.began.0.saturating_sub(NEARLY.0));
-    let is_attempt = |e: &&Event| c.event(e, Kind::TryFailover).is_some();
-    let attempts: Vec<&Event> = c.s.events(from, c.began + NEARLY).filter(is_attempt).collect();
+fn rivals(cx: &AttemptContext<'_>) -> Option<String> {
+    let from = SimTime(cx.began.0.saturating_sub(SIMULTANEOUS.0));
+    let is_attempt = |e: &&Event| cx.event(e, Kind::TryFailover).is_some();
+    let attempts: Vec<&Event> =
+        cx.story.events(from, cx.began + SIMULTANEOUS).filter(is_attempt).collect();
     let [first, .., last] = attempts[..] else { return None };
     let apart = last.at.since(first.at).rounded();
-    let mut names: Vec<String> = attempts.iter().map(|e| c.name(e.host)).collect();
+    let mut names: Vec<String> = attempts.iter().map(|e| cx.name(e.host)).collect();
     names.sort();
     let names = listed(&names);
-    Some(match leader(c) {
+    Some(match leader(cx) {
         Some(leader) => tr!(
             "{names} started within {apart}, but {} still got enough votes.",
             "{names} 在 {apart} 之内先后发起，但 {} 仍得到了足够的票。",
-            c.name(leader)
+            cx.name(leader)
         ),
         None => tr!(
             "Split vote: {names} started within {apart}, and each voted for itself.",
@@ -233,35 +253,35 @@ fn rivals(c: &Scene<'_>) -> Option<String> {
 
 /// Explains an election that failed because too few sentinels were running. Returns `None` if that
 /// is not the reason.
-fn too_few(c: &Scene<'_>, votes: &[Vote]) -> Option<String> {
-    c.step(Kind::AbortNotElected)?;
-    let running = c.s.running(c.began);
+fn too_few(cx: &AttemptContext<'_>, votes: &[Vote]) -> Option<String> {
+    cx.step(Kind::AbortNotElected)?;
+    let running = cx.story.running(cx.began);
     let up = votes.iter().filter(|v| running.contains(&v.of)).count();
-    let needed = candidate(c)?.1 as usize;
+    let needed = candidate(cx)?.1 as usize;
     (up < needed).then(|| {
         tr!(
             "No majority: {needed} votes are needed, but {1} knows {0} sentinels, and only {up} \
              can vote. Those that are gone count until SENTINEL RESET.",
             "达不到多数：需要 {needed} 票，但 {1} 知道的 {0} 个哨兵中只有 {up} 个能投票。\
              已经不在的哨兵在 SENTINEL RESET 之前仍计入总数。",
-            known(c, votes),
-            c.name(c.by)
+            known(cx, votes),
+            cx.name(cx.by)
         )
     })
 }
 
 /// Names the sentinels that were in TILT mode when the attempt began. Returns `None` if there were
 /// none.
-fn tilted(c: &Scene<'_>) -> Option<String> {
+fn tilted(cx: &AttemptContext<'_>) -> Option<String> {
     let mut tilt: Vec<HostId> = Vec::new();
-    for (_, e) in c.s.between(SimTime::ZERO, c.began) {
+    for (_, e) in cx.story.between(SimTime::ZERO, cx.began) {
         match event(e).map(|x| x.event) {
             Some(Kind::Tilt) if !tilt.contains(&e.host) => tilt.push(e.host),
             Some(Kind::TiltOver) => tilt.retain(|h| *h != e.host),
             _ => {}
         }
     }
-    let names: Vec<String> = tilt.iter().map(|&h| c.name(h)).collect();
+    let names: Vec<String> = tilt.iter().map(|&h| cx.name(h)).collect();
     (!names.is_empty()).then(|| {
         tr!(
             "TILT: {} only watched. In TILT a sentinel answers that no master is down, but it \
@@ -274,10 +294,13 @@ fn tilted(c: &Scene<'_>) -> Option<String> {
 
 /// Explains a failover that hangs because its promoted replica went down. Returns `None` for any
 /// other failover.
-fn hangs(c: &Scene<'_>) -> Option<String> {
-    let promoted = c.step(Kind::Promoted).filter(|_| c.step(Kind::End).is_none())?;
-    let host = node_at(c.s, c.promoted?)?;
-    let died = c.s.events(promoted, c.ended).find(|e| e.host == host && stops(&e.fact))?;
+fn hangs(cx: &AttemptContext<'_>) -> Option<String> {
+    if cx.step(Kind::End).is_some() {
+        return None;
+    }
+    let promoted = cx.step(Kind::Promoted)?;
+    let host = node_at(cx.story, cx.promoted?)?;
+    let died = cx.story.events(promoted, cx.ended).find(|e| e.host == host && stops(&e.fact))?;
     Some(tr!(
         "The new master went down {} after its promotion: while it is down the failover does not \
          end, not even by failover-timeout. Sentinels that already know it as the master start \

@@ -5,16 +5,16 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use super::known::{When, reaches, watches};
+use super::known::{Horizon, reaches, watches};
 use crate::base::{Lang, address, localized};
-use crate::explain::watch::{Attempt, Other, Sentinel, Watch};
+use crate::explain::watch::{MonitoredMaster, Peer, Prospect, Sentinel};
 use crate::trace::Level;
 use crate::world::World;
 use crate::world::plan::{Formation, NodeSpec, Plan};
 
 /// Maximum number of hosts for which the table covers every combination of failures. With more
 /// hosts, it shows only single and double failures.
-const ALL_SUBSETS: usize = 5;
+const MAX_HOSTS_FOR_ALL_FAILURES: usize = 5;
 
 /// The hosts of a monitored master, its replicas and its sentinels, and the effects of losing these
 /// hosts.
@@ -94,16 +94,16 @@ pub fn placements(plan: &Plan) -> Vec<Placement> {
 /// Like [`placements`], but based on the sentinels' current knowledge in a running world. Nodes
 /// that are down, paused or cut off stay so in every row.
 pub(crate) fn placements_now(w: &World) -> Vec<Placement> {
-    watches(w, When::Later).iter().map(|watch| placement(w, watch)).collect()
+    watches(w, Horizon::Later).iter().map(|watch| placement(w, watch)).collect()
 }
 
-fn host_of(n: &NodeSpec) -> &str {
-    n.place.host.as_deref().unwrap_or(&n.name)
+fn host_of(node: &NodeSpec) -> &str {
+    node.place.host.as_deref().unwrap_or(&node.name)
 }
 
 /// Returns whether a configured address refers to the node.
-fn is_at(n: &NodeSpec, host: &str, port: u16) -> bool {
-    n.is_at(address::host(host), port)
+fn is_at(node: &NodeSpec, host: &str, port: u16) -> bool {
+    node.is_at(address::host(host), port)
 }
 
 /// Returns a `[sentinel, replica, replica's master]` triple for each sentinel that mistakenly
@@ -111,18 +111,18 @@ fn is_at(n: &NodeSpec, host: &str, port: u16) -> bool {
 pub fn watched_replicas(nodes: &[NodeSpec]) -> Vec<[&NodeSpec; 3]> {
     let data = || nodes.iter().filter(|n| n.sentinel.is_none());
     let mut out = Vec::new();
-    for s in nodes {
-        for m in s.sentinel.iter().flat_map(|s| &s.masters) {
-            let watched = data().find(|n| is_at(n, &m.host, m.port));
+    for sentinel in nodes {
+        for monitor in sentinel.sentinel.iter().flat_map(|s| &s.masters) {
+            let watched = data().find(|n| is_at(n, &monitor.host, monitor.port));
             let follows = watched.and_then(|n| n.conf.replicaof.as_ref());
             let master = follows.and_then(|of| data().find(|n| is_at(n, &of.host, of.port)));
-            out.extend(watched.zip(master).map(|(watched, master)| [s, watched, master]));
+            out.extend(watched.zip(master).map(|(watched, master)| [sentinel, watched, master]));
         }
     }
     out
 }
 
-fn placement(w: &World, watch: &Watch) -> Placement {
+fn placement(w: &World, watch: &MonitoredMaster) -> Placement {
     let node = |name: &str| w.plan.nodes.iter().find(|n| n.name == name);
     let mut hosts: Vec<(String, Vec<String>)> = Vec::new();
     let replicas = watch.sentinels.iter().flat_map(|s| &s.replicas).map(|r| &r.name);
@@ -149,8 +149,8 @@ fn placement(w: &World, watch: &Watch) -> Placement {
         };
         Row {
             sentinels_left: watch.sentinels.iter().filter(|s| is_left(&s.name)).count(),
-            detects: best.as_ref().is_some_and(Attempt::detects),
-            authorises: best.as_ref().is_some_and(Attempt::authorises),
+            detects: best.as_ref().is_some_and(Prospect::detects),
+            authorises: best.as_ref().is_some_and(Prospect::authorises),
             master_lost: !is_left(&watch.master) || is_unreachable,
             replicas_left: best
                 .map_or_else(|| watch.sentinels.iter().map(heirs).max(), |b| Some(b.heirs))
@@ -159,11 +159,11 @@ fn placement(w: &World, watch: &Watch) -> Placement {
         }
     };
     let names: Vec<&str> = hosts.iter().map(|(h, _)| h.as_str()).collect();
-    let most = if names.len() <= ALL_SUBSETS { names.len() } else { 2 };
+    let most = if names.len() <= MAX_HOSTS_FOR_ALL_FAILURES { names.len() } else { 2 };
     let rows = (0..=most).flat_map(|count| subsets(&names, count)).map(row).collect();
     let best = watch.best(&|_, _| true);
     let by = best.as_ref().map(|best| best.by);
-    let is_gone = |other: &&Other| watch.sentinels.iter().all(|s| s.myid != other.id);
+    let is_gone = |other: &&Peer| watch.sentinels.iter().all(|s| s.myid != other.id);
     Placement {
         group: watch.group.clone(),
         sentinels: by.map_or(0, Sentinel::known),

@@ -80,16 +80,18 @@ fn link_state(state: LinkState) -> Localized {
 impl World {
     /// Returns all pairs of nodes that are connected, or whose link is cut.
     pub fn link_views(&self) -> Vec<LinkView> {
-        let n = self.plan.nodes.len();
-        let mut out: Vec<Option<LinkView>> = vec![None; n * n];
+        let count = self.plan.nodes.len();
+        let mut out: Vec<Option<LinkView>> = vec![None; count * count];
         for conn in &self.net.conns {
             let [x, y] = conn.hosts;
-            if conn.state() == ConnState::Free || x.index() >= n || y.index() >= n || x == y {
+            if conn.state() == ConnState::Free || x.index() >= count || y.index() >= count || x == y
+            {
                 continue;
             }
             let a = x.min(y);
             let b = x.max(y);
-            let view = out[a.index() * n + b.index()].get_or_insert_with(|| self.bare_link(a, b));
+            let view =
+                out[a.index() * count + b.index()].get_or_insert_with(|| self.bare_link(a, b));
             let up = conn.state() == ConnState::Established && conn.open(0) && conn.open(1);
             view.bus += u8::from(conn.is_bus() && up);
             for (side, &from) in conn.hosts.iter().enumerate() {
@@ -100,8 +102,8 @@ impl World {
         for &(x, y) in self.net.cuts.keys() {
             let a = x.min(y);
             let b = x.max(y);
-            if b.index() < n {
-                out[a.index() * n + b.index()].get_or_insert_with(|| self.bare_link(a, b));
+            if b.index() < count {
+                out[a.index() * count + b.index()].get_or_insert_with(|| self.bare_link(a, b));
             }
         }
         out.into_iter().flatten().collect()
@@ -171,43 +173,43 @@ impl World {
         out.all
     }
 
-    fn inspect_server(&self, host: HostId, s: &Server, out: &mut Entries) {
+    fn inspect_server(&self, host: HostId, server: &Server, out: &mut Entries) {
         let lang = out.lang;
-        let (keys, bytes) = s.db.total();
+        let (keys, bytes) = server.db.total();
         let now_ms = self.hosts[host].clock.read(self.now()).ms();
         out.heading(localized("data", "数据"));
         out.add(localized("keys", "键"), keys);
         out.add(localized("bytes of keys and values", "键和值的字节数"), bytes);
-        out.add(localized("clients", "客户端"), s.sessions.clients.len());
-        if s.loading {
+        out.add(localized("clients", "客户端"), server.sessions.clients.len());
+        if server.loading {
             out.add(localized("loading", "正在加载"), localized("yes", "是").get(lang));
         }
-        if s.sessions.paused_until > now_ms {
-            let left = format!("{} ms", s.sessions.paused_until - now_ms);
+        if server.sessions.paused_until > now_ms {
+            let left = format!("{} ms", server.sessions.paused_until - now_ms);
             out.add(localized("writes are paused for", "写入还要暂停"), left);
         }
         out.heading(localized("replication", "复制"));
-        out.add(localized("offset", "偏移量"), s.repl.announced_offset());
-        out.field("replid", crate::redis::repl::replid_text(&s.repl.replid));
-        if s.repl.is_replica() {
-            let master = s.repl.masterhost.map_or("-".into(), |a| a.to_string());
+        out.add(localized("offset", "偏移量"), server.repl.announced_offset());
+        out.field("replid", crate::redis::repl::replid_text(&server.repl.replid));
+        if server.repl.is_replica() {
+            let master = server.repl.masterhost.map_or("-".into(), |a| a.to_string());
             out.add(localized("master", "主节点"), master);
-            let is_up = s.repl.state == LinkState::Connected;
+            let is_up = server.repl.state == LinkState::Connected;
             let level = if is_up { HealthLevel::Healthy } else { HealthLevel::Unhealthy };
             out.judged(
                 level,
                 localized("link", "链路").get(lang),
-                link_state(s.repl.state).get(lang),
+                link_state(server.repl.state).get(lang),
             );
         }
-        for r in &s.repl.replicas {
-            let lag = (s.repl.announced_offset() - r.ack_offset).max(0);
+        for replica in &server.repl.replicas {
+            let lag = (server.repl.announced_offset() - replica.ack_offset).max(0);
             let who = localized("replica {0}:{1}", "从节点 {0}:{1}")
-                .with(lang, &[&address::shown(r.ip), &r.port]);
+                .with(lang, &[&address::shown(replica.ip), &replica.port]);
             let state = localized("{0}, {1} bytes behind", "{0}，落后 {1} 字节");
-            out.field(&who, state.with(lang, &[&r.state.text(), &lag]));
+            out.field(&who, state.with(lang, &[&replica.state.text(), &lag]));
         }
-        if let Some(bus) = &s.bus {
+        if let Some(bus) = &server.bus {
             self.inspect_bus(bus, now_ms, out);
         }
     }
@@ -222,9 +224,10 @@ impl World {
             _ => localized("replica", "从节点"),
         };
         out.add(localized("role", "角色"), role.get(lang));
-        match bus.state_ok {
-            true => out.judged(HealthLevel::Healthy, "cluster_state", "ok"),
-            false => out.judged(HealthLevel::Unhealthy, "cluster_state", "fail"),
+        if bus.state_ok {
+            out.judged(HealthLevel::Healthy, "cluster_state", "ok");
+        } else {
+            out.judged(HealthLevel::Unhealthy, "cluster_state", "fail");
         }
         out.add(localized("slots", "槽"), me.numslots);
         out.field("configEpoch", bus.shown_epoch(me));
@@ -232,27 +235,28 @@ impl World {
         out.field("lastVoteEpoch", bus.last_vote_epoch);
         out.add(localized("masters with slots", "有槽的主节点数"), bus.size);
         out.field("cluster-node-timeout", format!("{} ms", bus.conf.cluster_node_timeout));
-        let e = &bus.election;
-        if e.time > 0 && me.is(flag::SLAVE) {
-            let left = e.time as i64 - now_ms as i64;
+        let election = &bus.election;
+        if election.time > 0 && me.is(flag::SLAVE) {
+            let left = election.time as i64 - now_ms as i64;
             let when = if left > 0 {
                 localized("in {0} ms", "{0} ms 之后")
             } else {
                 localized("{0} ms ago", "{0} ms 之前")
             };
-            let value = match e.sent {
-                true => localized(
+            let value = if election.sent {
+                localized(
                     "{0}, rank {1}, votes {2}, asked in epoch {3}",
                     "{0}，排名 {1}，得票 {2}，在纪元 {3} 请求",
-                ),
-                false => localized("{0}, rank {1}, votes {2}", "{0}，排名 {1}，得票 {2}"),
+                )
+            } else {
+                localized("{0}, rank {1}, votes {2}", "{0}，排名 {1}，得票 {2}")
             };
             let when = when.with(lang, &[&left.unsigned_abs()]);
             out.warn(
                 localized("election", "选举"),
-                value.with(lang, &[&when, &e.rank, &e.count, &e.epoch]),
+                value.with(lang, &[&when, &election.rank, &election.count, &election.epoch]),
             );
-            if let Some(why) = e.cant {
+            if let Some(why) = election.cant {
                 out.warn(localized("cannot take over", "不能接管"), cannot_said(why).get(lang));
             }
         }

@@ -178,11 +178,11 @@ impl Lanes {
     }
 
     /// Returns the milestones of a failover: the explained ones or, until then, those seen here.
-    pub(crate) fn milestones(&self, f: &FailoverPhases) -> Milestones {
+    pub(crate) fn milestones(&self, failover: &FailoverPhases) -> Milestones {
         let is_it = |(winner, times): &&(HostId, Milestones)| {
-            f.winner == Some(*winner) && f.won == times.promoted
+            failover.winner == Some(*winner) && failover.won == times.promoted
         };
-        self.explained.iter().find(is_it).map_or_else(|| f.milestones(), |(_, times)| *times)
+        self.explained.iter().find(is_it).map_or_else(|| failover.milestones(), |(_, times)| *times)
     }
 
     /// Returns the number of facts processed so far.
@@ -249,7 +249,7 @@ impl Lanes {
 
     /// Sets a node's role from time `at` onwards.
     pub fn set_role(&mut self, node: usize, at: SimTime, role: Role) {
-        self.change(HostId::new(node), at, |s| s.role = role);
+        self.change(HostId::new(node), at, |state| state.role = role);
     }
 
     /// Processes the facts added since the last call. `events` is the run's complete trace.
@@ -261,17 +261,17 @@ impl Lanes {
         self.done = self.done.max(events.len());
     }
 
-    fn change(&mut self, host: HostId, at: SimTime, f: impl Fn(&mut LaneState)) {
+    fn change(&mut self, host: HostId, at: SimTime, update: impl Fn(&mut LaneState)) {
         let Some(lane) = self.lanes.get_mut(host.index()) else { return };
         // The end of a slow command is recorded in advance, so there may already be later states.
         // Apply the change to those too.
         let later = lane.states.partition_point(|(since, _)| *since <= at);
-        for (_, state) in lane.states[later..].iter_mut() {
-            f(state);
+        for (_, state) in &mut lane.states[later..] {
+            update(state);
         }
         let (last_at, last) = lane.states[later - 1];
         let mut state = last;
-        f(&mut state);
+        update(&mut state);
         if last_at == at {
             lane.states[later - 1].1 = state;
         } else if state != last {
@@ -307,14 +307,17 @@ impl Lanes {
     }
 
     fn recount(&mut self, about: HostId, at: SimTime) {
-        let runs =
-            |h: HostId| self.lanes.get(h.index()).is_some_and(|_| self.now(h).process.runs());
+        let runs = |h: HostId| h.index() < self.lanes.len() && self.now(h).process.runs();
         let held = self.opinions.range((about, HostId(0))..=(about, HostId(u32::MAX)));
         let count = |fail: bool| {
             held.clone().filter(|((_, by), f)| **f == fail && runs(*by)).count() as u16
         };
-        let counts = (count(false), count(true));
-        self.change(about, at, |s| (s.suspected_by, s.failed_by) = counts);
+        let suspected_by = count(false);
+        let failed_by = count(true);
+        self.change(about, at, |state| {
+            state.suspected_by = suspected_by;
+            state.failed_by = failed_by;
+        });
     }
 
     fn now(&self, host: HostId) -> LaneState {
@@ -322,7 +325,7 @@ impl Lanes {
     }
 
     fn process(&mut self, host: HostId, at: SimTime, process: Process) {
-        self.change(host, at, |s| s.process = process);
+        self.change(host, at, |state| state.process = process);
         // A node's opinions only count while it is running.
         let about: Vec<HostId> = self
             .opinions
@@ -353,14 +356,17 @@ impl Lanes {
                 // as PFAIL. So normally, only FAIL survives a restart.
                 self.opinions.retain(|(_, holder), failed| *holder != host || *failed);
                 self.process(host, at, Process::Starting);
-                self.change(host, at, |s| (s.state_ok, s.syncing) = (false, false));
+                self.change(host, at, |state| {
+                    state.state_ok = false;
+                    state.syncing = false;
+                });
                 self.mark(host, at, MarkKind::Started, id);
             }
             Fact::Ready { .. } | Fact::SentinelNote(SentinelNote::Running { .. }) => {
                 self.process(host, at, Process::Up);
                 if self.bare.get(host.index()).copied().unwrap_or(false) {
                     // A node without cluster mode has no cluster state, so it counts as ok.
-                    self.change(host, at, |s| s.state_ok = true);
+                    self.change(host, at, |state| state.state_ok = true);
                 }
             }
             Fact::Sentinel(event) => self.sentinel(host, at, id, event),
@@ -381,13 +387,13 @@ impl Lanes {
                 self.cuts.remove(&(*from, *to));
             }
             Fact::Busy { time, .. } => {
-                self.change(host, at, |s| s.process = Process::Busy);
-                self.change(host, at + *time, |s| s.process = Process::Up);
+                self.change(host, at, |state| state.process = Process::Busy);
+                self.change(host, at + *time, |state| state.process = Process::Up);
                 self.faults.insert(host, at);
             }
             Fact::Command { .. } => self.mark(host, at, MarkKind::Command, id),
             Fact::StateChanged { ok } => {
-                self.change(host, at, |s| s.state_ok = *ok);
+                self.change(host, at, |state| state.state_ok = *ok);
                 if *ok {
                     self.spread(at);
                 }
@@ -417,42 +423,47 @@ impl Lanes {
             Fact::VoteGranted { .. } => self.mark(host, at, MarkKind::Voted, id),
             Fact::ElectionWon { .. } => self.mark(host, at, MarkKind::Won, id),
             Fact::Promoted { from } => {
-                self.change(host, at, |s| s.role = Role::Master);
+                self.change(host, at, |state| state.role = Role::Master);
                 if who(*from) == host {
                     return;
                 }
                 let election = self.elections.get(&host).copied();
-                let f = self.failover(who(*from), |_, _| None);
-                f.winner = Some(host);
-                f.election = election;
-                f.won = Some(at);
+                let failover = self.failover(who(*from), |_, _| None);
+                failover.winner = Some(host);
+                failover.election = election;
+                failover.won = Some(at);
                 self.faults.remove(&who(*from));
             }
-            Fact::FullResync { .. } => self.change(host, at, |s| s.syncing = true),
+            Fact::FullResync { .. } => self.change(host, at, |state| state.syncing = true),
             Fact::SyncDone
             | Fact::MasterLinkLost
             | Fact::SyncTimedOut { .. }
             | Fact::SyncBroken { .. } => {
-                self.change(host, at, |s| s.syncing = false);
+                self.change(host, at, |state| state.syncing = false);
             }
-            Fact::MasterModeEnabled { .. } => self.change(host, at, |s| s.role = Role::Master),
+            Fact::MasterModeEnabled { .. } => {
+                self.change(host, at, |state| state.role = Role::Master)
+            }
             Fact::Reconfigured { .. }
             | Fact::MigratingTo { .. }
             | Fact::ReplicaofEnabled { .. } => {
                 if self.lanes.get(host.index()).is_some() && self.now(host).role == Role::Master {
                     self.mark(host, at, MarkKind::Demoted, id);
                 }
-                self.change(host, at, |s| s.role = Role::Replica);
+                self.change(host, at, |state| state.role = Role::Replica);
             }
             Fact::SlotsMoved { to, from, .. } => {
                 let to = who(*to);
                 let from = who(*from);
                 let nodes = self.lanes.len();
-                let moved = |f: &&mut FailoverPhases| {
-                    f.victim == from && f.winner == Some(to) && host != from && host.index() < nodes
+                let moved = |failover: &&mut FailoverPhases| {
+                    failover.victim == from
+                        && failover.winner == Some(to)
+                        && host != from
+                        && host.index() < nodes
                 };
-                if let Some(f) = self.failovers.iter_mut().rev().find(moved) {
-                    f.spread = Some(at);
+                if let Some(failover) = self.failovers.iter_mut().rev().find(moved) {
+                    failover.spread = Some(at);
                 }
             }
             _ => {}
@@ -464,7 +475,7 @@ impl Lanes {
     fn fault(&self, host: HostId) -> Option<SimTime> {
         let links = || self.cuts.range((host, HostId(0))..=(host, HostId(u32::MAX)));
         let is_cut_off = links().count() * 2 > self.lanes.len() - 1;
-        let cut = links().map(|(_, at)| *at).max().filter(|_| is_cut_off);
+        let cut = if is_cut_off { links().map(|(_, at)| *at).max() } else { None };
         self.faults.get(&host).copied().max(cut)
     }
 
@@ -519,9 +530,9 @@ impl Lanes {
             (Kind::Promoted, Some((winner, _))) => {
                 let master = e.about.as_ref().and_then(|s| self.host_at(s.master));
                 if let Some(victim) = master {
-                    let f = self.failover(victim, |_, _| None);
-                    f.winner = Some(winner);
-                    f.won = Some(at);
+                    let failover = self.failover(victim, |_, _| None);
+                    failover.winner = Some(winner);
+                    failover.won = Some(at);
                     self.faults.remove(&victim);
                 }
                 self.mark(winner, at, MarkKind::Won, id);
@@ -531,9 +542,11 @@ impl Lanes {
                 if let Detail::Switch { from, to } = e.detail {
                     let from = self.host_at(from);
                     let to = self.host_at(to);
-                    let mine = |f: &&mut FailoverPhases| Some(f.victim) == from && f.winner == to;
-                    if let Some(f) = self.failovers.iter_mut().rev().find(mine) {
-                        f.spread = Some(at);
+                    let mine = |failover: &&mut FailoverPhases| {
+                        Some(failover.victim) == from && failover.winner == to
+                    };
+                    if let Some(failover) = self.failovers.iter_mut().rev().find(mine) {
+                        failover.spread = Some(at);
                     }
                 }
             }
@@ -574,7 +587,9 @@ impl Lanes {
             Fact::StateChanged { .. } => {
                 let reports = |ok: bool| self.running().any(|h| self.now(h).state_ok == ok);
                 let differ = reports(true) && reports(false);
-                !std::mem::replace(&mut self.states_differ, differ) && differ
+                let differed = self.states_differ;
+                self.states_differ = differ;
+                differ && !differed
             }
             // At this moment, only the promoted node knows about its promotion.
             Fact::Promoted { .. } => true,
@@ -594,10 +609,10 @@ impl Lanes {
     fn spread(&mut self, at: SimTime) {
         let all = (0..self.lanes.len())
             .map(|i| self.now(HostId::new(i)))
-            .all(|s| s.state_ok || !s.process.runs());
-        for f in self.failovers.iter_mut().rev() {
-            if f.won.is_some_and(|won| at.since(won) < crate::base::Dur::secs(2)) && all {
-                f.spread = Some(at);
+            .all(|state| state.state_ok || !state.process.runs());
+        for failover in self.failovers.iter_mut().rev() {
+            if failover.won.is_some_and(|won| at.since(won) < crate::base::Dur::secs(2)) && all {
+                failover.spread = Some(at);
             }
         }
     }

@@ -53,10 +53,11 @@ impl Search {
     /// Replays at most `events` events. Once the replay is complete, returns all packets in
     /// chronological order.
     pub fn go_on(&mut self, events: u64) -> Option<Vec<Flight>> {
-        let step = |w: &mut World| _ = w.step();
-        self.0
-            .go_on(events, step)
-            .then(|| recorded(&self.0.world().trace.events, &self.0.world().names))
+        let is_complete = self.0.go_on(events, |w| {
+            w.step();
+        });
+        let world = self.0.world();
+        is_complete.then(|| recorded(&world.trace.events, &world.names))
     }
 }
 

@@ -43,10 +43,10 @@ impl World {
             .filter_map(|(id, h)| Some((id, h.server()?)))
     }
     pub fn server(&self, host: HostId) -> Option<&Server> {
-        self.hosts.get(host)?.server().filter(|_| self.hosts[host].is_up())
+        self.hosts.get(host).filter(|host| host.is_up())?.server()
     }
     pub fn sentinel(&self, host: HostId) -> Option<&Sentinel> {
-        self.hosts.get(host)?.sentinel().filter(|_| self.hosts[host].is_up())
+        self.hosts.get(host).filter(|host| host.is_up())?.sentinel()
     }
     pub fn bus(&self, host: HostId) -> Option<&Bus> {
         self.server(host)?.bus.as_ref()
@@ -130,9 +130,12 @@ pub(super) fn unsettled(w: &World, before: Option<HostId>) -> Option<HostId> {
 
 /// Returns whether a server is in sync with its master, knows `count` nodes, sees no failures, and
 /// agrees with `first` about every node's slots and master.
-fn is_settled(s: &Server, count: usize, first: Option<&Bus>) -> bool {
-    let synced = !s.repl.is_replica() || s.repl.state == LinkState::Connected;
-    let (Some(bus), true) = (&s.bus, synced) else { return synced && first.is_none() };
+fn is_settled(server: &Server, count: usize, first: Option<&Bus>) -> bool {
+    let synced = !server.repl.is_replica() || server.repl.state == LinkState::Connected;
+    if !synced {
+        return false;
+    }
+    let Some(bus) = &server.bus else { return first.is_none() };
     let bad = flag::PFAIL | flag::FAIL | flag::HANDSHAKE | flag::NOADDR;
     let agrees = |row: &Row| {
         let known = first.and_then(|first| Some((first, first.row(first.find(row.id)?))));
@@ -144,7 +147,7 @@ fn is_settled(s: &Server, count: usize, first: Option<&Bus>) -> bool {
         |row: &Row| !row.is(bad) && (row.link.is_some() || row.is(flag::MYSELF)) && agrees(row);
     bus.state_ok
         && bus.nodes.len() == count
-        && (bus.me().is_master() || s.repl.is_replica())
+        && (bus.me().is_master() || server.repl.is_replica())
         && bus.in_order().all(is_fine)
 }
 

@@ -55,11 +55,11 @@ impl World {
                     self.fill_true_state(h, &mut nodes[h.index()]);
                 }
                 for (_, s) in self.sentinels() {
-                    for x in instances(s).map(|i| &s.instances[i]) {
-                        let Some(at) = self.host_at(x.addr) else { continue };
+                    for instance in instances(s).map(|i| &s.instances[i]) {
+                        let Some(at) = self.host_at(instance.addr) else { continue };
                         let node = &mut nodes[at.index()];
-                        node.doubts += u32::from(opinion(x) != Opinion::Fine);
-                        node.opinion = node.opinion.max(opinion(x));
+                        node.doubts += u32::from(opinion(instance) != Opinion::Fine);
+                        node.opinion = node.opinion.max(opinion(instance));
                     }
                 }
                 fill_lags(&mut nodes);
@@ -102,53 +102,56 @@ impl World {
             node.role = Role::Sentinel;
             return;
         }
-        let Some(s) = self.server(host) else { return };
-        node.offset = s.repl.announced_offset();
+        let Some(server) = self.server(host) else { return };
+        node.offset = server.repl.announced_offset();
         node.role = self.view_role(host);
-        if s.repl.is_replica() {
-            node.link = Some(s.repl.state == LinkState::Connected);
-            node.master = s.repl.masterhost.map(|a| self.name_of(a));
+        if server.repl.is_replica() {
+            node.link = Some(server.repl.state == LinkState::Connected);
+            node.master = server.repl.masterhost.map(|a| self.name_of(a));
         }
     }
 
     /// Fills in `nodes` with what a sentinel has learned from INFO and PING replies.
-    fn fill_from_sentinel(&self, s: &Sentinel, nodes: &mut [NodeView]) {
-        for g in s.order.iter().map(|&g| &s.groups[g]) {
-            let master = self.name_of(s.instances[g.me].addr);
-            for &i in [&g.me].into_iter().chain(&g.replicas).chain(&g.sentinels) {
-                let x = &s.instances[i];
-                let Some(node) = self.host_at(x.addr).map(|h| &mut nodes[h.index()]) else {
+    fn fill_from_sentinel(&self, sentinel: &Sentinel, nodes: &mut [NodeView]) {
+        for group in sentinel.order.iter().map(|&g| &sentinel.groups[g]) {
+            let master = self.name_of(sentinel.instances[group.me].addr);
+            for &i in [&group.me].into_iter().chain(&group.replicas).chain(&group.sentinels) {
+                let instance = &sentinel.instances[i];
+                let Some(node) = self.host_at(instance.addr).map(|h| &mut nodes[h.index()]) else {
                     continue;
                 };
-                node.opinion = opinion(x);
-                node.link = Some(!s.link(i).disconnected);
-                if g.sentinels.contains(&i) {
+                node.opinion = opinion(instance);
+                node.link = Some(!sentinel.link(i).disconnected);
+                if group.sentinels.contains(&i) {
                     node.role = Role::Sentinel;
-                } else if i == g.me {
+                } else if i == group.me {
                     node.role = Role::Master;
-                    node.epoch = g.config_epoch;
+                    node.epoch = group.config_epoch;
                 } else {
-                    node.role =
-                        if x.role == ReportedRole::Master { Role::Master } else { Role::Replica };
-                    node.master = (x.role != ReportedRole::Master).then(|| master.clone());
-                    node.offset = x.slave.repl_offset as i64;
+                    node.role = if instance.role == ReportedRole::Master {
+                        Role::Master
+                    } else {
+                        Role::Replica
+                    };
+                    node.master = (instance.role != ReportedRole::Master).then(|| master.clone());
+                    node.offset = instance.slave.repl_offset as i64;
                 }
             }
         }
     }
 
     /// Fills in `nodes` with what a server knows about its master and its replicas.
-    fn fill_from_server(&self, s: &Server, nodes: &mut [NodeView]) {
-        if let Some(h) = s.repl.masterhost.and_then(|a| self.host_at(a)) {
+    fn fill_from_server(&self, server: &Server, nodes: &mut [NodeView]) {
+        if let Some(h) = server.repl.masterhost.and_then(|a| self.host_at(a)) {
             nodes[h.index()].role = Role::Master;
             nodes[h.index()].opinion = Opinion::Fine;
         }
-        for r in &s.repl.replicas {
-            if let Some(h) = self.host_at(Addr { ip: r.ip, port: r.port }) {
+        for replica in &server.repl.replicas {
+            if let Some(h) = self.host_at(Addr { ip: replica.ip, port: replica.port }) {
                 let node = &mut nodes[h.index()];
                 node.role = Role::Replica;
                 node.opinion = Opinion::Fine;
-                node.offset = r.ack_offset;
+                node.offset = replica.ack_offset;
             }
         }
     }
@@ -195,17 +198,17 @@ impl World {
 }
 
 /// Returns the masters, replicas and other sentinels that a sentinel knows.
-pub(super) fn instances(s: &Sentinel) -> impl Iterator<Item = InstanceId> {
-    let groups = s.order.iter().map(|&g| &s.groups[g]);
+pub(super) fn instances(sentinel: &Sentinel) -> impl Iterator<Item = InstanceId> {
+    let groups = sentinel.order.iter().map(|&g| &sentinel.groups[g]);
     groups.flat_map(|g| [&g.me].into_iter().chain(&g.replicas).chain(&g.sentinels)).copied()
 }
 
 /// Maps S_DOWN (the opinion of one sentinel) to PFAIL, and O_DOWN (the opinion of a quorum) to
 /// FAIL.
-fn opinion(x: &Instance) -> Opinion {
-    if x.is(O_DOWN) {
+fn opinion(instance: &Instance) -> Opinion {
+    if instance.is(O_DOWN) {
         Opinion::Failed
-    } else if x.is(S_DOWN) {
+    } else if instance.is(S_DOWN) {
         Opinion::Suspected
     } else {
         Opinion::Fine

@@ -15,7 +15,7 @@ use crate::world::{World, host::Power};
 
 /// A reason why a sentinel is not ready.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Lack {
+pub(crate) enum Shortfall {
     /// The sentinel's process is not running.
     Process,
     /// The sentinel has not received an INFO reply from this server.
@@ -41,11 +41,11 @@ impl World {
     }
 
     /// Returns the reasons why sentinels are not ready yet. Empty if all of them are ready.
-    pub(crate) fn sentinels_lack(&self) -> impl Iterator<Item = (HostId, Lack)> {
+    pub(crate) fn sentinels_lack(&self) -> impl Iterator<Item = (HostId, Shortfall)> {
         let all: Vec<HostId> =
             self.node_hosts().filter(|&h| self.is_sentinel(h) && self.takes_part(h)).collect();
         all.clone().into_iter().flat_map(move |h| match self.sentinel(h) {
-            None => vec![(h, Lack::Process)],
+            None => vec![(h, Shortfall::Process)],
             Some(s) => {
                 let lacks = s.order.iter().flat_map(|&g| self.group_lacks(s, g, &all));
                 lacks.map(|lack| (h, lack)).collect()
@@ -53,63 +53,75 @@ impl World {
         })
     }
 
-    fn group_lacks(&self, s: &Sentinel, g: GroupId, all: &[HostId]) -> Vec<Lack> {
-        let group = &s.groups[g];
+    fn group_lacks(&self, sentinel: &Sentinel, g: GroupId, all: &[HostId]) -> Vec<Shortfall> {
+        let group = &sentinel.groups[g];
         let name = || group.name.clone();
         let others: Vec<(HostId, &Sentinel, GroupId)> = all
             .iter()
             .filter_map(|&h| Some((h, self.sentinel(h)?)))
-            .filter(|(_, other)| !std::ptr::eq(*other, s))
+            .filter(|(_, other)| !std::ptr::eq(*other, sentinel))
             .filter_map(|(h, other)| Some((h, other, other.group(&group.name)?)))
             .collect();
         let mut out = Vec::new();
         let with_id = |id: &Option<Arc<str>>| {
-            others.iter().filter(|(_, o, _)| Some(&o.myid) == id.as_ref()).count()
+            others.iter().filter(|(_, peer, _)| Some(&peer.myid) == id.as_ref()).count()
         };
         let sentinels = group.sentinels.iter().copied();
-        let sentinels = sentinels.filter(|&x| match with_id(&s.instances[x].runid) {
-            0 => self.exists(s, x),
-            1 => true,
-            // Sentinels that share an id keep replacing each other, so connections to them are
-            // unstable.
-            _ => false,
-        });
-        let replicas = || group.replicas.iter().copied().filter(|&x| self.exists(s, x));
-        for x in [group.me].into_iter().chain(replicas()).chain(sentinels) {
-            if s.instances[x].is(S_DOWN | O_DOWN) || s.link(x).disconnected {
-                out.push(Lack::Connection { group: name(), to: s.instances[x].addr });
-            } else if s.instances[x].info_refresh == 0 && !group.sentinels.contains(&x) {
-                out.push(Lack::Info(s.instances[x].addr));
+        let sentinels =
+            sentinels.filter(|&instance| match with_id(&sentinel.instances[instance].runid) {
+                0 => self.exists(sentinel, instance),
+                1 => true,
+                // Sentinels that share an id keep replacing each other, so connections to them are
+                // unstable.
+                _ => false,
+            });
+        let replicas =
+            || group.replicas.iter().copied().filter(|&instance| self.exists(sentinel, instance));
+        for instance in [group.me].into_iter().chain(replicas()).chain(sentinels) {
+            if sentinel.instances[instance].is(S_DOWN | O_DOWN)
+                || sentinel.link(instance).disconnected
+            {
+                out.push(Shortfall::Connection {
+                    group: name(),
+                    to: sentinel.instances[instance].addr,
+                });
+            } else if sentinel.instances[instance].info_refresh == 0
+                && !group.sentinels.contains(&instance)
+            {
+                out.push(Shortfall::Info(sentinel.instances[instance].addr));
             }
         }
         let knows = |id: &Arc<str>| {
-            *id == s.myid
-                || group.sentinels.iter().any(|&x| s.instances[x].runid.as_ref() == Some(id))
+            *id == sentinel.myid
+                || group
+                    .sentinels
+                    .iter()
+                    .any(|&instance| sentinel.instances[instance].runid.as_ref() == Some(id))
         };
         let of = 1 + others.len();
-        let known = 1 + others.iter().filter(|(_, o, _)| knows(&o.myid)).count();
+        let known = 1 + others.iter().filter(|(_, peer, _)| knows(&peer.myid)).count();
         if known < of {
-            out.push(Lack::Sentinels { group: name(), known, of });
+            out.push(Shortfall::Sentinels { group: name(), known, of });
         }
-        let at = s.master(g).addr;
+        let at = sentinel.master(g).addr;
         let known = replicas().count();
         let master = self.host_at(at).and_then(|h| self.server(h)).filter(|m| !m.repl.is_replica());
         let of = master.map_or(known, |m| m.repl.replicas.len());
         if known != of {
-            out.push(Lack::Replicas { master: at, known, of });
+            out.push(Shortfall::Replicas { master: at, known, of });
         }
-        let agrees = |(_, o, g): &&(HostId, &Sentinel, GroupId)| {
-            let theirs = &o.groups[*g].replicas;
-            o.master(*g).addr == at
-                && theirs.iter().filter(|&&x| self.exists(o, x)).count() == known
+        let agrees = |(_, peer, g): &&(HostId, &Sentinel, GroupId)| {
+            let theirs = &peer.groups[*g].replicas;
+            peer.master(*g).addr == at
+                && theirs.iter().filter(|&&instance| self.exists(peer, instance)).count() == known
         };
         let other = others.iter().find(|other| !agrees(other));
-        out.extend(other.map(|&(with, ..)| Lack::Agreement { group: name(), with }));
+        out.extend(other.map(|&(with, ..)| Shortfall::Agreement { group: name(), with }));
         out
     }
 
     /// Returns whether an instance known to a sentinel is part of the running deployment.
-    fn exists(&self, s: &Sentinel, x: InstanceId) -> bool {
-        self.host_at(s.instances[x].addr).is_some_and(|h| self.takes_part(h))
+    fn exists(&self, sentinel: &Sentinel, instance: InstanceId) -> bool {
+        self.host_at(sentinel.instances[instance].addr).is_some_and(|h| self.takes_part(h))
     }
 }

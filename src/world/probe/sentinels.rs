@@ -74,18 +74,22 @@ impl World {
     pub fn sentinel_views(&self) -> Vec<SentinelView> {
         let hosts = self.node_hosts().filter(|h| self.plan.nodes[h.0 as usize].sentinel.is_some());
         let view = |host: HostId| {
-            let s = self.sentinel(host);
+            let sentinel = self.sentinel(host);
             let now = self.hosts[host].clock.read(self.now()).ms() as i64;
-            let groups = |s: &Sentinel| {
-                s.order.iter().map(|&g| self.group_view(s, &s.groups[g], now)).collect()
+            let groups = |sentinel: &Sentinel| {
+                sentinel
+                    .order
+                    .iter()
+                    .map(|&g| self.group_view(sentinel, &sentinel.groups[g], now))
+                    .collect()
             };
             SentinelView {
                 host,
                 name: self.hosts[host].name.clone(),
                 process: self.process(host),
-                current_epoch: s.map_or(0, |s| s.current_epoch),
-                tilt: s.is_some_and(|s| s.tilt),
-                groups: s.map_or(Vec::new(), groups),
+                current_epoch: sentinel.map_or(0, |sentinel| sentinel.current_epoch),
+                tilt: sentinel.is_some_and(|sentinel| sentinel.tilt),
+                groups: sentinel.map_or(Vec::new(), groups),
             }
         };
         hosts.map(view).collect()
@@ -98,9 +102,9 @@ impl World {
         found.map_or_else(|| id.chars().take(8).collect(), |(h, _)| self.hosts[h].name.clone())
     }
 
-    fn watched(&self, s: &Sentinel, id: InstanceId, now: i64) -> WatchedView {
-        let x = &s.instances[id];
-        let link = s.link(id);
+    fn watched(&self, sentinel: &Sentinel, id: InstanceId, now: i64) -> WatchedView {
+        let instance = &sentinel.instances[id];
+        let link = sentinel.link(id);
         // How long the instance has been silent, which sentinels compare with
         // down-after-milliseconds.
         let silent = match link.act_ping {
@@ -109,26 +113,26 @@ impl World {
             ping => now - ping,
         };
         WatchedView {
-            name: self.name_of(x.addr),
-            s_down: x.is(S_DOWN),
-            o_down: x.is(O_DOWN),
-            agrees: x.is(MASTER_DOWN),
-            voted_for: x.peer.leader.as_deref().map(|id| self.sentinel_name(id)),
+            name: self.name_of(instance.addr),
+            s_down: instance.is(S_DOWN),
+            o_down: instance.is(O_DOWN),
+            agrees: instance.is(MASTER_DOWN),
+            voted_for: instance.peer.leader.as_deref().map(|id| self.sentinel_name(id)),
             silent: Dur::ms(silent.max(0) as u64),
-            offset: x.slave.repl_offset,
-            priority: x.slave.priority,
-            link_up: x.slave.link_up,
+            offset: instance.slave.repl_offset,
+            priority: instance.slave.priority,
+            link_up: instance.slave.link_up,
         }
     }
 
-    fn group_view(&self, s: &Sentinel, g: &Group, now: i64) -> GroupView {
-        let me = &s.instances[g.me];
+    fn group_view(&self, sentinel: &Sentinel, group: &Group, now: i64) -> GroupView {
+        let me = &sentinel.instances[group.me];
         let all = |ids: &[InstanceId]| -> Vec<WatchedView> {
-            ids.iter().map(|&i| self.watched(s, i, now)).collect()
+            ids.iter().map(|&i| self.watched(sentinel, i, now)).collect()
         };
-        let master = self.watched(s, g.me, now);
-        let replicas = all(&g.replicas);
-        let sentinels = all(&g.sentinels);
+        let master = self.watched(sentinel, group.me, now);
+        let replicas = all(&group.replicas);
+        let sentinels = all(&group.sentinels);
         let agreeing = usize::from(master.s_down) + sentinels.iter().filter(|p| p.agrees).count();
         let wait = |name, since: i64, whole: i64| Wait {
             name,
@@ -139,28 +143,30 @@ impl World {
         if !master.s_down {
             waits.push(wait("down-after", now - master.silent.as_ms() as i64, me.down_after));
         }
-        if g.state == State::WaitStart {
-            let timeout = s.periods.election_timeout.min(g.failover_timeout);
-            waits.push(wait("election", g.failover_start, timeout));
-        } else if g.state != State::None {
-            waits.push(wait("failover-timeout", g.state_change, g.failover_timeout));
-        } else if g.failover_start > 0 && now < g.failover_start + 2 * g.failover_timeout {
-            waits.push(wait("no new try", g.failover_start, 2 * g.failover_timeout));
+        if group.state == State::WaitStart {
+            let timeout = sentinel.periods.election_timeout.min(group.failover_timeout);
+            waits.push(wait("election", group.failover_start, timeout));
+        } else if group.state != State::None {
+            waits.push(wait("failover-timeout", group.state_change, group.failover_timeout));
+        } else if group.failover_start > 0
+            && now < group.failover_start + 2 * group.failover_timeout
+        {
+            waits.push(wait("no new try", group.failover_start, 2 * group.failover_timeout));
         }
-        if s.tilt {
-            waits.push(wait("tilt", s.tilt_start, s.periods.tilt));
+        if sentinel.tilt {
+            waits.push(wait("tilt", sentinel.tilt_start, sentinel.periods.tilt));
         }
         GroupView {
-            name: g.name.to_string(),
-            quorum: g.quorum,
-            voters: g.voters(),
+            name: group.name.to_string(),
+            quorum: group.quorum,
+            voters: group.voters(),
             agreeing,
-            state: g.state.name(),
-            in_failover: g.state != State::None,
-            config_epoch: g.config_epoch,
-            leader: g.leader.as_deref().map(|id| self.sentinel_name(id)),
-            leader_epoch: g.leader_epoch,
-            promoted: g.promoted.map(|i| self.name_of(s.instances[i].addr)),
+            state: group.state.name(),
+            in_failover: group.state != State::None,
+            config_epoch: group.config_epoch,
+            leader: group.leader.as_deref().map(|id| self.sentinel_name(id)),
+            leader_epoch: group.leader_epoch,
+            promoted: group.promoted.map(|i| self.name_of(sentinel.instances[i].addr)),
             master,
             replicas,
             sentinels,

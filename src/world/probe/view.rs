@@ -396,7 +396,9 @@ impl World {
         let mut failing = 0;
         let mut epoch = 0;
         for h in self.node_hosts() {
-            if let Some(bus) = self.bus(h).filter(|_| self.process(h) == Process::Up) {
+            if let Some(bus) = self.bus(h)
+                && self.process(h) == Process::Up
+            {
                 up += 1;
                 failing += u32::from(!bus.state_ok);
                 epoch = epoch.max(bus.current_epoch);
@@ -549,7 +551,10 @@ fn health(
             localized("the owner of {0} slots is suspected", "{0} 个槽的负责节点疑似下线"),
         ),
     ];
-    let mut issues = Vec::from_iter((!state_ok).then_some(not_ok));
+    let mut issues = Vec::new();
+    if !state_ok {
+        issues.push(not_ok);
+    }
     for (count, one, many) in counts {
         match count {
             0 => {}

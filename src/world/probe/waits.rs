@@ -35,19 +35,21 @@ impl World {
                 });
                 out.extend(waits);
             }
-            if let Some(s) = self.sentinel(by) {
-                out.extend(super::no_cluster::instances(s).filter_map(|x| {
-                    let instance = &s.instances[x];
-                    let silent = s.silent_for(x, now as _);
-                    let of = self
-                        .host_at(instance.addr)
-                        .filter(|_| silent > 0 && !instance.is(S_DOWN))?;
-                    Some(Wait {
-                        by,
-                        of,
-                        left: Dur::ms((instance.down_after - silent).max(0) as u64),
-                    })
-                }));
+            if let Some(sentinel) = self.sentinel(by) {
+                for id in super::no_cluster::instances(sentinel) {
+                    let instance = &sentinel.instances[id];
+                    let silent = sentinel.silent_for(id, now as _);
+                    if silent > 0
+                        && !instance.is(S_DOWN)
+                        && let Some(of) = self.host_at(instance.addr)
+                    {
+                        out.push(Wait {
+                            by,
+                            of,
+                            left: Dur::ms((instance.down_after - silent).max(0) as u64),
+                        });
+                    }
+                }
             }
         }
         out
