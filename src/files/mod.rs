@@ -12,7 +12,6 @@ mod write;
 use std::borrow::Cow;
 
 use crate::base::tr;
-use std::fmt::Write as _;
 use std::io::{self, ErrorKind};
 
 pub use lock::lock_within;
@@ -40,7 +39,7 @@ pub fn printable(text: &str) -> Cow<'_, str> {
     for (i, c) in text.char_indices() {
         match c {
             '\r' if text[i + 1..].starts_with('\n') => {}
-            c if acts(c) && c.is_ascii() => _ = write!(out, "\\x{:02x}", u32::from(c)),
+            c if acts(c) && c.is_ascii() => out += &format!("\\x{:02x}", u32::from(c)),
             c if acts(c) => out.extend(c.escape_unicode()),
             c => out.push(c),
         }

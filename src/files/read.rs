@@ -116,10 +116,12 @@ fn half_empty(bytes: &[u8]) -> Option<&'static Encoding> {
     let even = zeros(0);
     let odd = zeros(1);
     let most = |n: usize| n * 4 > begin.len() && !begin.is_empty();
-    match () {
-        () if most(odd) && even == 0 => Some(UTF_16LE),
-        () if most(even) && odd == 0 => Some(UTF_16BE),
-        () => None,
+    if most(odd) && even == 0 {
+        Some(UTF_16LE)
+    } else if most(even) && odd == 0 {
+        Some(UTF_16BE)
+    } else {
+        None
     }
 }
 

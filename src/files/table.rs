@@ -21,7 +21,7 @@ pub const MAX_CELLS: usize = 16_384;
 pub const SAMPLE_BYTES: usize = 64 << 10;
 
 /// Number of rows to search for the header, since an export may have titles and notes above it.
-const ROWS_ABOVE: usize = 10;
+const MAX_HEADER_ROW: usize = 10;
 
 /// Why reading a table stopped.
 #[derive(Debug, thiserror::Error)]
@@ -373,7 +373,7 @@ fn header(start: &[u8], separator: u8, wanted: &[&[&str]]) -> Option<Shape> {
     // if all rows above it are titles. Such a row looks the same with every separator, so accept it
     // only with the first separator, or with the one that a `sep=` line declares.
     let mut titled = separator == SEPARATORS[0] || separator_line(start) == Some(separator);
-    for _ in 0..ROWS_ABOVE {
+    for _ in 0..MAX_HEADER_ROW {
         let row = rows.next().ok()??;
         let typed = row.cells().flat_map(|cell| names_in(cell, wanted));
         let names: Vec<String> = typed.map(|name| plain_name(&name)).collect();

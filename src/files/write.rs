@@ -15,13 +15,13 @@ use crate::base::tr;
 pub struct Output {
     /// The path as the caller gave it, for messages.
     shown: PathBuf,
-    to: To,
+    to: Target,
 }
 
 #[derive(Debug)]
-enum To {
+enum Target {
     /// A temporary file that will replace `place`. Both are in the same folder.
-    Whole { file: BufWriter<NamedTempFile>, place: PathBuf },
+    File { file: BufWriter<NamedTempFile>, place: PathBuf },
     /// A pipe or a device, which cannot be replaced.
     Stream(BufWriter<File>),
 }
@@ -44,9 +44,9 @@ impl Output {
             ));
         }
         let to = match &old {
-            Some(m) if !m.is_file() => {
-                To::Stream(BufWriter::new(File::options().write(true).open(&place).map_err(fail)?))
-            }
+            Some(m) if !m.is_file() => Target::Stream(BufWriter::new(
+                File::options().write(true).open(&place).map_err(fail)?,
+            )),
             _ => {
                 // Replacing a file only needs write permission for its folder, so also check the
                 // file itself.
@@ -54,7 +54,7 @@ impl Output {
                     File::options().append(true).open(&place).map_err(fail)?;
                 }
                 let file = beside(folder(&place), &place, old.as_ref()).map_err(fail)?;
-                To::Whole { file: BufWriter::new(file), place }
+                Target::File { file: BufWriter::new(file), place }
             }
         };
         Ok(Output { shown: path.to_path_buf(), to })
@@ -70,8 +70,8 @@ impl Output {
 
     fn end(self, synced: bool) -> Result<(), String> {
         let done = match self.to {
-            To::Stream(mut file) => file.flush(),
-            To::Whole { file, place } => {
+            Target::Stream(mut file) => file.flush(),
+            Target::File { file, place } => {
                 file.into_inner().map_err(io::IntoInnerError::into_error).and_then(|f| {
                     // Some file systems report a full disk only here.
                     if synced {
@@ -88,15 +88,15 @@ impl Output {
 impl Write for Output {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         match &mut self.to {
-            To::Whole { file, .. } => file.write(bytes),
-            To::Stream(file) => file.write(bytes),
+            Target::File { file, .. } => file.write(bytes),
+            Target::Stream(file) => file.write(bytes),
         }
     }
 
     fn flush(&mut self) -> io::Result<()> {
         match &mut self.to {
-            To::Whole { file, .. } => file.flush(),
-            To::Stream(file) => file.flush(),
+            Target::File { file, .. } => file.flush(),
+            Target::Stream(file) => file.flush(),
         }
     }
 }
@@ -169,14 +169,18 @@ pub(crate) fn remove_leftovers(path: &Path) {
     let start = start_of_part(path);
     for entry in fs::read_dir(folder(path)).into_iter().flatten().flatten() {
         let name = entry.file_name();
-        if name.to_string_lossy().strip_prefix(&start).is_some_and(|rest| rest.ends_with(PART)) {
+        if name
+            .to_string_lossy()
+            .strip_prefix(&start)
+            .is_some_and(|rest| rest.ends_with(TEMP_SUFFIX))
+        {
             let _ = fs::remove_file(entry.path());
         }
     }
 }
 
 /// File name suffix of temporary files.
-const PART: &str = ".part";
+const TEMP_SUFFIX: &str = ".part";
 
 /// Returns the name prefix shared by all temporary files for `path`.
 fn start_of_part(path: &Path) -> String {
@@ -192,7 +196,7 @@ fn folder(path: &Path) -> &Path {
 fn beside(dir: &Path, place: &Path, old: Option<&fs::Metadata>) -> io::Result<NamedTempFile> {
     let prefix = start_of_part(place);
     let mut builder = Builder::new();
-    builder.prefix(&prefix).suffix(PART);
+    builder.prefix(&prefix).suffix(TEMP_SUFFIX);
     #[cfg(unix)]
     {
         use std::os::unix::fs::PermissionsExt as _;

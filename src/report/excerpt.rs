@@ -6,9 +6,9 @@ use super::DEFAULT_WIDTH;
 use crate::files::acts;
 
 pub(super) const MARGIN: &str = "  | ";
-const CUT: &str = "...";
+const ELLIPSIS: &str = "...";
 /// The columns for the line itself, if neither of its ends is cut.
-const ROOM: usize = DEFAULT_WIDTH - MARGIN.len();
+const LINE_WIDTH: usize = DEFAULT_WIDTH - MARGIN.len();
 
 /// Returns two lines for a message: `line`, and carets under its `length` characters from index
 /// `start`. A line that is too wide is cut to the part around them.
@@ -20,16 +20,16 @@ pub(crate) fn excerpt(line: &str, start: usize, length: usize) -> String {
 
     let mut from = 0;
     let mut head = "";
-    if columns(&chars) >= ROOM && columns(&chars[..start]) > ROOM / 2 + CUT.len() {
-        from = start - fitting(chars[..start].iter().rev(), ROOM / 2);
-        head = CUT;
+    if columns(&chars) >= LINE_WIDTH && columns(&chars[..start]) > LINE_WIDTH / 2 + ELLIPSIS.len() {
+        from = start - fitting(chars[..start].iter().rev(), LINE_WIDTH / 2);
+        head = ELLIPSIS;
     }
     let mut to = chars.len();
     let mut tail = "";
     // The last column is kept for a caret after the end of the line.
-    if head.len() + columns(&chars[from..]) >= ROOM {
-        to = from + fitting(chars[from..].iter(), ROOM - head.len() - CUT.len());
-        tail = CUT;
+    if head.len() + columns(&chars[from..]) >= LINE_WIDTH {
+        to = from + fitting(chars[from..].iter(), LINE_WIDTH - head.len() - ELLIPSIS.len());
+        tail = ELLIPSIS;
     }
     let text: String = chars[from..to].iter().collect();
     let gap = " ".repeat(head.len() + columns(&chars[from..start.min(to)]));

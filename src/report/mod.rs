@@ -165,9 +165,9 @@ impl Report {
 
     /// Adds notes. Without `-v`, a long list is cut short.
     pub fn notes(&mut self, notes: &[String]) {
-        const MOST: usize = 5;
-        let is_cut = !self.is_verbose() && notes.len() > MOST;
-        let shown = if is_cut { MOST - 1 } else { notes.len() };
+        const MAX_NOTES: usize = 5;
+        let is_cut = !self.is_verbose() && notes.len() > MAX_NOTES;
+        let shown = if is_cut { MAX_NOTES - 1 } else { notes.len() };
         for note in &notes[..shown] {
             self.note(note);
         }

@@ -9,7 +9,7 @@ use crate::files::printable;
 
 const GAP: &str = "  ";
 /// Text is not wrapped to fewer columns than this.
-const NARROWEST_TEXT: usize = 24;
+const MIN_TEXT_WIDTH: usize = 24;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Column {
@@ -64,7 +64,7 @@ pub(crate) struct Table {
 
 /// A column's place in the table, and the room that it gets and needs.
 #[derive(Clone, Copy)]
-struct Fit {
+struct ColumnWidth {
     index: usize,
     room: usize,
     least: usize,
@@ -109,10 +109,10 @@ impl Table {
     }
 
     /// Splits the columns into groups that can be fitted to `room`. Empty columns are left out.
-    fn parts(&self, room: usize) -> Vec<Vec<Fit>> {
+    fn parts(&self, room: usize) -> Vec<Vec<ColumnWidth>> {
         let all = (0..self.columns.len()).map(|index| self.measure(index));
-        let mut parts: Vec<Vec<Fit>> = Vec::new();
-        let mut part: Vec<Fit> = Vec::new();
+        let mut parts: Vec<Vec<ColumnWidth>> = Vec::new();
+        let mut part: Vec<ColumnWidth> = Vec::new();
         for fit in all.filter(|fit| fit.room > 0) {
             let needed = total(part.iter().chain([&fit]).map(|fit| fit.least));
             if needed > room && part.len() > 1 {
@@ -125,21 +125,27 @@ impl Table {
         parts
     }
 
-    fn measure(&self, index: usize) -> Fit {
+    fn measure(&self, index: usize) -> ColumnWidth {
         let title = &self.header[index].text;
         let widest = self.rows.iter().map(|row| width(&row[index].text)).max().unwrap_or(0);
         let column = &self.columns[index];
-        let least = if column.wraps { widest.min(NARROWEST_TEXT) } else { widest };
+        let least = if column.wraps { widest.min(MIN_TEXT_WIDTH) } else { widest };
         let title_width = title.lines().map(width).max().unwrap_or(0);
         let room = widest.max(title_width);
         // A line of a title takes about two lines at most.
         let widest_word = title.lines().map(wrap::widest_word).max().unwrap_or(0);
         let least_for_title = widest_word.max(title_width.div_ceil(2));
-        Fit { index, room, least: least.max(least_for_title) }
+        ColumnWidth { index, room, least: least.max(least_for_title) }
     }
 
-    fn row_lines(&self, row: &[Cell], part: &[Fit], is_header: bool, on: Screen) -> Vec<String> {
-        let wrapped = |fit: &Fit| -> Vec<String> {
+    fn row_lines(
+        &self,
+        row: &[Cell],
+        part: &[ColumnWidth],
+        is_header: bool,
+        on: Screen,
+    ) -> Vec<String> {
+        let wrapped = |fit: &ColumnWidth| -> Vec<String> {
             row[fit.index].text.split('\n').flat_map(|line| wrap::cell(line, fit.room)).collect()
         };
         let mut cells: Vec<Vec<String>> = part.iter().map(wrapped).collect();
@@ -174,8 +180,8 @@ fn total(columns: impl Iterator<Item = usize>) -> usize {
 }
 
 /// Takes room from the columns that can spare the most, until the table fits.
-fn shrink(part: &mut [Fit], room: usize) {
-    for fit in part.iter_mut() {
+fn shrink(part: &mut [ColumnWidth], room: usize) {
+    for fit in &mut *part {
         fit.room = fit.room.min(room).max(fit.least);
     }
     while total(part.iter().map(|fit| fit.room)) > room {

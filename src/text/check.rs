@@ -29,17 +29,18 @@ pub fn parse_check(text: impl AsRef<[u8]>) -> Result<NodesText, Vec<TextError>> 
         if line.text.starts_with(">>> Performing Cluster Check") {
             found.nodes.clear();
         }
-        let read = match head(line.text) {
-            Some(rest) => {
-                last = line.number;
-                node(line, rest).map(|n| found.nodes.push(n))
+        if let Some(rest) = head(line.text) {
+            last = line.number;
+            match node(line, rest) {
+                Ok(node) => found.nodes.push(node),
+                Err(error) => errors.push(error),
             }
-            None => match found.nodes.last_mut() {
-                Some(n) if line.number <= last + 3 => detail(line, n),
-                _ => Ok(()),
-            },
-        };
-        errors.extend(read.err());
+        } else if line.number <= last + 3
+            && let Some(node) = found.nodes.last_mut()
+            && let Err(error) = detail(line, node)
+        {
+            errors.push(error);
+        }
         if errors.len() == MAX_TEXT_ERRORS {
             break;
         }
@@ -97,20 +98,20 @@ fn node(line: &Line<'_>, rest: &str) -> Result<NodeLine, TextError> {
 }
 
 /// Parses `   slots:[0-5460],[7000] (5462 slots) master` and `   replicates ID`.
-fn detail(line: &Line<'_>, n: &mut NodeLine) -> Result<(), TextError> {
+fn detail(line: &Line<'_>, node: &mut NodeLine) -> Result<(), TextError> {
     let text = line.text.trim_start();
     if let Some(id) = text.strip_prefix("replicates ") {
-        n.master = Some(name(line, id.trim_end())?);
+        node.master = Some(name(line, id.trim_end())?);
     } else if let Some(rest) = text.strip_prefix("slots:") {
         let (list, rest) = rest.split_once(" (").unwrap_or((rest, ""));
         for range in
             list.split(',').map(|r| r.trim_matches(['[', ']', ' '])).filter(|r| !r.is_empty())
         {
-            n.slots.push(slots(line, range)?);
+            node.slots.push(slots(line, range)?);
         }
         if let Some((_, words)) = rest.split_once("slots)") {
             for word in words.split_ascii_whitespace() {
-                n.flags = n.flags.with(flags(line, word)?);
+                node.flags = node.flags.with(flags(line, word)?);
             }
         }
     }

@@ -63,10 +63,10 @@ impl<'a> Reader<'a> {
             }
             let Some(line) = self.lines.get(self.at) else { break };
             let indent = line.text.bytes().take_while(|&b| b == b' ').count();
-            let Some(next) = line.text.get(column..).and_then(index).filter(|_| indent >= column)
-            else {
+            if indent < column {
                 break;
-            };
+            }
+            let Some(next) = line.text.get(column..).and_then(index) else { break };
             if next.width != first.width || next.mark != first.mark {
                 break;
             }

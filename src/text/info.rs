@@ -61,7 +61,7 @@ pub fn parse_info(text: impl AsRef<[u8]>) -> Result<Vec<InfoSection>, TextError>
 }
 
 /// The last field of CLUSTER INFO, added in Redis 7.0.
-const SINCE_7: &str = "total_cluster_links_buffer_limit_exceeded";
+const LINK_LIMIT_FIELD: &str = "total_cluster_links_buffer_limit_exceeded";
 
 /// Parses CLUSTER INFO. Every Redis 7.0.15 field must be present and in order, except the last,
 /// which 6.2 lacks. Fields added in later versions are skipped. redis: cluster.c clusterCommand
@@ -88,7 +88,7 @@ pub fn parse_cluster_info(text: impl AsRef<[u8]>) -> Result<ClusterInfo, TextErr
         }
     }
     match (want.next(), known.last()) {
-        (Some(missing), Some(last)) if !missing.starts_with(SINCE_7) => {
+        (Some(missing), Some(last)) if !missing.starts_with(LINK_LIMIT_FIELD) => {
             Err(last.error(last.text.len(), 0, format!("expected '{missing}' after this")))
         }
         (Some(_), None) => {
@@ -123,7 +123,7 @@ impl ClusterInfo {
             "cluster_my_epoch" => self.my_epoch = number()?,
             "cluster_stats_messages_sent" => self.messages_sent = number()?,
             "cluster_stats_messages_received" => self.messages_received = number()?,
-            SINCE_7 => self.links_buffer_limit_exceeded = number()?,
+            LINK_LIMIT_FIELD => self.links_buffer_limit_exceeded = number()?,
             _ => {
                 let kind = name.strip_prefix("cluster_stats_messages_");
                 let sent = kind.and_then(|kind| kind.strip_suffix("_sent"));
@@ -172,7 +172,7 @@ impl fmt::Display for ClusterInfo {
             line(&format!("cluster_stats_messages_{kind}_received"), count)?;
         }
         line("cluster_stats_messages_received", &self.messages_received)?;
-        line(SINCE_7, &self.links_buffer_limit_exceeded)
+        line(LINK_LIMIT_FIELD, &self.links_buffer_limit_exceeded)
     }
 }
 

@@ -97,9 +97,15 @@ pub struct NodesText {
 pub fn parse_nodes(text: impl AsRef<[u8]>) -> Result<NodesText, Vec<TextError>> {
     let lines = lines(text.as_ref()).map_err(|error| vec![error])?;
     let mut found = NodesText::default();
-    let lines = lines.iter().filter(|line| !line.text.trim().is_empty());
-    let errors = lines.filter_map(|line| read_line(line, &mut found).err());
-    let errors: Vec<TextError> = errors.take(MAX_TEXT_ERRORS).collect();
+    let mut errors = Vec::new();
+    for line in lines.iter().filter(|line| !line.text.trim().is_empty()) {
+        if let Err(error) = read_line(line, &mut found) {
+            errors.push(error);
+        }
+        if errors.len() == MAX_TEXT_ERRORS {
+            break;
+        }
+    }
     if errors.is_empty() { Ok(found) } else { Err(errors) }
 }
 
@@ -181,7 +187,10 @@ impl fmt::Display for NodeFlags {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut words = (0..8).filter(|bit| self.0 >> bit & 1 == 1).map(|bit| Self::NAMES[bit]);
         f.write_str(words.next().unwrap_or("noflags"))?;
-        words.try_for_each(|word| write!(f, ",{word}"))
+        for word in words {
+            write!(f, ",{word}")?;
+        }
+        Ok(())
     }
 }
 
@@ -192,7 +201,9 @@ impl fmt::Display for NodeLine {
         if !self.hostname.is_empty() || !self.aux.is_empty() {
             write!(f, ",{}", self.hostname)?;
         }
-        self.aux.iter().try_for_each(|aux| write!(f, ",{aux}"))?;
+        for aux in &self.aux {
+            write!(f, ",{aux}")?;
+        }
         write!(f, " {} {}", self.flags, self.master.as_ref().map_or("-", NodeName::as_str))?;
         let state = if self.connected { "connected" } else { "disconnected" };
         write!(f, " {} {} {} {state}", self.ping_sent, self.pong_received, self.epoch)?;
@@ -203,17 +214,22 @@ impl fmt::Display for NodeLine {
                 write!(f, " {first}-{last}")?;
             }
         }
-        self.open.iter().try_for_each(|open| match open {
-            OpenSlot::Migrating(slot, name) => write!(f, " [{slot}->-{name}]"),
-            OpenSlot::Importing(slot, name) => write!(f, " [{slot}-<-{name}]"),
-        })
+        for open in &self.open {
+            match open {
+                OpenSlot::Migrating(slot, name) => write!(f, " [{slot}->-{name}]")?,
+                OpenSlot::Importing(slot, name) => write!(f, " [{slot}-<-{name}]")?,
+            }
+        }
+        Ok(())
     }
 }
 
 /// redis: cluster.c clusterGenNodesDescription, clusterSaveConfig @7.0.15
 impl fmt::Display for NodesText {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.nodes.iter().try_for_each(|node| writeln!(f, "{node}"))?;
+        for node in &self.nodes {
+            writeln!(f, "{node}")?;
+        }
         let Some(vars) = self.vars else { return Ok(()) };
         writeln!(
             f,

@@ -9,7 +9,7 @@ use crate::base::rng::mix;
 pub const MODEL: u32 = 9;
 
 /// Number of events between two intermediate digests.
-const RUNG: u64 = 1024;
+const EVENTS_PER_RUNG: u64 = 1024;
 
 /// A rolling 64-bit digest with its intermediate values.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
@@ -28,11 +28,10 @@ pub struct Rung {
 
 impl Digest {
     /// Mixes one dispatched event into the digest.
-    #[inline]
     pub fn event(&mut self, at_us: u64, what: u64) {
         self.state = mix(self.state ^ at_us.wrapping_mul(0x9E37_79B9_7F4A_7C15)) ^ what;
         self.events += 1;
-        if self.events.is_multiple_of(RUNG) {
+        if self.events.is_multiple_of(EVENTS_PER_RUNG) {
             self.ladder.push(Rung { events: self.events, value: self.state });
         }
     }

@@ -608,7 +608,6 @@ impl Fact {
     }
 
     /// Returns the coarsest level that records this fact.
-    #[inline]
     pub fn level(&self) -> Level {
         self.kept_from()
     }

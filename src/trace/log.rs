@@ -47,14 +47,14 @@ impl fmt::Display for Date {
         let ms = self.0 / 1000 % 1000;
         let secs = self.0 / 1_000_000;
         let (year, month, day) = civil(secs / 86_400);
-        let s = secs % 86_400;
+        let of_day = secs % 86_400;
         let month = MONTHS[month as usize - 1];
         write!(
             f,
             "{day:02} {month} {year} {:02}:{:02}:{:02}.{ms:03}",
-            s / 3600,
-            s / 60 % 60,
-            s % 60
+            of_day / 3600,
+            of_day / 60 % 60,
+            of_day % 60
         )
     }
 }
@@ -80,18 +80,23 @@ pub fn ctime(secs: u64) -> String {
     const DAYS: [&str; 7] = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"];
     let day = DAYS[(secs / 86_400 % 7) as usize];
     let (year, month, d) = civil(secs / 86_400);
-    let s = secs % 86_400;
+    let of_day = secs % 86_400;
     let month = MONTHS[month as usize - 1];
-    format!("{day} {month} {d:>2} {:02}:{:02}:{:02} {year}", s / 3600, s / 60 % 60, s % 60)
+    format!(
+        "{day} {month} {d:>2} {:02}:{:02}:{:02} {year}",
+        of_day / 3600,
+        of_day / 60 % 60,
+        of_day % 60
+    )
 }
 
 /// How far a process has got through its start-up log lines.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 enum Stage {
     #[default]
-    Executed,
-    ClockTold,
-    ModeTold,
+    Launched,
+    ClockLogged,
+    ModeLogged,
 }
 
 /// The per-process state needed to format log lines.
@@ -143,7 +148,8 @@ impl Logger {
         let e = &events[i];
         let begin = out.len();
         self.lines_of_7_0(events, i, names, out);
-        let Some(p) = self.processes.get(&e.host).filter(|p| p.release != Release::default())
+        let Some(process) =
+            self.processes.get(&e.host).filter(|process| process.release != Release::default())
         else {
             return;
         };
@@ -151,13 +157,25 @@ impl Logger {
             return;
         }
         let port_of = |node| self.processes.get(&names.owner(node)?)?.port;
-        let writer = Writer { release: p.release, is_master: !p.replica, names, port_of: &port_of };
+        let writer = Writer {
+            release: process.release,
+            is_master: !process.replica,
+            names,
+            port_of: &port_of,
+        };
         let mut new = out.split_off(begin);
         new.retain_mut(|line| writer.reword(&e.fact, line));
         out.append(&mut new);
-        if let Some(text) = writer.adds(&e.fact, self.needed.map(|needed| (p.votes, needed))) {
-            let role = if p.replica { 'S' } else { 'M' };
-            out.push(LogLine { pid: p.pid, role, clock: e.clock, level: LogLevel::Notice, text });
+        if let Some(text) = writer.adds(&e.fact, self.needed.map(|needed| (process.votes, needed)))
+        {
+            let role = if process.replica { 'S' } else { 'M' };
+            out.push(LogLine {
+                pid: process.pid,
+                role,
+                clock: e.clock,
+                level: LogLevel::Notice,
+                text,
+            });
         }
     }
 
@@ -170,34 +188,37 @@ impl Logger {
     ) {
         use LogLevel::{Debug, Notice, Warning};
         let e = &events[i];
-        let p = self.processes.entry(e.host).or_default();
+        let process = self.processes.entry(e.host).or_default();
         match e.fact {
             Fact::Started { pid, .. } => {
-                *p = Process { pid, release: names.release(e.host, pid), ..Process::default() };
+                *process =
+                    Process { pid, release: names.release(e.host, pid), ..Process::default() };
             }
-            Fact::Ready { port } => p.port = Some(port),
-            Fact::ElectionStarted { .. } => p.votes = 0,
+            Fact::Ready { port } => process.port = Some(port),
+            Fact::ElectionStarted { .. } => process.votes = 0,
             Fact::VoteReceived { votes, needed, .. } => {
-                p.votes = votes;
+                process.votes = votes;
                 self.needed = Some(needed);
             }
             Fact::FailQuorum { needed, .. } if needed > 0 => self.needed = Some(needed),
             // Redis derives the role letter in its log from `masterhost`, which changes before
             // these lines are logged.
-            Fact::CachedMasterMade | Fact::ConnectingToMaster { .. } => p.replica = true,
-            Fact::Promoted { .. } | Fact::SecondaryReplid { .. } => p.replica = false,
-            Fact::NodeConfigNew { .. } | Fact::NodeConfigLoaded { .. } => p.cluster = true,
-            Fact::SentinelNote(_) => p.sentinel = true,
-            Fact::BgsaveStarted { sockets } => p.sockets = sockets,
-            Fact::ChildForked { .. } => p.children += 1,
+            Fact::CachedMasterMade | Fact::ConnectingToMaster { .. } => process.replica = true,
+            Fact::Promoted { .. } | Fact::SecondaryReplid { .. } => process.replica = false,
+            Fact::NodeConfigNew { .. } | Fact::NodeConfigLoaded { .. } => process.cluster = true,
+            Fact::SentinelNote(_) => process.sentinel = true,
+            Fact::BgsaveStarted { sockets } => process.sockets = sockets,
+            Fact::ChildForked { .. } => process.children += 1,
             _ => {}
         }
-        let pid = p.pid;
-        let version = p.release.version_text();
-        let role = match p.replica {
-            _ if p.sentinel => 'X',
-            true => 'S',
-            false => 'M',
+        let pid = process.pid;
+        let version = process.release.version_text();
+        let role = if process.sentinel {
+            'X'
+        } else if process.replica {
+            'S'
+        } else {
+            'M'
         };
         let mut put = |role: char, level: LogLevel, text: String| {
             out.push(LogLine { pid, role, clock: e.clock, level, text });
@@ -205,7 +226,7 @@ impl Logger {
         if let Fact::ChildForked { job } = e.fact {
             // Process ids are synthetic. A child's pid falls between its parent's and the next
             // host's.
-            let child = pid + 50 + p.children % 50;
+            let child = pid + 50 + process.children % 50;
             let what = match job {
                 Job::Sockets => "Background RDB transfer",
                 Job::Disk => "Background saving",
@@ -225,14 +246,15 @@ impl Logger {
             put('C', Warning, "Configuration loaded".into());
             return;
         }
-        if p.stage == Stage::Executed {
-            p.stage = Stage::ClockTold;
+        if process.stage == Stage::Launched {
+            process.stage = Stage::ClockLogged;
             put(role, Notice, "monotonic clock: POSIX clock_gettime".into());
         }
-        if p.stage == Stage::ClockTold && matches!(e.fact, Fact::Ready { .. } | Fact::Loaded { .. })
+        if process.stage == Stage::ClockLogged
+            && matches!(e.fact, Fact::Ready { .. } | Fact::Loaded { .. })
         {
-            p.stage = Stage::ModeTold;
-            let mode = if p.cluster { "cluster" } else { "standalone" };
+            process.stage = Stage::ModeLogged;
+            let mode = if process.cluster { "cluster" } else { "standalone" };
             let port = events[i..].iter().filter(|l| l.host == e.host).find_map(|l| match l.fact {
                 Fact::Ready { port } => Some(port),
                 _ => None,
@@ -252,7 +274,7 @@ impl Logger {
                     format!("Done loading RDB, keys loaded: {keys}, keys expired: 0."),
                 );
             }
-            Fact::ReplicaSynced { addr } if p.sockets => {
+            Fact::ReplicaSynced { addr } if process.sockets => {
                 let next = "Waiting for REPLCONF ACK from slave to enable streaming";
                 let text =
                     format!("Streamed RDB transfer with replica {addr} succeeded (socket). {next}");

@@ -24,25 +24,25 @@ use crate::base::{Dur, SimTime};
 const NODE: &str = "$node";
 const HOST: &str = "$host";
 
-fn marked<S: Serializer>(s: S, mark: &str, id: u32) -> Result<S::Ok, S::Error> {
-    let mut map = s.serialize_map(Some(1))?;
+fn marked<S: Serializer>(serializer: S, mark: &str, id: u32) -> Result<S::Ok, S::Error> {
+    let mut map = serializer.serialize_map(Some(1))?;
     map.serialize_entry(mark, &id)?;
     map.end()
 }
 
 impl Serialize for NodeId {
-    fn serialize<S: Serializer>(&self, s: S) -> Result<S::Ok, S::Error> {
-        marked(s, NODE, self.0)
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        marked(serializer, NODE, self.0)
     }
 }
 impl Serialize for HostId {
-    fn serialize<S: Serializer>(&self, s: S) -> Result<S::Ok, S::Error> {
-        marked(s, HOST, self.0)
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        marked(serializer, HOST, self.0)
     }
 }
 impl Serialize for Dur {
-    fn serialize<S: Serializer>(&self, s: S) -> Result<S::Ok, S::Error> {
-        s.serialize_u64(self.0)
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_u64(self.0)
     }
 }
 
@@ -54,10 +54,10 @@ struct Line<'a, N> {
 }
 
 impl<N: Names> Serialize for Line<'_, N> {
-    fn serialize<S: Serializer>(&self, s: S) -> Result<S::Ok, S::Error> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let e = self.event;
         let names = self.names;
-        let mut map = s.serialize_map(None)?;
+        let mut map = serializer.serialize_map(None)?;
         map.serialize_entry("time_us", &(e.at.0 as i64 - self.formed.0 as i64))?;
         map.serialize_entry("host", names.host(e.host))?;
         let (fact, fields) =

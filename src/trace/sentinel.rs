@@ -254,8 +254,8 @@ impl Kind {
 }
 
 impl Serialize for Kind {
-    fn serialize<S: serde::Serializer>(&self, s: S) -> Result<S::Ok, S::Error> {
-        s.serialize_str(self.name())
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name())
     }
 }
 
@@ -446,8 +446,9 @@ impl SentinelNote {
 /// sentinelEvent @7.0.15
 impl fmt::Display for SentinelEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let named = self.event.names_instance();
-        if let (true, Some(about)) = (named, &self.about) {
+        if self.event.names_instance()
+            && let Some(about) = &self.about
+        {
             write!(f, "{about}")?;
             if self.detail != Detail::None {
                 write!(f, " ")?;

@@ -141,11 +141,11 @@ impl<N: Names> Writer<'_, N> {
         if self.is_master && self.release.has("Valkey 8.1") && line.text.starts_with("*** NODE") {
             return false;
         }
-        let of_then = |row: &&(&str, &str, LogLevel)| {
+        let applies = |row: &&(&str, &str, LogLevel)| {
             self.release.has(row.0) && after(row.1, &line.text).is_some()
         };
         let is_trouble = || WARNINGS.iter().any(|begin| line.text.starts_with(begin));
-        if let Some((_, _, level)) = LEVELS.iter().find(of_then) {
+        if let Some((_, _, level)) = LEVELS.iter().find(applies) {
             line.level = *level;
         } else if line.level == LogLevel::Warning && self.release.has("Redis 7.2") && !is_trouble()
         {
@@ -161,9 +161,13 @@ impl<N: Names> Writer<'_, N> {
         // ` of '`).
         let name = line.text.find(" from '").or_else(|| line.text.find(" of '"));
         let (ours, theirs) = line.text.split_at(name.unwrap_or(line.text.len()));
-        let words = WORDS.iter().filter(|(since, ..)| self.release.has(since));
-        line.text =
-            words.fold(ours.to_string(), |text, (_, old, new)| text.replace(old, new)) + theirs;
+        let mut text = ours.to_string();
+        for (since, old, new) in WORDS {
+            if self.release.has(since) {
+                text = text.replace(old, new);
+            }
+        }
+        line.text = text + theirs;
         true
     }
 
@@ -192,8 +196,10 @@ impl<N: Names> Writer<'_, N> {
     /// node's name. Simulated nodes have no names, so this is empty or, since Valkey 9.1, the
     /// node's address.
     fn name(&self, id: &str) -> String {
-        let known = self.names.node_of(id).filter(|_| self.release.has("Valkey 9.1"));
-        let address = known.and_then(|node| {
+        if !self.release.has("Valkey 9.1") {
+            return String::new();
+        }
+        let address = self.names.node_of(id).and_then(|node| {
             let ip = self.names.ip(self.names.owner(node)?)?;
             Some(format!("{}:{}", shown(ip), (self.port_of)(node)?))
         });

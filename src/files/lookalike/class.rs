@@ -14,7 +14,7 @@ pub(crate) struct Lookalike {
 }
 
 /// The distance from an ASCII character to its full-width form.
-const FULL_WIDTH: u32 = 0xfee0;
+const FULL_WIDTH_OFFSET: u32 = 0xfee0;
 
 impl Lookalike {
     pub fn of(found: char) -> Option<Lookalike> {
@@ -116,7 +116,7 @@ fn punctuation(c: char) -> Option<(char, Localized)> {
 }
 
 fn wide(c: char) -> Option<(char, Localized)> {
-    let ascii = char::from_u32(u32::from(c).checked_sub(FULL_WIDTH)?)?;
+    let ascii = char::from_u32(u32::from(c).checked_sub(FULL_WIDTH_OFFSET)?)?;
     let name = match ascii {
         'a'..='z' | 'A'..='Z' => localized("full-width letter", "全角字母"),
         '0'..='9' => localized("full-width digit", "全角数字"),

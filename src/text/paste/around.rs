@@ -7,7 +7,7 @@ use super::{Line, table::find_row};
 use crate::files::lookalike;
 
 /// Prefixes of messages that command-line tools print before or after a reply.
-const SAID: [&str; 7] = [
+const TOOL_MESSAGES: [&str; 7] = [
     "Warning: Using a password with ",
     "Defaulted container ",
     "Defaulting container name to ",
@@ -41,7 +41,7 @@ pub(super) fn leave_out(lines: &mut [Line<'_>]) {
 pub fn is_around(line: &str) -> bool {
     let line = lookalike::plain_blanks(line);
     let line = line.trim();
-    SAID.iter().any(|said| line.starts_with(said))
+    TOOL_MESSAGES.iter().any(|said| line.starts_with(said))
         || is_duration(line)
         || runs_cli(line)
         || prompt(line).is_some()
@@ -123,26 +123,31 @@ pub(super) fn is_cli(word: &str) -> bool {
 }
 
 pub(super) fn without_password(command: &str) -> Cow<'_, str> {
-    let gives = |word: &str| matches!(word, "-a" | "--pass") || word.eq_ignore_ascii_case("auth");
+    let precedes_password =
+        |word: &str| matches!(word, "-a" | "--pass") || word.eq_ignore_ascii_case("auth");
     let mut hidden = 0;
-    let words = command.split(' ').map(|word| {
+    let mut words = Vec::new();
+    for word in command.split(' ') {
         if hidden > 0 && !word.is_empty() {
             hidden -= 1;
-            return "***".to_string();
+            words.push("***".to_string());
+            continue;
         }
-        if gives(word) {
+        if precedes_password(word) {
             // AUTH may have a user before the password.
             hidden = if word.starts_with('-') { 1 } else { 2 };
         }
         if let Some((name, _)) = word.split_once("CLI_AUTH=") {
-            return format!("{name}CLI_AUTH=***");
+            words.push(format!("{name}CLI_AUTH=***"));
+        } else if let Some((scheme, _)) = word.split_once("://")
+            && let Some((_, place)) = word.rsplit_once('@')
+        {
+            words.push(format!("{scheme}://***@{place}"));
+        } else {
+            words.push(word.to_string());
         }
-        match (word.split_once("://"), word.rsplit_once('@')) {
-            (Some((scheme, _)), Some((_, place))) => format!("{scheme}://***@{place}"),
-            _ => word.to_string(),
-        }
-    });
-    words.collect::<Vec<_>>().join(" ").into()
+    }
+    words.join(" ").into()
 }
 
 pub(super) fn is_number(text: &str) -> bool {

@@ -205,14 +205,20 @@ fn kind_of_reply(text: &str) -> Option<Kind> {
     let words =
         || text.split(|c: char| !(c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.')));
     let has = |word: &str| words().any(|w| w == word);
-    let kind = match () {
-        () if has("num-other-sentinels") => Kind::SentinelMasters,
-        () if has("master-link-status") || has("slave-priority") => Kind::SentinelReplicas,
-        () if has("last-hello-message") || has("voted-leader") => Kind::SentinelSentinels,
-        () if has("replication-offset") && has("slots") => Kind::ClusterShards,
-        () if has("send-buffer-allocated") => Kind::ClusterLinks,
-        () if words().any(is_id) && begins_with_slots(&mut words()) => Kind::ClusterSlots,
-        () => return None,
+    let kind = if has("num-other-sentinels") {
+        Kind::SentinelMasters
+    } else if has("master-link-status") || has("slave-priority") {
+        Kind::SentinelReplicas
+    } else if has("last-hello-message") || has("voted-leader") {
+        Kind::SentinelSentinels
+    } else if has("replication-offset") && has("slots") {
+        Kind::ClusterShards
+    } else if has("send-buffer-allocated") {
+        Kind::ClusterLinks
+    } else if words().any(is_id) && begins_with_slots(&mut words()) {
+        Kind::ClusterSlots
+    } else {
+        return None;
     };
     Some(kind)
 }

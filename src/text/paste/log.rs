@@ -49,10 +49,10 @@ pub struct Unwrapper {
 }
 
 /// Maximum number of wrappers to remove from a log line, such as JSON and syslog headers.
-const LAYERS: usize = 6;
+const MAX_WRAPPERS: usize = 6;
 
 /// Fields in which log collectors store the process name, in order of preference.
-const NAMES: [&str; 10] = [
+const NAME_FIELDS: [&str; 10] = [
     "pod_name",
     "container_name",
     "CONTAINER_NAME",
@@ -102,7 +102,7 @@ impl Unwrapper {
         // The timestamp's position and the process id, if the line has a syslog header that names a
         // server.
         let mut noted: Option<(Range<usize>, String)> = None;
-        for _ in 0..LAYERS {
+        for _ in 0..MAX_WRAPPERS {
             let rest = &text[start..];
             if own(rest.as_bytes()) {
                 self.headed |= noted.is_some();
@@ -137,7 +137,7 @@ impl Unwrapper {
         }
         let rest = &text[start..];
         let is_text = !rest.is_empty() && !rest.starts_with(' ') && !self.headed;
-        if let Some((stamp, pid)) = noted.filter(|_| is_text) {
+        if is_text && let Some((stamp, pid)) = noted {
             // With `syslog-enabled`, the server logs only the message, without its own header.
             let is_event = rest.starts_with(['+', '-']) || rest.starts_with("Sentinel ");
             let role = if is_event || self.from.contains("sentinel") { 'X' } else { 'M' };
@@ -169,10 +169,10 @@ impl Unwrapper {
         {
             return Some(plain(&pid.to_string(), role, word("timestamp")?, word("level")?, said));
         }
-        const LINES: [&str; 8] =
+        const MESSAGE_FIELDS: [&str; 8] =
             ["log", "MESSAGE", "message", "msg", "line", "textPayload", "@message", "_raw"];
-        let said = LINES.iter().find_map(|key| word(key))?.trim_end().to_string();
-        if let Some(name) = NAMES.iter().find_map(|key| found(&object, key, 3)) {
+        let said = MESSAGE_FIELDS.iter().find_map(|key| word(key))?.trim_end().to_string();
+        if let Some(name) = NAME_FIELDS.iter().find_map(|key| found(&object, key, 3)) {
             let program = word("SYSLOG_IDENTIFIER").map_or_else(String::new, |p| format!("/{p}"));
             self.from = format!("{}{program}", name.trim_start_matches('/'));
         }
@@ -185,7 +185,10 @@ impl Unwrapper {
 fn found<'a>(value: &'a Value, key: &str, depth: usize) -> Option<&'a str> {
     let object = value.as_object()?;
     let here = object.get(key).and_then(|v| v.as_str().or_else(|| v.get("name")?.as_str()));
-    here.or_else(|| object.values().filter(|_| depth > 0).find_map(|v| found(v, key, depth - 1)))
+    if here.is_some() || depth == 0 {
+        return here;
+    }
+    object.values().find_map(|inner| found(inner, key, depth - 1))
 }
 
 /// Builds a standard Redis log line from the fields of a line in Valkey's logfmt or JSON format.
@@ -234,8 +237,8 @@ fn own(line: &[u8]) -> bool {
 
 /// Returns the offset at which the server's own log line begins after an unknown prefix.
 fn inside(line: &[u8]) -> Option<usize> {
-    const FAR: usize = 1000;
-    let line = &line[..line.len().min(FAR)];
+    const MAX_PREFIX_BYTES: usize = 1000;
+    let line = &line[..line.len().min(MAX_PREFIX_BYTES)];
     let colon = memchr_iter(b':', line).find_map(|at| {
         let digits = line[..at].iter().rev().take_while(|b| b.is_ascii_digit()).count();
         let begins = at - digits;
@@ -250,7 +253,10 @@ fn inside(line: &[u8]) -> Option<usize> {
 fn cell(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     let mut chars = text.chars();
-    while let Some(c) = chars.next().filter(|&c| c != '"' || chars.next() == Some('"')) {
+    while let Some(c) = chars.next() {
+        if c == '"' && chars.next() != Some('"') {
+            break;
+        }
         out.push(c);
     }
     out
@@ -263,7 +269,7 @@ fn labelled(text: &str) -> Option<&str> {
     let of = |key: &&str| {
         pairs().find(|(k, _)| k.trim() == *key).map(|(_, name)| name.trim().trim_matches('"'))
     };
-    NAMES.iter().find_map(of)
+    NAME_FIELDS.iter().find_map(of)
 }
 
 /// Extracts the process name from a prefix of unknown format. Tries a label, then a syslog header,
@@ -353,8 +359,8 @@ impl<'a> Syslog<'a> {
 /// Parses a prefix such as `redis-1 | `, `[pod/redis-0/redis] `, `stdout F ` or `> `. Returns the
 /// process name in it (empty if there is none) and the length of the prefix.
 fn label(text: &str) -> Option<(&str, usize)> {
-    const WORDS: [&str; 6] = ["stdout F ", "stderr F ", "stdout P ", "stderr P ", "> ", ">"];
-    if let Some(word) = WORDS.iter().find(|word| text.starts_with(**word)) {
+    const PREFIXES: [&str; 6] = ["stdout F ", "stderr F ", "stdout P ", "stderr P ", "> ", ">"];
+    if let Some(word) = PREFIXES.iter().find(|word| text.starts_with(**word)) {
         return Some(("", word.len()));
     }
     if let Some((path, _)) = text.strip_prefix("[pod/").and_then(|t| t.split_once("] ")) {

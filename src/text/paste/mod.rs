@@ -216,7 +216,7 @@ impl Line<'_> {
     fn keep_from(&mut self, from: usize) {
         match &mut self.text {
             Cow::Borrowed(text) => *text = &text[from..],
-            Cow::Owned(text) => drop(text.drain(..from)),
+            Cow::Owned(text) => text.replace_range(..from, ""),
         }
     }
 }

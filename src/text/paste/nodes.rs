@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::kind::is_id;
-use super::table::{Table, Words, find_row, long_id, tables};
+use super::table::{IdAliases, Table, find_row, long_id, tables};
 use super::{Kind, LeftOut, are_line_numbers, clean, kind, mistaken};
 use crate::base::tr;
 use crate::files::lookalike;
@@ -144,7 +144,7 @@ pub(crate) struct Views {
     /// Line numbers of the text outside all tables.
     pub left_out: Vec<usize>,
     /// The words that the text has in place of node ids.
-    pub words: Words,
+    pub words: IdAliases,
 }
 
 impl Views {
@@ -248,8 +248,8 @@ pub(crate) fn joined(lines: &[(usize, &str)]) -> String {
 /// Maps the errors' line numbers back to the original input. `lines` holds the original number of
 /// each line.
 fn at_lines(mut errors: Vec<TextError>, lines: &[usize]) -> Vec<TextError> {
-    for e in errors.iter_mut() {
-        e.line = lines.get(e.line - 1).copied().unwrap_or(e.line);
+    for error in &mut errors {
+        error.line = lines.get(error.line - 1).copied().unwrap_or(error.line);
     }
     errors
 }
@@ -281,20 +281,24 @@ fn by_host<'a>(lines: &[(usize, &'a str)]) -> Vec<Vec<(usize, &'a str)>> {
 /// they are role prefixes from `redis-cli --cluster check`.
 fn host(line: &str) -> Option<(&str, &str)> {
     let (host, rest) = line.split_once(' ')?;
-    let rest = match host.strip_suffix(':') {
-        Some(_) => Some(rest),
-        None => {
-            rest.trim_start().strip_prefix('|').map(|rest| rest.strip_prefix(' ').unwrap_or(rest))
-        }
-    };
-    rest.filter(|_| !host.is_empty() && !matches!(host, "M:" | "S:")).map(|rest| (host, rest))
+    if host.is_empty() || matches!(host, "M:" | "S:") {
+        return None;
+    }
+    if host.ends_with(':') {
+        return Some((host, rest));
+    }
+    let rest = rest.trim_start().strip_prefix('|')?;
+    Some((host, rest.strip_prefix(' ').unwrap_or(rest)))
 }
 
 /// Unquotes a reply that redis-cli printed as a single quoted string, as it does with `--no-raw` or
 /// `--json`.
 fn in_quotes(text: &str) -> Option<String> {
     let text = text.trim();
-    let words = split_words(text.as_bytes()).ok().filter(|_| text.starts_with('"'))?;
+    if !text.starts_with('"') {
+        return None;
+    }
+    let words = split_words(text.as_bytes()).ok()?;
     let [word] = &words[..] else { return None };
     Some(String::from_utf8_lossy(&word.bytes).into_owned())
 }

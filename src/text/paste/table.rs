@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use crate::text::{NodeFlags, NodeName};
 
 /// Length of a node id.
-const ID: usize = 40;
+const ID_LEN: usize = 40;
 /// Maximum length of a deliberately abbreviated id. A longer incomplete id is rejected as corrupt.
-const SHORT: usize = 20;
+const MAX_SHORT_ID_LEN: usize = 20;
 
 /// A table extracted from the surrounding text.
 #[derive(Default)]
@@ -26,13 +26,13 @@ pub(super) struct Tables {
     /// Line numbers of the text outside all tables.
     pub left_out: Vec<usize>,
     /// The shortened ids and other words that stand for node ids, by their ids in `tables`.
-    pub words: Words,
+    pub words: IdAliases,
 }
 
-pub(crate) type Words = BTreeMap<NodeName, String>;
+pub(crate) type IdAliases = BTreeMap<NodeName, String>;
 
 /// A row that has not been assigned to a table yet.
-struct Row {
+struct PastedRow {
     line: usize,
     text: String,
     id: Option<NodeName>,
@@ -43,11 +43,11 @@ struct Row {
 /// Finds the node tables in a list of numbered lines. Returns `None` if no line describes a node.
 pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
     let width = lines.iter().map(|(_, l)| l.chars().count()).max()?;
-    let mut rows: Vec<Row> = Vec::new();
+    let mut rows: Vec<PastedRow> = Vec::new();
     let mut left_out: Vec<usize> = Vec::new();
     let mut block = 0;
     let mut before = "";
-    let mut words = Words::new();
+    let mut words = IdAliases::new();
     // Whether the previous line was part of the most recent row.
     let mut open = false;
     for (i, &(number, full)) in lines.iter().enumerate() {
@@ -55,13 +55,13 @@ pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
         let (prefix, line) = full.split_at(start);
         let whole = id(line).is_some();
         let is_short = !whole && is_row(line);
-        let last = rows.last_mut().filter(|_| open);
+        let last = if open { rows.last_mut() } else { None };
         let begins = is_short
             || whole && (line.contains(':') || last.as_ref().is_none_or(|r| is_whole(&r.text)));
         if begins {
             let text = if is_short { with_long_ids(line, &mut words) } else { line.to_string() };
             block += usize::from(!open || prefix != before);
-            rows.push(Row { line: number, id: id(&text), text, block });
+            rows.push(PastedRow { line: number, id: id(&text), text, block });
             open = true;
             before = prefix;
         } else if let Some(row) = last.filter(|row| goes_on(&row.text, line)) {
@@ -73,7 +73,7 @@ pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
         } else {
             open = false;
             if is_damaged(line) || line.starts_with("vars ") {
-                rows.push(Row { line: number, text: line.into(), id: None, block });
+                rows.push(PastedRow { line: number, text: line.into(), id: None, block });
             } else if !line.trim().is_empty() {
                 left_out.push(number);
             }
@@ -86,13 +86,13 @@ pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
 /// starts a new table. If it reappears within the same block, the repeated row starts a new table,
 /// but only if both tables then have a `myself` row. Otherwise, the duplicate stays in the table
 /// and the parser reports an error.
-fn split(rows: Vec<Row>) -> Vec<Table> {
-    let is_me = |row: &Row| {
+fn split(rows: Vec<PastedRow>) -> Vec<Table> {
+    let is_me = |row: &PastedRow| {
         row.text.split_ascii_whitespace().nth(2).is_some_and(|f| f.starts_with("myself"))
     };
     let mut me_ahead: usize = rows.iter().filter(|row| is_me(row)).count();
     let mut tables = Vec::new();
-    let mut current = Vec::<Row>::new();
+    let mut current = Vec::<PastedRow>::new();
     let mut seen = BTreeMap::new();
     let mut has_me = false;
     for row in rows {
@@ -115,7 +115,7 @@ fn split(rows: Vec<Row>) -> Vec<Table> {
         current.push(row);
     }
     tables.push(current);
-    let table = |rows: Vec<Row>| {
+    let table = |rows: Vec<PastedRow>| {
         let (lines, rows) = rows.into_iter().map(|r| (r.line, r.text)).unzip();
         Table { rows, lines }
     };
@@ -133,7 +133,7 @@ fn id(line: &str) -> Option<NodeName> {
 pub(super) fn find_row(line: &str) -> Option<usize> {
     let offset = |word: &str| word.as_ptr() as usize - line.as_ptr() as usize;
     let word = line.split_ascii_whitespace().find(|word| is_row(&line[offset(word)..]))?;
-    let glued = word.len().saturating_sub(ID);
+    let glued = word.len().saturating_sub(ID_LEN);
     let has_id = word.get(glued..).and_then(NodeName::new).is_some();
     Some(offset(word) + if has_id { glued } else { 0 })
 }
@@ -147,28 +147,30 @@ fn is_row(line: &str) -> bool {
     let (Some(id), Some(addr), Some(flags)) = (words.next(), words.next(), words.next()) else {
         return false;
     };
-    let is_named = || id.len() >= ID || short(id).is_some() || is_alias(id) && is_whole(line);
+    let is_named = || id.len() >= ID_LEN || short(id).is_some() || is_alias(id) && is_whole(line);
     addr.contains(':') && is_flags(flags) && is_named()
 }
 
 /// Returns whether a person may have written the word in place of a node id. A long word that
 /// consists mostly of hexadecimal digits is a damaged id.
 fn is_alias(word: &str) -> bool {
-    word != "-" && word.len() < ID && word.bytes().filter(u8::is_ascii_hexdigit).count() <= SHORT
+    word != "-"
+        && word.len() < ID_LEN
+        && word.bytes().filter(u8::is_ascii_hexdigit).count() <= MAX_SHORT_ID_LEN
 }
 
 /// If the word is a shortened node id, such as `07c37dfe` or `07c37dfe...`, returns it without the
 /// dots.
 fn short(word: &str) -> Option<&str> {
     let start = word.trim_end_matches(['.', '…']);
-    ((4..=SHORT).contains(&start.len())
+    ((4..=MAX_SHORT_ID_LEN).contains(&start.len())
         && start.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f')))
     .then_some(start)
 }
 
 /// Replaces the words that stand for node ids in a row: its own, its master's, and those in open
 /// slots.
-fn with_long_ids(line: &str, words: &mut Words) -> String {
+fn with_long_ids(line: &str, words: &mut IdAliases) -> String {
     let mut row = Vec::new();
     for (i, word) in line.split_ascii_whitespace().enumerate() {
         let arrow = word.find("->-").or_else(|| word.find("-<-"));
@@ -186,11 +188,11 @@ fn with_long_ids(line: &str, words: &mut Words) -> String {
 
 /// Returns the id that a word stands for, and records it in `words`. The id is padded with `x`,
 /// which never occurs in a real one.
-pub(super) fn long_id(word: &str, words: &mut Words) -> String {
+pub(super) fn long_id(word: &str, words: &mut IdAliases) -> String {
     let id = match short(word) {
-        Some(start) => format!("{start:x<ID$}"),
+        Some(start) => format!("{start:x<ID_LEN$}"),
         None if is_alias(word) => {
-            let letters = word.chars().filter(char::is_ascii_alphanumeric).take(SHORT);
+            let letters = word.chars().filter(char::is_ascii_alphanumeric).take(MAX_SHORT_ID_LEN);
             let start = letters.collect::<String>().to_lowercase();
             let hash =
                 word.bytes().fold(0_u64, |sum, b| sum.wrapping_mul(257).wrapping_add(b.into()));
@@ -236,7 +238,8 @@ mod tests {
     /// Returns a table of two nodes, with enough slots that each row wraps to three lines on a
     /// narrow terminal.
     fn nodes() -> String {
-        let [a, b] = ["a", "b"].map(|c| c.repeat(40));
+        let a = "a".repeat(40);
+        let b = "b".repeat(40);
         format!(
             "{a} 10.0.0.1:7000@17000 myself,master - 0 1700000000000 1 connected 0-99 200-299 \
              400-499 [9->-{b}]\n{b} 10.0.0.2:7000@17000 slave {a} 0 1700000000000 1 connected"

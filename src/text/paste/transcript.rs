@@ -7,8 +7,8 @@ use crate::resp::split_words;
 const DEFAULT_PORT: u16 = 6379;
 
 /// The options of redis-cli that take a value, other than the address.
-const WITH_VALUE: &str = "-a -n -r -i -s -t -d -D --user --pass --sni --cacert --cacertdir --cert \
-                          --key --tls-ciphers --tls-ciphersuites";
+const OPTIONS_WITH_VALUE: &str = "-a -n -r -i -s -t -d -D --user --pass --sni --cacert \
+                                  --cacertdir --cert --key --tls-ciphers --tls-ciphersuites";
 
 /// A command and its output.
 #[derive(Clone, Debug, Default)]
@@ -152,7 +152,7 @@ fn call(arguments: &[String]) -> Question {
                     port = address.1.to_string();
                 }
             }
-            _ if is_option && WITH_VALUE.split(' ').any(|option| option == word) => {
+            _ if is_option && OPTIONS_WITH_VALUE.split(' ').any(|option| option == word) => {
                 words.next();
             }
             _ if is_option => {}

@@ -50,9 +50,9 @@ pub fn clock(text: &str) -> Option<u64> {
 
 /// Parses `23 Nov 2026 09:48:33.119`, by far the most common format.
 fn usual(text: &[u8]) -> Option<u64> {
-    const BETWEEN: [(usize, u8); 6] =
+    const SEPARATORS: [(usize, u8); 6] =
         [(2, b' '), (6, b' '), (11, b' '), (14, b':'), (17, b':'), (20, b'.')];
-    if text.len() != 24 || BETWEEN.iter().any(|&(at, b)| text[at] != b) {
+    if text.len() != 24 || SEPARATORS.iter().any(|&(at, b)| text[at] != b) {
         return None;
     }
     let number = |digits: Range<usize>| {
@@ -62,10 +62,11 @@ fn usual(text: &[u8]) -> Option<u64> {
     };
     let month = MONTHS.iter().position(|name| name.as_bytes() == &text[3..6])? as u64 + 1;
     let day = since_epoch(number(7..11)?, month, number(0..2)?)?;
-    let h = number(12..14)?;
-    let m = number(15..17)?;
-    let s = number(18..20)?;
-    let of_day = (h < 24 && m < 60 && s <= 60).then_some((h * 60 + m) * 60 + s)?;
+    let hour = number(12..14)?;
+    let minute = number(15..17)?;
+    let second = number(18..20)?;
+    let of_day =
+        (hour < 24 && minute < 60 && second <= 60).then_some((hour * 60 + minute) * 60 + second)?;
     Some(day + of_day * SECOND + number(21..24)? * 1000)
 }
 
@@ -91,8 +92,8 @@ fn since_epoch(year: u64, month: u64, day: u64) -> Option<u64> {
 /// Returns the number of days since 1 January 1970. Counts years from March, so that a leap day is
 /// the last day of its year.
 fn days(year: u64, month: u64, day: u64) -> u64 {
-    let (y, mp) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
-    y * 365 + y / 4 - y / 100 + y / 400 + (153 * mp + 2) / 5 + day - 1 - 719_468
+    let (year, from_march) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
+    year * 365 + year / 4 - year / 100 + year / 400 + (153 * from_march + 2) / 5 + day - 1 - 719_468
 }
 
 /// Parses a time such as `09:48:33`, optionally with a fraction and a time zone. Returns
@@ -100,20 +101,18 @@ fn days(year: u64, month: u64, day: u64) -> u64 {
 fn time_of_day(text: &str) -> Option<u64> {
     let zone = text.find(['Z', '+', '-']).unwrap_or(text.len());
     let (hms, part) = text[..zone].split_once(['.', ',']).unwrap_or((&text[..zone], "0"));
-    let mut parts = hms.split(':').map(|p| p.parse::<u64>().ok().filter(|_| p.len() <= 2));
-    let h = parts.next()??;
-    let m = parts.next()??;
-    let s = parts.next()??;
-    if parts.next().is_some()
-        || h > 23
-        || m > 59
-        || s > 60
-        || !part.bytes().all(|b| b.is_ascii_digit())
-    {
+    let mut parts = hms
+        .split(':')
+        .map(|digits| if digits.len() <= 2 { digits.parse::<u64>().ok() } else { None });
+    let hour = parts.next()??;
+    let minute = parts.next()??;
+    let second = parts.next()??;
+    let is_in_range = hour <= 23 && minute <= 59 && second <= 60;
+    if parts.next().is_some() || !is_in_range || !part.bytes().all(|b| b.is_ascii_digit()) {
         return None;
     }
     let us = part.bytes().chain([b'0'; 6]).take(6).fold(0, |us, b| us * 10 + u64::from(b - b'0'));
-    Some(((h * 60 + m) * 60 + s) * SECOND + us)
+    Some(((hour * 60 + minute) * 60 + second) * SECOND + us)
 }
 
 /// Returns whether the timestamp was logged without a year.

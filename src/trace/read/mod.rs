@@ -60,7 +60,7 @@ pub fn line(text: &str) -> Option<Line<'_>> {
 /// Splits a log line into its timestamp, level character (such as `*` or `#`) and message.
 fn parts(rest: &str) -> Option<(&str, u8, &str)> {
     /// Maximum length of a timestamp, in bytes.
-    const TIME: usize = 40;
+    const MAX_TIMESTAMP_LEN: usize = 40;
     let bytes = rest.as_bytes();
     // Finds the level character (such as `*` or `#`) after a timestamp that ends at `end`. Markdown
     // may escape it with a backslash.
@@ -71,17 +71,18 @@ fn parts(rest: &str) -> Option<(&str, u8, &str)> {
             && bytes.get(at + 1).is_none_or(|b| *b == b' ');
         is_mark.then_some((end, at))
     };
-    const USUAL: usize = "23 Nov 2026 09:48:33.119".len();
-    let (end, at) = mark(USUAL).or_else(|| (0..TIME.min(bytes.len())).find_map(mark))?;
+    const USUAL_TIMESTAMP_LEN: usize = "23 Nov 2026 09:48:33.119".len();
+    let (end, at) = mark(USUAL_TIMESTAMP_LEN)
+        .or_else(|| (0..MAX_TIMESTAMP_LEN.min(bytes.len())).find_map(mark))?;
     Some((rest.get(..end)?, bytes[at], rest.get(at + 2..).unwrap_or("")))
 }
 
 /// Guesses the process's role from the message, for old log formats that do not include it.
 fn old_role(text: &str) -> char {
-    const OF_CHILDREN: [&str; 4] =
+    const CHILD_MESSAGES: [&str; 4] =
         ["DB saved on disk", "RDB: ", "AOF rewrite: ", "SYNC append only file"];
     match text {
-        _ if OF_CHILDREN.iter().any(|begin| text.starts_with(begin)) => 'C',
+        _ if CHILD_MESSAGES.iter().any(|begin| text.starts_with(begin)) => 'C',
         _ if text.starts_with("Sentinel ") || events::is_known(text) => 'X',
         _ => 'M',
     }

@@ -16,7 +16,7 @@ use crate::trace::{
 
 /// The text captured by a pattern's placeholders, in order.
 #[derive(Default)]
-pub(crate) struct Holes<'a> {
+pub(crate) struct Captures<'a> {
     ids: [&'a str; 2],
     pub words: [&'a str; 2],
     pub numbers: [i64; 3],
@@ -24,26 +24,26 @@ pub(crate) struct Holes<'a> {
 }
 
 /// A pattern's captures, with node ids resolved.
-struct Told<'a> {
+struct Fields<'a> {
     nodes: [NodeId; 2],
     words: [&'a str; 2],
     numbers: [i64; 3],
 }
 
-impl Told<'_> {
+impl Fields<'_> {
     fn number(&self, at: usize) -> u64 {
         self.numbers[at].max(0) as u64
     }
 }
 
-type Row = (&'static str, fn(&Told<'_>) -> Option<Fact>);
+type Phrase = (&'static str, fn(&Fields<'_>) -> Option<Fact>);
 
 /// Defines log line patterns as `"pattern" => fact;`. The `fact` expression can access the captures
 /// through `t`.
 macro_rules! phrases {
     ($t:ident; $($phrase:literal => $fact:expr;)*) => {
         #[allow(unused_variables)]
-        const PHRASES: &[Row] = &[$(($phrase, |$t| Some($fact)),)*];
+        const PHRASES: &[Phrase] = &[$(($phrase, |$t| Some($fact)),)*];
     };
 }
 
@@ -106,7 +106,9 @@ phrases! { t;
     "Failover auth denied to @~can't vote about this master before % " =>
         denied(t, DenyReason::VotedRecently { wait_ms: t.numbers[0].try_into().ok()? });
     "Failover auth denied to @~slot % epoch (%) > req~Epoch (%" => {
-        let (slot, epoch, requested) = (t.number(0) as u16, t.number(1), t.number(2));
+        let slot = t.number(0) as u16;
+        let epoch = t.number(1);
+        let requested = t.number(2);
         denied(t, DenyReason::SlotEpoch { slot, epoch, requested })
     };
     "Failover auth denied to @~it is a master" => denied(t, DenyReason::IsMaster);
@@ -157,7 +159,8 @@ phrases! { t;
     "Failover target ~ is synced" => Fact::FailoverSynced { to: t.words[0].into() };
     "FAILOVER to ~ time out exceeded" => Fact::FailoverForced { to: t.words[0].into() };
     "FAILOVER to ~ aborted: ~$" => {
-        let why = ABORTED.iter().find(|why| t.words[1] == **why).unwrap_or(&"the failover was aborted");
+        let why = ABORT_REASONS.iter().find(|why| t.words[1] == **why);
+        let why = why.unwrap_or(&"the failover was aborted");
         Fact::FailoverAborted { to: Some(t.words[0].into()), why }
     };
     "Failover request received for replid ~.$" => Fact::FailoverAsked { replid: t.words[0].into() };
@@ -171,28 +174,28 @@ phrases! { t;
 }
 
 /// Reasons that Redis logs when a FAILOVER is aborted.
-const ABORTED: [&str; 4] = [
+const ABORT_REASONS: [&str; 4] = [
     "Failover manually aborted",
     "Failover target rejected psync request",
     "Replica never caught up before timeout",
     "Write error to failover target",
 ];
 
-fn denied(told: &Told<'_>, why: DenyReason) -> Fact {
-    Fact::VoteDenied { to: told.nodes[0], why }
+fn denied(fields: &Fields<'_>, why: DenyReason) -> Fact {
+    Fact::VoteDenied { to: fields.nodes[0], why }
 }
 
 fn cannot(why: CantFailover) -> Fact {
     Fact::CantFailover { why }
 }
 
-fn epoch_set(told: &Told<'_>, cause: EpochCause) -> Fact {
-    Fact::EpochSet { epoch: told.number(0), cause }
+fn epoch_set(fields: &Fields<'_>, cause: EpochCause) -> Fact {
+    Fact::EpochSet { epoch: fields.number(0), cause }
 }
 
-fn follows(told: &Told<'_>) -> Option<Fact> {
-    let ip = address::told(told.words[0])?;
-    let port = told.number(0) as u16;
+fn follows(fields: &Fields<'_>) -> Option<Fact> {
+    let ip = address::told(fields.words[0])?;
+    let port = fields.number(0) as u16;
     Some(Fact::ReplicaofEnabled { ip, port, by: "".into() })
 }
 
@@ -211,30 +214,30 @@ pub(super) fn fact(text: &str, node: &mut dyn FnMut(&str) -> Option<NodeId>) -> 
         begin == first || begin == other
     };
     for (phrase, make) in PHRASES.iter().filter(|(phrase, _)| may_fit(phrase)) {
-        let mut holes = Holes::default();
-        if !fits(phrase.as_bytes(), text, &mut holes) {
+        let mut captured = Captures::default();
+        if !fits(phrase.as_bytes(), text, &mut captured) {
             continue;
         }
         let mut nodes = [NodeId::NONE; 2];
-        for (to, id) in nodes.iter_mut().zip(holes.ids).take(holes.count[0]) {
+        for (to, id) in nodes.iter_mut().zip(captured.ids).take(captured.count[0]) {
             *to = node(id)?;
         }
-        return make(&Told { nodes, words: holes.words, numbers: holes.numbers });
+        return make(&Fields { nodes, words: captured.words, numbers: captured.numbers });
     }
     None
 }
 
 /// Matches a text against one pattern, for lines that are not facts of a trace.
-pub(crate) fn captures<'a>(phrase: &str, text: &'a str) -> Option<Holes<'a>> {
-    let mut holes = Holes::default();
-    fits(phrase.as_bytes(), text, &mut holes).then_some(holes)
+pub(crate) fn captures<'a>(phrase: &str, text: &'a str) -> Option<Captures<'a>> {
+    let mut captured = Captures::default();
+    fits(phrase.as_bytes(), text, &mut captured).then_some(captured)
 }
 
 /// Synonyms. If a pattern contains the first word of a pair, the second word also matches.
-const SAME: [(&[u8], &[u8]); 3] =
+const SYNONYMS: [(&[u8], &[u8]); 3] =
     [(b"master", b"primary"), (b"replica", b"slave"), (b"redis", b"valkey")];
 
-fn fits<'a>(mut phrase: &[u8], mut text: &'a str, holes: &mut Holes<'a>) -> bool {
+fn fits<'a>(mut phrase: &[u8], mut text: &'a str, captured: &mut Captures<'a>) -> bool {
     loop {
         let Some((&first, rest)) = phrase.split_first() else { return true };
         match first {
@@ -242,32 +245,30 @@ fn fits<'a>(mut phrase: &[u8], mut text: &'a str, holes: &mut Holes<'a>) -> bool
             b'%' => {
                 let sign = usize::from(text.starts_with('-'));
                 let digits = text[sign..].bytes().take_while(u8::is_ascii_digit).count();
-                let (Ok(number), at) = (text[..sign + digits].parse(), holes.count[2]) else {
-                    return false;
-                };
-                holes.numbers[at] = number;
-                holes.count[2] += 1;
+                let Ok(number) = text[..sign + digits].parse() else { return false };
+                captured.numbers[captured.count[2]] = number;
+                captured.count[2] += 1;
                 text = &text[sign + digits..];
             }
             b'@' => {
                 let Some(id) = text.get(..40).filter(|id| is_id(id)) else { return false };
-                holes.ids[holes.count[0]] = id;
-                holes.count[0] += 1;
+                captured.ids[captured.count[0]] = id;
+                captured.count[0] += 1;
                 text = &text[40..];
                 let name = text.strip_prefix(" (").and_then(|t| t.find(')'));
                 text = name.map_or(text, |end| &text[end + 3..]);
             }
             b'~' => {
-                let at = holes.count[1];
-                let count = holes.count;
+                let at = captured.count[1];
+                let count = captured.count;
                 // `~` is non-greedy: it matches the shortest text that lets the rest of the pattern
                 // match.
                 let mut ends = text.char_indices().map(|(i, _)| i).chain([text.len()]);
                 let found = ends.find(|&i| {
-                    holes.count = [count[0], count[1] + 1, count[2]];
-                    fits(rest, &text[i..], holes)
+                    captured.count = [count[0], count[1] + 1, count[2]];
+                    fits(rest, &text[i..], captured)
                 });
-                if let (Some(end), Some(word)) = (found, holes.words.get_mut(at)) {
+                if let (Some(end), Some(word)) = (found, captured.words.get_mut(at)) {
                     *word = &text[..end];
                 }
                 return found.is_some();
@@ -278,8 +279,9 @@ fn fits<'a>(mut phrase: &[u8], mut text: &'a str, holes: &mut Holes<'a>) -> bool
                 let begins = |text: &[u8], word: &[u8]| {
                     text.len() >= word.len() && text[..word.len()].eq_ignore_ascii_case(word)
                 };
-                let same =
-                    SAME.iter().find(|(ours, theirs)| begins(known, ours) && begins(line, theirs));
+                let same = SYNONYMS
+                    .iter()
+                    .find(|(ours, theirs)| begins(known, ours) && begins(line, theirs));
                 if let Some((ours, theirs)) = same {
                     phrase = &phrase[ours.len()..];
                     text = &text[theirs.len()..];
