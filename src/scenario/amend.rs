@@ -35,8 +35,8 @@ pub fn amended(
     dir: &Path,
     remarks: &Remarks,
 ) -> Result<String, Box<Diagnostics>> {
-    let s = parse(name, text, dir)?;
-    let (untrue, findings) = check::untrue(&s.plan, &s.script, s.seed);
+    let scenario = parse(name, text, dir)?;
+    let (untrue, findings) = check::untrue(&scenario.plan, &scenario.script, scenario.seed);
     let Ok(tree) = DeTable::parse(text) else { return Ok(text.to_string()) };
     let tree = tree.get_ref();
     let steps = list(tree.get("step"));
@@ -58,13 +58,14 @@ pub fn amended(
     for step in steps.into_iter().flat_map(|all| all.iter()) {
         let Some(expect) = step.get_ref().get("expect") else { continue };
         let line = line_of(text, expect.span().start);
-        let of_step = s.script.expectations.iter().enumerate().filter(|(_, e)| e.line == line);
+        let of_step =
+            scenario.script.expectations.iter().enumerate().filter(|(_, e)| e.line == line);
         let now = |(i, e): (usize, &Expectation)| match untrue.iter().find(|(wrong, _)| *wrong == i)
         {
             Some((_, instead)) => (expectation(&e.expect).0, true, instead.clone()),
             None => (expectation(&e.expect).0, false, Some(e.expect.clone())),
         };
-        let now: Vec<Now> = of_step.map(now).collect();
+        let now: Vec<Amendment> = of_step.map(now).collect();
         if now.iter().any(|(_, wrong, _)| *wrong) {
             amend_step(text, step, expect, &now, remarks.untrue.get(remarks.lang), &mut edits);
         }
@@ -112,7 +113,7 @@ fn mark_text(told: &Spanned<DeValue<'_>>, lang: Lang, mark: Localized, edits: &m
 
 /// An expectation's key, whether it failed, and the expectation to write. That is the original if
 /// it passed, or else a passing replacement of the same kind, if one exists.
-type Now = (&'static str, bool, Option<Expect>);
+type Amendment = (&'static str, bool, Option<Expect>);
 
 type Edit = (Range<usize>, String);
 
@@ -120,7 +121,7 @@ fn amend_step(
     text: &str,
     step: &Spanned<DeValue<'_>>,
     expect: &Spanned<DeValue<'_>>,
-    now: &[Now],
+    now: &[Amendment],
     remark: &str,
     edits: &mut Vec<Edit>,
 ) {
@@ -138,12 +139,14 @@ fn amend_step(
     {
         // The whole step is on one line, so the old expectations can't be kept as a comment. Remove
         // them.
-        return edits.push((expect.span(), "{}".into()));
+        edits.push((expect.span(), "{}".into()));
+        return;
     }
-    let goes = |key: &str| in_braces || now.iter().any(|(of, wrong, _)| *of == key && *wrong);
+    let is_replaced =
+        |key: &str| in_braces || now.iter().any(|(of, wrong, _)| *of == key && *wrong);
     let gone = table
         .iter()
-        .filter(|(key, _)| goes(key.get_ref()))
+        .filter(|(key, _)| is_replaced(key.get_ref()))
         .flat_map(|(k, v)| lines(text, k.span(), v));
     let mut old: Vec<_> =
         if in_braces { vec![whole_lines(text, &expect.span())] } else { gone.collect() };
@@ -151,25 +154,28 @@ fn amend_step(
     // Merge adjacent lines, so that they are commented out together under one remark.
     old.dedup_by(|next, last| {
         let together = next.start <= last.end;
-        last.end = if together { last.end.max(next.end) } else { last.end };
+        if together {
+            last.end = last.end.max(next.end);
+        }
         together
     });
     let mut new: Vec<(&'static str, String)> = Vec::new();
     for instead in
-        now.iter().filter(|(key, ..)| goes(key)).filter_map(|(.., instead)| instead.as_ref())
+        now.iter().filter(|(key, ..)| is_replaced(key)).filter_map(|(.., instead)| instead.as_ref())
     {
         let (key, value) = expectation(instead);
-        if goes(key) || !table.contains_key(key) {
+        if is_replaced(key) || !table.contains_key(key) {
             add(&mut new, key, value);
         }
     }
-    let stays = table.iter().any(|(key, _)| !goes(key.get_ref())) || !new.is_empty();
+    let stays = table.iter().any(|(key, _)| !is_replaced(key.get_ref())) || !new.is_empty();
     if !stays && of_step.iter().all(|(key, _)| matches!(&**key.get_ref(), "at" | "expect")) {
         // The step would be empty without its expectations, so comment out the whole step.
         let ends = old.iter().map(|place| place.end);
         let at = of_step.get("at").map_or(0, |at| whole_lines(text, &at.span()).end);
         let whole = whole_lines(text, &step.span()).start..ends.chain([at]).max().unwrap_or(at);
-        return edits.push((whole.clone(), as_comment(remark, &text[whole])));
+        edits.push((whole.clone(), as_comment(remark, &text[whole])));
+        return;
     }
     // Below a table header such as `[step.expect]`, keys need no `expect.` prefix.
     let prefix = if text[begin..].starts_with('[') { "" } else { "expect." };
@@ -184,7 +190,8 @@ fn amend_step(
 /// Any other existing value wins.
 fn add(all: &mut Vec<(&'static str, String)>, key: &'static str, value: String) {
     let Some((_, before)) = all.iter_mut().find(|(k, _)| *k == key) else {
-        return all.push((key, value));
+        all.push((key, value));
+        return;
     };
     let inside = |table: &str| Some(table.strip_prefix("{ ")?.strip_suffix(" }")?.to_string());
     if let (Some(a), Some(b)) = (inside(before), inside(&value))
@@ -198,11 +205,11 @@ fn add(all: &mut Vec<(&'static str, String)>, key: &'static str, value: String) 
 /// Returns the lines that a key and its value occupy. With dotted keys, a table's lines need not be
 /// contiguous.
 fn lines(text: &str, key: Range<usize>, value: &Spanned<DeValue<'_>>) -> Vec<Range<usize>> {
-    match value.get_ref().as_table().filter(|_| !text[value.span().start..].starts_with('{')) {
-        Some(table) => {
+    match value.get_ref().as_table() {
+        Some(table) if !text[value.span().start..].starts_with('{') => {
             table.iter().flat_map(|(key, value)| lines(text, key.span(), value)).collect()
         }
-        None => vec![whole_lines(text, &(key.start..value.span().end))],
+        _ => vec![whole_lines(text, &(key.start..value.span().end))],
     }
 }
 
@@ -239,8 +246,8 @@ mod tests {
     fn amend(steps: &str) -> String {
         let text = format!("{BEGIN}{steps}");
         let out = amended("t", &text, Path::new(""), &REMARKS).unwrap_or_else(|e| panic!("{e}"));
-        let s = parse("t", &out, Path::new("")).unwrap_or_else(|e| panic!("{e}\n{out}"));
-        let outcome = s.run(s.seed, Level::Headline);
+        let scenario = parse("t", &out, Path::new("")).unwrap_or_else(|e| panic!("{e}\n{out}"));
+        let outcome = scenario.run(scenario.seed, Level::Headline);
         assert!(outcome.ok(), "{out}\n{:?}", outcome.verdicts);
         out.strip_prefix(BEGIN).expect("what comes before it stays").to_string()
     }

@@ -147,8 +147,8 @@ pub fn has(path: &str) -> bool {
 /// Resolves `name` to a built-in scenario's path. Accepts the path without `@/`, the file stem, an
 /// alias or a lesson number.
 pub fn find(name: &str) -> Option<String> {
-    let number: Option<u32> =
-        name.parse().ok().filter(|_| name.bytes().all(|b| b.is_ascii_digit()));
+    let is_number = name.bytes().all(|b| b.is_ascii_digit());
+    let number: Option<u32> = if is_number { name.parse().ok() } else { None };
     let name = name.strip_suffix(".toml").unwrap_or(name);
     let name = ALIASES.iter().find(|(alias, _)| *alias == name).map_or(name, |(_, path)| path);
     all_paths().find(|path| {

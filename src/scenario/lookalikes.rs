@@ -15,14 +15,14 @@ use crate::files::lookalike::{self, Lookalike};
 use crate::params::takes_exact_bytes;
 
 /// Keys whose values are prose or paths.
-const FREE: &str =
+const PROSE_KEYS: &str =
     "title teaches say question answer choices en zh chapter section commands conf-files session";
 
 /// Keys whose values are data that a server stores or sends.
-const DATA: &str = "key tag value is starts contains prints with";
+const DATA_KEYS: &str = "key tag value is starts contains prints with";
 
 /// Keys whose values are names that the author chooses.
-const CHOSEN: &str = "host hosts rack racks zone zones master";
+const NAME_KEYS: &str = "host hosts rack racks zone zones master";
 
 /// Words of an administrative command or of redis-cli that are followed by keys or free text.
 const BEFORE_DATA: &str = "keyslot setname setinfo object digest-value populate call -a --pass";
@@ -37,7 +37,7 @@ fn is_in(list: &str, word: &str) -> bool {
 
 /// Returns whether the value of a scenario key or directive is used exactly as it is written.
 pub(crate) fn is_verbatim(key: &str) -> bool {
-    is_in(FREE, key) || is_in(DATA, key) || takes_exact_bytes(key)
+    is_in(PROSE_KEYS, key) || is_in(DATA_KEYS, key) || takes_exact_bytes(key)
 }
 
 /// Returns the byte ranges of bare keys, numbers and any other text outside strings and comments.
@@ -66,7 +66,7 @@ pub(super) fn without_pasted_blanks(text: &str) -> String {
 pub(super) fn blame_syntax(text: &str, problems: &mut Vec<Problem>) {
     let bare: Vec<Range<usize>> =
         bare_words(text).filter(|w| !text[w.clone()].is_ascii()).collect();
-    for problem in problems.iter_mut() {
+    for problem in &mut *problems {
         let at = text.floor_char_boundary(problem.span.start);
         let start = text[..at].rfind('\n').map_or(0, |end| end + 1);
         let line = text[start..].lines().next().unwrap_or_default();
@@ -74,12 +74,14 @@ pub(super) fn blame_syntax(text: &str, problems: &mut Vec<Problem>) {
         let is_bare = |at: usize| {
             bare.get(bare.partition_point(|word| word.end <= at)).is_some_and(|w| w.start <= at)
         };
-        let is_unclosed = |l: Lookalike| {
-            l.ascii.is_some_and(|c| "\"'".contains(c) && line.matches(c).count() % 2 == 1)
+        let is_unclosed = |character: Lookalike| {
+            character.ascii.is_some_and(|c| "\"'".contains(c) && line.matches(c).count() % 2 == 1)
         };
         let outside = found().find(|&(at, _)| is_bare(at));
-        if let Some((at, l)) = outside.or_else(|| found().filter(|&(_, l)| is_unclosed(l)).last()) {
-            *problem = unexpected(at..at + l.found.len_utf8(), l);
+        if let Some((at, character)) =
+            outside.or_else(|| found().filter(|&(_, character)| is_unclosed(character)).last())
+        {
+            *problem = unexpected(at..at + character.found.len_utf8(), character);
         }
     }
     problems.sort_by_key(|problem| problem.span.start);
@@ -110,7 +112,7 @@ fn unexpected(span: Range<usize>, found: Lookalike) -> Problem {
 
 /// The lookalikes in the keys and strings of a scenario.
 #[derive(Default)]
-pub(super) struct Found<'a> {
+pub(super) struct Lookalikes<'a> {
     text: &'a str,
     pub problems: Vec<Problem>,
     /// The offset of the first lookalike that is kept, and the note about it.
@@ -121,9 +123,9 @@ pub(super) struct Found<'a> {
     unusual: Vec<(String, Range<usize>, Lookalike)>,
 }
 
-impl<'a> Found<'a> {
-    pub fn of(text: &'a str, tree: &Value<'_>) -> Found<'a> {
-        let mut found = Found { text, ..Found::default() };
+impl<'a> Lookalikes<'a> {
+    pub fn of(text: &'a str, tree: &Value<'_>) -> Lookalikes<'a> {
+        let mut found = Lookalikes { text, ..Lookalikes::default() };
         found.visit(&mut Vec::new(), tree);
         for (name, span, lookalike) in std::mem::take(&mut found.unusual) {
             if found.spellings[&name].len() > 1 {
@@ -170,8 +172,8 @@ impl<'a> Found<'a> {
                 [.., "redis-cli", "run"] => self.arguments(text, value.span()),
                 [.., "key", "name"] => self.data(text, value.span()),
                 [.., "picture", "keys"] => {}
-                [.., key] if is_in(FREE, key) => {}
-                [.., key] if is_in(CHOSEN, key) => self.chosen(text, value.span()),
+                [.., key] if is_in(PROSE_KEYS, key) => {}
+                [.., key] if is_in(NAME_KEYS, key) => self.chosen(text, value.span()),
                 [.., key] if is_verbatim(key) => self.data(text, value.span()),
                 _ => self.name(text, value.span()),
             },

@@ -43,9 +43,9 @@ pub(crate) use size::{MAX_DATA_BYTES, MAX_WORKERS};
 pub const MAX_NODES: usize = 2000;
 pub const MAX_STEPS: usize = 10_000;
 /// Default time between the last step and the end of a run.
-const TAIL: Dur = Dur::secs(10);
+const DEFAULT_TAIL: Dur = Dur::secs(10);
 /// Default length of a run without steps.
-const IDLE: Dur = Dur::secs(30);
+const DEFAULT_LENGTH: Dur = Dur::secs(30);
 /// Default wall clock at the start of a run: 2026-01-01 00:00:00 UTC, in microseconds since the
 /// epoch.
 pub(crate) const EPOCH_US: u64 = 1_767_225_600_000_000;
@@ -57,19 +57,21 @@ pub(super) fn scenario(
     dir: &Path,
 ) -> Result<(Scenario, Staging), Box<Diagnostics>> {
     let read = read(shown, &text);
-    let mut l = Lower {
+    let mut lower = Lower {
         dir: dir.to_path_buf(),
         text: text.clone(),
         sources: vec![(shown.to_string(), text)],
         lenient: !read.cut.is_empty(),
-        names_unsure: read.cut.iter().any(|top| NAMING.contains(&top.as_str())),
+        names_unsure: read.cut.iter().any(|top| NAMING_TABLES.contains(&top.as_str())),
         problems: read.problems,
         notes: read.note.iter().map(|note| format!("{shown}:{note}")).collect(),
         ..Lower::default()
     };
-    let made = if read.usable { l.file(name, &read.file) } else { None };
-    let Lower { mut problems, sources, staging, .. } = l;
-    if let Some(scenario) = made.filter(|_| problems.is_empty()) {
+    let made = if read.usable { lower.file(name, &read.file) } else { None };
+    let Lower { mut problems, sources, staging, .. } = lower;
+    if let Some(scenario) = made
+        && problems.is_empty()
+    {
         return Ok((scenario, staging));
     }
     problems.sort_by_key(|p| (p.source != 0, p.source, p.span.start));
@@ -83,10 +85,10 @@ pub(super) fn scenario(
 const NODE: Localized = localized("node", "节点");
 const NODE_OR_CLIENT: Localized = localized("node or client", "节点或客户端");
 /// The example for a missing `node` key.
-const A_NODE: &str = "node = \"n1\"";
+const NODE_EXAMPLE: &str = "node = \"n1\"";
 
 /// The tables that define node and client names.
-const NAMING: [&str; 5] = ["cluster", "replication", "sentinel", "node", "client"];
+const NAMING_TABLES: [&str; 5] = ["cluster", "replication", "sentinel", "node", "client"];
 
 /// The state of the conversion.
 #[derive(Default)]
@@ -96,7 +98,7 @@ struct Lower {
     sources: Vec<(String, Arc<str>)>,
     problems: Vec<Problem>,
     notes: Vec<String>,
-    asked: Vec<strange::Asked>,
+    asked: Vec<strange::VersionedDirective>,
     /// The directives of `config` tables that have no effect.
     ignored: Vec<Unmodelled>,
     /// Number of configuration files read for nodes.
@@ -268,7 +270,9 @@ impl Lower {
         let steps = self.steps.iter().map(|s| s.at);
         let last = steps.chain(self.expectations.iter().map(|e| e.at)).max();
         let last = last.max(self.questions.iter().map(|q| q.at).max());
-        let Some(end) = &file.end else { return last.map_or(IDLE, |last| last + TAIL) };
+        let Some(end) = &file.end else {
+            return last.map_or(DEFAULT_LENGTH, |last| last + DEFAULT_TAIL);
+        };
         if let Some(last) = last.filter(|&last| end.get_ref().0 < last) {
             self.wrong(
                 end.span(),
@@ -291,10 +295,10 @@ impl Lower {
     fn oracle(&mut self, table: &Spanned<schema::Oracle>) -> Option<Oracle> {
         const NAMES: &str = "S1, S2, S3, S4, S5, S6, S7, S8, S9, S10, S11, T1, T2, T3, T4, T5, \
                              T6, T7, T8, T9, T10, R1handshake, R1lag, R1cut, R1full";
-        let o = table.get_ref();
-        let name = self.need(&o.scenario, table.span(), "scenario = \"S1\"")?;
+        let oracle = table.get_ref();
+        let name = self.need(&oracle.scenario, table.span(), "scenario = \"S1\"")?;
         self.pick(name, localized("recorded scenario", "录制场景"), NAMES.split(", ").zip(0..))?;
-        Some(Oracle { scenario: name.get_ref().clone(), variants: o.variants.clone() })
+        Some(Oracle { scenario: name.get_ref().clone(), variants: oracle.variants.clone() })
     }
 
     // ---- errors ---------------------------------------------------------------------------------
@@ -355,15 +359,15 @@ impl Lower {
     /// Returns the value of an optional integer key. Reports an error if it is outside `range`.
     fn number(
         &mut self,
-        n: &Option<Spanned<i64>>,
+        number: &Option<Spanned<i64>>,
         range: RangeInclusive<i64>,
         key: &str,
     ) -> Option<i64> {
-        let n = n.as_ref()?;
-        if range.contains(n.get_ref()) {
-            return Some(*n.get_ref());
+        let number = number.as_ref()?;
+        if range.contains(number.get_ref()) {
+            return Some(*number.get_ref());
         }
-        self.reject(n.span(), out_of_range(key, &range), "")
+        self.reject(number.span(), out_of_range(key, &range), "")
     }
 
     /// Checks the number of entries in the list `key` of the table at `place`.
@@ -453,7 +457,7 @@ impl Lower {
     ) -> Option<String> {
         match words.map(|w| w.0.as_slice()) {
             None | Some([]) => {
-                self.missing_key(place.clone(), A_NODE);
+                self.missing_key(place.clone(), NODE_EXAMPLE);
                 None
             }
             Some([one]) => Some(self.node(one)),
@@ -493,10 +497,11 @@ impl Lower {
                 "rack" => p.rack.clone(),
                 _ => p.zone.clone(),
             };
-            let nodes = self.nodes.iter().map(|n| (n.name.clone(), of(&n.place)));
-            let clients = self.clients.iter().map(|c| (c.name.clone(), of(&c.place)));
-            let all: Vec<(String, Option<String>)> =
-                nodes.chain(clients.filter(|_| with_clients)).collect();
+            let mut all: Vec<(String, Option<String>)> =
+                self.nodes.iter().map(|n| (n.name.clone(), of(&n.place))).collect();
+            if with_clients {
+                all.extend(self.clients.iter().map(|c| (c.name.clone(), of(&c.place))));
+            }
             let found: Vec<String> = all
                 .iter()
                 .filter(|(_, p)| p.as_deref() == Some(name))

@@ -96,13 +96,14 @@ pub fn reference_markdown() -> String {
          bytes/s |\n",
     );
     out.push_str("| --- | --- | --- | --- | --- |\n");
-    for p in NetModel::PRESETS {
-        let bandwidth = if p.bandwidth == 0 { "unlimited".into() } else { p.bandwidth.to_string() };
-        let [within, between] =
-            [p.latency, p.latency_zones].map(|l| format!("{}, {}", l.p50(), l.p99()));
+    for model in NetModel::PRESETS {
+        let bandwidth =
+            if model.bandwidth == 0 { "unlimited".into() } else { model.bandwidth.to_string() };
+        let within = format!("{}, {}", model.latency.p50(), model.latency.p99());
+        let between = format!("{}, {}", model.latency_zones.p50(), model.latency_zones.p99());
         out.push_str(&format!(
             "| `{}` | {within} | {between} | {} | {bandwidth} |\n",
-            p.preset, p.loss_ppm
+            model.preset, model.loss_ppm
         ));
     }
     out.push_str(
@@ -110,8 +111,8 @@ pub fn reference_markdown() -> String {
          rules.\n\n",
     );
     out.push_str("| library | source | behaviour |\n| --- | --- | --- |\n");
-    for r in Rules::ALL {
-        out.push_str(&format!("| `{}` | {} | {} |\n", r.name, r.source, r.doc));
+    for rules in Rules::ALL {
+        out.push_str(&format!("| `{}` | {} | {} |\n", rules.name, rules.source, rules.doc));
     }
     out.push_str(
         "\nFor `sentinel-writer`:\n\n| library | source | behaviour |\n| --- | --- | --- |\n",
@@ -122,22 +123,27 @@ pub fn reference_markdown() -> String {
     }
     out.push_str("\n## Causes of lost writes\n\nKeys of `lost-by` in `expect.writes`.\n\n");
     out.push_str("| cause | how to prevent it |\n| --- | --- |\n");
-    for c in Cause::ALL {
-        out.push_str(&format!("| `{}` | {} |\n", c.name(), c.remedy()));
+    for cause in Cause::ALL {
+        out.push_str(&format!("| `{}` | {} |\n", cause.name(), cause.remedy()));
     }
     out.push_str(
         "\n## Events\n\nValues of `what` in `after`, `expect.happened` and `expect.order`.\n\n| \
          event | description |\n| --- | --- |\n",
     );
-    for h in HAPPENINGS {
-        out.push_str(&format!("| `{}` | {} |\n", h.name, h.doc));
+    for event in HAPPENINGS {
+        out.push_str(&format!("| `{}` | {} |\n", event.name, event.doc));
     }
     out.push_str(
         "\n## Invariants\n\nThese are checked in every run.\n\n| invariant | must hold | \
          description |\n| --- | --- | --- |\n",
     );
-    for i in INVARIANTS {
-        out.push_str(&format!("| `{}` | {} | {} |\n", i.name, i.kind.name(), i.doc));
+    for invariant in INVARIANTS {
+        out.push_str(&format!(
+            "| `{}` | {} | {} |\n",
+            invariant.name,
+            invariant.kind.name(),
+            invariant.doc
+        ));
     }
     out
 }

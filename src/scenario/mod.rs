@@ -228,7 +228,7 @@ pub fn source(path: &Path) -> Result<Source, Box<Diagnostics>> {
 
 /// Like [`source`], but also returns notes about the file, such as its encoding.
 fn read_source(path: &Path) -> Result<(Source, Vec<String>), Box<Diagnostics>> {
-    let name = path.to_str().filter(|_| !path.exists());
+    let name = if path.exists() { None } else { path.to_str() };
     let known = name.and_then(library::find).map(PathBuf::from);
     let path = known.as_deref().unwrap_or(path);
     let shown = path.display().to_string();

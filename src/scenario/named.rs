@@ -75,7 +75,7 @@ mod tests {
                 dir: dir.path().into(),
             };
             let all = named(&s).unwrap_or_else(|e| panic!("{e}"));
-            for n in all.iter() {
+            for n in &all {
                 assert_eq!(n.text, format!("# {}\n", n.name));
             }
             all.into_iter().map(|n| text[n.place].to_string()).collect::<Vec<_>>()

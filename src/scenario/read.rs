@@ -21,20 +21,20 @@ pub(super) trait FromValue: Sized {
     /// The values that [`FromValue::from_value`] accepts.
     const SHAPE: Shape;
 
-    /// Parses the value. If that fails, reports the error to `r` and returns `None`.
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self>;
+    /// Parses the value. If that fails, reports the error and returns `None`.
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self>;
 }
 
 /// Parses a value into `field`, leaving the field unchanged on failure.
-pub(super) fn read_into<T: FromValue>(field: &mut T, value: &Value<'_>, r: &mut Reader) {
-    if let Some(found) = T::from_value(value, r) {
+pub(super) fn read_into<T: FromValue>(field: &mut T, value: &Value<'_>, reader: &mut Reader) {
+    if let Some(found) = T::from_value(value, reader) {
         *field = found;
     }
 }
 
 /// The parsed file and any errors found in it.
 #[derive(Default)]
-pub(super) struct Read {
+pub(super) struct ParsedFile {
     pub file: File,
     pub problems: Vec<Problem>,
     /// Top-level keys that contain errors, such as `cluster` or `step`. Their invalid parts were
@@ -69,26 +69,32 @@ pub(super) fn without_paste(text: String) -> (String, Option<String>) {
 }
 
 /// Parses the text of a scenario. `path` is used in messages.
-pub(super) fn read(path: &str, text: &str) -> Read {
+pub(super) fn read(path: &str, text: &str) -> ParsedFile {
     let (tree, errors) = DeTable::parse_recoverable(text);
     if !errors.is_empty() {
         if let Some(problem) = syntax::other_kind(path, text) {
-            return Read { problems: vec![problem], ..Read::default() };
+            return ParsedFile { problems: vec![problem], ..ParsedFile::default() };
         }
         let mut problems = syntax::problems(text, &errors);
         lookalikes::blame_syntax(text, &mut problems);
-        return Read { problems, ..Read::default() };
+        return ParsedFile { problems, ..ParsedFile::default() };
     }
-    let mut r = Reader::default();
+    let mut reader = Reader::default();
     let tree = Spanned::new(tree.span(), DeValue::Table(tree.into_inner()));
-    let found = lookalikes::Found::of(text, &tree);
+    let found = lookalikes::Lookalikes::of(text, &tree);
     if !found.problems.is_empty() {
-        return Read { problems: found.problems, ..Read::default() };
+        return ParsedFile { problems: found.problems, ..ParsedFile::default() };
     }
-    let file = File::from_value(&tree, &mut r);
-    let usable = file.is_some() && r.problems.len() < MAX_PROBLEMS;
+    let file = File::from_value(&tree, &mut reader);
+    let usable = file.is_some() && reader.problems.len() < MAX_PROBLEMS;
     let note = found.note();
-    Read { file: file.unwrap_or_default(), problems: r.problems, cut: r.cut, usable, note }
+    ParsedFile {
+        file: file.unwrap_or_default(),
+        problems: reader.problems,
+        cut: reader.cut,
+        usable,
+        note,
+    }
 }
 
 const STRING: Localized = localized("a string in quotes", "带引号的字符串");
@@ -208,52 +214,52 @@ impl Reader {
 impl<T: FromValue> FromValue for Option<T> {
     const SHAPE: Shape = T::SHAPE;
 
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
-        T::from_value(value, r).map(Some)
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
+        T::from_value(value, reader).map(Some)
     }
 }
 
 impl<T: FromValue> FromValue for Spanned<T> {
     const SHAPE: Shape = T::SHAPE;
 
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
-        T::from_value(value, r).map(|t| Spanned::new(value.span(), t))
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
+        T::from_value(value, reader).map(|t| Spanned::new(value.span(), t))
     }
 }
 
 impl<T: FromValue> FromValue for Vec<T> {
     const SHAPE: Shape = Shape::List(&T::SHAPE);
 
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         let DeValue::Array(all) = value.get_ref() else {
-            let name = r.path.join(".");
+            let name = reader.path.join(".");
             let help =
                 tr!("write `[[{name}]]` with two brackets", "请写成 `[[{name}]]`，用两层方括号");
-            r.wrong(
+            reader.wrong(
                 value.span(),
                 mismatch(value, LIST),
                 value.get_ref().is_table().then_some(help),
             );
             return None;
         };
-        Some(all.iter().filter_map(|value| T::from_value(value, r)).collect())
+        Some(all.iter().filter_map(|value| T::from_value(value, reader)).collect())
     }
 }
 
 impl FromValue for String {
     const SHAPE: Shape = Shape::Text;
 
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
-        value.get_ref().as_str().map(str::to_string).or_else(|| r.unwanted(value, STRING))
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
+        value.get_ref().as_str().map(str::to_string).or_else(|| reader.unwanted(value, STRING))
     }
 }
 
 impl FromValue for bool {
     const SHAPE: Shape = Shape::Boolean;
 
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         value.get_ref().as_bool().or_else(|| {
-            r.unwanted(value, localized("`true` or `false`", "布尔值 `true` 或 `false`"))
+            reader.unwanted(value, localized("`true` or `false`", "布尔值 `true` 或 `false`"))
         })
     }
 }
@@ -261,13 +267,13 @@ impl FromValue for bool {
 impl FromValue for i64 {
     const SHAPE: Shape = Shape::Integer;
 
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         let DeValue::Integer(n) = value.get_ref() else {
-            return r.unwanted(value, localized("a whole number", "整数"));
+            return reader.unwanted(value, localized("a whole number", "整数"));
         };
         let number = i64::from_str_radix(n.as_str(), n.radix()).ok();
         if number.is_none() {
-            r.wrong(value.span(), tr!("the number is too large", "数字太大"), None);
+            reader.wrong(value.span(), tr!("the number is too large", "数字太大"), None);
         }
         number
     }
@@ -285,13 +291,13 @@ mod tests {
         let text: String = (0..200).map(|i| format!("k{i} = 1\n")).collect();
         let tree = DeTable::parse(&text).expect("TOML");
         let tree = Spanned::new(tree.span(), DeValue::Table(tree.into_inner()));
-        let mut r = Reader::default();
+        let mut reader = Reader::default();
         let mut seen = 0;
-        r.entries(&tree, &mut |key, _, r| {
+        reader.entries(&tree, &mut |key, _, reader| {
             seen += 1;
-            r.wrong(key.span(), "unknown", None);
+            reader.wrong(key.span(), "unknown", None);
         });
-        assert_eq!((seen, r.problems.len()), (MAX_PROBLEMS, MAX_PROBLEMS));
+        assert_eq!((seen, reader.problems.len()), (MAX_PROBLEMS, MAX_PROBLEMS));
     }
 
     #[test]

@@ -118,7 +118,8 @@ macro_rules! table {
                 let mut table = $table::default();
                 r.table(value, Self::TABLE.keys, &mut |mut before, value, r| {
                     $(if before == 0 {
-                        return $crate::scenario::read::read_into(&mut table.$field, value, r);
+                        $crate::scenario::read::read_into(&mut table.$field, value, r);
+                        return;
                     }
                     before -= 1;)*
                     unreachable!("{before} keys too many")

@@ -14,7 +14,9 @@ fn split_at_mark(line: &str, mark: char) -> (&str, &str) {
     while let Some((i, c)) = chars.next() {
         let ends_word = chars.peek().is_none_or(|(_, next)| next.is_whitespace());
         match quote {
-            Some('"') if c == '\\' => _ = chars.next(),
+            Some('"') if c == '\\' => {
+                chars.next();
+            }
             Some(open) if c == open => quote = None,
             None if c == '"' || c == '\'' => quote = Some(c),
             None if c == mark && previous.is_whitespace() && ends_word => return line.split_at(i),

@@ -10,11 +10,11 @@ pub(super) fn loss_ppm(text: &str) -> Result<u32, String> {
             "`{text}` 不是有效的丢包率，应写成 \"0.1%\" 或 \"500ppm\" 这样"
         )
     };
-    let t = text.trim();
-    let (number, places) = t
+    let trimmed = text.trim();
+    let (number, places) = trimmed
         .strip_suffix("ppm")
         .map(|n| (n, 0))
-        .or(t.strip_suffix('%').map(|n| (n, 4)))
+        .or(trimmed.strip_suffix('%').map(|n| (n, 4)))
         .ok_or_else(bad)?;
     let ppm = decimal(number.trim(), places).ok_or_else(bad)?;
     if ppm > 500_000 {
@@ -35,12 +35,12 @@ pub(super) fn bandwidth(text: &str) -> Result<u64, String> {
             "`{text}` 不是有效的带宽，应写成 \"100Mbit\"、\"10MB\" 或 \"unlimited\" 这样"
         )
     };
-    let t = text.trim().trim_end_matches("/s");
-    if t == "unlimited" {
+    let trimmed = text.trim().trim_end_matches("/s");
+    if trimmed == "unlimited" {
         return Ok(0);
     }
-    let split = t.find(|c: char| !c.is_ascii_digit() && c != '.').ok_or_else(bad)?;
-    let (n, unit) = t.split_at(split);
+    let split = trimmed.find(|c: char| !c.is_ascii_digit() && c != '.').ok_or_else(bad)?;
+    let (n, unit) = trimmed.split_at(split);
     let (scale, per) = match unit.trim() {
         "kbit" => (1_000, 8),
         "Mbit" => (1_000_000, 8),

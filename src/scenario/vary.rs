@@ -126,8 +126,8 @@ pub(super) fn check_key(key: &str, is_standalone: bool, has_sentinels: bool) -> 
 
 // ---- helpers ----
 
-const TOP: &[&str] = &["seed", "end", "title"];
-const LISTS: &[&str] = &["client", "node", "step"];
+const TOP_LEVEL_KEYS: &[&str] = &["seed", "end", "title"];
+const TABLE_LISTS: &[&str] = &["client", "node", "step"];
 
 fn apply(file: &mut Table, setting: &Setting) -> Result<(), String> {
     let explain = |why: String| tr!("cannot set {setting}: {why}", "无法设置 {setting}：{why}");
@@ -157,8 +157,8 @@ fn apply(file: &mut Table, setting: &Setting) -> Result<(), String> {
 /// Returns the keys that are allowed in the table at this path.
 fn siblings(tables: &[&str]) -> Vec<&'static str> {
     let name = match *tables {
-        [] => return TOP.to_vec(),
-        [list, item] if LISTS.contains(&list) && keys_of(list).all(|key| key != item) => list,
+        [] => return TOP_LEVEL_KEYS.to_vec(),
+        [list, item] if TABLE_LISTS.contains(&list) && keys_of(list).all(|key| key != item) => list,
         [.., name] => name,
     };
     let nested = TABLES.iter().find(|table| table.name.rsplit('.').next() == Some(name));
@@ -182,7 +182,7 @@ fn path_of<'a>(key: &'a str, file: &Table) -> Result<Vec<&'a str>, String> {
         let known = keys_of(parts[0]).next().is_some() || file.contains_key(parts[0]);
         return if known { Ok(parts) } else { Err(unknown(key, &known_keys(&[deployment]))) };
     };
-    if TOP.contains(&one) {
+    if TOP_LEVEL_KEYS.contains(&one) {
         return Ok(parts);
     }
     if one == "version" {
@@ -203,7 +203,8 @@ fn path_of<'a>(key: &'a str, file: &Table) -> Result<Vec<&'a str>, String> {
 /// Returns the names of settings, the most common first.
 fn known_keys(tables: &[&str]) -> Vec<String> {
     let in_tables = tables.iter().flat_map(|table| keys_of(table));
-    let mut known: Vec<String> = in_tables.chain(TOP.iter().copied()).map(String::from).collect();
+    let mut known: Vec<String> =
+        in_tables.chain(TOP_LEVEL_KEYS.iter().copied()).map(String::from).collect();
     known.extend(keys_of("client").map(|key| format!("client.{key}")));
     known.extend(DIRECTIVES.iter().map(|directive| directive.name.to_string()));
     known.extend(LATER.iter().map(|directive| directive.name.to_string()));
@@ -309,7 +310,7 @@ fn set(
     if let ("node", Some(name)) = (*first, rest.first()) {
         describe(table, name);
     }
-    if LISTS.contains(first) && !table.contains_key(*first) {
+    if TABLE_LISTS.contains(first) && !table.contains_key(*first) {
         return Err(no_list(first));
     }
     if value.is_none() && !table.contains_key(*first) {
@@ -358,7 +359,7 @@ fn set_in_list(
     }
     let (chosen, rest) = match path.split_first() {
         Some((word, rest)) if let Some(index) = find(word) => (index..index + 1, rest),
-        Some((word, _)) if LISTS.contains(&list) && keys_of(list).all(|key| key != *word) => {
+        Some((word, _)) if TABLE_LISTS.contains(&list) && keys_of(list).all(|key| key != *word) => {
             return Err(tr!("the scenario has no {list} `{word}`", "场景中没有 {list} `{word}`"));
         }
         _ => (0..items.len(), path),

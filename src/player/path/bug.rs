@@ -5,7 +5,7 @@ use super::exercise::goal_line;
 use super::{Clock, Path, Run, with_section, words};
 use crate::base::Lang;
 use crate::player::panels::Ink;
-use crate::scenario::lesson::goal::{Met, are_met};
+use crate::scenario::lesson::goal::{GoalResult, are_met};
 use crate::scenario::lesson::staging::{Bug, Variant};
 
 #[derive(Default)]
@@ -14,7 +14,7 @@ pub(super) struct Hunt {
     /// The versions that have failed. Version 0 is the script with its mistake.
     failed: Vec<usize>,
     /// The goals after the last run.
-    results: Vec<Met>,
+    results: Vec<GoalResult>,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]

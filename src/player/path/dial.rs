@@ -8,7 +8,7 @@ use super::{Clock, Path, Run, words};
 use crate::base::Lang;
 use crate::player::stage::{Figure, Gauge, Row, Segment, Span, Texture, WHOLE};
 use crate::player::{answers::PAIR, panels::Ink};
-use crate::scenario::lesson::staging::{Dial, Turned};
+use crate::scenario::lesson::staging::{Dial, NotchRun};
 use crate::world::plan::Plan;
 
 #[derive(Default)]
@@ -17,7 +17,7 @@ pub(super) struct Turns {
     /// Whether the learner has turned the dial since coming to it.
     has_turned: bool,
     /// The notches that have been run.
-    results: BTreeMap<usize, Result<Turned, String>>,
+    results: BTreeMap<usize, Result<NotchRun, String>>,
 }
 
 impl Path {
@@ -83,7 +83,7 @@ impl Path {
 }
 
 /// Returns a bar for each measure and run. The first run is the lesson's own.
-fn comparison(dial: &Dial, runs: &[(usize, &Turned)], lang: Lang) -> Figure {
+fn comparison(dial: &Dial, runs: &[(usize, &NotchRun)], lang: Lang) -> Figure {
     let mut rows = Vec::new();
     for (i, reading) in dial.readings.iter().enumerate() {
         let largest = runs.iter().filter_map(|(_, run)| run.numbers[i]).max().unwrap_or(0);

@@ -8,7 +8,7 @@ use crate::player::answers::{PAIR, with_unit};
 use crate::player::panels::Ink;
 use crate::player::{steps, text::seconds};
 use crate::scenario::lesson::exam::{Change, replay};
-use crate::scenario::lesson::goal::{Met, are_met, check_all};
+use crate::scenario::lesson::goal::{GoalResult, are_met, check_all};
 use crate::scenario::lesson::staging::Mistake;
 use crate::world::plan::{Action, Step};
 
@@ -35,9 +35,9 @@ pub(super) struct Work {
 }
 
 struct Outcome {
-    results: Vec<Met>,
+    results: Vec<GoalResult>,
     /// The goals without the learner's actions, if the learner has met them.
-    without: Vec<Met>,
+    without: Vec<GoalResult>,
     /// The index of the mistake that the learner has made.
     mistake: Option<usize>,
     /// Whether commands from before an earlier check are part of this one.
@@ -61,12 +61,12 @@ pub(crate) fn solution_lines(steps: &[Step], mut now: Dur) -> Vec<String> {
 }
 
 /// Returns a goal's line with its number. `without` is the goal without the learner's actions.
-pub(super) fn goal_line(met: &Met, without: Option<&Met>, lang: Lang) -> String {
+pub(super) fn goal_line(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
     let line = measured(met, without, lang);
     if met.ok { line } else { words::NOT_MET.with(lang, &[&line]) }
 }
 
-fn measured(met: &Met, without: Option<&Met>, lang: Lang) -> String {
+fn measured(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
     let text = met.text.get(lang);
     let Some((measure, n)) = &met.number else {
         let seen = met.seen.get(lang).lines().next().unwrap_or_default();
@@ -104,7 +104,7 @@ impl Path {
     }
 
     /// Returns the result of the check that the card shows. Empty while the learner works.
-    pub fn results(&self) -> &[Met] {
+    pub fn results(&self) -> &[GoalResult] {
         self.work.outcome.as_ref().map_or(&[], |outcome| &outcome.results)
     }
 
@@ -205,7 +205,7 @@ impl Path {
     }
 
     /// Returns whether the learner has taken the steps of a mistake, and misses the same goals.
-    fn has_made(&self, mistake: &Mistake, attempt: Attempt<'_>, results: &[Met]) -> bool {
+    fn has_made(&self, mistake: &Mistake, attempt: Attempt<'_>, results: &[GoalResult]) -> bool {
         let line = |action: &Action| steps::line(action).to_lowercase();
         let typed: Vec<String> = attempt.actions.iter().map(|(_, action)| line(action)).collect();
         let has_typed = match &mistake.like {

@@ -38,8 +38,8 @@ impl Remarks {
 
 fn add(remarks: &mut Vec<String>, remark: String) {
     /// Nobody reads more than these, and they all go into the scenario.
-    const MOST: usize = 100;
-    if remarks.len() < MOST && !remarks.contains(&remark) {
+    const MAX_REMARKS: usize = 100;
+    if remarks.len() < MAX_REMARKS && !remarks.contains(&remark) {
         remarks.push(remark);
     }
 }

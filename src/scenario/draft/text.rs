@@ -14,7 +14,7 @@ use crate::scenario::write::{list, quoted, time};
 const COMMENT_COLUMN: usize = 34;
 const FAULT_AT: Dur = Dur::secs(5);
 /// The shortest time between the fault and the last step.
-const SHORTEST_WATCH: Dur = Dur::secs(30);
+const MIN_TIME_AFTER_FAULT: Dur = Dur::secs(30);
 
 pub(super) fn write(draft: &Draft) -> String {
     let mut out = Toml::default();
@@ -182,7 +182,8 @@ fn steps(out: &mut Toml, draft: &Draft) {
     }
 
     // A cluster needs up to one and a half timeouts to agree that a master has failed.
-    let watch = Dur::secs((draft.timeout().as_ms() * 3 / 2).div_ceil(1000)).max(SHORTEST_WATCH);
+    let watch =
+        Dur::secs((draft.timeout().as_ms() * 3 / 2).div_ceil(1000)).max(MIN_TIME_AFTER_FAULT);
     out.table(
         "[[step]]",
         &tr!("a run ends 10 s after its last step", "运行在最后一步的 10 s 后结束"),
@@ -222,7 +223,8 @@ impl Toml {
     fn names(&mut self, key: &str, names: &[String]) {
         let line = format!("{key} = {}", list(names));
         if width(&line) <= DEFAULT_WIDTH {
-            return self.line(&line, "");
+            self.line(&line, "");
+            return;
         }
         self.line(&format!("{key} = ["), "");
         let mut row = String::new();

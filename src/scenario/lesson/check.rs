@@ -1,7 +1,7 @@
 //! Verifies that a lesson's run bears out what its file says.
 
 use super::exam::replay;
-use super::goal::{Met, are_met};
+use super::goal::{GoalResult, are_met};
 use super::page::answer;
 use super::staging::{Dial, Staging};
 use super::{Lang, Lesson};
@@ -28,27 +28,35 @@ impl Checks {
 }
 
 /// Runs the lesson, each value of its dial, each version of its scripts, and its exercise.
-pub(crate) fn verify(s: &Scenario, l: &Lesson, staging: &Staging, lang: Lang) -> Checks {
+pub(crate) fn verify(
+    scenario: &Scenario,
+    lesson: &Lesson,
+    staging: &Staging,
+    lang: Lang,
+) -> Checks {
     let mut checks = Checks::default();
-    let outcome = run_for_people(&s.plan, &s.script, s.seed, Level::Headline);
-    for v in outcome.verdicts.iter().filter(|v| !v.ok) {
-        checks.add(false, v.to_string());
+    let outcome = run_for_people(&scenario.plan, &scenario.script, scenario.seed, Level::Headline);
+    for verdict in outcome.verdicts.iter().filter(|v| !v.ok) {
+        checks.add(false, verdict.to_string());
     }
     for finding in outcome.findings.iter().filter(|finding| !finding.is_ok()) {
         checks.add(false, finding.to_string());
     }
     let expectations = counted(outcome.verdicts.len(), "expectation", "项预期");
     checks.add(outcome.ok(), tr!("run: {expectations}", "运行：{expectations}"));
-    for (p, truth) in l.predictions.iter().zip(l.truths(&s.plan, s.seed)) {
-        let text = format!("{} -> {}", p.question.get(lang), answer(p, truth, lang));
+    for (prediction, truth) in
+        lesson.predictions.iter().zip(lesson.truths(&scenario.plan, scenario.seed))
+    {
+        let text =
+            format!("{} -> {}", prediction.question.get(lang), answer(prediction, truth, lang));
         checks.add(truth.is_some(), text);
     }
     if let Some(dial) = &staging.dial {
-        verify_dial(&mut checks, s, staging, dial);
+        verify_dial(&mut checks, scenario, staging, dial);
     }
     for (i, bug) in staging.bugs.iter().enumerate() {
         let results: Vec<_> =
-            (0..bug.variants.len()).map(|v| bug.run(v, &s.plan, s.seed)).collect();
+            (0..bug.variants.len()).map(|v| bug.run(v, &scenario.plan, scenario.seed)).collect();
         checks.add(
             !are_met(&results[0]),
             tr!("bug {}: {}", "缺陷 {}：{}", i + 1, failures(&results[0])),
@@ -62,26 +70,27 @@ pub(crate) fn verify(s: &Scenario, l: &Lesson, staging: &Staging, lang: Lang) ->
         checks.add(passing.len() == 1, text);
     }
     let task = &staging.exercise;
-    let unsolved = task.run(&l.exercise, &[], &s.plan, s.seed);
+    let unsolved = task.run(&lesson.exercise, &[], &scenario.plan, scenario.seed);
     checks.add(
         !are_met(&unsolved),
         tr!("exercise unsolved: {}", "不做练习时：{}", failures(&unsolved)),
     );
     for (i, mistake) in task.mistakes.iter().enumerate() {
-        let results = task.run(&l.exercise, &mistake.steps, &s.plan, s.seed);
+        let results = task.run(&lesson.exercise, &mistake.steps, &scenario.plan, scenario.seed);
         checks.add(
             !are_met(&results),
             tr!("exercise mistake {}: {}", "练习的错误做法 {}：{}", i + 1, failures(&results)),
         );
     }
-    for met in task.run(&l.exercise, &l.exercise.solution, &s.plan, s.seed) {
+    for met in task.run(&lesson.exercise, &lesson.exercise.solution, &scenario.plan, scenario.seed)
+    {
         checks
             .add(met.ok, tr!("exercise solved: {}", "按参考答案完成练习：{}", met.text.get(lang)));
     }
     checks
 }
 
-fn failures(results: &[Met]) -> String {
+fn failures(results: &[GoalResult]) -> String {
     let failed = results.iter().filter(|met| !met.ok).count();
     tr!(
         "{failed} of {} not met",
@@ -90,12 +99,15 @@ fn failures(results: &[Met]) -> String {
     )
 }
 
-fn verify_dial(checks: &mut Checks, s: &Scenario, staging: &Staging, dial: &Dial) {
+fn verify_dial(checks: &mut Checks, scenario: &Scenario, staging: &Staging, dial: &Dial) {
     let mut runs = Vec::new();
     for notch in 0..dial.notches.len() {
-        match staging.turned(notch, &s.plan, s.seed) {
+        match staging.turned(notch, &scenario.plan, scenario.seed) {
             Ok(turned) => runs.push(turned.numbers),
-            Err(why) => return checks.add(false, tr!("dial: {why}", "旋钮：{why}")),
+            Err(why) => {
+                checks.add(false, tr!("dial: {why}", "旋钮：{why}"));
+                return;
+            }
         }
     }
     for (i, reading) in dial.readings.iter().enumerate() {
@@ -117,7 +129,7 @@ fn verify_dial(checks: &mut Checks, s: &Scenario, staging: &Staging, dial: &Dial
     // A start such as "off" is no valid setting, and one with `also` describes another run.
     let start = &dial.notches[dial.start];
     if let ([setting], Ok(plan)) = (&start.settings[..], staging.varied(start)) {
-        let (w, book) = replay(&plan, s.seed, &[], dial.until);
+        let (w, book) = replay(&plan, scenario.seed, &[], dial.until);
         if dial.readings.iter().map(|r| r.measure.value(&w, &book)).ne(runs[dial.start].clone()) {
             checks.add(
                 false,
@@ -131,14 +143,14 @@ fn verify_dial(checks: &mut Checks, s: &Scenario, staging: &Staging, dial: &Dial
 }
 
 /// Adds what built-in lessons must have, although other lessons play without it.
-pub(crate) fn verify_completeness(checks: &mut Checks, l: &Lesson, staging: &Staging) {
+pub(crate) fn verify_completeness(checks: &mut Checks, lesson: &Lesson, staging: &Staging) {
     let mut need = |ok: bool, what: String| {
         if !ok {
             checks.add(false, tr!("incomplete: {what}", "不完整：{what}"));
         }
     };
     need(
-        staging.pointing_says == l.says.len(),
+        staging.pointing_says == lesson.says.len(),
         tr!("every text needs `points`", "每段文字都需要 `points`"),
     );
     need(
@@ -154,7 +166,7 @@ pub(crate) fn verify_completeness(checks: &mut Checks, l: &Lesson, staging: &Sta
         !staging.exercise.mistakes.is_empty(),
         tr!("the exercise needs a mistake", "练习需要至少一种错误做法"),
     );
-    let mut questions: Vec<_> = l.predictions.iter().map(|p| (p.at, p.until)).collect();
+    let mut questions: Vec<_> = lesson.predictions.iter().map(|p| (p.at, p.until)).collect();
     questions.sort();
     let overlap = questions.windows(2).any(|pair| pair[1].0 < pair[0].1);
     need(

@@ -101,7 +101,8 @@ impl Prediction {
                     choices[*i].expect.iter().all(|e| holds(w, book, self.until, e, Lang::En).ok)
                 };
                 let mut right = (0..choices.len()).filter(holds);
-                right.next().filter(|_| right.next().is_none()).map(Truth::Choice)
+                let first = right.next()?;
+                right.next().is_none().then_some(Truth::Choice(first))
             }
             Answer::Number { measure, .. } => measure.value(w, book).map(Truth::Number),
         }
@@ -151,10 +152,10 @@ impl Lesson {
         order.sort_by_key(|&i| self.predictions[i].until);
         let mut found = vec![None; order.len()];
         for i in order {
-            let p = &self.predictions[i];
+            let prediction = &self.predictions[i];
             if let Some(formed) = world.formed_at {
-                advance(&mut world, &mut monitor, formed + p.until);
-                found[i] = p.truth(&world, &monitor.book);
+                advance(&mut world, &mut monitor, formed + prediction.until);
+                found[i] = prediction.truth(&world, &monitor.book);
             }
         }
         found

@@ -36,7 +36,7 @@ pub(crate) struct Sent {
 
 /// The result of checking a goal.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Met {
+pub(crate) struct GoalResult {
     pub ok: bool,
     pub at: Dur,
     pub text: Text,
@@ -46,29 +46,35 @@ pub(crate) struct Met {
 }
 
 /// Checks goals in the current state of `w`. `printed` is the output of a script.
-pub(crate) fn check_all(goals: &[Goal], w: &World, book: &Book, printed: &[String]) -> Vec<Met> {
+pub(crate) fn check_all(
+    goals: &[Goal],
+    w: &World,
+    book: &Book,
+    printed: &[String],
+) -> Vec<GoalResult> {
     goals.iter().map(|goal| goal.check(w, book, printed)).collect()
 }
 
-pub(crate) fn are_met(results: &[Met]) -> bool {
+pub(crate) fn are_met(results: &[GoalResult]) -> bool {
     results.iter().all(|met| met.ok)
 }
 
-impl Met {
+impl GoalResult {
     pub fn verdict(&self, lang: Lang) -> Verdict {
         let text = self.text.get(lang).into();
         Verdict { at: self.at, line: 0, text, ok: self.ok, seen: self.seen.get(lang).into() }
     }
 
     /// Compares the result with that of the same goal in another run.
-    pub fn change_from(&self, other: &Met, lang: Lang) -> Option<Change> {
+    pub fn change_from(&self, other: &GoalResult, lang: Lang) -> Option<Change> {
         if let (Some((_, before)), Some((what, after))) = (&other.number, &self.number)
             && before != after
         {
             return Some(Change::Number { what: what.clone(), before: *before, after: *after });
         }
         let what = self.text.get(lang).into();
-        let [before, after] = [other.ok, self.ok].map(|ok| yes_or_no(ok, lang));
+        let before = yes_or_no(other.ok, lang);
+        let after = yes_or_no(self.ok, lang);
         (before != after).then_some(Change::Verdict { what, before, after })
     }
 }
@@ -78,7 +84,7 @@ impl Goal {
         Goal { expect: vec![expect], ..Goal::default() }
     }
 
-    fn check(&self, w: &World, book: &Book, printed: &[String]) -> Met {
+    fn check(&self, w: &World, book: &Book, printed: &[String]) -> GoalResult {
         let at = w.now().since(w.formed_at.unwrap_or_default());
         let number = self.measure().and_then(|m| m.value(w, book).map(|n| (m, n)));
         let was_printed = |part: &String| printed.iter().any(|line| line.contains(part));
@@ -86,11 +92,12 @@ impl Goal {
             && self.is.is_none_or(|is| number.as_ref().is_some_and(|(_, n)| is.holds(*n)))
             && self.sent.as_ref().is_none_or(|sent| sent.is_in(w))
             && self.prints.as_ref().is_none_or(was_printed);
-        let mut met = Met { ok, at, number, ..Met::default() };
+        let mut met = GoalResult { ok, at, number, ..GoalResult::default() };
         if let Some(text) = &self.text {
             met.text = text.clone();
         } else if let Some(expect) = self.expect.first() {
-            let [en, zh] = [Lang::En, Lang::Zh].map(|lang| holds(w, book, at, expect, lang));
+            let en = holds(w, book, at, expect, Lang::En);
+            let zh = holds(w, book, at, expect, Lang::Zh);
             met.text = Text { en: en.text, zh: zh.text };
             met.seen = Text { en: en.seen, zh: zh.seen };
         }

@@ -19,12 +19,12 @@ const PLAY: Localized = localized(
 const WORDS: Localized = localized("New words", "新术语");
 const TERM: Localized = localized("- **{0}**: {1}", "- **{0}**：{1}");
 const OLD_WORDS: Localized = localized("Words from earlier lessons", "前面课程里的术语");
-const TOLD: Localized = localized("What happens", "过程");
+const NARRATION: Localized = localized("What happens", "过程");
 const AT: Localized = localized("**{0} s** {1}", "**第 {0} 秒** {1}");
 const PREDICT: Localized = localized("**Predict.** {0}", "**先猜一猜**：{0}");
 const ANSWER: Localized = localized("Answer", "答案");
 const EXERCISE: Localized = localized("Exercise", "练习");
-const HOW: Localized = localized(
+const EXERCISE_HELP: Localized = localized(
     "In the player, `L` jumps to it. Type commands, and press Enter on an empty line to check.",
     "在播放器里按 `L` 可以直接跳到练习。输入命令，再在空行上按 Enter 检查。",
 );
@@ -36,7 +36,7 @@ const PRINTS: Localized = localized("It prints:", "脚本输出：");
 const PICK: Localized = localized("What should replace this code?", "下面这段代码应该换成哪一个？");
 const FIX: Localized = localized("Fix {0}", "改法 {0}");
 const RUN: Localized = localized("The lesson, to play", "播放这一课");
-const ALONE: Localized = localized("In a window of its own", "在新窗口中打开");
+const OWN_WINDOW: Localized = localized("In a window of its own", "在新窗口中打开");
 const SUMMARY: Localized = localized("Summary", "小结");
 const COMMANDS: Localized = localized("With a real cluster", "在真实集群上");
 pub(crate) const NOTES: Localized = localized(
@@ -49,28 +49,28 @@ pub(crate) const NOTES: Localized = localized(
 /// solution. The page of a built-in lesson also has its dial and its bugs.
 pub fn markdown(
     name: &str,
-    l: &Lesson,
+    lesson: &Lesson,
     truths: &[Option<Truth>],
     lang: Lang,
     images: &str,
     solution: &str,
 ) -> String {
-    let built_in = built_in(name, l);
+    let built_in = built_in(name, lesson);
     let seed = built_in.as_ref().map_or(1, |(s, _)| s.seed);
-    let title = with_section(l.title.get(lang), &l.chapter, lang);
-    let mut out = format!("# {}. {title}\n\n", l.order);
-    let _ = writeln!(out, "{}\n", GOAL.with(lang, &[&escape(l.goal.get(lang))]));
-    let _ = writeln!(out, "{}\n", PLAY.with(lang, &[&l.order]));
-    let (new, old) = l.terms();
+    let title = with_section(lesson.title.get(lang), &lesson.chapter, lang);
+    let mut out = format!("# {}. {title}\n\n", lesson.order);
+    let _ = writeln!(out, "{}\n", GOAL.with(lang, &[&escape(lesson.goal.get(lang))]));
+    let _ = writeln!(out, "{}\n", PLAY.with(lang, &[&lesson.order]));
+    let (new, old) = lesson.terms();
     if !new.is_empty() {
         let _ = writeln!(out, "## {}\n\n{}", WORDS.get(lang), defined(&new, lang));
     }
     if !old.is_empty() {
         folded(&mut out, OLD_WORDS.get(lang), &defined(&old, lang));
     }
-    let _ = writeln!(out, "## {}\n", TOLD.get(lang));
-    out.push_str(&story(&format!("{images}/{name}.svg"), l, truths, seed, lang));
-    let mut commands = l.commands.clone();
+    let _ = writeln!(out, "## {}\n", NARRATION.get(lang));
+    out.push_str(&story(&format!("{images}/{name}.svg"), lesson, truths, seed, lang));
+    let mut commands = lesson.commands.clone();
     if let Some((s, staging)) = &built_in {
         if let Some(dial) = &staging.dial {
             out.push_str(&dial_section(s, staging, dial, lang));
@@ -83,53 +83,53 @@ pub fn markdown(
     let root = images.split("images").next().unwrap_or_default();
     let address = format!("{root}web/index.html#run=lessons/{name}&lesson=1&lang={}", lang.name());
     let title = RUN.get(lang);
-    let alone = ALONE.get(lang);
+    let alone = OWN_WINDOW.get(lang);
     let frame = format!(
         "<iframe class=\"run\" src=\"{address}\" title=\"{title}\" loading=\"lazy\"></iframe>"
     );
     let _ = writeln!(out, "## {title}\n\n{frame}\n\n[{alone}]({address})\n");
-    let e = &l.exercise;
+    let exercise = &lesson.exercise;
     let _ = writeln!(
         out,
         "## {}\n\n{}\n\n{}\n",
         EXERCISE.get(lang),
-        escape(e.task.get(lang)),
-        HOW.get(lang)
+        escape(exercise.task.get(lang)),
+        EXERCISE_HELP.get(lang)
     );
     let hints: String =
-        e.hints.iter().map(|hint| format!("1. {}\n", escape(hint.get(lang)))).collect();
+        exercise.hints.iter().map(|hint| format!("1. {}\n", escape(hint.get(lang)))).collect();
     folded(&mut out, HINTS.get(lang), &hints);
     folded(&mut out, SOLUTION.get(lang), &format!("```text\n{}\n```\n", solution.trim_end()));
-    let _ = writeln!(out, "## {}\n\n{}\n", SUMMARY.get(lang), escape(l.summary.get(lang)));
-    if let Some(versions) = &l.versions {
+    let _ = writeln!(out, "## {}\n\n{}\n", SUMMARY.get(lang), escape(lesson.summary.get(lang)));
+    if let Some(versions) = &lesson.versions {
         let _ = writeln!(out, "{}\n", escape(versions.get(lang)));
     }
     let _ = writeln!(out, "## {}\n\n```sh\n{}\n```", COMMANDS.get(lang), commands.join("\n"));
-    if !l.notes.is_empty() {
+    if !lesson.notes.is_empty() {
         let _ = writeln!(out, "\n## {}\n", NOTES.get(lang));
     }
-    for note in &l.notes {
+    for note in &lesson.notes {
         let _ = writeln!(out, "- §{} {}", note.section, escape(note.text.get(lang)));
     }
     out
 }
 
 /// Returns the built-in scenario of this name, if it has this lesson.
-fn built_in(name: &str, l: &Lesson) -> Option<(Scenario, Staging)> {
-    let s = scenario::load(Path::new(&library::find(name)?)).ok()?;
-    let staging = Staging::of(&s, None)?;
-    (s.lesson.as_ref()?.says == l.says).then_some((s, staging))
+fn built_in(name: &str, lesson: &Lesson) -> Option<(Scenario, Staging)> {
+    let scenario = scenario::load(Path::new(&library::find(name)?)).ok()?;
+    let staging = Staging::of(&scenario, None)?;
+    (scenario.lesson.as_ref()?.says == lesson.says).then_some((scenario, staging))
 }
 
 /// Formats a dial as a table with the measures of each value.
-fn dial_section(s: &Scenario, staging: &Staging, dial: &Dial, lang: Lang) -> String {
+fn dial_section(scenario: &Scenario, staging: &Staging, dial: &Dial, lang: Lang) -> String {
     let mut out = format!("## {}\n\n{}\n\n", DIAL.get(lang), escape(dial.text.get(lang)));
     let mut row = |cells: Vec<String>| _ = writeln!(out, "| {} |", cells.join(" | "));
     let labels = [&dial.label].into_iter().chain(dial.readings.iter().map(|r| &r.label));
     row(labels.map(|label| escape(label.get(lang))).collect());
     row(vec!["---".into(); 1 + dial.readings.len()]);
     for (i, notch) in dial.notches.iter().enumerate() {
-        let Ok(turned) = staging.turned(i, &s.plan, s.seed) else { continue };
+        let Ok(turned) = staging.turned(i, &scenario.plan, scenario.seed) else { continue };
         let mut cells = vec![escape(notch.label.get(lang))];
         for (reading, number) in dial.readings.iter().zip(turned.numbers) {
             cells.push(escape(&reading.text(number, lang)));
@@ -140,7 +140,7 @@ fn dial_section(s: &Scenario, staging: &Staging, dial: &Dial, lang: Lang) -> Str
 }
 
 /// Formats a script with what it does, its fixes, and a collapsed answer.
-fn bug_section(s: &Scenario, bug: &Bug, lang: Lang) -> String {
+fn bug_section(scenario: &Scenario, bug: &Bug, lang: Lang) -> String {
     let block = |kind: &str, text: String| format!("```{kind}\n{text}\n```\n\n");
     let title = with_section(BUG.get(lang), &bug.section, lang);
     let mut out = format!("## {title}\n\n{}\n\n", escape(bug.text.get(lang)));
@@ -149,17 +149,17 @@ fn bug_section(s: &Scenario, bug: &Bug, lang: Lang) -> String {
     if !script.prints.is_empty() {
         out += &format!("{}\n\n{}", PRINTS.get(lang), block("text", script.prints.join("\n")));
     }
-    for met in bug.run(0, &s.plan, s.seed) {
+    for met in bug.run(0, &scenario.plan, scenario.seed) {
         let _ =
             writeln!(out, "- {} {}", if met.ok { '✓' } else { '✗' }, escape(met.text.get(lang)));
     }
     out += &format!("\n{}\n\n{}", PICK.get(lang), block("python", script.snippet()));
     let mut answers = String::new();
-    for (position, version) in bug.order(s.seed).into_iter().enumerate() {
+    for (position, version) in bug.order(scenario.seed).into_iter().enumerate() {
         let fix = &bug.variants[version];
         let name = FIX.with(lang, &[&(position + 1)]);
         out += &format!("**{name}**\n\n{}", block("python", fix.snippet()));
-        let passes = are_met(&bug.run(version, &s.plan, s.seed));
+        let passes = are_met(&bug.run(version, &scenario.plan, scenario.seed));
         let (sign, why) =
             if passes { ('✓', Some(&bug.because)) } else { ('✗', fix.why.as_ref()) };
         let why = why.map_or(String::new(), |why| escape(why.get(lang)));
@@ -179,13 +179,13 @@ fn defined(terms: &[&Term], lang: Lang) -> String {
 }
 
 /// Formats the explanations, the screenshot and the questions in chronological order.
-fn story(image: &str, l: &Lesson, truths: &[Option<Truth>], seed: u64, lang: Lang) -> String {
-    let says = l.says.iter().map(|s| (s.at, 0, told(s.at, &escape(s.text.get(lang)), lang)));
-    let picture = l.picture.iter().map(|p| {
+fn story(image: &str, lesson: &Lesson, truths: &[Option<Truth>], seed: u64, lang: Lang) -> String {
+    let says = lesson.says.iter().map(|s| (s.at, 0, told(s.at, &escape(s.text.get(lang)), lang)));
+    let picture = lesson.picture.iter().map(|p| {
         let caption = escape(p.caption.get(lang));
         (p.at, 1, format!("![{caption}]({image})\n\n*{caption}*\n\n"))
     });
-    let asked = l
+    let asked = lesson
         .predictions
         .iter()
         .zip(truths)
@@ -203,16 +203,16 @@ fn told(at: Dur, text: &str, lang: Lang) -> String {
 }
 
 /// Formats a question with a collapsed answer.
-fn question(p: &Prediction, truth: Option<Truth>, seed: u64, lang: Lang) -> String {
-    let mut out = PREDICT.with(lang, &[&escape(p.question.get(lang))]) + "\n\n";
-    if let Answer::Choice(choices) = &p.answer {
-        for i in p.order(seed) {
+fn question(prediction: &Prediction, truth: Option<Truth>, seed: u64, lang: Lang) -> String {
+    let mut out = PREDICT.with(lang, &[&escape(prediction.question.get(lang))]) + "\n\n";
+    if let Answer::Choice(choices) = &prediction.answer {
+        for i in prediction.order(seed) {
             out += &format!("- {}\n", escape(choices[i].text.get(lang)));
         }
         out.push('\n');
     }
-    let answer = escape(&answer(p, truth, lang));
-    let because = escape(p.because.get(lang));
+    let answer = escape(&answer(prediction, truth, lang));
+    let because = escape(prediction.because.get(lang));
     folded(&mut out, ANSWER.get(lang), &format!("**{answer}**\n\n{because}\n"));
     let quoted =
         out.trim_end().lines().map(|line| format!("> {line}").trim_end().to_string() + "\n");
@@ -225,8 +225,8 @@ fn folded(out: &mut String, title: &str, text: &str) {
 }
 
 /// Formats the correct answer to a prediction.
-pub fn answer(p: &Prediction, truth: Option<Truth>, lang: Lang) -> String {
-    match (&p.answer, truth) {
+pub fn answer(prediction: &Prediction, truth: Option<Truth>, lang: Lang) -> String {
+    match (&prediction.answer, truth) {
         (Answer::Choice(choices), Some(Truth::Choice(i))) if i < choices.len() => {
             choices[i].text.get(lang).to_string()
         }

@@ -24,7 +24,7 @@ pub enum Panel {
     Console,
 }
 
-struct Row {
+struct PanelSpec {
     panel: Panel,
     /// The name used in `--view` and in lesson files.
     name: &'static str,
@@ -40,7 +40,7 @@ struct Row {
 /// Chinese, and a `fits` predicate.
 macro_rules! panels {
     ($($panel:ident $letter:literal $title:literal $title_zh:literal $what:literal $what_zh:literal $fits:expr;)*) => {
-        &[$(Row {
+        &[$(PanelSpec {
             panel: Panel::$panel,
             name: stringify!($panel),
             title: localized($title, $title_zh),
@@ -60,7 +60,7 @@ fn has_cluster(plan: &Plan) -> bool {
 }
 
 /// All panels, in display order.
-const PANELS: &[Row] = panels! {
+const PANELS: &[PanelSpec] = panels! {
     Events 'e' "Events" "事件" "what happened, in order" "按顺序发生的事件" always;
     Inspector 'i' "Inspector" "节点详情" "everything about the selected node" "选中节点的全部信息" always;
     Topology 't' "Topology" "拓扑" "masters, replicas, offsets, locations, links" "主节点、从节点、偏移量、位置、链路" always;
@@ -88,12 +88,13 @@ impl Panel {
 
     /// Finds a panel by its title, or by the name used in `--view` and in lesson files.
     pub fn named(name: &str) -> Option<Panel> {
-        let is =
-            |r: &&Row| [r.name, r.title.en].iter().any(|n| n.eq_ignore_ascii_case(name.trim()));
+        let is = |r: &&PanelSpec| {
+            [r.name, r.title.en].iter().any(|n| n.eq_ignore_ascii_case(name.trim()))
+        };
         PANELS.iter().find(is).map(|r| r.panel)
     }
 
-    fn row(self) -> &'static Row {
+    fn row(self) -> &'static PanelSpec {
         PANELS.iter().find(|r| r.panel == self).expect("every panel has a row")
     }
     /// Returns the name used in `--view` and in lesson files.

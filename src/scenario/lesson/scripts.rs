@@ -16,14 +16,15 @@ use crate::world::World;
 /// Returns an object for each version of each script: its `name`, its `code`, the lines of `does`,
 /// the `replies` to them, and the `owners` of the slots. A reply has a `value` or an `error`, or is
 /// null if there is none.
-pub(crate) fn with_replies(s: &Scenario, staging: &Staging) -> Vec<Json> {
+pub(crate) fn with_replies(scenario: &Scenario, staging: &Staging) -> Vec<Json> {
     let mut all = Vec::new();
     for (i, bug) in staging.bugs.iter().enumerate() {
-        let owners = owners(&replay(&bug.variants[0].plan(&s.plan), s.seed, &[], bug.at).0);
+        let owners =
+            owners(&replay(&bug.variants[0].plan(&scenario.plan), scenario.seed, &[], bug.at).0);
         for (version, variant) in bug.variants.iter().enumerate() {
-            let (w, _) = replay(&variant.plan(&s.plan), s.seed, &[], bug.end);
+            let (w, _) = replay(&variant.plan(&scenario.plan), scenario.seed, &[], bug.end);
             let formed = w.formed_at.unwrap_or_default();
-            let mut name = format!("{}, bug {}", s.name, i + 1);
+            let mut name = format!("{}, bug {}", scenario.name, i + 1);
             if version > 0 {
                 name += &format!(", fix {version}");
             }

@@ -48,10 +48,13 @@ pub fn speed(text: &str) -> Option<usize> {
     let (by, of) = text.split_once('/').unwrap_or((text, "1"));
     let by: u64 = by.trim().parse().ok()?;
     let of: u64 = of.trim().parse().ok()?;
+    if of == 0 {
+        return None;
+    }
     let same = |&(mul, div): &(u64, u64)| {
         u128::from(by) * u128::from(div) == u128::from(of) * u128::from(mul)
     };
-    SPEEDS.iter().position(same).filter(|_| of > 0)
+    SPEEDS.iter().position(same)
 }
 
 /// Lists all speeds, in the notation that [`speed`] parses.

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::exam::{replay, replay_steps, shuffled};
-use super::goal::{Goal, Met, check_all};
+use super::goal::{Goal, GoalResult, check_all};
 use super::panel::Panel;
 use super::pointer::Pointer;
 use super::{Exercise, Lesson, Measure, Shown, Text};
@@ -74,7 +74,7 @@ pub(crate) struct Notch {
 }
 
 /// The run of a notch.
-pub(crate) struct Turned {
+pub(crate) struct NotchRun {
     pub plan: Arc<Plan>,
     /// The value of each [`Reading`], if the run has one.
     pub numbers: Vec<Option<u64>>,
@@ -144,9 +144,9 @@ pub(crate) struct Mistake {
 impl Staging {
     /// Returns the staging of a lesson that was read from `source`. Without a source, a built-in
     /// lesson is recognised by its name, and any other lesson gets [`Staging::plain`].
-    pub fn of(s: &Scenario, source: Option<&Source>) -> Option<Staging> {
-        let lesson = s.lesson.as_ref()?;
-        let built_in = || scenario::source(Path::new(&library::find(&s.name)?)).ok();
+    pub fn of(scenario: &Scenario, source: Option<&Source>) -> Option<Staging> {
+        let lesson = scenario.lesson.as_ref()?;
+        let built_in = || scenario::source(Path::new(&library::find(&scenario.name)?)).ok();
         let staging = source.cloned().or_else(built_in).and_then(|source| {
             let (read, staging) = scenario::read_staged(&source).ok()?;
             let read = read.lesson?;
@@ -156,7 +156,7 @@ impl Staging {
                 && read.exercise.check == lesson.exercise.check;
             is_same.then_some(Staging { source: Some(source), ..staging })
         });
-        Some(staging.unwrap_or_else(|| Staging::plain(lesson, &s.plan)))
+        Some(staging.unwrap_or_else(|| Staging::plain(lesson, &scenario.plan)))
     }
 
     /// Returns the staging that follows from the lesson alone.
@@ -182,19 +182,25 @@ impl Staging {
     ///
     /// # Errors
     /// Says why the settings of the notch are invalid.
-    pub fn turned(&self, notch: usize, own: &Arc<Plan>, seed: u64) -> Result<Turned, String> {
+    pub fn turned(&self, notch: usize, own: &Arc<Plan>, seed: u64) -> Result<NotchRun, String> {
         let dial = self.dial.as_ref().ok_or("there is no dial")?;
         let plan =
             if notch == dial.start { own.clone() } else { self.varied(&dial.notches[notch])? };
         let (w, book) = replay(&plan, seed, &[], dial.until);
         let numbers = dial.readings.iter().map(|r| r.measure.value(&w, &book)).collect();
-        Ok(Turned { plan, numbers })
+        Ok(NotchRun { plan, numbers })
     }
 }
 
 impl Task {
     /// Checks the goals after `steps`, such as those of the solution.
-    pub fn run(&self, exercise: &Exercise, steps: &[Step], lesson: &Plan, seed: u64) -> Vec<Met> {
+    pub fn run(
+        &self,
+        exercise: &Exercise,
+        steps: &[Step],
+        lesson: &Plan,
+        seed: u64,
+    ) -> Vec<GoalResult> {
         let (w, book) = replay_steps(&exercise.plan(lesson), seed, steps, exercise.end);
         check_all(&self.goals, &w, &book, &[])
     }
@@ -222,7 +228,7 @@ impl Bug {
     }
 
     /// Runs one version of the script, and checks the goals.
-    pub fn run(&self, variant: usize, lesson: &Plan, seed: u64) -> Vec<Met> {
+    pub fn run(&self, variant: usize, lesson: &Plan, seed: u64) -> Vec<GoalResult> {
         let variant = &self.variants[variant];
         let (w, book) = replay(&variant.plan(lesson), seed, &[], self.end);
         check_all(&self.goals, &w, &book, &variant.prints)

@@ -12,7 +12,7 @@ use crate::params::choices;
 use crate::world::plan::Step;
 
 /// The time between two actions of a script.
-const PACE: Dur = Dur::ms(100);
+const ACTION_INTERVAL: Dur = Dur::ms(100);
 const MAX_LINES: usize = 20;
 const MAX_ACTIONS: usize = 100;
 const FORMS: [&str; 8] = [
@@ -35,30 +35,30 @@ struct Setup {
 
 impl Lower {
     /// `initial` contains the steps that set up the network.
-    pub(super) fn bug(&mut self, b: &Spanned<schema::Bug>, initial: &[Step]) -> Option<Bug> {
-        let t = b.get_ref();
-        let place = b.span();
-        let section = self.section(&t.section, place.clone());
-        let text = self.text(t.text.as_ref(), &place, "text");
-        let because = self.text(t.because.as_ref(), &place, "because");
-        let pointers = self.pointers(&t.points);
+    pub(super) fn bug(&mut self, spanned: &Spanned<schema::Bug>, initial: &[Step]) -> Option<Bug> {
+        let table = spanned.get_ref();
+        let place = spanned.span();
+        let section = self.section(&table.section, place.clone());
+        let text = self.text(table.text.as_ref(), &place, "text");
+        let because = self.text(table.because.as_ref(), &place, "because");
+        let pointers = self.pointers(&table.points);
         let mut setup = Setup {
             steps: initial.to_vec(),
-            at: t.at.map_or(Dur::ZERO, |at| at.0),
-            end: self.time(&t.end, &place, "end"),
+            at: table.at.map_or(Dur::ZERO, |at| at.0),
+            end: self.time(&table.end, &place, "end"),
         };
-        setup.steps.extend(self.apart(|l| l.steps(&t.step, true)).0);
-        let goals = self.goals(&t.check, setup.end);
-        if t.check.is_empty() {
+        setup.steps.extend(self.apart(|l| l.steps(&table.step, true)).0);
+        let goals = self.goals(&table.check, setup.end);
+        if table.check.is_empty() {
             self.missing(
                 place.clone(),
                 tr!("the bug has no check", "这个找错题没有检查项"),
                 tr!("add [[lesson.bug.check]]", "请添加 [[lesson.bug.check]]"),
             );
         }
-        self.check_count(place.clone(), "fix", t.fix.len(), 2..=4);
-        let mut before = self.code(&t.code, &place, "code")?;
-        let wrong = self.code(&t.wrong, &place, "wrong")?;
+        self.check_count(place.clone(), "fix", table.fix.len(), 2..=4);
+        let mut before = self.code(&table.code, &place, "code")?;
+        let wrong = self.code(&table.wrong, &place, "wrong")?;
         let is_here = |i: &usize| indented(&wrong, &before[*i]) == before[*i..*i + wrong.len()];
         let starts = 0..(before.len() + 1).saturating_sub(wrong.len());
         let found: Vec<usize> = starts.filter(is_here).collect();
@@ -72,12 +72,12 @@ impl Lower {
                 "copy whole lines that occur once in `code`",
                 "请完整地抄写在 `code` 中只出现一次的行"
             );
-            return self.reject(super::span(&t.wrong)?, message, help);
+            return self.reject(super::span(&table.wrong)?, message, help);
         };
         let after = before.split_off(first + wrong.len());
         let wrong = before.split_off(first);
-        let mut variants = vec![self.variant(wrong.clone(), &t.does, &setup, place)];
-        for fix in &t.fix {
+        let mut variants = vec![self.variant(wrong.clone(), &table.does, &setup, place)];
+        for fix in &table.fix {
             let f = fix.get_ref();
             let lines = indented(&self.code(&f.code, &fix.span(), "code")?, &wrong[0]);
             let variant = self.variant(lines, &f.does, &setup, fix.span());
@@ -140,7 +140,7 @@ impl Lower {
                     }
                 }
             } else if let Some(action) = action(line) {
-                at += PACE;
+                at += ACTION_INTERVAL;
                 let actions = self.action(&action, line.span()).unwrap_or_default();
                 variant.steps.extend(actions.into_iter().map(|action| Step { at, action }));
             } else {
@@ -154,8 +154,8 @@ impl Lower {
         }
         if at > setup.end {
             let help = tr!(
-                "set `end` to {at} or later; each action takes {PACE}",
-                "请把 `end` 设为 {at} 或更晚；每个动作耗时 {PACE}"
+                "set `end` to {at} or later; each action takes {ACTION_INTERVAL}",
+                "请把 `end` 设为 {at} 或更晚；每个动作耗时 {ACTION_INTERVAL}"
             );
             self.wrong(
                 place,

@@ -6,7 +6,7 @@ use serde_spanned::Spanned;
 
 use super::super::schema::{self, Arrivals, ReadFromWord, SpreadWord};
 use super::super::table::Name;
-use super::{A_NODE, Lower, out_of_range, span, too_many};
+use super::{Lower, NODE_EXAMPLE, out_of_range, span, too_many};
 use crate::base::{Dur, Localized, localized, tr};
 use crate::files;
 use crate::params::unknown;
@@ -35,19 +35,22 @@ macro_rules! refuse_keys {
 
 impl Lower {
     pub(super) fn clients(&mut self, list: &[Spanned<schema::Client>]) {
-        for (i, c) in list.iter().enumerate() {
+        for (i, client) in list.iter().enumerate() {
             if self.clients.len() >= MAX_CLIENTS {
-                return self.wrong(c.span(), too_many(CLIENTS, MAX_CLIENTS), "");
+                self.wrong(client.span(), too_many(CLIENTS, MAX_CLIENTS), "");
+                return;
             }
-            self.client(i, c);
+            self.client(i, client);
         }
     }
 
     fn client(&mut self, i: usize, table: &Spanned<schema::Client>) {
-        let c = table.get_ref();
-        let count = self.number(&c.count, 1..=MAX_CLIENTS as i64, "count");
-        let name =
-            c.name.as_ref().map_or_else(|| format!("client{}", i + 1), |name| self.new_name(name));
+        let client = table.get_ref();
+        let count = self.number(&client.count, 1..=MAX_CLIENTS as i64, "count");
+        let name = client
+            .name
+            .as_ref()
+            .map_or_else(|| format!("client{}", i + 1), |name| self.new_name(name));
         let names: Vec<String> = match count {
             None | Some(1) => vec![name],
             Some(n) => (1..=n).map(|k| format!("{name}-{k}")).collect(),
@@ -56,7 +59,7 @@ impl Lower {
             let taken = self.nodes.iter().any(|n| n.name == *name)
                 || self.clients.iter().any(|o| o.name == *name);
             if taken || name == "all" || name.starts_with("redis-cli") {
-                let place = c.name.as_ref().map_or(table.span(), Spanned::span);
+                let place = client.name.as_ref().map_or(table.span(), Spanned::span);
                 self.wrong(
                     place,
                     tr!("the name `{name}` is already in use", "名字 `{name}` 已被占用"),
@@ -64,24 +67,28 @@ impl Lower {
                 );
             }
         }
-        let kind = self.need(&c.kind, table.span(), "kind = \"app\"");
+        let kind = self.need(&client.kind, table.span(), "kind = \"app\"");
         let Some(kind) = kind else { return };
         let spec = match kind.get_ref().as_str() {
-            kind @ ("app" | "cluster-writer") => self.app(c, kind == "app"),
-            kind @ ("writer" | "prober") => self.probe(c, kind, table.span()),
-            "sentinel-writer" => self.sentinel_writer(c, table.span()),
-            "outside" => self.outside(c, table.span()),
+            kind @ ("app" | "cluster-writer") => self.app(client, kind == "app"),
+            kind @ ("writer" | "prober") => self.probe(client, kind, table.span()),
+            "sentinel-writer" => self.sentinel_writer(client, table.span()),
+            "outside" => self.outside(client, table.span()),
             _ => {
                 let what = localized("kind of client", "客户端类型");
                 self.reject(kind.span(), unknown(what, kind.get_ref(), &CLIENT_KINDS), "")
             }
         };
         if kind.get_ref() != "outside" {
-            refuse_keys!(self, c: session);
+            refuse_keys!(self, client: session);
         }
         let Some(spec) = spec else { return };
         for name in names {
-            let place = Place { host: c.host.clone(), rack: c.rack.clone(), zone: c.zone.clone() };
+            let place = Place {
+                host: client.host.clone(),
+                rack: client.rack.clone(),
+                zone: client.zone.clone(),
+            };
             let mut spec = spec.clone();
             if let ClientSpec::Sentinel(spec) = &mut spec {
                 // Prefix the keys with the client's name, so that clients never share keys.
@@ -92,10 +99,14 @@ impl Lower {
     }
 
     /// Converts a client that finds its master through sentinels.
-    fn sentinel_writer(&mut self, c: &schema::Client, place: Range<usize>) -> Option<ClientSpec> {
-        refuse_keys!(self, c: arrivals workers think reads read_from keys spread tag value_size);
-        refuse_keys!(self, c: connect_timeout retries wait node key);
-        let preset = match &c.library {
+    fn sentinel_writer(
+        &mut self,
+        client: &schema::Client,
+        place: Range<usize>,
+    ) -> Option<ClientSpec> {
+        refuse_keys!(self, client: arrivals workers think reads read_from keys spread tag);
+        refuse_keys!(self, client: value_size connect_timeout retries wait node key);
+        let preset = match &client.library {
             Some(name) => self.pick(name, LIBRARY, Preset::ASKING)?,
             None => Preset::RedisPy,
         };
@@ -116,23 +127,26 @@ impl Lower {
                 help,
             );
         };
-        let window = self.number(&c.in_flight, 1..=10_000, "in-flight");
+        let window = self.number(&client.in_flight, 1..=10_000, "in-flight");
         Some(ClientSpec::Sentinel(Box::new(SentinelClientSpec {
             preset,
             group,
             sentinels,
             addr: None,
             prefix: String::new(),
-            interval: self.every(c, 100),
+            interval: self.every(client, 100),
             window: window.unwrap_or(1) as usize,
-            timeout: c.timeout.as_ref().map_or(SENTINEL_TIMEOUT, |t| t.get_ref().0.max(Dur::ms(1))),
+            timeout: client
+                .timeout
+                .as_ref()
+                .map_or(SENTINEL_TIMEOUT, |t| t.get_ref().0.max(Dur::ms(1))),
         })))
     }
 
     /// Converts a client that replays the recorded requests of external programs.
-    fn outside(&mut self, c: &schema::Client, place: Range<usize>) -> Option<ClientSpec> {
-        refuse_keys!(self, c: rate count);
-        let file = self.need(&c.session, place, "session = \"FILE\"")?;
+    fn outside(&mut self, client: &schema::Client, place: Range<usize>) -> Option<ClientSpec> {
+        refuse_keys!(self, client: rate count);
+        let file = self.need(&client.session, place, "session = \"FILE\"")?;
         let read = files::read_text(&self.dir.join(file.get_ref()), MAX_SESSION_BYTES);
         let read = read.and_then(|read| {
             Session::read(&read.text).map_err(|(line, wrong)| {
@@ -149,16 +163,21 @@ impl Lower {
         }
     }
 
-    fn every(&mut self, c: &schema::Client, default: u64) -> Dur {
-        let rate = self.number(&c.rate, 1..=100_000, "rate");
+    fn every(&mut self, client: &schema::Client, default: u64) -> Dur {
+        let rate = self.number(&client.rate, 1..=100_000, "rate");
         Dur(1_000_000 / rate.map_or(default, |r| r as u64))
     }
 
-    fn probe(&mut self, c: &schema::Client, kind: &str, place: Range<usize>) -> Option<ClientSpec> {
-        refuse_keys!(self, c: library arrivals in_flight workers think reads read_from keys spread);
-        refuse_keys!(self, c: tag value_size timeout connect_timeout retries wait);
-        let interval = self.every(c, if kind == "writer" { 100 } else { 500 });
-        let node = self.need(&c.node, place, A_NODE)?;
+    fn probe(
+        &mut self,
+        client: &schema::Client,
+        kind: &str,
+        place: Range<usize>,
+    ) -> Option<ClientSpec> {
+        refuse_keys!(self, client: library arrivals in_flight workers think reads read_from keys);
+        refuse_keys!(self, client: spread tag value_size timeout connect_timeout retries wait);
+        let interval = self.every(client, if kind == "writer" { 100 } else { 500 });
+        let node = self.need(&client.node, place, NODE_EXAMPLE)?;
         let index = self.node_index(node)?;
         if self.nodes[index].sentinel.is_some() {
             let name = &self.nodes[index].name;
@@ -169,7 +188,8 @@ impl Lower {
                  的客户端才会向哨兵询问主节点"
             ));
         }
-        let key = c.key.as_ref().map_or_else(|| self.key_of(index), |key| key.get_ref().clone());
+        let key =
+            client.key.as_ref().map_or_else(|| self.key_of(index), |key| key.get_ref().clone());
         let node = self.nodes[index].addr();
         Some(match kind {
             "writer" => ClientSpec::Writer { node, key, interval, reconnects: true },
@@ -177,10 +197,10 @@ impl Lower {
         })
     }
 
-    fn app(&mut self, c: &schema::Client, many: bool) -> Option<ClientSpec> {
-        refuse_keys!(self, c: key);
-        let rules = self.rules(c);
-        if let Some(library) = &c.library
+    fn app(&mut self, client: &schema::Client, many: bool) -> Option<ClientSpec> {
+        refuse_keys!(self, client: key);
+        let rules = self.rules(client);
+        if let Some(library) = &client.library
             && !self.nodes.iter().any(|n| n.conf.cluster_enabled)
         {
             self.notes.push(tr!(
@@ -191,15 +211,17 @@ impl Lower {
                 library.get_ref()
             ));
         }
-        let load = self.load(c, many);
-        let reads = self.number(&c.reads, 0..=100, "reads");
-        let keys = self.number(&c.keys, 1..=10_000_000, "keys");
-        let mut tag = c.tag.as_ref().map(|t| t.get_ref().clone());
-        if let Some(t) =
-            c.tag.as_ref().filter(|t| t.get_ref().is_empty() || t.get_ref().contains(['{', '}']))
+        let load = self.load(client, many);
+        let reads = self.number(&client.reads, 0..=100, "reads");
+        let keys = self.number(&client.keys, 1..=10_000_000, "keys");
+        let mut tag = client.tag.as_ref().map(|t| t.get_ref().clone());
+        if let Some(given) = client
+            .tag
+            .as_ref()
+            .filter(|t| t.get_ref().is_empty() || t.get_ref().contains(['{', '}']))
         {
             self.wrong(
-                t.span(),
+                given.span(),
                 tr!(
                     "`tag` must not be empty or contain braces",
                     "`tag` 不能为空，也不能含有花括号"
@@ -210,20 +232,20 @@ impl Lower {
                 ),
             );
         }
-        if let Some(node) = &c.node {
-            if let Some(tag) = &c.tag {
+        if let Some(node) = &client.node {
+            if let Some(tag) = &client.tag {
                 self.conflict(tag.span(), "tag", "node");
             }
             let index = self.node_index(node)?;
             tag = Some(self.key_of(index));
         }
-        let size = self.number(&c.value_size, 1..=1_000_000, "value-size");
-        let from_replica = c
+        let size = self.number(&client.value_size, 1..=1_000_000, "value-size");
+        let from_replica = client
             .read_from
             .as_ref()
             .is_some_and(|from| matches!(from.get_ref(), ReadFromWord::Replica));
         let read_from = if from_replica { ReadFrom::Replica } else { ReadFrom::Master };
-        if let (Some(from), None | Some(0)) = (&c.read_from, reads) {
+        if let (Some(from), None | Some(0)) = (&client.read_from, reads) {
             self.wrong(
                 from.span(),
                 tr!(
@@ -236,10 +258,12 @@ impl Lower {
                 ),
             );
         }
-        let zipf =
-            c.spread.as_ref().is_some_and(|spread| matches!(spread.get_ref(), SpreadWord::Zipf));
+        let zipf = client
+            .spread
+            .as_ref()
+            .is_some_and(|spread| matches!(spread.get_ref(), SpreadWord::Zipf));
         let spread = if zipf { Spread::Zipf } else { Spread::Uniform };
-        let wait = c.wait.as_ref().and_then(|w| self.wait(w));
+        let wait = client.wait.as_ref().and_then(|w| self.wait(w));
         Some(ClientSpec::App(Box::new(AppSpec {
             seeds: Vec::new(),
             rules: rules?,
@@ -253,21 +277,21 @@ impl Lower {
     }
 
     /// Returns the client library's rules, with any overrides from the `[[client]]` table applied.
-    fn rules(&mut self, c: &schema::Client) -> Option<Rules> {
-        let mut rules = match &c.library {
+    fn rules(&mut self, client: &schema::Client) -> Option<Rules> {
+        let mut rules = match &client.library {
             Some(name) => self.pick(name, LIBRARY, Rules::ALL.map(|rules| (rules.name, rules)))?,
             None => Rules::PLAIN,
         };
         let time = |t: &Spanned<schema::Time>| Some(t.get_ref().0.max(Dur::ms(1)));
-        rules.timeout = c.timeout.as_ref().map_or(rules.timeout, time);
-        rules.connect_timeout = match (&c.connect_timeout, &c.timeout) {
-            (Some(t), _) => time(t),
+        rules.timeout = client.timeout.as_ref().map_or(rules.timeout, time);
+        rules.connect_timeout = match (&client.connect_timeout, &client.timeout) {
+            (Some(limit), _) => time(limit),
             // As in redis-py, the connect timeout falls back to `timeout` if `connect-timeout` is
             // not set.
-            (None, Some(t)) if rules.connect_timeout.is_none() => time(t),
+            (None, Some(limit)) if rules.connect_timeout.is_none() => time(limit),
             _ => rules.connect_timeout,
         };
-        if let Some(n) = self.number(&c.retries, 0..=100, "retries") {
+        if let Some(n) = self.number(&client.retries, 0..=100, "retries") {
             rules.retries = n as u32;
             if rules.one_budget {
                 rules.redirections = n as u32;
@@ -276,37 +300,37 @@ impl Lower {
         Some(rules)
     }
 
-    fn load(&mut self, c: &schema::Client, many: bool) -> Option<Load> {
-        if c.workers.is_some() {
+    fn load(&mut self, client: &schema::Client, many: bool) -> Option<Load> {
+        if client.workers.is_some() {
             for (key, span) in [
-                ("rate", span(&c.rate)),
-                ("in-flight", span(&c.in_flight)),
-                ("arrivals", span(&c.arrivals)),
+                ("rate", span(&client.rate)),
+                ("in-flight", span(&client.in_flight)),
+                ("arrivals", span(&client.arrivals)),
             ] {
                 if let Some(span) = span {
                     self.conflict(span, key, "workers");
                 }
             }
-            let workers = self.number(&c.workers, 1..=10_000, "workers")?;
-            let think = c.think.as_ref().map_or(Dur::ZERO, |t| t.get_ref().0);
+            let workers = self.number(&client.workers, 1..=10_000, "workers")?;
+            let think = client.think.as_ref().map_or(Dur::ZERO, |t| t.get_ref().0);
             return Some(Load::Closed { workers: workers as u32, think });
         }
-        if let Some(think) = &c.think {
+        if let Some(think) = &client.think {
             self.wrong(
                 think.span(),
                 tr!("`think` needs `workers`", "`think` 需要与 `workers` 一起使用"),
                 tr!("add it, for example `workers = 8`", "请补上，例如 `workers = 8`"),
             );
         }
-        let in_flight = self.number(&c.in_flight, 1..=10_000, "in-flight");
-        let poisson = c.arrivals.as_ref().is_some_and(|a| *a.get_ref() == Arrivals::Poisson);
+        let in_flight = self.number(&client.in_flight, 1..=10_000, "in-flight");
+        let poisson = client.arrivals.as_ref().is_some_and(|a| *a.get_ref() == Arrivals::Poisson);
         let in_flight = in_flight.unwrap_or(if many { 64 } else { 1 }) as u32;
-        Some(Load::Open { interval: self.every(c, 100), poisson, in_flight })
+        Some(Load::Open { interval: self.every(client, 100), poisson, in_flight })
     }
 
-    fn wait(&mut self, w: &Spanned<schema::Wait>) -> Option<(u32, Dur)> {
-        let t = w.get_ref();
-        let replicas = self.need(&t.replicas, w.span(), "replicas = 1")?;
+    fn wait(&mut self, wait: &Spanned<schema::Wait>) -> Option<(u32, Dur)> {
+        let table = wait.get_ref();
+        let replicas = self.need(&table.replicas, wait.span(), "replicas = 1")?;
         let range = 1..=1000;
         if !range.contains(replicas.get_ref()) {
             let help = tr!("to turn WAIT off, remove `wait`", "要关闭 WAIT，请删除 `wait`");
@@ -314,12 +338,12 @@ impl Lower {
         }
         Some((
             *replicas.get_ref() as u32,
-            t.timeout.as_ref().map_or(Dur::secs(1), |t| t.get_ref().0.max(Dur::ms(1))),
+            table.timeout.as_ref().map_or(Dur::secs(1), |t| t.get_ref().0.max(Dur::ms(1))),
         ))
     }
 
-    fn refuse_key(&mut self, c: &schema::Client, place: Option<Range<usize>>, key: &str) {
-        if let (Some(place), Some(kind)) = (place, &c.kind) {
+    fn refuse_key(&mut self, client: &schema::Client, place: Option<Range<usize>>, key: &str) {
+        if let (Some(place), Some(kind)) = (place, &client.kind) {
             let message = tr!(
                 "a client of kind `{}` does not take `{key}`",
                 "`{}` 类型的客户端不支持 `{key}`",

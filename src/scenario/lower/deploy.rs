@@ -29,7 +29,7 @@ const START_WINDOW: Dur = Dur::secs(1);
 const DEFAULT_PORT: i64 = 7000;
 
 /// The parsed contents of a configuration file.
-pub(super) type Read = (Config, Access);
+pub(super) type NodeConfig = (Config, Access);
 
 const NODES: Localized = localized("nodes", "节点");
 
@@ -47,24 +47,26 @@ impl Lower {
     /// Creates the nodes and returns the method used to form the cluster.
     pub(super) fn deployment(
         &mut self,
-        c: &schema::Cluster,
+        cluster: &schema::Cluster,
         overrides: &[Spanned<schema::Node>],
     ) -> Formation {
-        let place = c.masters.as_ref().map_or(0..0, Spanned::span);
+        let place = cluster.masters.as_ref().map_or(0..0, Spanned::span);
         let most = MAX_NODES as i64 - 1;
-        let replicas = self.number(&c.replicas_per_master, 0..=most, "replicas-per-master");
-        let has_default_replica = c.replicas_per_master.is_none() && c.nodes.is_none();
+        let replicas = self.number(&cluster.replicas_per_master, 0..=most, "replicas-per-master");
+        let has_default_replica = cluster.replicas_per_master.is_none() && cluster.nodes.is_none();
         let replicas = replicas.unwrap_or(i64::from(has_default_replica)) as usize;
-        let custom = span(&c.nodes).map(|place| ("nodes", place));
+        let custom = span(&cluster.nodes).map(|place| ("nodes", place));
         let custom = custom.or(overrides.iter().find_map(|node| role_key(node.get_ref())));
-        let form = self.form(c, custom.clone());
-        let confs = self.conf_files(c);
-        let masters = match (&c.masters, &confs) {
-            _ if c.nodes.is_some() => {
-                self.number(&c.nodes, 1..=MAX_NODES as i64, "nodes").unwrap_or(3) as usize
+        let form = self.form(cluster, custom.clone());
+        let confs = self.conf_files(cluster);
+        let masters = match (&cluster.masters, &confs) {
+            _ if cluster.nodes.is_some() => {
+                self.number(&cluster.nodes, 1..=MAX_NODES as i64, "nodes").unwrap_or(3) as usize
             }
             (None, Some(files)) => files.len() / (replicas + 1),
-            _ => self.number(&c.masters, 1..=MAX_NODES as i64, "masters").unwrap_or(3) as usize,
+            _ => {
+                self.number(&cluster.masters, 1..=MAX_NODES as i64, "masters").unwrap_or(3) as usize
+            }
         };
         let total = masters * (replicas + 1);
         if total > MAX_NODES {
@@ -74,7 +76,7 @@ impl Lower {
             );
             self.wrong(place.clone(), too_many(NODES, MAX_NODES), help);
         }
-        if let (Some(files), Some(list)) = (&confs, &c.conf_files)
+        if let (Some(files), Some(list)) = (&confs, &cluster.conf_files)
             && files.len() != total
             && !files.is_empty()
         {
@@ -101,9 +103,9 @@ impl Lower {
         if form != Form::None {
             self.layout = even_layout(masters as u32, total.min(MAX_NODES) as u32);
         }
-        self.make_nodes(c, confs, total.min(MAX_NODES));
+        self.make_nodes(cluster, confs, total.min(MAX_NODES));
         self.overrides(overrides);
-        self.check_nodes(c);
+        self.check_nodes(cluster);
         if let Some((_, place)) = custom {
             self.custom_layout(overrides, place);
             return Formation::Seats(self.layout.clone());
@@ -116,16 +118,16 @@ impl Lower {
     }
 
     /// Returns how the cluster is formed. `custom` is a key that asks for a custom layout.
-    fn form(&mut self, c: &schema::Cluster, custom: Option<(&str, Range<usize>)>) -> Form {
-        let Some((key, place)) = custom else { return c.form.unwrap_or(Form::RedisCli) };
+    fn form(&mut self, cluster: &schema::Cluster, custom: Option<(&str, Range<usize>)>) -> Form {
+        let Some((key, place)) = custom else { return cluster.form.unwrap_or(Form::RedisCli) };
         for (other, value) in
-            [("masters", &c.masters), ("replicas-per-master", &c.replicas_per_master)]
+            [("masters", &cluster.masters), ("replicas-per-master", &cluster.replicas_per_master)]
         {
-            if c.nodes.is_some() && value.is_some() {
+            if cluster.nodes.is_some() && value.is_some() {
                 self.conflict(place.clone(), "nodes", other);
             }
         }
-        if c.form.is_some_and(|form| form != Form::NodesConf) {
+        if cluster.form.is_some_and(|form| form != Form::NodesConf) {
             self.wrong(
                 place,
                 tr!(
@@ -139,8 +141,11 @@ impl Lower {
     }
 
     /// Reads the redis.conf files, if any are listed. A file with errors yields a `None` entry.
-    pub(super) fn conf_files(&mut self, c: &schema::Cluster) -> Option<Vec<Option<Read>>> {
-        let list = c.conf_files.as_ref()?;
+    pub(super) fn conf_files(
+        &mut self,
+        cluster: &schema::Cluster,
+    ) -> Option<Vec<Option<NodeConfig>>> {
+        let list = cluster.conf_files.as_ref()?;
         if list.get_ref().is_empty() {
             self.wrong(
                 list.span(),
@@ -151,13 +156,15 @@ impl Lower {
                 ),
             );
         }
-        if let Some(port) = &c.base_port {
+        if let Some(port) = &cluster.base_port {
             self.conflict(port.span(), "base-port", "conf-files");
         }
         let mut noted: Vec<String> = Vec::new();
         // If the scenario sets `cluster-enabled`, it overrides the value in every file.
-        let decided =
-            c.config.iter().any(|(name, _)| name.get_ref().eq_ignore_ascii_case("cluster-enabled"));
+        let decided = cluster
+            .config
+            .iter()
+            .any(|(name, _)| name.get_ref().eq_ignore_ascii_case("cluster-enabled"));
         let mut read = |file: &Spanned<String>| {
             let conf = self.conf_file(file, &mut noted)?;
             if !decided {
@@ -168,7 +175,7 @@ impl Lower {
         Some(list.get_ref().iter().take(MAX_NODES + 1).map(&mut read).collect())
     }
 
-    fn conf_file(&mut self, name: &Spanned<String>, noted: &mut Vec<String>) -> Option<Read> {
+    fn conf_file(&mut self, name: &Spanned<String>, noted: &mut Vec<String>) -> Option<NodeConfig> {
         self.files += 1;
         let node = format!("n{}", self.files);
         let (shown, read) = self.read_conf(name, |file, text| parse_conf(file, text))?;
@@ -233,14 +240,14 @@ impl Lower {
             return None;
         }
         let first = self.sources.len();
-        for e in read.err().unwrap_or_default() {
-            let near = e.nearest.map(did_you_mean);
-            let (file, start) = whole.origin(e.place.start);
+        for error in read.err().unwrap_or_default() {
+            let near = error.nearest.map(did_you_mean);
+            let (file, start) = whole.origin(error.place.start);
             self.problems.push(Problem {
                 source: first + file,
-                span: start..start + e.place.len,
-                message: e.message,
-                help: e.help.or(near),
+                span: start..start + error.place.len,
+                message: error.message,
+                help: error.help.or(near),
             });
         }
         self.problems.extend(whole.mistakes.into_iter().map(|m| Problem {
@@ -268,30 +275,32 @@ impl Lower {
 
     pub(super) fn make_nodes(
         &mut self,
-        c: &schema::Cluster,
-        confs: Option<Vec<Option<Read>>>,
+        cluster: &schema::Cluster,
+        confs: Option<Vec<Option<NodeConfig>>>,
         total: usize,
     ) {
-        let base = self.number(&c.base_port, 1..=65_535, "base-port").unwrap_or(DEFAULT_PORT);
+        let base = self.number(&cluster.base_port, 1..=65_535, "base-port").unwrap_or(DEFAULT_PORT);
         if confs.is_none() && base + total as i64 > 65_536 {
-            let place = c.base_port.as_ref().map_or(0..0, Spanned::span);
+            let place = cluster.base_port.as_ref().map_or(0..0, Spanned::span);
             let message = tr!(
                 "{total} nodes need ports beyond 65535 if the first is {base}",
                 "从端口 {base} 开始排 {total} 个节点，会超过 65535"
             );
             self.wrong(place, message, tr!("lower `base-port`", "请调低 `base-port`"));
         }
-        let ips = self.ips(c.ips.as_ref(), total);
+        let ips = self.ips(cluster.ips.as_ref(), total);
         let pick = |list: &[String], i: usize| list.get(i % list.len().max(1)).cloned();
-        let rules = self.server_rules(&Arc::default(), c.version.as_ref(), &c.rules);
+        let rules = self.server_rules(&Arc::default(), cluster.version.as_ref(), &cluster.rules);
         self.rules = rules.clone();
-        self.asks(&c.config, None);
-        let together = matches!(c.start, Some(StartWord::Together));
+        self.asks(&cluster.config, None);
+        let together = matches!(cluster.start, Some(StartWord::Together));
         for i in 0..total {
             let (mut conf, mut access) = match &confs {
                 Some(files) => {
                     let read = files.get(i).cloned().flatten();
-                    self.unread.extend(read.is_none().then(|| format!("n{}", i + 1)));
+                    if read.is_none() {
+                        self.unread.push(format!("n{}", i + 1));
+                    }
                     read.unwrap_or_default()
                 }
                 None => {
@@ -301,13 +310,13 @@ impl Lower {
                     (conf, Access::default())
                 }
             };
-            self.settings(&mut conf, &mut access, &c.config, i == 0);
+            self.settings(&mut conf, &mut access, &cluster.config, i == 0);
             self.nodes.push(NodeSpec {
                 ip: ips.get(i).copied().unwrap_or(Ipv4Addr::LOCALHOST),
                 place: Place {
-                    host: pick(&c.hosts, i),
-                    rack: pick(&c.racks, i),
-                    zone: pick(&c.zones, i),
+                    host: pick(&cluster.hosts, i),
+                    rack: pick(&cluster.racks, i),
+                    zone: pick(&cluster.zones, i),
                 },
                 start: if together { Start::At(Dur::ZERO) } else { Start::Random(START_WINDOW) },
                 access,
@@ -401,10 +410,10 @@ impl Lower {
 
     pub(super) fn overrides(&mut self, overrides: &[Spanned<schema::Node>]) {
         let mut seen: Vec<String> = Vec::new();
-        for o in overrides {
-            let node = o.get_ref();
+        for table in overrides {
+            let node = table.get_ref();
 
-            let Some(name) = self.need(&node.name, o.span(), "name = \"n1\"") else {
+            let Some(name) = self.need(&node.name, table.span(), "name = \"n1\"") else {
                 continue;
             };
             self.describes(name, &mut seen);
@@ -537,7 +546,9 @@ impl Lower {
         spec.ip = ip.unwrap_or(spec.ip);
         let Place { host, rack, zone } = &mut spec.place;
         for (mine, given) in [(host, &node.host), (rack, &node.rack), (zone, &node.zone)] {
-            *mine = given.clone().or(mine.take());
+            if given.is_some() {
+                mine.clone_from(given);
+            }
         }
         if let Some(clock) = &node.clock {
             spec.clock.offset_us = clock.offset.map_or(0, |o| o.0);
@@ -552,10 +563,11 @@ impl Lower {
 
     /// Checks that ports are unique and that each node could start with its configuration. Call
     /// this only after all nodes are fully configured.
-    pub(super) fn check_nodes(&mut self, c: &schema::Cluster) {
-        let port = c.config.iter().find(|(k, _)| k.get_ref() == "port").map(|(k, _)| k.span());
+    pub(super) fn check_nodes(&mut self, cluster: &schema::Cluster) {
+        let port =
+            cluster.config.iter().find(|(k, _)| k.get_ref() == "port").map(|(k, _)| k.span());
         let place: Range<usize> =
-            span(&c.conf_files).or(span(&c.base_port)).or(port).unwrap_or(0..0);
+            span(&cluster.conf_files).or(span(&cluster.base_port)).or(port).unwrap_or(0..0);
         let mut failed: Vec<&'static str> = Vec::new();
         for i in 0..self.nodes.len() {
             if let Err(why) = self.nodes[i].conf.check_start()
@@ -568,7 +580,7 @@ impl Lower {
                 self.wrong(place.clone(), message, "");
             }
         }
-        if c.conf_files.is_some() {
+        if cluster.conf_files.is_some() {
             self.unlike_there();
         }
         let mut taken: BTreeMap<Addr, (String, Localized)> = Default::default();
@@ -592,7 +604,9 @@ impl Lower {
         }
         // Report conflicts only if all configuration files are valid. Otherwise, some ports are
         // unknown, and the conflicts may not be real.
-        if let Some(first) = conflicts.first().filter(|_| self.sources.len() == 1) {
+        if let Some(first) = conflicts.first()
+            && self.sources.len() == 1
+        {
             let more = match conflicts.len() {
                 1 => String::new(),
                 n => tr!(" (and {})", "（另有 {}）", counted(n - 1, "more conflict", "处冲突")),
@@ -612,7 +626,7 @@ impl Lower {
         let is_open =
             |c: &Config| c.requirepass.is_empty() && c.replicaof.is_none() && !is_loopback_only(c);
         let open = |n: &&NodeSpec| n.conf.protected_mode && !n.access.protected && is_open(&n.conf);
-        if let Some(n) = self.nodes.iter().find(open).filter(|_| several) {
+        if several && let Some(n) = self.nodes.iter().find(open) {
             let text = tr!(
                 "there is no password and no `protected-mode` line, so a real server would reject \
                  other hosts. The simulator accepts them",
@@ -647,25 +661,26 @@ impl Lower {
 
     // ---- network --------------------------------------------------------------------------------
 
-    pub(super) fn network(&mut self, n: &schema::Network) -> NetModel {
+    pub(super) fn network(&mut self, network: &schema::Network) -> NetModel {
         let presets = NetModel::PRESETS.map(|model| (model.preset, model));
-        let preset = n
+        let preset = network
             .preset
             .as_ref()
             .and_then(|name| self.pick(name, localized("preset", "网络预设"), presets));
         let mut model = preset.unwrap_or(NetModel::LAN);
-        if let Some(l) = &n.latency {
-            model.latency = self.latency(l);
-            if n.latency_zones.is_none() && n.preset.is_none() {
+        if let Some(latency) = &network.latency {
+            model.latency = self.latency(latency);
+            if network.latency_zones.is_none() && network.preset.is_none() {
                 model.latency_zones = model.latency;
             }
         }
-        if let Some(l) = &n.latency_zones {
-            model.latency_zones = self.latency(l);
+        if let Some(latency) = &network.latency_zones {
+            model.latency_zones = self.latency(latency);
         }
-        model.lost_names = n.lost_names.map(|time| time.0);
-        model.loss_ppm = self.parsed(&n.loss, units::loss_ppm).unwrap_or(model.loss_ppm);
-        model.bandwidth = self.parsed(&n.bandwidth, units::bandwidth).unwrap_or(model.bandwidth);
+        model.lost_names = network.lost_names.map(|time| time.0);
+        model.loss_ppm = self.parsed(&network.loss, units::loss_ppm).unwrap_or(model.loss_ppm);
+        model.bandwidth =
+            self.parsed(&network.bandwidth, units::bandwidth).unwrap_or(model.bandwidth);
         model
     }
 
@@ -679,21 +694,21 @@ impl Lower {
         parse(text.get_ref()).map_or_else(|why| self.reject(text.span(), why, ""), Some)
     }
 
-    fn latency(&mut self, l: &Spanned<Latency>) -> Quantiles {
-        let q = match l.get_ref() {
+    fn latency(&mut self, latency: &Spanned<Latency>) -> Quantiles {
+        let quantiles = match latency.get_ref() {
             Latency::Constant(d) => Quantiles::constant(*d),
-            Latency::Quantiles(q) => {
-                let p50 = self.need(&q.p50, l.span(), "p50 = \"1ms\"");
+            Latency::Quantiles(quantiles) => {
+                let p50 = self.need(&quantiles.p50, latency.span(), "p50 = \"1ms\"");
                 let Some(&schema::Time(p50)) = p50 else { return Quantiles::default() };
-                let p90 = q.p90.map_or(p50, |t| t.0);
-                let p99 = q.p99.map_or(p90, |t| t.0);
-                let max = q.max.map_or(p99, |t| t.0);
-                Quantiles::from([q.min.map_or(p50, |t| t.0), p50, p90, p99, max])
+                let p90 = quantiles.p90.map_or(p50, |t| t.0);
+                let p99 = quantiles.p99.map_or(p90, |t| t.0);
+                let max = quantiles.max.map_or(p99, |t| t.0);
+                Quantiles::from([quantiles.min.map_or(p50, |t| t.0), p50, p90, p99, max])
             }
         };
-        if !q.is_ordered() {
+        if !quantiles.is_ordered() {
             self.wrong(
-                l.span(),
+                latency.span(),
                 tr!(
                     "the latencies must be in order: min <= p50 <= p90 <= p99 <= max",
                     "延迟必须满足 min <= p50 <= p90 <= p99 <= max"
@@ -701,10 +716,10 @@ impl Lower {
                 "",
             );
         }
-        if q.max() > Dur::secs(60) {
-            self.wrong(l.span(), tr!("a latency must be at most 60s", "延迟最长为 60s"), "");
+        if quantiles.max() > Dur::secs(60) {
+            self.wrong(latency.span(), tr!("a latency must be at most 60s", "延迟最长为 60s"), "");
         }
-        q
+        quantiles
     }
 }
 

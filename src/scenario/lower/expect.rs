@@ -5,7 +5,7 @@ use std::ops::Range;
 use serde_spanned::Spanned;
 
 use super::super::schema::{self, LinkWord, Named, Number, SlotsWord, StateWord, Words};
-use super::{A_NODE, Lower, NODE_OR_CLIENT};
+use super::{Lower, NODE_EXAMPLE, NODE_OR_CLIENT};
 use crate::base::{Dur, localized, tr};
 use crate::check::expect::{REFUSALS, ReplyWanted, SlotsWanted, WritesWanted};
 use crate::check::happening::{HAPPENINGS, happening};
@@ -15,58 +15,64 @@ use crate::slot::{SLOTS, SlotSet};
 use crate::world::probe::health::Overall;
 
 impl Lower {
-    pub(super) fn expect(&mut self, e: &schema::Expect, place: Range<usize>, at: Dur, line: u32) {
+    pub(super) fn expect(
+        &mut self,
+        wanted: &schema::Expect,
+        place: Range<usize>,
+        at: Dur,
+        line: u32,
+    ) {
         let mut found: Vec<Expect> = Vec::new();
         let problems_before = self.problems.len();
-        for (who, state) in &e.cluster_state {
+        for (who, state) in &wanted.cluster_state {
             let ok = *state.get_ref() == StateWord::Ok;
             found.push(Expect::ClusterState { node: self.node_or_all(who), ok });
         }
-        for (node, role) in &e.role {
+        for (node, role) in &wanted.role {
             let node = self.node(node);
             found.extend(self.role(role).map(|role| Expect::Role { node, role }));
         }
-        for (node, want) in &e.slots {
+        for (node, want) in &wanted.slots {
             let node = self.node(node);
             found.extend(self.slots(want).map(|want| Expect::Slots { node, want }));
         }
-        for (who, Number(want)) in e.epoch.iter().map(|(k, v)| (k, v.get_ref())) {
+        for (who, Number(want)) in wanted.epoch.iter().map(|(k, v)| (k, v.get_ref())) {
             found.push(Expect::Epoch { node: self.node_or_all(who), want: *want });
         }
-        found.extend(e.failover.as_ref().and_then(|f| self.failover(f)));
-        if let Some(of) = &e.no_failover {
+        found.extend(wanted.failover.as_ref().and_then(|f| self.failover(f)));
+        if let Some(of) = &wanted.no_failover {
             let of = if of.get_ref() == "any" { None } else { Some(self.node(of)) };
             found.push(Expect::NoFailover { of });
         }
-        found.extend(e.refused.as_ref().and_then(|r| self.refused(r)));
-        if let Some(m) = &e.migrated {
-            let t = m.get_ref();
-            let to = t.to.as_ref().map(|to| self.node(to));
-            let node = self.needed_node(&t.node, m.span());
+        found.extend(wanted.refused.as_ref().and_then(|r| self.refused(r)));
+        if let Some(m) = &wanted.migrated {
+            let table = m.get_ref();
+            let to = table.to.as_ref().map(|to| self.node(to));
+            let node = self.needed_node(&table.node, m.span());
             found.extend(node.map(|node| Expect::Migrated { node, to }));
         }
-        self.known(&e.known, true, &mut found);
-        self.known(&e.forgotten, false, &mut found);
-        found.extend(e.writes.as_ref().and_then(|w| self.writes(w)));
-        for (node, link) in &e.link {
+        self.known(&wanted.known, true, &mut found);
+        self.known(&wanted.forgotten, false, &mut found);
+        found.extend(wanted.writes.as_ref().and_then(|w| self.writes(w)));
+        for (node, link) in &wanted.link {
             found.push(Expect::Link { node: self.node(node), up: *link.get_ref() == LinkWord::Up });
         }
-        if let Some(k) = &e.key {
-            let t = k.get_ref();
-            let node = self.needed_node(&t.node, k.span());
-            self.need(&t.name, k.span(), "name = \"user:1\"");
+        if let Some(k) = &wanted.key {
+            let table = k.get_ref();
+            let node = self.needed_node(&table.node, k.span());
+            self.need(&table.name, k.span(), "name = \"user:1\"");
             let node = node.unwrap_or_default();
-            let key = t.name.clone().unwrap_or_default();
-            found.push(Expect::Key { node, key, value: t.value.clone() });
+            let key = table.name.clone().unwrap_or_default();
+            found.push(Expect::Key { node, key, value: table.value.clone() });
         }
-        for (who, word) in &e.health {
+        for (who, word) in &wanted.health {
             let node = self.node_or_all(who);
             found.extend(self.health(word).map(|overall| Expect::Health { node, overall }));
         }
-        if let Some(c) = &e.redis_cli {
-            let t = c.get_ref();
-            let exit = self.number(&t.exit, 0..=255, "exit");
-            if t.exit.is_none() && t.prints.is_none() {
+        if let Some(c) = &wanted.redis_cli {
+            let table = c.get_ref();
+            let exit = self.number(&table.exit, 0..=255, "exit");
+            if table.exit.is_none() && table.prints.is_none() {
                 self.missing(
                     c.span(),
                     tr!(
@@ -76,18 +82,21 @@ impl Lower {
                     tr!("add one, for example `exit = 0`", "请补上一个，例如 `exit = 0`"),
                 );
             }
-            found.push(Expect::RedisCli { exit: exit.map(|n| n as u8), prints: t.prints.clone() });
+            found.push(Expect::RedisCli {
+                exit: exit.map(|n| n as u8),
+                prints: table.prints.clone(),
+            });
         }
-        found.extend(e.reply.as_ref().and_then(|r| self.reply(r)));
-        if let Some(h) = &e.happened {
-            let t = h.get_ref();
-            let what = self.pattern(&t.what, &t.on, &t.about, h.span());
-            let times = t.times.map_or(Count::AtLeast(1), |n| n.0);
-            let since = t.since.map(|s| s.0);
+        found.extend(wanted.reply.as_ref().and_then(|r| self.reply(r)));
+        if let Some(h) = &wanted.happened {
+            let table = h.get_ref();
+            let what = self.pattern(&table.what, &table.on, &table.about, h.span());
+            let times = table.times.map_or(Count::AtLeast(1), |n| n.0);
+            let since = table.since.map(|s| s.0);
             found.extend(what.map(|what| Expect::Happened { what, times, since }));
         }
-        found.extend(e.order.as_ref().and_then(|list| self.order(list)));
-        if let Some(agreement) = &e.agreement {
+        found.extend(wanted.order.as_ref().and_then(|list| self.order(list)));
+        if let Some(agreement) = &wanted.agreement {
             found.push(Expect::Agreement);
             if !agreement.get_ref() {
                 let message = tr!("`agreement` can only be `true`", "`agreement` 只能是 `true`");
@@ -113,7 +122,7 @@ impl Lower {
         node: &Option<Spanned<String>>,
         place: Range<usize>,
     ) -> Option<String> {
-        let node = self.need(node, place, A_NODE)?;
+        let node = self.need(node, place, NODE_EXAMPLE)?;
         Some(self.node(node))
     }
 
@@ -166,17 +175,17 @@ impl Lower {
         }
     }
 
-    fn failover(&mut self, f: &Spanned<schema::Failover>) -> Option<Expect> {
-        let t = f.get_ref();
-        let by: Vec<String> = t.by.iter().flat_map(|w| &w.0).map(|n| self.node(n)).collect();
-        let of = self.need(&t.of, f.span(), "of = \"n1\"")?;
-        Some(Expect::Failover { of: self.node(of), by, within: t.within.map(|t| t.0) })
+    fn failover(&mut self, spanned: &Spanned<schema::Failover>) -> Option<Expect> {
+        let table = spanned.get_ref();
+        let by: Vec<String> = table.by.iter().flat_map(|w| &w.0).map(|n| self.node(n)).collect();
+        let of = self.need(&table.of, spanned.span(), "of = \"n1\"")?;
+        Some(Expect::Failover { of: self.node(of), by, within: table.within.map(|t| t.0) })
     }
 
-    fn refused(&mut self, r: &Spanned<schema::Refused>) -> Option<Expect> {
-        let t = r.get_ref();
-        let node = self.needed_node(&t.node, r.span());
-        let why = self.need(&t.why, r.span(), "why = \"data-age\"")?;
+    fn refused(&mut self, spanned: &Spanned<schema::Refused>) -> Option<Expect> {
+        let table = spanned.get_ref();
+        let node = self.needed_node(&table.node, spanned.span());
+        let why = self.need(&table.why, spanned.span(), "why = \"data-age\"")?;
         let found = self.pick(why, localized("reason", "原因"), REFUSALS)?;
         Some(Expect::Refused { node: node?, why: found })
     }
@@ -190,9 +199,9 @@ impl Lower {
         }
     }
 
-    fn writes(&mut self, w: &Spanned<schema::Writes>) -> Option<Expect> {
-        let t = w.get_ref();
-        if let Some(c) = &t.client {
+    fn writes(&mut self, spanned: &Spanned<schema::Writes>) -> Option<Expect> {
+        let table = spanned.get_ref();
+        if let Some(c) = &table.client {
             let known: Vec<String> = self.clients.iter().map(|c| c.name.clone()).collect();
             let many = known
                 .iter()
@@ -201,9 +210,17 @@ impl Lower {
                 self.unknown_name(c, localized("client", "客户端"), &known);
             }
         }
-        let counts = [t.acked, t.kept, t.lost, t.refused, t.unknown, t.unserved, t.stale_reads];
+        let counts = [
+            table.acked,
+            table.kept,
+            table.lost,
+            table.refused,
+            table.unknown,
+            table.unserved,
+            table.stale_reads,
+        ];
         let mut lost_by = Vec::new();
-        for (name, count) in &t.lost_by {
+        for (name, count) in &table.lost_by {
             let cause = self.pick(
                 name,
                 localized("cause of lost writes", "写入丢失原因"),
@@ -211,11 +228,11 @@ impl Lower {
             );
             lost_by.extend(cause.map(|cause| (cause, count.get_ref().0)));
         }
-        let client = t.client.as_ref().map(|c| c.get_ref().clone());
+        let client = table.client.as_ref().map(|c| c.get_ref().clone());
         let want = WritesWanted { client, counts: counts.map(|n| n.map(|n| n.0)), lost_by };
-        if counts.iter().all(Option::is_none) && t.lost_by.is_empty() {
+        if counts.iter().all(Option::is_none) && table.lost_by.is_empty() {
             self.missing(
-                w.span(),
+                spanned.span(),
                 tr!("`expect.writes` has no count to check", "`expect.writes` 没有要检查的数量"),
                 tr!("add one, for example `lost = 0`", "请补上一个，例如 `lost = 0`"),
             );
@@ -224,15 +241,15 @@ impl Lower {
         Some(Expect::Writes(want))
     }
 
-    fn reply(&mut self, r: &Spanned<schema::Reply>) -> Option<Expect> {
-        let t = r.get_ref();
-        let node = self.needed_node(&t.node, r.span());
-        let is = t.is.clone().map(ReplyWanted::Is).into_iter();
-        let starts = t.starts.clone().map(ReplyWanted::StartsWith);
-        let mut wants = is.chain(starts).chain(t.contains.clone().map(ReplyWanted::Contains));
+    fn reply(&mut self, spanned: &Spanned<schema::Reply>) -> Option<Expect> {
+        let table = spanned.get_ref();
+        let node = self.needed_node(&table.node, spanned.span());
+        let is = table.is.clone().map(ReplyWanted::Is).into_iter();
+        let starts = table.starts.clone().map(ReplyWanted::StartsWith);
+        let mut wants = is.chain(starts).chain(table.contains.clone().map(ReplyWanted::Contains));
         let (Some(want), None) = (wants.next(), wants.next()) else {
             self.missing(
-                r.span(),
+                spanned.span(),
                 tr!(
                     "`expect.reply` needs exactly one of `is`, `starts` and `contains`",
                     "`expect.reply` 必须有且只有 `is`、`starts`、`contains` 中的一个"

@@ -77,16 +77,18 @@ impl Lower {
                     &node.name,
                 );
             }
-            for m in &conf.masters {
-                for (host, port) in
-                    m.replicas.iter().filter(|(host, port)| self.known_at(host, *port).is_none())
+            for monitor in &conf.masters {
+                for (host, port) in monitor
+                    .replicas
+                    .iter()
+                    .filter(|(host, port)| self.known_at(host, *port).is_none())
                 {
                     let note = tr!(
                         "remember {host}:{port} as a replica of {}, but {}. It counts as down and \
                          is never promoted. `SENTINEL RESET {0}` removes it",
                         "记得 {host}:{port} 是 {} 的从节点，但{}。它会被视为已下线，\
                          永远不会被提升。`SENTINEL RESET {0}` 可以清除这条记录",
-                        m.name,
+                        monitor.name,
                         self.absence(host, *port)
                     );
                     add(note, &node.name);
@@ -97,14 +99,14 @@ impl Lower {
                     })
                 };
                 for (host, port, _) in
-                    m.sentinels.iter().filter(|(host, port, id)| !is_here(host, *port, id))
+                    monitor.sentinels.iter().filter(|(host, port, id)| !is_here(host, *port, id))
                 {
                     let note = tr!(
                         "remember a sentinel at {host}:{port}, which is not part of the scenario. \
                          It counts in every majority until `SENTINEL RESET {}`",
                         "记得 {host}:{port} 上有一个哨兵，但它不在场景中。执行 `SENTINEL RESET {}` \
                          之前，计算多数时都会把它算在内",
-                        m.name
+                        monitor.name
                     );
                     add(note, &node.name);
                 }

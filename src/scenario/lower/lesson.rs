@@ -20,44 +20,44 @@ impl Lower {
     /// steps that set up the network. The exercise begins with the same steps.
     pub(super) fn lesson(
         &mut self,
-        l: &Spanned<schema::Lesson>,
+        spanned: &Spanned<schema::Lesson>,
         initial: Vec<Step>,
     ) -> Option<Lesson> {
-        let t = l.get_ref();
-        let place = l.span();
-        self.need(&t.order, place.clone(), "order = 1");
-        let order = self.number(&t.order, 1..=999, "order").unwrap_or(1) as u32;
-        self.staging.keys = t.keys.as_ref().map(|keys| self.keys(keys));
-        self.staging.dial = t.dial.as_ref().and_then(|dial| self.dial(dial));
-        self.staging.bugs = t.bug.iter().filter_map(|bug| self.bug(bug, &initial)).collect();
+        let table = spanned.get_ref();
+        let place = spanned.span();
+        self.need(&table.order, place.clone(), "order = 1");
+        let order = self.number(&table.order, 1..=999, "order").unwrap_or(1) as u32;
+        self.staging.keys = table.keys.as_ref().map(|keys| self.keys(keys));
+        self.staging.dial = table.dial.as_ref().and_then(|dial| self.dial(dial));
+        self.staging.bugs = table.bug.iter().filter_map(|bug| self.bug(bug, &initial)).collect();
         self.staging.commands =
-            t.commands.iter().map(|c| self.texts(c.get_ref(), "commands")).collect();
+            table.commands.iter().map(|c| self.texts(c.get_ref(), "commands")).collect();
         Some(Lesson {
             order,
-            chapter: t.chapter.clone().unwrap_or_default(),
-            title: self.text(t.title.as_ref(), &place, "title"),
-            goal: self.text(t.goal.as_ref(), &place, "goal"),
-            summary: self.text(t.summary.as_ref(), &place, "summary"),
-            says: self.says(&t.say),
-            predictions: t.predict.iter().filter_map(|p| self.prediction(p)).collect(),
-            exercise: self.exercise(&t.exercise, &place, initial)?,
-            picture: t.picture.as_ref().map(|p| self.picture(p)),
+            chapter: table.chapter.clone().unwrap_or_default(),
+            title: self.text(table.title.as_ref(), &place, "title"),
+            goal: self.text(table.goal.as_ref(), &place, "goal"),
+            summary: self.text(table.summary.as_ref(), &place, "summary"),
+            says: self.says(&table.say),
+            predictions: table.predict.iter().filter_map(|p| self.prediction(p)).collect(),
+            exercise: self.exercise(&table.exercise, &place, initial)?,
+            picture: table.picture.as_ref().map(|p| self.picture(p)),
             commands: self.staging.commands.iter().map(|command| command.en.clone()).collect(),
-            versions: self.optional_text(&t.versions, "versions"),
-            notes: t.note.iter().map(|n| self.note(n)).collect(),
+            versions: self.optional_text(&table.versions, "versions"),
+            notes: table.note.iter().map(|n| self.note(n)).collect(),
         })
     }
 
-    fn picture(&mut self, p: &Spanned<schema::Picture>) -> Picture {
-        let caption = self.text(p.get_ref().caption.as_ref(), &p.span(), "caption");
-        let at = self.time(&p.get_ref().at, &p.span(), "at");
-        self.staging.picture = self.pointers(&p.get_ref().points);
-        Picture { at, keys: p.get_ref().keys.clone(), caption }
+    fn picture(&mut self, spanned: &Spanned<schema::Picture>) -> Picture {
+        let caption = self.text(spanned.get_ref().caption.as_ref(), &spanned.span(), "caption");
+        let at = self.time(&spanned.get_ref().at, &spanned.span(), "at");
+        self.staging.picture = self.pointers(&spanned.get_ref().points);
+        Picture { at, keys: spanned.get_ref().keys.clone(), caption }
     }
 
-    fn note(&mut self, n: &Spanned<schema::Note>) -> Note {
-        let section = self.section(&n.get_ref().section, n.span());
-        Note { section, text: self.text(n.get_ref().text.as_ref(), &n.span(), "text") }
+    fn note(&mut self, spanned: &Spanned<schema::Note>) -> Note {
+        let section = self.section(&spanned.get_ref().section, spanned.span());
+        Note { section, text: self.text(spanned.get_ref().text.as_ref(), &spanned.span(), "text") }
     }
 
     pub(super) fn section(
@@ -126,11 +126,11 @@ impl Lower {
         Shown { panel, node, speed }
     }
 
-    fn prediction(&mut self, p: &Spanned<schema::Predict>) -> Option<Prediction> {
-        let t = p.get_ref();
-        let place = p.span();
-        let at = self.time(&t.at, &place, "at");
-        let until = self.time(&t.until, &place, "until");
+    fn prediction(&mut self, spanned: &Spanned<schema::Predict>) -> Option<Prediction> {
+        let table = spanned.get_ref();
+        let place = spanned.span();
+        let at = self.time(&table.at, &place, "at");
+        let until = self.time(&table.until, &place, "until");
         if until < at {
             self.wrong(
                 place.clone(),
@@ -138,18 +138,19 @@ impl Lower {
                 "",
             );
         }
-        let question = self.text(t.question.as_ref(), &place, "question");
-        let because = self.text(t.because.as_ref(), &place, "because");
-        let asked = self.pointers(&t.points);
-        let answered = if t.shows.0.is_empty() { asked.clone() } else { self.pointers(&t.shows) };
+        let question = self.text(table.question.as_ref(), &place, "question");
+        let because = self.text(table.because.as_ref(), &place, "because");
+        let asked = self.pointers(&table.points);
+        let answered =
+            if table.shows.0.is_empty() { asked.clone() } else { self.pointers(&table.shows) };
         self.staging.questions.push(QuestionPointers { asked, answered });
-        let answer = match (&t.number, t.choices.len()) {
+        let answer = match (&table.number, table.choices.len()) {
             (Some(measure), 0) => {
-                let near = self.number(&t.near, 0..=1_000_000, "near");
+                let near = self.number(&table.near, 0..=1_000_000, "near");
                 Answer::Number { measure: self.measure(measure)?, near: near.unwrap_or(0) as u64 }
             }
             (None, 2..) => {
-                Answer::Choice(t.choices.iter().map(|c| self.choice(c, until)).collect())
+                Answer::Choice(table.choices.iter().map(|c| self.choice(c, until)).collect())
             }
             _ => {
                 let help = tr!(
@@ -163,21 +164,21 @@ impl Lower {
         Some(Prediction { at, until, question, answer, because })
     }
 
-    fn choice(&mut self, c: &Spanned<schema::Choice>, at: Dur) -> Choice {
-        let text = self.text(c.get_ref().text.as_ref(), &c.span(), "text");
-        let expect = match &c.get_ref().expect {
+    fn choice(&mut self, spanned: &Spanned<schema::Choice>, at: Dur) -> Choice {
+        let text = self.text(spanned.get_ref().text.as_ref(), &spanned.span(), "text");
+        let expect = match &spanned.get_ref().expect {
             Some(e) => self.apart(|l| l.expect(e.get_ref(), e.span(), at, 0)).1,
             None => {
-                self.missing_key(c.span(), "expect.role.n4 = \"master\"");
+                self.missing_key(spanned.span(), "expect.role.n4 = \"master\"");
                 Vec::new()
             }
         };
         Choice { text, expect: expect.into_iter().map(|e| e.expect).collect() }
     }
 
-    pub(super) fn measure(&mut self, m: &Spanned<schema::Measure>) -> Option<Measure> {
-        let place = m.span();
-        Some(match m.get_ref() {
+    pub(super) fn measure(&mut self, spanned: &Spanned<schema::Measure>) -> Option<Measure> {
+        let place = spanned.span();
+        Some(match spanned.get_ref() {
             schema::Measure::Slot(key) => Measure::Slot(key.clone()),
             schema::Measure::Slots(node) => Measure::Slots(self.node(node)),
             schema::Measure::Epoch(node) => Measure::Epoch(self.node(node)),
@@ -213,30 +214,30 @@ impl Lower {
         Some(Measure::Between { from, to, unit })
     }
 
-    pub(super) fn what(&mut self, t: &schema::What, place: Range<usize>) -> Option<Pattern> {
-        self.pattern(&t.what, &t.on, &t.about, place)
+    pub(super) fn what(&mut self, table: &schema::What, place: Range<usize>) -> Option<Pattern> {
+        self.pattern(&table.what, &table.on, &table.about, place)
     }
 
     fn exercise(
         &mut self,
-        e: &Option<Spanned<schema::Exercise>>,
+        spanned: &Option<Spanned<schema::Exercise>>,
         lesson: &Range<usize>,
         mut steps: Vec<Step>,
     ) -> Option<Exercise> {
-        let Some(e) = e else {
+        let Some(spanned) = spanned else {
             let help = tr!("add [lesson.exercise]", "请添加 [lesson.exercise]");
             self.missing(lesson.clone(), tr!("the lesson has no exercise", "课程没有练习"), help);
             return None;
         };
-        let t = e.get_ref();
-        let place = e.span();
-        let task = self.text(t.task.as_ref(), &place, "task");
-        let hints = t.hints.iter().map(|h| self.text(Some(h), &place, "hints")).collect();
-        let end = self.time(&t.end, &place, "end");
-        steps.extend(self.apart(|l| l.steps(&t.step, true)).0);
-        let (solution, _) = self.apart(|l| l.steps(&t.solution, true));
-        self.staging.exercise = self.task(t, end);
-        if t.check.is_empty() || solution.is_empty() {
+        let table = spanned.get_ref();
+        let place = spanned.span();
+        let task = self.text(table.task.as_ref(), &place, "task");
+        let hints = table.hints.iter().map(|h| self.text(Some(h), &place, "hints")).collect();
+        let end = self.time(&table.end, &place, "end");
+        steps.extend(self.apart(|l| l.steps(&table.step, true)).0);
+        let (solution, _) = self.apart(|l| l.steps(&table.solution, true));
+        self.staging.exercise = self.task(table, end);
+        if table.check.is_empty() || solution.is_empty() {
             let help = tr!(
                 "add [[lesson.exercise.check]] and [[lesson.exercise.solution]]",
                 "请添加 [[lesson.exercise.check]] 和 [[lesson.exercise.solution]]"
@@ -258,13 +259,18 @@ impl Lower {
         Some(Exercise { task, hints, steps, end, check, solution })
     }
 
-    /// Runs `f` and captures the steps and expectations it adds, keeping them out of the main run.
-    pub(super) fn apart(&mut self, f: impl FnOnce(&mut Lower)) -> (Vec<Step>, Vec<Expectation>) {
-        let run = (std::mem::take(&mut self.steps), std::mem::take(&mut self.expectations));
-        f(self);
-        let found = (std::mem::take(&mut self.steps), std::mem::take(&mut self.expectations));
-        (self.steps, self.expectations) = run;
-        found
+    /// Returns the steps and expectations that `convert` adds, and keeps them out of the main run.
+    pub(super) fn apart(
+        &mut self,
+        convert: impl FnOnce(&mut Lower),
+    ) -> (Vec<Step>, Vec<Expectation>) {
+        let steps = std::mem::take(&mut self.steps);
+        let expectations = std::mem::take(&mut self.expectations);
+        convert(self);
+        (
+            std::mem::replace(&mut self.steps, steps),
+            std::mem::replace(&mut self.expectations, expectations),
+        )
     }
 
     pub(super) fn time(
@@ -279,13 +285,13 @@ impl Lower {
 
     /// Converts a user-visible string. If it is given in several languages, returns the English
     /// text and stores the translation.
-    pub(super) fn told(&mut self, told: &Spanned<schema::Told>, what: &str) -> String {
+    pub(super) fn told(&mut self, told: &Spanned<schema::Translatable>, what: &str) -> String {
         match told.get_ref() {
-            schema::Told::Each(each) => {
+            schema::Translatable::Each(each) => {
                 let text = self.text(Some(each), &told.span(), what);
                 self.with_translation(&text)
             }
-            schema::Told::One(one) => {
+            schema::Translatable::One(one) => {
                 if one.trim().is_empty() {
                     self.wrong(told.span(), tr!("`{what}` is empty", "`{what}` 是空的"), "");
                 }

@@ -15,30 +15,30 @@ impl Lower {
     /// files or `form` is "none".
     pub(super) fn replication(
         &mut self,
-        r: &schema::Replication,
+        table: &schema::Replication,
         overrides: &[Spanned<schema::Node>],
     ) -> Formation {
         self.standalone = true;
         let nodes = schema::Cluster {
-            base_port: r.base_port.clone(),
-            config: r.config.clone(),
-            conf_files: r.conf_files.clone(),
-            ips: r.ips.clone(),
-            hosts: r.hosts.clone(),
-            racks: r.racks.clone(),
-            zones: r.zones.clone(),
-            start: r.start,
-            version: r.version.clone(),
-            rules: r.rules.clone(),
+            base_port: table.base_port.clone(),
+            config: table.config.clone(),
+            conf_files: table.conf_files.clone(),
+            ips: table.ips.clone(),
+            hosts: table.hosts.clone(),
+            racks: table.racks.clone(),
+            zones: table.zones.clone(),
+            start: table.start,
+            version: table.version.clone(),
+            rules: table.rules.clone(),
             ..Default::default()
         };
         let confs = self.conf_files(&nodes);
-        let replicas = self.number(&r.replicas, 0..=MAX_NODES as i64 - 1, "replicas");
+        let replicas = self.number(&table.replicas, 0..=MAX_NODES as i64 - 1, "replicas");
         let total = match (&confs, replicas) {
             (Some(files), None) => files.len(),
             (_, replicas) => replicas.unwrap_or(1) as usize + 1,
         };
-        if let (Some(files), Some(list)) = (&confs, &r.conf_files)
+        if let (Some(files), Some(list)) = (&confs, &table.conf_files)
             && files.len() != total
         {
             let message = files_for_nodes(files.len(), total);
@@ -54,10 +54,10 @@ impl Lower {
         let by_files = confs.is_some();
         self.make_nodes(&nodes, confs, total.min(MAX_NODES));
         let deployed = self.nodes.len();
-        let follow = r.form != Some(Follow::None);
+        let follow = table.form != Some(Follow::None);
         if follow && !by_files {
             for i in 1..deployed {
-                let master = &self.nodes[if r.chain { i - 1 } else { 0 }];
+                let master = &self.nodes[if table.chain { i - 1 } else { 0 }];
                 let of = ReplicaOf { host: address::shown(master.ip), port: master.conf.port };
                 Arc::make_mut(&mut self.nodes[i].conf).replicaof = Some(of);
             }

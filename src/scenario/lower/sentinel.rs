@@ -6,7 +6,7 @@ use std::{net::Ipv4Addr, sync::Arc};
 use serde_spanned::Spanned;
 
 use super::super::schema::{self, Milliseconds};
-use super::{Lower, MAX_NODES, deploy::Read, span};
+use super::{Lower, MAX_NODES, deploy::NodeConfig, span};
 use crate::base::{Dur, address, tr};
 use crate::explain::sentinel::watched_replicas;
 use crate::params::{
@@ -17,7 +17,7 @@ use crate::report::{reported_by, with_help};
 use crate::resp::split_args;
 use crate::world::plan::{Formation, NodeSpec, Place, Start};
 
-const NAME: &str = "mymaster";
+const DEFAULT_MASTER_NAME: &str = "mymaster";
 
 impl Lower {
     /// Adds the sentinels and returns the method used to form the deployment.
@@ -27,9 +27,9 @@ impl Lower {
         overrides: &[Spanned<schema::Node>],
         formation: Formation,
     ) -> Formation {
-        let s = table.get_ref();
-        let Some(master) = self.nodes.first().map(NodeSpec::addr).filter(|_| self.standalone)
-        else {
+        let settings = table.get_ref();
+        let first = if self.standalone { self.nodes.first() } else { None };
+        let Some(master) = first.map(NodeSpec::addr) else {
             let help = tr!(
                 "sentinels monitor a master with replicas: use [replication] instead of [cluster]",
                 "哨兵监控的是主从复制，请使用 [replication]，而不是 [cluster]"
@@ -44,38 +44,41 @@ impl Lower {
             );
             return formation;
         };
-        let files: Option<Vec<Option<(Read, SentinelConf)>>> = s.conf_files.as_ref().map(|list| {
-            let mut noted = Vec::new();
-            list.get_ref().iter().map(|f| self.sentinel_file(f, &mut noted)).collect()
-        });
+        let files: Option<Vec<Option<(NodeConfig, SentinelConf)>>> =
+            settings.conf_files.as_ref().map(|list| {
+                let mut noted = Vec::new();
+                list.get_ref().iter().map(|f| self.sentinel_file(f, &mut noted)).collect()
+            });
         let count = match &files {
             Some(files) => files.len(),
-            None => self.number(&s.sentinels, 1..=99, "sentinels").unwrap_or(3) as usize,
+            None => self.number(&settings.sentinels, 1..=99, "sentinels").unwrap_or(3) as usize,
         };
         let keys = [
-            ("sentinels", span(&s.sentinels)),
-            ("master", span(&s.master)),
-            ("base-port", span(&s.base_port)),
+            ("sentinels", span(&settings.sentinels)),
+            ("master", span(&settings.master)),
+            ("base-port", span(&settings.base_port)),
         ];
-        for (key, place) in keys.into_iter().filter(|_| files.is_some()) {
-            if let Some(place) = place {
+        for (key, place) in keys {
+            if files.is_some()
+                && let Some(place) = place
+            {
                 self.conflict(place, key, "conf-files");
             }
         }
-        let ips = self.ips(s.ips.as_ref(), count);
-        let watched = self.watched(s, master, count);
+        let ips = self.ips(settings.ips.as_ref(), count);
+        let watched = self.watched(settings, master, count);
         let base = self
-            .number(&s.base_port, 1..=65_000, "base-port")
+            .number(&settings.base_port, 1..=65_000, "base-port")
             .unwrap_or(SENTINEL_PORT.into()) as u16;
         let pick = |list: &[String], i: usize| list.get(i % list.len().max(1)).cloned();
         let rules = self.rules.clone();
-        let rules = self.server_rules(&rules, s.version.as_ref(), &s.rules);
+        let rules = self.server_rules(&rules, settings.version.as_ref(), &settings.rules);
         for i in 0..count.min(MAX_NODES) {
             let ((conf, access), sentinel) = match files.as_ref().and_then(|f| f.get(i)) {
                 Some(Some((conf, read))) => {
                     let mut read = read.clone();
-                    for m in read.masters.iter_mut() {
-                        override_with(m, s, &watched.masters[0]);
+                    for monitor in &mut read.masters {
+                        override_with(monitor, settings, &watched.masters[0]);
                     }
                     (conf.clone(), read)
                 }
@@ -92,9 +95,9 @@ impl Lower {
                 ip: ips.get(i).copied().unwrap_or(Ipv4Addr::LOCALHOST),
                 sentinel: Some(Arc::new(sentinel)),
                 place: Place {
-                    host: pick(&s.hosts, i),
-                    rack: pick(&s.racks, i),
-                    zone: pick(&s.zones, i),
+                    host: pick(&settings.hosts, i),
+                    rack: pick(&settings.racks, i),
+                    zone: pick(&settings.zones, i),
                 },
                 start: Start::Random(Dur::secs(1)),
                 access,
@@ -104,7 +107,7 @@ impl Lower {
         }
         self.single_sentinels(overrides);
         self.check_watched(table);
-        match (formation, s.form) {
+        match (formation, settings.form) {
             (Formation::Replicas, None | Some(schema::Watch::Sentinels)) => Formation::Sentinel,
             (formation, _) => formation,
         }
@@ -113,22 +116,22 @@ impl Lower {
     /// Applies the `[[node]]` tables of individual sentinels.
     fn single_sentinels(&mut self, overrides: &[Spanned<schema::Node>]) {
         let mut seen = Vec::new();
-        for o in overrides {
-            let n = o.get_ref();
-            let Some(name) = &n.name else { continue };
+        for table in overrides {
+            let node = table.get_ref();
+            let Some(name) = &node.name else { continue };
             self.describes(name, &mut seen);
             let Some(index) = self.nodes.iter().position(|n| n.name == *name.get_ref()) else {
                 self.node(name);
                 continue;
             };
-            if n.extra {
+            if node.extra {
                 self.wrong(
-                    o.span(),
+                    table.span(),
                     tr!("a sentinel cannot be an extra node", "哨兵不能是额外的节点"),
                     tr!("remove `extra`", "请删除 `extra`"),
                 );
             }
-            self.change_node(index, n);
+            self.change_node(index, node);
         }
     }
 
@@ -162,32 +165,37 @@ impl Lower {
     /// `[sentinel]` table.
     fn watched(
         &mut self,
-        s: &schema::Sentinel,
+        settings: &schema::Sentinel,
         master: crate::redis::Addr,
         count: usize,
     ) -> SentinelConf {
-        let name = s.master.as_ref().map_or(NAME, |n| n.get_ref());
-        let quorum = self.number(&s.quorum, 1..=99, "quorum").unwrap_or(count as i64 / 2 + 1);
-        let mut m = MonitorConf::new(name, address::shown(master.ip), master.port, quorum);
+        let name = settings.master.as_ref().map_or(DEFAULT_MASTER_NAME, |n| n.get_ref());
+        let quorum =
+            self.number(&settings.quorum, 1..=99, "quorum").unwrap_or(count as i64 / 2 + 1);
+        let mut monitor = MonitorConf::new(name, address::shown(master.ip), master.port, quorum);
         let mut set = |field: &mut i64, value: &Option<Spanned<i64>>, key: &str| {
             *field = self.number(value, 1..=86_400_000, key).unwrap_or(*field);
         };
         let ms = |time: &Option<Spanned<Milliseconds>>| {
             time.as_ref().map(|time| Spanned::new(time.span(), time.get_ref().0))
         };
-        set(&mut m.down_after_ms, &ms(&s.down_after_milliseconds), "down-after-milliseconds");
-        set(&mut m.failover_timeout_ms, &ms(&s.failover_timeout), "failover-timeout");
-        set(&mut m.parallel_syncs, &s.parallel_syncs, "parallel-syncs");
+        set(
+            &mut monitor.down_after_ms,
+            &ms(&settings.down_after_milliseconds),
+            "down-after-milliseconds",
+        );
+        set(&mut monitor.failover_timeout_ms, &ms(&settings.failover_timeout), "failover-timeout");
+        set(&mut monitor.parallel_syncs, &settings.parallel_syncs, "parallel-syncs");
         let password = self.nodes.first().map(|n| n.conf.requirepass.clone());
-        m.auth_pass = password.filter(|password| !password.is_empty());
-        SentinelConf { masters: vec![m], ..SentinelConf::default() }
+        monitor.auth_pass = password.filter(|password| !password.is_empty());
+        SentinelConf { masters: vec![monitor], ..SentinelConf::default() }
     }
 
     fn sentinel_file(
         &mut self,
         name: &Spanned<String>,
         noted: &mut Vec<String>,
-    ) -> Option<(Read, SentinelConf)> {
+    ) -> Option<(NodeConfig, SentinelConf)> {
         let (shown, read) = self.read_conf(name, |file, text| parse_sentinel_conf(file, text))?;
         let access = self.file_access(name, &shown, &read, noted)?;
         Some(((read.config, access), read.sentinel.unwrap_or_default()))
@@ -200,16 +208,16 @@ impl Lower {
             self.leave_out_masters();
         }
         for i in 0..self.nodes.len() {
-            let n = &self.nodes[i];
-            let Some(conf) = n.sentinel.clone() else { continue };
+            let node = &self.nodes[i];
+            let Some(conf) = node.sentinel.clone() else { continue };
             let known = self.nodes[..i].iter().filter(|o| self.is_read(o));
-            if let Some(other) = known.into_iter().find(|o| o.addr() == n.addr()) {
+            if let Some(other) = known.into_iter().find(|o| o.addr() == node.addr()) {
                 let message = tr!(
                     "{} and {} have the same address, {}",
                     "{} 和 {} 的地址相同，都是 {}",
                     other.name,
-                    n.name,
-                    n.addr()
+                    node.name,
+                    node.addr()
                 );
                 let help = tr!(
                     "give each its own, for example with `ips = \"10.0.1.N\"` in [sentinel]",
@@ -217,14 +225,14 @@ impl Lower {
                 );
                 wrong.push(with_help(message, help));
             }
-            for m in &conf.masters {
-                if self.unread.is_empty() && self.server_at(&m.host, m.port).is_none() {
+            for monitor in &conf.masters {
+                if self.unread.is_empty() && self.server_at(&monitor.host, monitor.port).is_none() {
                     let name = &self.nodes[i].name;
                     let message = tr!(
                         "{name} monitors {}:{}, but the scenario has no server there",
                         "{name} 监控 {}:{}，但场景中这个地址上没有服务器",
-                        m.host,
-                        m.port
+                        monitor.host,
+                        monitor.port
                     );
                     let help = tr!(
                         "give the master this address in [replication]: `ips` sets IP addresses, \
@@ -264,17 +272,17 @@ pub(super) fn is_sentinel(node: &Spanned<schema::Node>) -> bool {
 }
 
 /// Overrides values from a sentinel.conf with those set in the scenario.
-fn override_with(m: &mut MonitorConf, s: &schema::Sentinel, keys: &MonitorConf) {
-    if s.quorum.is_some() {
-        m.quorum = keys.quorum;
+fn override_with(monitor: &mut MonitorConf, settings: &schema::Sentinel, keys: &MonitorConf) {
+    if settings.quorum.is_some() {
+        monitor.quorum = keys.quorum;
     }
-    if s.down_after_milliseconds.is_some() {
-        m.down_after_ms = keys.down_after_ms;
+    if settings.down_after_milliseconds.is_some() {
+        monitor.down_after_ms = keys.down_after_ms;
     }
-    if s.failover_timeout.is_some() {
-        m.failover_timeout_ms = keys.failover_timeout_ms;
+    if settings.failover_timeout.is_some() {
+        monitor.failover_timeout_ms = keys.failover_timeout_ms;
     }
-    if s.parallel_syncs.is_some() {
-        m.parallel_syncs = keys.parallel_syncs;
+    if settings.parallel_syncs.is_some() {
+        monitor.parallel_syncs = keys.parallel_syncs;
     }
 }

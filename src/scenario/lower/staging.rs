@@ -32,38 +32,38 @@ impl Lower {
         pointers
     }
 
-    pub(super) fn keys(&mut self, k: &Spanned<schema::Keys>) -> Keys {
-        let t = k.get_ref();
+    pub(super) fn keys(&mut self, spanned: &Spanned<schema::Keys>) -> Keys {
+        let table = spanned.get_ref();
         if self.standalone {
             self.wrong(
-                k.span(),
+                spanned.span(),
                 tr!("keys have slots only in a cluster", "只有在集群中，键才有槽"),
                 tr!("remove [lesson.keys]", "请删除 [lesson.keys]"),
             );
         }
-        let first = self.need(&t.first, k.span(), "first = \"user:1001\"");
+        let first = self.need(&table.first, spanned.span(), "first = \"user:1001\"");
         Keys {
-            at: t.at.map(|at| at.0),
-            text: self.text(t.text.as_ref(), &k.span(), "text"),
+            at: table.at.map(|at| at.0),
+            text: self.text(table.text.as_ref(), &spanned.span(), "text"),
             first: first.cloned().unwrap_or_default(),
         }
     }
 
-    pub(super) fn dial(&mut self, d: &Spanned<schema::Dial>) -> Option<Dial> {
-        let t = d.get_ref();
-        let place = d.span();
-        let text = self.text(t.text.as_ref(), &place, "text");
-        let at = self.time(&t.at, &place, "at");
-        let pointers = self.pointers(&t.points);
-        let readings = t.measure.iter().filter_map(|m| self.reading(m)).collect();
-        self.check_count(place.clone(), "measure", t.measure.len(), 1..=MAX_READINGS);
-        self.check_count(place.clone(), "values", t.values.len(), 2..=MAX_NOTCHES);
-        let key = self.need(&t.setting, place.clone(), "setting = \"cluster-node-timeout\"")?;
+    pub(super) fn dial(&mut self, spanned: &Spanned<schema::Dial>) -> Option<Dial> {
+        let table = spanned.get_ref();
+        let place = spanned.span();
+        let text = self.text(table.text.as_ref(), &place, "text");
+        let at = self.time(&table.at, &place, "at");
+        let pointers = self.pointers(&table.points);
+        let readings = table.measure.iter().filter_map(|m| self.reading(m)).collect();
+        self.check_count(place.clone(), "measure", table.measure.len(), 1..=MAX_READINGS);
+        self.check_count(place.clone(), "values", table.values.len(), 2..=MAX_NOTCHES);
+        let key = self.need(&table.setting, place.clone(), "setting = \"cluster-node-timeout\"")?;
         self.setting_key(key.get_ref(), key.span());
-        let also: Vec<Setting> = t.also.iter().filter_map(|text| self.setting(text)).collect();
+        let also: Vec<Setting> = table.also.iter().filter_map(|text| self.setting(text)).collect();
         let mut notches = Vec::new();
         let mut values = Vec::new();
-        for notch in &t.values {
+        for notch in &table.values {
             let n = &notch.get_ref().0;
             let value = &self.need(&n.value, notch.span(), "value = 5000")?.0;
             let mut settings = also.clone();
@@ -71,29 +71,29 @@ impl Lower {
             notches.push(Notch { label: self.label(&n.label, value), settings });
             values.push(value.as_str());
         }
-        let start = self.need(&t.start, place, "start = 5000")?;
+        let start = self.need(&table.start, place, "start = 5000")?;
         let start = Spanned::new(start.span(), start.get_ref().0.clone());
         Some(Dial {
             text,
-            label: self.label(&t.label, key.get_ref()),
+            label: self.label(&table.label, key.get_ref()),
             notches,
             start: self.pick(&start, localized("value", "取值"), values.into_iter().zip(0..))?,
             at,
-            until: t.until.map_or(at, |until| until.0),
+            until: table.until.map_or(at, |until| until.0),
             pointers,
             readings,
         })
     }
 
     /// Converts a text that is the same in all languages, or one text per language.
-    pub(super) fn texts(&mut self, told: &schema::Told, what: &str) -> Text {
+    pub(super) fn texts(&mut self, told: &schema::Translatable, what: &str) -> Text {
         match told {
-            schema::Told::One(text) => Text::same(text),
-            schema::Told::Each(each) => self.text(Some(each), &each.span(), what),
+            schema::Translatable::One(text) => Text::same(text),
+            schema::Translatable::Each(each) => self.text(Some(each), &each.span(), what),
         }
     }
 
-    fn label(&mut self, label: &Option<Spanned<schema::Told>>, default: &str) -> Text {
+    fn label(&mut self, label: &Option<Spanned<schema::Translatable>>, default: &str) -> Text {
         label.as_ref().map_or(Text::same(default), |label| self.texts(label.get_ref(), "label"))
     }
 
@@ -114,24 +114,26 @@ impl Lower {
         }
     }
 
-    fn reading(&mut self, r: &Spanned<schema::Reading>) -> Option<Reading> {
-        let t = r.get_ref();
-        let label = self.text(t.label.as_ref(), &r.span(), "label");
-        let none = self.optional_text(&t.none, "none");
-        let number = self.need(&t.number, r.span(), "number.writes = { count = \"lost\" }")?;
+    fn reading(&mut self, spanned: &Spanned<schema::Reading>) -> Option<Reading> {
+        let table = spanned.get_ref();
+        let label = self.text(table.label.as_ref(), &spanned.span(), "label");
+        let none = self.optional_text(&table.none, "none");
+        let number =
+            self.need(&table.number, spanned.span(), "number.writes = { count = \"lost\" }")?;
         Some(Reading { label, measure: self.measure(number)?, none })
     }
 
-    pub(super) fn task(&mut self, e: &schema::Exercise, end: Dur) -> Task {
-        let pause = e.pause.as_ref().map_or(Dur::ZERO, |pause| pause.get_ref().0);
-        if let Some(pause) = e.pause.as_ref().filter(|pause| pause.get_ref().0 > end) {
+    pub(super) fn task(&mut self, exercise: &schema::Exercise, end: Dur) -> Task {
+        let pause = exercise.pause.as_ref().map_or(Dur::ZERO, |pause| pause.get_ref().0);
+        if let Some(pause) = exercise.pause.as_ref().filter(|pause| pause.get_ref().0 > end) {
             self.wrong(
                 pause.span(),
                 tr!("the exercise ends before it pauses", "练习在暂停之前就结束了"),
                 "",
             );
         }
-        for prints in e.check.iter().filter_map(|check| check.get_ref().own.prints.as_ref()) {
+        for prints in exercise.check.iter().filter_map(|check| check.get_ref().own.prints.as_ref())
+        {
             let help =
                 tr!("use `sent`, `reply` or `redis-cli`", "请改用 `sent`、`reply` 或 `redis-cli`");
             self.wrong(
@@ -143,8 +145,9 @@ impl Lower {
                 help,
             );
         }
-        let mistakes = e.mistake.iter().map(|m| self.mistake(m, end)).collect();
-        let steps = e.solution.iter().chain(e.mistake.iter().flat_map(|m| &m.get_ref().step));
+        let mistakes = exercise.mistake.iter().map(|m| self.mistake(m, end)).collect();
+        let steps =
+            exercise.solution.iter().chain(exercise.mistake.iter().flat_map(|m| &m.get_ref().step));
         for at in steps.filter_map(|step| step.get_ref().at.as_ref()) {
             if at.get_ref().0 < pause {
                 let help =
@@ -156,23 +159,33 @@ impl Lower {
                 );
             }
         }
-        let pointers = self.pointers(&e.points);
-        Task { pointers, pause, blind: e.blind, goals: self.goals(&e.check, end), mistakes }
+        let pointers = self.pointers(&exercise.points);
+        Task {
+            pointers,
+            pause,
+            blind: exercise.blind,
+            goals: self.goals(&exercise.check, end),
+            mistakes,
+        }
     }
 
-    fn mistake(&mut self, m: &Spanned<schema::Mistake>, end: Dur) -> Mistake {
-        let t = m.get_ref();
-        let (steps, _) = self.apart(|l| l.steps(&t.step, true));
-        if t.step.is_empty() {
+    fn mistake(&mut self, spanned: &Spanned<schema::Mistake>, end: Dur) -> Mistake {
+        let table = spanned.get_ref();
+        let (steps, _) = self.apart(|l| l.steps(&table.step, true));
+        if table.step.is_empty() {
             let help = tr!(
                 "add [[lesson.exercise.mistake.step]]",
                 "请添加 [[lesson.exercise.mistake.step]]"
             );
-            self.missing(m.span(), tr!("the mistake has no steps", "这个错误做法没有步骤"), help);
+            self.missing(
+                spanned.span(),
+                tr!("the mistake has no steps", "这个错误做法没有步骤"),
+                help,
+            );
         }
         if steps.iter().any(|step| step.at > end) {
             self.wrong(
-                m.span(),
+                spanned.span(),
                 tr!(
                     "the exercise ends before the last step of this mistake",
                     "练习在这个错误做法的最后一个步骤之前就结束了"
@@ -180,7 +193,11 @@ impl Lower {
                 "",
             );
         }
-        Mistake { steps, like: t.like.clone(), why: self.text(t.why.as_ref(), &m.span(), "why") }
+        Mistake {
+            steps,
+            like: table.like.clone(),
+            why: self.text(table.why.as_ref(), &spanned.span(), "why"),
+        }
     }
 
     pub(super) fn goals(&mut self, checks: &[Spanned<schema::Check>], at: Dur) -> Vec<Goal> {
@@ -216,9 +233,9 @@ impl Lower {
         goals
     }
 
-    fn sent(&mut self, s: &Spanned<schema::Sent>) -> Option<Sent> {
-        let t = s.get_ref();
-        let command = self.need(&t.command, s.span(), "command = \"MSET\"")?.clone();
-        Some(Sent { command, keys: t.keys.map(|keys| keys.0), reply: t.reply.clone() })
+    fn sent(&mut self, spanned: &Spanned<schema::Sent>) -> Option<Sent> {
+        let table = spanned.get_ref();
+        let command = self.need(&table.command, spanned.span(), "command = \"MSET\"")?.clone();
+        Some(Sent { command, keys: table.keys.map(|keys| keys.0), reply: table.reply.clone() })
     }
 }

@@ -6,7 +6,7 @@ use serde_spanned::Spanned;
 
 use super::super::schema::{self, Do, Words};
 use super::super::{Question, typed};
-use super::{A_NODE, Lower, MAX_STEPS, too_many};
+use super::{Lower, MAX_STEPS, NODE_EXAMPLE, too_many};
 use crate::base::{Dur, address, localized, tr};
 use crate::check::happening::happening;
 use crate::params::choices;
@@ -27,12 +27,14 @@ impl Lower {
         let mut latest = None;
         let line_ends: Vec<usize> = memchr::memchr_iter(b'\n', self.text.as_bytes()).collect();
         for step in list.iter().take(MAX_STEPS) {
-            let s = step.get_ref();
-            if s.at.is_none() && s.after.is_none() {
+            let table = step.get_ref();
+            if table.at.is_none() && table.after.is_none() {
                 self.missing_key(step.span(), "at = \"10s\"");
             }
-            let time = s.at.as_ref().map_or(last, |at| at.get_ref().0);
-            if let Some(at) = s.at.as_ref().filter(|_| time < last) {
+            let time = table.at.as_ref().map_or(last, |at| at.get_ref().0);
+            if let Some(at) = &table.at
+                && time < last
+            {
                 let help = tr!(
                     "list the steps in order of time; the previous one is at {last}",
                     "请按时间顺序排列步骤；上一个步骤在 {last}"
@@ -45,11 +47,13 @@ impl Lower {
             }
             last = last.max(time);
             let first = self.steps.len();
-            self.step(s, step.span(), time, &line_ends);
-            if let Some(trigger) = self.trigger(s, is_lesson) {
+            self.step(table, step.span(), time, &line_ends);
+            if let Some(trigger) = self.trigger(table, is_lesson) {
                 let action = trigger.to_action();
                 let this = Some((time, trigger));
-                waiting.extend((latest != this).then_some(Step { at: time, action }));
+                if latest != this {
+                    waiting.push(Step { at: time, action });
+                }
                 waiting.extend(self.steps.drain(first..));
                 latest = this;
             }
@@ -76,8 +80,8 @@ impl Lower {
     }
 
     /// Converts a step's `after` key to a trigger.
-    fn trigger(&mut self, s: &schema::Step, is_lesson: bool) -> Option<Trigger> {
-        let (place, after) = s.after.as_ref().map(|after| (after.span(), after.get_ref()))?;
+    fn trigger(&mut self, table: &schema::Step, is_lesson: bool) -> Option<Trigger> {
+        let (place, after) = table.after.as_ref().map(|after| (after.span(), after.get_ref()))?;
         if is_lesson {
             let help = tr!(
                 "a lesson's texts and pictures have fixed times, so use `at` alone",
@@ -90,7 +94,7 @@ impl Lower {
             );
         }
         if let Some(fixed) =
-            s.expect.as_ref().map(Spanned::span).or(s.ask.as_ref().map(Spanned::span))
+            table.expect.as_ref().map(Spanned::span).or(table.ask.as_ref().map(Spanned::span))
         {
             let help = tr!(
                 "move it to a step without `after`; expect.order checks the order of events",
@@ -103,8 +107,8 @@ impl Lower {
             );
         }
         let event = self.pattern(&after.what, &after.on, &after.about, place)?;
-        if let Some(about) =
-            after.about.as_ref().filter(|_| !happening(event.name()).is_some_and(|h| h.has_subject))
+        if let Some(about) = &after.about
+            && !happening(event.name()).is_some_and(|h| h.has_subject)
         {
             let help =
                 tr!("write `on = \"{}\"` instead", "请改写成 `on = \"{}\"`", about.get_ref());
@@ -124,37 +128,41 @@ impl Lower {
         Some(Trigger { event, by: delay.map_or(Dur::ZERO, |delay| delay.0) })
     }
 
-    fn step(&mut self, s: &schema::Step, place: Range<usize>, at: Dur, line_ends: &[usize]) {
-        if s.say.is_none() && s.r#do.is_none() && s.expect.is_none() && s.ask.is_none() {
+    fn step(&mut self, table: &schema::Step, place: Range<usize>, at: Dur, line_ends: &[usize]) {
+        if table.say.is_none()
+            && table.r#do.is_none()
+            && table.expect.is_none()
+            && table.ask.is_none()
+        {
             self.missing(
                 place.clone(),
                 tr!("the step does nothing", "这个步骤没有任何内容"),
                 tr!("add `do`, `expect`, `say` or `ask`", "请加上 `do`、`expect`、`say` 或 `ask`"),
             );
         }
-        if let Some(text) = &s.say {
+        if let Some(text) = &table.say {
             let text = self.told(text, "say");
             self.steps.push(Step { at, action: Action::Say { text } });
         }
-        if let Some(action) = &s.r#do {
+        if let Some(action) = &table.r#do {
             let actions = self.action(action.get_ref(), action.span()).unwrap_or_default();
             self.steps.extend(actions.into_iter().map(|action| Step { at, action }));
         }
-        if let Some(e) = &s.expect {
+        if let Some(e) = &table.expect {
             let line = line_ends.partition_point(|&end| end < e.span().start) as u32 + 1;
             self.expect(e.get_ref(), e.span(), at, line);
         }
-        if let Some(ask) = &s.ask {
+        if let Some(ask) = &table.ask {
             self.ask(ask, at);
         }
     }
 
     fn ask(&mut self, ask: &Spanned<schema::Ask>, at: Dur) {
-        let a = ask.get_ref();
-        let question = self.need(&a.question, ask.span(), "question = \"...\"").cloned();
-        let answer = self.need(&a.answer, ask.span(), "answer = \"...\"").cloned();
+        let table = ask.get_ref();
+        let question = self.need(&table.question, ask.span(), "question = \"...\"").cloned();
+        let answer = self.need(&table.answer, ask.span(), "answer = \"...\"").cloned();
         if let (Some(question), Some(answer)) = (question, answer) {
-            self.questions.push(Question { at, question, choices: a.choices.clone(), answer });
+            self.questions.push(Question { at, question, choices: table.choices.clone(), answer });
         }
     }
 
@@ -165,19 +173,29 @@ impl Lower {
             l.group(words, false).into_iter().map(make).collect()
         };
         Some(match action {
-            Do::Kill(w) => each(self, w, |node| Action::Kill { node }),
-            Do::Start(w) => each(self, w, |node| Action::Start { node, wipe: false }),
-            Do::StartEmpty(w) => each(self, w, |node| Action::Start { node, wipe: true }),
-            Do::Stop(w) => each(self, w, |node| Action::Terminate { node }),
-            Do::Crash(w) | Do::PowerLoss(w) => each(self, w, |node| Action::Crash { node }),
-            Do::FillDisk(w) => each(self, w, |node| Action::DiskFull { node, full: true }),
-            Do::FreeDisk(w) => each(self, w, |node| Action::DiskFull { node, full: false }),
-            Do::Restart(r) => {
-                let node = self.need(&r.node, place, A_NODE)?;
-                let wipe = r.disk == Some(schema::DiskWord::Empty);
-                let ip = r.ip.as_ref().and_then(|ip| self.ip(ip));
+            Do::Kill(targets) => each(self, targets, |node| Action::Kill { node }),
+            Do::Start(targets) => each(self, targets, |node| Action::Start { node, wipe: false }),
+            Do::StartEmpty(targets) => {
+                each(self, targets, |node| Action::Start { node, wipe: true })
+            }
+            Do::Stop(targets) => each(self, targets, |node| Action::Terminate { node }),
+            Do::Crash(targets) | Do::PowerLoss(targets) => {
+                each(self, targets, |node| Action::Crash { node })
+            }
+            Do::FillDisk(targets) => {
+                each(self, targets, |node| Action::DiskFull { node, full: true })
+            }
+            Do::FreeDisk(targets) => {
+                each(self, targets, |node| Action::DiskFull { node, full: false })
+            }
+            Do::Restart(restart) => {
+                let node = self.need(&restart.node, place, NODE_EXAMPLE)?;
+                let wipe = restart.disk == Some(schema::DiskWord::Empty);
+                let ip = restart.ip.as_ref().and_then(|ip| self.ip(ip));
                 let nodes = self.group(node, false);
-                if let (Some(ip), true) = (&r.ip, nodes.len() > 1) {
+                if let Some(ip) = &restart.ip
+                    && nodes.len() > 1
+                {
                     let help = tr!("use one step per node", "请为每个节点单独写一个步骤");
                     self.wrong(
                         ip.span(),
@@ -189,8 +207,10 @@ impl Lower {
                         help,
                     );
                 }
-                let version = r.version.as_ref().and_then(|v| self.version(v));
-                if let (Some(version), true) = (&r.version, r.ip.is_some()) {
+                let version = restart.version.as_ref().and_then(|v| self.version(v));
+                if let Some(version) = &restart.version
+                    && restart.ip.is_some()
+                {
                     self.conflict(version.span(), "version", "ip");
                 }
                 let action = |node| match (ip, version) {
@@ -201,13 +221,13 @@ impl Lower {
                 nodes.into_iter().map(action).collect()
             }
             Do::SlowDisk(slow) => {
-                let node = self.need(&slow.node, place.clone(), A_NODE)?;
+                let node = self.need(&slow.node, place.clone(), NODE_EXAMPLE)?;
                 let extra = self.need(&slow.extra, place, "extra = \"3s\"")?;
                 let slow = |node| Action::SlowDisk { node, extra: extra.0 };
                 self.group(node, false).into_iter().map(slow).collect()
             }
             Do::Error(e) => {
-                let node = self.need(&e.node, place.clone(), A_NODE)?;
+                let node = self.need(&e.node, place.clone(), NODE_EXAMPLE)?;
                 let command = self.need(&e.command, place, "command = \"GET\"")?;
                 if command::lookup(command.get_ref().as_bytes()).is_none() {
                     self.wrong(
@@ -222,9 +242,9 @@ impl Lower {
                     |node| Action::Error { node, command: command.clone(), error: error.clone() };
                 self.group(node, false).into_iter().map(one).collect()
             }
-            Do::Pause(w) => each(self, w, |node| Action::Pause { node }),
-            Do::Resume(w) => each(self, w, |node| Action::Resume { node }),
-            Do::Heal(w) => self.heal(w),
+            Do::Pause(targets) => each(self, targets, |node| Action::Pause { node }),
+            Do::Resume(targets) => each(self, targets, |node| Action::Resume { node }),
+            Do::Heal(targets) => self.heal(targets),
             Do::Cut(cut) => vec![self.cut(cut, place)?],
             Do::Slow(slow) => vec![self.slow(slow, place)?],
             Do::ClockJump(jump) => {
@@ -264,28 +284,28 @@ impl Lower {
         Some((from, to))
     }
 
-    fn cut(&mut self, c: &schema::Cut, place: Range<usize>) -> Option<Action> {
-        let (from, to) = self.two_groups(&c.from, &c.to, place)?;
-        Some(Action::Cut { from, to, both: !c.one_way })
+    fn cut(&mut self, table: &schema::Cut, place: Range<usize>) -> Option<Action> {
+        let (from, to) = self.two_groups(&table.from, &table.to, place)?;
+        Some(Action::Cut { from, to, both: !table.one_way })
     }
 
     /// Returns the action that restores every cut link of the given nodes, or of all nodes for
     /// `all`.
-    fn heal(&mut self, w: &Words) -> Vec<Action> {
-        if w.0.iter().any(|word| word.get_ref() == "all") {
+    fn heal(&mut self, names: &Words) -> Vec<Action> {
+        if names.0.iter().any(|word| word.get_ref() == "all") {
             return vec![Action::Heal { from: Vec::new(), to: Vec::new() }];
         }
-        vec![Action::Heal { from: self.group(w, true), to: self.names() }]
+        vec![Action::Heal { from: self.group(names, true), to: self.names() }]
     }
 
-    pub(super) fn slow(&mut self, s: &schema::Slow, place: Range<usize>) -> Option<Action> {
-        let (from, to) = self.two_groups(&s.from, &s.to, place.clone())?;
-        let extra = self.need(&s.extra, place, "extra = \"50ms\"")?;
+    pub(super) fn slow(&mut self, table: &schema::Slow, place: Range<usize>) -> Option<Action> {
+        let (from, to) = self.two_groups(&table.from, &table.to, place.clone())?;
+        let extra = self.need(&table.extra, place, "extra = \"50ms\"")?;
         Some(Action::Slow { from, to, extra: extra.0 })
     }
 
-    fn redis_cli(&mut self, c: &schema::RedisCli, place: Range<usize>) -> Option<Action> {
-        let run = self.need(&c.run, place, "run = \"--cluster check {n1}\"")?;
+    fn redis_cli(&mut self, table: &schema::RedisCli, place: Range<usize>) -> Option<Action> {
+        let run = self.need(&table.run, place, "run = \"--cluster check {n1}\"")?;
         let line = typed::without_comment(run.get_ref()).to_string();
         let mut words = self.split(&Spanned::new(run.span(), line.clone()))?;
         // In a Redis command, braces may be a key's hash tag.
@@ -309,7 +329,7 @@ impl Lower {
                 if i < options { self.addresses(text, run) } else { self.placeholder(text, run) };
         }
         let mut words = typed::redis_cli_with_nodes(&words, &self.nodes);
-        if c.atomic && !words.iter().any(|w| w == ATOMIC) {
+        if table.atomic && !words.iter().any(|w| w == ATOMIC) {
             words.push(ATOMIC.into());
         }
         // Any address will do to check the syntax.
@@ -322,12 +342,12 @@ impl Lower {
         if let Err(why) = Line::parse(&checked) {
             self.wrong(run.span(), why, "");
         }
-        Some(Action::RedisCli { words, answers: c.answers.clone() })
+        Some(Action::RedisCli { words, answers: table.answers.clone() })
     }
 
-    fn copy(&mut self, c: &schema::CopyFile, place: Range<usize>) -> Option<Action> {
-        let from = self.need(&c.from, place.clone(), "from = \"n1:dump.rdb\"")?;
-        let to = self.need(&c.to, place, "to = \"/backup/n1.rdb\"")?;
+    fn copy(&mut self, table: &schema::CopyFile, place: Range<usize>) -> Option<Action> {
+        let from = self.need(&table.from, place.clone(), "from = \"n1:dump.rdb\"")?;
+        let to = self.need(&table.to, place, "to = \"/backup/n1.rdb\"")?;
         let a = self.file_name(from, false);
         let b = self.file_name(to, false);
         if b.is_empty() {
@@ -397,9 +417,12 @@ impl Lower {
     fn addresses(&mut self, word: String, run: &Spanned<String>) -> String {
         let mut out = String::new();
         for part in word.split_inclusive('}') {
-            let Some(at) = part.find('{').filter(|_| part.ends_with('}')) else {
-                out += part;
-                continue;
+            let at = match part.find('{') {
+                Some(at) if part.ends_with('}') => at,
+                _ => {
+                    out += part;
+                    continue;
+                }
             };
             let (before, name) = part.split_at(at);
             out += before;
@@ -419,9 +442,9 @@ impl Lower {
         out
     }
 
-    fn command(&mut self, c: &schema::Command, place: Range<usize>) -> Option<Action> {
-        let node = self.one_node(c.node.as_ref(), &place, "command");
-        let run = self.need(&c.run, place, "run = \"CLUSTER INFO\"")?;
+    fn command(&mut self, table: &schema::Command, place: Range<usize>) -> Option<Action> {
+        let node = self.one_node(table.node.as_ref(), &place, "command");
+        let run = self.need(&table.run, place, "run = \"CLUSTER INFO\"")?;
         let words = self.split(run)?;
         let words = words.into_iter().map(|w| self.placeholder(w, run)).collect();
         Some(Action::Command { node: node?, words })

@@ -12,7 +12,7 @@ use crate::redis::rules::Version;
 
 /// A version-specific directive set by the scenario or a configuration file. Directives that have
 /// no effect are reported elsewhere.
-pub(super) struct Asked {
+pub(super) struct VersionedDirective {
     name: String,
     /// File and line where the directive was first set.
     at: String,
@@ -26,7 +26,11 @@ impl Lower {
         for (name, _) in settings.iter().filter(|(name, _)| is_of_versions(name.get_ref())) {
             let at = format!("{}:{}", self.sources[0].0, line_of(&self.text, name.span().start));
             let nodes = node.map(str::to_string).into_iter().collect();
-            self.asked.push(Asked { name: name.get_ref().to_ascii_lowercase(), at, nodes });
+            self.asked.push(VersionedDirective {
+                name: name.get_ref().to_ascii_lowercase(),
+                at,
+                nodes,
+            });
         }
     }
 
@@ -42,7 +46,11 @@ impl Lower {
                 continue;
             }
             let at = if is_whole { format!("{file}:{}", s.place.line) } else { file.to_string() };
-            self.asked.push(Asked { name: s.name.clone(), at, nodes: vec![node.to_string()] });
+            self.asked.push(VersionedDirective {
+                name: s.name.clone(),
+                at,
+                nodes: vec![node.to_string()],
+            });
         }
     }
 
@@ -52,7 +60,7 @@ impl Lower {
             Version::ALL.into_iter().filter(|v| servers().any(|n| n.rules.version == *v));
         let versions: Vec<Version> = versions.collect();
         let mut notes = Vec::new();
-        for Asked { name, at, nodes } in &self.asked {
+        for VersionedDirective { name, at, nodes } in &self.asked {
             for &version in &versions {
                 let Some(why) = strange_to(version.release(), name) else { continue };
                 let asked = |node: &str| nodes.is_empty() || nodes.iter().any(|n| n == node);

@@ -5,7 +5,7 @@ use serde_spanned::Spanned;
 use super::super::table::{one_of, table};
 use super::{
     Bug, Check, Dial, Expect, Keys, Mistake, NODE, POINTERS, Setting, Step, TEXTS, TIME, Time,
-    Told, What, Words,
+    Translatable, What, Words,
 };
 
 table! {
@@ -24,7 +24,7 @@ table! {
     exercise: Option<Spanned<Exercise>> = "table", "required", "The exercise; see `[lesson.exercise]`.";
     summary: Option<Spanned<Text>> = TEXTS, "required", "The summary.";
     versions: Option<Spanned<Text>> = TEXTS, "none", "How other versions of Redis and Valkey differ.";
-    commands: Vec<Spanned<Told>> = "list of texts", "none", "The real commands for everything that was shown. One with a comment can have a text per language.";
+    commands: Vec<Spanned<Translatable>> = "list of texts", "none", "The real commands for everything that was shown. One with a comment can have a text per language.";
     picture: Option<Spanned<Picture>> = "table", "none",
         "The key moment, pictured in the book; see `[lesson.picture]`.";
     note: Vec<Spanned<Note>> = "tables", "none", "Notes for readers of the textbook; see `[[lesson.note]]`.";

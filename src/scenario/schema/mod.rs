@@ -28,7 +28,7 @@ const TIME: &str = "time";
 const COUNT: &str = "count";
 const TEXTS: &str = "texts, see `text`";
 const POINTERS: &str = "pointers";
-const TOLD: &str = "text, or texts";
+const TRANSLATABLE: &str = "text, or texts";
 
 /// All tables, in the order of the reference pages. Those of lessons come last.
 #[rustfmt::skip]
@@ -45,7 +45,7 @@ pub(super) const TABLES: &[Table] = &[
 
 table! {
     File = "top", "These keys come first.";
-    title: Option<Spanned<Told>> = TOLD, "required, except in a lesson",
+    title: Option<Spanned<Translatable>> = TRANSLATABLE, "required, except in a lesson",
         "A short description. One text, or one per language: `title.en` and `title.zh`.";
     teaches: Vec<String> = "list of texts", "none", "What the scenario teaches.";
     seed: Option<Spanned<i64>> = "number", "1", "The default random seed.";

@@ -6,8 +6,8 @@ use toml::de::{DeTable, DeValue};
 use super::super::read::{FromValue, Reader, TABLE, Value};
 use super::super::table::{Shape, table};
 use super::{
-    COUNT, Expect, Measure, Number, POINTERS, Setting, Step, TEXTS, TIME, TOLD, Text, Time, Told,
-    Words,
+    COUNT, Expect, Measure, Number, POINTERS, Setting, Step, TEXTS, TIME, TRANSLATABLE, Text, Time,
+    Translatable, Words,
 };
 
 table! {
@@ -23,7 +23,7 @@ table! {
     text: Option<Spanned<Text>> = TEXTS, "required", "What to try.";
     setting: Option<Spanned<String>> = "key", "required",
         "A key as `--set` takes it, such as `cluster-node-timeout`, `quorum`, `latency` or `client.shop.wait.replicas`.";
-    label: Option<Spanned<Told>> = TOLD, "the setting", "The name of the dial.";
+    label: Option<Spanned<Translatable>> = TRANSLATABLE, "the setting", "The name of the dial.";
     values: Vec<Spanned<DialValue>> = "list", "required", "2 to 7 values, from left to right. Each is a plain value or a table; see `values`.";
     start: Option<Spanned<Setting>> = "value", "required",
         "The value that represents the lesson's own run. It is not applied, so it may be a word such as `off`.";
@@ -37,7 +37,8 @@ table! {
 table! {
     Notch = "values", "A value of a dial.";
     value: Option<Setting> = "value", "required", "The value of the setting.";
-    label: Option<Spanned<Told>> = TOLD, "the value", "How it is shown, such as `5 s`.";
+    label: Option<Spanned<Translatable>> = TRANSLATABLE, "the value",
+        "How it is shown, such as `5 s`.";
 }
 
 table! {
@@ -103,11 +104,11 @@ pub struct DialValue(pub Notch);
 impl FromValue for DialValue {
     const SHAPE: Shape = Shape::Either(&[Setting::SHAPE, Notch::SHAPE]);
 
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         if value.get_ref().as_table().is_some() {
-            return Notch::from_value(value, r).map(DialValue);
+            return Notch::from_value(value, reader).map(DialValue);
         }
-        Some(DialValue(Notch { value: Some(Setting::from_value(value, r)?), label: None }))
+        Some(DialValue(Notch { value: Some(Setting::from_value(value, reader)?), label: None }))
     }
 }
 
@@ -121,21 +122,26 @@ pub struct Check {
 impl FromValue for Check {
     const SHAPE: Shape = Shape::Joined(&[Goal::TABLE.name, Expect::TABLE.name]);
 
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
-        let Some(table) = value.get_ref().as_table() else { return r.unwanted(value, TABLE) };
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
+        let Some(table) = value.get_ref().as_table() else { return reader.unwanted(value, TABLE) };
         let mut own = DeTable::new();
         let mut expect = DeTable::new();
         let keys = Goal::TABLE.keys.iter().chain(Expect::TABLE.keys);
         let known: Vec<&str> = keys.map(|key| key.name.as_str()).collect();
         for (key, entry) in table {
             match known.iter().position(|name| name == key.get_ref()) {
-                Some(i) if i < Goal::TABLE.keys.len() => _ = own.insert(key.clone(), entry.clone()),
-                Some(_) => _ = expect.insert(key.clone(), entry.clone()),
-                None => r.unknown_key(key, &known),
+                Some(i) if i < Goal::TABLE.keys.len() => {
+                    own.insert(key.clone(), entry.clone());
+                }
+                Some(_) => {
+                    expect.insert(key.clone(), entry.clone());
+                }
+                None => reader.unknown_key(key, &known),
             }
         }
         let part = |table| Spanned::new(value.span(), DeValue::Table(table));
-        let expect = if expect.is_empty() { None } else { Expect::from_value(&part(expect), r) };
-        Some(Check { own: Goal::from_value(&part(own), r)?, expect })
+        let expect =
+            if expect.is_empty() { None } else { Expect::from_value(&part(expect), reader) };
+        Some(Check { own: Goal::from_value(&part(own), reader)?, expect })
     }
 }

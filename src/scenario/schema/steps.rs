@@ -3,14 +3,14 @@
 use serde_spanned::Spanned;
 
 use super::super::table::{one_of, table, words};
-use super::{Expect, NODE, NODES, SignedTime, TIME, TOLD, Time, Told, Words};
+use super::{Expect, NODE, NODES, SignedTime, TIME, TRANSLATABLE, Time, Translatable, Words};
 
 table! {
     Step = "[[step]]",
         "Steps are ordered by time. The text comes first, then the action. Expectations are checked after everything that happens at that time.";
     at: Option<Spanned<Time>> = TIME, "required without `after`, otherwise the previous step's time", "The time, counted from the moment the cluster is formed.";
     after: Option<Spanned<After>> = "table", "none", "An event to wait for, from `at` on; see `after`.";
-    say: Option<Spanned<Told>> = TOLD, "none", "A comment for the reader. Like `title`, one text or one per language.";
+    say: Option<Spanned<Translatable>> = TRANSLATABLE, "none", "A comment for the reader. Like `title`, one text or one per language.";
     r#do: Option<Spanned<Do>> = "one action", "none", "The action; see `do`.";
     expect: Option<Spanned<Expect>> = "expectations", "none", "Conditions that must hold; see `expect`.";
     ask: Option<Spanned<Ask>> = "table", "none", "A question for the reader; see `ask`.";

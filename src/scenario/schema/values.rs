@@ -17,7 +17,7 @@ pub type Named<T> = Vec<(Spanned<String>, Spanned<T>)>;
 pub struct Time(pub Dur);
 
 /// Maximum duration in a scenario.
-const LONGEST: Dur = Dur::secs(31 * 86_400);
+const MAX_DURATION: Dur = Dur::secs(31 * 86_400);
 
 /// A signed duration in microseconds.
 #[derive(Clone, Copy)]
@@ -48,7 +48,7 @@ pub enum SlotsWord {
 
 /// One string for all languages, or one per language.
 #[derive(Clone)]
-pub enum Told {
+pub enum Translatable {
     One(String),
     Each(Spanned<Text>),
 }
@@ -64,51 +64,57 @@ impl Reader {
     /// Unwraps the result of a conversion. On failure, reports the error at the value's position
     /// and returns `None`.
     fn made<T>(&mut self, value: &Value<'_>, made: Result<T, String>) -> Option<T> {
-        made.map_err(|why| self.wrong(value.span(), why, None)).ok()
+        match made {
+            Ok(made) => Some(made),
+            Err(why) => {
+                self.wrong(value.span(), why, None);
+                None
+            }
+        }
     }
 }
 
 /// Returns the text of a duration, or reports an error with an example.
-fn time<'a>(value: &'a Value<'_>, r: &mut Reader, example: &str) -> Option<&'a str> {
+fn time<'a>(value: &'a Value<'_>, reader: &mut Reader, example: &str) -> Option<&'a str> {
     let wanted = tr!("a duration such as {example}", "时长（例如 {example}）");
     match value.get_ref() {
         DeValue::String(text) => Some(text),
         DeValue::Integer(n) => {
             let message = tr!("`{n}` has no unit", "`{n}` 缺少单位");
             let help = tr!("write `\"{n}ms\"` or `\"{n}s\"`", "请写成 `\"{n}ms\"` 或 `\"{n}s\"`");
-            r.wrong(value.span(), message, Some(help));
+            reader.wrong(value.span(), message, Some(help));
             None
         }
-        _ => r.unwanted(value, wanted),
+        _ => reader.unwanted(value, wanted),
     }
 }
 
 impl FromValue for Time {
     const SHAPE: Shape = Shape::Text;
 
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
-        let text = time(value, r, "\"10s\"")?;
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
+        let text = time(value, reader, "\"10s\"")?;
         let found = Dur::parse(text).and_then(|found| match found {
-            found if found > LONGEST => Err(tr!(
+            found if found > MAX_DURATION => Err(tr!(
                 "`{text}` is too long: the maximum is 31 days",
                 "`{text}` 太长，最长为 31 天"
             )),
             found => Ok(Time(found)),
         });
-        r.made(value, found)
+        reader.made(value, found)
     }
 }
 
 impl FromValue for SignedTime {
     const SHAPE: Shape = Shape::Text;
 
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
-        let text = time(value, r, "\"-250ms\"")?;
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
+        let text = time(value, reader, "\"-250ms\"")?;
         let negative = text.trim().strip_prefix('-');
-        let time =
-            r.made(value, Dur::parse(negative.unwrap_or(text.trim().trim_start_matches('+'))))?;
+        let time = reader
+            .made(value, Dur::parse(negative.unwrap_or(text.trim().trim_start_matches('+'))))?;
         if time > Dur::secs(100 * 366 * 86_400) {
-            return r.made(
+            return reader.made(
                 value,
                 Err(tr!(
                     "`{text}` is too long: the maximum is 100 years",
@@ -123,12 +129,12 @@ impl FromValue for SignedTime {
 impl FromValue for Milliseconds {
     const SHAPE: Shape = Shape::TEXT_OR_INTEGER;
 
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         if value.get_ref().is_integer() {
-            return i64::from_value(value, r).map(Milliseconds);
+            return i64::from_value(value, reader).map(Milliseconds);
         }
-        let Time(time) = Time::from_value(value, r)?;
-        r.made(value, time.whole_ms()).map(|ms| Milliseconds(ms as i64))
+        let Time(time) = Time::from_value(value, reader)?;
+        reader.made(value, time.whole_ms()).map(|ms| Milliseconds(ms as i64))
     }
 }
 
@@ -141,11 +147,11 @@ fn count(value: &Value<'_>) -> Option<Count> {
 impl FromValue for Number {
     const SHAPE: Shape = Shape::TEXT_OR_INTEGER;
 
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         match (value.get_ref(), count(value)) {
-            (DeValue::String(text), _) => r.made(value, Count::parse(text).map(Number)),
+            (DeValue::String(text), _) => reader.made(value, Count::parse(text).map(Number)),
             (_, Some(n)) => Some(Number(n)),
-            _ => r.unwanted(
+            _ => reader.unwanted(
                 value,
                 tr!(
                     "a non-negative number, or a condition such as \">= 5\"",
@@ -159,14 +165,14 @@ impl FromValue for Number {
 impl FromValue for SlotsWord {
     const SHAPE: Shape = Shape::TEXT_OR_INTEGER;
 
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         match (value.get_ref(), count(value)) {
             (DeValue::String(text), _) if text.trim_start().starts_with(['<', '>', '=']) => {
-                r.made(value, Count::parse(text).map(SlotsWord::Number))
+                reader.made(value, Count::parse(text).map(SlotsWord::Number))
             }
             (DeValue::String(text), _) => Some(SlotsWord::Text(text.to_string())),
             (_, Some(n)) => Some(SlotsWord::Number(n)),
-            _ => r.unwanted(
+            _ => reader.unwanted(
                 value,
                 tr!(
                     "a number of slots, or slots such as \"0-5460\"",
@@ -177,13 +183,13 @@ impl FromValue for SlotsWord {
     }
 }
 
-impl FromValue for Told {
+impl FromValue for Translatable {
     const SHAPE: Shape = Shape::Either(&[Shape::Text, Text::SHAPE]);
 
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         match value.get_ref() {
-            DeValue::Table(_) => FromValue::from_value(value, r).map(Told::Each),
-            _ => FromValue::from_value(value, r).map(Told::One),
+            DeValue::Table(_) => FromValue::from_value(value, reader).map(Translatable::Each),
+            _ => FromValue::from_value(value, reader).map(Translatable::One),
         }
     }
 }
@@ -191,13 +197,13 @@ impl FromValue for Told {
 impl FromValue for Setting {
     const SHAPE: Shape = Shape::SETTING;
 
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         Some(Setting(match value.get_ref() {
-            DeValue::Integer(_) => i64::from_value(value, r)?.to_string(),
+            DeValue::Integer(_) => i64::from_value(value, reader)?.to_string(),
             DeValue::Boolean(yes) => if *yes { "yes" } else { "no" }.to_string(),
             DeValue::String(text) => text.to_string(),
             _ => {
-                return r.unwanted(
+                return reader.unwanted(
                     value,
                     tr!("a string, a whole number or a boolean", "字符串、整数或布尔值"),
                 );
@@ -209,11 +215,11 @@ impl FromValue for Setting {
 impl FromValue for Words {
     const SHAPE: Shape = Shape::Either(&[Shape::Text, Shape::List(&Shape::Text)]);
 
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         match value.get_ref() {
             DeValue::String(one) => Some(Words(vec![Spanned::new(value.span(), one.to_string())])),
-            DeValue::Array(_) => FromValue::from_value(value, r).map(Words),
-            _ => r.unwanted(value, tr!("a name or a list of names", "一个名字或名字的列表")),
+            DeValue::Array(_) => FromValue::from_value(value, reader).map(Words),
+            _ => reader.unwanted(value, tr!("a name or a list of names", "一个名字或名字的列表")),
         }
     }
 }
@@ -221,10 +227,10 @@ impl FromValue for Words {
 impl<T: FromValue> FromValue for Named<T> {
     const SHAPE: Shape = Shape::Named(&T::SHAPE);
 
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         let mut all = Named::new();
-        r.entries(value, &mut |name, value, r| {
-            all.extend(FromValue::from_value(value, r).map(|found| (name.clone(), found)));
+        reader.entries(value, &mut |name, value, reader| {
+            all.extend(FromValue::from_value(value, reader).map(|found| (name.clone(), found)));
         })?;
         Some(all)
     }
@@ -233,11 +239,11 @@ impl<T: FromValue> FromValue for Named<T> {
 impl FromValue for Latency {
     const SHAPE: Shape = Shape::Either(&[Shape::Text, Quantiles::SHAPE]);
 
-    fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
+    fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         match value.get_ref() {
-            DeValue::String(text) => r.made(value, Dur::parse(text).map(Latency::Constant)),
-            DeValue::Table(_) => FromValue::from_value(value, r).map(Latency::Quantiles),
-            _ => r.unwanted(
+            DeValue::String(text) => reader.made(value, Dur::parse(text).map(Latency::Constant)),
+            DeValue::Table(_) => FromValue::from_value(value, reader).map(Latency::Quantiles),
+            _ => reader.unwanted(
                 value,
                 tr!(
                     "a duration, or a table with min, p50, p90, p99 and max",

@@ -430,7 +430,8 @@ fn an_election_waits_for_the_disks() {
         let started = time(|fact| matches!(fact, Fact::ElectionStarted { .. }));
         time(|fact| matches!(fact, Fact::ElectionWon { .. })).since(started)
     };
-    let [overwritten, replaced] = ["no", "yes"].map(duration);
+    let overwritten = duration("no");
+    let replaced = duration("yes");
     assert!(replaced >= overwritten + Dur::us(600), "{overwritten}, {replaced}");
 }
 

@@ -17,7 +17,7 @@ use crate::world::net::NetModel;
 use crate::world::plan::{Formation, NodeLayout, NodeSpec, Place, Plan, Start};
 
 /// The settings that a node inherits. Only overrides need to be written.
-struct Base {
+struct Inherited {
     conf: Config,
     rules: Arc<versions::Rules>,
     ip: Ipv4Addr,
@@ -39,7 +39,7 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), String> {
     };
     let standalone = !first.conf.cluster_enabled;
     let common = common(&deployed);
-    let head = Head { plan, deployed: &deployed, common: &common };
+    let head = DeploymentTable { plan, deployed: &deployed, common: &common };
     if standalone {
         head.replication(out)
     } else {
@@ -48,7 +48,7 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), String> {
     let watched = write_sentinels(out, plan, &sentinels, first)?;
     network(out, &plan.network);
     for (i, n) in deployed.iter().enumerate() {
-        let base = Base {
+        let base = Inherited {
             conf: head.given(i),
             rules: first.rules.clone(),
             ip: n.ip,
@@ -65,7 +65,7 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), String> {
     for n in extra {
         let mut conf = (*first.conf).clone();
         conf.port = before.iter().map(|n| n.conf.port).max().unwrap_or(6999).wrapping_add(1);
-        let base = Base {
+        let base = Inherited {
             conf,
             rules: first.rules.clone(),
             ip: Ipv4Addr::UNSPECIFIED,
@@ -79,7 +79,7 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), String> {
         let mut conf = Config::default();
         let neighbours = sentinels[..i].iter().filter(|other| other.ip == n.ip).count();
         conf.port = sentinels[0].conf.port.saturating_add(neighbours as u16);
-        let base = Base {
+        let base = Inherited {
             conf,
             rules: sentinels[0].rules.clone(),
             ip: n.ip,
@@ -91,20 +91,21 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), String> {
         put_if(&mut text, !lines.is_empty(), "conf-lines", list(&lines));
         node(out, n, &base, text);
     }
-    plan.clients.iter().try_for_each(|c| {
+    for client_plan in &plan.clients {
         out.push_str("\n[[client]]\n");
-        client(out, plan, c)
-    })
+        client(out, plan, client_plan)?;
+    }
+    Ok(())
 }
 
 /// The directives that specify a sentinel's file locations.
-const PLACES: [&str; 3] = ["dir", "logfile", "pidfile"];
+const FILE_DIRECTIVES: [&str; 3] = ["dir", "logfile", "pidfile"];
 
 /// Returns whether a directive of a node is written. A sentinel's file locations and its settings
 /// without effect are not.
-fn is_written(n: &NodeSpec, name: &str) -> bool {
-    let acts = directive(name).is_some_and(|d| d.is_modelled()) && !PLACES.contains(&name);
-    n.sentinel.is_none() || acts
+fn is_written(node: &NodeSpec, name: &str) -> bool {
+    let acts = directive(name).is_some_and(|d| d.is_modelled()) && !FILE_DIRECTIVES.contains(&name);
+    node.sentinel.is_none() || acts
 }
 
 /// Returns whether two nodes have the same settings, as far as they are written.
@@ -119,11 +120,11 @@ pub(super) fn same_conf(a: &NodeSpec, b: &NodeSpec) -> bool {
 
 /// Returns a node's `user` and `rename-command` lines as values for `config`, without the first
 /// `inherited` ones.
-fn access_settings(n: &NodeSpec, inherited: usize) -> Vec<(&'static str, String)> {
+fn access_settings(node: &NodeSpec, inherited: usize) -> Vec<(&'static str, String)> {
     let mut settings = Vec::new();
     for name in [RENAME_COMMAND, USER] {
         let mut lines = Vec::new();
-        for line in n.access.lines.iter().skip(inherited).filter(|line| line[0] == name) {
+        for line in node.access.lines.iter().skip(inherited).filter(|line| line[0] == name) {
             let words: Vec<_> = line[1..].iter().map(|word| quote_if_needed(word)).collect();
             lines.push(words.join(" "));
         }
@@ -145,24 +146,26 @@ fn role(own: &NodeLayout, nodes: &[&NodeSpec]) -> String {
 }
 
 /// The data needed to write the `[cluster]` or `[replication]` table.
-struct Head<'a> {
+struct DeploymentTable<'a> {
     plan: &'a Plan,
     deployed: &'a [&'a NodeSpec],
     common: &'a [(&'static str, String)],
 }
 
-impl Head<'_> {
+impl DeploymentTable<'_> {
     fn cluster(&self, out: &mut String) -> Result<(), String> {
-        let n = self.deployed.len();
+        let count = self.deployed.len();
         let (masters, replicas, form) = match self.plan.formation {
             Formation::RedisCli { replicas } => {
-                (n / (replicas as usize + 1), replicas as usize, "redis-cli")
+                (count / (replicas as usize + 1), replicas as usize, "redis-cli")
             }
-            Formation::NodesConf { masters } => {
-                (masters as usize, (n / (masters as usize).max(1)).saturating_sub(1), "nodes.conf")
-            }
-            Formation::None => (n, 0, "none"),
-            Formation::Seats(_) => (n, 0, "nodes.conf"),
+            Formation::NodesConf { masters } => (
+                masters as usize,
+                (count / (masters as usize).max(1)).saturating_sub(1),
+                "nodes.conf",
+            ),
+            Formation::None => (count, 0, "none"),
+            Formation::Seats(_) => (count, 0, "nodes.conf"),
             Formation::Replicas | Formation::Sentinel => {
                 return Err(tr!(
                     "cannot be written: cluster nodes are set up with REPLICAOF",
@@ -172,7 +175,7 @@ impl Head<'_> {
         };
         out.push_str("\n[cluster]\n");
         if matches!(self.plan.formation, Formation::Seats(_)) {
-            put(out, "nodes", n);
+            put(out, "nodes", count);
         } else {
             put(out, "masters", masters);
             put(out, "replicas-per-master", replicas);
@@ -231,8 +234,8 @@ impl Head<'_> {
     }
 }
 
-fn follows(n: &NodeSpec) -> Option<Addr> {
-    let of = n.conf.replicaof.as_ref()?;
+fn follows(node: &NodeSpec) -> Option<Addr> {
+    let of = node.conf.replicaof.as_ref()?;
     Some(Addr { ip: address::read(&of.host)?, port: of.port })
 }
 
@@ -290,9 +293,9 @@ fn all_have(nodes: &[&NodeSpec], part: fn(&Place) -> &Option<String>) -> Option<
 }
 
 /// Returns the parts of a node's location that it inherits from the deployment's table.
-fn given_place(nodes: &[&NodeSpec], n: &NodeSpec) -> Place {
+fn given_place(nodes: &[&NodeSpec], node: &NodeSpec) -> Place {
     let given = |part: fn(&Place) -> &Option<String>| {
-        all_have(nodes, part).and_then(|_| part(&n.place).clone())
+        all_have(nodes, part).and_then(|_| part(&node.place).clone())
     };
     Place { host: given(|p| &p.host), rack: given(|p| &p.rack), zone: given(|p| &p.zone) }
 }
@@ -314,46 +317,53 @@ fn places(out: &mut String, nodes: &[&NodeSpec]) {
 }
 
 /// Writes a `[[node]]` table if the node differs from `base` or if there is a `text` for it.
-fn node(out: &mut String, n: &NodeSpec, base: &Base, mut text: String) {
+fn node(out: &mut String, node: &NodeSpec, base: &Inherited, mut text: String) {
     let mut own: Vec<(&'static str, String)> = Vec::new();
-    for d in DIRECTIVES.iter() {
-        let has = n.conf.value(d.name).filter(|has| Some(has) != base.conf.value(d.name).as_ref());
-        own.extend(has.map(|value| (d.name, value)));
+    for directive in DIRECTIVES.iter() {
+        let has = node
+            .conf
+            .value(directive.name)
+            .filter(|has| Some(has) != base.conf.value(directive.name).as_ref());
+        own.extend(has.map(|value| (directive.name, value)));
     }
     // Some directives count as set even if they have their default value.
     let given = [base.conf.changed(), base.conf.of_versions()].concat();
-    for pair in [n.conf.changed(), n.conf.of_versions()].concat() {
+    for pair in [node.conf.changed(), node.conf.of_versions()].concat() {
         if !given.contains(&pair) && !own.contains(&pair) {
             own.push(pair);
         }
     }
-    own.retain(|(name, _)| is_written(n, name));
+    own.retain(|(name, _)| is_written(node, name));
     for (name, value) in &mut own {
         if *name == "replicaof" && value.is_empty() {
             *value = "no one".into();
         }
     }
-    own.extend(access_settings(n, base.access_lines));
+    own.extend(access_settings(node, base.access_lines));
     // Protected mode only takes effect if the scenario sets it explicitly.
-    if n.access.protected && n.conf.protected_mode {
+    if node.access.protected && node.conf.protected_mode {
         own.push(("protected-mode", "yes".into()));
     }
-    put_if(&mut text, n.ip != base.ip, "ip", quoted(&address::shown(n.ip)));
+    put_if(&mut text, node.ip != base.ip, "ip", quoted(&address::shown(node.ip)));
     put_if(&mut text, !own.is_empty(), "config", settings(&own));
-    rules(&mut text, &n.rules, &base.rules);
-    let place =
-        [("host", &n.place.host, &base.place.host), ("rack", &n.place.rack, &base.place.rack)];
-    for (key, mine, given) in place.into_iter().chain([("zone", &n.place.zone, &base.place.zone)]) {
+    rules(&mut text, &node.rules, &base.rules);
+    let place = [
+        ("host", &node.place.host, &base.place.host),
+        ("rack", &node.place.rack, &base.place.rack),
+    ];
+    for (key, mine, given) in
+        place.into_iter().chain([("zone", &node.place.zone, &base.place.zone)])
+    {
         put_if(&mut text, mine != given, key, quoted(mine.as_deref().unwrap_or_default()));
     }
-    let c = n.clock;
-    if c.offset_us != 0 || c.drift_ppm != 0 {
-        let offset = quoted(&signed(c.offset_us));
-        let drift = c.drift_ppm.to_string();
+    let clock = node.clock;
+    if clock.offset_us != 0 || clock.drift_ppm != 0 {
+        let offset = quoted(&signed(clock.offset_us));
+        let drift = clock.drift_ppm.to_string();
         put(&mut text, "clock", table(&[("offset", Some(offset)), ("drift-ppm", Some(drift))]));
     }
     if !text.is_empty() {
-        *out += &format!("\n[[node]]\nname = {}\n{text}", quoted(&n.name));
+        *out += &format!("\n[[node]]\nname = {}\n{text}", quoted(&node.name));
     }
 }
 
@@ -366,7 +376,7 @@ fn write_sentinels(
     n1: &NodeSpec,
 ) -> Result<SentinelConf, String> {
     let Some(first) = all.first() else { return Ok(SentinelConf::default()) };
-    let Some(m) = first.sentinel.as_ref().and_then(|conf| conf.masters.first()) else {
+    let Some(monitor) = first.sentinel.as_ref().and_then(|conf| conf.masters.first()) else {
         return Err(tr!(
             "cannot be written: {} monitors no master",
             "无法写成场景文件：{} 没有监控任何主节点",
@@ -375,43 +385,48 @@ fn write_sentinels(
     };
     out.push_str("\n[sentinel]\n");
     put(out, "sentinels", all.len());
-    put(out, "master", quoted(&m.name));
-    put(out, "quorum", m.quorum);
-    put(out, "down-after-milliseconds", m.down_after_ms);
-    put(out, "failover-timeout", m.failover_timeout_ms);
-    put(out, "parallel-syncs", m.parallel_syncs);
+    put(out, "master", quoted(&monitor.name));
+    put(out, "quorum", monitor.quorum);
+    put(out, "down-after-milliseconds", monitor.down_after_ms);
+    put(out, "failover-timeout", monitor.failover_timeout_ms);
+    put(out, "parallel-syncs", monitor.parallel_syncs);
     put_if(out, first.conf.port != SENTINEL_PORT, "base-port", first.conf.port);
     put_if(out, plan.formation == Formation::Replicas, "form", quoted("replicas"));
     places(out, all);
     rules(out, &first.rules, &n1.rules);
     let master = MonitorConf {
-        down_after_ms: m.down_after_ms,
-        failover_timeout_ms: m.failover_timeout_ms,
-        parallel_syncs: m.parallel_syncs,
+        down_after_ms: monitor.down_after_ms,
+        failover_timeout_ms: monitor.failover_timeout_ms,
+        parallel_syncs: monitor.parallel_syncs,
         auth_pass: Some(n1.conf.requirepass.clone()).filter(|password| !password.is_empty()),
-        ..MonitorConf::new(&m.name, address::shown(n1.ip), n1.conf.port, m.quorum)
+        ..MonitorConf::new(&monitor.name, address::shown(n1.ip), n1.conf.port, monitor.quorum)
     };
     Ok(SentinelConf { masters: vec![master], ..SentinelConf::default() })
 }
 
-fn network(out: &mut String, n: &NetModel) {
+fn network(out: &mut String, model: &NetModel) {
     let preset =
-        NetModel::PRESETS.into_iter().find(|p| p.preset == n.preset).unwrap_or(NetModel::LAN);
+        NetModel::PRESETS.into_iter().find(|p| p.preset == model.preset).unwrap_or(NetModel::LAN);
     out.push_str("\n[network]\n");
     put(out, "preset", quoted(preset.preset));
-    put_if(out, n.latency != preset.latency, "latency", quantiles(n.latency));
+    put_if(out, model.latency != preset.latency, "latency", quantiles(model.latency));
     put_if(
         out,
-        n.latency_zones != preset.latency_zones,
+        model.latency_zones != preset.latency_zones,
         "latency-zones",
-        quantiles(n.latency_zones),
+        quantiles(model.latency_zones),
     );
-    put_if(out, n.loss_ppm != preset.loss_ppm, "loss", quoted(&format!("{}ppm", n.loss_ppm)));
+    put_if(
+        out,
+        model.loss_ppm != preset.loss_ppm,
+        "loss",
+        quoted(&format!("{}ppm", model.loss_ppm)),
+    );
     // With three decimal places, the value is exact to the byte.
-    let exact = format!("{}.{:03}kB", n.bandwidth / 1000, n.bandwidth % 1000);
-    let bandwidth = quoted(if n.bandwidth == 0 { "unlimited" } else { &exact });
-    put_if(out, n.bandwidth != preset.bandwidth, "bandwidth", bandwidth);
-    put_some(out, "lost-names", n.lost_names.map(time));
+    let exact = format!("{}.{:03}kB", model.bandwidth / 1000, model.bandwidth % 1000);
+    let bandwidth = quoted(if model.bandwidth == 0 { "unlimited" } else { &exact });
+    put_if(out, model.bandwidth != preset.bandwidth, "bandwidth", bandwidth);
+    put_some(out, "lost-names", model.lost_names.map(time));
 }
 
 fn quantiles(q: Quantiles) -> String {
@@ -423,8 +438,12 @@ fn quantiles(q: Quantiles) -> String {
     table(&all.map(|(key, value)| (key, Some(time(value)))))
 }
 
-fn client(out: &mut String, plan: &Plan, c: &crate::world::plan::ClientPlan) -> Result<(), String> {
-    let (kind, single) = match &c.spec {
+fn client(
+    out: &mut String,
+    plan: &Plan,
+    client: &crate::world::plan::ClientPlan,
+) -> Result<(), String> {
+    let (kind, single) = match &client.spec {
         ClientSpec::Writer { node, key, interval, .. } => ("writer", Some((node, key, interval))),
         ClientSpec::Prober { node, key, period } => ("prober", Some((node, key, period))),
         ClientSpec::App(_) => ("app", None),
@@ -433,13 +452,14 @@ fn client(out: &mut String, plan: &Plan, c: &crate::world::plan::ClientPlan) -> 
             return Err(tr!(
                 "cannot be written: {} replays a recorded session, which is a separate file",
                 "无法写成场景文件：{} 重放的是录制的会话，它是一个单独的文件",
-                c.name
+                client.name
             ));
         }
     };
     put(out, "kind", quoted(kind));
-    put(out, "name", quoted(&c.name));
-    for (key, place) in [("host", &c.place.host), ("rack", &c.place.rack), ("zone", &c.place.zone)]
+    put(out, "name", quoted(&client.name));
+    for (key, place) in
+        [("host", &client.place.host), ("rack", &client.place.rack), ("zone", &client.place.zone)]
     {
         put_some(out, key, place.as_deref().map(quoted));
     }
@@ -449,14 +469,14 @@ fn client(out: &mut String, plan: &Plan, c: &crate::world::plan::ClientPlan) -> 
             tr!(
                 "cannot be written: {} writes to an address without a node",
                 "无法写成场景文件：{} 写入的地址上没有节点",
-                c.name
+                client.name
             )
         })?;
         put(out, "node", quoted(&node.name));
         put(out, "key", quoted(key));
         put(out, "rate", 1_000_000 / every.0.max(1));
     }
-    match &c.spec {
+    match &client.spec {
         ClientSpec::App(spec) => app(out, spec),
         ClientSpec::Sentinel(spec) => {
             let library = Preset::NAMES.iter().find(|(_, preset)| *preset == spec.preset);
@@ -470,14 +490,14 @@ fn client(out: &mut String, plan: &Plan, c: &crate::world::plan::ClientPlan) -> 
     Ok(())
 }
 
-fn app(out: &mut String, a: &AppSpec) {
-    let rules = Rules::find(a.rules.name).unwrap_or(Rules::PLAIN);
+fn app(out: &mut String, spec: &AppSpec) {
+    let rules = Rules::find(spec.rules.name).unwrap_or(Rules::PLAIN);
     put(out, "library", quoted(rules.name));
-    let changed = |own: Option<Dur>, usual| own.filter(|_| own != usual).map(time);
-    put_some(out, "timeout", changed(a.rules.timeout, rules.timeout));
-    put_some(out, "connect-timeout", changed(a.rules.connect_timeout, rules.connect_timeout));
-    put_if(out, a.rules.retries != rules.retries, "retries", a.rules.retries);
-    match a.load {
+    let changed = |own: Option<Dur>, usual| if own == usual { None } else { own.map(time) };
+    put_some(out, "timeout", changed(spec.rules.timeout, rules.timeout));
+    put_some(out, "connect-timeout", changed(spec.rules.connect_timeout, rules.connect_timeout));
+    put_if(out, spec.rules.retries != rules.retries, "retries", spec.rules.retries);
+    match spec.load {
         Load::Open { interval, poisson, in_flight } => {
             put(out, "rate", 1_000_000 / interval.0.max(1));
             put_if(out, poisson, "arrivals", quoted("poisson"));
@@ -488,15 +508,15 @@ fn app(out: &mut String, a: &AppSpec) {
             put(out, "think", time(think));
         }
     }
-    if a.reads > 0 {
-        put(out, "reads", a.reads / 10);
-        put_if(out, a.read_from == ReadFrom::Replica, "read-from", quoted("replica"));
+    if spec.reads > 0 {
+        put(out, "reads", spec.reads / 10);
+        put_if(out, spec.read_from == ReadFrom::Replica, "read-from", quoted("replica"));
     }
-    put(out, "keys", a.keys.count);
-    put_if(out, a.keys.spread == Spread::Zipf, "spread", quoted("zipf"));
-    put_some(out, "tag", a.keys.tag.as_deref().map(quoted));
-    put(out, "value-size", a.value_size);
-    if let Some((replicas, t)) = a.wait {
+    put(out, "keys", spec.keys.count);
+    put_if(out, spec.keys.spread == Spread::Zipf, "spread", quoted("zipf"));
+    put_some(out, "tag", spec.keys.tag.as_deref().map(quoted));
+    put(out, "value-size", spec.value_size);
+    if let Some((replicas, t)) = spec.wait {
         put(
             out,
             "wait",

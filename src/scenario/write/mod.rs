@@ -24,26 +24,31 @@ use crate::world::plan::{NodeSpec, Plan};
 /// # Errors
 /// Fails if part of the scenario cannot be expressed in a file, such as a client that replays a
 /// recorded session.
-pub fn write(s: &Scenario) -> Result<String, String> {
+pub fn write(scenario: &Scenario) -> Result<String, String> {
     let mut out = String::new();
-    put(&mut out, "title", told(&s.plan, &s.title));
-    put_if(&mut out, !s.teaches.is_empty(), "teaches", list(&s.teaches));
-    put(&mut out, "seed", s.seed);
-    put_some(&mut out, "model", s.model);
-    put(&mut out, "end", time(s.script.end));
-    let breaks: Vec<String> = s.script.breaks.iter().map(|i| i.name.to_string()).collect();
+    put(&mut out, "title", told(&scenario.plan, &scenario.title));
+    put_if(&mut out, !scenario.teaches.is_empty(), "teaches", list(&scenario.teaches));
+    put(&mut out, "seed", scenario.seed);
+    put_some(&mut out, "model", scenario.model);
+    put(&mut out, "end", time(scenario.script.end));
+    let breaks: Vec<String> = scenario.script.breaks.iter().map(|i| i.name.to_string()).collect();
     put_if(&mut out, !breaks.is_empty(), "breaks", list(&breaks));
-    put_if(&mut out, s.plan.epoch_us != EPOCH_US, "unix-time", s.plan.epoch_us / 1_000_000);
-    deploy::write(&mut out, &s.plan)?;
-    if let Some(o) = &s.oracle {
+    put_if(
+        &mut out,
+        scenario.plan.epoch_us != EPOCH_US,
+        "unix-time",
+        scenario.plan.epoch_us / 1_000_000,
+    );
+    deploy::write(&mut out, &scenario.plan)?;
+    if let Some(o) = &scenario.oracle {
         out.push_str("\n[oracle]\n");
         put(&mut out, "scenario", quoted(&o.scenario));
         put_if(&mut out, !o.variants.is_empty(), "variants", list(&o.variants));
     }
-    steps::write(&mut out, s)?;
-    let again = parse(&s.name, &out, Path::new(""))
+    steps::write(&mut out, scenario)?;
+    let again = parse(&scenario.name, &out, Path::new(""))
         .map_err(|e| tr!("cannot be written: {e}", "无法写成场景文件：{e}"))?;
-    match differs(s, &again) {
+    match differs(scenario, &again) {
         None => Ok(out),
         Some(what) => Err(tr!(
             "cannot be written: a scenario file cannot express {what}",

@@ -8,13 +8,13 @@ use crate::check::{Count, Expect, Pattern, Role};
 use crate::world::plan::{Action, Plan};
 use crate::world::trigger::Trigger;
 
-pub(super) fn write(out: &mut String, s: &Scenario) -> Result<(), String> {
-    let mut times: Vec<Dur> = s.plan.steps.iter().map(|step| step.at).collect();
-    times.extend(s.script.expectations.iter().map(|e| e.at));
-    times.extend(s.questions.iter().map(|q| q.at));
+pub(super) fn write(out: &mut String, scenario: &Scenario) -> Result<(), String> {
+    let mut times: Vec<Dur> = scenario.plan.steps.iter().map(|step| step.at).collect();
+    times.extend(scenario.script.expectations.iter().map(|e| e.at));
+    times.extend(scenario.questions.iter().map(|q| q.at));
     times.sort();
     times.dedup();
-    let mut steps: Vec<_> = s.plan.scheduled().collect();
+    let mut steps: Vec<_> = scenario.plan.scheduled().collect();
     steps.sort_by_key(|(_, step, _)| step.at);
     let mut steps = steps.into_iter().peekable();
     for at in times {
@@ -31,16 +31,16 @@ pub(super) fn write(out: &mut String, s: &Scenario) -> Result<(), String> {
             *out += &format!(
                 "{}{}\n",
                 if is_caption { "" } else { "do." },
-                action_text(&s.plan, &step.action)
+                action_text(&scenario.plan, &step.action)
             );
             caption = is_caption.then_some(trigger);
         }
-        for e in s.script.expectations.iter().filter(|e| e.at == at) {
+        for e in scenario.script.expectations.iter().filter(|e| e.at == at) {
             begin(out);
             let (key, value) = expectation(&e.expect);
             put(out, &format!("expect.{key}"), value);
         }
-        for q in s.questions.iter().filter(|q| q.at == at) {
+        for q in scenario.questions.iter().filter(|q| q.at == at) {
             begin(out);
             put(out, "ask.question", quoted(&q.question));
             put(out, "ask.answer", quoted(&q.answer));
@@ -70,8 +70,8 @@ pub(crate) fn step_text(plan: &Plan, action: &Action, trigger: Option<&Trigger>)
 }
 
 /// Formats all expectations without their line numbers, so that two scenarios can be compared.
-pub(super) fn expectations(s: &Scenario) -> String {
-    s.script.expectations.iter().map(|e| format!("{} {:?}\n", e.at, e.expect)).collect()
+pub(super) fn expectations(scenario: &Scenario) -> String {
+    scenario.script.expectations.iter().map(|e| format!("{} {:?}\n", e.at, e.expect)).collect()
 }
 
 /// Returns the TOML key for an action.
