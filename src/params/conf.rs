@@ -131,7 +131,8 @@ fn parse(mut reader: Reader<'_>) -> Result<ConfFile, Vec<ConfError>> {
         reader.fail(Place { line, start, len: 1 }, what);
         return Err(reader.errors);
     }
-    if let Some(start) = text.iter().position(|&b| b == b'\r').filter(|_| !text.contains(&b'\n'))
+    if !text.contains(&b'\n')
+        && let Some(start) = text.iter().position(|&b| b == b'\r')
         && !text[start..].trim_ascii().is_empty()
     {
         let place = Place { line: 1, start, len: 1 };
@@ -207,7 +208,7 @@ const SPECIAL: [(&str, usize, usize, Option<&str>); 5] = [
 
 /// Setting name prefixes of the modules that ship with Redis 8. Settings of other modules contain a
 /// dot.
-const OF_MODULES: [&str; 5] = ["search-", "ts-", "bf-", "cf-", "vset-"];
+const MODULE_PREFIXES: [&str; 5] = ["search-", "ts-", "bf-", "cf-", "vset-"];
 
 struct Reader<'a> {
     file: &'a str,
@@ -228,15 +229,13 @@ struct Reader<'a> {
 
 impl<'a> Reader<'a> {
     fn new(file: &'a str, text: &'a [u8]) -> Self {
-        let (settings, unmodelled, errors) = Default::default();
-        let config = Config::default();
         Reader {
             file,
             text,
-            config,
-            settings,
-            unmodelled,
-            errors,
+            config: Config::default(),
+            settings: Vec::new(),
+            unmodelled: Vec::new(),
+            errors: Vec::new(),
             sentinel: None,
             sentinel_cut: false,
             suspects: Vec::new(),
@@ -307,10 +306,11 @@ impl<'a> Reader<'a> {
             if let Some(ignored) = ignored(&name, &values.join(" ")) {
                 self.unmodelled(&ignored.name, line, ignored.why);
             } else if known.is_none() {
-                self.unmodelled(&name, line, effect::OF_ITS_VERSION.en);
+                self.unmodelled(&name, line, effect::ONLY_SOME_VERSIONS.en);
             }
-        } else if let (true, false, Some(lines)) =
-            (name == "sentinel", values.is_empty(), &mut self.sentinel)
+        } else if name == "sentinel"
+            && !values.is_empty()
+            && let Some(lines) = &mut self.sentinel
         {
             let places = rest.iter().map(|word| at(word.start, word.start + word.len)).collect();
             lines.push(Line { words: values.clone(), places, whole: place });
@@ -321,8 +321,10 @@ impl<'a> Reader<'a> {
         {
             let nearest = nearest(name.trim_end_matches([':', '=']), names());
             let error = self.refuse(place, message);
+            if help.is_none() {
+                error.nearest = nearest;
+            }
             error.help = help;
-            error.nearest = nearest.filter(|_| error.help.is_none());
             return;
         }
         self.settings.push(Setting { name, words: values, directive: known, place });
@@ -339,12 +341,12 @@ impl<'a> Reader<'a> {
         const BAD: &str = "Bad directive or wrong number of arguments";
         let of_module = is_of_module(name);
         let why = match SPECIAL.iter().find(|special| special.0 == name) {
-            Some(&(_, least, most, why)) if (least..=most).contains(&values.len()) => {
+            Some(&(_, min, max, why)) if (min..=max).contains(&values.len()) => {
                 let Some(why) = why else { return Ok(()) };
                 why
             }
-            Some(&(_, least, most, _)) => {
-                return Err((place, BAD, Some(takes_arguments(name, least, most))));
+            Some(&(_, min, max, _)) => {
+                return Err((place, BAD, Some(takes_arguments(name, min, max))));
             }
             None if DEPRECATED.contains(&name) && values.len() == 1 => effect::OBSOLETE.en,
             None if DEPRECATED.contains(&name) => {
@@ -389,17 +391,24 @@ impl<'a> Reader<'a> {
         }
         // If a `sentinel` line was dropped, skip all of them. The broken line may define a master,
         // in which case every other line about that master would produce a spurious error.
-        let read =
-            self.sentinel.take().filter(|_| !self.sentinel_cut).map(|lines| sentinel::read(&lines));
-        let (sentinel, mistakes) =
-            read.transpose().map_or_else(|mistakes| (None, mistakes), |conf| (conf, Vec::new()));
-        for (place, message, help) in
-            mistakes.into_iter().take(MAX_CONF_ERRORS.saturating_sub(self.errors.len()))
+        let mut sentinel = None;
+        let mut mistakes = Vec::new();
+        if !self.sentinel_cut
+            && let Some(lines) = &self.sentinel
         {
+            match sentinel::read(lines) {
+                Ok(conf) => sentinel = Some(conf),
+                Err(found) => mistakes = found,
+            }
+        }
+        mistakes.truncate(MAX_CONF_ERRORS.saturating_sub(self.errors.len()));
+        for (place, message, help) in mistakes {
             let word = String::from_utf8_lossy(&self.text[place.start..place.start + place.len]);
             let name = nearest(&word, LINES.iter().map(|line| line.0));
             let error = self.refuse(place, message);
-            error.nearest = name.filter(|_| help.is_none());
+            if help.is_none() {
+                error.nearest = name;
+            }
             error.help = help;
         }
         for error in &mut self.errors {
@@ -434,7 +443,7 @@ impl<'a> Reader<'a> {
         self.fail(place, reported_by("Redis", message))
     }
 
-    /// Records an error along with its source line, truncated to [`SCREEN`] characters, and the
+    /// Records an error along with its source line, truncated to [`MAX_QUOTED`] characters, and the
     /// caret position.
     fn fail(&mut self, place: Place, message: impl Into<String>) -> &mut ConfError {
         let from = self.text[..place.start].iter().rposition(|&b| b == b'\n').map_or(0, |i| i + 1);
@@ -444,14 +453,15 @@ impl<'a> Reader<'a> {
             .map_or(self.text.len(), |i| from + i);
         let before = String::from_utf8_lossy(&self.text[from..place.start]);
         let column = before.chars().count();
-        let skip = column.saturating_sub(SCREEN / 2);
-        let shown = &self.text[from..to.min(place.start + 4 * SCREEN)];
+        let skip = column.saturating_sub(MAX_QUOTED / 2);
+        let shown = &self.text[from..to.min(place.start + 4 * MAX_QUOTED)];
         let line = String::from_utf8_lossy(shown);
         let tidy = |c: char| if c.is_control() { ' ' } else { c };
-        let line_text: String = line.trim_end().chars().skip(skip).take(SCREEN).map(tidy).collect();
+        let line_text: String =
+            line.trim_end().chars().skip(skip).take(MAX_QUOTED).map(tidy).collect();
         let end = (place.start + place.len).min(to).max(place.start);
         let width = String::from_utf8_lossy(&self.text[place.start..end]).chars().count();
-        let caret = (column - skip, width.clamp(1, SCREEN - (column - skip)));
+        let caret = (column - skip, width.clamp(1, MAX_QUOTED - (column - skip)));
         self.errors.push(ConfError {
             file: self.file.into(),
             place,
@@ -522,12 +532,12 @@ fn is_of_module(name: &str) -> bool {
     let is_dotted = name.split_once('.').is_some_and(|(module, setting)| {
         module.starts_with(|c: char| c.is_ascii_alphabetic()) && is_word(module) && is_word(setting)
     });
-    is_dotted || OF_MODULES.iter().any(|start| name.starts_with(start))
+    is_dotted || MODULE_PREFIXES.iter().any(|start| name.starts_with(start))
 }
 
-fn takes_arguments(name: &str, least: usize, most: usize) -> String {
-    let count = counted(least, "argument", "个参数");
-    if least == most {
+fn takes_arguments(name: &str, min: usize, max: usize) -> String {
+    let count = counted(min, "argument", "个参数");
+    if min == max {
         tr!("`{name}` takes {count}", "`{name}` 需要 {count}")
     } else {
         tr!("`{name}` takes at least {count}", "`{name}` 至少需要 {count}")
@@ -543,13 +553,13 @@ fn numbered_help(name: &str) -> Option<String> {
 }
 
 /// Maximum number of characters that an error message quotes from a line of the file.
-const SCREEN: usize = 120;
+const MAX_QUOTED: usize = 120;
 
 /// Returns the names that an error message may suggest.
 fn names() -> impl Iterator<Item = &'static str> {
     let table = DIRECTIVES.iter().flat_map(|d| [Some(d.name), d.alias]).flatten();
     let later =
-        LATER.iter().map(|later| later.name).chain(super::later::NAMES.iter().map(|row| row.0));
+        LATER.iter().map(|later| later.name).chain(super::later::NEW_NAMES.iter().map(|row| row.0));
     table.chain(SPECIAL.iter().map(|special| special.0)).chain(later)
 }
 

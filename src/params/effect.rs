@@ -1,7 +1,7 @@
 //! Decides which settings have no effect in the simulator, and words the note about them. Every
 //! place that accepts a directive uses this module.
 
-use super::later::VALUES;
+use super::later::NEW_VALUES;
 use super::{Later, Unmodelled, directive, later};
 use crate::base::Lang;
 use crate::base::{Localized, localized, tr};
@@ -34,7 +34,7 @@ pub(super) const SENTINEL_MODE: Localized =
     localized("it asks for the sentinel mode", "它用于开启哨兵模式");
 /// For a modelled directive that Redis 7.0.15 lacks. It is worded conditionally, because the parser
 /// does not know which version the nodes will run.
-pub(super) const OF_ITS_VERSION: Localized =
+pub(super) const ONLY_SOME_VERSIONS: Localized =
     localized("except on nodes whose version has it", "版本支持它的节点除外");
 const REASONS: [Localized; 9] = [
     NO_EVICTION,
@@ -45,7 +45,7 @@ const REASONS: [Localized; 9] = [
     NO_MODULES,
     OBSOLETE,
     SENTINEL_MODE,
-    OF_ITS_VERSION,
+    ONLY_SOME_VERSIONS,
 ];
 
 /// Returns the setting if the simulator ignores it. That is either the directive or, if only some
@@ -60,7 +60,7 @@ pub(crate) fn ignored(name: &str, value: &str) -> Option<Unmodelled> {
     if known.name == "maxmemory-policy" && !value.eq_ignore_ascii_case("noeviction") {
         return Some(Unmodelled { name, line: 0, why: NO_EVICTION.en });
     }
-    for &(of, word, _, substitute) in VALUES {
+    for &(of, word, _, substitute) in NEW_VALUES {
         let is_given = value.split(' ').any(|given| given.eq_ignore_ascii_case(word));
         if of == known.name && is_given && (substitute.is_empty() || substitute == known.default) {
             return Some(Unmodelled { name: format!("{name} {word}"), line: 0, why: NOT_MODELLED });
@@ -100,23 +100,27 @@ pub(crate) fn ignored_in_command(
 }
 
 /// Returns a note that lists the ignored directives of a file or another place, except those in
-/// `told`. Adds the listed ones to `told`, so that a directive used in several places is reported
-/// only once.
-pub fn without_effect(file: &str, all: &[Unmodelled], told: &mut Vec<String>) -> Option<String> {
+/// `reported`. Adds the listed ones to `reported`, so that a directive used in several places is
+/// reported only once.
+pub fn without_effect(
+    file: &str,
+    all: &[Unmodelled],
+    reported: &mut Vec<String>,
+) -> Option<String> {
     let mut names: Vec<String> = Vec::new();
-    for one in all {
-        if told.contains(&one.name) {
+    for setting in all {
+        if reported.contains(&setting.name) {
             continue;
         }
-        let reason = REASONS.iter().find(|reason| reason.en == one.why);
-        let why = reason.map_or(one.why, |reason| reason.get(Lang::current()));
-        let name = &one.name;
+        let reason = REASONS.iter().find(|reason| reason.en == setting.why);
+        let why = reason.map_or(setting.why, |reason| reason.get(Lang::current()));
+        let name = &setting.name;
         names.push(if why == NOT_MODELLED {
             format!("`{name}`")
         } else {
             tr!("`{name}` ({why})", "`{name}`（{why}）")
         });
-        told.push(one.name.clone());
+        reported.push(setting.name.clone());
     }
     let list = names.join(&tr!(", ", "、"));
     (!names.is_empty())

@@ -60,41 +60,43 @@ pub fn follow_includes(path: &Path, text: String, read: &mut ReadFile<'_>) -> Wh
 impl Whole {
     /// Maps a byte offset in the combined text back to a file index and an offset in that file.
     pub fn origin(&self, at: usize) -> (usize, usize) {
-        let next = self.pieces.partition_point(|p| p.start <= at);
-        self.pieces.get(next.saturating_sub(1)).map_or((0, at), |p| (p.file, p.from + at - p.start))
+        let next = self.pieces.partition_point(|piece| piece.start <= at);
+        self.pieces
+            .get(next.saturating_sub(1))
+            .map_or((0, at), |piece| (piece.file, piece.from + at - piece.start))
     }
 
     fn add(
         &mut self,
         path: &Path,
         text: String,
-        above: &mut Vec<PathBuf>,
+        ancestors: &mut Vec<PathBuf>,
         read: &mut ReadFile<'_>,
     ) {
         let file = self.files.len();
         self.files.push((path.display().to_string(), text.clone()));
-        above.push(path.to_path_buf());
-        let mut begun = 0;
+        ancestors.push(path.to_path_buf());
+        let mut copied_to = 0;
         let mut start = 0;
         for line in text.split_inclusive('\n') {
             let place = start..start + line.trim_end().len();
             start += line.len();
             let Some(named) = included(line) else { continue };
-            match self.find(&named, above, read) {
+            match self.find(&named, ancestors, read) {
                 Ok(found) => {
-                    self.put(&text, file, begun..place.start);
+                    self.put(&text, file, copied_to..place.start);
                     for (path, text) in found {
-                        self.add(&path, text, above, read);
+                        self.add(&path, text, ancestors, read);
                     }
-                    begun = start;
+                    copied_to = start;
                 }
                 Err((message, help)) => {
                     self.mistakes.push(BadInclude { file, place, message, help })
                 }
             }
         }
-        self.put(&text, file, begun..text.len());
-        above.pop();
+        self.put(&text, file, copied_to..text.len());
+        ancestors.pop();
     }
 
     fn put(&mut self, text: &str, file: usize, part: Range<usize>) {
@@ -109,12 +111,12 @@ impl Whole {
     fn find(
         &mut self,
         named: &str,
-        above: &[PathBuf],
+        ancestors: &[PathBuf],
         read: &mut ReadFile<'_>,
-    ) -> Result<Vec<(PathBuf, String)>, Wrong> {
-        let folder = above.last().and_then(|file| file.parent()).unwrap_or(Path::new(""));
+    ) -> Result<Vec<(PathBuf, String)>, IncludeError> {
+        let folder = ancestors.last().and_then(|file| file.parent()).unwrap_or(Path::new(""));
         let path = folder.join(named);
-        if above.len() > MAX_INCLUDE_DEPTH {
+        if ancestors.len() > MAX_INCLUDE_DEPTH {
             return Err((
                 tr!(
                     "includes are nested more than {MAX_INCLUDE_DEPTH} levels deep",
@@ -125,12 +127,12 @@ impl Whole {
         }
         let mut found = Vec::new();
         for path in matching(&path) {
-            if let Some(first) = above.iter().position(|file| *file == path) {
-                let circle =
-                    above[first..].iter().chain([&path]).map(|file| file.display().to_string());
-                let circle = circle.collect::<Vec<_>>().join(" > ");
+            if let Some(first) = ancestors.iter().position(|file| *file == path) {
+                let cycle =
+                    ancestors[first..].iter().chain([&path]).map(|file| file.display().to_string());
+                let cycle = cycle.collect::<Vec<_>>().join(" > ");
                 return Err((
-                    tr!("the file includes itself: {circle}", "文件包含了自身：{circle}"),
+                    tr!("the file includes itself: {cycle}", "文件包含了自身：{cycle}"),
                     Some(tr!("remove the line", "请删除这一行")),
                 ));
             }
@@ -139,7 +141,7 @@ impl Whole {
                 // Files copied from a server still refer to each other by absolute path, so fall
                 // back to the including file's folder.
                 (Err(why), Some(beside))
-                    if Path::new(named).is_absolute() && !above.contains(&beside) =>
+                    if Path::new(named).is_absolute() && !ancestors.contains(&beside) =>
                 {
                     let Ok(text) = read(&beside) else { return Err(missing(named, &why)) };
                     self.notes.push(tr!(
@@ -153,17 +155,17 @@ impl Whole {
             }
         }
         let bytes = found.iter().map(|(_, text)| text.len()).sum::<usize>() + self.text.len();
-        match bytes > MAX_CONF_BYTES {
-            true => Err((
+        if bytes > MAX_CONF_BYTES {
+            return Err((
                 tr!(
                     "with {named}, the configuration is larger than {} MiB",
                     "加上 {named} 后，配置超过了 {} MiB",
                     MAX_CONF_BYTES >> 20
                 ),
                 None,
-            )),
-            false => Ok(found),
+            ));
         }
+        Ok(found)
     }
 }
 
@@ -185,9 +187,9 @@ pub fn ascii_comments(mut bytes: Vec<u8>) -> Option<String> {
 }
 
 /// An error message with an optional suggestion.
-type Wrong = (String, Option<String>);
+type IncludeError = (String, Option<String>);
 
-fn missing(named: &str, why: &str) -> Wrong {
+fn missing(named: &str, why: &str) -> IncludeError {
     (
         format!("{named}: {why}"),
         Some(tr!(

@@ -408,8 +408,8 @@ fn read_output_limit(words: &[&str], old: &str) -> Result<String, String> {
         return Err("Wrong number of arguments in buffer limit configuration.".into());
     }
     let mut values: Vec<String> = old.split(' ').map(str::to_string).collect();
-    for four in words.chunks_exact(4) {
-        let class = match four[0].to_ascii_lowercase().as_str() {
+    for group in words.chunks_exact(4) {
+        let class = match group[0].to_ascii_lowercase().as_str() {
             "normal" => 0,
             "slave" | "replica" => 1,
             "pubsub" => 2,
@@ -418,10 +418,10 @@ fn read_output_limit(words: &[&str], old: &str) -> Result<String, String> {
         let error = || {
             "Error in hard, soft or soft_seconds setting in buffer limit configuration.".to_string()
         };
-        let hard = parse_memory(four[1]).ok_or_else(error)?;
-        let soft = parse_memory(four[2]).ok_or_else(error)?;
+        let hard = parse_memory(group[1]).ok_or_else(error)?;
+        let soft = parse_memory(group[2]).ok_or_else(error)?;
         let seconds =
-            parse_c_integer(four[3]).map(|s| s as i32).filter(|&s| s >= 0).ok_or_else(error)?;
+            parse_c_integer(group[3]).map(|s| s as i32).filter(|&s| s >= 0).ok_or_else(error)?;
         for (place, limit) in [hard, soft, seconds as u64].into_iter().enumerate() {
             values[class * 4 + 1 + place] = limit.to_string();
         }
@@ -447,10 +447,10 @@ fn read_notify(word: &str) -> Result<String, String> {
     if !word.chars().all(|letter| "Ag$lshzxeKEtmdn".contains(letter)) {
         return Err("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.".into());
     }
-    let every = word.contains('A') || ALL.chars().all(|letter| word.contains(letter));
-    let held = |letters: &'static str| letters.chars().filter(|&letter| word.contains(letter));
-    let classes: String = if every { "A".into() } else { held("g$lshzxetdn").collect() };
-    Ok(classes.chars().chain(held("KEm")).collect())
+    let has_all = word.contains('A') || ALL.chars().all(|letter| word.contains(letter));
+    let present = |letters: &'static str| letters.chars().filter(|&letter| word.contains(letter));
+    let classes: String = if has_all { "A".into() } else { present("g$lshzxetdn").collect() };
+    Ok(classes.chars().chain(present("KEm")).collect())
 }
 
 /// redis: config.c setConfigReplicaOfOption @7.0.15

@@ -26,11 +26,11 @@ impl Deref for Later {
 impl Later {
     /// Returns whether CONFIG GET and CONFIG SET recognise the directive in the given release.
     pub fn is_in(&self, release: Release) -> bool {
-        release.has(self.since) && !(self.since == OLD && release.has("Redis 7.0"))
+        release.has(self.since) && !(self.since == REMOVED_IN_7_0 && release.has("Redis 7.0"))
     }
     /// Returns whether the directive was removed in Redis 7.0.
     pub(super) fn is_old(&self) -> bool {
-        self.since == OLD
+        self.since == REMOVED_IN_7_0
     }
     /// Returns whether the simulator models the directive, in the releases that support it.
     pub fn is_modelled(&self) -> bool {
@@ -39,7 +39,7 @@ impl Later {
 }
 
 /// The value of `since` for directives that were removed in Redis 7.0.
-const OLD: &str = "Redis 6.0";
+const REMOVED_IN_7_0: &str = "Redis 6.0";
 
 /// Directives that Redis 7.0.15 does not have, but that have an effect in the simulator.
 pub(super) const MODELLED: [&str; 10] = [
@@ -47,21 +47,21 @@ pub(super) const MODELLED: [&str; 10] = [
     CLUSTER_DATABASES,
     MANUAL_TIMEOUT,
     GOSSIP_SHARE,
-    MOST_WRITES_LEFT,
-    MOVES_REMEMBERED,
-    MOST_LAG,
-    TASKS_REMEMBERED,
+    MAX_FAILOVER_REPL_BYTES,
+    MIGRATION_LOG_MAX_LEN,
+    HANDOFF_MAX_LAG,
+    MAX_ARCHIVED_TASKS,
     DRAIN_TIMEOUT,
     PAUSE_TIMEOUT,
 ];
 // The names of the directives in `MODELLED`. The first four control atomic slot migration in Redis,
 // the next two in Valkey.
-pub const MOST_LAG: &str = "cluster-slot-migration-handoff-max-lag-bytes";
-pub const TASKS_REMEMBERED: &str = "cluster-slot-migration-max-archived-tasks";
+pub const HANDOFF_MAX_LAG: &str = "cluster-slot-migration-handoff-max-lag-bytes";
+pub const MAX_ARCHIVED_TASKS: &str = "cluster-slot-migration-max-archived-tasks";
 pub const DRAIN_TIMEOUT: &str = "cluster-slot-migration-sync-buffer-drain-timeout";
 pub const PAUSE_TIMEOUT: &str = "cluster-slot-migration-write-pause-timeout";
-pub const MOST_WRITES_LEFT: &str = "slot-migration-max-failover-repl-bytes";
-pub const MOVES_REMEMBERED: &str = "cluster-slot-migration-log-max-len";
+pub const MAX_FAILOVER_REPL_BYTES: &str = "slot-migration-max-failover-repl-bytes";
+pub const MIGRATION_LOG_MAX_LEN: &str = "cluster-slot-migration-log-max-len";
 pub const MANUAL_TIMEOUT: &str = "cluster-manual-failover-timeout";
 pub const GOSSIP_SHARE: &str = "cluster-message-gossip-perc";
 pub(crate) const RDB_CHANNEL: &str = "repl-rdb-channel";
@@ -69,7 +69,7 @@ pub const CLUSTER_DATABASES: &str = "cluster-databases";
 
 macro_rules! later {
     ($($since:literal {$(
-        $name:literal => $kind:expr, $default:literal, $flags:expr, $doc:literal;
+        $name:literal => $kind:expr, $default:literal, $($flag:ident)|+, $doc:literal;
     )*})*) => {
         /// All directives that Redis 7.0.15 does not have, grouped by the releases that added them.
         pub static LATER: &[Later] = &[$($(Later {
@@ -80,15 +80,15 @@ macro_rules! later {
                 kind: $kind,
                 default: $default,
                 doc: $doc,
-                flags: $flags,
+                flags: ConfigFlags::empty()$(.union(ConfigFlags::$flag))+,
                 field: None,
             },
         },)*)*];
     };
 }
 
-const fn many(most: i128) -> Kind {
-    int(0, most)
+const fn many(max: i128) -> Kind {
+    int(0, max)
 }
 
 later! {
@@ -229,7 +229,7 @@ later! {
 
 /// Directives of Redis 7.0.15 that were renamed later. Each row has the new name, the old name, and
 /// the first releases with the new name.
-pub(super) const NAMES: &[(&str, &str, &str)] = &[
+pub(super) const NEW_NAMES: &[(&str, &str, &str)] = &[
     ("aof-rewrite-cpulist", "aof_rewrite_cpulist", "Redis 7.4, Valkey 8.0"),
     ("bgsave-cpulist", "bgsave_cpulist", "Redis 7.4, Valkey 8.0"),
     ("bio-cpulist", "bio_cpulist", "Redis 7.4, Valkey 8.0"),
@@ -242,7 +242,7 @@ pub(super) const NAMES: &[(&str, &str, &str)] = &[
 
 /// New values for existing directives: (directive, new value, first release that accepts it,
 /// substitute that the simulator uses). An empty substitute means that the new value is ignored.
-pub(super) const VALUES: &[(&str, &str, &str, &str)] = &[
+pub(super) const NEW_VALUES: &[(&str, &str, &str, &str)] = &[
     ("cluster-replica-no-failover", "if-empty", "Valkey 9.2", "no"),
     ("loglevel", "nothing", "Redis 7.2", "nothing"),
     ("maxmemory-policy", "allkeys-lrm", "Redis 8.6", "allkeys-lru"),
@@ -260,20 +260,21 @@ pub(super) const VALUES: &[(&str, &str, &str, &str)] = &[
 
 /// New `notify-keyspace-events` letters, each with the release that added them. The simulator
 /// ignores them.
-pub(super) const EVENTS: &[(&str, &str)] =
+pub(super) const NEW_EVENTS: &[(&str, &str)] =
     &[("co", "Redis 8.2"), ("aISTV", "Redis 8.8"), ("p", "Valkey 9.2")];
 
 /// Removes any values from `words` that the directive only accepts after Redis 7.0.15. If `release`
 /// is given, removes only the values that this release supports. Returns the first substitute that
-/// [`VALUES`] lists for a removed value.
+/// [`NEW_VALUES`] lists for a removed value.
 pub(super) fn later_value(
     directive: &str,
     words: &mut Vec<&str>,
     release: Option<Release>,
 ) -> Option<&'static str> {
     let meaning = |word: &str| {
-        let mut rows =
-            VALUES.iter().filter(|row| row.0 == directive && release.is_none_or(|r| r.has(row.2)));
+        let mut rows = NEW_VALUES
+            .iter()
+            .filter(|row| row.0 == directive && release.is_none_or(|r| r.has(row.2)));
         rows.find(|row| row.1.eq_ignore_ascii_case(word)).map(|row| row.3)
     };
     let known = words.iter().filter_map(|word| meaning(word)).find(|meaning| !meaning.is_empty());
@@ -282,7 +283,7 @@ pub(super) fn later_value(
 }
 
 /// Changed defaults: directive, first release, new default.
-pub(super) const DEFAULTS: &[(&str, &str, &str)] = &[
+pub(super) const NEW_DEFAULTS: &[(&str, &str, &str)] = &[
     ("hide-user-data-from-log", "Valkey 8.0", "yes"),
     ("lazyfree-lazy-eviction", "Valkey 8.0", "yes"),
     ("lazyfree-lazy-expire", "Valkey 8.0", "yes"),

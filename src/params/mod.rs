@@ -112,7 +112,7 @@ pub(crate) fn all_names() -> Vec<(&'static str, &'static Directive)> {
         names.push((directive.name, directive));
         names.extend(directive.alias.map(|alias| (alias, directive)));
     }
-    names.extend(later::NAMES.iter().filter_map(|row| Some((row.0, at(in_file(row.0)?)))));
+    names.extend(later::NEW_NAMES.iter().filter_map(|row| Some((row.0, at(in_file(row.0)?)))));
     names
 }
 
@@ -182,10 +182,12 @@ impl Config {
         let mut changed = Vec::new();
         for (index, canonical, value) in found {
             let directive = at(index);
-            let mut words: Vec<&str> = match directive.kind.takes_many() {
-                true if value.is_empty() => Vec::new(),
-                true => value.split(' ').collect(),
-                false => vec![value],
+            let mut words: Vec<&str> = if !directive.kind.takes_many() {
+                vec![value]
+            } else if value.is_empty() {
+                Vec::new()
+            } else {
+                value.split(' ').collect()
             };
             let old = next.text(index);
             let base = if directive.kind == Kind::Save { "" } else { &old };
@@ -275,16 +277,18 @@ impl Config {
     /// because leaving it unset logs everything, and directives whose default depends on the
     /// version.
     pub fn changed(&self) -> Vec<(&'static str, String)> {
-        let texts =
-            DIRECTIVES.iter().enumerate().map(|(index, directive)| (directive, self.text(index)));
-        let meant = |d: &Directive| match d.name {
-            "loglevel" => self.loglevel_was_set,
-            name => self.is_decided(name),
-        };
-        texts
-            .filter(|(d, text)| d.default != text || meant(d))
-            .map(|(d, text)| (d.name, text))
-            .collect()
+        let mut changed = Vec::new();
+        for (index, directive) in DIRECTIVES.iter().enumerate() {
+            let text = self.text(index);
+            let is_explicit = match directive.name {
+                "loglevel" => self.loglevel_was_set,
+                name => self.is_decided(name),
+            };
+            if text != directive.default || is_explicit {
+                changed.push((directive.name, text));
+            }
+        }
+        changed
     }
 
     /// Returns whether the directive is unset and its default differs from `value`.
@@ -309,7 +313,10 @@ impl Config {
     }
 
     fn is_decided(&self, name: &str) -> bool {
-        table::BY_VERSION.iter().zip(self.decided).any(|(known, decided)| *known == name && decided)
+        table::VERSIONED_DEFAULTS
+            .iter()
+            .zip(self.decided)
+            .any(|(known, decided)| *known == name && decided)
     }
 
     /// Returns the cluster bus port: `cluster-port`, or else `port` + 10000. The result may exceed
@@ -341,8 +348,9 @@ impl Config {
         let kind = at(index).kind;
         let mut split = split_words(kind, words)?;
         if kind == Kind::Notify {
-            let later = |letter| later::EVENTS.iter().any(|(letters, _)| letters.contains(letter));
-            for word in split.iter_mut() {
+            let later =
+                |letter| later::NEW_EVENTS.iter().any(|(letters, _)| letters.contains(letter));
+            for word in &mut split {
                 word.retain(|letter| !later(letter));
             }
         }
@@ -372,7 +380,7 @@ impl Config {
         let directive = at(index);
         let changed =
             |row: &&(&str, &str, &str)| row.0 == directive.name && self.release.has(row.1);
-        later::DEFAULTS.iter().find(changed).map_or(directive.default, |row| row.2)
+        later::NEW_DEFAULTS.iter().find(changed).map_or(directive.default, |row| row.2)
     }
 
     /// Returns whether the server's release recognises the directive. See [`adapt`](Config::adapt).
@@ -386,8 +394,9 @@ impl Config {
     fn names(&self, index: usize) -> impl Iterator<Item = &'static str> + use<> {
         let directive = at(index);
         let release = self.release;
-        let later =
-            later::NAMES.iter().filter(move |row| row.1 == directive.name && release.has(row.2));
+        let later = later::NEW_NAMES
+            .iter()
+            .filter(move |row| row.1 == directive.name && release.has(row.2));
         [Some(directive.name), directive.alias].into_iter().flatten().chain(later.map(|row| row.0))
     }
 
@@ -399,16 +408,18 @@ impl Config {
 
     fn write(&mut self, index: usize, text: &str) {
         let directive = at(index);
-        let changes = later::DEFAULTS.iter().any(|row| row.0 == directive.name);
+        let default_varies = later::NEW_DEFAULTS.iter().any(|row| row.0 == directive.name);
         match directive.field {
             Some(field) => (field.set)(self, text),
-            None if text == directive.default && !changes => {
-                _ = self.others.remove(&(index as u16))
+            None if text == directive.default && !default_varies => {
+                self.others.remove(&(index as u16));
             }
-            None => _ = self.others.insert(index as u16, text.into()),
+            None => {
+                self.others.insert(index as u16, text.into());
+            }
         }
         self.loglevel_was_set |= directive.name == "loglevel";
-        if let Some(i) = table::BY_VERSION.iter().position(|name| *name == directive.name) {
+        if let Some(i) = table::VERSIONED_DEFAULTS.iter().position(|name| *name == directive.name) {
             self.decided[i] = true;
         }
         // redis: config.c updateHZ @7.0.15
@@ -463,11 +474,15 @@ fn at(index: usize) -> &'static Directive {
 
 /// Looks up a directive's index by name, accepting the names and aliases of every version.
 fn in_file(name: &str) -> Option<usize> {
-    let name =
-        later::NAMES.iter().find(|row| row.0.eq_ignore_ascii_case(name)).map_or(name, |row| row.1);
-    let is = |known: &str| known.eq_ignore_ascii_case(name);
-    let is_it = |d: &Directive| is(d.name) || d.alias.is_some_and(is);
-    (0..DIRECTIVES.len() + LATER.len()).find(|&index| is_it(at(index)))
+    let name = later::NEW_NAMES
+        .iter()
+        .find(|row| row.0.eq_ignore_ascii_case(name))
+        .map_or(name, |row| row.1);
+    let is_name = |known: &str| known.eq_ignore_ascii_case(name);
+    (0..DIRECTIVES.len() + LATER.len()).find(|&index| {
+        let directive = at(index);
+        is_name(directive.name) || directive.alias.is_some_and(is_name)
+    })
 }
 
 /// Converts bytes up to the first NUL, like a C string. redis: config.c configSetCommand @7.0.15
@@ -506,9 +521,11 @@ mod tests {
                 "{}",
                 directive.name
             );
-            let words: Vec<&str> =
-                directive.default.split(' ').filter(|_| directive.kind.takes_many()).collect();
-            let words = if words.is_empty() { vec![directive.default] } else { words };
+            let words: Vec<&str> = if directive.kind.takes_many() {
+                directive.default.split(' ').collect()
+            } else {
+                vec![directive.default]
+            };
             let again = directive
                 .kind
                 .read(&words, if directive.kind == Kind::Save { "" } else { directive.default });

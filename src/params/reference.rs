@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use super::later::{EVENTS, MODELLED, NAMES, VALUES};
+use super::later::{MODELLED, NEW_EVENTS, NEW_NAMES, NEW_VALUES};
 use super::{DIRECTIVES, Directive, LATER, MAX_CONF_BYTES, MAX_INCLUDE_DEPTH};
 
 /// Returns the reference as Markdown: first the directives that have an effect, then the others.
@@ -33,21 +33,22 @@ fn later(out: &mut String) {
          that come with Redis 2.8 to 8.8 and with Valkey 7.2 to 9.1 load unchanged.\n\n| name | \
          since | value | meaning |\n| --- | --- | --- | --- |\n",
     );
-    for l in LATER {
-        let _ = writeln!(out, "| `{}` | {} | {} | {} |", l.name, l.since, l.kind.describe(), l.doc);
+    for later in LATER {
+        let Directive { name, kind, doc, .. } = &**later;
+        let _ = writeln!(out, "| `{name}` | {} | {} | {doc} |", later.since, kind.describe());
     }
     out.push_str(
         "\nOther names for directives of the tables above:\n\n| name | since | the same as |\n| \
          --- | --- | --- |\n",
     );
-    for (name, known, since) in NAMES {
+    for (name, known, since) in NEW_NAMES {
         let _ = writeln!(out, "| `{name}` | {since} | `{known}` |");
     }
     out.push_str(
         "\nValues that other versions added:\n\n| directive | value | since | here |\n| --- | --- \
          | --- | --- |\n",
     );
-    for (directive, value, since, here) in VALUES {
+    for (directive, value, since, here) in NEW_VALUES {
         let here = match *here {
             "" => "ignored".to_string(),
             same if same == *value => "the same".to_string(),
@@ -55,7 +56,7 @@ fn later(out: &mut String) {
         };
         let _ = writeln!(out, "| `{directive}` | `{value}` | {since} | {here} |");
     }
-    for (letters, since) in EVENTS {
+    for (letters, since) in NEW_EVENTS {
         let _ = writeln!(
             out,
             "| `notify-keyspace-events` | letters of {letters} | {since} | ignored |"

@@ -112,10 +112,10 @@ pub(super) struct Line {
 pub(super) type Mistake = (Place, &'static str, Option<String>);
 
 /// A `sentinel` subdirective: its name, the allowed argument counts, and the argument names.
-type Known = (&'static str, &'static [usize], &'static str);
+type Subdirective = (&'static str, &'static [usize], &'static str);
 
 /// Every `sentinel` subdirective. redis: sentinel.c sentinelHandleConfiguration @7.0.15
-pub(super) const LINES: &[Known] = &[
+pub(super) const LINES: &[Subdirective] = &[
     ("monitor", &[4], "<master-name> <ip> <port> <quorum>"),
     ("down-after-milliseconds", &[2], "<master-name> <milliseconds>"),
     ("failover-timeout", &[2], "<master-name> <milliseconds>"),
@@ -151,7 +151,7 @@ pub(super) fn read(lines: &[Line]) -> Result<SentinelConf, Vec<Mistake>> {
     // Read the sentinel's own settings (those with one argument) first, then the `monitor` lines,
     // then the per-master settings.
     // redis: sentinel.c preMonitorCfgName @7.0.15
-    let round = |line: &Line| match known(&line.words[0]) {
+    let pass_of = |line: &Line| match known(&line.words[0]) {
         Some(("monitor", ..)) => 1,
         Some((_, [1], _)) => 0,
         _ => 2,
@@ -160,14 +160,14 @@ pub(super) fn read(lines: &[Line]) -> Result<SentinelConf, Vec<Mistake>> {
     let mut mistakes = Vec::new();
     // Masters with an invalid `monitor` line. Their other lines are skipped to avoid cascading
     // errors.
-    let mut spoilt: Vec<&str> = Vec::new();
-    for wanted in 0..3 {
-        for line in lines.iter().filter(|line| round(line) == wanted) {
+    let mut invalid_masters: Vec<&str> = Vec::new();
+    for pass in 0..3 {
+        for line in lines.iter().filter(|line| pass_of(line) == pass) {
             let Err((word, message)) = conf.line(&line.words) else { continue };
-            let about = line.words.get(1).map_or("", String::as_str);
-            if wanted == 1 {
-                spoilt.push(about);
-            } else if message == NO_MASTER && spoilt.contains(&about) {
+            let master = line.words.get(1).map_or("", String::as_str);
+            if pass == 1 {
+                invalid_masters.push(master);
+            } else if message == NO_MASTER && invalid_masters.contains(&master) {
                 continue;
             }
             let place = word.and_then(|i| line.places.get(i)).copied().unwrap_or(line.whole);
@@ -191,7 +191,7 @@ fn help(option: &str, message: &str) -> Option<String> {
     Some(tr!("write `sentinel {name} {args}`", "应写成 `sentinel {name} {args}`"))
 }
 
-fn known(name: &str) -> Option<&'static Known> {
+fn known(name: &str) -> Option<&'static Subdirective> {
     LINES.iter().find(|(known, ..)| known.eq_ignore_ascii_case(name))
 }
 
@@ -209,7 +209,7 @@ pub const BAD_PORT: &str = "Invalid port number.";
 
 /// An error in a line: the index of the offending word (`None` for the whole line), and Sentinel's
 /// message.
-type Wrong = (Option<usize>, &'static str);
+type LineError = (Option<usize>, &'static str);
 
 impl SentinelConf {
     /// Applies a line of a scenario's `conf-lines`, given as the words after `sentinel`. Unlike in
@@ -249,8 +249,9 @@ impl SentinelConf {
         for (own, base) in self.masters.iter().zip(&base.masters) {
             let name = &own.name;
             let usual = MonitorConf::new("", "", 0, 0);
-            let numbers =
-                |m: &MonitorConf| [m.down_after_ms, m.failover_timeout_ms, m.parallel_syncs];
+            let numbers = |master: &MonitorConf| {
+                [master.down_after_ms, master.failover_timeout_ms, master.parallel_syncs]
+            };
             let options = ["down-after-milliseconds", "failover-timeout", "parallel-syncs"];
             for (i, option) in options.into_iter().enumerate() {
                 let value = numbers(own)[i];
@@ -269,13 +270,13 @@ impl SentinelConf {
     ///
     /// redis: sentinel.c sentinelHandleConfiguration @7.0.15
     /// deviates: scripts need not exist on the disk.
-    fn line(&mut self, words: &[String]) -> Result<(), Wrong> {
+    fn line(&mut self, words: &[String]) -> Result<(), LineError> {
         let &(name, counts, _) = known(&words[0]).ok_or((Some(0), UNKNOWN))?;
         if !counts.contains(&(words.len() - 1)) {
             return Err((None, UNKNOWN));
         }
         let word = |i: usize| words[i].as_str();
-        let some = |text: &str| Some(text.to_string()).filter(|t| !t.is_empty());
+        let non_empty = |text: &str| Some(text.to_string()).filter(|t| !t.is_empty());
         match name {
             "monitor" => return self.monitor(words),
             "current-epoch" => self.current_epoch = self.current_epoch.max(strtoull(word(1))),
@@ -283,10 +284,10 @@ impl SentinelConf {
                 return Err((Some(1), "Malformed Sentinel id in myid option."));
             }
             "myid" => self.myid = Some(words[1].clone()),
-            "announce-ip" => self.announce_ip = some(word(1)),
+            "announce-ip" => self.announce_ip = non_empty(word(1)),
             "announce-port" => self.announce_port = atoi(word(1)),
-            "sentinel-user" => self.sentinel_user = some(word(1)),
-            "sentinel-pass" => self.sentinel_pass = some(word(1)),
+            "sentinel-user" => self.sentinel_user = non_empty(word(1)),
+            "sentinel-pass" => self.sentinel_pass = non_empty(word(1)),
             "deny-scripts-reconfig" => {
                 let message = "Please specify yes or no for the deny-scripts-reconfig options.";
                 self.deny_scripts_reconfig = yes_no(word(1)).ok_or((Some(1), message))?;
@@ -306,13 +307,13 @@ impl SentinelConf {
         Ok(())
     }
 
-    fn monitor(&mut self, words: &[String]) -> Result<(), Wrong> {
+    fn monitor(&mut self, words: &[String]) -> Result<(), LineError> {
         let quorum = atoi(&words[4]);
         if quorum <= 0 {
             return Err((Some(4), "Quorum must be 1 or greater."));
         }
         let port = self.address(words, 2)?;
-        if self.masters.iter().any(|m| m.name == words[1]) {
+        if self.masters.iter().any(|master| master.name == words[1]) {
             return Err((Some(1), DUPLICATE_MASTER));
         }
         self.masters.push(MonitorConf::new(&words[1], &words[2], port, quorum));
@@ -321,7 +322,7 @@ impl SentinelConf {
 
     /// Validates the host in `words[at]` and the port that follows it, and returns the port. redis:
     /// sentinel.c createSentinelAddr @7.0.15
-    fn address(&self, words: &[String], at: usize) -> Result<u16, Wrong> {
+    fn address(&self, words: &[String], at: usize) -> Result<u16, LineError> {
         let port = u16::try_from(atoi(&words[at + 1])).map_err(|_| (Some(at + 1), BAD_PORT))?;
         if !self.resolve_hostnames && words[at].parse::<std::net::IpAddr>().is_err() {
             return Err((Some(at), UNRESOLVED));
@@ -329,46 +330,49 @@ impl SentinelConf {
         Ok(port)
     }
 
-    fn about_master(&mut self, name: &str, words: &[String]) -> Result<(), Wrong> {
-        let index =
-            self.masters.iter().position(|m| m.name == words[1]).ok_or((Some(1), NO_MASTER))?;
+    fn about_master(&mut self, name: &str, words: &[String]) -> Result<(), LineError> {
+        let index = self
+            .masters
+            .iter()
+            .position(|master| master.name == words[1])
+            .ok_or((Some(1), NO_MASTER))?;
         let port = match name {
             "known-slave" | "known-replica" | "known-sentinel" => self.address(words, 2)?,
             _ => 0,
         };
         let current_epoch = self.current_epoch;
-        let m = &mut self.masters[index];
+        let master = &mut self.masters[index];
         let value = || words[2].clone();
         match name {
-            "down-after-milliseconds" => m.down_after_ms = positive(&words[2])?,
-            "failover-timeout" => m.failover_timeout_ms = positive(&words[2])?,
-            "parallel-syncs" => m.parallel_syncs = atoi(&words[2]),
-            "notification-script" => m.notification_script = Some(value()),
-            "client-reconfig-script" => m.client_reconfig_script = Some(value()),
-            "auth-pass" => m.auth_pass = Some(value()),
-            "auth-user" => m.auth_user = Some(value()),
+            "down-after-milliseconds" => master.down_after_ms = positive(&words[2])?,
+            "failover-timeout" => master.failover_timeout_ms = positive(&words[2])?,
+            "parallel-syncs" => master.parallel_syncs = atoi(&words[2]),
+            "notification-script" => master.notification_script = Some(value()),
+            "client-reconfig-script" => master.client_reconfig_script = Some(value()),
+            "auth-pass" => master.auth_pass = Some(value()),
+            "auth-user" => master.auth_user = Some(value()),
             "config-epoch" => {
-                m.config_epoch = strtoull(&words[2]);
-                self.current_epoch = current_epoch.max(m.config_epoch);
+                master.config_epoch = strtoull(&words[2]);
+                self.current_epoch = current_epoch.max(master.config_epoch);
             }
-            "leader-epoch" => m.leader_epoch = strtoull(&words[2]),
-            "known-slave" | "known-replica" if m.replicas.contains(&(value(), port)) => {
+            "leader-epoch" => master.leader_epoch = strtoull(&words[2]),
+            "known-slave" | "known-replica" if master.replicas.contains(&(value(), port)) => {
                 return Err((None, DUPLICATE_REPLICA));
             }
-            "known-slave" | "known-replica" => m.replicas.push((value(), port)),
-            "known-sentinel" if m.sentinels.iter().any(|s| s.2 == words[4]) => {
+            "known-slave" | "known-replica" => master.replicas.push((value(), port)),
+            "known-sentinel" if master.sentinels.iter().any(|(.., id)| *id == words[4]) => {
                 return Err((Some(4), DUPLICATE_SENTINEL));
             }
-            "known-sentinel" => m.sentinels.push((value(), port, words[4].clone())),
+            "known-sentinel" => master.sentinels.push((value(), port, words[4].clone())),
             "rename-command"
-                if m.renamed.iter().any(|(old, _)| old.eq_ignore_ascii_case(&words[2])) =>
+                if master.renamed.iter().any(|(old, _)| old.eq_ignore_ascii_case(&words[2])) =>
             {
                 return Err((Some(2), "Same command renamed multiple times with rename-command."));
             }
-            "rename-command" => m.renamed.push((value(), words[3].clone())),
+            "rename-command" => master.renamed.push((value(), words[3].clone())),
             "master-reboot-down-after-period" | "primary-reboot-down-after-period" => {
-                m.reboot_down_after_ms = atoi(&words[2]);
-                if m.reboot_down_after_ms < 0 {
+                master.reboot_down_after_ms = atoi(&words[2]);
+                if master.reboot_down_after_ms < 0 {
                     return Err((Some(2), "negative time parameter."));
                 }
             }
@@ -382,54 +386,68 @@ impl SentinelConf {
     /// redis: sentinel.c rewriteConfigSentinelOption @7.0.15
     pub fn to_text(&self) -> String {
         let mut lines = Vec::new();
-        lines.extend(self.myid.as_ref().map(|id| format!("myid {id}")));
-        lines.extend((!self.deny_scripts_reconfig).then(|| "deny-scripts-reconfig no".into()));
-        lines.extend(self.resolve_hostnames.then(|| "resolve-hostnames yes".into()));
-        lines.extend(self.announce_hostnames.then(|| "announce-hostnames yes".into()));
+        if let Some(id) = &self.myid {
+            lines.push(format!("myid {id}"));
+        }
+        if !self.deny_scripts_reconfig {
+            lines.push("deny-scripts-reconfig no".into());
+        }
+        if self.resolve_hostnames {
+            lines.push("resolve-hostnames yes".into());
+        }
+        if self.announce_hostnames {
+            lines.push("announce-hostnames yes".into());
+        }
         let text = |key: &str, value: &Option<String>| {
             Some(format!("{key} {}", quote_if_needed(value.as_ref()?)))
         };
         let number = |key: &str, value: i64, default: i64| {
             (value != default).then(|| format!("{key} {value}"))
         };
-        for m in &self.masters {
-            let name = &m.name;
+        for master in &self.masters {
+            let name = &master.name;
             let of = |key: &str| format!("{key} {name}");
-            lines.push(format!("monitor {name} {} {} {}", m.host, m.port, m.quorum));
+            lines.push(format!("monitor {name} {} {} {}", master.host, master.port, master.quorum));
             lines.extend(number(
                 &of("down-after-milliseconds"),
-                m.down_after_ms,
+                master.down_after_ms,
                 DEFAULT_DOWN_AFTER_MS,
             ));
             lines.extend(number(
                 &of("failover-timeout"),
-                m.failover_timeout_ms,
+                master.failover_timeout_ms,
                 DEFAULT_FAILOVER_TIMEOUT_MS,
             ));
-            lines.extend(number(&of("parallel-syncs"), m.parallel_syncs, DEFAULT_PARALLEL_SYNCS));
-            lines.extend(text(&of("notification-script"), &m.notification_script));
-            lines.extend(text(&of("client-reconfig-script"), &m.client_reconfig_script));
-            lines.extend(text(&of("auth-pass"), &m.auth_pass));
-            lines.extend(text(&of("auth-user"), &m.auth_user));
-            lines.extend(number(&of("master-reboot-down-after-period"), m.reboot_down_after_ms, 0));
-            lines.push(format!("config-epoch {name} {}", m.config_epoch));
-            lines.push(format!("leader-epoch {name} {}", m.leader_epoch));
-            lines.extend(
-                m.replicas.iter().map(|(host, port)| format!("known-replica {name} {host} {port}")),
-            );
-            lines.extend(
-                m.sentinels
-                    .iter()
-                    .map(|(at, port, id)| format!("known-sentinel {name} {at} {port} {id}")),
-            );
-            lines.extend(
-                m.renamed.iter().map(|(old, new)| format!("rename-command {name} {old} {new}")),
-            );
+            lines.extend(number(
+                &of("parallel-syncs"),
+                master.parallel_syncs,
+                DEFAULT_PARALLEL_SYNCS,
+            ));
+            lines.extend(text(&of("notification-script"), &master.notification_script));
+            lines.extend(text(&of("client-reconfig-script"), &master.client_reconfig_script));
+            lines.extend(text(&of("auth-pass"), &master.auth_pass));
+            lines.extend(text(&of("auth-user"), &master.auth_user));
+            lines.extend(number(
+                &of("master-reboot-down-after-period"),
+                master.reboot_down_after_ms,
+                0,
+            ));
+            lines.push(format!("config-epoch {name} {}", master.config_epoch));
+            lines.push(format!("leader-epoch {name} {}", master.leader_epoch));
+            for (host, port) in &master.replicas {
+                lines.push(format!("known-replica {name} {host} {port}"));
+            }
+            for (host, port, id) in &master.sentinels {
+                lines.push(format!("known-sentinel {name} {host} {port} {id}"));
+            }
+            for (old, new) in &master.renamed {
+                lines.push(format!("rename-command {name} {old} {new}"));
+            }
         }
         lines.push(format!("current-epoch {}", self.current_epoch));
-        lines.extend(
-            self.announce_ip.as_ref().map(|ip| format!("announce-ip {}", quote(ip.as_bytes()))),
-        );
+        if let Some(ip) = &self.announce_ip {
+            lines.push(format!("announce-ip {}", quote(ip.as_bytes())));
+        }
         lines.extend(number("announce-port", self.announce_port, 0));
         lines.extend(text("sentinel-user", &self.sentinel_user));
         lines.extend(text("sentinel-pass", &self.sentinel_pass));
@@ -437,7 +455,7 @@ impl SentinelConf {
     }
 }
 
-fn positive(word: &str) -> Result<i64, Wrong> {
+fn positive(word: &str) -> Result<i64, LineError> {
     Some(atoi(word)).filter(|&ms| ms > 0).ok_or((Some(2), NOT_POSITIVE))
 }
 

@@ -1,28 +1,34 @@
 //! Directives and values that only some releases have.
 
-use super::later::{NAMES, VALUES, is_since_7_0};
+use super::later::{NEW_NAMES, NEW_VALUES, is_since_7_0};
 use super::{Config, DIRECTIVES, LATER, at, directive, later};
 use crate::base::{Release, tr};
 
 /// Returns whether the directive is modelled but exists only in some releases. New names for old
 /// directives don't count, because the simulator accepts them in all releases.
 pub fn is_of_versions(name: &str) -> bool {
-    let is_name = |row: &(&str, &str, &str)| row.0.eq_ignore_ascii_case(name);
-    let is_new = || directive(name).is_some_and(|d| is_since_7_0(d.name) && d.is_modelled());
-    later(name).is_some_and(|l| l.is_modelled()) || !NAMES.iter().any(is_name) && is_new()
+    if later(name).is_some_and(|later| later.is_modelled()) {
+        return true;
+    }
+    let is_new_name = NEW_NAMES.iter().any(|row| row.0.eq_ignore_ascii_case(name));
+    !is_new_name && directive(name).is_some_and(|d| is_since_7_0(d.name) && d.is_modelled())
 }
 
 /// Explains why the release lacks the directive: it was added later or had already been removed.
 /// `None` if the release has it.
 pub fn strange_to(release: Release, name: &str) -> Option<String> {
-    let came = |since: &str| tr!("it was added in {since}", "它是 {since} 新增的");
+    let added_in = |since: &str| tr!("it was added in {since}", "它是 {since} 新增的");
     if let Some(later) = later(name) {
-        let gone = || tr!("it was removed in Redis 7.0", "它已在 Redis 7.0 中移除");
-        return (!later.is_in(release))
-            .then(|| if later.is_old() { gone() } else { came(later.since) });
+        if later.is_in(release) {
+            return None;
+        }
+        if later.is_old() {
+            return Some(tr!("it was removed in Redis 7.0", "它已在 Redis 7.0 中移除"));
+        }
+        return Some(added_in(later.since));
     }
-    let is_strange = is_since_7_0(directive(name)?.name) && !release.has("Redis 7.0");
-    is_strange.then(|| came("Redis 7.0"))
+    let is_missing = is_since_7_0(directive(name)?.name) && !release.has("Redis 7.0");
+    is_missing.then(|| added_in("Redis 7.0"))
 }
 
 impl Config {
@@ -39,12 +45,12 @@ impl Config {
     pub(super) fn told(&self, index: usize) -> String {
         let text = self.text(index);
         let directive = at(index);
-        let known = |word: &str, all: bool| {
-            let mut rows = VALUES.iter().filter(|row| row.0 == directive.name && row.3 == word);
-            rows.any(|row| if all { self.release.has(row.2) } else { row.1 == word })
+        let is_unsupported = |word: &str| {
+            let mut rows = NEW_VALUES.iter().filter(|row| row.0 == directive.name && row.3 == word);
+            let is_new_value = rows.clone().any(|row| row.1 == word);
+            is_new_value && !rows.any(|row| self.release.has(row.2))
         };
-        let is_strange = text.split(' ').any(|word| known(word, false) && !known(word, true));
-        if is_strange { directive.default.into() } else { text }
+        if text.split(' ').any(is_unsupported) { directive.default.into() } else { text }
     }
 }
 

@@ -22,7 +22,7 @@ pub struct Directive {
     pub default: &'static str,
     /// A one-line description.
     pub doc: &'static str,
-    pub(super) flags: u16,
+    pub(super) flags: ConfigFlags,
     /// Accessors for the directive's field in [`Config`]. `None` if the value is stored as text.
     pub(super) field: Option<FieldAccess>,
 }
@@ -37,44 +37,54 @@ pub(super) struct FieldAccess {
 impl Directive {
     /// Returns whether CONFIG SET can change the directive.
     pub fn is_runtime(&self) -> bool {
-        self.flags & IMMUTABLE == 0
+        !self.flags.contains(ConfigFlags::IMMUTABLE)
     }
     /// Returns whether the directive has an effect in the simulator.
     pub fn is_modelled(&self) -> bool {
-        self.field.is_some() && self.flags & NO_EFFECT == 0
+        self.field.is_some() && !self.flags.contains(ConfigFlags::NO_EFFECT)
     }
     /// Returns whether CONFIG SET requires `enable-protected-configs`.
     pub fn is_protected(&self) -> bool {
-        self.flags & PROTECTED != 0
+        self.flags.contains(ConfigFlags::PROTECTED)
     }
     /// Returns whether CONFIG SET refuses to change the directive while the dataset is being
     /// loaded.
     pub fn is_denied_while_loading(&self) -> bool {
-        self.flags & DENY_LOADING != 0
+        self.flags.contains(ConfigFlags::DENY_LOADING)
     }
     /// Returns whether the value is a secret.
     pub fn is_sensitive(&self) -> bool {
-        self.flags & SENSITIVE != 0
+        self.flags.contains(ConfigFlags::SENSITIVE)
     }
     /// Returns whether CONFIG GET shows the directive only if it is requested by its exact name,
     /// not by a pattern.
     pub fn is_hidden(&self) -> bool {
-        self.flags & HIDDEN != 0
+        self.flags.contains(ConfigFlags::HIDDEN)
     }
     /// Returns whether setting the directive to its current value counts as a change.
     pub fn is_volatile(&self) -> bool {
-        self.flags & VOLATILE != 0
+        self.flags.contains(ConfigFlags::VOLATILE)
     }
 }
 
-pub(super) const RUNTIME: u16 = 0;
-pub(super) const IMMUTABLE: u16 = 1;
-pub(super) const PROTECTED: u16 = 2;
-const DENY_LOADING: u16 = 4;
-const SENSITIVE: u16 = 8;
-pub(super) const HIDDEN: u16 = 16;
-const VOLATILE: u16 = 32;
-const NO_EFFECT: u16 = 64;
+bitflags::bitflags! {
+    /// The properties of a directive. The methods of [`Directive`] explain them.
+    #[derive(Clone, Copy, Debug)]
+    pub(super) struct ConfigFlags: u8 {
+        const IMMUTABLE = 1 << 0;
+        const PROTECTED = 1 << 1;
+        const DENY_LOADING = 1 << 2;
+        const SENSITIVE = 1 << 3;
+        const HIDDEN = 1 << 4;
+        const VOLATILE = 1 << 5;
+        const NO_EFFECT = 1 << 6;
+    }
+}
+
+impl ConfigFlags {
+    /// An ordinary directive, which CONFIG SET can change.
+    pub(super) const RUNTIME: ConfigFlags = ConfigFlags::empty();
+}
 
 const INT_MIN: i128 = i32::MIN as i128;
 pub(super) const INT: i128 = i32::MAX as i128;
@@ -132,11 +142,12 @@ macro_rules! directives {
     (
         typed {$(
             $name:literal $(| $alias:literal)? => $field:ident: $ty:ty,
-                $kind:expr, $default:literal, $flags:expr, $doc:literal;
+                $kind:expr, $default:literal, $($flag:ident)|+, $doc:literal;
         )*}
         known {$(
             $known_name:literal $(| $known_alias:literal)? =>
-                $known_kind:expr, $known_default:literal, $known_flags:expr, $known_doc:literal;
+                $known_kind:expr, $known_default:literal,
+                $($known_flag:ident)|+, $known_doc:literal;
         )*}
     ) => {
         /// The configuration of a server. Fields have the same names as in Redis, with `_` instead
@@ -154,8 +165,8 @@ macro_rules! directives {
             pub(super) save_was_read: bool,
             /// Whether `loglevel` was set, or a configuration file was read.
             pub(super) loglevel_was_set: bool,
-            /// For each directive in [`BY_VERSION`], whether it was set explicitly.
-            pub(super) decided: [bool; BY_VERSION.len()],
+            /// For each directive in [`VERSIONED_DEFAULTS`], whether it was set explicitly.
+            pub(super) decided: [bool; VERSIONED_DEFAULTS.len()],
             /// The release that determines which directives CONFIG GET and CONFIG SET recognise.
             pub(super) release: Release,
         }
@@ -182,7 +193,7 @@ macro_rules! directives {
                 kind: $kind,
                 default: $default,
                 doc: $doc,
-                flags: $flags,
+                flags: ConfigFlags::empty()$(.union(ConfigFlags::$flag))+,
                 field: Some(FieldAccess {
                     get: |config| config.$field.to_text(),
                     set: |config, text| config.$field = Field::from_text(text),
@@ -194,7 +205,7 @@ macro_rules! directives {
                 kind: $known_kind,
                 default: $known_default,
                 doc: $known_doc,
-                flags: $known_flags,
+                flags: ConfigFlags::empty()$(.union(ConfigFlags::$known_flag))+,
                 field: None,
             },)*
         ];
@@ -488,5 +499,5 @@ directives! {
 }
 
 /// Directives that have a typed field, and whose defaults depend on the version.
-pub(super) const BY_VERSION: [&str; 4] =
+pub(super) const VERSIONED_DEFAULTS: [&str; 4] =
     ["acl-pubsub-default", "repl-backlog-size", "repl-diskless-sync", "replica-lazy-flush"];

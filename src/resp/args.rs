@@ -68,7 +68,9 @@ pub fn split_words(line: &[u8]) -> Result<Vec<Word>, Unbalanced> {
             i += 1;
         }
         let start = i;
-        let Some(_) = at(i) else { return Ok(words) };
+        if at(i).is_none() {
+            return Ok(words);
+        }
         i += line[i..].iter().take_while(|b| !b" \n\r\t\"'".contains(b)).count();
         let mut bytes = line[start..i].to_vec();
         if let Some(quote @ (b'"' | b'\'')) = at(i) {
@@ -124,43 +126,44 @@ pub fn quote_if_needed(word: &str) -> Cow<'_, str> {
 /// redis: util.c stringmatchlen @7.0.15
 pub fn glob_match(pattern: &[u8], text: &[u8], ignore_case: bool) -> bool {
     let fold = |byte: u8| if ignore_case { byte.to_ascii_lowercase() } else { byte };
-    let mut p = 0;
-    let mut t = 0;
+    let mut pattern_at = 0;
+    let mut text_at = 0;
     // Backtracking point for the last `*`: the pattern position after the star, and the end of the
     // text it has matched so far.
     let mut star: Option<(usize, usize)> = None;
-    while t < text.len() {
-        let step = match pattern.get(p) {
+    while text_at < text.len() {
+        let step = match pattern.get(pattern_at) {
             None => None,
             Some(b'*') => {
-                star = Some((p + 1, t));
-                p += 1;
+                star = Some((pattern_at + 1, text_at));
+                pattern_at += 1;
                 continue;
             }
-            Some(b'?') => Some(p + 1),
+            Some(b'?') => Some(pattern_at + 1),
             Some(b'[') => {
-                let (matched, next) = class_match(&pattern[p + 1..], text[t], ignore_case);
-                matched.then_some(p + 1 + next)
+                let (matched, next) =
+                    class_match(&pattern[pattern_at + 1..], text[text_at], ignore_case);
+                matched.then_some(pattern_at + 1 + next)
             }
-            Some(b'\\') if p + 1 < pattern.len() => {
-                (fold(pattern[p + 1]) == fold(text[t])).then_some(p + 2)
+            Some(b'\\') if pattern_at + 1 < pattern.len() => {
+                (fold(pattern[pattern_at + 1]) == fold(text[text_at])).then_some(pattern_at + 2)
             }
-            Some(&byte) => (fold(byte) == fold(text[t])).then_some(p + 1),
+            Some(&byte) => (fold(byte) == fold(text[text_at])).then_some(pattern_at + 1),
         };
         match (step, star) {
             (Some(next), _) => {
-                p = next;
-                t = t + 1;
+                pattern_at = next;
+                text_at += 1;
             }
             (None, Some((resume, taken))) => {
                 star = Some((resume, taken + 1));
-                p = resume;
-                t = taken + 1;
+                pattern_at = resume;
+                text_at = taken + 1;
             }
             (None, None) => return false,
         }
     }
-    pattern[p.min(pattern.len())..].iter().all(|&byte| byte == b'*')
+    pattern[pattern_at.min(pattern.len())..].iter().all(|&byte| byte == b'*')
 }
 
 /// Returns whether the byte is whitespace, like C's `isspace` in the C locale.
@@ -225,8 +228,8 @@ fn class_match(class: &[u8], byte: u8, ignore_case: bool) -> (bool, usize) {
             Some(b']') => break i + 1,
             Some(&low) if class.len() - i >= 3 && class[i + 1] == b'-' => {
                 let high = class[i + 2];
-                let (low, high) = (fold(low.min(high)), fold(low.max(high)));
-                matched |= (low..=high).contains(&fold(byte));
+                let range = fold(low.min(high))..=fold(low.max(high));
+                matched |= range.contains(&fold(byte));
                 i += 3;
             }
             Some(&one) => {

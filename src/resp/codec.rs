@@ -77,8 +77,10 @@ impl RequestReader {
     /// Returns the next complete request, if any. An empty line or array yields an empty list.
     /// Redis ignores such requests, but treats them as keepalives if they come from a replica.
     pub fn next_request(&mut self) -> Result<Option<Vec<Vec<u8>>>, ProtocolError> {
+        if self.failed {
+            return Ok(None);
+        }
         let result = match self.buffer.rest().first() {
-            _ if self.failed => return Ok(None),
             _ if self.words_left > 0 => self.bulks(),
             None => Ok(None),
             Some(b'*') => self.array(),
@@ -231,7 +233,8 @@ impl ReplyReader {
             let Some(line) = self.buffer.count_line("too big line in a reply")? else {
                 return Ok(None);
             };
-            let (Some(&kind), taken) = (line.first(), line.len() + 2) else {
+            let taken = line.len() + 2;
+            let Some(&kind) = line.first() else {
                 return fail("an empty line where a reply begins");
             };
             let body = &line[1..];
@@ -334,7 +337,6 @@ fn find_c(bytes: &[u8], wanted: u8) -> Option<usize> {
 
 /// Parses a 64-bit integer in canonical form, without a plus sign or leading zeros. redis: util.c
 /// string2ll @7.0.15
-#[inline]
 pub fn integer(text: &[u8]) -> Option<i64> {
     let digits = text.strip_prefix(b"-").unwrap_or(text);
     if text != b"0" && !digits.first().is_some_and(|d| (b'1'..=b'9').contains(d)) {
@@ -508,10 +510,14 @@ mod tests {
         #[test]
         fn replies_come_back(values in prop::collection::vec(any_value(), 0..4), piece in 1usize..50) {
             let mut bytes = Vec::new();
-            values.iter().for_each(|value| value.encode(Protocol::Resp3, &mut bytes));
+            for value in &values {
+                value.encode(Protocol::Resp3, &mut bytes);
+            }
             prop_assert_eq!(replies(&bytes, piece), Ok(values.clone()));
             let mut bytes = Vec::new();
-            values.iter().for_each(|value| value.encode(Protocol::Resp2, &mut bytes));
+            for value in &values {
+                value.encode(Protocol::Resp2, &mut bytes);
+            }
             let flat: Vec<Value> = values.into_iter().map(Value::into_resp2).collect();
             prop_assert_eq!(bytes.len(), flat.iter().map(|v| v.encoded_len(Protocol::Resp2)).sum::<usize>());
             prop_assert_eq!(replies(&bytes, piece), Ok(flat));

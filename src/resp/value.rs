@@ -226,25 +226,36 @@ impl Value {
 
     /// redis: redis-cli.c cliFormatReplyTTY @7.0.15
     fn write_tty(&self, out: &mut String, prefix: &str) {
-        let (mark, len, empty) = match self {
-            Value::Error(text) => return out.push_str(&format!("(error) {text}\n")),
-            Value::Status(text) => return out.push_str(&format!("{text}\n")),
-            Value::Int(number) => return out.push_str(&format!("(integer) {number}\n")),
-            Value::Double(text) => return out.push_str(&format!("(double) {text}\n")),
-            Value::Bool(yes) => return out.push_str(if *yes { "(true)\n" } else { "(false)\n" }),
-            Value::Nil | Value::NilArray => return out.push_str("(nil)\n"),
-            Value::Bulk(bytes) => return out.push_str(&format!("{}\n", quote(bytes))),
-            Value::Verbatim { text, .. } => {
-                return out.push_str(&format!("{}\n", String::from_utf8_lossy(text)));
+        let text = match self {
+            Value::Error(text) => format!("(error) {text}"),
+            Value::Status(text) => text.to_string(),
+            Value::Int(number) => format!("(integer) {number}"),
+            Value::Double(text) => format!("(double) {text}"),
+            Value::Bool(yes) => format!("({yes})"),
+            Value::Nil | Value::NilArray => "(nil)".into(),
+            Value::Bulk(bytes) => quote(bytes),
+            Value::Verbatim { text, .. } => String::from_utf8_lossy(text).into_owned(),
+            Value::Array(items) if items.is_empty() => "(empty array)".into(),
+            Value::Push(items) if items.is_empty() => "(empty push)".into(),
+            Value::Set(items) if items.is_empty() => "(empty set)".into(),
+            Value::Map(pairs) if pairs.is_empty() => "(empty hash)".into(),
+            Value::Array(_) | Value::Push(_) | Value::Set(_) | Value::Map(_) => {
+                self.write_tty_items(out, prefix);
+                return;
             }
-            Value::Array(items) => (')', items.len(), "(empty array)\n"),
-            Value::Push(items) => (')', items.len(), "(empty push)\n"),
-            Value::Set(items) => ('~', items.len(), "(empty set)\n"),
-            Value::Map(pairs) => ('#', pairs.len(), "(empty hash)\n"),
         };
-        if len == 0 {
-            return out.push_str(empty);
-        }
+        out.push_str(&text);
+        out.push('\n');
+    }
+
+    /// Writes the numbered items of an array, push, set or map.
+    fn write_tty_items(&self, out: &mut String, prefix: &str) {
+        let items = self.as_array().unwrap_or_default();
+        let (mark, len) = match self {
+            Value::Map(pairs) => ('#', pairs.len()),
+            Value::Set(_) => ('~', items.len()),
+            _ => (')', items.len()),
+        };
         let width = decimal_len(len as u64);
         let inner = format!("{prefix}{}", " ".repeat(width + 2));
         let index = |out: &mut String, i: usize| {
@@ -264,7 +275,7 @@ impl Value {
                 value.write_tty(out, &inner);
             }
         }
-        for (i, item) in self.as_array().unwrap_or_default().iter().enumerate() {
+        for (i, item) in items.iter().enumerate() {
             index(out, i);
             item.write_tty(out, &inner);
         }

@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 use super::{PendingWrites, Ranges};
 use crate::base::Bytes;
-use crate::params::TASKS_REMEMBERED;
+use crate::params::MAX_ARCHIVED_TASKS;
 use crate::redis::request::{Command, request};
 use crate::redis::{Cx, Message, registry::NodeName, server::Server};
 use crate::resp::Value;
@@ -305,7 +305,7 @@ impl Server {
     }
 
     fn trim_task_archive(&mut self) {
-        let most = self.conf.number_of(TASKS_REMEMBERED).max(0) as usize;
+        let most = self.conf.number_of(MAX_ARCHIVED_TASKS).max(0) as usize;
         self.slot_migrations.archive.truncate(most);
     }
 

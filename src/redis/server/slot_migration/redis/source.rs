@@ -2,7 +2,7 @@
 //! destination has nearly caught up.
 
 use super::{ConnId, Cx, Fact, Message, Server, State, Value, ms, request};
-use crate::params::{DRAIN_TIMEOUT, MOST_LAG, PAUSE_TIMEOUT};
+use crate::params::{DRAIN_TIMEOUT, HANDOFF_MAX_LAG, PAUSE_TIMEOUT};
 use crate::redis::server::slot_migration::owner_of;
 
 impl Server {
@@ -52,7 +52,7 @@ impl Server {
     ///
     /// redis: clusterSyncSlotsCommand, ack @8.4
     pub(super) fn handle_task_ack(&mut self, cx: &mut Cx<'_>, conn: ConnId, applied: u64) {
-        let most = self.conf.number_of(MOST_LAG).max(0) as u64;
+        let most = self.conf.number_of(HANDOFF_MAX_LAG).max(0) as u64;
         let Some(task) = self.slot_migrations.task.as_mut().filter(|task| task.main == conn) else {
             return;
         };

@@ -5,7 +5,7 @@ use super::{
     Bytes, Command, ConnId, Cx, Fact, Job, Message, Server, State, Value, connect, owner_of,
     request, syncslots,
 };
-use crate::params::{MANUAL_TIMEOUT, MOST_WRITES_LEFT};
+use crate::params::{MANUAL_TIMEOUT, MAX_FAILOVER_REPL_BYTES};
 use crate::redis::access::master_auth;
 
 /// Minimum time in ms that the target is given to claim the slots. valkey:
@@ -178,7 +178,7 @@ impl Server {
 
     /// Pauses writes once the target has nearly caught up. valkey: slotExportTryDoPause @9.1
     fn try_to_pause(&mut self, cx: &mut Cx<'_>, i: usize) {
-        let most = self.conf.number_of(MOST_WRITES_LEFT);
+        let most = self.conf.number_of(MAX_FAILOVER_REPL_BYTES);
         let timeout =
             self.conf.set_number(MANUAL_TIMEOUT).unwrap_or(cx.rules.cluster.manual_timeout);
         let now = cx.now.ms();
