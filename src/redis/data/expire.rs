@@ -60,17 +60,18 @@ impl Server {
         self.read_key(cx, caller, key, true)
     }
 
-    /// Like [`lookup_read`](Self::lookup_read), but resets the key's idle time only if `uses` is
+    /// Like [`lookup_read`](Self::lookup_read), but resets the key's idle time only if `touch` is
     /// true.
     pub(crate) fn read_key(
         &mut self,
         cx: &Cx<'_>,
         caller: Caller,
         key: &[u8],
-        uses: bool,
+        touch: bool,
     ) -> Option<&Object> {
         let expired = self.expire_if_needed(cx, caller, key, false);
-        let found = if uses { self.db.touch(key) } else { self.db.get(key) }.filter(|_| !expired);
+        let found = if touch { self.db.touch(key) } else { self.db.get(key) };
+        let found = if expired { None } else { found };
         let count = if found.is_some() {
             &mut self.stats.keyspace_hits
         } else {
@@ -86,7 +87,7 @@ impl Server {
     /// redis: lookupKeyReadWithFlags LOOKUP_NOSTATS @7.0.15
     pub(crate) fn peek(&mut self, cx: &Cx<'_>, caller: Caller, key: &[u8]) -> Option<&Object> {
         let expired = self.expire_if_needed(cx, caller, key, false);
-        self.db.get(key).filter(|_| !expired)
+        if expired { None } else { self.db.get(key) }
     }
 
     /// Looks up a key for writing. redis: lookupKeyWrite @7.0.15
@@ -97,7 +98,8 @@ impl Server {
         key: &[u8],
     ) -> Option<&Object> {
         let expired = self.expire_if_needed(cx, caller, key, true);
-        self.db.touch(key).filter(|_| !expired)
+        let found = self.db.touch(key);
+        if expired { None } else { found }
     }
 
     /// Returns when the active expire cycle is next due: 0 (every cron run) if any key has a TTL,

@@ -1,10 +1,15 @@
 //! BITFIELD: integers of any width within a string.
 
 use super::strings::{MAX_LEN, set_string, zero_padded};
-use super::{
-    Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Server, StringEncoding, Value, error,
-    granted, int, integer, refuse, signal_modified, typed,
-};
+use super::{signal_modified, typed};
+use crate::base::Bytes;
+use crate::redis::Cx;
+use crate::redis::data::keyspace::{Object, StringEncoding};
+use crate::redis::request::Command;
+use crate::redis::server::Server;
+use crate::redis::server::command::{Caller, Reply};
+use crate::redis::server::commands::{SYNTAX, error, granted, int, refuse};
+use crate::resp::{Value, integer};
 
 #[derive(Clone, Copy, Debug)]
 struct Field {
@@ -134,12 +139,12 @@ fn parse_ops(mut words: &[Bytes]) -> Result<Vec<(Field, Op)>, Value> {
 /// offset increment ...]
 ///
 /// redis: bitfieldCommand, bitfieldGeneric @7.0.15
-pub fn bitfield(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn bitfield(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let ops = granted!(parse_ops(&args[2..]));
     let key = &args[1];
     let written = ops.iter().filter(|(_, op)| !matches!(op, Op::Get)).map(|(f, _)| f.last_byte());
-    let Some(last) = written.max() else { return read(s, cx, caller, key, &ops) };
-    let old = granted!(typed(s.lookup_write(cx, caller, key), Object::string)).cloned();
+    let Some(last) = written.max() else { return read(server, cx, caller, key, &ops) };
+    let old = granted!(typed(server.lookup_write(cx, caller, key), Object::string)).cloned();
     let mut new = zero_padded(old.as_deref().unwrap_or_default(), last + 1);
     let grew = old.is_none_or(|old| old.len() != new.len());
     let mut changes = 0;
@@ -163,22 +168,28 @@ pub fn bitfield(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
         changes += u64::from(grew || before != after);
         replies.push(Value::Int(if matches!(op, Op::Set(..)) { before } else { after }));
     }
-    set_string(s, key, new.into(), StringEncoding::Raw);
-    signal_modified(s, key, changes);
+    set_string(server, key, new.into(), StringEncoding::Raw);
+    signal_modified(server, key, changes);
     Some(Value::Array(replies))
 }
 
 /// BITFIELD_RO key [GET type offset ...]. redis: bitfieldroCommand @7.0.15
-pub fn bitfield_ro(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn bitfield_ro(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let ops = granted!(parse_ops(&args[2..]));
     if ops.iter().any(|(_, op)| !matches!(op, Op::Get)) {
         return refuse("BITFIELD_RO only supports the GET subcommand");
     }
-    read(s, cx, caller, &args[1], &ops)
+    read(server, cx, caller, &args[1], &ops)
 }
 
-fn read(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, key: &[u8], ops: &[(Field, Op)]) -> Reply {
-    let found = granted!(typed(s.lookup_read(cx, caller, key), Object::string));
+fn read(
+    server: &mut Server,
+    cx: &mut Cx<'_>,
+    caller: Caller,
+    key: &[u8],
+    ops: &[(Field, Op)],
+) -> Reply {
+    let found = granted!(typed(server.lookup_read(cx, caller, key), Object::string));
     let bytes: &[u8] = found.map_or(&[], |value| value);
     Some(Value::Array(ops.iter().map(|(field, _)| Value::Int(field.get(bytes))).collect()))
 }

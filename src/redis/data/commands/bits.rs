@@ -1,10 +1,15 @@
 //! Bitmaps: GETBIT, SETBIT, BITCOUNT, BITPOS and BITOP.
 
 use super::strings::{MAX_LEN, set_string, zero_padded};
-use super::{
-    Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Server, StringEncoding, Value, error,
-    granted, int, integer, refuse, signal_modified, typed,
-};
+use super::{signal_modified, typed};
+use crate::base::Bytes;
+use crate::redis::Cx;
+use crate::redis::data::keyspace::{Object, StringEncoding};
+use crate::redis::request::Command;
+use crate::redis::server::Server;
+use crate::redis::server::command::{Caller, Reply};
+use crate::redis::server::commands::{SYNTAX, error, granted, int, refuse};
+use crate::resp::{Value, integer};
 
 /// Parses a bit offset into a byte index and a shift within that byte. redis:
 /// getBitOffsetFromArgument @7.0.15
@@ -15,28 +20,28 @@ fn bit_offset(word: &[u8]) -> Result<(usize, u8), Value> {
 }
 
 /// GETBIT key offset. redis: getbitCommand @7.0.15
-pub fn getbit(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn getbit(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let (byte, bit) = granted!(bit_offset(&args[2]));
-    let found = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::string));
+    let found = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::string));
     let value = found.and_then(|v| v.get(byte)).map_or(0, |b| b >> bit & 1);
     Some(Value::Int(value.into()))
 }
 
 /// SETBIT key offset value. redis: setbitCommand @7.0.15
-pub fn setbit(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn setbit(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let (byte, bit) = granted!(bit_offset(&args[2]));
     let Some(on @ (0 | 1)) = integer(&args[3]) else {
         return refuse("bit is not an integer or out of range");
     };
     let on = on as u8;
-    let found = granted!(typed(s.lookup_write(cx, caller, &args[1]), Object::string));
+    let found = granted!(typed(server.lookup_write(cx, caller, &args[1]), Object::string));
     let old = found.cloned().unwrap_or(Bytes::EMPTY);
     let mut new = zero_padded(&old, byte + 1);
     let before = new[byte] >> bit & 1;
     let changes = new.len() != old.len() || before != on;
     new[byte] = new[byte] & !(1 << bit) | on << bit;
-    set_string(s, &args[1], new.into(), StringEncoding::Raw);
-    signal_modified(s, &args[1], changes.into());
+    set_string(server, &args[1], new.into(), StringEncoding::Raw);
+    signal_modified(server, &args[1], changes.into());
     Some(Value::Int(before.into()))
 }
 
@@ -60,8 +65,8 @@ fn is_by_bit(unit: Option<&Bytes>) -> Result<bool, Value> {
 }
 
 /// BITCOUNT key [start end [BYTE | BIT]]. redis: bitcountCommand @7.0.15
-pub fn bitcount(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let found = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::string));
+pub fn bitcount(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let found = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::string));
     let Some(value) = found.cloned() else { return Some(Value::Int(0)) };
     let ones = |bytes: &[u8]| bytes.iter().map(|b| i64::from(b.count_ones())).sum::<i64>();
     let (from, to) = match args.len() {
@@ -84,13 +89,13 @@ pub fn bitcount(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
 }
 
 /// BITPOS key bit [start [end [BYTE | BIT]]]. redis: bitposCommand @7.0.15
-pub fn bitpos(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn bitpos(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let on = match granted!(int(&args[2])) {
         0 => false,
         1 => true,
         _ => return refuse("The bit argument must be 1 or 0."),
     };
-    let found = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::string));
+    let found = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::string));
     let Some(value) = found else { return Some(Value::Int(if on { -1 } else { 0 })) };
     if args.len() > 6 {
         return refuse(SYNTAX);
@@ -119,7 +124,7 @@ pub fn bitpos(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -
 }
 
 /// BITOP AND | OR | XOR | NOT destination key [key ...]. redis: bitopCommand @7.0.15
-pub fn bitop(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn bitop(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let operation: fn(u8, u8) -> u8 = match args[1].to_ascii_lowercase().as_slice() {
         b"and" => |a, b| a & b,
         b"or" => |a, b| a | b,
@@ -132,13 +137,13 @@ pub fn bitop(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
     };
     let mut sources = Vec::new();
     for key in &args[3..] {
-        let found = granted!(typed(s.lookup_read(cx, caller, key), Object::string));
+        let found = granted!(typed(server.lookup_read(cx, caller, key), Object::string));
         sources.push(found.cloned().unwrap_or(Bytes::EMPTY));
     }
     let len = sources.iter().map(|source| source.len()).max().unwrap_or(0);
     let mut result = zero_padded(&sources[0], len);
     if args[1].eq_ignore_ascii_case(b"not") {
-        for byte in result.iter_mut() {
+        for byte in &mut result {
             *byte = !*byte;
         }
     }
@@ -149,12 +154,12 @@ pub fn bitop(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
     }
     let key = &args[2];
     if len > 0 {
-        s.lookup_write(cx, caller, key);
-        set_string(s, key, result.into(), StringEncoding::Raw);
-        s.db.persist(key);
-        signal_modified(s, key, 1);
-    } else if s.db.remove(key).is_some() {
-        signal_modified(s, key, 1);
+        server.lookup_write(cx, caller, key);
+        set_string(server, key, result.into(), StringEncoding::Raw);
+        server.db.persist(key);
+        signal_modified(server, key, 1);
+    } else if server.db.remove(key).is_some() {
+        signal_modified(server, key, 1);
     }
     Some(Value::Int(len as i64))
 }

@@ -3,10 +3,15 @@
 
 use super::lists::{is_left, move_element, pop_elements};
 use super::zsets::{double, pop_members};
-use super::{
-    Bytes, Caller, Command, Cx, Kind, Reply, SYNTAX, Score, Server, Value, error, granted,
-    positive, refuse, variants, wrong_type,
-};
+use super::{positive, variants, wrong_type};
+use crate::base::Bytes;
+use crate::redis::Cx;
+use crate::redis::data::keyspace::{Kind, Score};
+use crate::redis::request::Command;
+use crate::redis::server::Server;
+use crate::redis::server::command::{Caller, Reply};
+use crate::redis::server::commands::{SYNTAX, error, granted, refuse};
+use crate::resp::Value;
 
 /// Describes what to pop and where it goes.
 #[derive(Clone, Debug)]
@@ -36,7 +41,7 @@ pub enum Target {
 ///
 /// redis: serveClientBlockedOnList, listPopRangeAndReplyWithKey, genericZpopCommand @7.0.15
 pub fn pop(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     key: &Bytes,
@@ -48,26 +53,26 @@ pub fn pop(
         Target::One => 1,
         Target::Several(count) => *count,
         Target::Move(to, left) => {
-            let item = move_element(s, cx, caller, [key, to], [pop.first, *left])?;
+            let item = move_element(server, cx, caller, [key, to], [pop.first, *left])?;
             let replicated = [word("LMOVE"), key.clone(), to.clone(), end(pop.first), end(*left)];
-            s.rewritten = Some(replicated.into());
+            server.rewritten = Some(replicated.into());
             return Ok(item);
         }
         Target::RPopLPush(to) => {
-            let item = move_element(s, cx, caller, [key, to], [false, true])?;
-            s.rewritten = Some([word("RPOPLPUSH"), key.clone(), to.clone()].into());
+            let item = move_element(server, cx, caller, [key, to], [false, true])?;
+            server.rewritten = Some([word("RPOPLPUSH"), key.clone(), to.clone()].into());
             return Ok(item);
         }
     };
     let one = matches!(pop.target, Target::One);
     let (name, popped, reply): (_, _, Vec<Value>) = if pop.kind == Kind::List {
-        let items = pop_elements(s, cx, caller, key, pop.first, count)?;
+        let items = pop_elements(server, cx, caller, key, pop.first, count)?;
         let popped = items.len();
         let items = items.into_iter().map(Value::bulk);
         let reply = if one { items.collect() } else { vec![Value::Array(items.collect())] };
         (if pop.first { "LPOP" } else { "RPOP" }, popped, reply)
     } else {
-        let members = pop_members(s, cx, caller, key, pop.first, count)?;
+        let members = pop_members(server, cx, caller, key, pop.first, count)?;
         let popped = members.len();
         let pairs =
             members.into_iter().map(|(score, member)| vec![Value::bulk(member), double(score)]);
@@ -79,8 +84,10 @@ pub fn pop(
         (if pop.first { "ZPOPMIN" } else { "ZPOPMAX" }, popped, reply)
     };
     let mut replicated = vec![word(name), key.clone()];
-    replicated.extend((!one).then(|| Bytes::from(popped.to_string())));
-    s.rewritten = Some(replicated.into());
+    if !one {
+        replicated.push(Bytes::from(popped.to_string()));
+    }
+    server.rewritten = Some(replicated.into());
     Ok(Value::Array(std::iter::once(Value::bulk(key)).chain(reply).collect()))
 }
 
@@ -90,7 +97,7 @@ pub fn pop(
 /// redis: blockingPopGenericCommand, blockingGenericZpopCommand, blmoveGenericCommand,
 /// mpopGenericCommand @7.0.15
 fn pop_or_block(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     keys: &[Bytes],
@@ -98,15 +105,15 @@ fn pop_or_block(
     wanted: Pop,
 ) -> Reply {
     for key in keys {
-        match s.lookup_write(cx, caller, key) {
+        match server.lookup_write(cx, caller, key) {
             None => {}
             Some(object) if object.kind() != wanted.kind => return Some(wrong_type()),
-            Some(_) => return Some(granted!(pop(s, cx, caller, key, &wanted))),
+            Some(_) => return Some(granted!(pop(server, cx, caller, key, &wanted))),
         }
     }
     match deadline_ms {
-        Some(deadline_ms) if !s.in_exec => {
-            s.wait_for(caller.conn, keys, deadline_ms, wanted);
+        Some(deadline_ms) if !server.in_exec => {
+            server.wait_for(caller.conn, keys, deadline_ms, wanted);
             None
         }
         _ if matches!(wanted.target, Target::Move(..) | Target::RPopLPush(_)) => Some(Value::Nil),
@@ -128,7 +135,7 @@ fn deadline(cx: &Cx<'_>, seconds: &[u8]) -> Result<u64, Value> {
 
 /// `key [key ...] timeout`
 fn pop_one(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     args: &Command,
@@ -137,7 +144,14 @@ fn pop_one(
 ) -> Reply {
     let (timeout, keys) = args[1..].split_last().expect("its arity");
     let deadline_ms = granted!(deadline(cx, timeout));
-    pop_or_block(s, cx, caller, keys, Some(deadline_ms), Pop { kind, first, target: Target::One })
+    pop_or_block(
+        server,
+        cx,
+        caller,
+        keys,
+        Some(deadline_ms),
+        Pop { kind, first, target: Target::One },
+    )
 }
 
 variants! {
@@ -148,19 +162,19 @@ variants! {
 }
 
 /// BLMOVE source destination (LEFT | RIGHT) (LEFT | RIGHT) timeout
-pub fn blmove(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn blmove(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let first = granted!(is_left(&args[3]));
     let left = granted!(is_left(&args[4]));
     let deadline_ms = granted!(deadline(cx, &args[5]));
     let wanted = Pop { kind: Kind::List, first, target: Target::Move(args[2].clone(), left) };
-    pop_or_block(s, cx, caller, &args[1..2], Some(deadline_ms), wanted)
+    pop_or_block(server, cx, caller, &args[1..2], Some(deadline_ms), wanted)
 }
 
 /// BRPOPLPUSH source destination timeout
-pub fn brpoplpush(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn brpoplpush(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let deadline_ms = granted!(deadline(cx, &args[3]));
     let wanted = Pop { kind: Kind::List, first: false, target: Target::RPopLPush(args[2].clone()) };
-    pop_or_block(s, cx, caller, &args[1..2], Some(deadline_ms), wanted)
+    pop_or_block(server, cx, caller, &args[1..2], Some(deadline_ms), wanted)
 }
 
 /// `numkeys key [key ...] LEFT | RIGHT [COUNT count]`, with MIN | MAX for sorted sets. The blocking
@@ -168,7 +182,7 @@ pub fn brpoplpush(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
 ///
 /// redis: lmpopGenericCommand, zmpopGenericCommand @7.0.15
 fn mpop(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     args: &Command,
@@ -196,9 +210,9 @@ fn mpop(
     if options.len() > 2 {
         return refuse(SYNTAX);
     }
-    let deadline_ms = granted!(blocks.then(|| deadline(cx, &args[1])).transpose());
+    let deadline_ms = if blocks { Some(granted!(deadline(cx, &args[1]))) } else { None };
     pop_or_block(
-        s,
+        server,
         cx,
         caller,
         keys,

@@ -1,11 +1,14 @@
 //! Commands on databases: SELECT, COPY, MOVE, SWAPDB, FLUSHDB and FLUSHALL.
 
-use super::super::keyspace::Keyspace;
 use super::keys::add_key;
-use super::{
-    Caller, Command, Cx, Object, Reply, SYNTAX, Server, Value, error, granted, int, refuse,
-};
 use crate::params::CLUSTER_DATABASES;
+use crate::redis::Cx;
+use crate::redis::data::keyspace::{Keyspace, Object};
+use crate::redis::request::Command;
+use crate::redis::server::Server;
+use crate::redis::server::command::{Caller, Reply};
+use crate::redis::server::commands::{SYNTAX, error, granted, int, refuse};
+use crate::resp::Value;
 
 const SAME: &str = "source and destination objects are the same";
 
@@ -35,28 +38,28 @@ impl Server {
     }
 }
 
-fn has_one_database(s: &Server, cx: &Cx<'_>) -> bool {
-    s.cluster_enabled && !cx.rules.texts.cluster_databases
+fn has_one_database(server: &Server, cx: &Cx<'_>) -> bool {
+    server.cluster_enabled && !cx.rules.texts.cluster_databases
 }
 
 /// SELECT index. redis: selectCommand @7.0.15
-pub fn select(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn select(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let number = granted!(number(&args[1]));
-    if has_one_database(s, cx) && number != 0 {
+    if has_one_database(server, cx) && number != 0 {
         return refuse("SELECT is not allowed in cluster mode");
     }
-    let db = granted!(s.check_database(number));
-    if let Some(client) = s.client_mut(caller.conn) {
+    let db = granted!(server.check_database(number));
+    if let Some(client) = server.client_mut(caller.conn) {
         client.db = db;
     }
-    s.db.select(db);
+    server.db.select(db);
     Some(Value::ok())
 }
 
 /// Copies a value and its expiry to a key in database `db`. Returns false if the source is missing,
 /// or if the target exists and `replace` is false.
 fn copy_to(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     (key, found): (&[u8], Option<Object>),
@@ -64,93 +67,93 @@ fn copy_to(
     replace: bool,
 ) -> bool {
     let Some(object) = found else { return false };
-    let here = s.db.number();
-    let encoding = s.db.string_encoding(key);
-    let expiry = s.db.expire_at(key);
-    s.db.select(db);
-    let free = s.lookup_write(cx, caller, name).is_none();
+    let here = server.db.number();
+    let encoding = server.db.string_encoding(key);
+    let expiry = server.db.expire_at(key);
+    server.db.select(db);
+    let free = server.lookup_write(cx, caller, name).is_none();
     if free || replace {
-        s.db.remove(name);
-        add_key(s, name, object, encoding, expiry);
-        s.dirty += 1;
+        server.db.remove(name);
+        add_key(server, name, object, encoding, expiry);
+        server.dirty += 1;
     }
-    s.db.select(here);
+    server.db.select(here);
     free || replace
 }
 
 /// COPY source destination \[DB destination-db\] \[REPLACE\]. redis: copyCommand @7.0.15
-pub fn copy(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn copy(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let from = &args[1];
     let to = &args[2];
     let mut replace = false;
-    let mut db = s.db.number();
+    let mut db = server.db.number();
     let mut rest = &args[3..];
     while let Some(option) = rest.split_off_first() {
         match (option.to_ascii_lowercase().as_slice(), rest) {
             (b"replace", _) => replace = true,
             (b"db", [word, more @ ..]) => {
-                db = granted!(s.database(word));
+                db = granted!(server.database(word));
                 rest = more;
             }
             _ => return refuse(SYNTAX),
         }
     }
-    if db != 0 && has_one_database(s, cx) {
+    if db != 0 && has_one_database(server, cx) {
         return refuse("Copying to another database is not allowed in cluster mode");
     }
-    if db == s.db.number() && from == to {
+    if db == server.db.number() && from == to {
         return refuse(SAME);
     }
-    let found = s.lookup_read(cx, caller, from).cloned();
-    Some(Value::Int(copy_to(s, cx, caller, (from, found), (db, to), replace).into()))
+    let found = server.lookup_read(cx, caller, from).cloned();
+    Some(Value::Int(copy_to(server, cx, caller, (from, found), (db, to), replace).into()))
 }
 
 /// MOVE key db. redis: moveCommand @7.0.15
-pub fn move_key(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    if has_one_database(s, cx) {
+pub fn move_key(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    if has_one_database(server, cx) {
         return refuse("MOVE is not allowed in cluster mode");
     }
     let key = &args[1];
-    let db = granted!(s.database(&args[2]));
-    if db == s.db.number() {
+    let db = granted!(server.database(&args[2]));
+    if db == server.db.number() {
         return refuse(SAME);
     }
-    let found = s.lookup_write(cx, caller, key).cloned();
-    let moved = copy_to(s, cx, caller, (key, found), (db, key), false);
+    let found = server.lookup_write(cx, caller, key).cloned();
+    let moved = copy_to(server, cx, caller, (key, found), (db, key), false);
     if moved {
-        s.db.remove(key);
-        s.touched(key);
+        server.db.remove(key);
+        server.touched(key);
     }
     Some(Value::Int(moved.into()))
 }
 
 /// SWAPDB index index. redis: swapdbCommand, dbSwapDatabases @7.0.15
-pub fn swapdb(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    if s.cluster_enabled {
+pub fn swapdb(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+    if server.cluster_enabled {
         return refuse("SWAPDB is not allowed in cluster mode");
     }
     let first = granted!(number(&args[1]).map_err(|_| error("invalid first DB index")));
     let second = granted!(number(&args[2]).map_err(|_| error("invalid second DB index")));
-    let first = granted!(s.check_database(first));
-    let second = granted!(s.check_database(second));
-    let here = s.db.number();
+    let first = granted!(server.check_database(first));
+    let second = granted!(server.check_database(second));
+    let here = server.db.number();
     if first != second {
         for (number, other) in [(first, second), (second, first)] {
-            let incoming = s.db.database(other).map(Keyspace::snapshot);
-            s.db.select(number);
-            s.all_touched(incoming.as_ref(), cx.now.ms());
+            let incoming = server.db.database(other).map(Keyspace::snapshot);
+            server.db.select(number);
+            server.all_touched(incoming.as_ref(), cx.now.ms());
         }
-        s.db.swap(first);
+        server.db.swap(first);
         // Clients may be blocked on keys that the swap has brought into their database.
         for number in [first, second] {
-            s.db.select(number);
-            for key in s.sessions.key_waits.keys_of(number).iter() {
-                s.signal(key);
+            server.db.select(number);
+            for key in server.sessions.key_waits.keys_of(number) {
+                server.signal(&key);
             }
         }
     }
-    s.db.select(here);
-    s.dirty += 1;
+    server.db.select(here);
+    server.dirty += 1;
     Some(Value::ok())
 }
 
@@ -166,26 +169,26 @@ fn check_flush_options(args: &Command) -> Result<(), Value> {
 }
 
 /// FLUSHDB \[ASYNC | SYNC\]. redis: flushdbCommand @7.0.15
-pub fn flushdb(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+pub fn flushdb(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     granted!(check_flush_options(args));
-    s.flushed(cx.now.ms());
-    s.dirty += s.db.len();
-    s.db.clear();
-    s.cancel_slot_migrations(cx, &args[0]);
-    s.force_propagation = true;
+    server.flushed(cx.now.ms());
+    server.dirty += server.db.len();
+    server.db.clear();
+    server.cancel_slot_migrations(cx, &args[0]);
+    server.force_propagation = true;
     Some(Value::ok())
 }
 
 /// FLUSHALL \[ASYNC | SYNC\]. redis: flushallCommand, flushAllDataAndResetRDB @7.0.15
-pub fn flushall(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+pub fn flushall(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     granted!(check_flush_options(args));
-    s.all_replaced(None, cx.now.ms());
-    s.dirty += s.db.total().0;
-    s.db.clear_all();
-    s.cancel_slot_migrations(cx, &args[0]);
-    s.force_propagation = true;
-    if !s.conf.save.is_empty() {
-        s.save(cx);
+    server.all_replaced(None, cx.now.ms());
+    server.dirty += server.db.total().0;
+    server.db.clear_all();
+    server.cancel_slot_migrations(cx, &args[0]);
+    server.force_propagation = true;
+    if !server.conf.save.is_empty() {
+        server.save(cx);
     }
     Some(Value::ok())
 }

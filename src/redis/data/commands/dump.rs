@@ -1,21 +1,27 @@
 //! DUMP, RESTORE and RESTORE-ASKING.
 
-use super::super::keyspace::rdb;
-use super::{
-    Bytes, Caller, Command, Cx, Reply, SYNTAX, Server, Value, granted, int, refuse, signal_modified,
-};
+use super::signal_modified;
+use crate::base::Bytes;
+use crate::redis::Cx;
+use crate::redis::data::keyspace::rdb;
+use crate::redis::request::Command;
+use crate::redis::server::Server;
+use crate::redis::server::command::{Caller, Reply};
+use crate::redis::server::commands::{SYNTAX, granted, int, refuse};
+use crate::resp::Value;
 
 /// redis: dumpCommand @7.0.15
-pub fn dump(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn dump(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     Some(
-        s.lookup_read(cx, caller, &args[1])
+        server
+            .lookup_read(cx, caller, &args[1])
             .map_or(Value::Nil, |object| Value::Bulk(rdb::dump(object))),
     )
 }
 
 /// RESTORE key ttl payload \[REPLACE\] \[ABSTTL\] \[IDLETIME seconds\] \[FREQ frequency\]. redis:
 /// restoreCommand @7.0.15
-pub fn restore(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn restore(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let mut replace = false;
     let mut absolute = false;
     let mut idle = None;
@@ -43,7 +49,7 @@ pub fn restore(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
         }
     }
     let key = &args[1];
-    if !replace && s.lookup_write(cx, caller, key).is_some() {
+    if !replace && server.lookup_write(cx, caller, key).is_some() {
         return Some(Value::error("BUSYKEY Target key name already exists."));
     }
     let Ok(ttl) = u64::try_from(granted!(int(&args[2]))) else {
@@ -55,14 +61,14 @@ pub fn restore(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
     let Some(object) = rdb::restore(body) else { return refuse("Bad data format") };
     cx.busy(cx.machine.restore(body.len() as u64));
     let now = cx.now.ms();
-    let db = &mut s.db;
+    let db = &mut server.db;
     let deleted = replace && db.remove(key).is_some();
     let at = if ttl != 0 && !absolute { ttl.saturating_add(now) } else { ttl };
     // redis: checkAlreadyExpired: a replica keeps the key until its master deletes it.
-    if at != 0 && at <= now && !caller.master && !s.repl.is_replica() {
+    if at != 0 && at <= now && !caller.master && !server.repl.is_replica() {
         if deleted {
-            s.rewritten = Some([Bytes::from(b"DEL"), key.clone()].into());
-            signal_modified(s, key, 1);
+            server.rewritten = Some([Bytes::from(b"DEL"), key.clone()].into());
+            signal_modified(server, key, 1);
         }
         return Some(Value::ok());
     }
@@ -74,9 +80,9 @@ pub fn restore(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
             let mut words = args.to_vec();
             words[2] = Bytes::from(at.to_string());
             words.push(Bytes::from(b"ABSTTL"));
-            s.rewritten = Some(words.into());
+            server.rewritten = Some(words.into());
         }
     }
-    signal_modified(s, key, 1);
+    signal_modified(server, key, 1);
     Some(Value::ok())
 }

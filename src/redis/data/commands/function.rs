@@ -1,9 +1,14 @@
 //! The FUNCTION subcommands that redis-cli uses to copy the cluster's functions to a node it is
 //! adding. The simulator does not support functions, so the copy is always empty.
 
-use super::super::keyspace::rdb::{seal, verify};
-use super::{Bytes, Caller, Command, Cx, Reply, Server, Spec, Value, help_sub, refuse, shown, sub};
-use crate::redis::server::{command::prop, commands::too_many_words};
+use crate::base::Bytes;
+use crate::redis::Cx;
+use crate::redis::data::keyspace::rdb::{seal, verify};
+use crate::redis::request::Command;
+use crate::redis::server::Server;
+use crate::redis::server::command::{Caller, Reply, Spec, prop, sub};
+use crate::redis::server::commands::{help_sub, refuse, shown, too_many_words};
+use crate::resp::Value;
 
 /// The subcommands of FUNCTION. DELETE, KILL, LOAD and STATS are not supported.
 #[rustfmt::skip]
@@ -30,7 +35,7 @@ fn dump(_: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
 }
 
 /// redis: functionFlushCommand @7.0.15
-fn flush(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+fn flush(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     if args.len() > 3 {
         return too_many_words(args);
     }
@@ -38,7 +43,7 @@ fn flush(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     if word.is_some_and(|w| w != b"async" && w != b"sync") {
         return refuse("FUNCTION FLUSH only supports SYNC|ASYNC option");
     }
-    s.dirty += 1;
+    server.dirty += 1;
     Some(Value::ok())
 }
 
@@ -65,7 +70,7 @@ fn list(_: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
 
 /// redis: functionRestoreCommand @7.0.15
 /// deviates: a payload with libraries is refused.
-fn restore(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+fn restore(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let is_policy =
         |w: &Bytes| matches!(&*w.to_ascii_lowercase(), b"append" | b"replace" | b"flush");
     if args.len() > 4 {
@@ -81,6 +86,6 @@ fn restore(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
         Some(_) => return refuse("failed loading functions"),
         None => return refuse("DUMP payload version or checksum are wrong"),
     }
-    s.dirty += 1;
+    server.dirty += 1;
     Some(Value::ok())
 }

@@ -1,49 +1,55 @@
 //! Hash commands.
 
-use super::super::keyspace::{Hash, LongDouble};
 use super::strings::{float_sum, long_double};
 use super::{
-    Bytes, Caller, Command, Cx, Kind, Object, Reply, Server, Value, View, change, error, granted,
-    int, integer, parse_random_options, reads, refuse, remove_elements, shown, signal_modified,
-    typed, wrong_arity,
+    CollectionType, change, parse_random_options, reads, remove_elements, signal_modified, typed,
 };
+use crate::base::Bytes;
+use crate::redis::Cx;
+use crate::redis::data::keyspace::{Hash, Kind, LongDouble, Object};
+use crate::redis::request::Command;
+use crate::redis::server::Server;
+use crate::redis::server::command::{Caller, Reply};
+use crate::redis::server::commands::{error, granted, int, refuse, shown, wrong_arity};
+use crate::resp::{Value, integer};
 
-const HASH: View<Hash> = (Kind::Hash, Object::hash_mut);
+const HASH: CollectionType<Hash> = (Kind::Hash, Object::hash_mut);
 
 fn bulk(value: Option<&Bytes>) -> Value {
     value.map_or(Value::Nil, |v| Value::bulk(&**v))
 }
 
 /// HSET and HMSET key field value [field value...]. redis: hsetCommand @7.0.15
-pub fn hset(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn hset(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     if !args.len().is_multiple_of(2) {
         return wrong_arity(&shown(&args[0]));
     }
     let pairs = &args[2..];
-    let created = granted!(change(s, cx, caller, &args[1], HASH, |hash| {
+    let created = granted!(change(server, cx, caller, &args[1], HASH, |hash| {
         hash.convert_for(pairs.iter().map(|w| &w[..]));
-        let set = |pair: &&[Bytes]| hash.set(Bytes::from(&pair[0][..]), Bytes::from(&pair[1][..]));
-        pairs.chunks_exact(2).filter(set).count()
+        let mut created = 0;
+        for pair in pairs.chunks_exact(2) {
+            if hash.set(Bytes::from(&pair[0][..]), Bytes::from(&pair[1][..])) {
+                created += 1;
+            }
+        }
+        created
     }));
-    signal_modified(s, &args[1], (pairs.len() / 2) as u64);
-    Some(if args[0].eq_ignore_ascii_case(b"hmset") {
-        Value::ok()
-    } else {
-        Value::Int(created as i64)
-    })
+    signal_modified(server, &args[1], (pairs.len() / 2) as u64);
+    Some(if args[0].eq_ignore_ascii_case(b"hmset") { Value::ok() } else { Value::Int(created) })
 }
 
-pub fn hsetnx(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let created = granted!(change(s, cx, caller, &args[1], HASH, |hash| {
+pub fn hsetnx(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let created = granted!(change(server, cx, caller, &args[1], HASH, |hash| {
         hash.get(&args[2]).is_none()
             && hash.set(Bytes::from(&args[2][..]), Bytes::from(&args[3][..]))
     }));
-    signal_modified(s, &args[1], u64::from(created));
+    signal_modified(server, &args[1], u64::from(created));
     Some(Value::Int(i64::from(created)))
 }
 
-pub fn hdel(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    remove_elements(s, cx, caller, &args[1], HASH, |hash| {
+pub fn hdel(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    remove_elements(server, cx, caller, &args[1], HASH, |hash| {
         args[2..].iter().filter(|field| hash.remove(field)).count()
     })
 }
@@ -63,17 +69,17 @@ reads! { Object::hash;
 /// redis: genericHgetallCommand @7.0.15
 /// deviates: fields of a large hash are ordered by a fixed hash function; Redis seeds its hash
 /// function randomly.
-pub fn hgetall(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let hash = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::hash));
+pub fn hgetall(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let hash = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::hash));
     let pairs =
         hash.into_iter().flat_map(Hash::iter).map(|(k, v)| (Value::bulk(&**k), Value::bulk(&**v)));
     Some(Value::Map(pairs.collect()))
 }
 
 /// HINCRBY key field increment. redis: hincrbyCommand @7.0.15
-pub fn hincrby(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn hincrby(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let by = granted!(int(&args[3]));
-    let sum = granted!(change(s, cx, caller, &args[1], HASH, |hash| {
+    let sum = granted!(change(server, cx, caller, &args[1], HASH, |hash| {
         let old = hash
             .get(&args[2])
             .map_or(Some(0), |v| integer(v))
@@ -83,25 +89,26 @@ pub fn hincrby(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
         Ok(new)
     }));
     let sum = granted!(sum.map_err(error));
-    signal_modified(s, &args[1], 1);
+    signal_modified(server, &args[1], 1);
     Some(Value::Int(sum))
 }
 
 /// HINCRBYFLOAT key field increment. redis: hincrbyfloatCommand @7.0.15
-pub fn hincrbyfloat(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn hincrbyfloat(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let by = granted!(long_double(&args[3]));
     if !by.is_finite() {
         return refuse("value is NaN or Infinity");
     }
-    let sum = granted!(change(s, cx, caller, &args[1], HASH, |hash| {
+    let sum = granted!(change(server, cx, caller, &args[1], HASH, |hash| {
         let old = hash.get(&args[2]).map_or(Some(LongDouble::ZERO), |v| LongDouble::parse(v));
         let new = float_sum(old.ok_or("hash value is not a float")?, by)?;
         hash.set(Bytes::from(&args[2][..]), Bytes::from(new.as_bytes()));
         Ok(new.into_bytes())
     }));
     let sum = granted!(sum.map_err(error));
-    signal_modified(s, &args[1], 1);
-    s.rewritten = Some([b"HSET".into(), args[1].clone(), args[2].clone(), sum[..].into()].into());
+    signal_modified(server, &args[1], 1);
+    server.rewritten =
+        Some([b"HSET".into(), args[1].clone(), args[2].clone(), sum[..].into()].into());
     Some(Value::Bulk(sum))
 }
 
@@ -109,24 +116,25 @@ pub fn hincrbyfloat(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comm
 ///
 /// redis: hrandfieldCommand, hrandfieldWithCountCommand @7.0.15
 /// deviates: with a positive count, fields are returned in the hash's iteration order.
-pub fn hrandfield(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn hrandfield(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let (count, with_values) = granted!(parse_random_options(&args[2..], b"withvalues"));
-    let hash = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::hash));
+    let hash = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::hash));
     let fields: Vec<(Bytes, Bytes)> =
         hash.into_iter().flat_map(Hash::iter).map(|(k, v)| (k.clone(), v.clone())).collect();
     let Some(count) = count else {
-        let chosen = s.random_indexes(fields.len(), -1);
+        let chosen = server.random_indexes(fields.len(), -1);
         return Some(chosen.first().map_or(Value::Nil, |&i| Value::bulk(&*fields[i].0)));
     };
-    let nested = s.speaks_resp3(caller);
+    let nested = server.speaks_resp3(caller);
     let mut items = Vec::new();
-    for i in s.random_indexes(fields.len(), count) {
+    for i in server.random_indexes(fields.len(), count) {
         let (field, value) = &fields[i];
-        let pair = [Value::bulk(&**field), Value::bulk(&**value)];
+        let field = Value::bulk(&**field);
+        let value = Value::bulk(&**value);
         match (with_values, nested) {
-            (false, _) => items.extend(pair.into_iter().take(1)),
-            (true, false) => items.extend(pair),
-            (true, true) => items.push(Value::Array(pair.into())),
+            (false, _) => items.push(field),
+            (true, false) => items.extend([field, value]),
+            (true, true) => items.push(Value::Array(vec![field, value])),
         }
     }
     Some(Value::Array(items))

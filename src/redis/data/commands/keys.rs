@@ -1,13 +1,17 @@
 //! Commands on keys of any type: deletion, expiry, renaming, and listing.
 
-use super::strings::{EX, EXAT, PX, PXAT, Unit, bad_expiry};
-use super::{
-    Bytes, Caller, Command, Cx, Object, Reply, Server, Spec, StringEncoding, Value, granted,
-    help_sub, int, refuse, shown, signal_modified, sub, variants,
-};
+use super::strings::{EX, EXAT, ExpiryUnit, PX, PXAT, bad_expiry};
+use super::{signal_modified, variants};
+use crate::base::Bytes;
+use crate::redis::Cx;
+use crate::redis::data::keyspace::{Object, StringEncoding};
+use crate::redis::request::Command;
+use crate::redis::server::Server;
 use crate::redis::server::command::keys::key;
 use crate::redis::server::command::prop::*;
-use crate::resp::glob_match;
+use crate::redis::server::command::{Caller, Reply, Spec, sub};
+use crate::redis::server::commands::{granted, help_sub, int, refuse, shown};
+use crate::resp::{Value, glob_match};
 
 /// The subcommands, in the order of OBJECT HELP. redis: objectCommand @7.0.15
 #[rustfmt::skip]
@@ -15,11 +19,15 @@ pub const OBJECT: &[Spec] = &[
     sub("encoding", 3, READONLY, encoding, "ENCODING <key>",
         "Return the kind of internal representation used in order to store the value\nassociated with a <key>.",
         "generic 2.2.3 O(1) ~output | key").keys(&[key(2, "r")]),
-    sub("freq", 3, READONLY, |s, cx, caller, args| last_use(s, cx, caller, args, true), "FREQ <key>",
+    sub("freq", 3, READONLY,
+        |server, cx, caller, args| last_use(server, cx, caller, args, true),
+        "FREQ <key>",
         "Return the access frequency index of the <key>. The returned integer is\n\
          proportional to the logarithm of the recent access frequency of the key.",
         "generic 4.0.0 O(1) ~output | key").keys(&[key(2, "r")]),
-    sub("idletime", 3, READONLY, |s, cx, caller, args| last_use(s, cx, caller, args, false), "IDLETIME <key>",
+    sub("idletime", 3, READONLY,
+        |server, cx, caller, args| last_use(server, cx, caller, args, false),
+        "IDLETIME <key>",
         "Return the idle time of the <key>, that is the approximated number of\n\
          seconds elapsed since the last access to the key.",
         "generic 2.2.3 O(1) ~output | key").keys(&[key(2, "r")]),
@@ -30,17 +38,17 @@ pub const OBJECT: &[Spec] = &[
 ];
 
 /// OBJECT ENCODING key. redis: objectCommand @7.0.15
-pub fn encoding(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let Some(object) = s.peek(cx, caller, &args[2]).cloned() else { return Some(Value::Nil) };
-    Some(Value::bulk(object.encoding(s.db.string_encoding(&args[2]))))
+pub fn encoding(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let Some(object) = server.peek(cx, caller, &args[2]).cloned() else { return Some(Value::Nil) };
+    Some(Value::bulk(object.encoding(server.db.string_encoding(&args[2]))))
 }
 
 /// OBJECT REFCOUNT key
 ///
 /// redis: objectCommand @7.0.15
 /// deviates: small numbers are not shared.
-pub fn refcount(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    Some(s.peek(cx, caller, &args[2]).map_or(Value::Nil, |_| Value::Int(1)))
+pub fn refcount(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    Some(server.peek(cx, caller, &args[2]).map_or(Value::Nil, |_| Value::Int(1)))
 }
 
 /// OBJECT FREQ key, OBJECT IDLETIME key
@@ -49,18 +57,18 @@ pub fn refcount(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
 /// deviates: frequencies are not counted, so FREQ always fails. Loading a simulated dump does not
 /// reset idle times.
 fn last_use(
-    s: &mut Server,
+    server: &mut Server,
     cx: &mut Cx<'_>,
     caller: Caller,
     args: &Command,
     frequency: bool,
 ) -> Reply {
-    if s.peek(cx, caller, &args[2]).is_none() {
+    if server.peek(cx, caller, &args[2]).is_none() {
         return Some(Value::Nil);
     }
-    let by_frequency = s.conf.maxmemory_policy.as_str().ends_with("lfu");
+    let by_frequency = server.conf.maxmemory_policy.as_str().ends_with("lfu");
     match (frequency, by_frequency) {
-        (false, false) => return Some(Value::Int(idle_time(s, cx, &args[2]) as i64)),
+        (false, false) => return Some(Value::Int(idle_time(server, cx, &args[2]) as i64)),
         (true, true) => return refuse("the simulator does not count how often keys are used"),
         _ => {}
     }
@@ -72,34 +80,34 @@ fn last_use(
 }
 
 /// Returns the number of seconds since the key was last accessed.
-pub(crate) fn idle_time(s: &Server, cx: &Cx<'_>, key: &[u8]) -> u64 {
-    let used = s.db.last_use(key);
-    cx.now.unix().saturating_sub(if used == 0 { s.started_unix } else { used })
+pub(crate) fn idle_time(server: &Server, cx: &Cx<'_>, key: &[u8]) -> u64 {
+    cx.now.unix().saturating_sub(server.db.last_use(key).unwrap_or(server.started_unix))
 }
 
 /// DEL and UNLINK key... redis: delGenericCommand @7.0.15
-pub fn del(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let mut gone = 0;
+pub fn del(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let mut deleted = 0;
     for key in &args[1..] {
-        s.peek(cx, caller, key);
-        let removed = s.db.remove(key).is_some();
-        signal_modified(s, key, removed.into());
-        gone += i64::from(removed);
+        server.peek(cx, caller, key);
+        let removed = server.db.remove(key).is_some();
+        signal_modified(server, key, removed.into());
+        deleted += i64::from(removed);
     }
-    Some(Value::Int(gone))
+    Some(Value::Int(deleted))
 }
 
 /// EXISTS and TOUCH.
-pub fn exists(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let uses = args[0].eq_ignore_ascii_case(b"touch");
-    let count = args[1..].iter().filter(|key| s.read_key(cx, caller, key, uses).is_some()).count();
+pub fn exists(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let touch = args[0].eq_ignore_ascii_case(b"touch");
+    let count =
+        args[1..].iter().filter(|key| server.read_key(cx, caller, key, touch).is_some()).count();
     Some(Value::Int(count as i64))
 }
 
 /// TYPE key
-pub fn kind(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn kind(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     Some(Value::status(
-        s.read_key(cx, caller, &args[1], false).map_or("none", |object| object.kind().name()),
+        server.read_key(cx, caller, &args[1], false).map_or("none", |object| object.kind().name()),
     ))
 }
 
@@ -107,11 +115,11 @@ pub fn kind(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
 
 /// redis: expireGenericCommand, parseExtendedExpireArgumentsOrReply @7.0.15
 fn expire_generic(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     args: &Command,
-    unit: Unit,
+    unit: ExpiryUnit,
 ) -> Reply {
     let mut nx = false;
     let mut xx = false;
@@ -135,10 +143,10 @@ fn expire_generic(
     }
     let Some(at) = unit.unix_ms(cx, granted!(int(&args[2]))) else { return Some(bad_expiry(args)) };
     let key = &args[1];
-    if s.lookup_write(cx, caller, key).is_none() {
+    if server.lookup_write(cx, caller, key).is_none() {
         return Some(Value::Int(0));
     }
-    let current = s.db.expire_at(key).map(|at| at as i64);
+    let current = server.db.expire_at(key).map(|at| at as i64);
     let refused = match current {
         None => xx || gt,
         Some(current) => nx || (gt && at <= current) || (lt && at >= current),
@@ -146,19 +154,19 @@ fn expire_generic(
     if refused {
         return Some(Value::Int(0));
     }
-    if at <= cx.now.ms() as i64 && !s.repl.is_replica() {
-        s.db.remove(key);
-        s.rewritten = Some([Bytes::from(b"DEL"), key.clone()].into());
+    if at <= cx.now.ms() as i64 && !server.repl.is_replica() {
+        server.db.remove(key);
+        server.rewritten = Some([Bytes::from(b"DEL"), key.clone()].into());
     } else {
-        s.db.set_expire(key, at.max(0) as u64);
+        server.db.set_expire(key, at.max(0) as u64);
         let mut words = args.to_vec();
         words[2] = Bytes::from(at.to_string());
         if unit != PXAT {
             words[0] = Bytes::from(b"PEXPIREAT");
         }
-        s.rewritten = Some(words.into());
+        server.rewritten = Some(words.into());
     }
-    signal_modified(s, key, 1);
+    signal_modified(server, key, 1);
     Some(Value::Int(1))
 }
 
@@ -177,15 +185,16 @@ type Format = fn(u64, u64) -> u64;
 ///
 /// redis: ttlGenericCommand @7.0.15
 fn ttl_generic(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     args: &Command,
     format: Format,
 ) -> Reply {
-    let exists = s.read_key(cx, caller, &args[1], false).is_some();
-    Some(Value::Int(match s.db.expire_at(&args[1]) {
-        _ if !exists => -2,
+    if server.read_key(cx, caller, &args[1], false).is_none() {
+        return Some(Value::Int(-2));
+    }
+    Some(Value::Int(match server.db.expire_at(&args[1]) {
         None => -1,
         Some(at) => format(at, cx.now.ms()) as i64,
     }))
@@ -202,9 +211,9 @@ variants! {
     pexpiretime = ttl_generic(|at, _| at);
 }
 
-pub fn persist(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let done = s.lookup_write(cx, caller, &args[1]).is_some() && s.db.persist(&args[1]);
-    signal_modified(s, &args[1], u64::from(done));
+pub fn persist(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let done = server.lookup_write(cx, caller, &args[1]).is_some() && server.db.persist(&args[1]);
+    signal_modified(server, &args[1], u64::from(done));
     Some(Value::Int(i64::from(done)))
 }
 
@@ -215,29 +224,29 @@ pub fn persist(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
 /// redis: keysCommand @7.0.15
 /// deviates: keys are ordered by slot, then by a fixed hash; Redis seeds its hash function
 /// randomly.
-pub fn keys(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+pub fn keys(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let now = cx.now.ms();
     let matches = |key: &&Bytes| {
-        glob_match(&args[1], key, false) && !s.has_expired(key, now) && !s.db.hides(key)
+        glob_match(&args[1], key, false) && !server.has_expired(key, now) && !server.db.hides(key)
     };
-    Some(Value::bulks(s.db.iter().map(|(key, _)| key).filter(matches)))
+    Some(Value::bulks(server.db.iter().map(|(key, _)| key).filter(matches)))
 }
 
 /// redis: randomkeyCommand, dbRandomKey @7.0.15
 /// deviates: every key is equally likely; Redis picks a random bucket first.
-pub fn randomkey(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
+pub fn randomkey(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
     // A replica cannot delete expired keys and may have no live ones, so after 100 tries it returns
     // an expired key.
     for tries in 0.. {
-        if s.visible_keys(&s.db).0 == 0 {
+        if server.visible_keys(&server.db).0 == 0 {
             break;
         }
-        let n = s.random.below64(s.db.len());
-        let Some(key) = s.db.nth_key(n).cloned() else { break };
-        if s.db.hides(&key) {
+        let n = server.random.below64(server.db.len());
+        let Some(key) = server.db.nth_key(n).cloned() else { break };
+        if server.db.hides(&key) {
             continue;
         }
-        if s.peek(cx, caller, &key).is_some() || (s.repl.is_replica() && tries >= 100) {
+        if server.peek(cx, caller, &key).is_some() || (server.repl.is_replica() && tries >= 100) {
             return Some(Value::bulk(&*key));
         }
     }
@@ -248,43 +257,49 @@ pub fn randomkey(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) -
 
 /// Adds a key with its value and expiry. The key must not exist.
 pub(super) fn add_key(
-    s: &mut Server,
+    server: &mut Server,
     key: &[u8],
     object: Object,
     encoding: StringEncoding,
     expiry: Option<u64>,
 ) {
-    s.db.set(key, object);
-    s.db.set_string_encoding(key, encoding);
+    server.db.set(key, object);
+    server.db.set_string_encoding(key, encoding);
     if let Some(at) = expiry {
-        s.db.set_expire(key, at);
+        server.db.set_expire(key, at);
     }
-    s.touched(key);
+    server.touched(key);
 }
 
 /// redis: renameGenericCommand @7.0.15
-fn rename_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, nx: bool) -> Reply {
+fn rename_generic(
+    server: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    args: &Command,
+    nx: bool,
+) -> Reply {
     let from = &args[1];
     let to = &args[2];
-    let Some(object) = s.lookup_write(cx, caller, from).cloned() else {
+    let Some(object) = server.lookup_write(cx, caller, from).cloned() else {
         return refuse("no such key");
     };
     let done = |done: bool| Some(if nx { Value::Int(done.into()) } else { Value::ok() });
     if from == to {
         return done(false);
     }
-    let encoding = s.db.string_encoding(from);
-    let expiry = s.db.expire_at(from);
-    if s.lookup_write(cx, caller, to).is_some() {
+    let encoding = server.db.string_encoding(from);
+    let expiry = server.db.expire_at(from);
+    if server.lookup_write(cx, caller, to).is_some() {
         if nx {
             return done(false);
         }
-        s.db.remove(to);
+        server.db.remove(to);
     }
-    s.db.remove(from);
-    s.touched(from);
-    add_key(s, to, object, encoding, expiry);
-    s.dirty += 1;
+    server.db.remove(from);
+    server.touched(from);
+    add_key(server, to, object, encoding, expiry);
+    server.dirty += 1;
     done(true)
 }
 

@@ -1,18 +1,24 @@
 //! LCS: the longest common subsequence of two strings.
 
 use super::strings::MAX_LEN;
-use super::{Bytes, Caller, Command, Cx, Reply, SYNTAX, Server, Value, granted, int, refuse};
+use crate::base::Bytes;
+use crate::redis::Cx;
+use crate::redis::request::Command;
+use crate::redis::server::Server;
+use crate::redis::server::command::{Caller, Reply};
+use crate::redis::server::commands::{SYNTAX, granted, int, refuse};
+use crate::resp::Value;
 
 /// The length of the longest common subsequence for each pair of prefixes.
-struct Table {
+struct LcsTable {
     cells: Vec<u32>,
     width: usize,
 }
 
-impl Table {
-    fn new(a: &[u8], b: &[u8]) -> Table {
+impl LcsTable {
+    fn new(a: &[u8], b: &[u8]) -> LcsTable {
         let width = b.len() + 1;
-        let mut table = Table { cells: vec![0; (a.len() + 1) * width], width };
+        let mut table = LcsTable { cells: vec![0; (a.len() + 1) * width], width };
         for (i, x) in a.iter().enumerate() {
             for (j, y) in b.iter().enumerate() {
                 let longest = if x == y {
@@ -40,7 +46,7 @@ struct Match {
 }
 
 /// Returns the longest common subsequence and its contiguous matching runs, last run first.
-fn subsequence(a: &[u8], b: &[u8], table: &Table) -> (Vec<u8>, Vec<Match>) {
+fn subsequence(a: &[u8], b: &[u8], table: &LcsTable) -> (Vec<u8>, Vec<Match>) {
     let mut i = a.len();
     let mut j = b.len();
     let mut text = Vec::new();
@@ -51,13 +57,13 @@ fn subsequence(a: &[u8], b: &[u8], table: &Table) -> (Vec<u8>, Vec<Match>) {
                 Some(last) => {
                     last.a = i - 1;
                     last.b = j - 1;
-                    last.len = last.len + 1;
+                    last.len += 1;
                 }
                 None => matches.push(Match { a: i - 1, b: j - 1, len: 1 }),
             }
             text.push(a[i - 1]);
-            i = i - 1;
-            j = j - 1;
+            i -= 1;
+            j -= 1;
         } else if table.at(i - 1, j) > table.at(i, j - 1) {
             i -= 1;
         } else {
@@ -69,11 +75,14 @@ fn subsequence(a: &[u8], b: &[u8], table: &Table) -> (Vec<u8>, Vec<Match>) {
 }
 
 /// LCS key key \[LEN\] \[IDX\] \[MINMATCHLEN length\] \[WITHMATCHLEN\]. redis: lcsCommand @7.0.15
-pub fn lcs(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let found = [1, 2].map(|i| s.lookup_read(cx, caller, &args[i]).cloned());
-    let [Some(a), Some(b)] =
-        found.map(|object| object.map_or(Some(Bytes::EMPTY), |o| o.string().cloned()))
-    else {
+pub fn lcs(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let mut string_at = |key: &Bytes| match server.lookup_read(cx, caller, key) {
+        Some(object) => object.string().cloned(),
+        None => Some(Bytes::EMPTY),
+    };
+    let a = string_at(&args[1]);
+    let b = string_at(&args[2]);
+    let Some((a, b)) = a.zip(b) else {
         return refuse("The specified keys must contain string values");
     };
     let mut with_indexes = false;
@@ -99,7 +108,7 @@ pub fn lcs(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> R
     if (a.len() + 1).saturating_mul(b.len() + 1).saturating_mul(4) > MAX_LEN {
         return refuse("Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");
     }
-    let table = Table::new(&a, &b);
+    let table = LcsTable::new(&a, &b);
     let len = Value::Int(table.at(a.len(), b.len()).into());
     if length_only {
         return Some(len);
@@ -111,9 +120,11 @@ pub fn lcs(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> R
     let span = |from: usize, len: usize| {
         Value::Array([from as i64, (from + len) as i64 - 1].map(Value::Int).into())
     };
-    let rows = matches.iter().filter(|m| m.len as i64 >= min_len).map(|m| {
-        let mut row = vec![span(m.a, m.len), span(m.b, m.len)];
-        row.extend(with_length.then_some(Value::Int(m.len as i64)));
+    let rows = matches.iter().filter(|run| run.len as i64 >= min_len).map(|run| {
+        let mut row = vec![span(run.a, run.len), span(run.b, run.len)];
+        if with_length {
+            row.push(Value::Int(run.len as i64));
+        }
         Value::Array(row)
     });
     let matches = Value::Array(rows.collect());

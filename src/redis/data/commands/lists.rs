@@ -1,31 +1,43 @@
 //! List commands.
 
-use super::super::keyspace::List;
 use super::{
-    Bytes, Caller, Command, Cx, Kind, NOT_POSITIVE, Object, Reply, SYNTAX, Server, Value, View,
-    change, change_existing, error, granted, int, not_negative, range, refuse, remove_elements,
-    shown, signal_modified, typed, variants, wrong_arity,
+    CollectionType, change, change_existing, range, remove_elements, signal_modified, typed,
+    variants,
 };
+use crate::base::Bytes;
+use crate::redis::Cx;
+use crate::redis::data::keyspace::{Kind, List, Object};
+use crate::redis::request::Command;
+use crate::redis::server::Server;
+use crate::redis::server::command::{Caller, Reply};
+use crate::redis::server::commands::{
+    NOT_POSITIVE, SYNTAX, error, granted, int, not_negative, refuse, shown, wrong_arity,
+};
+use crate::resp::Value;
 
-const LIST: View<List> = (Kind::List, Object::list_mut);
+const LIST: CollectionType<List> = (Kind::List, Object::list_mut);
 
 /// redis: pushGenericCommand @7.0.15
 fn push(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     args: &Command,
     front: bool,
-    only: bool,
+    only_if_exists: bool,
 ) -> Reply {
-    if only && granted!(typed(s.lookup_write(cx, caller, &args[1]), Object::list)).is_none() {
+    if only_if_exists
+        && granted!(typed(server.lookup_write(cx, caller, &args[1]), Object::list)).is_none()
+    {
         return Some(Value::Int(0));
     }
-    let len = granted!(change(s, cx, caller, &args[1], LIST, |list| {
-        args[2..].iter().for_each(|item| list.push(Bytes::from(&item[..]), front));
+    let len = granted!(change(server, cx, caller, &args[1], LIST, |list| {
+        for item in &args[2..] {
+            list.push(Bytes::from(&item[..]), front);
+        }
         list.len()
     }));
-    signal_modified(s, &args[1], args.len() as u64 - 2);
+    signal_modified(server, &args[1], args.len() as u64 - 2);
     Some(Value::Int(len as i64))
 }
 
@@ -38,34 +50,35 @@ variants! {
 
 /// Removes and returns up to `count` elements from one end of a list.
 pub(super) fn pop_elements(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     key: &[u8],
     front: bool,
     count: usize,
 ) -> Result<Vec<Bytes>, Value> {
-    let popped = change_existing(s, cx, caller, key, LIST, |list| {
+    let popped = change_existing(server, cx, caller, key, LIST, |list| {
         (0..count).map_while(|_| list.pop(front)).collect::<Vec<_>>()
     })?;
     let popped = popped.unwrap_or_default();
-    signal_modified(s, key, popped.len() as u64);
+    signal_modified(server, key, popped.len() as u64);
     Ok(popped)
 }
 
 /// redis: popGenericCommand @7.0.15
-fn pop(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, front: bool) -> Reply {
+fn pop(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, front: bool) -> Reply {
     if args.len() > 3 {
         return wrong_arity(&shown(&args[0]));
     }
     let count = granted!(args.get(2).map(|word| not_negative(word, NOT_POSITIVE)).transpose());
-    let found = granted!(typed(s.lookup_write(cx, caller, &args[1]), Object::list));
+    let found = granted!(typed(server.lookup_write(cx, caller, &args[1]), Object::list));
     if found.is_none() {
-        return Some(count.map_or(Value::Nil, |_| Value::NilArray));
-    } else if count == Some(0) {
+        return Some(if count.is_some() { Value::NilArray } else { Value::Nil });
+    }
+    if count == Some(0) {
         return Some(Value::Array(Vec::new()));
     }
-    let popped = granted!(pop_elements(s, cx, caller, &args[1], front, count.unwrap_or(1)));
+    let popped = granted!(pop_elements(server, cx, caller, &args[1], front, count.unwrap_or(1)));
     Some(match (count, popped.first()) {
         (None, Some(item)) => Value::bulk(&**item),
         _ => Value::bulks(popped),
@@ -77,23 +90,23 @@ variants! {
     rpop = pop(false);
 }
 
-pub fn lrange(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn lrange(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let from = granted!(int(&args[2]));
     let to = granted!(int(&args[3]));
-    let list = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::list));
+    let list = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::list));
     let Some(list) = list else { return Some(Value::Array(Vec::new())) };
     let range = range(list.len(), from, to);
     Some(Value::bulks(list.iter().skip(range.start).take(range.len())))
 }
 
-pub fn llen(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let list = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::list));
+pub fn llen(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let list = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::list));
     Some(Value::Int(list.map_or(0, |l| l.len() as i64)))
 }
 
 /// redis: lindexCommand @7.0.15
-pub fn lindex(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let list = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::list));
+pub fn lindex(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let list = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::list));
     let Some(list) = list else { return Some(Value::Nil) };
     let index = granted!(int(&args[2]));
     let at = if index < 0 { index.checked_add(list.len() as i64) } else { Some(index) };
@@ -102,8 +115,8 @@ pub fn lindex(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -
 }
 
 /// LSET key index element. redis: lsetCommand @7.0.15
-pub fn lset(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let list = granted!(typed(s.lookup_write(cx, caller, &args[1]), Object::list));
+pub fn lset(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let list = granted!(typed(server.lookup_write(cx, caller, &args[1]), Object::list));
     let Some(list) = list else { return refuse("no such key") };
     let len = list.len();
     let index = granted!(int(&args[2]));
@@ -111,40 +124,45 @@ pub fn lset(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
     let Some(at) = at.and_then(|i| usize::try_from(i).ok()).filter(|&i| i < len) else {
         return refuse("index out of range");
     };
-    granted!(change_existing(s, cx, caller, &args[1], LIST, |list| list
-        .set(at, Bytes::from(&args[3][..]))));
-    signal_modified(s, &args[1], 1);
+    let element = Bytes::from(&args[3][..]);
+    granted!(change_existing(server, cx, caller, &args[1], LIST, |list| list.set(at, element)));
+    signal_modified(server, &args[1], 1);
     Some(Value::ok())
 }
 
 /// LTRIM key start stop. redis: ltrimCommand @7.0.15
-pub fn ltrim(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn ltrim(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let from = granted!(int(&args[2]));
     let to = granted!(int(&args[3]));
-    let removed = granted!(change_existing(s, cx, caller, &args[1], LIST, |list| {
-        let (len, keep) = (list.len(), range(list.len(), from, to));
+    let removed = granted!(change_existing(server, cx, caller, &args[1], LIST, |list| {
+        let len = list.len();
+        let keep = range(len, from, to);
         let front = if keep.is_empty() { len } else { keep.start };
-        (0..front).for_each(|_| drop(list.pop(true)));
+        for _ in 0..front {
+            list.pop(true);
+        }
         let back = list.len() - keep.len();
-        (0..back).for_each(|_| drop(list.pop(false)));
+        for _ in 0..back {
+            list.pop(false);
+        }
         (front + back) as u64
     }));
     if let Some(removed) = removed {
-        s.touched(&args[1]);
-        s.dirty += removed;
+        server.touched(&args[1]);
+        server.dirty += removed;
     }
     Some(Value::ok())
 }
 
 /// LREM key count element. redis: lremCommand @7.0.15
-pub fn lrem(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn lrem(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let count = granted!(int(&args[2]));
     let max = if count == 0 {
         usize::MAX
     } else {
         usize::try_from(count.unsigned_abs()).unwrap_or(usize::MAX)
     };
-    remove_elements(s, cx, caller, &args[1], LIST, |list| {
+    remove_elements(server, cx, caller, &args[1], LIST, |list| {
         let equal = list.iter().enumerate().filter(|(_, item)| ***item == *args[3]).map(|(i, _)| i);
         let mut indexes: Vec<usize> =
             if count < 0 { equal.rev().take(max).collect() } else { equal.take(max).collect() };
@@ -157,19 +175,19 @@ pub fn lrem(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
 }
 
 /// LINSERT key BEFORE | AFTER pivot element. redis: linsertCommand @7.0.15
-pub fn linsert(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn linsert(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let after = match args[2].to_ascii_lowercase().as_slice() {
         b"after" => 1,
         b"before" => 0,
         _ => return refuse(SYNTAX),
     };
-    let inserted = granted!(change_existing(s, cx, caller, &args[1], LIST, |list| {
+    let inserted = granted!(change_existing(server, cx, caller, &args[1], LIST, |list| {
         let at = list.iter().position(|item| **item == *args[3])?;
         list.insert(at + after, Bytes::from(&args[4][..]));
         Some(list.len() as i64)
     }));
     if let Some(Some(_)) = inserted {
-        signal_modified(s, &args[1], 1);
+        signal_modified(server, &args[1], 1);
     }
     Some(Value::Int(inserted.map_or(0, |len| len.unwrap_or(-1))))
 }
@@ -188,48 +206,49 @@ pub(super) fn is_left(word: &[u8]) -> Result<bool, Value> {
 ///
 /// redis: lmoveGenericCommand @7.0.15
 pub(super) fn move_element(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     [from, to]: [&[u8]; 2],
     left: [bool; 2],
 ) -> Result<Value, Value> {
-    if typed(s.lookup_write(cx, caller, from), Object::list)?.is_none() {
+    if typed(server.lookup_write(cx, caller, from), Object::list)?.is_none() {
         return Ok(Value::Nil);
     }
-    typed(s.lookup_write(cx, caller, to), Object::list)?;
+    typed(server.lookup_write(cx, caller, to), Object::list)?;
     let item = if from == to {
         // Rotate in place, so that a single-element list is not deleted between the pop and the
         // push.
-        change_existing(s, cx, caller, from, LIST, |list| {
+        change_existing(server, cx, caller, from, LIST, |list| {
             let item = list.pop(left[0])?;
             list.push(item.clone(), left[1]);
             Some(item)
         })?
     } else {
-        let item = change_existing(s, cx, caller, from, LIST, |list| list.pop(left[0]))?.flatten();
+        let item =
+            change_existing(server, cx, caller, from, LIST, |list| list.pop(left[0]))?.flatten();
         if let Some(item) = item.clone() {
-            change(s, cx, caller, to, LIST, |list| list.push(item, left[1]))?;
+            change(server, cx, caller, to, LIST, |list| list.push(item, left[1]))?;
         }
         Some(item)
     };
-    s.touched(to);
-    s.touched(from);
-    s.dirty += 1;
+    server.touched(to);
+    server.touched(from);
+    server.dirty += 1;
     Ok(item.flatten().map_or(Value::Nil, Value::bulk))
 }
 
 /// LMOVE source destination LEFT | RIGHT LEFT | RIGHT
-pub fn lmove(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn lmove(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let left = [granted!(is_left(&args[3])), granted!(is_left(&args[4]))];
-    Some(granted!(move_element(s, cx, caller, [&args[1], &args[2]], left)))
+    Some(granted!(move_element(server, cx, caller, [&args[1], &args[2]], left)))
 }
-pub fn rpoplpush(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    Some(granted!(move_element(s, cx, caller, [&args[1], &args[2]], [false, true])))
+pub fn rpoplpush(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    Some(granted!(move_element(server, cx, caller, [&args[1], &args[2]], [false, true])))
 }
 
 /// LPOS key element [RANK rank] [COUNT count] [MAXLEN length]. redis: lposCommand @7.0.15
-pub fn lpos(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn lpos(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let mut rank = 1i64;
     let mut count = None;
     let mut max_len = 0;
@@ -250,7 +269,7 @@ pub fn lpos(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
             _ => return refuse(SYNTAX),
         }
     }
-    let list = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::list));
+    let list = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::list));
     let none = if count.is_some() { Value::Array(Vec::new()) } else { Value::Nil };
     let Some(list) = list else { return Some(none) };
     let max_len = if max_len == 0 { usize::MAX } else { max_len };

@@ -1,12 +1,16 @@
 //! MEMORY: estimates how much memory a real server would use.
 
-use super::super::keyspace::rdb::{Listpack, intset_width};
-use super::{
-    Caller, Command, Cx, Object, Reply, SYNTAX, Server, Spec, StringEncoding, Value, granted,
-    help_sub, int, refuse, sub,
-};
+use crate::redis::Cx;
+use crate::redis::data::keyspace::rdb::{Listpack, intset_width};
+use crate::redis::data::keyspace::{Object, StringEncoding};
+use crate::redis::repl::stream::usable;
+use crate::redis::request::Command;
+use crate::redis::server::Server;
+use crate::redis::server::command::keys::key;
 use crate::redis::server::command::prop::*;
-use crate::redis::{repl::stream::usable, server::command::keys::key};
+use crate::redis::server::command::{Caller, Reply, Spec, sub};
+use crate::redis::server::commands::{SYNTAX, granted, help_sub, int, refuse};
+use crate::resp::Value;
 
 /// The subcommands, in the order of MEMORY HELP. redis: memoryCommand @7.0.15
 #[rustfmt::skip]
@@ -36,8 +40,8 @@ const MIN_EXAMINED: u64 = 5 << 20;
 
 /// redis: getMemoryDoctorReport @7.0.15
 /// deviates: never reports a problem, because the allocator is not modelled.
-pub fn doctor(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    let (_, data) = s.db.total();
+pub fn doctor(server: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
+    let (_, data) = server.db.total();
     Some(Value::text(if data < MIN_EXAMINED {
         "Hi Sam, this instance is empty or is using very little memory, my issues detector can't \
          be used in these conditions. Please, leave for your mission on Earth and fill it with \
@@ -52,10 +56,10 @@ pub fn doctor(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
 /// redis: getMemoryOverheadData @7.0.15
 /// deviates: only the dataset, the replication backlog and the AOF buffer use memory, and there is
 /// no allocator overhead.
-pub fn stats(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    let (keys, data) = s.db.total();
-    let backlog = s.backlog_memory();
-    let aof = s.persist.aof.buffer;
+pub fn stats(server: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
+    let (keys, data) = server.db.total();
+    let backlog = server.backlog_memory();
+    let aof = server.persist.aof.buffer;
     let total = data + backlog + aof;
     let numbers = [
         ("peak.allocated", total),
@@ -92,7 +96,7 @@ pub fn stats(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
     };
     let mut fields: Vec<_> =
         numbers.iter().map(|&(name, n)| (Value::bulk(name), value(name, n))).collect();
-    for (number, db) in s.db.each().filter(|(_, db)| !db.is_empty()) {
+    for (number, db) in server.db.each().filter(|(_, db)| !db.is_empty()) {
         let table = |entries: u64| if entries == 0 { 0 } else { dict(entries as usize) - DICT };
         let sizes = [
             ("overhead.hashtable.main", table(db.len()) + OBJECT * db.len()),
@@ -105,17 +109,18 @@ pub fn stats(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
 }
 
 /// MEMORY USAGE key \[SAMPLES count\]. redis: memoryCommand @7.0.15
-pub fn usage(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+pub fn usage(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     for pair in args[3..].chunks(2) {
-        if !matches!(pair, [option, count] if option.eq_ignore_ascii_case(b"samples") && granted!(int(count)) >= 0)
-        {
+        let [option, count] = pair else { return refuse(SYNTAX) };
+        if !option.eq_ignore_ascii_case(b"samples") || granted!(int(count)) < 0 {
             return refuse(SYNTAX);
         }
     }
     let key = &args[2];
-    let size =
-        s.db.get(key)
-            .map(|object| sds(key) + ENTRY + object_size(object, s.db.string_encoding(key)));
+    let size = server
+        .db
+        .get(key)
+        .map(|object| sds(key) + ENTRY + object_size(object, server.db.string_encoding(key)));
     Some(size.map_or(Value::Nil, |bytes| Value::Int(bytes as i64)))
 }
 
@@ -158,22 +163,23 @@ fn listpack<'a>(words: impl Iterator<Item = &'a [u8]>) -> u64 {
 fn object_size(object: &Object, encoding: StringEncoding) -> u64 {
     OBJECT
         + match object {
-            Object::String(s) => match object.encoding(encoding) {
+            Object::String(string) => match object.encoding(encoding) {
                 "int" => 0,
-                "embstr" => usable(OBJECT + 3 + s.len() as u64 + 1) - OBJECT,
-                _ => sds(s),
+                "embstr" => usable(OBJECT + 3 + string.len() as u64 + 1) - OBJECT,
+                _ => sds(string),
             },
-            Object::List(l) => {
-                let bytes = Listpack::of(l.iter().map(|item| &**item)).len() as u64;
+            Object::List(list) => {
+                let bytes = Listpack::of(list.iter().map(|item| &**item)).len() as u64;
                 let full = bytes / LIST_NODE_BYTES;
                 let last = bytes % LIST_NODE_BYTES;
                 LIST + full * (LIST_NODE + LIST_NODE_BYTES) + LIST_NODE + usable(last)
             }
-            Object::Hash(h) if h.is_listpack() => {
-                listpack(h.iter().flat_map(|(field, value)| [&**field, &**value]))
+            Object::Hash(hash) if hash.is_listpack() => {
+                listpack(hash.iter().flat_map(|(field, value)| [&**field, &**value]))
             }
-            Object::Hash(h) => {
-                dict(h.len()) + h.iter().map(|(field, value)| sds(field) + sds(value)).sum::<u64>()
+            Object::Hash(hash) => {
+                dict(hash.len())
+                    + hash.iter().map(|(field, value)| sds(field) + sds(value)).sum::<u64>()
             }
             Object::Set(set) => match set.integers() {
                 Some(numbers) => {
@@ -181,17 +187,17 @@ fn object_size(object: &Object, encoding: StringEncoding) -> u64 {
                 }
                 None => dict(set.len()) + set.iter().map(|member| sds(&member)).sum::<u64>(),
             },
-            Object::ZSet(z) if z.is_listpack() => {
-                let scores: Vec<String> = z.iter().map(|(score, _)| score.text()).collect();
+            Object::ZSet(zset) if zset.is_listpack() => {
+                let scores: Vec<String> = zset.iter().map(|(score, _)| score.text()).collect();
                 listpack(
-                    z.iter()
+                    zset.iter()
                         .zip(&scores)
                         .flat_map(|((_, member), score)| [&**member, score.as_bytes()]),
                 )
             }
-            Object::ZSet(z) => {
-                let nodes: u64 = z.iter().map(|(_, member)| sds(member) + SKIPLIST_NODE).sum();
-                SKIPLIST + dict(z.len()) + nodes
+            Object::ZSet(zset) => {
+                let nodes: u64 = zset.iter().map(|(_, member)| sds(member) + SKIPLIST_NODE).sum();
+                SKIPLIST + dict(zset.len()) + nodes
             }
         }
 }

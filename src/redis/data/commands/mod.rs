@@ -21,20 +21,24 @@ pub mod zset_algebra;
 pub mod zset_ranges;
 pub mod zsets;
 
-// The files in this folder import most of these names from here.
-use super::keyspace::{Bytes, Kind, Object, Score, StringEncoding, ZSet};
-use crate::redis::server::command::{Caller, Reply, Spec, sub};
-use crate::redis::server::commands::{
-    NOT_POSITIVE, SYNTAX, error, granted, help_sub, int, not_negative, refuse, shown, wrong_arity,
-};
-use crate::redis::{Cx, request::Command, server::Server};
-use crate::resp::{Protocol, Value, integer};
+use crate::base::Bytes;
+use crate::redis::Cx;
+use crate::redis::data::keyspace::{Kind, Object};
+use crate::redis::server::Server;
+use crate::redis::server::command::{Caller, Reply};
+use crate::redis::server::commands::{SYNTAX, error, granted, int, not_negative};
+use crate::resp::{Protocol, Value};
 
 /// Defines commands that share one function and differ only in the trailing arguments passed to it.
 macro_rules! variants {
     ($($name:ident = $function:ident($($argument:expr),+);)+) => {$(
-        pub fn $name(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-            $function(s, cx, caller, args, $($argument),+)
+        pub fn $name(
+            server: &mut Server,
+            cx: &mut Cx<'_>,
+            caller: Caller,
+            args: &Command,
+        ) -> Reply {
+            $function(server, cx, caller, args, $($argument),+)
         }
     )+};
 }
@@ -44,8 +48,13 @@ use variants;
 /// `value` is `None` if there is no such key.
 macro_rules! reads {
     ($type:path; $($name:ident = |$value:ident, $args:ident| $reply:expr;)+) => {$(
-        pub fn $name(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, $args: &Command) -> Reply {
-            let $value = granted!(typed(s.lookup_read(cx, caller, &$args[1]), $type));
+        pub fn $name(
+            server: &mut Server,
+            cx: &mut Cx<'_>,
+            caller: Caller,
+            $args: &Command,
+        ) -> Reply {
+            let $value = granted!(typed(server.lookup_read(cx, caller, &$args[1]), $type));
             Some($reply)
         }
     )+};
@@ -53,7 +62,7 @@ macro_rules! reads {
 use reads;
 
 /// A collection type, paired with the accessor for its contents.
-type View<T> = (Kind, fn(&mut Object) -> Option<&mut T>);
+type CollectionType<T> = (Kind, fn(&mut Object) -> Option<&mut T>);
 
 pub(super) fn wrong_type() -> Value {
     Value::error("WRONGTYPE Operation against a key holding the wrong kind of value")
@@ -89,10 +98,10 @@ pub(super) fn parse_random_options(
     match rest {
         [] => Ok((Some(count), false)),
         [word] if word.eq_ignore_ascii_case(with) => {
-            match count.unsigned_abs() > i64::MAX as u64 / 2 {
-                true => Err(error("value is out of range")),
-                false => Ok((Some(count), true)),
+            if count.unsigned_abs() > i64::MAX as u64 / 2 {
+                return Err(error("value is out of range"));
             }
+            Ok((Some(count), true))
         }
         _ => Err(error(SYNTAX)),
     }
@@ -142,18 +151,18 @@ pub(super) fn typed<'a, T: ?Sized>(
 
 /// Modifies the collection stored at `key`. A missing key is created if `change` adds elements.
 pub(super) fn change<T, R>(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     key: &[u8],
-    (kind, view): View<T>,
+    (kind, view): CollectionType<T>,
     change: impl FnOnce(&mut T) -> R,
 ) -> Result<R, Value> {
-    let new = match s.lookup_write(cx, caller, key) {
+    let new = match server.lookup_write(cx, caller, key) {
         Some(object) if object.kind() != kind => return Err(wrong_type()),
         found => found.is_none(),
     };
-    let db = &mut s.db;
+    let db = &mut server.db;
     if new {
         db.set(key, kind.empty());
     }
@@ -167,19 +176,19 @@ pub(super) fn change<T, R>(
 /// Modifies the collection stored at `key`, and deletes the key if it ends up empty. Returns `None`
 /// if the key is missing.
 pub(super) fn change_existing<T, R>(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     key: &[u8],
-    (kind, view): View<T>,
+    (kind, view): CollectionType<T>,
     change: impl FnOnce(&mut T) -> R,
 ) -> Result<Option<R>, Value> {
-    match s.lookup_write(cx, caller, key) {
+    match server.lookup_write(cx, caller, key) {
         None => return Ok(None),
         Some(object) if object.kind() != kind => return Err(wrong_type()),
         Some(_) => {}
     }
-    let db = &mut s.db;
+    let db = &mut server.db;
     let done = db.change(key, |o| change(view(o).expect("its type was tested")));
     if db.get(key).is_some_and(Object::is_empty) {
         db.remove(key);
@@ -188,24 +197,24 @@ pub(super) fn change_existing<T, R>(
 }
 
 /// Records that `elements` elements of the key were modified. redis: signalModifiedKey @7.0.15
-pub(super) fn signal_modified(s: &mut Server, key: &[u8], elements: u64) {
+pub(super) fn signal_modified(server: &mut Server, key: &[u8], elements: u64) {
     if elements > 0 {
-        s.touched(key);
-        s.dirty += elements;
+        server.touched(key);
+        server.dirty += elements;
     }
 }
 
 /// Calls `remove` on a collection and replies with the number of elements it removed.
 fn remove_elements<T>(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     key: &[u8],
-    view: View<T>,
+    view: CollectionType<T>,
     remove: impl FnOnce(&mut T) -> usize,
 ) -> Reply {
-    let removed = granted!(change_existing(s, cx, caller, key, view, remove)).unwrap_or(0);
-    signal_modified(s, key, removed as u64);
+    let removed = granted!(change_existing(server, cx, caller, key, view, remove)).unwrap_or(0);
+    signal_modified(server, key, removed as u64);
     Some(Value::Int(removed as i64))
 }
 
@@ -214,7 +223,7 @@ fn remove_elements<T>(
 ///
 /// redis: setKey, dbDelete @7.0.15
 pub(super) fn store(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     key: &[u8],
@@ -222,12 +231,12 @@ pub(super) fn store(
 ) -> usize {
     let len = value.len();
     if len > 0 {
-        s.lookup_write(cx, caller, key);
-        s.db.set(key, value);
-        s.db.persist(key);
-        signal_modified(s, key, 1);
-    } else if s.db.remove(key).is_some() {
-        signal_modified(s, key, 1);
+        server.lookup_write(cx, caller, key);
+        server.db.set(key, value);
+        server.db.persist(key);
+        signal_modified(server, key, 1);
+    } else if server.db.remove(key).is_some() {
+        signal_modified(server, key, 1);
     }
     len
 }

@@ -1,10 +1,14 @@
 //! SCAN, HSCAN, SSCAN and ZSCAN.
 
-use super::{
-    Bytes, Caller, Command, Cx, Kind, Object, Reply, SYNTAX, Server, Value, error, granted, int,
-    variants, wrong_type,
-};
-use crate::resp::glob_match;
+use super::{variants, wrong_type};
+use crate::base::Bytes;
+use crate::redis::Cx;
+use crate::redis::data::keyspace::{Kind, Object};
+use crate::redis::request::Command;
+use crate::redis::server::Server;
+use crate::redis::server::command::{Caller, Reply};
+use crate::redis::server::commands::{SYNTAX, error, granted, int};
+use crate::resp::{Value, glob_match};
 
 /// redis: parseScanCursorOrReply @7.0.15
 fn cursor(word: &[u8]) -> Result<u64, Value> {
@@ -53,25 +57,33 @@ fn reply(next: u64, found: Vec<Value>) -> Reply {
 /// redis: scanGenericCommand @7.0.15
 /// deviates: each call returns COUNT keys, ordered by slot and then by a fixed hash; Redis returns
 /// whole buckets.
-pub fn scan(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn scan(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let from = granted!(cursor(&args[1]));
     let options = granted!(Options::parse(&args[2..], true));
-    let (next, found) = s.db.scan(from, options.count);
+    let (next, found) = server.db.scan(from, options.count);
     let matches = |(key, object): &(&Bytes, &Object)| {
         let kind = object.kind().name().as_bytes();
         options.matches(key)
-            && !s.db.hides(key)
+            && !server.db.hides(key)
             && options.kind.is_none_or(|wanted| wanted.eq_ignore_ascii_case(kind))
     };
     let found: Vec<Bytes> = found.into_iter().filter(matches).map(|(key, _)| key.clone()).collect();
-    let unexpired = found.iter().filter(|key| s.peek(cx, caller, key).is_some());
+    let unexpired = found.iter().filter(|key| server.peek(cx, caller, key).is_some());
     reply(next, unexpired.map(Value::bulk).collect())
 }
 
 /// HSCAN, SSCAN or ZSCAN key cursor [MATCH pattern] [COUNT count]
-fn scan_elements(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, kind: Kind) -> Reply {
+fn scan_elements(
+    server: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    args: &Command,
+    kind: Kind,
+) -> Reply {
     let from = granted!(cursor(&args[2]));
-    let Some(object) = s.lookup_read(cx, caller, &args[1]) else { return reply(0, Vec::new()) };
+    let Some(object) = server.lookup_read(cx, caller, &args[1]) else {
+        return reply(0, Vec::new());
+    };
     if object.kind() != kind {
         return Some(wrong_type());
     }

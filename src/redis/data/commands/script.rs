@@ -1,12 +1,14 @@
 //! EVAL, EVALSHA and SCRIPT.
 
-use super::super::script::{Request, parse_sha1, sha1};
-use super::{
-    Bytes, Caller, Command, Cx, Reply, Server, Spec, Value, error, granted, help_sub, int, refuse,
-    sub, variants,
-};
-use crate::base::Hex;
-use crate::redis::server::command::prop;
+use super::variants;
+use crate::base::{Bytes, Hex};
+use crate::redis::Cx;
+use crate::redis::data::script::{Request, parse_sha1, sha1};
+use crate::redis::request::Command;
+use crate::redis::server::Server;
+use crate::redis::server::command::{Caller, Reply, Spec, prop, sub};
+use crate::redis::server::commands::{error, granted, help_sub, int, refuse};
+use crate::resp::Value;
 
 const NOSCRIPT: &str = "NOSCRIPT No matching script. Please use EVAL.";
 
@@ -48,7 +50,7 @@ variants! {
 ///
 /// redis: evalCommand, evalShaCommand, evalGenericCommand @7.0.15
 fn run(
-    s: &mut Server,
+    server: &mut Server,
     cx: &mut Cx<'_>,
     caller: Caller,
     args: &Command,
@@ -56,10 +58,10 @@ fn run(
     read_only: bool,
 ) -> Reply {
     // MONITOR clients must see EVAL before the commands that the script calls.
-    if !s.sessions.monitors.is_empty() {
-        s.show_monitors(cx, caller.conn, args);
+    if !server.sessions.monitors.is_empty() {
+        server.show_monitors(cx, caller.conn, args);
     }
-    if s.client(caller.conn).is_some_and(|client| client.debugs_scripts) {
+    if server.client(caller.conn).is_some_and(|client| client.debugs_scripts) {
         return refuse("This simulator has no debugger for scripts");
     }
     let rest = &args[3..];
@@ -74,17 +76,21 @@ fn run(
         n => n as usize,
     };
     let sha = if by_sha { parse_sha1(&args[1]) } else { Some(sha1(&args[1])) };
-    let cached = sha.and_then(|sha| Some((sha, s.scripts.get(&sha)?.clone())));
+    let cached = sha.and_then(|sha| Some((sha, server.scripts.get(&sha)?.clone())));
     let (sha, script) = match (cached, sha) {
         (Some(cached), _) => cached,
         (None, Some(sha)) if !by_sha => {
-            (sha, granted!(s.scripts.add(sha, &args[1]).map_err(|e| error(&e))))
+            (sha, granted!(server.scripts.add(sha, &args[1]).map_err(|e| error(&e))))
         }
         _ => return Some(Value::error(NOSCRIPT)),
     };
     let (keys, args) = rest.split_at(keys);
     let sha1 = Hex(&sha).to_string();
-    Some(s.run_script(cx, caller, &Request { script: &script, sha1: &sha1, keys, args, read_only }))
+    Some(server.run_script(
+        cx,
+        caller,
+        &Request { script: &script, sha1: &sha1, keys, args, read_only },
+    ))
 }
 
 /// SCRIPT DEBUG YES | SYNC | NO
@@ -92,8 +98,8 @@ fn run(
 /// redis: scriptCommand @7.0.15
 /// deviates: the debugger is not implemented, so the client's scripts fail until it turns debugging
 /// off.
-fn debug(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    s.client_mut(caller.conn)?.debugs_scripts = match args[2].to_ascii_lowercase().as_slice() {
+fn debug(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    server.client_mut(caller.conn)?.debugs_scripts = match args[2].to_ascii_lowercase().as_slice() {
         b"no" => false,
         b"yes" | b"sync" => true,
         _ => return refuse("Use SCRIPT DEBUG YES/SYNC/NO"),
@@ -102,13 +108,14 @@ fn debug(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Repl
 }
 
 /// SCRIPT EXISTS sha1...
-fn exists(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let is_cached = |sha: &Bytes| parse_sha1(sha).is_some_and(|sha| s.scripts.get(&sha).is_some());
+fn exists(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+    let is_cached =
+        |sha: &Bytes| parse_sha1(sha).is_some_and(|sha| server.scripts.get(&sha).is_some());
     Some(Value::Array(args[2..].iter().map(|sha| Value::Int(is_cached(sha).into())).collect()))
 }
 
 /// SCRIPT FLUSH \[ASYNC | SYNC\]
-fn flush(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+fn flush(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let is_mode =
         |word: &[u8]| word.eq_ignore_ascii_case(b"sync") || word.eq_ignore_ascii_case(b"async");
     match &args[2..] {
@@ -116,13 +123,13 @@ fn flush(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
         [word] if is_mode(word) => {}
         _ => return refuse("SCRIPT FLUSH only support SYNC|ASYNC option"),
     }
-    s.scripts.flush();
+    server.scripts.flush();
     Some(Value::ok())
 }
 
 /// SCRIPT LOAD script
-fn load(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+fn load(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let sha = sha1(&args[2]);
-    granted!(s.scripts.add(sha, &args[2]).map_err(|e| error(&e)));
+    granted!(server.scripts.add(sha, &args[2]).map_err(|e| error(&e)));
     Some(Value::bulk(Hex(&sha).digits()))
 }

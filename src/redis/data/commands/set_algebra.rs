@@ -2,10 +2,15 @@
 
 use std::sync::Arc;
 
-use super::{
-    super::keyspace::Set, Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Server, Value,
-    granted, not_negative, positive, refuse, typed, variants,
-};
+use super::{positive, typed, variants};
+use crate::base::Bytes;
+use crate::redis::Cx;
+use crate::redis::data::keyspace::{Object, Set};
+use crate::redis::request::Command;
+use crate::redis::server::Server;
+use crate::redis::server::command::{Caller, Reply};
+use crate::redis::server::commands::{SYNTAX, granted, not_negative, refuse};
+use crate::resp::Value;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Op {
@@ -16,13 +21,13 @@ pub(super) enum Op {
 
 /// Returns the set stored at each key, or `None` for a missing key.
 fn sets(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     keys: &[Bytes],
 ) -> Result<Vec<Option<Object>>, Value> {
     let set = |key: &Bytes| {
-        let object = s.lookup_read(cx, caller, key);
+        let object = server.lookup_read(cx, caller, key);
         typed(object, Object::set).map(|_| object.cloned())
     };
     keys.iter().map(set).collect()
@@ -53,8 +58,8 @@ fn combine(keys: &[Bytes], sets: &[Option<Object>], op: Op) -> Set {
                 // encoding: the result starts as a copy of the first set, and removing members
                 // never changes the encoding.
                 out.add_all(first.iter());
-                for m in rest.iter().flat_map(Set::iter) {
-                    _ = out.remove(&m);
+                for member in rest.iter().flat_map(Set::iter) {
+                    out.remove(&member);
                 }
             }
         }
@@ -62,15 +67,15 @@ fn combine(keys: &[Bytes], sets: &[Option<Object>], op: Op) -> Set {
     out
 }
 
-fn reply(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, op: Op) -> Reply {
-    let sets = granted!(sets(s, cx, caller, &args[1..]));
+fn reply(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, op: Op) -> Reply {
+    let sets = granted!(sets(server, cx, caller, &args[1..]));
     Some(Value::Set(combine(&args[1..], &sets, op).iter().map(Value::Bulk).collect()))
 }
 
-fn store(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, op: Op) -> Reply {
-    let sets = granted!(sets(s, cx, caller, &args[2..]));
+fn store(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, op: Op) -> Reply {
+    let sets = granted!(sets(server, cx, caller, &args[2..]));
     let result = Object::Set(Arc::new(combine(&args[2..], &sets, op)));
-    Some(Value::Int(super::store(s, cx, caller, &args[1], result) as i64))
+    Some(Value::Int(super::store(server, cx, caller, &args[1], result) as i64))
 }
 
 variants! {
@@ -83,7 +88,7 @@ variants! {
 }
 
 /// SINTERCARD numkeys key [key...] [LIMIT limit]. redis: sinterCardCommand @7.0.15
-pub fn sintercard(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn sintercard(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let count = granted!(positive(&args[1], "numkeys should be greater than 0"));
     if count > args.len() - 2 {
         return refuse("Number of keys can't be greater than number of args");
@@ -91,12 +96,13 @@ pub fn sintercard(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
     let (keys, options) = args[2..].split_at(count);
     let mut limit = 0;
     for pair in options.chunks(2) {
-        let ([_, value], true) = (pair, pair[0].eq_ignore_ascii_case(b"limit")) else {
+        let [option, value] = pair else { return refuse(SYNTAX) };
+        if !option.eq_ignore_ascii_case(b"limit") {
             return refuse(SYNTAX);
-        };
+        }
         limit = granted!(not_negative(value, "LIMIT can't be negative"));
     }
-    let sets = granted!(sets(s, cx, caller, keys));
+    let sets = granted!(sets(server, cx, caller, keys));
     let len = combine(keys, &sets, Op::Inter).len();
     Some(Value::Int(if limit == 0 { len } else { len.min(limit) } as i64))
 }

@@ -1,24 +1,30 @@
 //! Set commands.
 
-use super::super::keyspace::Set;
 use super::{
-    Bytes, Caller, Command, Cx, Kind, NOT_POSITIVE, Object, Reply, SYNTAX, Server, Value, View,
-    change, change_existing, granted, not_negative, parse_random_count, reads, refuse,
-    remove_elements, signal_modified, typed,
+    CollectionType, change, change_existing, parse_random_count, reads, remove_elements,
+    signal_modified, typed,
 };
+use crate::base::Bytes;
+use crate::redis::Cx;
+use crate::redis::data::keyspace::{Kind, Object, Set};
+use crate::redis::request::Command;
+use crate::redis::server::Server;
+use crate::redis::server::command::{Caller, Reply};
+use crate::redis::server::commands::{NOT_POSITIVE, SYNTAX, granted, not_negative, refuse};
+use crate::resp::Value;
 
-const SET: View<Set> = (Kind::Set, Object::set_mut);
+const SET: CollectionType<Set> = (Kind::Set, Object::set_mut);
 
-pub fn sadd(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let added = granted!(change(s, cx, caller, &args[1], SET, |set| {
+pub fn sadd(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let added = granted!(change(server, cx, caller, &args[1], SET, |set| {
         args[2..].iter().filter(|m| set.add(m)).count() as u64
     }));
-    signal_modified(s, &args[1], added);
+    signal_modified(server, &args[1], added);
     Some(Value::Int(added as i64))
 }
 
-pub fn srem(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    remove_elements(s, cx, caller, &args[1], SET, |set| {
+pub fn srem(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    remove_elements(server, cx, caller, &args[1], SET, |set| {
         args[2..].iter().filter(|member| set.remove(member)).count()
     })
 }
@@ -37,18 +43,18 @@ reads! { Object::set;
 /// redis: sinterCommand @7.0.15
 /// deviates: unless all members are integers, they are ordered by a fixed hash; Redis seeds its
 /// hash function randomly.
-pub fn smembers(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let set = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::set));
+pub fn smembers(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let set = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::set));
     Some(Value::Set(set.into_iter().flat_map(Set::iter).map(Value::Bulk).collect()))
 }
 
 /// SMOVE source destination member. redis: smoveCommand @7.0.15
-pub fn smove(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn smove(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let from = &args[1];
     let to = &args[2];
     let member = &args[3];
-    let found = s.lookup_write(cx, caller, from).cloned();
-    let target = s.lookup_write(cx, caller, to).cloned();
+    let found = server.lookup_write(cx, caller, from).cloned();
+    let target = server.lookup_write(cx, caller, to).cloned();
     let Some(set) = granted!(typed(found.as_ref(), Object::set)) else {
         return Some(Value::Int(0));
     };
@@ -57,34 +63,37 @@ pub fn smove(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
         return Some(Value::Int(set.contains(member).into()));
     }
     drop((found, target));
-    granted!(change_existing(s, cx, caller, from, SET, |set| set.remove(member)));
-    let added = granted!(change(s, cx, caller, to, SET, |set| set.add(member)));
-    signal_modified(s, from, 1);
-    signal_modified(s, to, added.into());
+    granted!(change_existing(server, cx, caller, from, SET, |set| set.remove(member)));
+    let added = granted!(change(server, cx, caller, to, SET, |set| set.add(member)));
+    signal_modified(server, from, 1);
+    signal_modified(server, to, added.into());
     Some(Value::Int(1))
 }
 
 /// SPOP key \[count\]. Replicated as SREM or DEL, because a replica would pick different members.
 ///
 /// redis: spopCommand, spopWithCountCommand @7.0.15
-pub fn spop(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn spop(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let key = &args[1];
     let count = match &args[2..] {
         [] => None,
         [word] => Some(granted!(not_negative(word, NOT_POSITIVE))),
         _ => return refuse(SYNTAX),
     };
-    let set = granted!(typed(s.lookup_write(cx, caller, key), Object::set));
+    let set = granted!(typed(server.lookup_write(cx, caller, key), Object::set));
     let members: Vec<Vec<u8>> = set.into_iter().flat_map(Set::iter).collect();
     if members.is_empty() || count == Some(0) {
-        return Some(count.map_or(Value::Nil, |_| Value::Set(Vec::new())));
+        return Some(if count.is_some() { Value::Set(Vec::new()) } else { Value::Nil });
     }
-    let chosen = s.random_indexes(members.len(), count.map_or(-1, |n| n.min(members.len()) as i64));
+    let chosen =
+        server.random_indexes(members.len(), count.map_or(-1, |n| n.min(members.len()) as i64));
     let chosen: Vec<&Vec<u8>> = chosen.into_iter().map(|i| &members[i]).collect();
-    granted!(change_existing(s, cx, caller, key, SET, |set| chosen
-        .iter()
-        .for_each(|m| _ = set.remove(m))));
-    signal_modified(s, key, chosen.len() as u64);
+    granted!(change_existing(server, cx, caller, key, SET, |set| {
+        for member in &chosen {
+            set.remove(member);
+        }
+    }));
+    signal_modified(server, key, chosen.len() as u64);
     let mut replicated: Vec<Command> = if count.is_some() && chosen.len() == members.len() {
         vec![[Bytes::from(b"DEL"), key.clone()].into()]
     } else {
@@ -93,9 +102,9 @@ pub fn spop(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
             .map(|m| [Bytes::from(b"SREM"), key.clone(), Bytes::from(&m[..])].into())
             .collect()
     };
-    s.rewritten = replicated.pop();
+    server.rewritten = replicated.pop();
     for command in replicated {
-        s.propagate(command);
+        server.propagate(command);
     }
     Some(match count {
         None => Value::bulk(&**chosen[0]),
@@ -107,15 +116,15 @@ pub fn spop(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
 ///
 /// redis: srandmemberCommand, srandmemberWithCountCommand @7.0.15
 /// deviates: with a positive count, members are returned in the set's iteration order.
-pub fn srandmember(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn srandmember(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let count = match &args[2..] {
         [] => None,
         [word] => Some(granted!(parse_random_count(word))),
         _ => return refuse(SYNTAX),
     };
-    let set = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::set));
+    let set = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::set));
     let members: Vec<Vec<u8>> = set.into_iter().flat_map(Set::iter).collect();
-    let chosen = s.random_indexes(members.len(), count.unwrap_or(-1));
+    let chosen = server.random_indexes(members.len(), count.unwrap_or(-1));
     let mut chosen = chosen.into_iter().map(|i| Value::bulk(&*members[i]));
     Some(match count {
         None => chosen.next().unwrap_or(Value::Nil),

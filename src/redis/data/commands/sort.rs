@@ -2,10 +2,15 @@
 
 use std::sync::Arc;
 
-use super::{
-    super::keyspace::List, Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Score, Server, Value,
-    error, granted, int, refuse, store, variants, wrong_type,
-};
+use super::{store, variants, wrong_type};
+use crate::base::Bytes;
+use crate::redis::Cx;
+use crate::redis::data::keyspace::{List, Object, Score};
+use crate::redis::request::Command;
+use crate::redis::server::Server;
+use crate::redis::server::command::{Caller, Reply};
+use crate::redis::server::commands::{SYNTAX, error, granted, int, refuse};
+use crate::resp::Value;
 
 #[derive(Debug, Default)]
 struct Options<'a> {
@@ -20,42 +25,42 @@ struct Options<'a> {
 
 /// redis: sortCommandGeneric @7.0.15
 fn parse_options<'a>(
-    s: &Server,
+    server: &Server,
     mut rest: &'a [Bytes],
     can_store: bool,
 ) -> Result<Options<'a>, Value> {
-    let mut o = Options::default();
+    let mut options = Options::default();
     let denied = |what: &str| Err(error(&format!("{what} option of SORT denied in Cluster mode.")));
     while let Some(option) = rest.split_off_first() {
         match (option.to_ascii_lowercase().as_slice(), rest) {
-            (b"asc", _) => o.descending = false,
-            (b"desc", _) => o.descending = true,
-            (b"alpha", _) => o.alpha = true,
+            (b"asc", _) => options.descending = false,
+            (b"desc", _) => options.descending = true,
+            (b"alpha", _) => options.alpha = true,
             (b"limit", [first, count, more @ ..]) => {
-                o.skip = int(first)?.max(0) as usize;
-                o.take = usize::try_from(int(count)?).ok();
+                options.skip = int(first)?.max(0) as usize;
+                options.take = usize::try_from(int(count)?).ok();
                 rest = more;
             }
             (b"store", [key, more @ ..]) if can_store => {
-                o.store = Some(key);
+                options.store = Some(key);
                 rest = more;
             }
-            (b"by", [pattern, ..]) if s.cluster_enabled && pattern.contains(&b'*') => {
+            (b"by", [pattern, ..]) if server.cluster_enabled && pattern.contains(&b'*') => {
                 return denied("BY");
             }
             (b"by", [pattern, more @ ..]) => {
-                o.by = Some(pattern);
+                options.by = Some(pattern);
                 rest = more;
             }
-            (b"get", [_, ..]) if s.cluster_enabled => return denied("GET"),
+            (b"get", [_, ..]) if server.cluster_enabled => return denied("GET"),
             (b"get", [pattern, more @ ..]) => {
-                o.get.push(pattern);
+                options.get.push(pattern);
                 rest = more;
             }
             _ => return Err(error(SYNTAX)),
         }
     }
-    Ok(o)
+    Ok(options)
 }
 
 /// Looks up the value for an element by substituting it for the first `*` in the pattern and
@@ -63,7 +68,7 @@ fn parse_options<'a>(
 /// pattern `#` returns the element itself.
 /// redis: lookupKeyByPattern @7.0.15
 fn lookup_by_pattern(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     pattern: &[u8],
@@ -77,7 +82,7 @@ fn lookup_by_pattern(
     let after = &pattern[star + 1..];
     let arrow = after.windows(2).position(|pair| pair == b"->").filter(|at| at + 2 < after.len());
     let (after, field) = arrow.map_or((after, None), |at| (&after[..at], Some(&after[at + 2..])));
-    let found = s.lookup_read(cx, caller, &[before, &element[..], after].concat())?;
+    let found = server.lookup_read(cx, caller, &[before, &element[..], after].concat())?;
     match field {
         Some(field) => found.hash()?.get(field).cloned(),
         None => found.string().cloned(),
@@ -95,27 +100,27 @@ fn weight(text: &[u8]) -> Option<Score> {
 /// redis: sortCommandGeneric, sortCompare @7.0.15
 /// deviates: the sort is stable; ALPHA compares bytes, as in the C locale.
 fn sort_generic(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     args: &Command,
     can_store: bool,
 ) -> Reply {
-    let mut o = granted!(parse_options(s, &args[2..], can_store));
-    let mut sorts = o.by.is_none_or(|pattern| pattern.contains(&b'*'));
-    let found = s.lookup_read(cx, caller, &args[1]);
+    let mut options = granted!(parse_options(server, &args[2..], can_store));
+    let mut sorts = options.by.is_none_or(|pattern| pattern.contains(&b'*'));
+    let found = server.lookup_read(cx, caller, &args[1]);
     let is_set = matches!(found, Some(Object::Set(_)));
     let mut elements: Vec<Bytes> = match found {
         None => Vec::new(),
         Some(Object::List(list)) => list.iter().cloned().collect(),
         Some(Object::ZSet(set)) => set.iter().map(|(_, member)| member.clone()).collect(),
         Some(Object::Set(set)) => {
-            if !sorts && o.store.is_some() {
+            if !sorts && options.store.is_some() {
                 // Set iteration order differs between master and replica, so force a sort to make
                 // both store the same list.
                 sorts = true;
-                o.alpha = true;
-                o.by = None;
+                options.alpha = true;
+                options.by = None;
             }
             set.iter().map(Bytes::from).collect()
         }
@@ -124,13 +129,13 @@ fn sort_generic(
     if sorts {
         let mut weighted = Vec::with_capacity(elements.len());
         for element in elements {
-            let weight_text = match o.by {
-                Some(pattern) => lookup_by_pattern(s, cx, caller, pattern, &element),
+            let weight_text = match options.by {
+                Some(pattern) => lookup_by_pattern(server, cx, caller, pattern, &element),
                 None => Some(element.clone()),
             };
             weighted.push((weight_text, Score::ZERO, element));
         }
-        if o.alpha {
+        if options.alpha {
             weighted.sort_by(|a, b| a.0.cmp(&b.0));
         } else {
             for (text, score, _) in &mut weighted {
@@ -144,18 +149,23 @@ fn sort_generic(
         }
         elements = weighted.into_iter().map(|(.., element)| element).collect();
     }
-    if o.descending && (sorts || !is_set) {
+    if options.descending && (sorts || !is_set) {
         elements.reverse();
     }
-    let chosen = elements.into_iter().skip(o.skip).take(o.take.unwrap_or(usize::MAX));
+    let chosen = elements.into_iter().skip(options.skip).take(options.take.unwrap_or(usize::MAX));
     let mut out: Vec<Option<Bytes>> = Vec::new();
     for element in chosen {
-        out.extend(o.get.iter().map(|pattern| lookup_by_pattern(s, cx, caller, pattern, &element)));
-        if o.get.is_empty() {
+        out.extend(
+            options
+                .get
+                .iter()
+                .map(|pattern| lookup_by_pattern(server, cx, caller, pattern, &element)),
+        );
+        if options.get.is_empty() {
             out.push(Some(element));
         }
     }
-    let Some(to) = o.store else {
+    let Some(to) = options.store else {
         return Some(Value::Array(
             out.into_iter().map(|v| v.map_or(Value::Nil, Value::bulk)).collect(),
         ));
@@ -164,9 +174,9 @@ fn sort_generic(
     for value in out {
         list.push(value.unwrap_or(Bytes::EMPTY), false);
     }
-    let len = store(s, cx, caller, to, Object::List(Arc::new(list)));
+    let len = store(server, cx, caller, to, Object::List(Arc::new(list)));
     // Redis counts one change for each element, and `store` has counted only one.
-    s.dirty += len.saturating_sub(1) as u64;
+    server.dirty += len.saturating_sub(1) as u64;
     Some(Value::Int(len as i64))
 }
 

@@ -3,11 +3,17 @@
 
 use std::sync::Arc;
 
-use super::{
-    Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Score, Server, Value, ZSet, error, granted,
-    int, not_negative, set_algebra::Op, variants, wrong_type, zsets::members_reply,
-};
-use crate::redis::server::command::lookup;
+use super::set_algebra::Op;
+use super::zsets::members_reply;
+use super::{variants, wrong_type};
+use crate::base::Bytes;
+use crate::redis::Cx;
+use crate::redis::data::keyspace::{Object, Score, ZSet};
+use crate::redis::request::Command;
+use crate::redis::server::Server;
+use crate::redis::server::command::{Caller, Reply, lookup};
+use crate::redis::server::commands::{SYNTAX, error, granted, int, not_negative};
+use crate::resp::Value;
 
 /// redis: REDIS_AGGR_* @7.0.15
 #[derive(Clone, Copy, Debug)]
@@ -62,8 +68,8 @@ struct Request {
     sources: Vec<Source>,
     aggregate: Aggregate,
     with_scores: bool,
-    /// The value of the LIMIT option, or 0 for no limit.
-    limit: usize,
+    /// The value of the LIMIT option, or `None` for no limit.
+    limit: Option<usize>,
 }
 
 /// How a command uses the result.
@@ -78,7 +84,7 @@ enum Purpose {
 /// [AGGREGATE SUM | MIN | MAX] [WITHSCORES] [LIMIT limit]`. redis:
 /// zunionInterDiffGenericCommand @7.0.15
 fn parse(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     (name, words): (&[u8], &[Bytes]),
@@ -94,13 +100,14 @@ fn parse(
     let Some((keys, mut rest)) = split else { return Err(error(SYNTAX)) };
     let mut sources = Vec::with_capacity(keys.len());
     for key in keys {
-        let set = s.lookup_read(cx, caller, key).cloned();
+        let set = server.lookup_read(cx, caller, key).cloned();
         if !matches!(set, None | Some(Object::ZSet(_) | Object::Set(_))) {
             return Err(wrong_type());
         }
         sources.push(Source { set, weight: Score::ONE });
     }
-    let mut request = Request { sources, aggregate: Aggregate::Sum, with_scores: false, limit: 0 };
+    let mut request =
+        Request { sources, aggregate: Aggregate::Sum, with_scores: false, limit: None };
     let has_weights = op != Op::Diff && purpose != Purpose::Count;
     while let Some(option) = rest.split_off_first() {
         match (option.to_ascii_lowercase().as_slice(), rest) {
@@ -123,7 +130,8 @@ fn parse(
             }
             (b"withscores", _) if purpose == Purpose::Reply => request.with_scores = true,
             (b"limit", [limit, more @ ..]) if purpose == Purpose::Count => {
-                request.limit = not_negative(limit, "LIMIT can't be negative")?;
+                let limit = not_negative(limit, "LIMIT can't be negative")?;
+                request.limit = (limit > 0).then_some(limit);
                 rest = more;
             }
             _ => return Err(error(SYNTAX)),
@@ -169,10 +177,10 @@ fn combine(mut request: Request, op: Op) -> ZSet {
     result
 }
 
-fn reply(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, op: Op) -> Reply {
-    let request = granted!(parse(s, cx, caller, (&args[0], &args[1..]), op, Purpose::Reply));
+fn reply(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, op: Op) -> Reply {
+    let request = granted!(parse(server, cx, caller, (&args[0], &args[1..]), op, Purpose::Reply));
     let with_scores = request.with_scores;
-    let nested = s.speaks_resp3(caller);
+    let nested = server.speaks_resp3(caller);
     let result = combine(request, op);
     Some(members_reply(
         result.iter().map(|(score, member)| (*score, &**member)),
@@ -181,10 +189,10 @@ fn reply(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, op: Op) ->
     ))
 }
 
-fn store(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, op: Op) -> Reply {
-    let request = granted!(parse(s, cx, caller, (&args[0], &args[2..]), op, Purpose::Store));
+fn store(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, op: Op) -> Reply {
+    let request = granted!(parse(server, cx, caller, (&args[0], &args[2..]), op, Purpose::Store));
     let result = Object::ZSet(Arc::new(combine(request, op)));
-    Some(Value::Int(super::store(s, cx, caller, &args[1], result) as i64))
+    Some(Value::Int(super::store(server, cx, caller, &args[1], result) as i64))
 }
 
 variants! {
@@ -197,8 +205,9 @@ zdiff = reply(Op::Diff);
 }
 
 /// ZINTERCARD numkeys key [key ...] [LIMIT limit]
-pub fn zintercard(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let request = granted!(parse(s, cx, caller, (&args[0], &args[1..]), Op::Inter, Purpose::Count));
-    let limit = if request.limit == 0 { usize::MAX } else { request.limit };
+pub fn zintercard(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let request =
+        granted!(parse(server, cx, caller, (&args[0], &args[1..]), Op::Inter, Purpose::Count));
+    let limit = request.limit.unwrap_or(usize::MAX);
     Some(Value::Int(combine(request, Op::Inter).len().min(limit) as i64))
 }

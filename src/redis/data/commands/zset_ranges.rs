@@ -1,12 +1,18 @@
 //! Ranges of sorted sets by rank, by score, and in lexicographical order.
 
-use std::{ops::Bound, sync::Arc};
+use std::ops::Bound;
+use std::sync::Arc;
 
 use super::zsets::{ZSET, members_reply};
-use super::{
-    Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Score, Server, Value, ZSet, error, granted,
-    int, range, remove_elements, store, typed, variants,
-};
+use super::{range, remove_elements, store, typed, variants};
+use crate::base::Bytes;
+use crate::redis::Cx;
+use crate::redis::data::keyspace::{Object, Score, ZSet};
+use crate::redis::request::Command;
+use crate::redis::server::Server;
+use crate::redis::server::command::{Caller, Reply};
+use crate::redis::server::commands::{SYNTAX, error, granted, int};
+use crate::resp::Value;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum By {
@@ -103,9 +109,10 @@ impl<'a> Range<'a> {
     ) -> Vec<&'z (Score, Bytes)> {
         let part = |from, to| {
             let all = set.between(from, to);
-            match reverse {
-                true => all.rev().skip(skip).take(take).collect(),
-                false => all.skip(skip).take(take).collect(),
+            if reverse {
+                all.rev().skip(skip).take(take).collect()
+            } else {
+                all.skip(skip).take(take).collect()
             }
         };
         match *self {
@@ -121,10 +128,8 @@ impl<'a> Range<'a> {
                 part(Bound::Included((from, Bytes::EMPTY)), below)
             }
             Range::Lex(min, max) => {
-                let ends = (set.iter().next(), set.iter().next_back());
-                let (Some((lowest, first)), Some((highest, last))) = ends else {
-                    return Vec::new();
-                };
+                let Some((lowest, first)) = set.iter().next() else { return Vec::new() };
+                let Some((highest, last)) = set.iter().next_back() else { return Vec::new() };
                 if !min.is_below(last) || !max.is_above(first) {
                     return Vec::new();
                 }
@@ -149,9 +154,10 @@ fn by_rank(set: &ZSet, ranks: std::ops::Range<usize>, reverse: bool) -> Vec<&(Sc
     let after = set.len() - ranks.end;
     let take = ranks.len();
     let from_start = before <= after;
-    let mut chosen: Vec<&(Score, Bytes)> = match from_start != reverse {
-        true => set.iter().skip(before.min(after)).take(take).collect(),
-        false => set.iter().rev().skip(before.min(after)).take(take).collect(),
+    let mut chosen: Vec<&(Score, Bytes)> = if from_start != reverse {
+        set.iter().skip(before.min(after)).take(take).collect()
+    } else {
+        set.iter().rev().skip(before.min(after)).take(take).collect()
     };
     if !from_start {
         chosen.reverse();
@@ -231,20 +237,21 @@ fn parse(
 }
 
 fn reply(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     args: &Command,
     by: Option<By>,
     reverse: Option<bool>,
 ) -> Reply {
-    let q = granted!(parse(&args[2..], by, reverse, false));
-    let nested = s.speaks_resp3(caller);
-    let set = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::zset));
-    let chosen = set.map_or(Vec::new(), |set| q.range.select(set, q.reverse, q.skip, q.take));
+    let query = granted!(parse(&args[2..], by, reverse, false));
+    let nested = server.speaks_resp3(caller);
+    let set = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::zset));
+    let chosen = set
+        .map_or(Vec::new(), |set| query.range.select(set, query.reverse, query.skip, query.take));
     Some(members_reply(
         chosen.into_iter().map(|(score, member)| (*score, &**member)),
-        q.with_scores,
+        query.with_scores,
         nested,
     ))
 }
@@ -259,21 +266,21 @@ variants! {
 }
 
 /// ZRANGESTORE destination source min max \[BYSCORE | BYLEX\] \[REV\] \[LIMIT offset count\]
-pub fn zrangestore(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let q = granted!(parse(&args[3..], None, None, true));
-    let set = granted!(typed(s.lookup_read(cx, caller, &args[2]), Object::zset));
+pub fn zrangestore(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let query = granted!(parse(&args[3..], None, None, true));
+    let set = granted!(typed(server.lookup_read(cx, caller, &args[2]), Object::zset));
     let mut result = ZSet::default();
     for (score, member) in
-        set.map_or(Vec::new(), |set| q.range.select(set, q.reverse, q.skip, q.take))
+        set.map_or(Vec::new(), |set| query.range.select(set, query.reverse, query.skip, query.take))
     {
         result.set(member, *score);
     }
-    Some(Value::Int(store(s, cx, caller, &args[1], Object::ZSet(Arc::new(result))) as i64))
+    Some(Value::Int(store(server, cx, caller, &args[1], Object::ZSet(Arc::new(result))) as i64))
 }
 
-fn count(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, by: By) -> Reply {
+fn count(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, by: By) -> Reply {
     let range = granted!(Range::parse(by, &args[2], &args[3]));
-    let set = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::zset));
+    let set = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::zset));
     Some(Value::Int(set.map_or(0, |set| range.select(set, false, 0, usize::MAX).len() as i64)))
 }
 
@@ -283,9 +290,9 @@ variants! {
 }
 
 /// redis: zremrangeGenericCommand @7.0.15
-fn remove(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, by: By) -> Reply {
+fn remove(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, by: By) -> Reply {
     let range = granted!(Range::parse(by, &args[2], &args[3]));
-    remove_elements(s, cx, caller, &args[1], ZSET, |set| {
+    remove_elements(server, cx, caller, &args[1], ZSET, |set| {
         let chosen =
             range.select(set, false, 0, usize::MAX).into_iter().map(|(_, member)| member.clone());
         let chosen: Vec<Bytes> = chosen.collect();

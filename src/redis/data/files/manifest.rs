@@ -9,7 +9,7 @@ const MAX_LINE: usize = 1024;
 
 /// A line of the manifest.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Part {
+pub struct AofFile {
     pub file: String,
     /// The sequence number. Bases and incremental files are numbered separately.
     pub number: u64,
@@ -17,11 +17,11 @@ pub struct Part {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Manifest {
-    pub base: Option<Part>,
+    pub base: Option<AofFile>,
     /// Files superseded by a rewrite and awaiting deletion.
-    pub history: Vec<Part>,
+    pub history: Vec<AofFile>,
     /// The incremental files, which contain commands, in ascending order.
-    pub commands: Vec<Part>,
+    pub commands: Vec<AofFile>,
 }
 
 /// Returns the name of the manifest. redis: getAofManifestFileName @7.0.15
@@ -34,11 +34,12 @@ impl Manifest {
     ///
     /// redis: getNewBaseFileNameAndMarkPreAsHistory, getNewIncrAofName @7.0.15
     pub fn of(appendfilename: &str, image: &AofImage) -> Manifest {
-        let part = |number, end| Part { file: format!("{appendfilename}.{number}.{end}"), number };
-        let commands = (image.incremental > 0)
-            .then(|| part(image.incremental, "incr.aof"))
-            .into_iter()
-            .collect();
+        let part =
+            |number, end| AofFile { file: format!("{appendfilename}.{number}.{end}"), number };
+        let mut commands = Vec::new();
+        if image.incremental > 0 {
+            commands.push(part(image.incremental, "incr.aof"));
+        }
         Manifest { base: Some(part(image.sequence, "base.rdb")), history: Vec::new(), commands }
     }
 
@@ -47,15 +48,15 @@ impl Manifest {
     /// redis: aofUpgradePrepare @7.0.15
     pub fn of_single(appendfilename: &str) -> Manifest {
         Manifest {
-            base: Some(Part { file: appendfilename.into(), number: 1 }),
+            base: Some(AofFile { file: appendfilename.into(), number: 1 }),
             ..Manifest::default()
         }
     }
 
     /// redis: getAofManifestAsString, aofInfoFormat @7.0.15
     pub fn text(&self) -> String {
-        let parts = |parts: &[Part], kind: char| -> String {
-            let line = |p: &Part| {
+        let parts = |parts: &[AofFile], kind: char| -> String {
+            let line = |p: &AofFile| {
                 format!("file {} seq {} type {kind}\n", quote_if_needed(&p.file), p.number)
             };
             parts.iter().map(line).collect()
@@ -102,10 +103,10 @@ impl Manifest {
 }
 
 /// Parses a manifest line. Fields may come in any order, and unknown ones are ignored.
-fn parse_line(line: &[u8]) -> Option<(Part, u8)> {
+fn parse_line(line: &[u8]) -> Option<(AofFile, u8)> {
     let words = split_args(line).ok()?;
     let (pairs, []) = words.as_chunks::<2>() else { return None };
-    let mut part = Part { file: String::new(), number: 0 };
+    let mut part = AofFile { file: String::new(), number: 0 };
     let mut kind = None;
     for [name, value] in pairs {
         match name.to_ascii_lowercase().as_slice() {

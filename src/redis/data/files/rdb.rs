@@ -332,13 +332,20 @@ fn next_item<'a>(input: &mut Input<'a>, db: &mut u32) -> Result<Item<'a>, Reason
         match input.byte()? {
             opcode::EXPIRE_MS => expire_at = Some(input.integer(8)?.max(0) as u64),
             opcode::EXPIRE => expire_at = Some(input.integer(4)?.max(0) as u64 * 1000),
-            opcode::IDLE => drop(input.count()?),
-            opcode::FREQUENCY => drop(input.byte()?),
+            opcode::IDLE => {
+                input.count()?;
+            }
+            opcode::FREQUENCY => {
+                input.byte()?;
+            }
             opcode::SELECT => {
                 *db = u32::try_from(input.count()?)
                     .map_err(|_| "its database number is too large")?;
             }
-            opcode::RESIZE => drop((input.count()?, input.count()?)),
+            opcode::RESIZE => {
+                input.count()?;
+                input.count()?;
+            }
             opcode::FIELD => return Ok(Item::Field(input.string()?, input.string()?)),
             opcode::LIBRARY => return Ok(Item::Library(input.string()?)),
             opcode::OLD_LIBRARY => {

@@ -2,7 +2,7 @@
 
 use std::{net::Ipv4Addr, sync::Arc};
 
-use super::manifest::{Manifest, Part};
+use super::manifest::{AofFile, Manifest};
 use super::{FileError, aof::AofReader, quoted, rdb::RdbFile};
 use crate::base::{Dur, NodeTime, Quantiles, SimTime};
 use crate::params::Config;
@@ -48,7 +48,7 @@ pub fn load(
         }
     }
     let data = Held::Data(Arc::new(replay.finish()));
-    let number = |part: Option<&Part>| part.map_or(0, |part| part.number);
+    let number = |part: Option<&AofFile>| part.map_or(0, |part| part.number);
     let image = AofImage {
         written: data.clone(),
         synced: data,
@@ -155,7 +155,9 @@ impl Replay {
                 }
                 Ok(Some(command)) if command[0].eq_ignore_ascii_case(b"exec") => {
                     let queue = transaction.take().map_or(Vec::new(), |(_, queue)| queue);
-                    queue.iter().try_for_each(|(at, command)| self.run(*at, command))?;
+                    for (at, command) in &queue {
+                        self.run(*at, command)?;
+                    }
                 }
                 Ok(Some(command)) => match &mut transaction {
                     Some((_, queue)) => queue.push((at, command)),

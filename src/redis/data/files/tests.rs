@@ -120,9 +120,9 @@ fn loads_a_folder_of_append_only_files() {
     let error = load(&manifest, false, &mut |name| open(&last[..30], name)).unwrap_err();
     let says = "append only.aof.3.incr.aof, byte 27: the file ends in the middle of this command";
     assert_eq!(error.to_string(), says);
-    let error =
-        load(&manifest, true, &mut |name| open(last, name).filter(|_| !name.contains("2.incr")))
-            .unwrap_err();
+    let mut open_others =
+        |name: &str| if name.contains("2.incr") { None } else { open(last, name) };
+    let error = load(&manifest, true, &mut open_others).unwrap_err();
     assert_eq!(
         error.to_string(),
         "appendonly.aof.2.incr.aof, byte 0: the manifest lists this file, but it is missing"
@@ -222,7 +222,10 @@ proptest! {
     fn reads_an_rdb_file_in_parts(databases in any_databases(), part in 1..5000usize) {
         let rdb = sample_rdb(databases);
         let file = rdb.write();
-        let (mut from, mut to, mut reader, mut found) = (0, 0, None, 0);
+        let mut from = 0;
+        let mut to = 0;
+        let mut reader = None;
+        let mut found = 0;
         loop {
             let mut rest = &file[from..to];
             match RdbReader::step(&mut reader, &mut rest) {

@@ -174,7 +174,9 @@ pub fn from_ziplist(blob: &[u8]) -> Result<Vec<Bytes>, Reason> {
         match input.byte()? {
             0xff if input.0.is_empty() => return Ok(words),
             0xff => return Err(CORRUPT),
-            0xfe => drop(input.take(4)?),
+            0xfe => {
+                input.take(4)?;
+            }
             _ => {}
         }
         let code = input.byte()?;

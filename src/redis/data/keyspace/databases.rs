@@ -22,13 +22,11 @@ pub struct Databases {
 
 impl Deref for Databases {
     type Target = Keyspace;
-    #[inline]
     fn deref(&self) -> &Keyspace {
         &self.selected
     }
 }
 impl DerefMut for Databases {
-    #[inline]
     fn deref_mut(&mut self) -> &mut Keyspace {
         &mut self.selected
     }
@@ -48,7 +46,6 @@ impl Databases {
         self.number
     }
 
-    #[inline]
     pub fn select(&mut self, number: u32) {
         if number != self.number {
             self.exchange(number, self.number);
@@ -68,7 +65,6 @@ impl Databases {
 
     /// Selects database `next` and stores the previously selected one under `last`. The journal is
     /// carried over to the newly selected database.
-    #[cold]
     fn exchange(&mut self, next: u32, last: u32) {
         let next = self.others.remove(&next).unwrap_or_default();
         let mut before = std::mem::replace(&mut self.selected, next);
@@ -105,7 +101,6 @@ impl Databases {
     }
 
     /// Returns whether any database holds keys.
-    #[inline] // called for each packet of the cluster bus
     pub fn has_keys(&self) -> bool {
         self.any(|db| !db.is_empty())
     }
@@ -116,9 +111,8 @@ impl Databases {
     }
 
     /// Returns whether the condition holds for any database.
-    #[inline]
     pub fn any(&self, holds: impl Fn(&Keyspace) -> bool) -> bool {
-        holds(&self.selected) || !self.others.is_empty() && self.others.values().any(holds)
+        holds(&self.selected) || self.others.values().any(holds)
     }
 
     // ---- slots, which can have keys in each database --------------------------------------------
@@ -176,14 +170,13 @@ impl Databases {
     /// Returns the slots that are being imported. Clients can't see their keys yet.
     pub(crate) fn arriving(&self) -> SlotSet {
         let mut all = SlotSet::EMPTY;
-        for (_, slots) in self.arrivals.iter() {
+        for (_, slots) in &self.arrivals {
             all.insert_all(slots);
         }
         all
     }
     /// Returns whether the key is hidden from clients because its slot is still being imported.
     pub(crate) fn hides(&self, key: &[u8]) -> bool {
-        !self.arrivals.is_empty()
-            && self.arrivals.iter().any(|(_, slots)| slots.contains(key_slot(key)))
+        self.arrivals.iter().any(|(_, slots)| slots.contains(key_slot(key)))
     }
 }

@@ -52,19 +52,13 @@ impl Journal {
 }
 
 /// Records the state of a key before a change.
-#[inline]
 pub(super) fn record(
     journal: &mut Option<Arc<Journal>>,
     expires: &Trie<u64>,
     key: &Bytes,
     entry: Option<&Entry>,
 ) {
-    if let Some(journal) = journal {
-        record_key(journal, expires, key, entry);
-    }
-}
-
-fn record_key(journal: &mut Arc<Journal>, expires: &Trie<u64>, key: &Bytes, entry: Option<&Entry>) {
+    let Some(journal) = journal else { return };
     let expires = if expires.is_empty() { None } else { expires.get(key).copied() };
     Arc::make_mut(journal).push(Undo::Key(key.clone(), entry.cloned(), expires));
 }

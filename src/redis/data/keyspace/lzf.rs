@@ -22,12 +22,11 @@ fn slot(text: &[u8], at: usize) -> usize {
 
 /// Ends a literal run by filling in its length prefix, or removes the prefix if the run is empty.
 fn end_run(out: &mut Vec<u8>, literals: usize) {
-    match literals {
-        0 => _ = out.pop(),
-        n => {
-            let at = out.len() - n - 1;
-            out[at] = (n - 1) as u8;
-        }
+    if literals == 0 {
+        out.pop();
+    } else {
+        let at = out.len() - literals - 1;
+        out[at] = (literals - 1) as u8;
     }
 }
 
@@ -108,7 +107,7 @@ fn compress(text: &[u8], table: &mut [u32], begin: u32) -> Option<Vec<u8>> {
     if out.len() + 3 > room {
         return None;
     }
-    for &byte in text[at..].iter() {
+    for &byte in &text[at..] {
         push_literal(&mut out, &mut literals, byte);
     }
     end_run(&mut out, literals);
@@ -119,9 +118,9 @@ fn compress(text: &[u8], table: &mut [u32], begin: u32) -> Option<Vec<u8>> {
 /// where `lzf_compress` does.
 fn match_len(text: &[u8], earlier: usize, at: usize) -> usize {
     let equal = |len: usize| text[earlier + len] == text[at + len];
-    let most = (text.len() - at - 2).min(MAX_MATCH);
-    // Like Redis, ignore `most` for the first 16 comparisons when the input is long.
-    let end = if most > 16 { most.max(19) } else { most.max(3) };
+    let max_len = (text.len() - at - 2).min(MAX_MATCH);
+    // Like Redis, ignore `max_len` for the first 16 comparisons when the input is long.
+    let end = if max_len > 16 { max_len.max(19) } else { max_len.max(3) };
     (3..end).find(|&len| !equal(len)).unwrap_or(end)
 }
 

@@ -18,6 +18,8 @@ mod skip;
 mod trie;
 mod zset;
 
+use std::num::NonZeroU32;
+
 use triomphe::Arc;
 
 use crate::slot::{SLOTS, key_slot};
@@ -57,9 +59,9 @@ struct Entry {
     /// slot.
     number: u64,
     encoding: StringEncoding,
-    /// The last access time in Unix seconds. Zero if the key was loaded from a real file and has
+    /// The last access time in Unix seconds. `None` if the key was loaded from a real file and has
     /// not been accessed since.
-    used: u32,
+    used: Option<NonZeroU32>,
 }
 
 impl PartialEq for Entry {
@@ -100,12 +102,12 @@ impl Keyspace {
     /// Returns a key's value and updates its last access time. redis: db.c lookupKey @7.0.15
     pub(crate) fn touch(&mut self, key: &[u8]) -> Option<&Object> {
         let entry = self.keys.get_mut_at(place(key), key)?;
-        entry.used = self.now;
+        entry.used = NonZeroU32::new(self.now);
         Some(&entry.object)
     }
-    /// Returns a key's last access time in Unix seconds, or zero if it is unknown.
-    pub(crate) fn last_use(&self, key: &[u8]) -> u64 {
-        self.entry(key).map_or(0, |entry| entry.used.into())
+    /// Returns a key's last access time in Unix seconds, or `None` if it is unknown.
+    pub(crate) fn last_use(&self, key: &[u8]) -> Option<u64> {
+        Some(self.entry(key)?.used?.get().into())
     }
 
     pub fn string_encoding(&self, key: &[u8]) -> StringEncoding {
@@ -149,13 +151,18 @@ impl Keyspace {
             self.bytes = self.bytes - entry.object.bytes() + object.bytes();
             entry.object = object;
             entry.encoding = StringEncoding::default();
-            entry.used = self.now;
+            entry.used = NonZeroU32::new(self.now);
             return;
         }
         journal::record(&mut self.journal, &self.expires, key, None);
         let number = self.inserted;
         self.inserted += 1;
-        let entry = Entry { object, number, encoding: StringEncoding::default(), used: self.now };
+        let entry = Entry {
+            object,
+            number,
+            encoding: StringEncoding::default(),
+            used: NonZeroU32::new(self.now),
+        };
         self.add_at(place, key.clone(), entry);
     }
 
@@ -203,12 +210,8 @@ impl Keyspace {
         }
     }
     /// Removes the expiry of a key. Returns false if it has none. redis: removeExpire @7.0.15
-    #[inline]
     pub fn persist(&mut self, key: &[u8]) -> bool {
-        !self.expires.is_empty() && self.remove_expiry(key)
-    }
-    fn remove_expiry(&mut self, key: &[u8]) -> bool {
-        if !self.expires.contains(key) {
+        if self.expires.is_empty() || !self.expires.contains(key) {
             return false;
         }
         self.record(key);
@@ -219,7 +222,7 @@ impl Keyspace {
     /// Iterates over the keys that have an expiry, in keyspace order, starting at position `place`.
     /// Yields the position, the key, and its expiry as a Unix time in ms.
     pub fn expires_from(&self, place: u64) -> impl Iterator<Item = (u64, &Bytes, u64)> {
-        self.expires.from_place(place).map(|(h, k, at)| (h, k, *at))
+        self.expires.from_place(place).map(|(place, key, at)| (place, key, *at))
     }
     /// Returns the average time to live of keys with an expiry, in ms.
     pub fn mean_ttl(&self, now_ms: u64) -> u64 {
@@ -250,7 +253,7 @@ impl Keyspace {
     /// Removes all keys in a slot and returns how many there were. redis: delKeysInSlot @7.0.15
     pub fn clear_slot(&mut self, slot: u16) -> u64 {
         let keys: Vec<Bytes> = self.keys_in_slot(slot).into_iter().cloned().collect();
-        for key in keys.iter() {
+        for key in &keys {
             self.remove(key);
         }
         keys.len() as u64
@@ -259,8 +262,10 @@ impl Keyspace {
     pub fn used_slots(&self) -> impl Iterator<Item = u16> + '_ {
         let mut next = 0;
         std::iter::from_fn(move || {
-            let (place, ..) =
-                self.keys.from_place(first_place(next)).next().filter(|_| next < SLOTS)?;
+            if next >= SLOTS {
+                return None;
+            }
+            let (place, ..) = self.keys.from_place(first_place(next)).next()?;
             let slot = slot_of(place);
             next = slot + 1;
             Some(slot)
@@ -378,7 +383,8 @@ mod tests {
             for key in &stay {
                 db.set(key.as_bytes(), value("v"));
             }
-            let (mut cursor, mut found) = (0, std::collections::BTreeSet::new());
+            let mut cursor = 0;
+            let mut found = std::collections::BTreeSet::new();
             for step in 0..1000 {
                 for key in other.iter().skip(step % 7).step_by(7) {
                     if db.contains(key.as_bytes()) {

@@ -112,20 +112,24 @@ impl Object {
         self.len() == 0
     }
     pub fn string(&self) -> Option<&Bytes> {
-        if let Object::String(s) = self { Some(s) } else { None }
+        if let Object::String(string) = self { Some(string) } else { None }
     }
     /// Returns the encoding that OBJECT ENCODING prints.
     pub fn encoding(&self, string: StringEncoding) -> &'static str {
         match self {
-            Object::String(s) if string == StringEncoding::Shortest && integer(s).is_some() => {
+            Object::String(text)
+                if string == StringEncoding::Shortest && integer(text).is_some() =>
+            {
                 "int"
             }
-            Object::String(s) if string != StringEncoding::Raw && s.len() <= MAX_EMBSTR => "embstr",
+            Object::String(text) if string != StringEncoding::Raw && text.len() <= MAX_EMBSTR => {
+                "embstr"
+            }
             Object::String(_) => "raw",
             Object::List(_) => "quicklist",
-            Object::Hash(h) if h.is_listpack() => "listpack",
-            Object::Set(s) if s.is_intset() => "intset",
-            Object::ZSet(z) if z.is_listpack() => "listpack",
+            Object::Hash(hash) if hash.is_listpack() => "listpack",
+            Object::Set(set) if set.is_intset() => "intset",
+            Object::ZSet(zset) if zset.is_listpack() => "listpack",
             Object::Hash(_) | Object::Set(_) => "hashtable",
             Object::ZSet(_) => "skiplist",
         }
@@ -136,7 +140,8 @@ impl Object {
     /// redis: db.c scanGenericCommand @7.0.15
     pub fn scan(&self, cursor: u64, count: usize) -> (u64, Elements) {
         let field = |(k, v): (&Bytes, &Bytes)| (k.to_vec(), Some(v.to_vec()));
-        let scored = |(m, s): (&Bytes, &Score)| (m.to_vec(), Some(s.text().into_bytes()));
+        let scored =
+            |(member, score): (&Bytes, &Score)| (member.to_vec(), Some(score.text().into_bytes()));
         match self {
             Object::Hash(hash) => match &hash.fields {
                 Fields::Listpack(_) => (0, hash.iter().map(field).collect()),
@@ -147,7 +152,7 @@ impl Object {
                 Members::Table(table) => table.scan(cursor, count, |(m, ())| (m.to_vec(), None)),
             },
             Object::ZSet(set) if set.is_listpack() => {
-                (0, set.iter().map(|(s, m)| scored((m, s))).collect())
+                (0, set.iter().map(|(score, member)| scored((member, score))).collect())
             }
             Object::ZSet(set) => set.scores.scan(cursor, count, scored),
             Object::String(_) | Object::List(_) => (0, Vec::new()),
@@ -156,11 +161,11 @@ impl Object {
     /// Returns the approximate size in an RDB file, in bytes. See `stored`.
     pub fn bytes(&self) -> u64 {
         match self {
-            Object::String(s) => stored(s.len()),
-            Object::List(l) => 1 + l.bytes,
-            Object::Hash(h) => 1 + h.bytes,
-            Object::Set(s) => 1 + s.bytes,
-            Object::ZSet(z) => 1 + z.bytes,
+            Object::String(string) => stored(string.len()),
+            Object::List(list) => 1 + list.bytes,
+            Object::Hash(hash) => 1 + hash.bytes,
+            Object::Set(set) => 1 + set.bytes,
+            Object::ZSet(zset) => 1 + zset.bytes,
         }
     }
 }
@@ -244,14 +249,14 @@ impl Default for Hash {
 impl Hash {
     pub fn len(&self) -> usize {
         match &self.fields {
-            Fields::Listpack(f) => f.len(),
-            Fields::Table(t) => t.len() as usize,
+            Fields::Listpack(pairs) => pairs.len(),
+            Fields::Table(table) => table.len() as usize,
         }
     }
     pub fn get(&self, field: &[u8]) -> Option<&Bytes> {
         match &self.fields {
-            Fields::Listpack(f) => f.iter().find(|(k, _)| **k == *field).map(|(_, v)| v),
-            Fields::Table(t) => t.get(field),
+            Fields::Listpack(pairs) => pairs.iter().find(|(k, _)| **k == *field).map(|(_, v)| v),
+            Fields::Table(table) => table.get(field),
         }
     }
     pub fn is_listpack(&self) -> bool {
@@ -265,8 +270,8 @@ impl Hash {
         }
     }
     fn convert(&mut self) {
-        if let Fields::Listpack(f) = &mut self.fields {
-            self.fields = Fields::Table(f.drain(..).collect());
+        if let Fields::Listpack(pairs) = &mut self.fields {
+            self.fields = Fields::Table(pairs.drain(..).collect());
         }
     }
     /// Sets a field. Returns true if it is new. redis: hashTypeSet @7.0.15
@@ -275,14 +280,14 @@ impl Hash {
         self.bytes += stored(value.len());
         let added = stored(field.len());
         let old = match &mut self.fields {
-            Fields::Listpack(f) => match f.iter_mut().find(|(k, _)| *k == field) {
+            Fields::Listpack(pairs) => match pairs.iter_mut().find(|(k, _)| *k == field) {
                 Some((_, v)) => Some(std::mem::replace(v, value)),
                 None => {
-                    f.push((field, value));
+                    pairs.push((field, value));
                     None
                 }
             },
-            Fields::Table(t) => t.insert(field, value),
+            Fields::Table(table) => table.insert(field, value),
         };
         match &old {
             Some(v) => self.bytes -= stored(v.len()),
@@ -295,8 +300,10 @@ impl Hash {
     }
     pub fn remove(&mut self, field: &[u8]) -> bool {
         let old = match &mut self.fields {
-            Fields::Listpack(f) => f.iter().position(|(k, _)| **k == *field).map(|i| f.remove(i).1),
-            Fields::Table(t) => t.remove(field),
+            Fields::Listpack(pairs) => {
+                pairs.iter().position(|(k, _)| **k == *field).map(|i| pairs.remove(i).1)
+            }
+            Fields::Table(table) => table.remove(field),
         };
         if let Some(v) = &old {
             self.bytes -= stored(v.len()) + stored(field.len());
@@ -305,8 +312,8 @@ impl Hash {
     }
     pub fn iter(&self) -> Box<dyn Iterator<Item = (&Bytes, &Bytes)> + '_> {
         match &self.fields {
-            Fields::Listpack(f) => Box::new(f.iter().map(|(k, v)| (k, v))),
-            Fields::Table(t) => Box::new(t.iter()),
+            Fields::Listpack(pairs) => Box::new(pairs.iter().map(|(k, v)| (k, v))),
+            Fields::Table(table) => Box::new(table.iter()),
         }
     }
 }
@@ -335,8 +342,8 @@ impl Default for Set {
 impl Set {
     pub fn len(&self) -> usize {
         match &self.members {
-            Members::Intset(v) => v.len(),
-            Members::Table(t) => t.len() as usize,
+            Members::Intset(numbers) => numbers.len(),
+            Members::Table(table) => table.len() as usize,
         }
     }
     pub fn is_intset(&self) -> bool {
@@ -344,18 +351,20 @@ impl Set {
     }
     /// Returns the members in ascending order if the set is an intset, or `None` otherwise.
     pub fn integers(&self) -> Option<&[i64]> {
-        if let Members::Intset(v) = &self.members { Some(v) } else { None }
+        if let Members::Intset(numbers) = &self.members { Some(numbers) } else { None }
     }
     pub fn contains(&self, member: &[u8]) -> bool {
         match &self.members {
-            Members::Intset(v) => integer(member).is_some_and(|n| v.binary_search(&n).is_ok()),
-            Members::Table(t) => t.contains(member),
+            Members::Intset(numbers) => {
+                integer(member).is_some_and(|n| numbers.binary_search(&n).is_ok())
+            }
+            Members::Table(table) => table.contains(member),
         }
     }
     fn convert(&mut self) {
-        if let Members::Intset(v) = &self.members {
+        if let Members::Intset(numbers) = &self.members {
             self.members = Members::Table(
-                v.iter().map(|n| (Bytes::from(n.to_string().as_bytes()), ())).collect(),
+                numbers.iter().map(|n| (Bytes::from(n.to_string().as_bytes()), ())).collect(),
             );
         }
     }
@@ -366,12 +375,18 @@ impl Set {
             self.convert();
         }
         let added = match &mut self.members {
-            Members::Intset(v) => {
+            Members::Intset(numbers) => {
                 let n = number.expect("an intset only has integers");
-                v.binary_search(&n).map_err(|at| v.insert(at, n)).is_err()
+                match numbers.binary_search(&n) {
+                    Ok(_) => false,
+                    Err(at) => {
+                        numbers.insert(at, n);
+                        true
+                    }
+                }
             }
-            Members::Table(t) if t.contains(member) => false,
-            Members::Table(t) => t.insert(Bytes::from(member), ()).is_none(),
+            Members::Table(table) if table.contains(member) => false,
+            Members::Table(table) => table.insert(Bytes::from(member), ()).is_none(),
         };
         if added {
             self.bytes += stored(member.len());
@@ -382,17 +397,20 @@ impl Set {
         added
     }
     pub fn add_all(&mut self, members: impl Iterator<Item = Vec<u8>>) {
-        for m in members {
-            self.add(&m);
+        for member in members {
+            self.add(&member);
         }
     }
     pub fn remove(&mut self, member: &[u8]) -> bool {
         let removed = match &mut self.members {
-            Members::Intset(v) => {
-                let found = integer(member).and_then(|n| v.binary_search(&n).ok());
-                found.map(|at| v.remove(at)).is_some()
+            Members::Intset(numbers) => {
+                let found = integer(member).and_then(|n| numbers.binary_search(&n).ok());
+                if let Some(at) = found {
+                    numbers.remove(at);
+                }
+                found.is_some()
             }
-            Members::Table(t) => t.remove(member).is_some(),
+            Members::Table(table) => table.remove(member).is_some(),
         };
         if removed {
             self.bytes -= stored(member.len());
@@ -401,8 +419,10 @@ impl Set {
     }
     pub fn iter(&self) -> Box<dyn Iterator<Item = Vec<u8>> + '_> {
         match &self.members {
-            Members::Intset(v) => Box::new(v.iter().map(|n| n.to_string().into_bytes())),
-            Members::Table(t) => Box::new(t.iter().map(|(k, ())| k.to_vec())),
+            Members::Intset(numbers) => {
+                Box::new(numbers.iter().map(|n| n.to_string().into_bytes()))
+            }
+            Members::Table(table) => Box::new(table.iter().map(|(k, ())| k.to_vec())),
         }
     }
 }

@@ -132,11 +132,11 @@ pub fn kind_of(object: &Object) -> u8 {
     match object {
         Object::String(_) => kind::STRING,
         Object::List(_) => kind::LIST_QUICKLIST_2,
-        Object::Set(s) if s.is_intset() => kind::SET_INTSET,
+        Object::Set(set) if set.is_intset() => kind::SET_INTSET,
         Object::Set(_) => kind::SET,
-        Object::ZSet(z) if z.is_listpack() => kind::ZSET_LISTPACK,
+        Object::ZSet(zset) if zset.is_listpack() => kind::ZSET_LISTPACK,
         Object::ZSet(_) => kind::ZSET_2,
-        Object::Hash(h) if h.is_listpack() => kind::HASH_LISTPACK,
+        Object::Hash(hash) if hash.is_listpack() => kind::HASH_LISTPACK,
         Object::Hash(_) => kind::HASH,
     }
 }
@@ -186,38 +186,38 @@ impl Output {
     /// Writes a value without its type. redis: rdbSaveObject @7.0.15
     pub fn value(&mut self, object: &Object) {
         match object {
-            Object::String(s) => self.string(s),
-            Object::List(l) => self.list(l),
-            Object::Set(s) => match s.integers() {
+            Object::String(text) => self.string(text),
+            Object::List(list) => self.list(list),
+            Object::Set(set) => match set.integers() {
                 Some(numbers) => self.string(&intset(numbers)),
                 None => {
-                    self.length(s.len() as u64);
-                    for m in s.iter() {
-                        self.string(&m);
+                    self.length(set.len() as u64);
+                    for member in set.iter() {
+                        self.string(&member);
                     }
                 }
             },
-            Object::ZSet(z) if z.is_listpack() => {
+            Object::ZSet(zset) if zset.is_listpack() => {
                 let mut all = Listpack::default();
-                for (score, member) in z.iter() {
+                for (score, member) in zset.iter() {
                     all.push(member);
                     all.push(score.text().as_bytes());
                 }
                 self.string(&all.finish());
             }
-            Object::ZSet(z) => {
-                self.length(z.len() as u64);
-                for (score, member) in z.iter().rev() {
+            Object::ZSet(zset) => {
+                self.length(zset.len() as u64);
+                for (score, member) in zset.iter().rev() {
                     self.string(member);
                     self.bytes.extend_from_slice(&score.bits().to_le_bytes());
                 }
             }
-            Object::Hash(h) if h.is_listpack() => {
-                self.string(&Listpack::of(h.iter().flat_map(|(k, v)| [&**k, &**v])));
+            Object::Hash(hash) if hash.is_listpack() => {
+                self.string(&Listpack::of(hash.iter().flat_map(|(k, v)| [&**k, &**v])));
             }
-            Object::Hash(h) => {
-                self.length(h.len() as u64);
-                for (field, value) in h.iter() {
+            Object::Hash(hash) => {
+                self.length(hash.len() as u64);
+                for (field, value) in hash.iter() {
                     self.string(field);
                     self.string(value);
                 }
@@ -371,11 +371,12 @@ fn list_of(words: Vec<Bytes>) -> Object {
 
 fn set_of(words: &[Bytes]) -> Result<Object, Reason> {
     let mut set = Set::default();
-    if words.iter().all(|word| set.add(word)) {
-        Ok(Object::Set(Arc::new(set)))
-    } else {
-        Err(DUPLICATE)
+    for word in words {
+        if !set.add(word) {
+            return Err(DUPLICATE);
+        }
     }
+    Ok(Object::Set(Arc::new(set)))
 }
 
 fn pairs(words: &[Bytes]) -> Result<&[[Bytes; 2]], Reason> {
@@ -390,8 +391,12 @@ fn hash_of(words: &[Bytes]) -> Result<Object, Reason> {
     if words.len() / 2 > HASH_LISTPACK_ENTRIES {
         hash.convert_for(std::iter::once(&[0; 65][..]));
     }
-    let unique = pairs(words)?.iter().all(|[field, value]| hash.set(field.clone(), value.clone()));
-    if unique { Ok(Object::Hash(Arc::new(hash))) } else { Err(DUPLICATE) }
+    for [field, value] in pairs(words)? {
+        if !hash.set(field.clone(), value.clone()) {
+            return Err(DUPLICATE);
+        }
+    }
+    Ok(Object::Hash(Arc::new(hash)))
 }
 
 fn zset_of(words: &[Bytes]) -> Result<Object, Reason> {
@@ -424,7 +429,7 @@ pub(crate) mod tests {
             b"\x00\xc3&1\x08the cat s \x03\x03on t \x0e\x00m \n\x02and`\x0b\x00r \x0b\xe0\x02\x1a )\n\x00\x85\xdf\xf3\xfa\x14\x95\x9c\xea"
         );
         let mut set = Set::default();
-        for m in ["1", "2", "3"].iter() {
+        for m in ["1", "2", "3"] {
             assert!(set.add(m.as_bytes()));
         }
         assert_eq!(
@@ -446,7 +451,7 @@ pub(crate) mod tests {
             b"\x11\x14\x14\x00\x00\x00\x04\x00\x81a\x02\x01\x01\x81b\x02\x832.5\x04\xff\n\x00\xd4Ln\xa4\xf6D\xd9\xd7"
         );
         let mut list = List::default();
-        for item in ["a", "b", "c", "7", "70000"].iter() {
+        for item in ["a", "b", "c", "7", "70000"] {
             list.push(bytes(item), false);
         }
         assert_eq!(

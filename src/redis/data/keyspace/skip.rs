@@ -30,21 +30,27 @@ impl<'a> Input<'a> {
                 let len = input.byte()?;
                 input.skip(if len < 253 { u64::from(len) } else { 0 })
             })?,
-            kind::ZSET_2 => {
-                self.skip_each(|input| input.skip_string().and_then(|()| input.skip(8)))?
-            }
-            kind::LIST_QUICKLIST_2 => {
-                self.skip_each(|input| input.count().and_then(|_| input.skip_string()))?
-            }
+            kind::ZSET_2 => self.skip_each(|input| {
+                input.skip_string()?;
+                input.skip(8)
+            })?,
+            kind::LIST_QUICKLIST_2 => self.skip_each(|input| {
+                input.count()?;
+                input.skip_string()
+            })?,
             kind::STREAM | kind::STREAM_2 | kind::STREAM_3 => self.skip_stream(kind)?,
-            kind::MODULE_2 => self.count().and_then(|_| self.skip_module())?,
+            kind::MODULE_2 => {
+                self.count()?;
+                self.skip_module()?;
+            }
             _ => return Err("its type is unknown"),
         }
         Ok(&all[..all.len() - self.0.len()])
     }
 
     fn skip(&mut self, n: u64) -> Result<(), Reason> {
-        self.take(check_len(n)?).map(drop)
+        self.take(check_len(n)?)?;
+        Ok(())
     }
     fn skip_string(&mut self) -> Result<(), Reason> {
         match self.any_len()? {
@@ -64,10 +70,16 @@ impl<'a> Input<'a> {
     }
     /// Reads a count, then skips that many elements.
     fn skip_each(&mut self, skip: fn(&mut Input<'a>) -> Result<(), Reason>) -> Result<(), Reason> {
-        (0..self.count()?).try_for_each(|_| skip(self))
+        for _ in 0..self.count()? {
+            skip(self)?;
+        }
+        Ok(())
     }
     fn skip_counts(&mut self, n: usize) -> Result<(), Reason> {
-        (0..n).try_for_each(|_| self.count().map(drop))
+        for _ in 0..n {
+            self.count()?;
+        }
+        Ok(())
     }
 
     /// redis: rdbSaveObject, rdbSaveStreamPEL, rdbSaveStreamConsumers @7.0.15
@@ -80,7 +92,10 @@ impl<'a> Input<'a> {
             self.skip_string()?;
             self.skip_counts(if newer { 3 } else { 2 })?;
             // The pending entries of the consumer group: ID, delivery time and delivery count.
-            self.skip_each(|input| input.skip(16 + 8).and_then(|()| input.skip_counts(1)))?;
+            self.skip_each(|input| {
+                input.skip(16 + 8)?;
+                input.skip_counts(1)
+            })?;
             for _consumer in 0..self.count()? {
                 self.skip_string()?;
                 self.skip(if kind == kind::STREAM_3 { 16 } else { 8 })?;

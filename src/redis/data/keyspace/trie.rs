@@ -230,7 +230,7 @@ impl<T: Clone> FromIterator<(Bytes, T)> for Trie<T> {
     fn from_iter<I: IntoIterator<Item = (Bytes, T)>>(items: I) -> Self {
         let mut trie = Trie::default();
         for (key, value) in items {
-            _ = trie.insert(key, value);
+            trie.insert(key, value);
         }
         trie
     }
@@ -267,7 +267,9 @@ impl<'a, T> Iterator for Iter<'a, T> {
                 Level::Branch(children) => children.next(),
             };
             match child {
-                None => drop(self.stack.pop()),
+                None => {
+                    self.stack.pop();
+                }
                 Some(None) => {}
                 Some(Some(node)) => self.stack.push(match &**node {
                     Node::Leaf(items) => Level::Leaf(items.iter()),
@@ -307,7 +309,8 @@ mod tests {
             3 => (0..400u16).prop_map(Op::Remove),
             1 => Just(Op::Checkpoint),
         ], 0..600)) {
-            let (mut trie, mut model) = (Trie::default(), BTreeMap::new());
+            let mut trie = Trie::default();
+            let mut model = BTreeMap::new();
             let mut kept = Vec::new();
             for op in ops {
                 match op {

@@ -15,8 +15,12 @@ pub type LibraryFn = fn(&Args<'_>) -> Result<MultiValue>;
 
 /// Adds functions to a table, like `luaL_register`.
 pub fn register(lua: &Lua, table: &Table, functions: &[(&str, LibraryFn)]) -> Result<()> {
-let create = |run: LibraryFn| lua.create_function(move |lua, values| run(&Args { lua, values }));
-functions.iter().try_for_each(|&(name, run)| table.raw_set(name, create(run)?))
+    let create =
+        |run: LibraryFn| lua.create_function(move |lua, values| run(&Args { lua, values }));
+    for &(name, run) in functions {
+        table.raw_set(name, create(run)?)?;
+    }
+    Ok(())
 }
 
 /// Converts a float to an integer with x86 semantics.
@@ -42,17 +46,17 @@ impl Args<'_> {
 
     /// redis: lauxlib.c luaL_argerror @7.0.15
     pub fn argument_error(&self, n: usize, why: &str) -> Error {
-        let called = self.lua.inspect_stack(0, |f| {
-            let names = f.names();
+        let called = self.lua.inspect_stack(0, |frame| {
+            let names = frame.names();
             (names.name.map(|name| name.into_owned()), names.name_what == Some("method"))
         });
         let (name, method) = called.unwrap_or_default();
         let name = name.unwrap_or_else(|| "?".to_string());
-let text = match (method, n) {
-(true, 1) => format!("calling '{name}' on bad self ({why})"),
-_ => format!("bad argument #{} to '{name}' ({why})", n.saturating_sub(method.into())),
-};
-lua_error(self.lua, text)
+        let text = match (method, n) {
+            (true, 1) => format!("calling '{name}' on bad self ({why})"),
+            _ => format!("bad argument #{} to '{name}' ({why})", n.saturating_sub(method.into())),
+        };
+        lua_error(self.lua, text)
     }
 
     /// redis: lauxlib.c luaL_typerror @7.0.15
@@ -86,7 +90,9 @@ lua_error(self.lua, text)
     pub fn string(&self, n: usize) -> Result<LuaString> {
         let text = match self.get(n) {
             Value::String(text) => Some(text.clone()),
-            number @ (Value::Integer(_) | Value::Number(_)) => self.lua.coerce_string(number.clone())?,
+            number @ (Value::Integer(_) | Value::Number(_)) => {
+                self.lua.coerce_string(number.clone())?
+            }
             _ => None,
         };
         text.ok_or_else(|| self.type_error(n, "string"))

@@ -31,8 +31,10 @@ fn result(args: &Args<'_>, bits: u32) -> Result<MultiValue> {
 }
 
 fn fold(args: &Args<'_>, operation: fn(u32, u32) -> u32) -> Result<MultiValue> {
-    let first = bits(args, 1)?;
-    let all = (2..=args.len()).rev().try_fold(first, |all, n| bits(args, n).map(|b| operation(all, b)))?;
+    let mut all = bits(args, 1)?;
+    for n in (2..=args.len()).rev() {
+        all = operation(all, bits(args, n)?);
+    }
     result(args, all)
 }
 

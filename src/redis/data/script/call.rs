@@ -49,7 +49,7 @@ impl RunCtx<'_, '_> {
     /// deviates: MIGRATE is refused, because it would have to block.
     fn run(&mut self, words: Command) -> std::result::Result<resp::Value, String> {
         let release = self.cx.release();
-let whose = self.cx.rules.texts.command_of_whom;
+        let whose = self.cx.rules.texts.command_of_whom;
         let renamed = &self.server.sessions.access.renamed;
         let words = if renamed.is_empty() { Some(words) } else { renamed.resolve(&words) };
         let Some(words) = words else {
@@ -103,11 +103,14 @@ let whose = self.cx.rules.texts.command_of_whom;
 
     /// redis: scriptVerifyWriteCommandAllow @7.0.15
     fn check_write(&self) -> std::result::Result<(), String> {
-        let s = &self.server;
+        let server = &self.server;
         let props = Props::own(prop::WRITE | prop::STALE | prop::LOADING);
-        let state = s.refusal(&self.cx.rules.texts, self.caller.conn, props);
-        let why =
-            if s.repl.is_replica() { state.or(s.disk_error()) } else { s.disk_error().or(state) };
+        let state = server.refusal(&self.cx.rules.texts, self.caller.conn, props);
+        let why = if server.repl.is_replica() {
+            state.or(server.disk_error())
+        } else {
+            server.disk_error().or(state)
+        };
         why.map_or(Ok(()), |why| Err(why.to_string()))
     }
 
@@ -157,15 +160,18 @@ let whose = self.cx.rules.texts.command_of_whom;
     pub fn call(&mut self, lua: &Lua, values: MultiValue, catch: bool) -> Result<Value> {
         spend(lua, COMMAND_COST)?;
         let args = Args { lua, values };
-        let fail = |text: &str, counted| match catch {
-            true => error_table(lua, text, counted).map(Value::Table),
-            false => Err(redis_error(lua, text, counted)),
+        let fail = |text: &str, counted| {
+            if catch {
+                error_table(lua, text, counted).map(Value::Table)
+            } else {
+                Err(redis_error(lua, text, counted))
+            }
         };
         let words = match words(&args) {
             Ok(words) => words,
             Err(why) => return fail(why, false),
         };
-        let (resp3, replicates) = with(lua, |s| (s.resp3, s.replicates));
+        let (resp3, replicates) = with(lua, |state| (state.resp3, state.replicates));
         if let Some(client) = self.server.client_mut(self.caller.conn) {
             client.protocol = if resp3 { Protocol::Resp3 } else { Protocol::Resp2 };
         }
@@ -175,7 +181,7 @@ let whose = self.cx.rules.texts.command_of_whom;
             // Only TIME sees the clock advance. All other commands use the time at which the script
             // started.
             spend(lua, TIME_COST)?;
-            self.cx.now += with(lua, |s| s.time());
+            self.cx.now += with(lua, |state| state.time());
         }
         let reply = self.run(words);
         self.cx.now = start;

@@ -14,19 +14,33 @@ use crate::redis::data::keyspace::Score;
 /// implemented.
 pub const FUNCTIONS: &[(&str, LibraryFn)] = &[
     ("decode", decode),
-    ("decode_invalid_numbers", |args| args.results(enum_option(args, 1, |o| &mut o.decode_invalid, &["off", "on"])?)),
-    ("decode_max_depth", |args| args.results(integer_option(args, 1, |o| &mut o.decode_depth, 1, i32::MAX)?)),
+    ("decode_invalid_numbers", |args| {
+        args.results(enum_option(args, 1, |o| &mut o.decode_invalid, &["off", "on"])?)
+    }),
+    ("decode_max_depth", |args| {
+        args.results(integer_option(args, 1, |o| &mut o.decode_depth, 1, i32::MAX)?)
+    }),
     ("encode", encode),
     ("encode_invalid_numbers", |args| {
         args.results(enum_option(args, 1, |o| &mut o.encode_invalid, &["off", "on", "null"])?)
     }),
-    ("encode_keep_buffer", |args| args.results(enum_option(args, 1, |o| &mut o.keep_buffer, &["off", "on"])?)),
-    ("encode_max_depth", |args| args.results(integer_option(args, 1, |o| &mut o.encode_depth, 1, i32::MAX)?)),
-    ("encode_number_precision", |args| args.results(integer_option(args, 1, |o| &mut o.precision, 1, 14)?)),
+    ("encode_keep_buffer", |args| {
+        args.results(enum_option(args, 1, |o| &mut o.keep_buffer, &["off", "on"])?)
+    }),
+    ("encode_max_depth", |args| {
+        args.results(integer_option(args, 1, |o| &mut o.encode_depth, 1, i32::MAX)?)
+    }),
+    ("encode_number_precision", |args| {
+        args.results(integer_option(args, 1, |o| &mut o.precision, 1, 14)?)
+    }),
     ("encode_sparse_array", |args| {
         let convert = enum_option(args, 1, |o| &mut o.sparse_convert, &["off", "on"])?;
         let ratio = integer_option(args, 2, |o| &mut o.sparse_ratio, 0, i32::MAX)?;
-        args.results((convert, ratio, integer_option(args, 3, |o| &mut o.sparse_safe, 0, i32::MAX)?))
+        args.results((
+            convert,
+            ratio,
+            integer_option(args, 3, |o| &mut o.sparse_safe, 0, i32::MAX)?,
+        ))
     }),
 ];
 
@@ -68,11 +82,13 @@ fn integer_option(args: &Args<'_>, n: usize, field: Field, min: i32, max: i32) -
     if !args.get(n).is_nil() {
         let value = args.integer(n)? as i32;
         if !(min..=max).contains(&value) {
-            return Err(args.argument_error(1, &format!("expected integer between {min} and {max}")));
+            return Err(
+                args.argument_error(1, &format!("expected integer between {min} and {max}"))
+            );
         }
-        with(args.lua, |s| *field(&mut s.json) = value);
+        with(args.lua, |state| *field(&mut state.json) = value);
     }
-    Ok(Value::Integer(with(args.lua, |s| *field(&mut s.json)).into()))
+    Ok(Value::Integer(with(args.lua, |state| *field(&mut state.json)).into()))
 }
 
 /// redis: lua_cjson.c json_enum_option @7.0.15
@@ -83,11 +99,12 @@ fn enum_option(args: &Args<'_>, n: usize, field: Field, names: &[&str]) -> Resul
         _ => {
             let name = args.string(n)?.to_string_lossy();
             let known = names.iter().position(|known| *known == name);
-            Some(known.ok_or_else(|| args.argument_error(n, &format!("invalid option '{name}'")))? as i32)
+            Some(known.ok_or_else(|| args.argument_error(n, &format!("invalid option '{name}'")))?
+                as i32)
         }
     };
-    let current = with(args.lua, |s| {
-        let field = field(&mut s.json);
+    let current = with(args.lua, |state| {
+        let field = field(&mut state.json);
         *field = value.unwrap_or(*field);
         *field
     });
@@ -100,7 +117,7 @@ fn enum_option(args: &Args<'_>, n: usize, field: Field, names: &[&str]) -> Resul
 // ---- encoding -----------------------------------------------------------------------------------
 
 /// A table that is being encoded.
-struct Open {
+struct OpenTable {
     table: Table,
     /// The table's length if it is encoded as an array, or `None` if it is encoded as an object.
     len: Option<i64>,
@@ -122,29 +139,34 @@ fn encode(args: &Args<'_>) -> Result<MultiValue> {
         return Err(args.argument_error(1, "expected 1 argument"));
     }
     let lua = args.lua;
-    let (options, next) = with(lua, |s| (s.json, s.next.clone()));
-    let mut e = Encoder { lua, options, next, out: Vec::new() };
-    let mut open: Vec<Open> = Vec::new();
+    let (options, next) = with(lua, |state| (state.json, state.next.clone()));
+    let mut encoder = Encoder { lua, options, next, out: Vec::new() };
+    let mut open: Vec<OpenTable> = Vec::new();
     let mut value = args.get(1).clone();
     loop {
         match value {
             Value::Table(table) => {
                 let depth = open.len() + 1;
-                if depth > e.options.encode_depth as usize {
-                    return Err(lua_error(lua, format!("Cannot serialise, excessive nesting ({depth})")));
+                if depth > encoder.options.encode_depth as usize {
+                    return Err(lua_error(
+                        lua,
+                        format!("Cannot serialise, excessive nesting ({depth})"),
+                    ));
                 }
-                let len = e.array_len(&table)?;
-                e.out.push(if len.is_some() { b'[' } else { b'{' });
-                open.push(Open { table, len, key: Value::Nil, is_first: true });
+                let len = encoder.array_len(&table)?;
+                encoder.out.push(if len.is_some() { b'[' } else { b'{' });
+                open.push(OpenTable { table, len, key: Value::Nil, is_first: true });
             }
-            other => e.scalar(&other)?,
+            other => encoder.scalar(&other)?,
         }
         value = loop {
-            let Some(table) = open.last_mut() else { return args.results(args.new_string(e.out)?) };
-            if let Some(value) = e.element(table)? {
+            let Some(table) = open.last_mut() else {
+                return args.results(args.new_string(encoder.out)?);
+            };
+            if let Some(value) = encoder.element(table)? {
                 break value;
             }
-            e.out.push(if table.len.is_some() { b']' } else { b'}' });
+            encoder.out.push(if table.len.is_some() { b']' } else { b'}' });
             open.pop();
         };
     }
@@ -159,7 +181,7 @@ impl Encoder<'_> {
     /// Returns the element's value, or `None` at the end.
     ///
     /// redis: lua_cjson.c json_append_array, json_append_object @7.0.15
-    fn element(&mut self, open: &mut Open) -> Result<Option<Value>> {
+    fn element(&mut self, open: &mut OpenTable) -> Result<Option<Value>> {
         let (key, value) = match (open.len, &open.key) {
             (Some(len), key) => {
                 let i = key.as_integer().unwrap_or(0) + 1;
@@ -195,22 +217,25 @@ impl Encoder<'_> {
     /// Returns the length of a non-empty array, or `None` for other tables. redis: lua_cjson.c
     /// lua_array_length @7.0.15
     fn array_len(&self, table: &Table) -> Result<Option<i64>> {
-let mut max = 0;
-let mut items = 0;
-for pair in table.pairs::<Value, Value>() {
-let Value::Integer(i @ 1..) = pair?.0 else { return spend(self.lua, items as u64).map(|()| None) };
-max = max.max(i);
-items = items + 1;
-}
-spend(self.lua, items as u64)?;
-let o = &self.options;
-let ratio = i64::from(o.sparse_ratio);
-let safe = i64::from(o.sparse_safe);
-let sparse = ratio > 0 && max > items * ratio && max > safe;
-if sparse && o.sparse_convert == 0 {
-return self.error(&Value::Table(table.clone()), "excessively sparse array");
-}
-Ok((!sparse && max > 0).then_some(max))
+        let mut max = 0;
+        let mut items = 0;
+        for pair in table.pairs::<Value, Value>() {
+            let Value::Integer(i @ 1..) = pair?.0 else {
+                spend(self.lua, items as u64)?;
+                return Ok(None);
+            };
+            max = max.max(i);
+            items += 1;
+        }
+        spend(self.lua, items as u64)?;
+        let options = &self.options;
+        let ratio = i64::from(options.sparse_ratio);
+        let safe = i64::from(options.sparse_safe);
+        let sparse = ratio > 0 && max > items * ratio && max > safe;
+        if sparse && options.sparse_convert == 0 {
+            return self.error(&Value::Table(table.clone()), "excessively sparse array");
+        }
+        Ok((!sparse && max > 0).then_some(max))
     }
 
     fn scalar(&mut self, value: &Value) -> Result<()> {
@@ -245,16 +270,16 @@ Ok((!sparse && max > 0).then_some(max))
     fn text(&mut self, text: &[u8]) {
         self.out.push(b'"');
         for &byte in text {
-match byte {
-8 => self.out.extend(b"\\b"),
-b'\t' => self.out.extend(b"\\t"),
-b'\n' => self.out.extend(b"\\n"),
-12 => self.out.extend(b"\\f"),
-b'\r' => self.out.extend(b"\\r"),
-b'"' | b'\\' | b'/' => self.out.extend([b'\\', byte]),
-0..32 | 127 => self.out.extend(format!("\\u{byte:04x}").bytes()),
-_ => self.out.push(byte),
-}
+            match byte {
+                8 => self.out.extend(b"\\b"),
+                b'\t' => self.out.extend(b"\\t"),
+                b'\n' => self.out.extend(b"\\n"),
+                12 => self.out.extend(b"\\f"),
+                b'\r' => self.out.extend(b"\\r"),
+                b'"' | b'\\' | b'/' => self.out.extend([b'\\', byte]),
+                0..32 | 127 => self.out.extend(format!("\\u{byte:04x}").bytes()),
+                _ => self.out.push(byte),
+            }
         }
         self.out.push(b'"');
     }
@@ -313,8 +338,11 @@ impl Reader<'_> {
         }
         self.begin = self.at;
         let rest = &self.text[self.at..];
-        let words: [(&[u8], Token); 3] =
-            [(b"true", Token::Boolean(true)), (b"false", Token::Boolean(false)), (b"null", Token::Null)];
+        let words: [(&[u8], Token); 3] = [
+            (b"true", Token::Boolean(true)),
+            (b"false", Token::Boolean(false)),
+            (b"null", Token::Null),
+        ];
         match self.peek(0) {
             0 => Token::End,
             byte @ (b'{' | b'}' | b'[' | b']' | b':' | b',') => {
@@ -325,7 +353,9 @@ impl Reader<'_> {
                 self.begin = self.at;
                 Token::Invalid(why)
             }),
-            b'-' | b'0'..=b'9' if !self.invalid_numbers && is_invalid_number(rest) => Token::Invalid("invalid number"),
+            b'-' | b'0'..=b'9' if !self.invalid_numbers && is_invalid_number(rest) => {
+                Token::Invalid("invalid number")
+            }
             b'-' | b'0'..=b'9' => self.number(),
             _ => match words.into_iter().find(|(word, _)| rest.starts_with(word)) {
                 Some((word, token)) => {
@@ -339,9 +369,11 @@ impl Reader<'_> {
     }
 
     fn number(&mut self) -> Token {
-let Some((value, len)) = strtod(&self.text[self.at..]) else { return Token::Invalid("invalid number") };
-self.at += len;
-Token::Number(value)
+        let Some((value, len)) = strtod(&self.text[self.at..]) else {
+            return Token::Invalid("invalid number");
+        };
+        self.at += len;
+        Token::Number(value)
     }
 
     /// redis: lua_cjson.c json_next_string_token @7.0.15
@@ -386,12 +418,16 @@ Token::Number(value)
     /// redis: lua_cjson.c json_append_unicode_escape, codepoint_to_utf8 @7.0.15
     fn escape(&self) -> Option<(Vec<u8>, usize)> {
         let unit = |from: usize| {
-            (from..from + 4).try_fold(0, |n, i| Some(n << 4 | char::from(self.peek(i)).to_digit(16)?))
+            (from..from + 4)
+                .try_fold(0, |n, i| Some(n << 4 | char::from(self.peek(i)).to_digit(16)?))
         };
         let first = unit(2)?;
         let (code, len) = match first {
             0xd800..0xdc00 => {
-                let second = unit(8).filter(|_| (self.peek(6), self.peek(7)) == (b'\\', b'u'))?;
+                if self.peek(6) != b'\\' || self.peek(7) != b'u' {
+                    return None;
+                }
+                let second = unit(8)?;
                 let low = (0xdc00..0xe000).contains(&second).then_some(second & 0x3ff)?;
                 (((first & 0x3ff) << 10 | low) + 0x10000, 12)
             }
@@ -425,18 +461,26 @@ fn strtod(text: &[u8]) -> Option<(f64, usize)> {
     let sign = usize::from(matches!(text.first(), Some(b'-' | b'+')));
     let rest = &text[sign..];
     let signed = |value: f64| if text[0] == b'-' { -value } else { value };
-    let begins = |word: &str| rest.get(..word.len()).is_some_and(|r| r.eq_ignore_ascii_case(word.as_bytes()));
+    let begins = |word: &str| {
+        rest.get(..word.len()).is_some_and(|r| r.eq_ignore_ascii_case(word.as_bytes()))
+    };
     for (word, value) in [("infinity", f64::INFINITY), ("inf", f64::INFINITY), ("nan", f64::NAN)] {
         if begins(word) {
             return Some((signed(value), sign + word.len()));
         }
     }
-    let digits = |from: usize| rest[from.min(rest.len())..].iter().take_while(|b| b.is_ascii_digit()).count();
+    let digits = |from: usize| {
+        rest[from.min(rest.len())..].iter().take_while(|b| b.is_ascii_digit()).count()
+    };
     if begins("0x") {
         let hex = |b: &u8| char::from(*b).to_digit(16);
         let value = rest[2..].iter().map_while(hex).fold(0.0, |n, d| n * 16.0 + f64::from(d));
         let len = rest[2..].iter().map_while(hex).count();
-        return Some(if len > 0 { (signed(value), sign + 2 + len) } else { (signed(0.0), sign + 1) });
+        return Some(if len > 0 {
+            (signed(value), sign + 2 + len)
+        } else {
+            (signed(0.0), sign + 1)
+        });
     }
     let whole = digits(0);
     let mut len = whole;
@@ -467,23 +511,24 @@ fn decode(args: &Args<'_>) -> Result<MultiValue> {
     if text.len() >= 2 && text[..2].contains(&0) {
         return Err(lua_error(lua, "JSON parser does not support UTF-16 or UTF-32"));
     }
-    let options = with(lua, |s| s.json);
-    let mut r = Reader { text, at: 0, begin: 0, invalid_numbers: options.decode_invalid == 1 };
-    let expected = |r: &Reader<'_>, what: &str, got: &Token| {
-        let text = format!("Expected {what} but found {} at character {}", got.name(), r.begin + 1);
+    let options = with(lua, |state| state.json);
+    let mut reader = Reader { text, at: 0, begin: 0, invalid_numbers: options.decode_invalid == 1 };
+    let expected = |reader: &Reader<'_>, what: &str, got: &Token| {
+        let text =
+            format!("Expected {what} but found {} at character {}", got.name(), reader.begin + 1);
         lua_error(lua, text)
     };
     // Converts a key token to a Lua string and consumes the colon that follows.
-    let key = |r: &mut Reader<'_>, token: Token| match token {
-        Token::String(key) => match r.next() {
+    let key = |reader: &mut Reader<'_>, token: Token| match token {
+        Token::String(key) => match reader.next() {
             Token::Punctuation(b':') => args.new_string(key),
-            other => Err(expected(r, "colon", &other)),
+            other => Err(expected(reader, "colon", &other)),
         },
-        other => Err(expected(r, "object key string", &other)),
+        other => Err(expected(reader, "object key string", &other)),
     };
     // The stack of tables still being parsed, each with the key of its current element.
     let mut open: Vec<(Table, Value)> = Vec::new();
-    let mut token = r.next();
+    let mut token = reader.next();
     loop {
         let mut value = match token {
             Token::String(text) => args.new_string(text)?,
@@ -493,19 +538,21 @@ fn decode(args: &Args<'_>) -> Result<MultiValue> {
             Token::Punctuation(byte @ (b'{' | b'[')) => {
                 let depth = open.len() + 1;
                 if depth > options.decode_depth as usize {
-                    let text =
-                        format!("Found too many nested data structures ({depth}) at character {}", r.at);
+                    let text = format!(
+                        "Found too many nested data structures ({depth}) at character {}",
+                        reader.at
+                    );
                     return Err(lua_error(lua, text));
                 }
                 let table = lua.create_table()?;
-                token = r.next();
+                token = reader.next();
                 match token {
                     Token::Punctuation(b'}') if byte == b'{' => Value::Table(table),
                     Token::Punctuation(b']') if byte == b'[' => Value::Table(table),
                     first if byte == b'{' => {
-                        let name = key(&mut r, first)?;
+                        let name = key(&mut reader, first)?;
                         open.push((table, name));
-                        token = r.next();
+                        token = reader.next();
                         continue;
                     }
                     first => {
@@ -515,31 +562,33 @@ fn decode(args: &Args<'_>) -> Result<MultiValue> {
                     }
                 }
             }
-            other => return Err(expected(&r, "value", &other)),
+            other => return Err(expected(&reader, "value", &other)),
         };
         token = loop {
-            let next = r.next();
+            let next = reader.next();
             let Some((table, name)) = open.last_mut() else {
                 return match next {
                     Token::End => args.results(value),
-                    other => Err(expected(&r, "the end", &other)),
+                    other => Err(expected(&reader, "the end", &other)),
                 };
             };
             table.raw_set(&*name, value)?;
             match (&mut *name, next) {
                 (Value::Integer(i), Token::Punctuation(b',')) => {
                     *i += 1;
-                    break r.next();
+                    break reader.next();
                 }
                 (Value::Integer(_), Token::Punctuation(b']')) => {}
-                (Value::Integer(_), other) => return Err(expected(&r, "comma or array end", &other)),
+                (Value::Integer(_), other) => {
+                    return Err(expected(&reader, "comma or array end", &other));
+                }
                 (name, Token::Punctuation(b',')) => {
-                    let next = r.next();
-                    *name = key(&mut r, next)?;
-                    break r.next();
+                    let next = reader.next();
+                    *name = key(&mut reader, next)?;
+                    break reader.next();
                 }
                 (_, Token::Punctuation(b'}')) => {}
-                (_, other) => return Err(expected(&r, "comma or object end", &other)),
+                (_, other) => return Err(expected(&reader, "comma or object end", &other)),
             }
             value = open.pop().map_or(Value::Nil, |(table, _)| Value::Table(table));
         };

@@ -25,7 +25,7 @@ fn pack(args: &Args<'_>) -> Result<MultiValue> {
         return Err(args.argument_error(0, "MessagePack pack needs input."));
     }
     let mut out = Vec::new();
-    for value in args.values.iter() {
+    for value in &args.values {
         encode(value, 0, &mut out)?;
     }
     args.results(args.new_string(out)?)
@@ -42,8 +42,10 @@ fn encode(value: &Value, depth: usize, out: &mut Vec<u8>) -> Result<()> {
         Value::Boolean(yes) => out.push(0xc2 | u8::from(*yes)),
         Value::Integer(n) => encode_integer(*n, out),
         Value::Number(n) if to_i64(*n) as f64 == *n => encode_integer(to_i64(*n), out),
-Value::Number(n) if f64::from(*n as f32) == *n => out.extend([0xca].into_iter().chain((*n as f32).to_be_bytes())),
-Value::Number(n) => out.extend([0xcb].into_iter().chain(n.to_be_bytes())),
+        Value::Number(n) if f64::from(*n as f32) == *n => {
+            out.extend([0xca].into_iter().chain((*n as f32).to_be_bytes()))
+        }
+        Value::Number(n) => out.extend([0xcb].into_iter().chain(n.to_be_bytes())),
         Value::Table(table) if depth < MAX_PACK_DEPTH => match array_len(table)? {
             Some(len) => {
                 encode_len(out, len, (0x90, 15), [None, Some(0xdc), Some(0xdd)]);
@@ -72,15 +74,18 @@ fn encode_len(out: &mut Vec<u8>, len: usize, (short, max): (u8, usize), long: [O
     match (len, long) {
         _ if len <= max => out.push(short | len as u8),
         (..=0xff, [Some(code), ..]) => out.extend([code, len as u8]),
-(..=0xffff, [_, Some(code), _]) => out.extend([code, (len >> 8) as u8, len as u8]),
-(_, [.., code]) => out.extend(code.into_iter().chain((len as u32).to_be_bytes())),
+        (..=0xffff, [_, Some(code), _]) => out.extend([code, (len >> 8) as u8, len as u8]),
+        (_, [.., code]) => out.extend(code.into_iter().chain((len as u32).to_be_bytes())),
     }
 }
 
 /// redis: lua_cmsgpack.c mp_encode_int @7.0.15
 fn encode_integer(n: i64, out: &mut Vec<u8>) {
     let (code, bytes) = match n {
-        -32..=127 => return out.push(n as u8),
+        -32..=127 => {
+            out.push(n as u8);
+            return;
+        }
         128..=0xff => (0xcc, 1),
         0x100..=0xffff => (0xcd, 2),
         0x1_0000..=0xffff_ffff => (0xce, 4),
@@ -99,11 +104,11 @@ fn encode_integer(n: i64, out: &mut Vec<u8>) {
 /// redis: lua_cmsgpack.c table_is_an_array @7.0.15
 fn array_len(table: &Table) -> Result<Option<usize>> {
     let mut max = 0;
-let mut count = 0;
+    let mut count = 0;
     for pair in table.pairs::<Value, Value>() {
-let Value::Integer(i @ 1..=0x7fff_ffff) = pair?.0 else { return Ok(None) };
-max = max.max(i);
-count = count + 1;
+        let Value::Integer(i @ 1..=0x7fff_ffff) = pair?.0 else { return Ok(None) };
+        max = max.max(i);
+        count += 1;
     }
     Ok((max == count).then_some(count as usize))
 }
@@ -188,13 +193,16 @@ fn unpack(args: &Args<'_>, limit: i64, offset: i64) -> Result<MultiValue> {
     let text = args.string(1)?;
     let text = &*text.as_bytes();
     let lua = args.lua;
-let len = text.len();
+    let len = text.len();
     if offset < 0 || limit < 0 {
-let text = format!("Invalid request to unpack with offset of {offset} and limit of {len}.");
-return Err(lua_error(lua, text));
+        let text = format!("Invalid request to unpack with offset of {offset} and limit of {len}.");
+        return Err(lua_error(lua, text));
     }
     let Some(rest) = text.get(offset as usize..) else {
-        return Err(lua_error(lua, format!("Start offset {offset} greater than input length {len}.")));
+        return Err(lua_error(
+            lua,
+            format!("Start offset {offset} greater than input length {len}."),
+        ));
     };
     let all = limit == 0 && offset == 0;
     let mut decoder = Decoder { lua, rest };

@@ -63,7 +63,8 @@ impl<'a> Format<'a> {
             b'i' | b'I' => {
                 let size = self.number(4)?;
                 if size > MAX_INTEGER_SIZE {
-                    let text = format!("integral size {size} is larger than limit of {MAX_INTEGER_SIZE}");
+                    let text =
+                        format!("integral size {size} is larger than limit of {MAX_INTEGER_SIZE}");
                     return Err(lua_error(self.args.lua, text));
                 }
                 size
@@ -117,7 +118,7 @@ fn pack(args: &Args<'_>) -> Result<MultiValue> {
     let args = &Args { lua: args.lua, values };
     let mut format = Format::new(args)?;
     let mut out = Vec::new();
-let mut n = 1;
+    let mut n = 1;
     while let Some(Item { letter, size, padding }) = format.next(out.len())? {
         out.resize(out.len() + padding, 0);
         let mut argument = || {
@@ -133,13 +134,17 @@ let mut n = 1;
                 out.extend(format.ordered(bytes));
             }
             b'x' => out.push(0),
-b'f' => out.extend(format.ordered((args.number(argument())? as f32).to_le_bytes().to_vec())),
-b'd' => out.extend(format.ordered(args.number(argument())?.to_le_bytes().to_vec())),
+            b'f' => {
+                out.extend(format.ordered((args.number(argument())? as f32).to_le_bytes().to_vec()))
+            }
+            b'd' => out.extend(format.ordered(args.number(argument())?.to_le_bytes().to_vec())),
             b'c' | b's' => {
                 let text = args.string(argument())?;
                 let text = text.as_bytes();
                 let size = if size == 0 { text.len() } else { size };
-                let taken = text.get(..size).ok_or_else(|| args.argument_error(n + 1, "string too short"))?;
+                let taken = text
+                    .get(..size)
+                    .ok_or_else(|| args.argument_error(n + 1, "string too short"))?;
                 out.extend_from_slice(taken);
                 if letter == b's' {
                     out.push(0);
@@ -175,19 +180,23 @@ fn unpack(args: &Args<'_>) -> Result<MultiValue> {
             b'b' | b'B' | b'h' | b'H' | b'l' | b'L' | b'T' | b'i' | b'I' => {
                 let number = low(8);
                 let unused = 64 - 8 * size.min(8) as u32;
-                values.push_back(Value::Number(match letter.is_ascii_lowercase() {
-                    true if size > 0 => ((number << unused) as i64 >> unused) as f64,
-                    _ => number as f64,
-                }));
+                let is_signed = letter.is_ascii_lowercase() && size > 0;
+                let number = if is_signed {
+                    ((number << unused) as i64 >> unused) as f64
+                } else {
+                    number as f64
+                };
+                values.push_back(Value::Number(number));
             }
             b'x' => {}
             b'f' => values.push_back(Value::Number(f32::from_bits(low(4) as u32).into())),
             b'd' => values.push_back(Value::Number(f64::from_bits(low(8)))),
             b'c' => {
                 if size == 0 {
-                    let before = values.pop_back().and_then(|value| args.lua.coerce_number(value).ok()?);
                     let before =
-                        before.ok_or_else(|| lua_error(args.lua, "format 'c0' needs a previous size"))?;
+                        values.pop_back().and_then(|value| args.lua.coerce_number(value).ok()?);
+                    let before = before
+                        .ok_or_else(|| lua_error(args.lua, "format 'c0' needs a previous size"))?;
                     size = to_i64(before) as usize;
                 }
                 values.push_back(args.new_string(bytes(size)?)?);
@@ -213,7 +222,9 @@ fn size(args: &Args<'_>) -> Result<MultiValue> {
     while let Some(Item { letter, size, padding }) = format.next(len)? {
         match letter {
             b's' => return Err(args.argument_error(1, "option 's' has no fixed size")),
-            b'c' if size == 0 => return Err(args.argument_error(1, "option 'c0' has no fixed size")),
+            b'c' if size == 0 => {
+                return Err(args.argument_error(1, "option 'c0' has no fixed size"));
+            }
             other if !other.is_ascii_alphanumeric() => format.control(other)?,
             _ => {}
         }

@@ -2,7 +2,9 @@
 //! Redis's own libraries.
 
 use mlua::chunk::ChunkMode;
-use mlua::{Function, IntoLuaMulti, Lua, LuaOptions, LuaString, MultiValue, Result, StdLib, Table, Value};
+use mlua::{
+    Function, IntoLuaMulti, Lua, LuaOptions, LuaString, MultiValue, Result, StdLib, Table, Value,
+};
 
 use super::arguments::{Args, LibraryFn, register, to_i64, type_name};
 use super::errors::{error_table, lua_error, raise, redis_error, to_value};
@@ -88,7 +90,7 @@ fn make_read_only(lua: &Lua, table: &Table, index: Value) -> Result<()> {
     meta.raw_set("__newindex", lua.create_function(refuse)?)?;
     meta.raw_set("__index", index)?;
     meta.raw_set("__metatable", false)?;
-    state::with(lua, |s| s.read_only.push(table.to_pointer() as usize));
+    state::with(lua, |state| state.read_only.push(table.to_pointer() as usize));
     table.set_metatable(Some(meta))
 }
 
@@ -98,7 +100,10 @@ const READ_ONLY: &str = "Attempt to modify a readonly table";
 /// name.
 fn missing_global(lua: &Lua, (globals, name): (Table, Value)) -> Result<Value> {
     let Some(name) = lua.coerce_string(name)? else {
-        return Err(lua_error(lua, "Second argument to luaProtectedTableError must be a string or number"));
+        return Err(lua_error(
+            lua,
+            "Second argument to luaProtectedTableError must be a string or number",
+        ));
     };
     let name = name.to_string_lossy();
     let Some((_, functions)) = LAZY_LIBRARIES.iter().find(|(known, _)| *known == name) else {
@@ -119,10 +124,10 @@ fn missing_global(lua: &Lua, (globals, name): (Table, Value)) -> Result<Value> {
 fn caught(lua: &Lua, (message_only, error): (bool, Value)) -> Result<Value> {
     spend(lua, 0)?;
     let error = to_value(lua, error)?;
-if message_only && let Value::Table(table) = &error {
-return Ok(lua.coerce_string(table.raw_get("err")?)?.map_or(error, Value::String));
-}
-Ok(error)
+    if message_only && let Value::Table(table) = &error {
+        return Ok(lua.coerce_string(table.raw_get("err")?)?.map_or(error, Value::String));
+    }
+    Ok(error)
 }
 
 fn rawset(args: &Args<'_>) -> Result<MultiValue> {
@@ -130,7 +135,7 @@ fn rawset(args: &Args<'_>) -> Result<MultiValue> {
     if let Some(n) = (2..=3).find(|&n| n > args.len()) {
         return Err(args.argument_error(n, "value expected"));
     }
-    if state::with(args.lua, |s| s.read_only.contains(&(table.to_pointer() as usize))) {
+    if state::with(args.lua, |state| state.read_only.contains(&(table.to_pointer() as usize))) {
         return Err(raise(args.new_string(READ_ONLY)?));
     }
     table.raw_set(args.get(2), args.get(3))?;
@@ -159,13 +164,15 @@ pub fn to_string(lua: &Lua, value: &Value) -> Result<LuaString> {
         Value::Table(_) | Value::Function(_) | Value::Thread(_) => {
             lua.create_string(format!("{}: 0x{:x}", type_name(value), state::address(lua, value)?))
         }
-_ => lua.coerce_string(value.clone())?.map_or_else(|| lua.create_string(type_name(value)), Ok),
+        _ => lua
+            .coerce_string(value.clone())?
+            .map_or_else(|| lua.create_string(type_name(value)), Ok),
     }
 }
 
 /// Calls a script function and propagates its errors unchanged.
 fn call(lua: &Lua, function: &Function, args: impl IntoLuaMulti) -> Result<Value> {
-    let pcall = state::with(lua, |s| s.pcall.clone());
+    let pcall = state::with(lua, |state| state.pcall.clone());
     let mut all = args.into_lua_multi(lua)?;
     all.push_front(Value::Function(function.clone()));
     let (ok, value): (bool, Value) = pcall.call(all)?;
@@ -178,7 +185,7 @@ fn call(lua: &Lua, function: &Function, args: impl IntoLuaMulti) -> Result<Value
 
 /// redis: redis_math_random @7.0.15
 fn math_random(args: &Args<'_>) -> Result<MultiValue> {
-    let drawn = state::with(args.lua, |s| s.random.draw());
+    let drawn = state::with(args.lua, |state| state.random.draw());
     let fraction = f64::from(drawn % i32::MAX) / f64::from(i32::MAX);
     let bound = |n| args.integer(n).map(|i| i as i32);
     let (min, max) = match args.len() {
@@ -190,33 +197,35 @@ fn math_random(args: &Args<'_>) -> Result<MultiValue> {
     if min > max {
         return Err(args.argument_error(args.len(), "interval is empty"));
     }
-    args.results((fraction * f64::from(max.wrapping_sub(min).wrapping_add(1))).floor() + f64::from(min))
+    args.results(
+        (fraction * f64::from(max.wrapping_sub(min).wrapping_add(1))).floor() + f64::from(min),
+    )
 }
 
 /// redis: redis_math_randomseed @7.0.15
 fn math_randomseed(args: &Args<'_>) -> Result<MultiValue> {
     let random = Rand48::seeded(args.integer(1)? as i32);
-    state::with(args.lua, |s| s.random = random);
+    state::with(args.lua, |state| state.random = random);
     args.results(())
 }
 
 const REDIS_FUNCTIONS: &[(&str, LibraryFn)] = &[
-("breakpoint", |args| args.results(false)),
-("debug", |args| args.results(())),
-("error_reply", error_reply),
-("log", log),
-("replicate_commands", |args| args.results(true)),
-("set_repl", set_repl),
-("setresp", setresp),
-("sha1hex", sha1hex),
-("status_reply", status_reply),
+    ("breakpoint", |args| args.results(false)),
+    ("debug", |args| args.results(())),
+    ("error_reply", error_reply),
+    ("log", log),
+    ("replicate_commands", |args| args.results(true)),
+    ("set_repl", set_repl),
+    ("setresp", setresp),
+    ("sha1hex", sha1hex),
+    ("status_reply", status_reply),
 ];
 
 fn redis_library(lua: &Lua, rules: &Rules) -> Result<Table> {
     let release = rules.version.release();
     let as_redis = release.redis_version();
     let redis = lua.create_table()?;
-register(lua, &redis, REDIS_FUNCTIONS)?;
+    register(lua, &redis, REDIS_FUNCTIONS)?;
     for (name, value) in [
         ("LOG_DEBUG", 0),
         ("LOG_VERBOSE", 1),
@@ -296,7 +305,7 @@ fn setresp(args: &Args<'_>) -> Result<MultiValue> {
         Some(version @ 2..=3) => version == 3,
         _ => return refuse(args, "RESP version must be 2 or 3."),
     };
-    state::with(args.lua, |s| s.resp3 = resp3);
+    state::with(args.lua, |state| state.resp3 = resp3);
     args.results(())
 }
 
@@ -308,8 +317,11 @@ fn set_repl(args: &Args<'_>) -> Result<MultiValue> {
     }
     let to = args.to_number(1).map_or(0, to_i64);
     if to & !(AOF | REPLICAS) != 0 {
-        return refuse(args, "Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
+        return refuse(
+            args,
+            "Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.",
+        );
     }
-    state::with(args.lua, |s| s.replicates = to != 0);
+    state::with(args.lua, |state| state.replicates = to != 0);
     args.results(())
 }

@@ -42,7 +42,10 @@ pub fn lua_error(lua: &Lua, text: impl AsRef<str>) -> Error {
 pub fn error_table(lua: &Lua, text: &str, counted: bool) -> Result<Table> {
     let text = text.trim_matches(['\r', '\n']);
     let table = lua.create_table()?;
-table.raw_set("err", if text.contains(' ') { text.to_string() } else { format!("ERR {text}") })?;
+    table.raw_set(
+        "err",
+        if text.contains(' ') { text.to_string() } else { format!("ERR {text}") },
+    )?;
     if counted {
         table.raw_set(COUNTED, true)?;
     }
@@ -104,22 +107,22 @@ pub fn handle_uncaught(lua: &Lua, error: Value) -> Result<Table> {
 /// Returns the source name and line at which an error was raised. For a C function, returns its
 /// caller's position.
 fn position(lua: &Lua) -> Option<(String, i64)> {
-    let frame = |level| {
-        lua.inspect_stack(level, |f| {
-            let line = f.current_line().map_or(-1, |line| line as i64);
-            let source = f.source();
+    let frame_at = |level| {
+        lua.inspect_stack(level, |frame| {
+            let line = frame.current_line().map_or(-1, |line| line as i64);
+            let source = frame.source();
             (source.source.unwrap_or_default().into_owned(), source.what, line)
         })
     };
     let mut level = 1;
-    if frame(level)?.1 == "C" {
+    if frame_at(level)?.1 == "C" {
         level += 1;
     }
     // Skip the prelude's stack frames, because Redis implements those functions in C.
-    while frame(level)?.0 == PRELUDE || (level > 2 && frame(level)?.1 == "tail") {
+    while frame_at(level)?.0 == PRELUDE || (level > 2 && frame_at(level)?.1 == "tail") {
         level += 1;
     }
-    frame(level).map(|(source, _, line)| (source, line))
+    frame_at(level).map(|(source, _, line)| (source, line))
 }
 
 /// Returns the reply for a failed script, and whether its error has already been counted in INFO.

@@ -14,17 +14,35 @@ mod shebang;
 
 // The interpreter is written in C and is not available in the browser, where `no_lua` rejects
 // scripts instead.
-macro_rules! interpreter {
-    ($($name:ident)*) => { $(#[cfg(not(target_family = "wasm"))] mod $name;)* };
-}
-interpreter! { arguments bit call cjson cmsgpack cstruct environment errors replies run state }
+#[cfg(not(target_family = "wasm"))]
+mod arguments;
+#[cfg(not(target_family = "wasm"))]
+mod bit;
+#[cfg(not(target_family = "wasm"))]
+mod call;
+#[cfg(not(target_family = "wasm"))]
+mod cjson;
+#[cfg(not(target_family = "wasm"))]
+mod cmsgpack;
+#[cfg(not(target_family = "wasm"))]
+mod cstruct;
+#[cfg(not(target_family = "wasm"))]
+mod environment;
+#[cfg(not(target_family = "wasm"))]
+mod errors;
+#[cfg(not(target_family = "wasm"))]
+mod replies;
+#[cfg(not(target_family = "wasm"))]
+mod run;
 #[cfg(target_family = "wasm")]
 #[path = "no_lua.rs"]
 mod run;
+#[cfg(not(target_family = "wasm"))]
+mod state;
 
 use std::{collections::BTreeMap, sync::Arc};
 
-pub use self::shebang::Flags;
+pub use self::shebang::ScriptFlags;
 use crate::base::Bytes;
 use crate::redis::server::command::Spec;
 
@@ -56,7 +74,7 @@ pub struct Scripts {
 #[derive(Clone, Debug)]
 pub struct Script {
     pub source: Bytes,
-    pub flags: Flags,
+    pub flags: ScriptFlags,
 }
 
 /// An EVAL or EVALSHA invocation.
@@ -111,7 +129,7 @@ impl Scripts {
             Some(source) => shebang::parse(source).ok().map(|(flags, _)| flags),
             None => None,
         };
-        flags.unwrap_or(Flags::NONE).props(spec.props)
+        flags.unwrap_or(ScriptFlags::NO_SHEBANG).props(spec.props)
     }
 
     /// Compiles a script and caches it. On failure, returns the error message for the client.
@@ -143,7 +161,9 @@ mod tests {
     fn caches_scripts_that_compile() {
         let mut scripts = Scripts::default();
         let source = Bytes::from("return 1");
-        assert!(scripts.add(sha1(&source), &source).is_ok_and(|s| s.flags == Flags::NONE));
+        assert!(
+            scripts.add(sha1(&source), &source).is_ok_and(|s| s.flags == ScriptFlags::NO_SHEBANG)
+        );
         assert!(
             scripts.get(&sha1(b"return 1")).is_some() && scripts.get(&sha1(b"return 2")).is_none()
         );

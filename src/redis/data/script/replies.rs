@@ -3,9 +3,9 @@
 use mlua::{Lua, LuaString, Result, Table, Value};
 
 use super::errors::{error_table, is_counted};
+use super::{arguments::to_i64, state::spend};
 use crate::redis::data::keyspace::Score;
 use crate::resp;
-use super::{arguments::to_i64, state::spend};
 
 /// Maximum nesting depth of a script's result.
 const MAX_DEPTH: usize = 256;
@@ -108,13 +108,14 @@ fn table_to_reply(lua: &Lua, table: &Table, resp3: bool, depth: usize) -> Result
     {
         let mut letters = [b' '; 3];
         for (to, from) in letters.iter_mut().zip(&*format.as_bytes()) {
-*to = *from;
-}
+            *to = *from;
+        }
         return Ok(resp::Value::Verbatim { format: letters, text: text.as_bytes().to_vec() });
     }
     if let Value::Table(map) = field("map")? {
-        let pairs =
-            map.pairs::<Value, Value>().map(|pair| pair.and_then(|(k, v)| Ok((convert(&k)?, convert(&v)?))));
+        let pairs = map
+            .pairs::<Value, Value>()
+            .map(|pair| pair.and_then(|(k, v)| Ok((convert(&k)?, convert(&v)?))));
         return pairs.collect::<Result<_>>().map(resp::Value::Map);
     }
     if let Value::Table(set) = field("set")? {
@@ -135,7 +136,8 @@ fn table_to_reply(lua: &Lua, table: &Table, resp3: bool, depth: usize) -> Result
 pub fn has_counted_error(value: &Value) -> bool {
     let counted = |value: &Value| matches!(value, Value::Table(table) if is_counted(table));
     let Value::Table(table) = value else { return false };
-    counted(value) || table.sequence_values::<Value>().any(|item| item.is_ok_and(|item| counted(&item)))
+    counted(value)
+        || table.sequence_values::<Value>().any(|item| item.is_ok_and(|item| counted(&item)))
 }
 
 /// Formats a number like `%.17g`.

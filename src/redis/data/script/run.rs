@@ -8,12 +8,12 @@ use mlua::{Function, Lua, LuaOptions, MultiValue, StdLib, Table, Value, chunk::C
 use super::environment::{interpreter, protect_globals};
 use super::errors::{failure_reply, handle_uncaught, message, raise, to_value};
 use super::replies::{has_counted_error, to_reply};
+use super::{Rand48, Request, ScriptFlags, call::RunCtx, shebang, state};
 use crate::base::{Bytes, Dur};
 use crate::redis::Cx;
+use crate::redis::server::{Server, command::Caller};
 use crate::resp;
 use crate::slot::key_slot;
-use crate::redis::server::{Server, command::Caller};
-use super::{Flags, Rand48, Request, shebang, state, call::RunCtx};
 
 /// The first byte of Lua bytecode, which Redis rejects.
 const BYTECODE: u8 = 0x1b;
@@ -47,15 +47,16 @@ impl Server {
     /// performed the checks common to all commands.
     ///
     /// redis: scriptPrepareForRun @7.0.15
-    fn script_refusal(&self, flags: Flags, read_only: bool) -> Option<&'static str> {
-        if flags.has(Flags::NONE) {
-            let why = "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
+    fn script_refusal(&self, flags: ScriptFlags, read_only: bool) -> Option<&'static str> {
+        if flags.contains(ScriptFlags::NO_SHEBANG) {
+            let why =
+                "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
             return self.is_cut_off().then_some(why);
         }
-        if flags.has(Flags::NO_CLUSTER) && self.cluster_enabled {
+        if flags.contains(ScriptFlags::NO_CLUSTER) && self.cluster_enabled {
             return Some("ERR Can not run script on cluster, 'no-cluster' flag is set.");
         }
-        let writes = read_only && !flags.has(Flags::NO_WRITES);
+        let writes = read_only && !flags.contains(ScriptFlags::NO_WRITES);
         writes.then_some("ERR Can not execute a script with write flag using *_ro command.")
     }
 
@@ -78,27 +79,29 @@ impl Server {
             return resp::Value::error(why);
         }
         let database = self.db.number();
-        let client = self.client(caller.conn).map(|c| (c.db, c.protocol));
+        let saved = self.client(caller.conn).map(|client| (client.db, client.protocol));
         let in_exec = std::mem::replace(&mut self.in_exec, true);
         self.scripts.running = true;
         let run = RunCtx {
             caller,
-            read_only: request.read_only || flags.has(Flags::NO_WRITES),
-            allows_oom: !flags.has(Flags::NONE),
-            cross_slot: flags.has(Flags::NONE) || flags.has(Flags::CROSS_SLOT),
+            read_only: request.read_only || flags.contains(ScriptFlags::NO_WRITES),
+            allows_oom: !flags.contains(ScriptFlags::NO_SHEBANG),
+            cross_slot: flags.intersects(ScriptFlags::NO_SHEBANG | ScriptFlags::CROSS_SLOT),
             slot: request.keys.first().map(|key| key_slot(key)),
             has_written: false,
             last_error: None,
             server: self,
             cx,
         };
-let outcome = interpret(run, request);
+        let outcome = interpret(run, request);
         self.in_exec = in_exec;
         self.scripts.running = false;
         self.db.select(database);
-        if let (Some(c), Some((db, protocol))) = (self.client_mut(caller.conn), client) {
-            c.db = db;
-c.protocol = protocol;
+        if let Some(client) = self.client_mut(caller.conn)
+            && let Some((db, protocol)) = saved
+        {
+            client.db = db;
+            client.protocol = protocol;
         }
         match outcome {
             Ok(outcome) => {
@@ -108,15 +111,18 @@ c.protocol = protocol;
                 }
                 outcome.reply
             }
-            Err(error) => {
-                resp::Value::error(format!("ERR Error running script {}, {}", request.sha1, message(&error)))
-            }
+            Err(error) => resp::Value::error(format!(
+                "ERR Error running script {}, {}",
+                request.sha1,
+                message(&error)
+            )),
         }
     }
 }
 
 fn interpret(run: RunCtx<'_, '_>, request: &Request<'_>) -> mlua::Result<Outcome> {
-let lua = interpreter(run.server.scripts.random, run.server.conf.busy_reply_threshold, run.cx.rules)?;
+    let lua =
+        interpreter(run.server.scripts.random, run.server.conf.busy_reply_threshold, run.cx.rules)?;
     // `redis.call` and `redis.pcall` share the context. Only one of them runs at a time.
     let run = Mutex::new(run);
     let call = |lua: &Lua, words: MultiValue, catch: bool| match run.try_lock() {
@@ -140,11 +146,12 @@ let lua = interpreter(run.server.scripts.random, run.server.conf.busy_reply_thre
             }
             Ok::<_, mlua::Error>(list)
         };
-        let xpcall: Function = state::with(&lua, |s| s.xpcall.clone());
+        let xpcall: Function = state::with(&lua, |state| state.xpcall.clone());
         protect_globals(&lua, list(request.keys)?, list(request.args)?)?;
         let script = compile(&lua, &request.script.source)?;
-        let (ok, value): (bool, Value) = xpcall.call((script, lua.create_function(handle_uncaught)?))?;
-        let resp3 = state::with(&lua, |s| s.resp3);
+        let (ok, value): (bool, Value) =
+            xpcall.call((script, lua.create_function(handle_uncaught)?))?;
+        let resp3 = state::with(&lua, |state| state.resp3);
         let reply = if ok { to_reply(&lua, &value, resp3, 0) } else { Err(raise(value.clone())) };
         let (reply, counted) = match reply {
             Ok(reply) => (reply, has_counted_error(&value)),
@@ -152,7 +159,7 @@ let lua = interpreter(run.server.scripts.random, run.server.conf.busy_reply_thre
                 failure_reply(&lua, request.sha1, &to_value(&lua, Value::Error(Box::new(error)))?)
             }
         };
-        let (random, time) = state::with(&lua, |s| (s.random, s.time()));
+        let (random, time) = state::with(&lua, |state| (state.random, state.time()));
         Ok(Outcome { reply, counted, random, time })
     })?;
     let mut run = run.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);

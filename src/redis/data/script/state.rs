@@ -3,13 +3,13 @@
 use mlua::{Function, HookTriggers, Lua, Result, Table, Value, VmState};
 
 use super::errors::{KILLED, redis_error};
-use crate::base::Dur;
 use super::{Rand48, cjson::Options};
+use crate::base::Dur;
 
 /// Number of instructions between calls to the interpreter hook. redis: luaMaskCountHook @7.0.15
 const HOOK_INTERVAL: u64 = 100_000;
 /// Number of instructions that a script runs per millisecond of simulated time.
-const PER_MS: u64 = 100_000;
+const INSTRUCTIONS_PER_MS: u64 = 100_000;
 /// Hard limit on a script's run time in milliseconds. Applies even if `busy-reply-threshold` is
 /// higher or 0.
 const MAX_MS: u64 = 5_000;
@@ -59,7 +59,7 @@ impl State {
             addresses,
             last_address: 0x7f00_0000_0000,
             done: 0,
-            limit: limit_ms * PER_MS,
+            limit: limit_ms * INSTRUCTIONS_PER_MS,
         });
         lua.set_memory_limit(MAX_MEMORY)?;
         let hook = HookTriggers::new().every_nth_instruction(HOOK_INTERVAL as u32);
@@ -68,7 +68,7 @@ impl State {
 
     /// Returns the simulated time that the script took, in whole milliseconds.
     pub fn time(&self) -> Dur {
-        Dur::ms(self.done.min(self.limit) / PER_MS)
+        Dur::ms(self.done.min(self.limit) / INSTRUCTIONS_PER_MS)
     }
 }
 
@@ -79,22 +79,22 @@ pub fn with<T>(lua: &Lua, f: impl FnOnce(&mut State) -> T) -> T {
 
 /// Charges `instructions` to the script's budget. Once the budget is exceeded, every call fails.
 pub fn spend(lua: &Lua, instructions: u64) -> Result<()> {
-    let is_over = with(lua, |s| {
-        s.done += instructions;
-        s.done > s.limit
+    let is_over = with(lua, |state| {
+        state.done += instructions;
+        state.done > state.limit
     });
     if is_over { Err(redis_error(lua, KILLED, false)) } else { Ok(()) }
 }
 
 /// Returns the fake address that `tostring` shows for an object.
 pub fn address(lua: &Lua, object: &Value) -> Result<usize> {
-    let addresses = with(lua, |s| s.addresses.clone());
+    let addresses = with(lua, |state| state.addresses.clone());
     if let Some(known) = addresses.raw_get::<Option<usize>>(object)? {
         return Ok(known);
     }
-    let new = with(lua, |s| {
-        s.last_address += 64;
-        s.last_address
+    let new = with(lua, |state| {
+        state.last_address += 64;
+        state.last_address
     });
     addresses.raw_set(object, new)?;
     Ok(new)
