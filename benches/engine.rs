@@ -19,7 +19,7 @@ use slotscope::base::{Dur, Rng, SimTime};
 use slotscope::lab::experiment::{Experiment, FORMAT, Identity};
 use slotscope::params::{Config, MonitorConf, ReplicaOf, SentinelConf};
 use slotscope::redis::tools::clients::workload::{Keys, Load, Spread};
-use slotscope::redis::tools::clients::{AppSpec, ClientSpec, ReadFrom, Rules};
+use slotscope::redis::tools::clients::{AppSpec, ClientSpec, LibraryRules, ReadFrom};
 use slotscope::trace::Level;
 use slotscope::world::World;
 use slotscope::world::net::NetModel;
@@ -180,7 +180,7 @@ fn writes() {
             place: Default::default(),
             spec: ClientSpec::App(Box::new(AppSpec {
                 seeds: Vec::new(),
-                rules: Rules::PLAIN,
+                rules: LibraryRules::PLAIN,
                 load: Load::Open { interval: Dur::ms(1), poisson: false, in_flight: 64 },
                 reads: 0,
                 read_from: ReadFrom::Master,

@@ -14,7 +14,7 @@ use crate::base::{Dur, Localized, address, localized};
 #[doc(hidden)]
 pub use crate::deprecated::player::console::*;
 use crate::files::lookalike;
-use crate::redis::tools::cli::{Line as CliLine, has_subcommand};
+use crate::redis::tools::cli::{CommandLine, has_subcommand};
 use crate::redis::{Addr, server::command};
 use crate::resp::split_args;
 use crate::scenario::{lesson::Lang, typed};
@@ -424,7 +424,7 @@ fn redis_cli(words: &[String], plan: &Plan) -> Result<Action, String> {
         words = words.iter().map(|w| with_addresses(w, plan)).collect();
     }
     let words = typed::redis_cli_with_nodes(&words, &plan.nodes);
-    CliLine::parse(&words)?;
+    CommandLine::parse(&words)?;
     let answers = if has_subcommand(&words) { vec!["yes".into()] } else { Vec::new() };
     Ok(Action::RedisCli { words, answers })
 }

@@ -9,7 +9,7 @@ use crate::check::{happening::HAPPENINGS, invariant::INVARIANTS};
 use crate::params::{self, Directive, Kind};
 use crate::redis::access::{RENAME_COMMAND, USER};
 use crate::redis::rules::{self, Version};
-use crate::redis::tools::clients::{Rules, sentinel::Preset};
+use crate::redis::tools::clients::{LibraryRules, sentinel::Preset};
 use crate::world::net::NetModel;
 
 /// Returns the schema, in draft 7 of JSON Schema.
@@ -109,7 +109,7 @@ fn known_values(table: &Table, key: &Key) -> Option<Value> {
         ("[network]", "preset") => json!({ "enum": NetModel::PRESETS.map(|model| model.preset) }),
         ("[[client]]", "kind") => json!({ "enum": CLIENT_KINDS }),
         ("[[client]]", "library") => {
-            let mut all = Rules::ALL.map(|rules| (rules.name, rules.doc)).to_vec();
+            let mut all = LibraryRules::ALL.map(|rules| (rules.name, rules.doc)).to_vec();
             for (name, preset) in Preset::ASKING {
                 if !all.iter().any(|(known, _)| *known == name) {
                     all.push((name, preset.doc().1));

@@ -4,7 +4,7 @@ use super::lesson::pointer::FORMS;
 use super::schema::{Lesson, TABLES};
 use super::table::Table;
 use crate::check::{Cause, happening::HAPPENINGS, invariant::INVARIANTS};
-use crate::redis::tools::clients::{Rules, sentinel::Preset};
+use crate::redis::tools::clients::{LibraryRules, sentinel::Preset};
 use crate::world::net::NetModel;
 
 /// A reference page, with its tables.
@@ -111,7 +111,7 @@ pub fn reference_markdown() -> String {
          rules.\n\n",
     );
     out.push_str("| library | source | behaviour |\n| --- | --- | --- |\n");
-    for rules in Rules::ALL {
+    for rules in LibraryRules::ALL {
         out.push_str(&format!("| `{}` | {} | {} |\n", rules.name, rules.source, rules.doc));
     }
     out.push_str(

@@ -12,7 +12,7 @@ use crate::files;
 use crate::params::unknown;
 use crate::redis::tools::clients::sentinel::{Preset, SentinelClientSpec};
 use crate::redis::tools::clients::workload::{Keys, Load, Spread};
-use crate::redis::tools::clients::{AppSpec, ClientSpec, ReadFrom, Rules, session::Session};
+use crate::redis::tools::clients::{AppSpec, ClientSpec, LibraryRules, ReadFrom, session::Session};
 use crate::slot::key_slot;
 use crate::world::plan::{ClientPlan, NodeSpec, Place};
 
@@ -277,10 +277,12 @@ impl Lower {
     }
 
     /// Returns the client library's rules, with any overrides from the `[[client]]` table applied.
-    fn rules(&mut self, client: &schema::Client) -> Option<Rules> {
+    fn rules(&mut self, client: &schema::Client) -> Option<LibraryRules> {
         let mut rules = match &client.library {
-            Some(name) => self.pick(name, LIBRARY, Rules::ALL.map(|rules| (rules.name, rules)))?,
-            None => Rules::PLAIN,
+            Some(name) => {
+                self.pick(name, LIBRARY, LibraryRules::ALL.map(|rules| (rules.name, rules)))?
+            }
+            None => LibraryRules::PLAIN,
         };
         let time = |t: &Spanned<schema::Time>| Some(t.get_ref().0.max(Dur::ms(1)));
         rules.timeout = client.timeout.as_ref().map_or(rules.timeout, time);

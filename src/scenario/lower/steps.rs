@@ -11,7 +11,7 @@ use crate::base::{Dur, address, localized, tr};
 use crate::check::happening::happening;
 use crate::params::choices;
 use crate::redis::server::command;
-use crate::redis::tools::cli::{ATOMIC, Line, has_subcommand};
+use crate::redis::tools::cli::{ATOMIC, CommandLine, has_subcommand};
 use crate::resp::split_args;
 use crate::world::plan::{Action, Step};
 use crate::world::{DUMP, NODES_CONF, files::AOF_DIR, trigger::Trigger};
@@ -339,7 +339,7 @@ impl Lower {
                 *word = word.replace(&format!("{{{name}.ip}}"), "127.0.0.1");
             }
         }
-        if let Err(why) = Line::parse(&checked) {
+        if let Err(why) = CommandLine::parse(&checked) {
             self.wrong(run.span(), why, "");
         }
         Some(Action::RedisCli { words, answers: table.answers.clone() })

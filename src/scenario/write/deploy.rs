@@ -10,7 +10,7 @@ use crate::params::{
 };
 use crate::redis::access::{RENAME_COMMAND, USER};
 use crate::redis::tools::clients::workload::{Load, Spread};
-use crate::redis::tools::clients::{AppSpec, ClientSpec, ReadFrom, Rules, sentinel::Preset};
+use crate::redis::tools::clients::{AppSpec, ClientSpec, LibraryRules, ReadFrom, sentinel::Preset};
 use crate::redis::{Addr, rules as versions};
 use crate::resp::quote_if_needed;
 use crate::world::net::NetModel;
@@ -491,7 +491,7 @@ fn client(
 }
 
 fn app(out: &mut String, spec: &AppSpec) {
-    let rules = Rules::find(spec.rules.name).unwrap_or(Rules::PLAIN);
+    let rules = LibraryRules::find(spec.rules.name).unwrap_or(LibraryRules::PLAIN);
     put(out, "library", quoted(rules.name));
     let changed = |own: Option<Dur>, usual| if own == usual { None } else { own.map(time) };
     put_some(out, "timeout", changed(spec.rules.timeout, rules.timeout));

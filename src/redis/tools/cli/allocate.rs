@@ -1,64 +1,72 @@
 //! The layout of a new cluster: masters, their slots, and their replicas.
 
-use super::{Cx, Tool};
-use std::{collections::VecDeque, net::Ipv4Addr};
+use std::collections::VecDeque;
+use std::net::Ipv4Addr;
 
+use super::tool::Tool;
 use crate::base::Rng;
+use crate::redis::Cx;
 use crate::slot::{SLOTS, SlotSet};
 
 /// A layout under construction. Nodes are identified by their index in [`Tool::list`].
 struct Layout {
     ips: Vec<Ipv4Addr>,
-    /// Nodes that will become replicas but have not been assigned a master yet.
+    /// The master that each node has been assigned to, if any.
     master: Vec<Option<usize>>,
     /// Nodes that will become replicas but have not been assigned a master yet.
     left: VecDeque<usize>,
 }
 
-/// A node, as (shard, host IP address, is replica, node index).
-type Member = (usize, u32, bool, usize);
+/// A node's place in the layout. The order of the fields is the sort order.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Member {
+    shard: usize,
+    ip: u32,
+    is_replica: bool,
+    node: usize,
+}
 
 /// Assigns roles and slots to all nodes and prints them. Prints an error and returns false if there
 /// are too few nodes.
 ///
 /// redis: redis-cli.c clusterManagerCommandCreate @7.0.15
-pub(super) fn allocate(t: &mut Tool, cx: &mut Cx<'_>) -> bool {
-    let n = t.list.len();
-    let r = t.options.replicas as usize;
-    let masters = n / (r + 1);
+pub(super) fn allocate(tool: &mut Tool, cx: &mut Cx<'_>) -> bool {
+    let n = tool.list.len();
+    let replicas = tool.options.replicas as usize;
+    let masters = n / (replicas + 1);
     if masters < 3 {
-        t.println(cx, "*** ERROR: Invalid configuration for cluster creation.");
-        t.println(cx, "*** Redis Cluster requires at least 3 master nodes.");
-        say!(t, cx, "*** This is not possible with {n} nodes and {r} replicas per node.");
-        say!(t, cx, "*** At least {} nodes are required.", 3 * (r + 1));
+        tool.println(cx, "*** ERROR: Invalid configuration for cluster creation.");
+        tool.println(cx, "*** Redis Cluster requires at least 3 master nodes.");
+        say!(tool, cx, "*** This is not possible with {n} nodes and {replicas} replicas per node.");
+        say!(tool, cx, "*** At least {} nodes are required.", 3 * (replicas + 1));
         return false;
     }
-    say!(t, cx, ">>> Performing hash slots allocation on {n} nodes...");
-    let ips = t.list.iter().map(|&node| t.nodes[node].addr.ip).collect();
+    say!(tool, cx, ">>> Performing hash slots allocation on {n} nodes...");
+    let ips = tool.list.iter().map(|&node| tool.nodes[node].addr.ip).collect();
     let mut layout = Layout { ips, master: vec![None; n], left: VecDeque::new() };
-    let order = if t.options.masters_first { (0..n).collect() } else { layout.interleave() };
+    let order = if tool.options.masters_first { (0..n).collect() } else { layout.interleave() };
     for (i, &m) in order[..masters].iter().enumerate() {
         let (first, last) = master_range(i as u32, masters as u32);
-        let node = &mut t.nodes[t.list[m]];
+        let node = &mut tool.nodes[tool.list[m]];
         node.slots = SlotSet::from_range(first..=last);
         node.slots_count = last - first + 1;
         node.dirty = true;
-        say!(t, cx, "Master[{i}] -> Slots {first} - {last}");
+        say!(tool, cx, "Master[{i}] -> Slots {first} - {last}");
     }
     layout.left = order[masters..].iter().copied().collect();
     if !layout.left.is_empty() {
         layout.left.rotate_left(1);
     }
-    layout.follow(t, cx, &order[..masters], r);
+    layout.follow(tool, cx, &order[..masters], replicas);
     if !layout.left.is_empty() {
-        t.println(cx, "Adding extra replicas...");
-        layout.follow(t, cx, &order[..masters], 1);
+        tool.println(cx, "Adding extra replicas...");
+        layout.follow(tool, cx, &order[..masters], 1);
     }
-    layout.spread(t, cx, &order[..masters]);
+    layout.spread(tool, cx, &order[..masters]);
     for (i, master) in layout.master.iter().enumerate() {
         if let Some(m) = master {
-            let id = t.nodes[t.list[*m]].id.clone();
-            let node = &mut t.nodes[t.list[i]];
+            let id = tool.nodes[tool.list[*m]].id.clone();
+            let node = &mut tool.nodes[tool.list[i]];
             node.replicate = Some(id);
             node.dirty = true;
         }
@@ -87,13 +95,19 @@ impl Layout {
 
     /// Assigns `count` of the remaining nodes to each master as replicas, preferring nodes on other
     /// hosts.
-    fn follow(&mut self, t: &mut Tool, cx: &mut Cx<'_>, masters: &[usize], count: usize) {
+    fn follow(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, masters: &[usize], count: usize) {
         for &m in masters {
             for _ in 0..count {
                 let elsewhere = self.left.iter().position(|&i| self.ips[i] != self.ips[m]);
                 let Some(i) = self.left.remove(elsewhere.unwrap_or(0)) else { break };
                 self.master[i] = Some(m);
-                say!(t, cx, "Adding replica {} to {}", t.addr(t.list[i]), t.addr(t.list[m]));
+                say!(
+                    tool,
+                    cx,
+                    "Adding replica {} to {}",
+                    tool.addr(tool.list[i]),
+                    tool.addr(tool.list[m])
+                );
             }
         }
     }
@@ -110,20 +124,28 @@ impl Layout {
     ) -> (u64, Vec<usize>) {
         // `members` is sorted by shard, then by host. On each host, the shard's master comes before
         // its replicas.
-        let followers = (0..self.ips.len())
-            .filter_map(|i| Some((rank[self.master[i]?], self.ips[i].to_bits(), true, i)));
-        let leaders =
-            masters.iter().enumerate().map(|(k, &m)| (k, self.ips[m].to_bits(), false, m));
         members.clear();
-        members.extend(leaders.chain(followers));
+        for (shard, &node) in masters.iter().enumerate() {
+            members.push(Member { shard, ip: self.ips[node].to_bits(), is_replica: false, node });
+        }
+        for (node, master) in self.master.iter().enumerate() {
+            if let Some(master) = *master {
+                let ip = self.ips[node].to_bits();
+                members.push(Member { shard: rank[master], ip, is_replica: true, node });
+            }
+        }
         members.sort();
         let mut score = 0;
         let mut offenders = Vec::new();
-        for here in members.chunk_by(|a, b| (a.0, a.1) == (b.0, b.1)).filter(|here| here.len() > 1)
-        {
-            let others = here.len() as u64 - 1;
-            score += if here[0].2 { others + 1 } else { 10_000 * others };
-            offenders.extend(here.iter().find(|member| member.2).map(|member| member.3));
+        for together in members.chunk_by(|a, b| a.shard == b.shard && a.ip == b.ip) {
+            let others = together.len() as u64 - 1;
+            if others == 0 {
+                continue;
+            }
+            score += if together[0].is_replica { others + 1 } else { 10_000 * others };
+            if let Some(replica) = together.iter().find(|member| member.is_replica) {
+                offenders.push(replica.node);
+            }
         }
         (score, offenders)
     }
@@ -134,17 +156,17 @@ impl Layout {
     ///
     /// deviates: tries at most 4,000 swaps, and only 10 per node if all nodes share a host.
     /// redis-cli tries 500 per node.
-    fn spread(&mut self, t: &mut Tool, cx: &mut Cx<'_>, masters: &[usize]) {
+    fn spread(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, masters: &[usize]) {
         let mut rank = vec![usize::MAX; self.ips.len()];
-        for (k, &m) in masters.iter().enumerate() {
-            rank[m] = k;
+        for (shard, &master) in masters.iter().enumerate() {
+            rank[master] = shard;
         }
         let mut members = Vec::new();
         let (mut score, mut offenders) = self.score(masters, &rank, &mut members);
         if score == 0 {
             return;
         }
-        t.println(cx, ">>> Trying to optimize slaves allocation for anti-affinity");
+        tool.println(cx, ">>> Trying to optimize slaves allocation for anti-affinity");
         let mut rng: Rng = cx.stream("anti-affinity");
         let replicas: Vec<usize> =
             (0..self.ips.len()).filter(|&i| self.master[i].is_some()).collect();
@@ -162,20 +184,20 @@ impl Layout {
             let second = rng.below(replicas.len() as u32 - 1) as usize;
             let second = replicas[second + usize::from(replicas[second] >= first)];
             self.master.swap(first, second);
-            let (new, off) = self.score(masters, &rank, &mut members);
-            if new > score {
+            let (new_score, new_offenders) = self.score(masters, &rank, &mut members);
+            if new_score > score {
                 self.master.swap(first, second);
             } else {
-                score = new;
-                offenders = off;
+                score = new_score;
+                offenders = new_offenders;
             }
         }
         let text = match score {
             0 => "[OK] Perfect anti-affinity obtained!",
-            s if s >= 10_000 => "[WARNING] Some slaves are in the same host as their master",
+            10_000.. => "[WARNING] Some slaves are in the same host as their master",
             _ => "[WARNING] Some slaves of the same master are in the same host",
         };
-        t.println(cx, text);
+        tool.println(cx, text);
     }
 }
 

@@ -1,11 +1,12 @@
 //! `backup`: saves an RDB dump from each master, and the cluster layout as JSON.
 
-use super::{Cx, Event, Flow, Tool};
-use crate::base::address;
 use std::sync::Arc;
 
 use super::node::{Node, ranges};
-use crate::redis::{DiskWrite, Effect, File};
+use super::step::{Event, Flow};
+use super::tool::Tool;
+use crate::base::address;
+use crate::redis::{Cx, DiskWrite, Effect, File};
 
 /// Fetches each master's data with SYNC, as a replica would. Masters are dumped one at a time, so
 /// the files are not a consistent snapshot.
@@ -28,75 +29,76 @@ impl Backup {
         Backup { dir, at: None, errors: 0, nodes: Vec::new(), begun: false }
     }
 
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         if let Some(i) = self.at {
-            return self.hear(t, cx, i, event);
+            return self.hear(tool, cx, i, event);
         }
-        self.errors = if t.ok { 0 } else { t.errors.len() };
-        self.next(t, cx, 0)
+        self.errors = if tool.ok { 0 } else { tool.errors.len() };
+        self.next(tool, cx, 0)
     }
 
     /// Appends the JSON for each node up to the next master, then requests that master's dump.
-    fn next(&mut self, t: &mut Tool, cx: &mut Cx<'_>, from: usize) -> Flow {
-        for i in from..t.list.len() {
-            let node = t.list[i];
-            self.nodes.push(json(&t.nodes[node], self.errors));
-            if t.nodes[node].replicate.is_none() {
-                say!(t, cx, ">>> Node {addr} -> Saving RDB...", addr = t.addr(node));
+    fn next(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, from: usize) -> Flow {
+        for i in from..tool.list.len() {
+            let node = tool.list[i];
+            self.nodes.push(json(&tool.nodes[node], self.errors));
+            if tool.nodes[node].replicate.is_none() {
+                say!(tool, cx, ">>> Node {addr} -> Saving RDB...", addr = tool.addr(node));
                 self.at = Some(i);
                 self.begun = false;
                 return Flow::ask(node, "SYNC");
             }
         }
-        self.finish(t, cx)
+        self.finish(tool, cx)
     }
 
-    fn hear(&mut self, t: &mut Tool, cx: &mut Cx<'_>, i: usize, event: Event) -> Flow {
-        let node = t.list[i];
+    fn hear(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize, event: Event) -> Flow {
+        let node = tool.list[i];
         let part = match event {
             Event::Bulk(part) => part,
             Event::Reply(value) => {
-                say!(t, cx, "SYNC with master failed: -{}", value.as_str().unwrap_or_default());
+                say!(tool, cx, "SYNC with master failed: -{}", value.as_str().unwrap_or_default());
                 return Flow::Exit(1);
             }
             _ => {
                 let lost = "I/O Error reading RDB payload from socket";
-                t.println(
+                tool.println(
                     cx,
                     if self.begun { lost } else { "Error reading bulk length while SYNCing" },
                 );
                 return Flow::Exit(1);
             }
         };
-        let Node { addr, id, .. } = &t.nodes[node];
+        let Node { addr, id, .. } = &tool.nodes[node];
         let name = format!("redis-node-{}-{}-{id}.rdb", address::shown(addr.ip), addr.port);
         let name = in_dir(&self.dir, &name);
-        if !std::mem::replace(&mut self.begun, true) {
+        if !self.begun {
+            self.begun = true;
             say!(
-                t,
+                tool,
                 cx,
                 "SYNC sent to master, writing {} bytes to '{name}'",
                 part.total.unwrap_or(0)
             );
         }
         let Some(file) = &part.file else { return Flow::Listen(node) };
-        t.println(cx, "Transfer finished with success.");
-        t.disconnect(cx, node);
+        tool.println(cx, "Transfer finished with success.");
+        tool.disconnect(cx, node);
         cx.persist(DiskWrite::File(name, File::Rdb(file.clone())));
         cx.out.push(Effect::FsyncNow);
-        self.next(t, cx, i + 1)
+        self.next(tool, cx, i + 1)
     }
 
-    fn finish(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn finish(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         let text = format!("[\n{}\n]", self.nodes.join(",\n"));
         let path = in_dir(&self.dir, "nodes.json");
-        say!(t, cx, "Saving cluster configuration to: {path}");
+        say!(tool, cx, "Saving cluster configuration to: {path}");
         cx.persist(DiskWrite::File(path, File::Text(Arc::from(text))));
         if self.errors > 0 {
             let advice = "please be aware of it if you're going to restore this backup";
-            say!(t, cx, "*** Cluster seems to have some problems, {advice}.");
+            say!(tool, cx, "*** Cluster seems to have some problems, {advice}.");
         }
-        say!(t, cx, "[OK] Backup created into: {}", self.dir);
+        say!(tool, cx, "[OK] Backup created into: {}", self.dir);
         Flow::Done
     }
 }
@@ -107,24 +109,24 @@ fn in_dir(dir: &str, name: &str) -> String {
 }
 
 /// redis: redis-cli.c clusterManagerNodeGetJSON @7.0.15
-fn json(n: &Node, errors: usize) -> String {
-    let replicate = n.replicate.as_ref().map_or("null".to_string(), |id| format!("\"{id}\""));
-    let slots = ranges(&n.slots).replace('-', ",");
+fn json(node: &Node, errors: usize) -> String {
+    let replicate = node.replicate.as_ref().map_or("null".to_string(), |id| format!("\"{id}\""));
+    let slots = ranges(&node.slots).replace('-', ",");
     let mut text = format!(
         "  {{\n    \"name\": \"{}\",\n    \"host\": \"{}\",\n    \"port\": {},\n    \
          \"replicate\": {replicate},\n    \"slots\": [{slots}],\n    \"slots_count\": {},\n    \
          \"flags\": \"{}\",\n    \"current_epoch\": {}",
-        n.id,
-        address::shown(n.addr.ip),
-        n.addr.port,
-        n.slots_count,
-        n.flag_text(),
-        n.epoch
+        node.id,
+        address::shown(node.addr.ip),
+        node.addr.port,
+        node.slots_count,
+        node.flag_text(),
+        node.epoch
     );
     if errors > 0 {
         text += &format!(",\n    \"cluster_errors\": {errors}");
     }
-    for (name, open) in [("migrating", &n.migrating), ("importing", &n.importing)] {
+    for (name, open) in [("migrating", &node.migrating), ("importing", &node.importing)] {
         if !open.is_empty() {
             let pairs: Vec<String> =
                 open.iter().map(|(slot, id)| format!("\"{slot}\": \"{id}\"")).collect();

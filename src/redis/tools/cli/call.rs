@@ -1,6 +1,9 @@
 //! `call` and `set-timeout`: send a command to every node.
 
-use super::{Cx, Event, Flow, Tool, Value};
+use super::step::{Event, Flow};
+use super::tool::Tool;
+use crate::redis::Cx;
+use crate::resp::Value;
 
 /// redis: redis-cli.c clusterManagerCommandCall @7.0.15
 #[derive(Clone, Debug)]
@@ -15,25 +18,25 @@ impl Call {
         Call { words, nodes: Vec::new(), asked: 0 }
     }
 
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match event {
             Event::Go => {
-                say!(t, cx, ">>> Calling {}", self.words.join(" "));
-                let masters = t.options.only_masters;
-                let replicas = t.options.only_replicas;
-                let wanted = |n: usize| match t.nodes[n].replicate {
+                say!(tool, cx, ">>> Calling {}", self.words.join(" "));
+                let masters = tool.options.only_masters;
+                let replicas = tool.options.only_replicas;
+                let wanted = |n: usize| match tool.nodes[n].replicate {
                     Some(_) => !masters,
                     None => !replicas,
                 };
-                self.nodes = t.list.iter().copied().filter(|&n| wanted(n)).collect();
+                self.nodes = tool.list.iter().copied().filter(|&n| wanted(n)).collect();
             }
             event => {
-                let addr = t.addr(self.nodes[self.asked]);
+                let addr = tool.addr(self.nodes[self.asked]);
                 let text = match event {
                     Event::Reply(value) => String::from_utf8_lossy(&value.to_raw()).into_owned(),
                     _ => "Failed!".into(),
                 };
-                say!(t, cx, "{addr}: {text}");
+                say!(tool, cx, "{addr}: {text}");
                 self.asked += 1;
             }
         }
@@ -45,13 +48,13 @@ impl Call {
 #[derive(Clone, Debug)]
 pub(super) struct SetTimeout {
     ms: u32,
-    at: At,
+    at: Stage,
     ok: u32,
     errors: u32,
 }
 
 #[derive(Clone, Copy, Debug)]
-enum At {
+enum Stage {
     Begin,
     Set(usize),
     Rewrite(usize),
@@ -59,44 +62,44 @@ enum At {
 
 impl SetTimeout {
     pub fn new(ms: u32) -> SetTimeout {
-        SetTimeout { ms, at: At::Begin, ok: 0, errors: 0 }
+        SetTimeout { ms, at: Stage::Begin, ok: 0, errors: 0 }
     }
 
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         let error = match event {
             Event::Reply(Value::Error(error)) => Some(error),
             Event::Lost => Some(String::new()),
             _ => None,
         };
         match self.at {
-            At::Begin => {
-                t.println(cx, ">>> Reconfiguring node timeout in every cluster node...");
-                self.next(t, cx, 0)
+            Stage::Begin => {
+                tool.println(cx, ">>> Reconfiguring node timeout in every cluster node...");
+                self.next(tool, cx, 0)
             }
-            At::Set(i) if error.is_none() => {
-                self.at = At::Rewrite(i);
-                Flow::ask(t.list[i], "CONFIG REWRITE")
+            Stage::Set(i) if error.is_none() => {
+                self.at = Stage::Rewrite(i);
+                Flow::ask(tool.list[i], "CONFIG REWRITE")
             }
-            At::Set(i) | At::Rewrite(i) => {
-                let addr = t.addr(t.list[i]);
+            Stage::Set(i) | Stage::Rewrite(i) => {
+                let addr = tool.addr(tool.list[i]);
                 if let Some(error) = error {
-                    say!(t, cx, "ERR setting node-timeout for {addr}: {error}");
+                    say!(tool, cx, "ERR setting node-timeout for {addr}: {error}");
                     self.errors += 1;
                 } else {
-                    say!(t, cx, "*** New timeout set for {addr}");
+                    say!(tool, cx, "*** New timeout set for {addr}");
                     self.ok += 1;
                 }
-                self.next(t, cx, i + 1)
+                self.next(tool, cx, i + 1)
             }
         }
     }
 
-    fn next(&mut self, t: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
-        let Some(&node) = t.list.get(i) else {
-            say!(t, cx, ">>> New node timeout set. {} OK, {} ERR.", self.ok, self.errors);
+    fn next(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
+        let Some(&node) = tool.list.get(i) else {
+            say!(tool, cx, ">>> New node timeout set. {} OK, {} ERR.", self.ok, self.errors);
             return Flow::Done;
         };
-        self.at = At::Set(i);
+        self.at = Stage::Set(i);
         Flow::ask(node, format!("CONFIG SET cluster-node-timeout {}", self.ms))
     }
 }

@@ -1,7 +1,12 @@
 //! `check` and `info`. Several other subcommands run the same check.
 
+use super::fix::FixOpen;
+use super::load::Consistent;
 use super::repair::{FixCoverage, FixOwners};
-use super::{Cx, Event, Flow, Tool, fix::FixOpen, load::Consistent, single::Single};
+use super::single::SoftFloat;
+use super::step::{Event, Flow};
+use super::tool::Tool;
+use crate::redis::Cx;
 use crate::slot::{SLOTS, SlotSet};
 
 /// Prints the number of keys, slots and replicas of each master.
@@ -15,22 +20,27 @@ pub(super) struct ShowInfo {
 }
 
 impl ShowInfo {
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match event {
-            Event::Go => self.masters = t.masters(),
+            Event::Go => self.masters = tool.masters(),
             event => {
                 let node = self.masters[self.at];
-                let Some(keys) = t.checked(cx, node, event).and_then(|v| v.as_int()) else {
+                let Some(keys) = tool.checked(cx, node, event).and_then(|v| v.as_int()) else {
                     return Flow::Done;
                 };
-                let n = &t.nodes[node];
-                let of_it =
-                    |&&r: &&usize| t.nodes[r].slave && t.nodes[r].replicate.as_ref() == Some(&n.id);
-                let replicas = t.list.iter().filter(of_it).count();
-                let id = n.id.get(..8).unwrap_or("");
-                let addr = n.addr;
-                let slots = n.slots_count;
-                say!(t, cx, "{addr} ({id}...) -> {keys} keys | {slots} slots | {replicas} slaves.");
+                let master = &tool.nodes[node];
+                let is_replica = |&&i: &&usize| {
+                    tool.nodes[i].slave && tool.nodes[i].replicate.as_ref() == Some(&master.id)
+                };
+                let replicas = tool.list.iter().filter(is_replica).count();
+                let id = master.id.get(..8).unwrap_or("");
+                let addr = master.addr;
+                let slots = master.slots_count;
+                say!(
+                    tool,
+                    cx,
+                    "{addr} ({id}...) -> {keys} keys | {slots} slots | {replicas} slaves."
+                );
                 self.keys += keys as u32;
                 self.at += 1;
             }
@@ -38,9 +48,9 @@ impl ShowInfo {
         if let Some(&node) = self.masters.get(self.at) {
             return Flow::ask(node, "DBSIZE");
         }
-        say!(t, cx, "[OK] {} keys in {} masters.", self.keys, self.masters.len());
-        let average = Single::from_int(self.keys).div(Single::from_int(16_384));
-        say!(t, cx, "{average} keys per slot on average.");
+        say!(tool, cx, "[OK] {} keys in {} masters.", self.keys, self.masters.len());
+        let average = SoftFloat::from_int(self.keys).div(SoftFloat::from_int(16_384));
+        say!(tool, cx, "{average} keys per slot on average.");
         Flow::Done
     }
 }
@@ -60,7 +70,7 @@ pub(super) struct Check {
     quiet: bool,
     /// Whether a failed check makes the subcommand fail.
     decides: bool,
-    at: At,
+    at: Stage,
     result: bool,
     open: Vec<u16>,
     owners: Vec<usize>,
@@ -71,7 +81,7 @@ pub(super) struct Check {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum At {
+enum Stage {
     #[default]
     Begin,
     Agree,
@@ -93,76 +103,86 @@ impl Check {
         Check { decides: true, ..Check::new(false) }
     }
 
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         let failed = matches!(event, Event::Failed);
         match self.at {
-            At::Begin if failed => Flow::Fail,
-            At::Begin => {
-                say!(t, cx, ">>> Performing Cluster Check (using node {})", t.addr(t.list[0]));
+            Stage::Begin if failed => Flow::Fail,
+            Stage::Begin => {
+                say!(
+                    tool,
+                    cx,
+                    ">>> Performing Cluster Check (using node {})",
+                    tool.addr(tool.list[0])
+                );
                 if !self.quiet {
-                    t.show_nodes(cx);
+                    tool.show_nodes(cx);
                 }
-                self.at = At::Agree;
-                Flow::Again(vec![Consistent::default().into()])
+                self.at = Stage::Agree;
+                Flow::Call(vec![Consistent::default().into()])
             }
-            At::Agree => {
-                if t.ok {
-                    t.println(cx, "[OK] All nodes agree about slots configuration.");
+            Stage::Agree => {
+                if tool.ok {
+                    tool.println(cx, "[OK] All nodes agree about slots configuration.");
                 } else {
-                    t.on_error(cx, "[ERR] Nodes don't agree about configuration!".into());
+                    tool.on_error(cx, "[ERR] Nodes don't agree about configuration!".into());
                     self.result = false;
                 }
-                self.open_slots(t, cx)
+                self.open_slots(tool, cx)
             }
-            At::FixOpen(i) => {
+            Stage::FixOpen(i) => {
                 self.result = !failed;
                 match self.open.get(i) {
                     Some(&slot) if !failed => {
-                        self.at = At::FixOpen(i + 1);
-                        Flow::Again(vec![FixOpen::slot(slot).into()])
+                        self.at = Stage::FixOpen(i + 1);
+                        Flow::Call(vec![FixOpen::slot(slot).into()])
                     }
-                    _ => self.coverage(t, cx),
+                    _ => self.coverage(tool, cx),
                 }
             }
-            At::Coverage => {
-                self.result |= t.ok && !failed;
-                self.owners(t, cx)
+            Stage::Coverage => {
+                self.result |= tool.ok && !failed;
+                self.owners(tool, cx)
             }
-            At::Owners => {
-                let node = t.masters()[self.asked];
-                if t.checked(cx, node, event).and_then(|v| v.as_int()).is_some_and(|keys| keys > 0)
+            Stage::Owners => {
+                let node = tool.masters()[self.asked];
+                if tool
+                    .checked(cx, node, event)
+                    .and_then(|v| v.as_int())
+                    .is_some_and(|keys| keys > 0)
                 {
                     self.owners.push(node);
                 }
                 self.asked += 1;
-                self.next_owner(t, cx)
+                self.next_owner(tool, cx)
             }
-            At::FixOwners => {
-                self.result = !failed && t.ok;
+            Stage::FixOwners => {
+                self.result = !failed && tool.ok;
                 if !self.result {
-                    say!(t, cx, "Failed to fix multiple owners for slot {}", self.slot);
-                    return self.end(t, cx);
+                    say!(tool, cx, "Failed to fix multiple owners for slot {}", self.slot);
+                    return self.end(tool, cx);
                 }
                 self.shared_slots -= 1;
-                if self.next_slot() { self.next_owner(t, cx) } else { self.end(t, cx) }
+                if self.next_slot() { self.next_owner(tool, cx) } else { self.end(tool, cx) }
             }
         }
     }
 
-    fn open_slots(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        t.println(cx, ">>> Check for open slots...");
+    fn open_slots(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+        tool.println(cx, ">>> Check for open slots...");
         let mut open = SlotSet::EMPTY;
-        for node in t.list.clone() {
-            let n = &t.nodes[node];
-            let lists = [("migrating", n.migrating.clone()), ("importing", n.importing.clone())];
+        for node in tool.list.clone() {
+            let lists = [
+                ("migrating", tool.nodes[node].migrating.clone()),
+                ("importing", tool.nodes[node].importing.clone()),
+            ];
             for (state, slots) in lists.into_iter().filter(|(_, slots)| !slots.is_empty()) {
                 for (slot, _) in &slots {
                     open.insert(*slot);
                 }
                 let slots: Vec<String> = slots.iter().map(|(slot, _)| slot.to_string()).collect();
-                let addr = t.addr(node);
+                let addr = tool.addr(node);
                 let slots = slots.join(",");
-                t.on_error(
+                tool.on_error(
                     cx,
                     format!("[WARNING] Node {addr} has slots in {state} state {slots}."),
                 );
@@ -172,54 +192,54 @@ impl Check {
         if !self.open.is_empty() {
             self.result = false;
             let slots: Vec<String> = self.open.iter().map(u16::to_string).collect();
-            say!(t, cx, "[WARNING] The following slots are open: {}.", slots.join(","));
-            if t.fixing {
-                self.at = At::FixOpen(1);
-                return Flow::Again(vec![FixOpen::slot(self.open[0]).into()]);
+            say!(tool, cx, "[WARNING] The following slots are open: {}.", slots.join(","));
+            if tool.fixing {
+                self.at = Stage::FixOpen(1);
+                return Flow::Call(vec![FixOpen::slot(self.open[0]).into()]);
             }
         }
-        self.coverage(t, cx)
+        self.coverage(tool, cx)
     }
 
     /// redis: redis-cli.c clusterManagerGetCoveredSlots @7.0.15
-    fn coverage(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        t.println(cx, ">>> Check slots coverage...");
+    fn coverage(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+        tool.println(cx, ">>> Check slots coverage...");
         let mut covered = SlotSet::EMPTY;
-        for &node in &t.list {
-            covered.insert_all(&t.nodes[node].slots);
+        for &node in &tool.list {
+            covered.insert_all(&tool.nodes[node].slots);
         }
         if covered.len() == SLOTS {
-            t.println(cx, "[OK] All 16384 slots covered.");
-            return self.owners(t, cx);
+            tool.println(cx, "[OK] All 16384 slots covered.");
+            return self.owners(tool, cx);
         }
-        t.on_error(cx, "[ERR] Not all 16384 slots are covered by nodes.\n".into());
+        tool.on_error(cx, "[ERR] Not all 16384 slots are covered by nodes.\n".into());
         self.result = false;
-        if !t.fixing {
-            return self.owners(t, cx);
+        if !tool.fixing {
+            return self.owners(tool, cx);
         }
-        self.at = At::Coverage;
+        self.at = Stage::Coverage;
         let uncovered = (0..SLOTS).filter(|&slot| !covered.contains(slot)).collect();
-        Flow::Again(vec![FixCoverage::of(uncovered).into()])
+        Flow::Call(vec![FixCoverage::of(uncovered).into()])
     }
 
     // ---- multiple owners ------------------------------------------------------------------------
 
-    fn owners(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        if !t.options.search_multiple_owners {
-            return self.result(t);
+    fn owners(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+        if !tool.options.search_multiple_owners {
+            return self.result(tool);
         }
-        t.println(cx, ">>> Check for multiple slot owners...");
-        self.next_owner(t, cx)
+        tool.println(cx, ">>> Check for multiple slot owners...");
+        self.next_owner(tool, cx)
     }
 
     /// Continues the search for slots with several owners. A master that has keys in a slot counts
     /// as an owner.
-    fn next_owner(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        self.at = At::Owners;
-        let masters = t.masters();
+    fn next_owner(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+        self.at = Stage::Owners;
+        let masters = tool.masters();
         loop {
             while let Some(&node) = masters.get(self.asked) {
-                if !t.nodes[node].slots.contains(self.slot) {
+                if !tool.nodes[node].slots.contains(self.slot) {
                     return Flow::count_keys(node, self.slot);
                 }
                 self.owners.push(node);
@@ -227,18 +247,18 @@ impl Check {
             }
             if self.owners.len() > 1 {
                 self.result = false;
-                say!(t, cx, "[WARNING] Slot {} has {} owners:", self.slot, self.owners.len());
+                say!(tool, cx, "[WARNING] Slot {} has {} owners:", self.slot, self.owners.len());
                 for &node in &self.owners {
-                    say!(t, cx, "    {addr}", addr = t.addr(node));
+                    say!(tool, cx, "    {addr}", addr = tool.addr(node));
                 }
                 self.shared_slots += 1;
-                if t.fixing {
-                    self.at = At::FixOwners;
-                    return Flow::Again(vec![FixOwners::of(self.slot, self.owners.clone()).into()]);
+                if tool.fixing {
+                    self.at = Stage::FixOwners;
+                    return Flow::Call(vec![FixOwners::of(self.slot, self.owners.clone()).into()]);
                 }
             }
             if !self.next_slot() {
-                return self.end(t, cx);
+                return self.end(tool, cx);
             }
         }
     }
@@ -251,15 +271,15 @@ impl Check {
         self.slot < SLOTS
     }
 
-    fn end(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn end(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         if self.shared_slots == 0 {
-            t.println(cx, "[OK] No multiple owners found.");
+            tool.println(cx, "[OK] No multiple owners found.");
         }
-        self.result(t)
+        self.result(tool)
     }
 
-    fn result(&self, t: &mut Tool) -> Flow {
-        t.ok = self.result;
+    fn result(&self, tool: &mut Tool) -> Flow {
+        tool.ok = self.result;
         if self.decides && !self.result { Flow::Fail } else { Flow::Done }
     }
 }

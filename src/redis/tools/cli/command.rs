@@ -1,8 +1,12 @@
 //! redis-cli without `--cluster`: sends one command to one server and prints the reply.
 
-use super::{Addr, Cx, Event, Flow, Tool, Value, no_connection};
+use super::no_connection;
+use super::step::{Event, Flow};
+use super::tool::Tool;
 use crate::base::{address, tr};
 use crate::redis::request::request;
+use crate::redis::{Addr, Cx};
+use crate::resp::Value;
 
 pub const DEFAULT_PORT: u16 = 6379;
 const MAX_REDIRECTS: usize = 16;
@@ -103,37 +107,37 @@ pub(super) struct Issue {
 }
 
 impl Issue {
-    pub fn new(t: &mut Tool, cx: &Cx<'_>, call: Invocation) -> Issue {
+    pub fn new(tool: &mut Tool, cx: &Cx<'_>, call: Invocation) -> Issue {
         // Simulated machines have no loopback interface, so 127.0.0.1 means this machine.
         let is_local = call.at.ip == std::net::Ipv4Addr::LOCALHOST && !address::is_loopback(cx.ip);
-        let node = t.add(if is_local { Addr { ip: cx.ip, ..call.at } } else { call.at });
+        let node = tool.add(if is_local { Addr { ip: cx.ip, ..call.at } } else { call.at });
         Issue { call, node, phase: Phase::Connecting, asks: false }
     }
 
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match event {
             Event::Go => Flow::Connect(self.node),
-            Event::Refused(error) => t.fail(cx, no_connection(self.call.at, error)),
+            Event::Refused(error) => tool.fail(cx, no_connection(self.call.at, error)),
             Event::Connected if self.call.database != 0 => {
                 self.phase = Phase::Selecting;
                 Flow::Issue(self.node, request(&["SELECT", &self.call.database.to_string()]))
             }
             Event::Connected => self.send(),
-            Event::Reply(value) if self.phase == Phase::Sent => self.replied(t, cx, &value),
+            Event::Reply(value) if self.phase == Phase::Sent => self.replied(tool, cx, &value),
             Event::Reply(value) => {
                 if let Value::Error(error) = value {
                     match self.phase {
                         Phase::Selecting => {
-                            say!(t, cx, "SELECT {} failed: {error}", self.call.database);
+                            say!(tool, cx, "SELECT {} failed: {error}", self.call.database);
                         }
-                        _ => say!(t, cx, "ASKING failed: {error}"),
+                        _ => say!(tool, cx, "ASKING failed: {error}"),
                     }
                 }
                 self.send()
             }
             Event::Lost if self.call.is("shutdown") => Flow::Done,
-            Event::Lost => t.fail(cx, "Error: Server closed the connection"),
-            Event::Bulk(_) | Event::Woken | Event::Failed => Flow::Listen(self.node),
+            Event::Lost => tool.fail(cx, "Error: Server closed the connection"),
+            Event::Bulk(_) | Event::TimerFired | Event::Failed => Flow::Listen(self.node),
         }
     }
 
@@ -148,30 +152,34 @@ impl Issue {
         Flow::Issue(self.node, request(&words))
     }
 
-    fn replied(&mut self, t: &mut Tool, cx: &mut Cx<'_>, value: &Value) -> Flow {
+    fn replied(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, value: &Value) -> Flow {
         if let Value::Error(error) = value
             && self.call.follows
-            && t.redirects.len() < MAX_REDIRECTS
-            && let Some(to) = target(error, t.addr(self.node))
+            && tool.redirects.len() < MAX_REDIRECTS
+            && let Some(to) = target(error, tool.addr(self.node))
         {
-            t.redirects.push(Redirect { from: t.addr(self.node), to, error: error.to_string() });
-            t.disconnect(cx, self.node);
-            self.node = t.add(to);
+            tool.redirects.push(Redirect {
+                from: tool.addr(self.node),
+                to,
+                error: error.to_string(),
+            });
+            tool.disconnect(cx, self.node);
+            self.node = tool.add(to);
             self.call.at = to;
             self.asks = error.starts_with("ASK");
             self.phase = Phase::Connecting;
             return Flow::Connect(self.node);
         }
         let is_endless = !value.is_error() && ENDLESS.iter().any(|command| self.call.is(command));
-        if is_endless && !t.listens && !self.call.is("monitor") {
-            t.println(cx, "Reading messages... (press Ctrl-C to quit)");
+        if is_endless && !tool.listens && !self.call.is("monitor") {
+            tool.println(cx, "Reading messages... (press Ctrl-C to quit)");
         }
         for line in value.to_string().lines() {
-            t.routine();
-            t.println(cx, line.trim_end_matches('\r'));
+            tool.routine();
+            tool.println(cx, line.trim_end_matches('\r'));
         }
-        t.listens |= is_endless;
-        if t.listens { Flow::Listen(self.node) } else { Flow::Done }
+        tool.listens |= is_endless;
+        if tool.listens { Flow::Listen(self.node) } else { Flow::Done }
     }
 }
 

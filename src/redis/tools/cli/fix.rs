@@ -1,14 +1,16 @@
 //! The part of `fix` that repairs open slots, meaning slots in migrating or importing state.
 
 use super::move_slot::{DelSlot, MostKeys, MoveOptions, MoveSlot, SetOwner, SetSlot};
-use super::{Cx, Event, Flow, Step, Tool};
+use super::step::{Event, Flow, Step};
+use super::tool::Tool;
+use crate::redis::Cx;
 
 /// Closes one open slot, if it falls under a case that redis-cli handles. redis: redis-cli.c
 /// clusterManagerFixOpenSlot @7.0.15
 #[derive(Clone, Debug, Default)]
 pub(super) struct FixOpen {
     slot: u16,
-    at: At,
+    at: Stage,
     masters: Vec<usize>,
     asked: usize,
     /// Nodes that own the slot or have keys in it.
@@ -24,14 +26,14 @@ pub(super) struct FixOpen {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum At {
+enum Stage {
     #[default]
     Begin,
     Owners,
     States,
     Choose,
     Chosen,
-    Single,
+    SingleOwner,
     /// Asking whether the importing nodes have keys.
     Importing,
     MigratingKeys,
@@ -41,13 +43,13 @@ enum At {
 /// `--cluster-fix-with-unreachable-masters` is set.
 ///
 /// redis: redis-cli.c CLUSTER_MANAGER_CMD_FLAG_FIX_WITH_UNREACHABLE_MASTERS @7.0.15
-pub(super) fn refuses_unreachable(t: &mut Tool, cx: &mut Cx<'_>, what: &str) -> bool {
-    let n = t.unreachable_masters;
-    if n == 0 || t.options.fix_with_unreachable_masters {
+pub(super) fn refuses_unreachable(tool: &mut Tool, cx: &mut Cx<'_>, what: &str) -> bool {
+    let n = tool.unreachable_masters;
+    if n == 0 || tool.options.fix_with_unreachable_masters {
         return false;
     }
     say!(
-        t,
+        tool,
         cx,
         "*** Fixing {what} with {n} unreachable masters is dangerous: redis-cli will assume that \
          slots about masters that are not reachable are not covered, and will try to reassign \
@@ -62,81 +64,82 @@ impl FixOpen {
         FixOpen { slot, ..FixOpen::default() }
     }
 
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match self.at {
-            At::Begin => {
-                if refuses_unreachable(t, cx, "open slots") {
+            Stage::Begin => {
+                if refuses_unreachable(tool, cx, "open slots") {
                     return Flow::Exit(1);
                 }
-                say!(t, cx, ">>> Fixing open slot {}", self.slot);
-                self.masters = t.masters();
-                self.at = At::Owners;
-                self.next_owner(t, cx)
+                say!(tool, cx, ">>> Fixing open slot {}", self.slot);
+                self.masters = tool.masters();
+                self.at = Stage::Owners;
+                self.next_owner(tool, cx)
             }
-            At::Owners | At::States | At::Importing => {
+            Stage::Owners | Stage::States | Stage::Importing => {
                 let node = match self.at {
-                    At::Importing => self.importing[self.asked],
+                    Stage::Importing => self.importing[self.asked],
                     _ => self.masters[self.asked],
                 };
-                match t.checked(cx, node, event).and_then(|v| v.as_int()) {
-                    None if self.at != At::Importing => Flow::Fail,
-                    keys => self.counted(t, cx, node, keys.unwrap_or(0)),
+                match tool.checked(cx, node, event).and_then(|v| v.as_int()) {
+                    None if self.at != Stage::Importing => Flow::Fail,
+                    keys => self.counted(tool, cx, node, keys.unwrap_or(0)),
                 }
             }
-            At::Choose => self.choose(t, cx),
-            At::Chosen => {
+            Stage::Choose => self.choose(tool, cx),
+            Stage::Chosen => {
                 let owner = self.owner.unwrap_or_default();
-                t.nodes[owner].slots.insert(self.slot);
+                tool.nodes[owner].slots.insert(self.slot);
                 self.migrating.retain(|&n| n != owner);
                 self.importing.retain(|&n| n != owner);
-                self.make_single(t, cx)
+                self.make_single(tool, cx)
             }
-            At::Single => self.cases(t, cx),
-            At::MigratingKeys => match t.checked(cx, self.migrating[0], event) {
-                Some(keys) if keys.as_array().is_some_and(|k| k.is_empty()) => self.close(t, cx),
-                Some(_) => self.give_up(t, cx),
+            Stage::SingleOwner => self.cases(tool, cx),
+            Stage::MigratingKeys => match tool.checked(cx, self.migrating[0], event) {
+                Some(keys) if keys.as_array().is_some_and(|k| k.is_empty()) => self.close(tool, cx),
+                Some(_) => self.give_up(tool, cx),
                 None => Flow::Fail,
             },
         }
     }
 
-    fn counted(&mut self, t: &mut Tool, cx: &mut Cx<'_>, node: usize, keys: i64) -> Flow {
-        let addr = t.addr(node);
+    fn counted(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, node: usize, keys: i64) -> Flow {
+        let addr = tool.addr(node);
         let slot = self.slot;
         match self.at {
-            At::Owners => {
+            Stage::Owners => {
                 if keys > 0 {
-                    say!(t, cx, "*** Found keys about slot {slot} in non-owner node {addr}!");
+                    say!(tool, cx, "*** Found keys about slot {slot} in non-owner node {addr}!");
                     self.owners.push(node);
                 }
                 self.asked += 1;
-                self.next_owner(t, cx)
+                self.next_owner(tool, cx)
             }
-            At::States => {
+            Stage::States => {
                 if keys > 0 {
-                    say!(t, cx, "*** Found keys about slot {slot} in node {addr}!");
-                    self.note(t, 1, node);
+                    say!(tool, cx, "*** Found keys about slot {slot} in node {addr}!");
+                    self.note(tool, 1, node);
                 }
                 self.asked += 1;
-                self.next_state(t, cx)
+                self.next_state(tool, cx)
             }
-            _ if keys > 0 => self.give_up(t, cx),
+            _ if keys > 0 => self.give_up(tool, cx),
             _ => {
-                let to = t.nodes[self.migrating[0]].migrating.iter().find(|(s, _)| *s == slot);
-                if to.is_some_and(|(_, id)| *id == t.nodes[node].id) {
+                let to =
+                    tool.nodes[self.migrating[0]].migrating.iter().find(|(open, _)| *open == slot);
+                if to.is_some_and(|(_, id)| *id == tool.nodes[node].id) {
                     self.target = Some(node);
                 }
                 self.asked += 1;
-                self.next_importing(t, cx)
+                self.next_importing(tool, cx)
             }
         }
     }
 
     /// Collects the slot's owners. Any master with keys in the slot also counts as an owner, so the
     /// others are queried for keys.
-    fn next_owner(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn next_owner(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         while let Some(&node) = self.masters.get(self.asked) {
-            if !t.nodes[node].slots.contains(self.slot) {
+            if !tool.nodes[node].slots.contains(self.slot) {
                 return Flow::count_keys(node, self.slot);
             }
             self.owners.push(node);
@@ -145,20 +148,20 @@ impl FixOpen {
         if let [one] = self.owners[..] {
             self.owner = Some(one);
         }
-        self.at = At::States;
+        self.at = Stage::States;
         self.asked = 0;
-        self.next_state(t, cx)
+        self.next_state(tool, cx)
     }
 
     /// Collects the nodes that are migrating or importing the slot. A node that merely has keys in
     /// it counts as importing.
-    fn next_state(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn next_state(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         while let Some(&node) = self.masters.get(self.asked) {
             let has = |list: &[(u16, String)]| list.iter().any(|(slot, _)| *slot == self.slot);
-            if has(&t.nodes[node].migrating) {
-                self.note(t, 0, node);
-            } else if has(&t.nodes[node].importing) {
-                self.note(t, 1, node);
+            if has(&tool.nodes[node].migrating) {
+                self.note(tool, 0, node);
+            } else if has(&tool.nodes[node].importing) {
+                self.note(tool, 1, node);
             } else if self.owner != Some(node) {
                 return Flow::count_keys(node, self.slot);
             }
@@ -166,95 +169,103 @@ impl FixOpen {
         }
         for (state, nodes) in ["migrating", "importing"].into_iter().zip(&self.states) {
             if !nodes.is_empty() {
-                say!(t, cx, "Set as {state} in: {nodes}");
+                say!(tool, cx, "Set as {state} in: {nodes}");
             }
         }
         if self.owner.is_some() {
-            return self.make_single(t, cx);
+            return self.make_single(tool, cx);
         }
-        t.println(cx, ">>> No single clear owner for the slot, selecting an owner by # of keys...");
-        self.at = At::Choose;
-        Flow::Again(vec![MostKeys::new(t, &t.list, self.slot).into()])
+        tool.println(
+            cx,
+            ">>> No single clear owner for the slot, selecting an owner by # of keys...",
+        );
+        self.at = Stage::Choose;
+        Flow::Call(vec![MostKeys::new(tool, &tool.list, self.slot).into()])
     }
 
-    fn note(&mut self, t: &Tool, state: usize, node: usize) {
+    fn note(&mut self, tool: &Tool, state: usize, node: usize) {
         let list = if state == 0 { &mut self.migrating } else { &mut self.importing };
         let comma = if list.is_empty() { "" } else { "," };
-        self.states[state] += &format!("{comma}{}", t.addr(node));
+        self.states[state] += &format!("{comma}{}", tool.addr(node));
         list.push(node);
     }
 
-    fn choose(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        self.owner = t.found;
+    fn choose(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+        self.owner = tool.found;
         let Some(owner) = self.owner else {
-            return t.fail(cx, "[ERR] Can't select a slot owner. Impossible to fix.");
+            return tool.fail(cx, "[ERR] Can't select a slot owner. Impossible to fix.");
         };
-        say!(t, cx, "*** Configuring {addr} as the slot owner", addr = t.addr(owner));
-        self.at = At::Chosen;
+        say!(tool, cx, "*** Configuring {addr} as the slot owner", addr = tool.addr(owner));
+        self.at = Stage::Chosen;
         let slot = self.slot;
-        Flow::Again(vec![
+        Flow::Call(vec![
             SetSlot::stable(owner, slot).into(),
             SetOwner::new(owner, slot, false).into(),
         ])
     }
 
     /// Leaves the slot with a single owner. The other owners release it and mark it as importing.
-    fn make_single(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn make_single(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         let slot = self.slot;
         let owner = self.owner.unwrap_or_default();
-        self.at = At::Single;
+        self.at = Stage::SingleOwner;
         if self.owners.len() < 2 {
-            return self.cases(t, cx);
+            return self.cases(tool, cx);
         }
         let mut steps: Vec<Step> = Vec::new();
         for &node in self.owners.iter().filter(|&&n| n != owner) {
             steps.push(DelSlot::new(node, slot).into());
             steps.push(SetSlot::new(node, slot, "node", owner).into());
             steps.push(SetSlot::new(node, slot, "importing", owner).into());
-            t.nodes[node].slots.remove(slot);
+            tool.nodes[node].slots.remove(slot);
             self.importing.retain(|&n| n != node);
             self.importing.push(node);
             self.migrating.retain(|&n| n != node);
         }
-        Flow::Again(steps)
+        Flow::Call(steps)
     }
 
-    fn cases(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn cases(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         let slot = self.slot;
         match (self.migrating.len(), self.importing.len()) {
             (1, 1) => {
                 let from = self.migrating[0];
                 let to = self.importing[0];
                 say!(
-                    t,
+                    tool,
                     cx,
                     ">>> Case 1: Moving slot {slot} from {} to {}",
-                    t.addr(from),
-                    t.addr(to)
+                    tool.addr(from),
+                    tool.addr(to)
                 );
                 let how = MoveOptions { verbose: true, update: true, ..MoveOptions::default() };
-                Flow::Then(vec![MoveSlot::new(from, to, slot, how).into()])
+                Flow::ReplaceWith(vec![MoveSlot::new(from, to, slot, how).into()])
             }
-            (0, 1..) => self.gather_at_owner(t, cx),
+            (0, 1..) => self.gather_at_owner(tool, cx),
             (1, 2..) => {
-                self.at = At::Importing;
+                self.at = Stage::Importing;
                 self.asked = 0;
-                self.next_importing(t, cx)
+                self.next_importing(tool, cx)
             }
-            (1, 0) if self.owner == Some(self.migrating[0]) => self.close(t, cx),
+            (1, 0) if self.owner == Some(self.migrating[0]) => self.close(tool, cx),
             (1, 0) => {
-                self.at = At::MigratingKeys;
+                self.at = Stage::MigratingKeys;
                 Flow::ask(self.migrating[0], format!("CLUSTER GETKEYSINSLOT {slot} 10"))
             }
-            _ => self.give_up(t, cx),
+            _ => self.give_up(tool, cx),
         }
     }
 
     /// Case 2: no node is migrating the slot. Moves all its keys to the owner.
-    fn gather_at_owner(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn gather_at_owner(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         let slot = self.slot;
         let owner = self.owner.unwrap_or_default();
-        say!(t, cx, ">>> Case 2: Moving all the {slot} slot keys to its owner {}", t.addr(owner));
+        say!(
+            tool,
+            cx,
+            ">>> Case 2: Moving all the {slot} slot keys to its owner {}",
+            tool.addr(owner)
+        );
         let mut steps: Vec<Step> = Vec::new();
         for &node in self.importing.iter().filter(|&&n| n != owner) {
             steps.push(MoveSlot::keys_only(node, owner, slot).into());
@@ -262,13 +273,13 @@ impl FixOpen {
         }
         let others = self.masters.iter().filter(|&&n| n != owner);
         steps.extend(others.map(|&node| Step::from(SetSlot::new(node, slot, "NODE", owner))));
-        Flow::Then(steps)
+        Flow::ReplaceWith(steps)
     }
 
     /// Case 3: one node is migrating the slot, and several are importing it but have no keys in it.
     /// If the migration's target is one of the importing nodes, moves the slot there. Otherwise
     /// closes the slot on all nodes involved.
-    fn next_importing(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn next_importing(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         if let Some(&node) = self.importing.get(self.asked) {
             return Flow::count_keys(node, self.slot);
         }
@@ -276,32 +287,37 @@ impl FixOpen {
         let from = self.migrating[0];
         let mut steps: Vec<Step> = Vec::new();
         if let Some(to) = self.target {
-            let moving = format!("Moving slot {slot} from {} to {}", t.addr(from), t.addr(to));
-            say!(t, cx, ">>> Case 3: {moving} and closing it on all the other importing nodes.");
+            let moving =
+                format!("Moving slot {slot} from {} to {}", tool.addr(from), tool.addr(to));
+            say!(tool, cx, ">>> Case 3: {moving} and closing it on all the other importing nodes.");
             let how = MoveOptions { verbose: true, ..MoveOptions::default() };
             steps.push(MoveSlot::new(from, to, slot, how).into());
         } else {
-            say!(t, cx, ">>> Case 3: Closing slot {slot} on both migrating and importing nodes.");
+            say!(
+                tool,
+                cx,
+                ">>> Case 3: Closing slot {slot} on both migrating and importing nodes."
+            );
             steps.push(SetSlot::stable(from, slot).into());
         }
         let others = self.importing.iter().filter(|&&n| Some(n) != self.target);
         steps.extend(others.map(|&n| Step::from(SetSlot::stable(n, slot))));
-        Flow::Then(steps)
+        Flow::ReplaceWith(steps)
     }
 
     /// Case 4: no node is importing the slot, and the migrating node is the owner or has no keys.
-    fn close(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn close(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         let slot = self.slot;
         let node = self.migrating[0];
-        say!(t, cx, ">>> Case 4: Closing slot {slot} on {addr}", addr = t.addr(node));
-        Flow::Then(vec![SetSlot::stable(node, slot).into()])
+        say!(tool, cx, ">>> Case 4: Closing slot {slot} on {addr}", addr = tool.addr(node));
+        Flow::ReplaceWith(vec![SetSlot::stable(node, slot).into()])
     }
 
-    fn give_up(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        let owner = t.addr(self.owner.unwrap_or_default());
+    fn give_up(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+        let owner = tool.addr(self.owner.unwrap_or_default());
         let [migrating, importing] = &self.states;
         let sorry = "[ERR] Sorry, redis-cli can't fix this slot yet (work in progress).";
         let states = format!("as migrating in {migrating}, as importing in {importing}");
-        t.fail(cx, format!("{sorry} Slot is set {states}, owner is {owner}"))
+        tool.fail(cx, format!("{sorry} Slot is set {states}, owner is {owner}"))
     }
 }

@@ -1,7 +1,7 @@
 //! Command-line parsing for redis-cli.
 
 use super::command::Invocation;
-use super::single::Single;
+use super::single::SoftFloat;
 use crate::base::{address, tr};
 use crate::redis::Addr;
 
@@ -63,11 +63,11 @@ pub struct Options {
     pub from: Option<String>,
     pub to: Option<String>,
     /// Pairs of node id and weight.
-    pub(super) weights: Vec<(String, Single)>,
+    pub(super) weights: Vec<(String, SoftFloat)>,
     pub slots: u32,
     pub timeout: u32,
     pub pipeline: u32,
-    pub(super) threshold: Single,
+    pub(super) threshold: SoftFloat,
     pub yes: bool,
     pub simulate: bool,
     pub replace: bool,
@@ -83,7 +83,7 @@ pub struct Options {
 
 /// A parsed command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Line {
+pub struct CommandLine {
     pub operation: Operation,
     pub options: Options,
 }
@@ -97,7 +97,7 @@ const HOST_ARG: &str = "[ERR] Invalid arguments: you need to pass either a valid
 const NAMES: &str =
     "create, check, info, fix, reshard, rebalance, add-node, del-node, call, set-timeout, backup";
 
-impl Line {
+impl CommandLine {
     /// Parses a redis-cli command line. On failure, returns redis-cli's own error message or says
     /// which feature is unsupported.
     ///
@@ -106,17 +106,17 @@ impl Line {
     ///
     /// deviates: `reshard` requires options for slots, source and target, whereas redis-cli prompts
     /// for them. Passwords, TLS, hostnames and `import` are not modelled.
-    pub fn parse(words: &[String]) -> Result<Line, String> {
+    pub fn parse(words: &[String]) -> Result<CommandLine, String> {
         if !has_subcommand(words) {
             let operation = Operation::Command(Invocation::parse(words)?);
-            return Ok(Line { operation, options: Options::default() });
+            return Ok(CommandLine { operation, options: Options::default() });
         }
         let mut name = None;
         let mut args: Vec<String> = Vec::new();
         let timeout = 60_000;
         let pipeline = 10;
-        let threshold = Single::from_int(2);
-        let mut o = Options { timeout, pipeline, threshold, ..Options::default() };
+        let threshold = SoftFloat::from_int(2);
+        let mut options = Options { timeout, pipeline, threshold, ..Options::default() };
         let mut rest = words.iter().peekable();
         let plain = |w: &&String| !w.starts_with('-');
         while let Some(word) = rest.next() {
@@ -129,31 +129,33 @@ impl Line {
                     name = Some(value()?);
                     args.extend(std::iter::from_fn(|| rest.next_if(plain)).cloned());
                 }
-                "--cluster-replicas" => o.replicas = number(word, &value()?)?,
-                "--cluster-master-id" => o.master_id = Some(value()?),
-                "--cluster-from" => o.from = Some(value()?),
-                "--cluster-to" => o.to = Some(value()?),
-                "--cluster-slots" => o.slots = number(word, &value()?)?,
-                "--cluster-timeout" => o.timeout = number(word, &value()?)?,
-                "--cluster-pipeline" => o.pipeline = number(word, &value()?)?,
-                "--cluster-threshold" => o.threshold = fraction(word, &value()?)?,
+                "--cluster-replicas" => options.replicas = number(word, &value()?)?,
+                "--cluster-master-id" => options.master_id = Some(value()?),
+                "--cluster-from" => options.from = Some(value()?),
+                "--cluster-to" => options.to = Some(value()?),
+                "--cluster-slots" => options.slots = number(word, &value()?)?,
+                "--cluster-timeout" => options.timeout = number(word, &value()?)?,
+                "--cluster-pipeline" => options.pipeline = number(word, &value()?)?,
+                "--cluster-threshold" => options.threshold = fraction(word, &value()?)?,
                 "--cluster-weight" => {
                     while let Some(pair) = rest.next_if(|w| !w.starts_with("--") && w.contains('='))
                     {
                         let (node, weight) = pair.split_once('=').unwrap_or_default();
-                        o.weights.push((node.to_string(), fraction(word, weight)?));
+                        options.weights.push((node.to_string(), fraction(word, weight)?));
                     }
                 }
-                "--cluster-yes" => o.yes = true,
-                "--cluster-simulate" => o.simulate = true,
-                "--cluster-replace" => o.replace = true,
-                "--cluster-slave" => o.slave = true,
-                "--cluster-use-empty-masters" => o.use_empty_masters = true,
-                "--cluster-search-multiple-owners" => o.search_multiple_owners = true,
-                "--cluster-fix-with-unreachable-masters" => o.fix_with_unreachable_masters = true,
-                "--cluster-only-masters" => o.only_masters = true,
-                "--cluster-only-replicas" => o.only_replicas = true,
-                ATOMIC => o.atomic = true,
+                "--cluster-yes" => options.yes = true,
+                "--cluster-simulate" => options.simulate = true,
+                "--cluster-replace" => options.replace = true,
+                "--cluster-slave" => options.slave = true,
+                "--cluster-use-empty-masters" => options.use_empty_masters = true,
+                "--cluster-search-multiple-owners" => options.search_multiple_owners = true,
+                "--cluster-fix-with-unreachable-masters" => {
+                    options.fix_with_unreachable_masters = true
+                }
+                "--cluster-only-masters" => options.only_masters = true,
+                "--cluster-only-replicas" => options.only_replicas = true,
+                ATOMIC => options.atomic = true,
                 "-c" => {}
                 other if other.starts_with('-') => {
                     return Err(unrecognized(other));
@@ -176,7 +178,9 @@ impl Line {
                 "`--cluster` 需要一个子命令，例如 check"
             )
         })?;
-        if name == "reshard" && (o.slots == 0 || o.from.is_none() || o.to.is_none()) {
+        if name == "reshard"
+            && (options.slots == 0 || options.from.is_none() || options.to.is_none())
+        {
             return Err(tr!(
                 "redis-cli would prompt for input here. Pass --cluster-from, --cluster-to and \
                  --cluster-slots",
@@ -184,7 +188,7 @@ impl Line {
                  --cluster-slots"
             ));
         }
-        Ok(Line { operation: operation(&name, &args)?, options: o })
+        Ok(CommandLine { operation: operation(&name, &args)?, options })
     }
 }
 
@@ -264,8 +268,8 @@ pub(super) fn number(option: &str, text: &str) -> Result<u32, String> {
         .map_err(|_| tr!("{option}: `{text}` is not a number", "{option}: `{text}` 不是数字"))
 }
 
-fn fraction(option: &str, text: &str) -> Result<Single, String> {
-    Single::parse(text).ok_or_else(|| {
+fn fraction(option: &str, text: &str) -> Result<SoftFloat, String> {
+    SoftFloat::parse(text).ok_or_else(|| {
         tr!(
             "{option}: `{text}` is not a number such as 1 or 2.5",
             "{option}: `{text}` 不是 1 或 2.5 这样的数字"
@@ -277,8 +281,8 @@ fn fraction(option: &str, text: &str) -> Result<Single, String> {
 mod tests {
     use super::*;
 
-    fn parse(line: &str) -> Result<Line, String> {
-        Line::parse(&line.split(' ').map(str::to_string).collect::<Vec<_>>())
+    fn parse(line: &str) -> Result<CommandLine, String> {
+        CommandLine::parse(&line.split(' ').map(str::to_string).collect::<Vec<_>>())
     }
 
     #[test]

@@ -1,7 +1,11 @@
 //! Loads a cluster's nodes and checks whether they agree on slot ownership.
 
 use super::node::{Node, signature};
-use super::{Addr, Cx, Dur, Event, Flow, Step, Tool, Value};
+use super::step::{Event, Flow, Step};
+use super::tool::Tool;
+use crate::base::Dur;
+use crate::redis::{Addr, Cx};
+use crate::resp::Value;
 use crate::text::{NodeFlags, parse_nodes};
 
 /// Delay before the first consistency check, which gives the nodes time to start joining.
@@ -27,12 +31,12 @@ fn text_of(value: &Value) -> &str {
 #[derive(Clone, Debug)]
 pub(super) struct Load {
     start: usize,
-    at: At,
+    at: Stage,
     friends: Vec<usize>,
 }
 
 #[derive(Clone, Copy, Debug)]
-enum At {
+enum Stage {
     Connect,
     Info,
     Nodes,
@@ -44,86 +48,88 @@ enum At {
 
 impl Load {
     pub fn from(start: usize) -> Load {
-        Load { start, at: At::Connect, friends: Vec::new() }
+        Load { start, at: Stage::Connect, friends: Vec::new() }
     }
 
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match (self.at, event) {
-            (At::Connect, Event::Refused(error)) => {
-                t.fail(cx, no_connection(t.addr(self.start), error))
+            (Stage::Connect, Event::Refused(error)) => {
+                tool.fail(cx, no_connection(tool.addr(self.start), error))
             }
-            (At::Connect, Event::Go) if t.nodes[self.start].conn.is_none() => {
+            (Stage::Connect, Event::Go) if tool.nodes[self.start].conn.is_none() => {
                 Flow::Connect(self.start)
             }
-            (At::Connect, _) => {
-                self.at = At::Info;
+            (Stage::Connect, _) => {
+                self.at = Stage::Info;
                 Flow::ask(self.start, "INFO")
             }
-            (At::Info, event) => {
-                if !is_cluster(t, cx, self.start, event) {
+            (Stage::Info, event) => {
+                if !is_cluster(tool, cx, self.start, event) {
                     return Flow::Fail;
                 }
-                self.at = At::Nodes;
+                self.at = Stage::Nodes;
                 Flow::ask(self.start, "CLUSTER NODES")
             }
-            (At::Nodes, event) => {
-                let Some(reply) = t.checked(cx, self.start, event) else { return Flow::Fail };
+            (Stage::Nodes, event) => {
+                let Some(reply) = tool.checked(cx, self.start, event) else { return Flow::Fail };
                 let Ok(nodes) = parse_nodes(text_of(&reply)) else {
-                    return t.fail(cx, "Error: invalid CLUSTER NODES reply");
+                    return tool.fail(cx, "Error: invalid CLUSTER NODES reply");
                 };
-                t.list = vec![self.start];
+                tool.list = vec![self.start];
                 for line in &nodes.nodes {
                     match Node::address_in(line) {
-                        _ if line.flags.has(NodeFlags::MYSELF) => t.nodes[self.start].learn(line),
+                        _ if line.flags.has(NodeFlags::MYSELF) => {
+                            tool.nodes[self.start].learn(line)
+                        }
                         Some(addr) => {
-                            let friend = t.add(addr);
-                            t.nodes[friend].learn(line);
+                            let friend = tool.add(addr);
+                            tool.nodes[friend].learn(line);
                             self.friends.push(friend);
                         }
-                        None if !line.flags.has(NodeFlags::SLAVE) => t.unreachable_masters += 1,
+                        None if !line.flags.has(NodeFlags::SLAVE) => tool.unreachable_masters += 1,
                         None => {}
                     }
                 }
-                self.friend(t, cx, 0)
+                self.friend(tool, cx, 0)
             }
-            (At::Friend(i), Event::Refused(error)) => {
-                t.println(cx, no_connection(t.addr(self.friends[i]), error));
-                self.lost_friend(t, cx, i)
+            (Stage::Friend(i), Event::Refused(error)) => {
+                tool.println(cx, no_connection(tool.addr(self.friends[i]), error));
+                self.lost_friend(tool, cx, i)
             }
-            (At::Friend(i), _) => {
-                self.at = At::FriendNodes(i);
+            (Stage::Friend(i), _) => {
+                self.at = Stage::FriendNodes(i);
                 Flow::ask(self.friends[i], "CLUSTER NODES")
             }
-            (At::FriendNodes(i), event) => {
+            (Stage::FriendNodes(i), event) => {
                 let friend = self.friends[i];
-                if !learn_itself(t, friend, &event) {
-                    say!(t, cx, "[ERR] Unable to load info for node {}", t.addr(friend));
-                    return self.lost_friend(t, cx, i);
+                if !learn_itself(tool, friend, &event) {
+                    say!(tool, cx, "[ERR] Unable to load info for node {}", tool.addr(friend));
+                    return self.lost_friend(tool, cx, i);
                 }
                 // Nodes that the first node considers failed are left out, even if they reply.
-                if t.nodes[friend].failed {
-                    return self.lost_friend(t, cx, i);
+                if tool.nodes[friend].failed {
+                    return self.lost_friend(tool, cx, i);
                 }
-                t.list.push(friend);
-                self.friend(t, cx, i + 1)
+                tool.list.push(friend);
+                self.friend(tool, cx, i + 1)
             }
         }
     }
 
-    fn friend(&mut self, t: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
+    fn friend(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
         let Some(&friend) = self.friends.get(i) else {
-            t.count_replicas(cx);
+            tool.count_replicas(cx);
             return Flow::Done;
         };
-        self.at = At::Friend(i);
+        self.at = Stage::Friend(i);
         Flow::Connect(friend)
     }
 
-    fn lost_friend(&mut self, t: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
+    fn lost_friend(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
         let friend = self.friends[i];
-        t.unreachable_masters += u32::from(!t.nodes[friend].slave);
-        t.disconnect(cx, friend);
-        self.friend(t, cx, i + 1)
+        tool.unreachable_masters += u32::from(!tool.nodes[friend].slave);
+        tool.disconnect(cx, friend);
+        self.friend(tool, cx, i + 1)
     }
 }
 
@@ -134,8 +140,8 @@ pub fn no_connection(addr: Addr, error: &str) -> String {
 }
 
 /// redis: redis-cli.c clusterManagerNodeIsCluster @7.0.15
-fn is_cluster(t: &mut Tool, cx: &mut Cx<'_>, node: usize, event: Event) -> bool {
-    let addr = t.addr(node);
+fn is_cluster(tool: &mut Tool, cx: &mut Cx<'_>, node: usize, event: Event) -> bool {
+    let addr = tool.addr(node);
     let error = match &event {
         Event::Reply(Value::Error(error)) => error.as_str(),
         Event::Reply(value)
@@ -145,12 +151,12 @@ fn is_cluster(t: &mut Tool, cx: &mut Cx<'_>, node: usize, event: Event) -> bool 
         }
         _ => "is not configured as a cluster node.",
     };
-    say!(t, cx, "[ERR] Node {addr} {error}");
+    say!(tool, cx, "[ERR] Node {addr} {error}");
     false
 }
 
 /// Updates a node from its own line of CLUSTER NODES. Returns false if there is no valid reply.
-fn learn_itself(t: &mut Tool, node: usize, event: &Event) -> bool {
+fn learn_itself(tool: &mut Tool, node: usize, event: &Event) -> bool {
     let Event::Reply(value) = event else { return false };
     // Parse only the node's own line, because parsing all lines would be slow in a large cluster.
     let is_mine =
@@ -159,7 +165,7 @@ fn learn_itself(t: &mut Tool, node: usize, event: &Event) -> bool {
         return false;
     };
     if let Some(line) = nodes.myself() {
-        t.nodes[node].learn(line);
+        tool.nodes[node].learn(line);
     }
     !value.is_error()
 }
@@ -181,28 +187,30 @@ impl Inspect {
         Inspect { node, question: 0 }
     }
 
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         let node = self.node;
         match event {
-            Event::Go if t.nodes[node].conn.is_none() => return Flow::Connect(node),
+            Event::Go if tool.nodes[node].conn.is_none() => return Flow::Connect(node),
             Event::Go | Event::Connected => return Flow::ask(node, "INFO"),
             Event::Refused(error) => {
-                t.error = Some(error.to_string());
-                return t.fail(cx, no_connection(t.addr(node), error));
+                tool.error = Some(error.to_string());
+                return tool.fail(cx, no_connection(tool.addr(node), error));
             }
             _ => {}
         }
         self.question += 1;
+        let info = match &event {
+            Event::Reply(value) => Some(text_of(value)),
+            _ => None,
+        };
         match self.question {
-            1 if is_cluster(t, cx, node, event.clone()) => Flow::ask(node, "CLUSTER NODES"),
-            2 => match t.checked(cx, node, event.clone()) {
-                Some(_) if learn_itself(t, node, &event) => Flow::ask(node, "INFO"),
+            1 if is_cluster(tool, cx, node, event.clone()) => Flow::ask(node, "CLUSTER NODES"),
+            2 => match tool.checked(cx, node, event.clone()) {
+                Some(_) if learn_itself(tool, node, &event) => Flow::ask(node, "INFO"),
                 _ => Flow::Fail,
             },
-            3 if matches!(&event, Event::Reply(v) if !text_of(v).contains("db0:")) => {
-                Flow::ask(node, "CLUSTER INFO")
-            }
-            4 if matches!(&event, Event::Reply(v) if field(text_of(v), "cluster_known_nodes") == Some("1")) => {
+            3 if info.is_some_and(|info| !info.contains("db0:")) => Flow::ask(node, "CLUSTER INFO"),
+            4 if info.and_then(|info| field(info, "cluster_known_nodes")) == Some("1") => {
                 Flow::Done
             }
             1 => Flow::Fail,
@@ -214,7 +222,7 @@ impl Inspect {
                 } else {
                     not_empty
                 };
-                t.fail(cx, format!("[ERR] Node {} {error}", t.addr(node)))
+                tool.fail(cx, format!("[ERR] Node {} {error}", tool.addr(node)))
             }
         }
     }
@@ -230,24 +238,24 @@ pub(super) struct Consistent {
 }
 
 impl Consistent {
-    pub fn run(&mut self, t: &mut Tool, _: &mut Cx<'_>, event: Event) -> Flow {
-        t.ok = true;
-        if t.list.len() <= 1 {
+    pub fn run(&mut self, tool: &mut Tool, _: &mut Cx<'_>, event: Event) -> Flow {
+        tool.ok = true;
+        if tool.list.len() <= 1 {
             return Flow::Done;
         }
         match event {
-            Event::Go => return Flow::ask(t.list[0], "CLUSTER NODES"),
+            Event::Go => return Flow::ask(tool.list[0], "CLUSTER NODES"),
             Event::Reply(value) if !value.is_error() => {
                 let found = signature(text_of(&value));
-                t.ok = found.is_some()
+                tool.ok = found.is_some()
                     && self.first.as_ref().is_none_or(|f| Some(f) == found.as_ref());
                 self.first = self.first.take().or(found);
             }
-            _ => t.ok = false,
+            _ => tool.ok = false,
         }
         self.asked += 1;
-        match t.list.get(self.asked) {
-            Some(&node) if t.ok => Flow::ask(node, "CLUSTER NODES"),
+        match tool.list.get(self.asked) {
+            Some(&node) if tool.ok => Flow::ask(node, "CLUSTER NODES"),
             _ => Flow::Done,
         }
     }
@@ -259,14 +267,14 @@ impl Consistent {
 /// redis: redis-cli.c clusterManagerWaitForClusterJoin, clusterManagerGetLinkStatus @7.0.15
 #[derive(Clone, Debug, Default)]
 pub(super) struct Join {
-    at: JoinAt,
+    at: JoinStage,
     rounds: u32,
     /// Unreachable addresses, each with the nodes that have no link to it.
     links: Vec<(String, Vec<String>)>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-enum JoinAt {
+enum JoinStage {
     #[default]
     Begin,
     Waited,
@@ -276,62 +284,62 @@ enum JoinAt {
 }
 
 impl Join {
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match self.at {
-            JoinAt::Begin => {
-                self.at = JoinAt::Waited;
+            JoinStage::Begin => {
+                self.at = JoinStage::Waited;
                 Flow::Sleep(BEFORE_JOIN)
             }
-            JoinAt::Waited => {
-                t.println(cx, "Waiting for the cluster to join");
+            JoinStage::Waited => {
+                tool.println(cx, "Waiting for the cluster to join");
                 self.look()
             }
-            JoinAt::Asked if t.ok => {
-                t.print(cx, "\n");
+            JoinStage::Asked if tool.ok => {
+                tool.print(cx, "\n");
                 Flow::Done
             }
-            JoinAt::Asked => {
-                t.print(cx, ".");
-                self.at = JoinAt::Slept;
+            JoinStage::Asked => {
+                tool.print(cx, ".");
+                self.at = JoinStage::Slept;
                 Flow::Sleep(JOIN_POLL)
             }
-            JoinAt::Slept => {
+            JoinStage::Slept => {
                 self.rounds += 1;
-                if self.rounds > 20 + t.list.len() as u32 * 15 / 100 {
+                if self.rounds > 20 + tool.list.len() as u32 * 15 / 100 {
                     self.rounds = 0;
                     self.links.clear();
-                    self.at = JoinAt::Links(0);
-                    return Flow::ask(t.list[0], "CLUSTER NODES");
+                    self.at = JoinStage::Links(0);
+                    return Flow::ask(tool.list[0], "CLUSTER NODES");
                 }
                 self.look()
             }
-            JoinAt::Links(i) => {
-                if let Some(value) = t.checked(cx, t.list[i], event) {
-                    self.note_links(t, t.list[i], text_of(&value));
+            JoinStage::Links(i) => {
+                if let Some(value) = tool.checked(cx, tool.list[i], event) {
+                    self.note_links(tool, tool.list[i], text_of(&value));
                 }
-                if let Some(&next) = t.list.get(i + 1) {
-                    self.at = JoinAt::Links(i + 1);
+                if let Some(&next) = tool.list.get(i + 1) {
+                    self.at = JoinStage::Links(i + 1);
                     return Flow::ask(next, "CLUSTER NODES");
                 }
-                self.show_links(t, cx);
+                self.show_links(tool, cx);
                 self.look()
             }
         }
     }
 
     fn look(&mut self) -> Flow {
-        self.at = JoinAt::Asked;
-        Flow::Again(vec![Step::from(Consistent::default())])
+        self.at = JoinStage::Asked;
+        Flow::Call(vec![Step::from(Consistent::default())])
     }
 
-    fn note_links(&mut self, t: &Tool, node: usize, nodes: &str) {
+    fn note_links(&mut self, tool: &Tool, node: usize, nodes: &str) {
         let Ok(nodes) = parse_nodes(nodes) else { return };
         for line in nodes.nodes.iter().filter(|l| !l.flags.has(NodeFlags::MYSELF)) {
             if line.connected && !line.flags.has(NodeFlags::HANDSHAKE) {
                 continue;
             }
             let address = format!("{}:{}@{}", line.ip, line.port, line.cport);
-            let from = t.addr(node).to_string();
+            let from = tool.addr(node).to_string();
             match self.links.iter_mut().find(|(a, _)| *a == address) {
                 Some((_, list)) => list.push(from),
                 None => self.links.push((address, vec![from])),
@@ -342,20 +350,20 @@ impl Join {
     /// redis: redis-cli.c clusterManagerGetDisconnectedLinks @7.0.15
     ///
     /// deviates: nodes are listed in order of discovery. redis-cli uses hash table order.
-    fn show_links(&mut self, t: &mut Tool, cx: &mut Cx<'_>) {
+    fn show_links(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) {
         if self.links.is_empty() {
             return;
         }
-        say!(t, cx, "\nWarning: {} node(s) may be unreachable", self.links.len());
+        say!(tool, cx, "\nWarning: {} node(s) may be unreachable", self.links.len());
         for (address, from) in &self.links {
             let (host, cport) = address.rsplit_once('@').unwrap_or((address, ""));
             let ip = host.rsplit_once(':').map_or(host, |(ip, _)| ip);
-            say!(t, cx, " - The port {cport} of node {ip} may be unreachable from:");
-            for a in from {
-                say!(t, cx, "   {a}");
+            say!(tool, cx, " - The port {cport} of node {ip} may be unreachable from:");
+            for source in from {
+                say!(tool, cx, "   {source}");
             }
-            t.println(cx, "Cluster bus ports must be reachable by every node.");
-            t.println(
+            tool.println(cx, "Cluster bus ports must be reachable by every node.");
+            tool.println(
                 cx,
                 "Remember that cluster bus ports are different from standard instance ports.",
             );

@@ -38,15 +38,13 @@ mod tool;
 
 pub use allocate::master_range;
 pub use command::{DEFAULT_PORT, Invocation, Redirect};
-pub use line::{ATOMIC, Line, Operation, Options, has_subcommand};
+pub use line::{ATOMIC, CommandLine, Operation, Options, has_subcommand};
 pub use load::no_connection;
 
 use std::sync::Arc;
 
-// The submodules import most of these from here, too.
 use crate::base::Dur;
 use crate::redis::{Addr, Cx, Effect, Input, Message, Timer, pubsub::published};
-use crate::resp::Value;
 use crate::trace::{ConnId, Fact};
 use step::{Event, Flow, Step};
 use tool::Tool;
@@ -70,7 +68,7 @@ enum Wait {
 #[derive(Clone, Debug)]
 pub struct Admin {
     /// The parsed command line, or the error to print.
-    line: Result<Line, String>,
+    line: Result<CommandLine, String>,
     tool: Tool,
     /// The stack of remaining steps. The next step to run is at the end.
     script: Vec<Step>,
@@ -85,10 +83,10 @@ impl Admin {
     /// input.
     pub fn run(words: &[String], answers: Vec<String>) -> Admin {
         // redis-cli prints the error, so it is part of the run.
-        Admin::new(crate::base::Lang::En.scope(|| Line::parse(words)), answers)
+        Admin::new(crate::base::Lang::En.scope(|| CommandLine::parse(words)), answers)
     }
 
-    fn new(line: Result<Line, String>, answers: Vec<String>) -> Admin {
+    fn new(line: Result<CommandLine, String>, answers: Vec<String>) -> Admin {
         let options =
             line.as_ref().map_or_else(|_| Options::default(), |line| line.options.clone());
         let tool = Tool::new(options, answers);
@@ -102,7 +100,7 @@ impl Admin {
     /// deviates: the first nodes become masters. redis-cli picks masters from each host in turn.
     pub fn create(nodes: Vec<Addr>, replicas: u32) -> Admin {
         let options = Options { replicas, yes: true, masters_first: true, ..Options::default() };
-        let line = Line { operation: Operation::Create { nodes }, options };
+        let line = CommandLine { operation: Operation::Create { nodes }, options };
         Admin { patient: true, ..Admin::new(Ok(line), Vec::new()) }
     }
 
@@ -147,7 +145,6 @@ impl Admin {
         &self.tool.redirects
     }
 
-    #[inline(never)] // see `Program::handle`
     pub fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         if self.exit.is_some() {
             return;
@@ -167,15 +164,15 @@ impl Admin {
                 }
             },
             Input::Connected { conn, .. } => {
-                if let Some((step, Wait::Connection(node, c))) =
-                    self.take_if(|w| waits_for(w, conn))
+                if let Some((step, Wait::Connection(node, _))) =
+                    self.take_if(|wait| waits_for(wait, conn))
                 {
-                    self.tool.nodes[node].conn = Some(c);
+                    self.tool.nodes[node].conn = Some(conn);
                     self.go(cx, step, Event::Connected);
                 }
             }
             Input::ConnectFailed { conn, error, .. } => {
-                match self.take_if(|w| waits_for(w, conn)) {
+                match self.take_if(|wait| waits_for(wait, conn)) {
                     Some((step, Wait::Connection(node, _))) if self.patient => {
                         self.waiting = Some((step, Wait::Retry(node)));
                         cx.arm(TICK, RETRY);
@@ -197,16 +194,18 @@ impl Admin {
                     Message::Bulk(part) => Event::Bulk(part),
                     _ => return,
                 };
-                let asked =
-                    |w: Wait| matches!(w, Wait::Reply(n) if self.tool.nodes[n].conn == Some(conn));
+                let asked = |wait: Wait| match wait {
+                    Wait::Reply(node) => self.tool.nodes[node].conn == Some(conn),
+                    _ => false,
+                };
                 if let Some((step, _)) = self.waiting.take_if(|(_, wait)| asked(*wait)) {
                     self.go(cx, step, event);
                 }
             }
             Input::Timer(TICK) => {
-                match self.take_if(|w| matches!(w, Wait::Time | Wait::Retry(_))) {
+                match self.take_if(|wait| matches!(wait, Wait::Time | Wait::Retry(_))) {
                     Some((step, Wait::Retry(node))) => self.connect(cx, step, node),
-                    Some((step, _)) => self.go(cx, step, Event::Woken),
+                    Some((step, _)) => self.go(cx, step, Event::TimerFired),
                     None => {}
                 }
             }
@@ -221,7 +220,7 @@ impl Admin {
     fn closed(&mut self, cx: &mut Cx<'_>, conn: ConnId) {
         let Some(node) = self.tool.nodes.iter().position(|n| n.conn == Some(conn)) else { return };
         self.tool.nodes[node].conn = None;
-        if let Some((step, _)) = self.take_if(|w| w == Wait::Reply(node)) {
+        if let Some((step, _)) = self.take_if(|wait| wait == Wait::Reply(node)) {
             self.go(cx, step, Event::Lost);
         }
     }
@@ -252,21 +251,33 @@ impl Admin {
                     break Wait::Reply(node);
                 }
                 Flow::Listen(node) => break Wait::Reply(node),
-                Flow::Connect(node) => return self.connect(cx, step, node),
+                Flow::Connect(node) => {
+                    self.connect(cx, step, node);
+                    return;
+                }
                 Flow::Sleep(time) => {
                     cx.arm(TICK, time);
                     break Wait::Time;
                 }
-                Flow::Again(steps) => {
+                Flow::Call(steps) => {
                     self.script.push(step);
                     self.script.extend(steps.into_iter().rev());
                 }
-                Flow::Then(steps) => self.script.extend(steps.into_iter().rev()),
+                Flow::ReplaceWith(steps) => self.script.extend(steps.into_iter().rev()),
                 Flow::Done => {}
-                Flow::Fail => while self.script.pop_if(|s| !s.handles_failure()).is_some() {},
-                Flow::Exit(code) => return self.end(cx, code),
+                Flow::Fail => {
+                    let handler = self.script.iter().rposition(Step::handles_failure);
+                    self.script.truncate(handler.map_or(0, |at| at + 1));
+                }
+                Flow::Exit(code) => {
+                    self.end(cx, code);
+                    return;
+                }
             }
-            let Some(next) = self.script.pop() else { return self.end(cx, u8::from(failed)) };
+            let Some(next) = self.script.pop() else {
+                self.end(cx, u8::from(failed));
+                return;
+            };
             step = next;
             event = if failed { Event::Failed } else { Event::Go };
         };

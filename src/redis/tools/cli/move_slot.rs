@@ -1,10 +1,13 @@
 //! Moving a slot with its keys from one node to another, and the smaller steps that `fix` also
 //! uses.
 
-use super::{Cx, Event, Flow, Step, Tool, Value};
+use super::step::{Event, Flow, Step};
+use super::tool::Tool;
 use crate::base::{Bytes, address};
 use crate::params::CLUSTER_DATABASES;
+use crate::redis::Cx;
 use crate::redis::request::{Command, request};
+use crate::resp::Value;
 
 /// Sends `CLUSTER SETSLOT slot state id` to one node.
 ///
@@ -31,7 +34,7 @@ enum OnError {
     /// Fails on any error except one reporting that the node is a replica, because the source may
     /// have turned into a replica.
     FailUnlessReplica,
-    GoOn,
+    Continue,
 }
 
 impl SetSlot {
@@ -45,13 +48,19 @@ impl SetSlot {
         SetSlot { announced: true, ..self }
     }
 
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         let error = match event {
             Event::Go => {
                 if self.announced {
-                    say!(t, cx, ">>> Setting {} as STABLE in {}", self.slot, t.addr(self.node));
+                    say!(
+                        tool,
+                        cx,
+                        ">>> Setting {} as STABLE in {}",
+                        self.slot,
+                        tool.addr(self.node)
+                    );
                 }
-                let id = self.target.map_or(String::new(), |n| format!(" {}", t.nodes[n].id));
+                let id = self.target.map_or(String::new(), |n| format!(" {}", tool.nodes[n].id));
                 return Flow::ask(
                     self.node,
                     format!("CLUSTER SETSLOT {} {}{id}", self.slot, self.state),
@@ -62,15 +71,16 @@ impl SetSlot {
             _ => None,
         };
         if !self.print_errors {
-            t.error = Some(error.clone().unwrap_or_else(|| "CLUSTER SETSLOT failed to run".into()));
+            tool.error =
+                Some(error.clone().unwrap_or_else(|| "CLUSTER SETSLOT failed to run".into()));
         } else if let Some(error) = &error {
-            t.print_error(cx, self.node, error);
+            tool.print_error(cx, self.node, error);
         }
         let replica = "ERR Please use SETSLOT only with masters.";
         match self.on_error {
-            OnError::GoOn => Flow::Done,
+            OnError::Continue => Flow::Done,
             OnError::FailUnlessReplica if error.is_some_and(|e| e.starts_with(replica)) => {
-                t.error = None;
+                tool.error = None;
                 Flow::Done
             }
             OnError::Fail | OnError::FailUnlessReplica => Flow::Fail,
@@ -88,17 +98,17 @@ pub(super) struct OwnerOf {
 }
 
 impl OwnerOf {
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         if matches!(event, Event::Go) {
             return Flow::ask(self.node, "CLUSTER SLOTS");
         }
-        t.found = None;
+        tool.found = None;
         let no_reply = matches!(event, Event::Lost);
-        let Some(reply) = t.checked(cx, self.node, event) else {
-            t.ok = no_reply;
+        let Some(reply) = tool.checked(cx, self.node, event) else {
+            tool.ok = no_reply;
             return Flow::Done;
         };
-        t.ok = true;
+        tool.ok = true;
         let holds = |row: &&Value| {
             let bound = |i: usize| row.as_array()?.get(i)?.as_int();
             let slot = i64::from(self.slot);
@@ -106,7 +116,7 @@ impl OwnerOf {
         };
         let row = reply.as_array().unwrap_or_default().iter().find(holds);
         let id = row.and_then(|row| row.as_array()?.get(2)?.as_array()?.get(2)?.as_str());
-        t.found = id.and_then(|id| t.by_id(id));
+        tool.found = id.and_then(|id| tool.by_id(id));
         Flow::Done
     }
 }
@@ -129,16 +139,16 @@ impl DelSlot {
         DelSlot { must: false, ..self }
     }
 
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match event {
             Event::Go if self.error.is_none() => {
                 return Flow::ask(self.node, format!("CLUSTER DELSLOTS {}", self.slot));
             }
-            Event::Go if t.found.is_none() && t.ok => return Flow::Done,
-            Event::Go => t.print_error(cx, self.node, &self.error.take().unwrap_or_default()),
+            Event::Go if tool.found.is_none() && tool.ok => return Flow::Done,
+            Event::Go => tool.print_error(cx, self.node, &self.error.take().unwrap_or_default()),
             Event::Reply(Value::Error(error)) => {
                 self.error = Some(error);
-                return Flow::Again(vec![OwnerOf { node: self.node, slot: self.slot }.into()]);
+                return Flow::Call(vec![OwnerOf { node: self.node, slot: self.slot }.into()]);
             }
             Event::Reply(_) => return Flow::Done,
             _ => {}
@@ -172,13 +182,13 @@ impl SetOwner {
         SetOwner { node, commands, asked: 0 }
     }
 
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         if matches!(event, Event::Go) {
             return Flow::ask(self.node, &self.commands[0]);
         }
         let first = self.asked == 0;
         let last = self.asked + 1 == self.commands.len();
-        let reply = t.checked(cx, self.node, event);
+        let reply = tool.checked(cx, self.node, event);
         if !last {
             if first && reply.is_none() {
                 return Flow::Fail;
@@ -189,7 +199,7 @@ impl SetOwner {
         // Only ADDSLOTS, the second command of the transaction, must succeed.
         let Some(results) = reply.as_ref().and_then(Value::as_array) else { return Flow::Fail };
         let Some(Value::Error(error)) = results.get(1) else { return Flow::Done };
-        t.print_error(cx, self.node, error);
+        tool.print_error(cx, self.node, error);
         Flow::Fail
     }
 }
@@ -207,23 +217,23 @@ pub(super) struct MostKeys {
 }
 
 impl MostKeys {
-    pub fn new(t: &Tool, among: &[usize], slot: u16) -> MostKeys {
-        let among = among.iter().copied().filter(|&n| t.nodes[n].is_master()).collect();
+    pub fn new(tool: &Tool, among: &[usize], slot: u16) -> MostKeys {
+        let among = among.iter().copied().filter(|&n| tool.nodes[n].is_master()).collect();
         MostKeys { among, slot, asked: 0, most: 0 }
     }
 
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match event {
-            Event::Go => t.found = None,
+            Event::Go => tool.found = None,
             event => {
                 let node = self.among[self.asked];
-                let Some(keys) = t.checked(cx, node, event).and_then(|v| v.as_int()) else {
-                    t.found = None;
+                let Some(keys) = tool.checked(cx, node, event).and_then(|v| v.as_int()) else {
+                    tool.found = None;
                     return Flow::Done;
                 };
-                if keys > self.most || t.found.is_none() {
+                if keys > self.most || tool.found.is_none() {
                     self.most = keys;
-                    t.found = Some(node);
+                    tool.found = Some(node);
                 }
                 self.asked += 1;
             }
@@ -266,25 +276,25 @@ impl MoveSlot {
         MoveSlot::new(source, target, slot, how)
     }
 
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, _: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, _: Event) -> Flow {
         let source = self.source;
         let target = self.target;
         let slot = self.slot;
         let how = self.how;
         if self.moved {
             if how.update {
-                t.nodes[source].slots.remove(slot);
-                t.nodes[target].slots.insert(slot);
+                tool.nodes[source].slots.remove(slot);
+                tool.nodes[target].slots.insert(slot);
             }
             return Flow::Done;
         }
         self.moved = true;
-        t.error = None;
+        tool.error = None;
         if !how.quiet {
-            let from = t.addr(source);
-            let to = t.addr(target);
-            t.routine();
-            t.print(cx, format!("Moving slot {slot} from {from} to {to}: "));
+            let from = tool.addr(source);
+            let to = tool.addr(target);
+            tool.routine();
+            tool.print(cx, format!("Moving slot {slot} from {from} to {to}: "));
         }
         let set = |node, state, other| SetSlot {
             print_errors: !how.keep_error,
@@ -293,9 +303,9 @@ impl MoveSlot {
         let keys =
             MigrateKeys { source, target, slot, how, databases: 1, ..MigrateKeys::default() };
         if how.cold {
-            return Flow::Again(vec![keys.into()]);
+            return Flow::Call(vec![keys.into()]);
         }
-        let tolerated = if how.keep_error { OnError::FailUnlessReplica } else { OnError::GoOn };
+        let tolerated = if how.keep_error { OnError::FailUnlessReplica } else { OnError::Continue };
         let mut steps: Vec<Step> = vec![
             set(target, "importing", source).into(),
             set(source, "migrating", target).into(),
@@ -303,9 +313,9 @@ impl MoveSlot {
             set(target, "node", target).into(),
             SetSlot { on_error: tolerated, ..set(source, "node", target) }.into(),
         ];
-        let others = t.masters().into_iter().filter(|&n| n != source && n != target);
+        let others = tool.masters().into_iter().filter(|&n| n != source && n != target);
         steps.extend(others.map(|n| Step::from(set(n, "node", target))));
-        Flow::Again(steps)
+        Flow::Call(steps)
     }
 }
 
@@ -319,7 +329,7 @@ pub(super) struct MigrateKeys {
     target: usize,
     slot: u16,
     how: MoveOptions,
-    at: At,
+    at: Stage,
     /// The database whose keys are being moved.
     db: u32,
     /// Number of databases on the source.
@@ -332,7 +342,7 @@ pub(super) struct MigrateKeys {
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-enum At {
+enum Stage {
     #[default]
     Begin,
     Databases,
@@ -343,7 +353,7 @@ enum At {
     SetOwner,
     SourceDigests,
     TargetDigests,
-    Again,
+    Retry,
     /// Switching back to database 0.
     End {
         moved: bool,
@@ -351,144 +361,146 @@ enum At {
 }
 
 impl MigrateKeys {
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match (self.at, event) {
-            (At::Begin, _) if cx.rules.texts.cluster_databases => {
-                self.at = At::Databases;
+            (Stage::Begin, _) if cx.rules.texts.cluster_databases => {
+                self.at = Stage::Databases;
                 Flow::ask(self.source, format!("CONFIG GET {CLUSTER_DATABASES}"))
             }
-            (At::Begin, _) => self.ask_keys(t),
-            (At::Databases, Event::Reply(reply)) => {
+            (Stage::Begin, _) => self.ask_keys(tool),
+            (Stage::Databases, Event::Reply(reply)) => {
                 let value =
                     reply.as_pairs().and_then(|pairs| pairs.first()?.1.as_str()?.parse().ok());
                 self.databases = value.unwrap_or(1);
-                self.ask_keys(t)
+                self.ask_keys(tool)
             }
-            (At::Selected | At::Again, Event::Reply(Value::Error(error))) => {
-                self.refused(t, cx, error)
+            (Stage::Selected | Stage::Retry, Event::Reply(Value::Error(error))) => {
+                self.refused(tool, cx, error)
             }
-            (At::Selected, _) => self.ask_keys(t),
-            (At::End { moved }, _) => self.end(t, cx, moved),
-            (At::Keys, Event::Reply(Value::Error(error))) => {
+            (Stage::Selected, _) => self.ask_keys(tool),
+            (Stage::End { moved }, _) => self.end(tool, cx, moved),
+            (Stage::Keys, Event::Reply(Value::Error(error))) => {
                 if self.how.keep_error {
-                    t.print_error(cx, self.source, &error);
-                    t.error = Some(error);
+                    tool.print_error(cx, self.source, &error);
+                    tool.error = Some(error);
                 }
-                self.fail(t, cx)
+                self.fail(tool, cx)
             }
-            (At::Keys, Event::Reply(reply)) => {
+            (Stage::Keys, Event::Reply(reply)) => {
                 let keys = reply.as_array().unwrap_or_default().iter();
                 self.keys = keys.filter_map(|k| k.as_bytes().map(Bytes::from)).collect();
                 if self.keys.is_empty() {
-                    return self.next_database(t, cx);
+                    return self.next_database(tool, cx);
                 }
-                self.at = At::Migrate;
-                self.migrate(t, false)
+                self.at = Stage::Migrate;
+                self.migrate(tool, false)
             }
 
-            (At::Migrate, Event::Reply(Value::Error(error))) => {
+            (Stage::Migrate, Event::Reply(Value::Error(error))) => {
                 let busy = error.contains("BUSYKEY");
                 self.refusal = error;
                 if !busy {
-                    self.at = At::Owner;
-                    return Flow::Again(vec![
-                        OwnerOf { node: self.source, slot: self.slot }.into(),
-                    ]);
+                    self.at = Stage::Owner;
+                    return Flow::Call(vec![OwnerOf { node: self.source, slot: self.slot }.into()]);
                 }
-                t.println(cx, "\n*** Target key exists");
-                if t.options.replace {
-                    return self.replace(t, cx);
+                tool.println(cx, "\n*** Target key exists");
+                if tool.options.replace {
+                    return self.replace(tool, cx);
                 }
-                t.println(cx, "*** Checking key values on both nodes...");
-                self.at = At::SourceDigests;
+                tool.println(cx, "*** Checking key values on both nodes...");
+                self.at = Stage::SourceDigests;
                 Flow::Ask(self.source, self.with_keys(&["DEBUG", "DIGEST-VALUE"]))
             }
             // redis-cli ignores a missing reply and carries on. The next request will then fail for
             // the same reason.
-            (At::Migrate, Event::Lost) => self.ask_keys(t),
-            (At::Migrate, _) => self.sent(t, cx),
-            (At::Owner, _) if t.found.is_none() && t.ok => {
-                self.at = At::SetOwner;
-                if !t.fixing {
-                    return self.again(t, false);
+            (Stage::Migrate, Event::Lost) => self.ask_keys(tool),
+            (Stage::Migrate, _) => self.sent(tool, cx),
+            (Stage::Owner, _) if tool.found.is_none() && tool.ok => {
+                self.at = Stage::SetOwner;
+                if !tool.fixing {
+                    return self.again(tool, false);
                 }
                 say!(
-                    t,
+                    tool,
                     cx,
                     "*** Slot was not served, setting owner to node {}.",
-                    t.addr(self.target)
+                    tool.addr(self.target)
                 );
                 let step = SetSlot::new(self.source, self.slot, "node", self.target);
-                Flow::Again(vec![SetSlot { on_error: OnError::GoOn, ..step }.into()])
+                Flow::Call(vec![SetSlot { on_error: OnError::Continue, ..step }.into()])
             }
-            (At::Owner, _) => {
+            (Stage::Owner, _) => {
                 let refusal = std::mem::take(&mut self.refusal);
-                self.refused(t, cx, refusal)
+                self.refused(tool, cx, refusal)
             }
-            (At::SetOwner, _) => self.again(t, false),
-            (At::SourceDigests, event) => match t.checked(cx, self.source, event) {
+            (Stage::SetOwner, _) => self.again(tool, false),
+            (Stage::SourceDigests, event) => match tool.checked(cx, self.source, event) {
                 Some(reply) => {
                     self.digests = reply.as_array().unwrap_or_default().to_vec();
-                    self.at = At::TargetDigests;
+                    self.at = Stage::TargetDigests;
                     Flow::Ask(self.target, self.with_keys(&["DEBUG", "DIGEST-VALUE"]))
                 }
-                None => self.unchecked(t, cx),
+                None => self.unchecked(tool, cx),
             },
-            (At::TargetDigests, event) => match t.checked(cx, self.target, event) {
-                Some(reply) => self.compare(t, cx, reply.as_array().unwrap_or_default()),
-                None => self.unchecked(t, cx),
+            (Stage::TargetDigests, event) => match tool.checked(cx, self.target, event) {
+                Some(reply) => self.compare(tool, cx, reply.as_array().unwrap_or_default()),
+                None => self.unchecked(tool, cx),
             },
-            (At::Again, Event::Reply(_)) => self.sent(t, cx),
-            (At::Databases | At::Keys | At::Again, _) => self.fail(t, cx),
+            (Stage::Retry, Event::Reply(_)) => self.sent(tool, cx),
+            (Stage::Databases | Stage::Keys | Stage::Retry, _) => self.fail(tool, cx),
         }
     }
 
-    fn ask_keys(&mut self, t: &Tool) -> Flow {
-        self.at = At::Keys;
+    fn ask_keys(&mut self, tool: &Tool) -> Flow {
+        self.at = Stage::Keys;
         Flow::ask(
             self.source,
-            format!("CLUSTER GETKEYSINSLOT {} {}", self.slot, t.options.pipeline),
+            format!("CLUSTER GETKEYSINSLOT {} {}", self.slot, tool.options.pipeline),
         )
     }
 
     /// valkey: valkey-cli.c clusterManagerMigrateKeysInSlot @9.1
-    fn next_database(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn next_database(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         if self.db + 1 >= self.databases {
-            return self.end(t, cx, true);
+            return self.end(tool, cx, true);
         }
         self.db += 1;
-        self.at = At::Selected;
+        self.at = Stage::Selected;
         Flow::ask(self.source, format!("SELECT {}", self.db))
     }
 
-    fn migrate(&self, t: &Tool, replace: bool) -> Flow {
-        let to = t.addr(self.target);
+    fn migrate(&self, tool: &Tool, replace: bool) -> Flow {
+        let to = tool.addr(self.target);
         let ip = address::shown(to.ip);
         let port = to.port.to_string();
         let db = self.db.to_string();
-        let timeout = t.options.timeout.to_string();
+        let timeout = tool.options.timeout.to_string();
         let mut words = vec!["MIGRATE", &ip, &port, "", &db, &timeout];
-        words.extend(replace.then_some("REPLACE"));
-        words.extend(t.options.password.iter().flat_map(|password| ["AUTH", password.as_str()]));
+        if replace {
+            words.push("REPLACE");
+        }
+        if let Some(password) = &tool.options.password {
+            words.extend(["AUTH", password.as_str()]);
+        }
         words.push("KEYS");
         Flow::Ask(self.source, self.with_keys(&words))
     }
 
-    fn sent(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn sent(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         if self.how.verbose {
-            t.print(cx, ".".repeat(self.keys.len()));
+            tool.print(cx, ".".repeat(self.keys.len()));
         }
-        self.ask_keys(t)
+        self.ask_keys(tool)
     }
 
-    fn again(&mut self, t: &Tool, replace: bool) -> Flow {
-        self.at = At::Again;
-        self.migrate(t, replace)
+    fn again(&mut self, tool: &Tool, replace: bool) -> Flow {
+        self.at = Stage::Retry;
+        self.migrate(tool, replace)
     }
 
-    fn replace(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        t.println(cx, "*** Replacing target keys...");
-        self.again(t, true)
+    fn replace(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+        tool.println(cx, "*** Replacing target keys...");
+        self.again(tool, true)
     }
 
     /// Builds a command from `words` followed by the keys in the current batch.
@@ -496,65 +508,64 @@ impl MigrateKeys {
         request(words).iter().chain(&self.keys).cloned().collect()
     }
 
-    fn compare(&mut self, t: &mut Tool, cx: &mut Cx<'_>, theirs: &[Value]) -> Flow {
+    fn compare(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, theirs: &[Value]) -> Flow {
         let absent = "0".repeat(40);
-        let pairs = self.digests.iter().zip(theirs).zip(&self.keys);
-        let differing: Vec<String> = pairs
-            .filter_map(|((mine, its), key)| {
-                let mine = mine.as_str()?;
-                let its = its.as_str()?;
-                let both = mine != absent && its != absent;
-                (both && mine != its).then(|| String::from_utf8_lossy(key).into_owned())
-            })
-            .collect();
+        let mut differing = Vec::new();
+        for ((ours, theirs), key) in self.digests.iter().zip(theirs).zip(&self.keys) {
+            let Some((ours, theirs)) = ours.as_str().zip(theirs.as_str()) else { continue };
+            let is_on_both = ours != absent && theirs != absent;
+            if is_on_both && ours != theirs {
+                differing.push(String::from_utf8_lossy(key).into_owned());
+            }
+        }
         if differing.is_empty() {
-            return self.replace(t, cx);
+            return self.replace(tool, cx);
         }
         let n = differing.len();
         say!(
-            t,
+            tool,
             cx,
             "*** Found {n} key(s) in both source node and target node having different values."
         );
-        say!(t, cx, "    Source node: {}", t.addr(self.source));
-        say!(t, cx, "    Target node: {}", t.addr(self.target));
-        t.println(cx, "    Keys(s):");
+        say!(tool, cx, "    Source node: {}", tool.addr(self.source));
+        say!(tool, cx, "    Target node: {}", tool.addr(self.target));
+        tool.println(cx, "    Keys(s):");
         for key in differing {
-            say!(t, cx, "    - {key}");
+            say!(tool, cx, "    - {key}");
         }
-        t.println(
+        tool.println(
             cx,
             "Please fix the above key(s) manually and try again or relaunch the command ",
         );
-        t.println(cx, "with --cluster-replace option to force key overriding.");
-        self.fail(t, cx)
+        tool.println(cx, "with --cluster-replace option to force key overriding.");
+        self.fail(tool, cx)
     }
 
-    fn unchecked(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        t.println(cx, "*** Value check failed!");
-        self.fail(t, cx)
+    fn unchecked(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+        tool.println(cx, "*** Value check failed!");
+        self.fail(tool, cx)
     }
 
-    fn refused(&mut self, t: &mut Tool, cx: &mut Cx<'_>, error: String) -> Flow {
-        t.print(cx, "\n");
-        t.print_error(cx, self.source, &error);
+    fn refused(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, error: String) -> Flow {
+        tool.print(cx, "\n");
+        tool.print_error(cx, self.source, &error);
         if self.how.keep_error {
-            t.error = Some(error);
+            tool.error = Some(error);
         }
-        self.fail(t, cx)
+        self.fail(tool, cx)
     }
 
-    fn fail(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        self.end(t, cx, false)
+    fn fail(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+        self.end(tool, cx, false)
     }
 
-    fn end(&mut self, t: &mut Tool, cx: &mut Cx<'_>, moved: bool) -> Flow {
+    fn end(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, moved: bool) -> Flow {
         if std::mem::take(&mut self.db) > 0 {
-            self.at = At::End { moved };
+            self.at = Stage::End { moved };
             return Flow::ask(self.source, "SELECT 0");
         }
         if !self.how.quiet {
-            t.print(cx, "\n");
+            tool.print(cx, "\n");
         }
         if moved { Flow::Done } else { Flow::Fail }
     }

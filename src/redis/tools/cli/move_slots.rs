@@ -3,76 +3,80 @@
 //! The tool sends the initial command to the source (Valkey) or the target (Redis), then polls
 //! until the migration finishes.
 
-use super::{Cx, Dur, Event, Flow, Tool, Value};
+use super::step::{Event, Flow};
+use super::tool::Tool;
+use crate::base::Dur;
+use crate::redis::Cx;
+use crate::resp::Value;
 use crate::slot::SlotSet;
 
 /// Interval between status requests.
-const ASK_AGAIN: Dur = Dur::ms(100);
+const POLL_INTERVAL: Dur = Dur::ms(100);
 
 /// valkey: valkey-cli.c clusterManagerCommandReshard @9.1
 #[derive(Clone, Debug)]
-pub(super) struct MoveSlots {
+pub(super) struct AtomicMigration {
     source: usize,
     target: usize,
     slots: Box<SlotSet>,
-    at: At,
+    at: Stage,
     /// The task id that Redis returned. `None` with Valkey.
     task: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug)]
-enum At {
+enum Stage {
     Begin,
-    Told,
+    Requested,
     Waiting,
     Asked,
 }
 
-impl MoveSlots {
-    pub fn new(source: usize, target: usize, slots: SlotSet) -> MoveSlots {
-        MoveSlots { source, target, slots: Box::new(slots), at: At::Begin, task: None }
+impl AtomicMigration {
+    pub fn new(source: usize, target: usize, slots: SlotSet) -> AtomicMigration {
+        AtomicMigration { source, target, slots: Box::new(slots), at: Stage::Begin, task: None }
     }
 
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match (self.at, event) {
-            (At::Begin, _) => {
-                let from = t.addr(self.source);
-                let to = t.addr(self.target);
+            (Stage::Begin, _) => {
+                let from = tool.addr(self.source);
+                let to = tool.addr(self.target);
                 let ranges =
                     self.bounds().chunks(2).map(|b| b.join("-")).collect::<Vec<_>>().join(",");
                 say!(
-                    t,
+                    tool,
                     cx,
                     "Moving slot range {ranges} from {from} to {to} via atomic slot migration"
                 );
-                self.at = At::Told;
+                self.at = Stage::Requested;
                 let mut words = vec!["CLUSTER".into(), "MIGRATESLOTS".into(), "SLOTSRANGE".into()];
                 words.extend(self.bounds());
-                words.extend(["NODE".into(), t.nodes[self.target].id.clone()]);
+                words.extend(["NODE".into(), tool.nodes[self.target].id.clone()]);
                 Flow::ask_words(self.source, &words)
             }
-            (At::Told, Event::Reply(Value::Error(error)))
+            (Stage::Requested, Event::Reply(Value::Error(error)))
                 if self.task.is_none() && error.contains("subcommand") =>
             {
                 self.task = Some(String::new());
                 let words = ["CLUSTER", "MIGRATION", "IMPORT"].map(String::from);
                 Flow::ask_words(self.target, &[&words[..], &self.bounds()].concat())
             }
-            (At::Told, Event::Reply(value)) if !value.is_error() => {
+            (Stage::Requested, Event::Reply(value)) if !value.is_error() => {
                 if let Some(task) = &mut self.task {
                     *task = value.as_str().unwrap_or_default().into();
                 }
-                self.at = At::Waiting;
-                Flow::Sleep(ASK_AGAIN)
+                self.at = Stage::Waiting;
+                Flow::Sleep(POLL_INTERVAL)
             }
-            (At::Waiting, _) => {
-                self.at = At::Asked;
+            (Stage::Waiting, _) => {
+                self.at = Stage::Asked;
                 match &self.task {
                     None => Flow::ask(self.source, "CLUSTER GETSLOTMIGRATIONS"),
                     Some(id) => Flow::ask(self.target, format!("CLUSTER MIGRATION STATUS ID {id}")),
                 }
             }
-            (At::Asked, Event::Reply(value)) if !value.is_error() => {
+            (Stage::Asked, Event::Reply(value)) if !value.is_error() => {
                 // The latest migration comes first.
                 let latest = value.as_array().and_then(|all| all.first());
                 let field = |name| latest.and_then(|job| field(job, name)).unwrap_or_default();
@@ -86,19 +90,19 @@ impl MoveSlots {
                         } else {
                             field("last_error")
                         };
-                        t.error = Some(format!("slot migration {state}: {why}"));
+                        tool.error = Some(format!("slot migration {state}: {why}"));
                         Flow::Fail
                     }
                     _ => {
-                        self.at = At::Waiting;
-                        Flow::Sleep(ASK_AGAIN)
+                        self.at = Stage::Waiting;
+                        Flow::Sleep(POLL_INTERVAL)
                     }
                 }
             }
             (_, Event::Reply(Value::Error(error))) => {
                 let node = if self.task.is_none() { self.source } else { self.target };
-                t.print_error(cx, node, &error);
-                t.error = Some(error);
+                tool.print_error(cx, node, &error);
+                tool.error = Some(error);
                 Flow::Fail
             }
             _ => Flow::Fail,

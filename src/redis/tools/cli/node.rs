@@ -1,9 +1,11 @@
 //! A node as redis-cli sees it, mostly from the node's own line in CLUSTER NODES.
 
-use super::{Addr, ConnId, single::Single};
+use super::single::SoftFloat;
 use crate::base::address;
+use crate::redis::Addr;
 use crate::slot::SlotSet;
 use crate::text::{NodeFlags, NodeLine, OpenSlot};
+use crate::trace::ConnId;
 
 /// redis: redis-cli.c struct clusterManagerNode @7.0.15
 #[derive(Clone, Debug, Default)]
@@ -30,7 +32,7 @@ pub(super) struct Node {
     pub importing: Vec<(u16, String)>,
     pub epoch: u64,
     pub replicas: u32,
-    pub weight: Single,
+    pub weight: SoftFloat,
     pub balance: i32,
     /// Whether the tool has assigned slots or a master to this node but not yet sent it that
     /// configuration.
@@ -40,7 +42,7 @@ pub(super) struct Node {
 impl Node {
     pub fn new(addr: Addr) -> Node {
         let cport = addr.port.wrapping_add(10_000);
-        Node { addr, cport, weight: Single::from_int(1), ..Node::default() }
+        Node { addr, cport, weight: SoftFloat::from_int(1), ..Node::default() }
     }
 
     /// Updates the node from a line of CLUSTER NODES. Slots are only updated from the line that is
@@ -129,12 +131,12 @@ pub(super) fn ranges(slots: &SlotSet) -> String {
 ///
 /// redis: redis-cli.c clusterManagerGetConfigSignature @7.0.15
 pub(super) fn signature(nodes: &str) -> Option<String> {
-    let owned = |l: &str| {
-        let f: Vec<&str> = l.split(' ').collect();
+    let owned = |line: &str| {
+        let fields: Vec<&str> = line.split(' ').collect();
         let mut slots: Vec<&str> =
-            f.get(8..)?.iter().copied().filter(|s| !s.starts_with('[')).collect();
+            fields.get(8..)?.iter().copied().filter(|field| !field.starts_with('[')).collect();
         slots.sort();
-        (!slots.is_empty()).then(|| format!("{}:{}", f[0], slots.join(",")))
+        (!slots.is_empty()).then(|| format!("{}:{}", fields[0], slots.join(",")))
     };
     let mut parts: Vec<String> = nodes.lines().filter_map(owned).collect();
     parts.sort();

@@ -1,17 +1,21 @@
 //! `rebalance`: moves slots between masters until each has a share proportional to its weight.
 
+use super::check::Check;
 use super::move_slot::{MoveOptions, MoveSlot};
-use super::{
-    Cx, Event, Flow, Tool, check::Check, move_slots::MoveSlots, reshard::table, single::Single,
-};
+use super::move_slots::AtomicMigration;
+use super::reshard::table;
+use super::single::SoftFloat;
+use super::step::{Event, Flow};
+use super::tool::Tool;
+use crate::redis::Cx;
 
 /// redis: redis-cli.c clusterManagerCommandRebalance @7.0.15
 #[derive(Clone, Debug, Default)]
 pub(super) struct Rebalance {
-    at: At,
+    at: Stage,
     /// The masters to balance, sorted by slot surplus once that is known.
     nodes: Vec<usize>,
-    total_weight: Single,
+    total_weight: SoftFloat,
     /// Indices of the current target and source in `nodes`.
     ends: (usize, usize),
     /// The slots to move in the current transfer.
@@ -19,7 +23,7 @@ pub(super) struct Rebalance {
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-enum At {
+enum Stage {
     #[default]
     Begin,
     Checked,
@@ -28,58 +32,62 @@ enum At {
 }
 
 impl Rebalance {
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         if matches!(event, Event::Failed) {
-            if let Some(error) = t.error.take().filter(|_| matches!(self.at, At::Moved(_))) {
-                say!(t, cx, "*** clusterManagerMoveSlot: {error}");
+            if let Some(error) = tool.error.take()
+                && matches!(self.at, Stage::Moved(_))
+            {
+                say!(tool, cx, "*** clusterManagerMoveSlot: {error}");
             }
             return Flow::Fail;
         }
         match self.at {
-            At::Begin => {
-                if !self.weigh(t, cx) {
+            Stage::Begin => {
+                if !self.weigh(tool, cx) {
                     return Flow::Fail;
                 }
-                self.at = At::Checked;
-                Flow::Again(vec![Check::new(true).into()])
+                self.at = Stage::Checked;
+                Flow::Call(vec![Check::new(true).into()])
             }
-            At::Checked => {
-                if !t.errors.is_empty() {
-                    return t.fail(cx, "*** Please fix your cluster problems before rebalancing");
+            Stage::Checked => {
+                if !tool.errors.is_empty() {
+                    return tool
+                        .fail(cx, "*** Please fix your cluster problems before rebalancing");
                 }
-                if !self.balance(t) {
-                    let most = t.options.threshold;
+                if !self.balance(tool) {
+                    let threshold = tool.options.threshold;
                     say!(
-                        t,
+                        tool,
                         cx,
-                        "*** No rebalancing needed! All nodes are within the {most}% threshold."
+                        "*** No rebalancing needed! All nodes are within the {threshold}% \
+                         threshold."
                     );
                     return Flow::Done;
                 }
                 let n = self.nodes.len();
                 let weight = self.total_weight;
-                say!(t, cx, ">>> Rebalancing across {n} nodes. Total weight = {weight}");
+                say!(tool, cx, ">>> Rebalancing across {n} nodes. Total weight = {weight}");
                 self.ends = (0, n - 1);
-                self.transfer(t, cx)
+                self.transfer(tool, cx)
             }
-            At::Moved(i) => {
-                t.print(cx, "#");
-                self.next(t, cx, i)
+            Stage::Moved(i) => {
+                tool.print(cx, "#");
+                self.next(tool, cx, i)
             }
         }
     }
 
-    fn weigh(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> bool {
-        for (id, weight) in t.options.weights.clone() {
-            let Some(n) = t.by_prefix(&id) else {
-                say!(t, cx, "*** No such master node {id}");
+    fn weigh(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> bool {
+        for (id, weight) in tool.options.weights.clone() {
+            let Some(n) = tool.by_prefix(&id) else {
+                say!(tool, cx, "*** No such master node {id}");
                 return false;
             };
-            t.nodes[n].weight = weight;
+            tool.nodes[n].weight = weight;
         }
-        for &n in &t.list {
-            let node = &t.nodes[n];
-            if node.is_master() && (t.options.use_empty_masters || node.slots_count > 0) {
+        for &n in &tool.list {
+            let node = &tool.nodes[n];
+            if node.is_master() && (tool.options.use_empty_masters || node.slots_count > 0) {
                 self.total_weight = self.total_weight.add(node.weight);
                 self.nodes.push(n);
             }
@@ -89,13 +97,13 @@ impl Rebalance {
 
     /// Calculates each master's slot surplus. Returns whether any surplus or deficit exceeds the
     /// threshold.
-    fn balance(&mut self, t: &mut Tool) -> bool {
-        let threshold = t.options.threshold;
-        let part = Single::from_int(16_384).div(self.total_weight);
+    fn balance(&mut self, tool: &mut Tool) -> bool {
+        let threshold = tool.options.threshold;
+        let part = SoftFloat::from_int(16_384).div(self.total_weight);
         let mut over = false;
         let mut total = 0;
         for &n in &self.nodes {
-            let node = &mut t.nodes[n];
+            let node = &mut tool.nodes[n];
             let has = i32::from(node.slots_count);
             let expected = part.mul(node.weight).floor() as i32;
             node.balance = has - expected;
@@ -108,81 +116,81 @@ impl Rebalance {
         }
         // Rounding leaves some slots unallocated. Distribute them round-robin among the masters
         // without a surplus.
-        while over && total > 0 && self.nodes.iter().any(|&n| t.nodes[n].balance <= 0) {
+        while over && total > 0 && self.nodes.iter().any(|&n| tool.nodes[n].balance <= 0) {
             for &n in &self.nodes {
-                if t.nodes[n].balance <= 0 && total > 0 {
-                    t.nodes[n].balance -= 1;
+                if tool.nodes[n].balance <= 0 && total > 0 {
+                    tool.nodes[n].balance -= 1;
                     total -= 1;
                 }
             }
         }
-        self.nodes.sort_by_key(|&n| t.nodes[n].balance);
+        self.nodes.sort_by_key(|&n| tool.nodes[n].balance);
         over
     }
 
     /// Starts the next transfer, from the master with the largest surplus to the one with the
     /// largest deficit.
-    fn transfer(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn transfer(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         while self.ends.0 < self.ends.1 {
             let to = self.nodes[self.ends.0];
             let from = self.nodes[self.ends.1];
             let slots =
-                t.nodes[to].balance.unsigned_abs().min(t.nodes[from].balance.unsigned_abs());
+                tool.nodes[to].balance.unsigned_abs().min(tool.nodes[from].balance.unsigned_abs());
             if slots == 0 {
-                self.settle(t, 0);
+                self.settle(tool, 0);
                 continue;
             }
-            say!(t, cx, "Moving {slots} slots from {} to {}", t.addr(from), t.addr(to));
-            self.table = table(t, &[from], slots).into_iter().map(|(_, slot)| slot).collect();
+            say!(tool, cx, "Moving {slots} slots from {} to {}", tool.addr(from), tool.addr(to));
+            self.table = table(tool, &[from], slots).into_iter().map(|(_, slot)| slot).collect();
             if self.table.len() != slots as usize {
-                t.print(cx, "*** Assertion failed: Reshard table != number of slots");
+                tool.print(cx, "*** Assertion failed: Reshard table != number of slots");
                 return Flow::Fail;
             }
-            t.routine();
-            if t.options.simulate {
-                t.println(cx, "#".repeat(slots as usize));
-                self.settle(t, slots as i32);
+            tool.routine();
+            if tool.options.simulate {
+                tool.println(cx, "#".repeat(slots as usize));
+                self.settle(tool, slots as i32);
                 continue;
             }
-            return self.next(t, cx, 0);
+            return self.next(tool, cx, 0);
         }
         Flow::Done
     }
 
-    fn next(&mut self, t: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
+    fn next(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
         let to = self.nodes[self.ends.0];
         let from = self.nodes[self.ends.1];
         match self.table.get(i) {
-            Some(_) if t.options.atomic => {
-                self.at = At::Moved(self.table.len());
-                Flow::Again(vec![
-                    MoveSlots::new(from, to, self.table.iter().copied().collect()).into(),
+            Some(_) if tool.options.atomic => {
+                self.at = Stage::Moved(self.table.len());
+                Flow::Call(vec![
+                    AtomicMigration::new(from, to, self.table.iter().copied().collect()).into(),
                 ])
             }
             Some(&slot) => {
-                self.at = At::Moved(i + 1);
+                self.at = Stage::Moved(i + 1);
                 let how = MoveOptions {
                     quiet: true,
                     update: true,
                     keep_error: true,
                     ..MoveOptions::default()
                 };
-                Flow::Again(vec![MoveSlot::new(from, to, slot, how).into()])
+                Flow::Call(vec![MoveSlot::new(from, to, slot, how).into()])
             }
             None => {
-                t.print(cx, "\n");
-                self.settle(t, self.table.len() as i32);
-                self.transfer(t, cx)
+                tool.print(cx, "\n");
+                self.settle(tool, self.table.len() as i32);
+                self.transfer(tool, cx)
             }
         }
     }
 
-    fn settle(&mut self, t: &mut Tool, slots: i32) {
+    fn settle(&mut self, tool: &mut Tool, slots: i32) {
         let to = self.nodes[self.ends.0];
         let from = self.nodes[self.ends.1];
-        t.nodes[to].balance += slots;
-        t.nodes[from].balance -= slots;
-        self.ends.0 += usize::from(t.nodes[to].balance == 0);
-        self.ends.1 = self.ends.1.saturating_sub(usize::from(t.nodes[from].balance == 0));
+        tool.nodes[to].balance += slots;
+        tool.nodes[from].balance -= slots;
+        self.ends.0 += usize::from(tool.nodes[to].balance == 0);
+        self.ends.1 = self.ends.1.saturating_sub(usize::from(tool.nodes[from].balance == 0));
     }
 }

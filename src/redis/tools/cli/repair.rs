@@ -1,8 +1,12 @@
 //! The parts of `redis-cli --cluster fix` that repair uncovered slots and slots with multiple
 //! owners.
 
+use super::fix::refuses_unreachable;
 use super::move_slot::{DelSlot, MostKeys, MoveSlot, SetOwner, SetSlot};
-use super::{Cx, Event, Flow, Step, Tool, fix::refuses_unreachable, node::ranges};
+use super::node::ranges;
+use super::step::{Event, Flow, Step};
+use super::tool::Tool;
+use crate::redis::Cx;
 
 /// Assigns each uncovered slot to a node that has keys in it, or to a random one. Sets [`Tool::ok`]
 /// if any slot was assigned.
@@ -14,7 +18,7 @@ use super::{Cx, Event, Flow, Step, Tool, fix::refuses_unreachable, node::ranges}
 #[derive(Clone, Debug, Default)]
 pub(super) struct FixCoverage {
     uncovered: Vec<u16>,
-    at: At,
+    at: Stage,
     masters: Vec<usize>,
     /// Index of the current slot in `uncovered`.
     slot: usize,
@@ -29,7 +33,7 @@ pub(super) struct FixCoverage {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum At {
+enum Stage {
     #[default]
     Begin,
     Keys,
@@ -56,46 +60,47 @@ impl FixCoverage {
         FixCoverage { uncovered, ..FixCoverage::default() }
     }
 
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match self.at {
-            At::Begin => {
-                if refuses_unreachable(t, cx, "slots coverage") {
+            Stage::Begin => {
+                if refuses_unreachable(tool, cx, "slots coverage") {
                     return Flow::Exit(1);
                 }
-                t.println(cx, ">>> Fixing slots coverage...");
-                self.masters = t.list.iter().copied().filter(|&n| t.nodes[n].is_master()).collect();
-                self.at = At::Keys;
-                self.ask(t, cx)
+                tool.println(cx, ">>> Fixing slots coverage...");
+                self.masters =
+                    tool.list.iter().copied().filter(|&n| tool.nodes[n].is_master()).collect();
+                self.at = Stage::Keys;
+                self.ask(tool, cx)
             }
-            At::Keys => {
+            Stage::Keys => {
                 let node = self.masters[self.asked];
-                let Some(keys) = t.checked(cx, node, event) else { return Flow::Fail };
+                let Some(keys) = tool.checked(cx, node, event) else { return Flow::Fail };
                 if keys.as_array().is_some_and(|k| !k.is_empty()) {
                     self.holders.push(node);
                 }
                 self.asked += 1;
-                self.ask(t, cx)
+                self.ask(tool, cx)
             }
-            At::Group(g) => self.next(t, cx, g),
-            At::Covered(g) => {
-                let (slot, holders) = self.groups[g].remove(0);
-                t.nodes[self.chosen].slots.insert(slot);
+            Stage::Group(group) => self.next(tool, cx, group),
+            Stage::Covered(group) => {
+                let (slot, holders) = self.groups[group].remove(0);
+                tool.nodes[self.chosen].slots.insert(slot);
                 self.fixed += 1;
-                self.at = At::Group(g);
-                if g < 2 { self.next(t, cx, g) } else { self.gather(slot, &holders) }
+                self.at = Stage::Group(group);
+                if group < 2 { self.next(tool, cx, group) } else { self.gather(slot, &holders) }
             }
-            At::MostKeys => {
-                let Some(target) = t.found else { return Flow::Fail };
-                let addr = t.addr(target);
+            Stage::MostKeys => {
+                let Some(target) = tool.found else { return Flow::Fail };
+                let addr = tool.addr(target);
                 let slot = self.groups[2][0].0;
-                say!(t, cx, ">>> Covering slot {slot} moving keys to {addr}");
+                say!(tool, cx, ">>> Covering slot {slot} moving keys to {addr}");
                 self.cover(2, target)
             }
         }
     }
 
     /// Asks the next master whether it has keys in the current slot.
-    fn ask(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn ask(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         while let Some(&slot) = self.uncovered.get(self.slot) {
             if let Some(&node) = self.masters.get(self.asked) {
                 return Flow::ask(node, format!("CLUSTER GETKEYSINSLOT {slot} 1"));
@@ -105,36 +110,36 @@ impl FixCoverage {
             self.slot += 1;
             self.asked = 0;
         }
-        self.begin_group(t, cx, 0)
+        self.begin_group(tool, cx, 0)
     }
 
-    fn begin_group(&mut self, t: &mut Tool, cx: &mut Cx<'_>, g: usize) -> Flow {
-        if g == 3 {
-            t.ok = self.fixed > 0;
+    fn begin_group(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, group: usize) -> Flow {
+        if group == 3 {
+            tool.ok = self.fixed > 0;
             return Flow::Done;
         }
-        self.at = At::Group(g);
-        if self.groups[g].is_empty() {
-            return self.begin_group(t, cx, g + 1);
+        self.at = Stage::Group(group);
+        if self.groups[group].is_empty() {
+            return self.begin_group(tool, cx, group + 1);
         }
-        let slots = self.groups[g].iter().map(|(slot, _)| *slot).collect();
-        t.println(cx, TITLES[g]);
-        t.println(cx, ranges(&slots));
+        let slots = self.groups[group].iter().map(|(slot, _)| *slot).collect();
+        tool.println(cx, TITLES[group]);
+        tool.println(cx, ranges(&slots));
         // redis-cli ignores --cluster-yes here.
-        if !t.confirm(cx, QUESTIONS[g]) {
-            self.groups[g].clear();
+        if !tool.confirm(cx, QUESTIONS[group]) {
+            self.groups[group].clear();
         }
-        self.next(t, cx, g)
+        self.next(tool, cx, group)
     }
 
-    fn next(&mut self, t: &mut Tool, cx: &mut Cx<'_>, g: usize) -> Flow {
-        let Some((slot, holders)) = self.groups[g].first() else {
-            return self.begin_group(t, cx, g + 1);
+    fn next(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, group: usize) -> Flow {
+        let Some((slot, holders)) = self.groups[group].first() else {
+            return self.begin_group(tool, cx, group + 1);
         };
         let slot = *slot;
-        let node = match g {
+        let node = match group {
             0 => {
-                let masters = t.masters();
+                let masters = tool.masters();
                 // redis-cli reseeds `rand()` with the time in seconds before each pick, so all
                 // picks within one second are the same.
                 let mut rng = cx.stream(&format!("random master {}", cx.now.0 / 1_000_000));
@@ -142,19 +147,19 @@ impl FixCoverage {
             }
             1 => holders[0],
             _ => {
-                self.at = At::MostKeys;
-                return Flow::Again(vec![MostKeys::new(t, holders, slot).into()]);
+                self.at = Stage::MostKeys;
+                return Flow::Call(vec![MostKeys::new(tool, holders, slot).into()]);
             }
         };
-        t.routine();
-        say!(t, cx, ">>> Covering slot {slot} with {}", t.addr(node));
-        self.cover(g, node)
+        tool.routine();
+        say!(tool, cx, ">>> Covering slot {slot} with {}", tool.addr(node));
+        self.cover(group, node)
     }
 
-    fn cover(&mut self, g: usize, node: usize) -> Flow {
+    fn cover(&mut self, group: usize, node: usize) -> Flow {
         self.chosen = node;
-        self.at = At::Covered(g);
-        Flow::Again(vec![SetOwner::new(node, self.groups[g][0].0, g == 2).into()])
+        self.at = Stage::Covered(group);
+        Flow::Call(vec![SetOwner::new(node, self.groups[group][0].0, group == 2).into()])
     }
 
     /// Moves the keys of the slot from all other nodes to the new owner.
@@ -169,7 +174,7 @@ impl FixCoverage {
             steps.push(MoveSlot::keys_only(node, target, slot).into());
             steps.push(SetSlot::stable(node, slot).into());
         }
-        Flow::Again(steps)
+        Flow::Call(steps)
     }
 }
 
@@ -179,13 +184,13 @@ impl FixCoverage {
 pub(super) struct FixOwners {
     slot: u16,
     owners: Vec<usize>,
-    at: OwnersAt,
+    at: OwnersStage,
     owner: usize,
     others: Vec<usize>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum OwnersAt {
+enum OwnersStage {
     Begin,
     MostKeys,
     Owned,
@@ -195,36 +200,41 @@ enum OwnersAt {
 
 impl FixOwners {
     pub fn of(slot: u16, owners: Vec<usize>) -> FixOwners {
-        FixOwners { slot, owners, at: OwnersAt::Begin, owner: 0, others: Vec::new() }
+        FixOwners { slot, owners, at: OwnersStage::Begin, owner: 0, others: Vec::new() }
     }
 
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
-        t.ok = true;
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+        tool.ok = true;
         let slot = self.slot;
         match (self.at, event) {
             (_, Event::Failed) => {
-                t.ok = false;
+                tool.ok = false;
                 Flow::Done
             }
-            (OwnersAt::Begin, _) => {
-                say!(t, cx, ">>> Fixing multiple owners for slot {slot}...");
-                self.at = OwnersAt::MostKeys;
-                Flow::Again(vec![MostKeys::new(t, &self.owners, slot).into()])
+            (OwnersStage::Begin, _) => {
+                say!(tool, cx, ">>> Fixing multiple owners for slot {slot}...");
+                self.at = OwnersStage::MostKeys;
+                Flow::Call(vec![MostKeys::new(tool, &self.owners, slot).into()])
             }
-            (OwnersAt::MostKeys, _) => {
-                self.owner = t.found.unwrap_or(self.owners[0]);
-                say!(t, cx, ">>> Setting slot {slot} owner: {addr}", addr = t.addr(self.owner));
-                self.others = t.masters();
+            (OwnersStage::MostKeys, _) => {
+                self.owner = tool.found.unwrap_or(self.owners[0]);
+                say!(
+                    tool,
+                    cx,
+                    ">>> Setting slot {slot} owner: {addr}",
+                    addr = tool.addr(self.owner)
+                );
+                self.others = tool.masters();
                 self.others.retain(|&n| n != self.owner);
-                self.at = OwnersAt::Owned;
-                Flow::Again(vec![SetOwner::new(self.owner, slot, false).into()])
+                self.at = OwnersStage::Owned;
+                Flow::Call(vec![SetOwner::new(self.owner, slot, false).into()])
             }
-            (OwnersAt::Owned, _) => self.count(0),
-            (OwnersAt::Moved(i), _) => self.count(i + 1),
-            (OwnersAt::Count(i), event) => {
+            (OwnersStage::Owned, _) => self.count(0),
+            (OwnersStage::Moved(i), _) => self.count(i + 1),
+            (OwnersStage::Count(i), event) => {
                 let node = self.others[i];
-                let Some(keys) = t.checked(cx, node, event).and_then(|v| v.as_int()) else {
-                    t.ok = false;
+                let Some(keys) = tool.checked(cx, node, event).and_then(|v| v.as_int()) else {
+                    tool.ok = false;
                     return Flow::Done;
                 };
                 let mut steps: Vec<Step> = vec![
@@ -234,14 +244,14 @@ impl FixOwners {
                 if keys > 0 {
                     steps.push(MoveSlot::keys_only(node, self.owner, slot).into());
                 }
-                self.at = OwnersAt::Moved(i);
-                Flow::Again(steps)
+                self.at = OwnersStage::Moved(i);
+                Flow::Call(steps)
             }
         }
     }
 
     fn count(&mut self, i: usize) -> Flow {
-        self.at = OwnersAt::Count(i);
+        self.at = OwnersStage::Count(i);
         self.others.get(i).map_or(Flow::Done, |&node| Flow::count_keys(node, self.slot))
     }
 }

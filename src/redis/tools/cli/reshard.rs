@@ -1,7 +1,11 @@
 //! `reshard`: moves a given number of slots from one or more masters to a target master.
 
 use super::move_slot::{MoveOptions, MoveSlot};
-use super::{Cx, Event, Flow, Tool, move_slots::MoveSlots, single::Single};
+use super::move_slots::AtomicMigration;
+use super::single::SoftFloat;
+use super::step::{Event, Flow};
+use super::tool::Tool;
+use crate::redis::Cx;
 use crate::slot::SlotSet;
 
 /// redis: redis-cli.c clusterManagerCommandReshard @7.0.15
@@ -15,94 +19,102 @@ pub(super) struct Reshard {
 }
 
 impl Reshard {
-    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+    pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         if matches!(event, Event::Failed) {
-            if let Some(error) = t.error.take().filter(|_| self.moved.is_some()) {
-                say!(t, cx, "clusterManagerMoveSlot failed: {error}");
+            if let Some(error) = tool.error.take()
+                && self.moved.is_some()
+            {
+                say!(tool, cx, "clusterManagerMoveSlot failed: {error}");
             }
             return Flow::Fail;
         }
         if self.moved.is_none() {
-            if !t.errors.is_empty() {
-                return t.fail(cx, "*** Please fix your cluster problems before resharding");
+            if !tool.errors.is_empty() {
+                return tool.fail(cx, "*** Please fix your cluster problems before resharding");
             }
-            if !self.plan(t, cx) {
+            if !self.plan(tool, cx) {
                 return Flow::Fail;
             }
         }
-        self.next(t, self.moved.unwrap_or(0))
+        self.next(tool, self.moved.unwrap_or(0))
     }
 
     /// Moves the next slot or, with atomic migration, all the chosen slots from the next source.
-    fn next(&mut self, t: &Tool, i: usize) -> Flow {
+    fn next(&mut self, tool: &Tool, i: usize) -> Flow {
         let Some(&(source, slot)) = self.table.get(i) else { return Flow::Done };
-        if t.options.atomic {
-            let slots: SlotSet =
-                self.table[i..].iter().take_while(|(n, _)| *n == source).map(|(_, s)| *s).collect();
+        if tool.options.atomic {
+            let slots: SlotSet = self.table[i..]
+                .iter()
+                .take_while(|(n, _)| *n == source)
+                .map(|(_, slot)| *slot)
+                .collect();
             self.moved = Some(i + usize::from(slots.len()));
-            return Flow::Again(vec![MoveSlots::new(source, self.target, slots).into()]);
+            return Flow::Call(vec![AtomicMigration::new(source, self.target, slots).into()]);
         }
         self.moved = Some(i + 1);
         let how = MoveOptions { verbose: true, keep_error: true, ..MoveOptions::default() };
-        Flow::Again(vec![MoveSlot::new(source, self.target, slot, how).into()])
+        Flow::Call(vec![MoveSlot::new(source, self.target, slot, how).into()])
     }
 
-    fn plan(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> bool {
-        let o = t.options.clone();
-        let Some(target) = node_for_resharding(t, cx, &o.to.unwrap_or_default()) else {
+    fn plan(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> bool {
+        let options = tool.options.clone();
+        let Some(target) = node_for_resharding(tool, cx, &options.to.unwrap_or_default()) else {
             return false;
         };
         self.target = target;
-        let from = o.from.unwrap_or_default();
+        let from = options.from.unwrap_or_default();
         let mut sources = Vec::new();
         for id in from.split(',').filter(|id| !id.is_empty()) {
             if id == "all" {
-                sources = t
+                sources = tool
                     .list
                     .iter()
                     .copied()
-                    .filter(|&n| t.nodes[n].is_master() && n != target)
+                    .filter(|&n| tool.nodes[n].is_master() && n != target)
                     .collect();
                 break;
             }
-            match node_for_resharding(t, cx, id) {
+            match node_for_resharding(tool, cx, id) {
                 Some(n) if n == target => {
-                    t.println(cx, "*** It is not possible to use the target node as source node.");
+                    tool.println(
+                        cx,
+                        "*** It is not possible to use the target node as source node.",
+                    );
                 }
                 Some(n) => sources.push(n),
                 None => return false,
             }
         }
         if sources.is_empty() {
-            t.println(cx, "*** No source nodes given, operation aborted.");
+            tool.println(cx, "*** No source nodes given, operation aborted.");
             return false;
         }
-        say!(t, cx, "\nReady to move {} slots.", o.slots);
-        t.println(cx, "  Source nodes:");
+        say!(tool, cx, "\nReady to move {} slots.", options.slots);
+        tool.println(cx, "  Source nodes:");
         for &n in &sources {
-            t.println(cx, t.nodes[n].describe(4));
+            tool.println(cx, tool.nodes[n].describe(4));
         }
-        t.println(cx, "  Destination node:");
-        t.println(cx, t.nodes[target].describe(4));
-        self.table = table(t, &sources, o.slots);
-        t.println(cx, "  Resharding plan:");
+        tool.println(cx, "  Destination node:");
+        tool.println(cx, tool.nodes[target].describe(4));
+        self.table = table(tool, &sources, options.slots);
+        tool.println(cx, "  Resharding plan:");
         for &(n, slot) in &self.table {
-            t.routine();
-            say!(t, cx, "    Moving slot {slot} from {}", t.nodes[n].id);
+            tool.routine();
+            say!(tool, cx, "    Moving slot {slot} from {}", tool.nodes[n].id);
         }
-        if o.yes {
+        if options.yes {
             return true;
         }
-        t.print(cx, "Do you want to proceed with the proposed reshard plan (yes/no)? ");
-        t.answers.pop_front().is_some_and(|a| a.starts_with("yes"))
+        tool.print(cx, "Do you want to proceed with the proposed reshard plan (yes/no)? ");
+        tool.answers.pop_front().is_some_and(|a| a.starts_with("yes"))
     }
 }
 
 /// redis: redis-cli.c clusterNodeForResharding @7.0.15
-fn node_for_resharding(t: &mut Tool, cx: &mut Cx<'_>, id: &str) -> Option<usize> {
-    let found = t.by_id(id).filter(|&n| !t.nodes[n].slave);
+fn node_for_resharding(tool: &mut Tool, cx: &mut Cx<'_>, id: &str) -> Option<usize> {
+    let found = tool.by_id(id).filter(|&n| !tool.nodes[n].slave);
     if found.is_none() {
-        say!(t, cx, "*** The specified node ({id}) is not known or not a master, please retry.");
+        say!(tool, cx, "*** The specified node ({id}) is not known or not a master, please retry.");
     }
     found
 }
@@ -114,15 +126,15 @@ fn node_for_resharding(t: &mut Tool, cx: &mut Cx<'_>, id: &str) -> Option<usize>
 ///
 /// deviates: sources with the same number of slots keep their order. redis-cli's `qsort` does not
 /// guarantee that.
-pub(super) fn table(t: &Tool, sources: &[usize], slots: u32) -> Vec<(usize, u16)> {
+pub(super) fn table(tool: &Tool, sources: &[usize], slots: u32) -> Vec<(usize, u16)> {
     let mut sorted = sources.to_vec();
-    sorted.sort_by_key(|&n| std::cmp::Reverse(t.nodes[n].slots_count));
-    let total: u32 = sources.iter().map(|&n| u32::from(t.nodes[n].slots_count)).sum();
+    sorted.sort_by_key(|&n| std::cmp::Reverse(tool.nodes[n].slots_count));
+    let total: u32 = sources.iter().map(|&n| u32::from(tool.nodes[n].slots_count)).sum();
     let mut moved = Vec::new();
     for (i, &n) in sorted.iter().enumerate() {
-        let node = &t.nodes[n];
-        let part = Single::from_int(slots).div(Single::from_int(total));
-        let share = part.mul(Single::from_int(node.slots_count.into()));
+        let node = &tool.nodes[n];
+        let part = SoftFloat::from_int(slots).div(SoftFloat::from_int(total));
+        let share = part.mul(SoftFloat::from_int(node.slots_count.into()));
         let most = if i == 0 { share.ceil() } else { share.floor() } as usize;
         let left = (slots as usize).saturating_sub(moved.len());
         moved.extend(node.slots.iter().take(most.min(left)).map(|slot| (n, slot)));

@@ -3,18 +3,18 @@
 
 /// A non-negative number `mantissa * 2^exponent`, with a mantissa below 2^24.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Single {
+pub(super) struct SoftFloat {
     mantissa: u32,
     exponent: i32,
 }
 
 const BITS: u32 = 24;
 
-impl Single {
+impl SoftFloat {
     /// Rounds `n / d * 2^exponent` to 24 bits, ties to even.
-    fn ratio(n: u128, d: u128, exponent: i32) -> Single {
+    fn ratio(n: u128, d: u128, exponent: i32) -> SoftFloat {
         if n == 0 || d == 0 {
-            return Single::default();
+            return SoftFloat::default();
         }
         // Scale the quotient to at least 26 bits, so that it can be rounded to 24.
         let shift = (26 + (128 - d.leading_zeros()) as i32 - (128 - n.leading_zeros()) as i32)
@@ -34,34 +34,34 @@ impl Single {
             mantissa >>= 1;
             exponent += 1;
         }
-        Single { mantissa, exponent }
+        SoftFloat { mantissa, exponent }
     }
 
     /// Converts an integer, rounding it to 24 significant bits.
-    pub fn from_int(n: u32) -> Single {
-        Single::ratio(u128::from(n), 1, 0)
+    pub fn from_int(n: u32) -> SoftFloat {
+        SoftFloat::ratio(u128::from(n), 1, 0)
     }
 
     /// Parses decimals such as `2`, `1.5` and `.25`, without sign or exponent.
-    pub fn parse(text: &str) -> Option<Single> {
+    pub fn parse(text: &str) -> Option<SoftFloat> {
         let (whole, part) = text.split_once('.').unwrap_or((text, ""));
         let digits = [whole, part].concat();
         if digits.is_empty() || digits.len() > 18 || !digits.bytes().all(|b| b.is_ascii_digit()) {
             return None;
         }
-        Some(Single::ratio(digits.parse().ok()?, 10u128.pow(part.len() as u32), 0))
+        Some(SoftFloat::ratio(digits.parse().ok()?, 10u128.pow(part.len() as u32), 0))
     }
 
-    pub fn div(self, other: Single) -> Single {
+    pub fn div(self, other: SoftFloat) -> SoftFloat {
         let n = u128::from(self.mantissa) << 60;
         let d = u128::from(other.mantissa);
-        Single::ratio(n, d, self.exponent - other.exponent - 60)
+        SoftFloat::ratio(n, d, self.exponent - other.exponent - 60)
     }
-    pub fn mul(self, other: Single) -> Single {
+    pub fn mul(self, other: SoftFloat) -> SoftFloat {
         let product = u128::from(self.mantissa) * u128::from(other.mantissa);
-        Single::ratio(product, 1, self.exponent + other.exponent)
+        SoftFloat::ratio(product, 1, self.exponent + other.exponent)
     }
-    pub fn add(self, other: Single) -> Single {
+    pub fn add(self, other: SoftFloat) -> SoftFloat {
         let (low, high) =
             if self.exponent <= other.exponent { (self, other) } else { (other, self) };
         let apart = (high.exponent - low.exponent) as u32;
@@ -72,7 +72,7 @@ impl Single {
             return low;
         }
         let sum = u128::from(low.mantissa) + (u128::from(high.mantissa) << apart);
-        Single::ratio(sum, 1, low.exponent)
+        SoftFloat::ratio(sum, 1, low.exponent)
     }
 
     /// Returns the number as a fraction, which is exact for exponents from -100 to 100.
@@ -102,7 +102,7 @@ impl Single {
 }
 
 /// Formats the number with two decimal places, like `%.2f`.
-impl std::fmt::Display for Single {
+impl std::fmt::Display for SoftFloat {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let (n, d) = self.fraction();
         let whole = n * 100 / d;
@@ -119,7 +119,7 @@ mod tests {
     use super::*;
     use crate::base::Rng;
 
-    fn value(s: Single) -> f32 {
+    fn value(s: SoftFloat) -> f32 {
         s.mantissa as f32 * 2f32.powi(s.exponent)
     }
 
@@ -131,19 +131,20 @@ mod tests {
             let b = 1 + rng.below(16_384);
             let c = rng.below(16_384);
             let hard = a as f32 / b as f32 * c as f32;
-            let soft = Single::from_int(a).div(Single::from_int(b)).mul(Single::from_int(c));
+            let soft =
+                SoftFloat::from_int(a).div(SoftFloat::from_int(b)).mul(SoftFloat::from_int(c));
             assert_eq!(value(soft), hard, "{a} / {b} * {c}");
             assert_eq!((soft.floor(), soft.ceil()), (hard.floor() as u32, hard.ceil() as u32));
-            let sum = soft.add(Single::from_int(a));
+            let sum = soft.add(SoftFloat::from_int(a));
             assert_eq!(value(sum), hard + a as f32);
             assert_eq!(sum.to_string(), format!("{:.2}", hard + a as f32));
         }
         for text in ["0.1", "1.7", "3", ".5", "12.345"] {
             assert_eq!(
-                value(Single::parse(text).expect(text)),
+                value(SoftFloat::parse(text).expect(text)),
                 text.parse::<f32>().expect("a float")
             );
         }
-        assert_eq!(Single::parse("1e3"), None);
+        assert_eq!(SoftFloat::parse("1e3"), None);
     }
 }

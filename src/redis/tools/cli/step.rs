@@ -2,17 +2,21 @@
 
 use std::sync::Arc;
 
+use super::tool::Tool;
 use super::{
-    Cx, Dur, Tool, Value, backup, call, check, command, create, fix, load, members, move_slot,
-    move_slots, rebalance, repair, reshard,
+    backup, call, check, command, create, fix, load, members, move_slot, move_slots, rebalance,
+    repair, reshard,
 };
+use crate::base::Dur;
+use crate::redis::Cx;
 use crate::redis::repl::BulkPart;
 use crate::redis::request::{Command, request};
+use crate::resp::Value;
 
 /// An event that a step handles.
 #[derive(Clone, Debug)]
 pub(super) enum Event {
-    /// The step is starting, or resuming after the steps it started with [`Flow::Again`].
+    /// The step is starting, or resuming after the steps it started with [`Flow::Call`].
     Go,
     Reply(Value),
     /// A chunk of the RDB dump sent in response to SYNC.
@@ -21,8 +25,8 @@ pub(super) enum Event {
     Lost,
     Connected,
     Refused(&'static str),
-    Woken,
-    /// One of the steps that [`Flow::Again`] started has failed.
+    TimerFired,
+    /// One of the steps that [`Flow::Call`] started has failed.
     Failed,
 }
 
@@ -38,9 +42,9 @@ pub(super) enum Flow {
     Connect(usize),
     Sleep(Dur),
     /// Run these steps, then continue with this one.
-    Again(Vec<Step>),
+    Call(Vec<Step>),
     /// Replace the current step with the given steps.
-    Then(Vec<Step>),
+    ReplaceWith(Vec<Step>),
     Done,
     Fail,
     Exit(u8),
@@ -70,8 +74,8 @@ macro_rules! steps {
         pub(super) enum Step { $($name($kind),)* }
 
         impl Step {
-            pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
-                match self { $(Step::$name(s) => s.run(t, cx, event),)* }
+            pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+                match self { $(Step::$name(step) => step.run(tool, cx, event),)* }
             }
         }
         $(impl From<$kind> for Step {
@@ -94,7 +98,7 @@ steps! {
     MostKeys(move_slot::MostKeys),
     MigrateKeys(move_slot::MigrateKeys),
     MoveSlot(move_slot::MoveSlot),
-    MoveSlots(move_slots::MoveSlots),
+    AtomicMigration(move_slots::AtomicMigration),
     FixOpen(fix::FixOpen),
     FixCoverage(repair::FixCoverage),
     FixOwners(repair::FixOwners),

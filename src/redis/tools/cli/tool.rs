@@ -1,13 +1,14 @@
 //! State that all steps of a run share: options, nodes and output.
 
-use std::{collections::VecDeque, sync::Arc};
+use std::collections::VecDeque;
+use std::sync::Arc;
 
 use super::line::{Operation, Options};
 use super::node::Node;
-use super::{
-    Addr, Cx, Event, Flow, Step, Value, backup, call, check, command, create, load, members,
-    rebalance, reshard,
-};
+use super::step::{Event, Flow, Step};
+use super::{backup, call, check, command, create, load, members, rebalance, reshard};
+use crate::redis::{Addr, Cx};
+use crate::resp::Value;
 use crate::trace::{Fact, Level};
 
 /// redis: redis-cli.c cluster_manager @7.0.15

@@ -1,23 +1,23 @@
 //! An application with a client library. Outside a cluster, its slot map has a single shard.
 //!
 //! Each in-flight command occupies a `Lane`. The command is routed to a node using the slot map,
-//! waits for a connection, is sent, and then either gets a reply or fails. [`Rules`] decide whether
-//! to retry.
+//! waits for a connection, is sent, and then either gets a reply or fails. [`LibraryRules`] decide
+//! whether to retry.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use super::discovery::Discovery;
 use super::history::{self, History};
-use super::library::{Backoff, OnBusy, OnFailure, OnMoved, Rules};
-use super::topology::{NOBODY, Node, Topology};
+use super::library::{Backoff, LibraryRules, OnBusy, OnFailure, OnMoved};
+use super::links::{Expected, Links};
+use super::topology::{NO_INDEX, Node, Topology};
 use super::workload::{Chooser, Keys, Load};
-use super::{
-    Addr, Cx, Dur, Message, NodeTime, Outcome, Rng, SEND, Timer, Value,
-    links::{Expected, Links},
-    target,
-};
-use crate::base::Bytes;
+use super::{Outcome, SEND, target};
+use crate::base::{Bytes, Dur, NodeTime, Rng};
 use crate::redis::request::{Command, request};
+use crate::redis::{Addr, Cx, Message, Timer};
+use crate::resp::Value;
 use crate::slot::key_slot;
 use crate::trace::{Fact, Level};
 
@@ -33,7 +33,7 @@ pub enum ReadFrom {
 pub struct AppSpec {
     /// Nodes to request the initial slot map from. Empty means all nodes.
     pub seeds: Vec<Addr>,
-    pub rules: Rules,
+    pub rules: LibraryRules,
     pub load: Load,
     /// Number of reads per 1,000 commands.
     pub reads: u32,
@@ -74,7 +74,7 @@ pub(super) enum Stage {
     Connecting,
     Sent,
     /// The write succeeded, and WAIT was sent.
-    Waits,
+    WaitSent,
 }
 
 /// The state of one in-flight command.
@@ -112,12 +112,17 @@ pub(super) const NEVER: NodeTime = NodeTime(u64::MAX);
 
 impl Lane {
     fn idle() -> Lane {
-        Lane { node: NOBODY, deadline: NEVER, ..Lane::default() }
+        Lane { node: NO_INDEX, deadline: NEVER, ..Lane::default() }
     }
 
     /// Returns whether the command is waiting for `link` to connect.
     pub fn waits_for(&self, link: u32) -> bool {
         self.stage == Stage::Connecting && self.link == link
+    }
+
+    /// Returns whether the command is waiting for a connection or for a reply.
+    pub fn can_time_out(&self) -> bool {
+        matches!(self.stage, Stage::Connecting | Stage::Sent | Stage::WaitSent)
     }
 }
 
@@ -143,7 +148,7 @@ pub(super) struct Refresh {
 
 /// Why a command got no reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Why {
+pub(super) enum Failure {
     Refused,
     Closed,
     Timeout,
@@ -290,16 +295,18 @@ impl App {
     }
 
     fn start(&mut self, cx: &mut Cx<'_>, at: u32) {
-        let n = self.spec.keys.count;
+        let key_count = self.spec.keys.count;
         let write = self.spec.reads == 0 || self.keys.below(1000) >= self.spec.reads;
-        let mut key = self.chooser.draw(&mut self.keys) % n.max(1);
+        let mut key = self.chooser.draw(&mut self.keys) % key_count.max(1);
         if write && self.history.register(key).busy {
             // Only one write per key can be in flight, so use the next free key.
-            let free =
-                (1..n).map(|step| (key + step) % n).find(|&k| !self.history.register(k).busy);
+            let free = (1..key_count)
+                .map(|step| (key + step) % key_count)
+                .find(|&k| !self.history.register(k).busy);
             let Some(free) = free else {
                 self.history.counts.dropped += 1;
-                return self.rest(cx, at, true);
+                self.rest(cx, at, true);
+                return;
             };
             key = free;
         }
@@ -329,13 +336,15 @@ impl App {
     fn rest(&mut self, cx: &mut Cx<'_>, at: u32, failed: bool) {
         // Bump the serial number, so that late replies to this command are ignored.
         let lane = &mut self.lanes[at as usize];
-        (lane.stage, lane.serial) = (Stage::Free, lane.serial.wrapping_add(1));
+        lane.stage = Stage::Free;
+        lane.serial = lane.serial.wrapping_add(1);
         match self.spec.load {
             Load::Closed { think, .. } if self.running => {
                 // The pause keeps a worker from spinning if its commands fail immediately.
                 let pause = if failed { think.max(Dur::ms(1)) } else { think };
                 if pause == Dur::ZERO {
-                    return self.start(cx, at);
+                    self.start(cx, at);
+                    return;
                 }
                 self.lanes[at as usize].stage = Stage::Thinking;
                 self.wake(cx, pause, Wake::Lane(at));
@@ -356,18 +365,21 @@ impl App {
     /// reads from replicas.
     pub(super) fn route(&mut self, cx: &mut Cx<'_>, at: u32) {
         if !self.topology.is_known() {
-            return self.await_map(cx, at, None);
+            self.await_map(cx, at, None);
+            return;
         }
         let lane = &self.lanes[at as usize];
         let slot = lane.slot;
         let read = !lane.write;
         let node = match self.topology.shard(slot) {
-            Some(s)
-                if read && self.spec.read_from == ReadFrom::Replica && !s.replicas.is_empty() =>
+            Some(shard)
+                if read
+                    && self.spec.read_from == ReadFrom::Replica
+                    && !shard.replicas.is_empty() =>
             {
-                s.replicas[self.chance.below(s.replicas.len() as u32) as usize]
+                shard.replicas[self.chance.below(shard.replicas.len() as u32) as usize]
             }
-            Some(s) => s.master,
+            Some(shard) => shard.master,
             // The slot has no known owner, so try a random node, which may redirect us.
             None => self.chance.below(self.topology.nodes.len() as u32) as Node,
         };
@@ -425,38 +437,43 @@ impl App {
     // ---- answers --------------------------------------------------------------------------------
 
     /// Handles the reply to a command.
-    pub(super) fn answered(&mut self, cx: &mut Cx<'_>, at: u32, v: &Value) {
+    pub(super) fn answered(&mut self, cx: &mut Cx<'_>, at: u32, reply: &Value) {
         let lane = &self.lanes[at as usize];
         let link = lane.link;
-        if lane.stage == Stage::Waits {
+        if lane.stage == Stage::WaitSent {
             let enough = self
                 .spec
                 .wait
-                .is_some_and(|(n, _)| v.as_int().is_some_and(|got| got >= i64::from(n)));
+                .is_some_and(|(n, _)| reply.as_int().is_some_and(|got| got >= i64::from(n)));
             self.links.give_back(link);
             let outcome = if enough { Outcome::Acked } else { Outcome::Unknown };
-            return self.end(cx, at, outcome, "too few replicas acknowledged");
+            self.end(cx, at, outcome, "too few replicas acknowledged");
+            return;
         }
-        if !v.is_error() {
-            if let (true, Some((replicas, time))) = (lane.write, self.spec.wait) {
+        if !reply.is_error() {
+            if lane.write
+                && let Some((replicas, time)) = self.spec.wait
+            {
                 let serial = lane.serial;
                 let lane = &mut self.lanes[at as usize];
-                lane.stage = Stage::Waits;
+                lane.stage = Stage::WaitSent;
                 lane.deadline = self.spec.rules.timeout.map_or(NEVER, |t| cx.now + t + time);
                 let deadline = lane.deadline;
                 let words = request(&["WAIT", &replicas.to_string(), &time.as_ms().to_string()]);
                 self.links.command(cx, link, Message::Request(words), at, serial);
-                return self.expire_by(cx, deadline);
+                self.expire_by(cx, deadline);
+                return;
             }
             self.links.give_back(link);
             if !lane.write {
-                let seen = v.as_bytes().map_or(0, history::version);
+                let seen = reply.as_bytes().map_or(0, history::version);
                 self.history.counts.stale_reads += u64::from(seen < lane.version);
             }
-            return self.end(cx, at, Outcome::Acked, "");
+            self.end(cx, at, Outcome::Acked, "");
+            return;
         }
         self.links.give_back(link);
-        let text = v.as_str().unwrap_or("");
+        let text = reply.as_str().unwrap_or("");
         match text.split(' ').next().unwrap_or("") {
             moved @ ("MOVED" | "ASK") => self.redirected(cx, at, moved == "ASK", text),
             "CLUSTERDOWN" => self.busy(cx, at, self.spec.rules.cluster_down, true, text),
@@ -477,8 +494,12 @@ impl App {
         lane.failures = 0;
         self.history.counts.redirections += 1;
         let spent = lane.redirections + if rules.one_budget { lane.retries } else { 0 };
-        let Some(addr) = target(text).filter(|_| spent < rules.redirections) else {
-            return self.end(cx, at, Outcome::Refused, text);
+        let addr = match target(text) {
+            Some(addr) if spent < rules.redirections => addr,
+            _ => {
+                self.end(cx, at, Outcome::Refused, text);
+                return;
+            }
         };
         lane.redirections += 1;
         lane.asking = ask;
@@ -486,20 +507,24 @@ impl App {
         let node = self.topology.node(addr);
         self.last_redirect = Some(Redirect { at: cx.now, from, to: node, is_ask: ask });
         match rules.moved {
-            OnMoved::Follow { refresh_after: Some(d) } => self.refresh_in_background(cx, d),
+            OnMoved::Follow { refresh_after: Some(interval) } => {
+                self.refresh_in_background(cx, interval)
+            }
             OnMoved::Patch { refresh_every } if !ask => {
                 self.redirected += 1;
-                if refresh_every > 0 && self.redirected >= refresh_every {
+                if self.redirected >= refresh_every {
                     self.redirected = 0;
-                    self.lanes[at as usize].node = NOBODY;
-                    return self.await_map(cx, at, None);
+                    self.lanes[at as usize].node = NO_INDEX;
+                    self.await_map(cx, at, None);
+                    return;
                 }
                 self.topology.patch(slot, node);
             }
             OnMoved::Refresh if !ask => {
                 // Use the node named by MOVED, even if the new slot map disagrees.
                 self.lanes[at as usize].node = node;
-                return self.await_map(cx, at, Some(from));
+                self.await_map(cx, at, Some(from));
+                return;
             }
             _ => {}
         }
@@ -507,12 +532,13 @@ impl App {
     }
 
     /// Handles CLUSTERDOWN, TRYAGAIN and LOADING, which are temporary errors.
-    fn busy(&mut self, cx: &mut Cx<'_>, at: u32, what: OnBusy, map: bool, text: &str) {
-        match what {
-            OnBusy::Pause(d) if self.may_retry(at) => {
-                self.lanes[at as usize].node =
-                    if map { NOBODY } else { self.lanes[at as usize].node };
-                self.sleep(cx, at, d);
+    fn busy(&mut self, cx: &mut Cx<'_>, at: u32, policy: OnBusy, needs_map: bool, text: &str) {
+        match policy {
+            OnBusy::Pause(pause) if self.may_retry(at) => {
+                if needs_map {
+                    self.lanes[at as usize].node = NO_INDEX;
+                }
+                self.sleep(cx, at, pause);
             }
             OnBusy::Retry if self.may_retry(at) => {
                 self.lanes[at as usize].failures += 1;
@@ -526,19 +552,19 @@ impl App {
 
     /// Handles a command that got no reply. The caller must already have closed the connection, if
     /// necessary.
-    pub(super) fn failed(&mut self, cx: &mut Cx<'_>, at: u32, why: Why) {
+    pub(super) fn failed(&mut self, cx: &mut Cx<'_>, at: u32, why: Failure) {
         let rules = self.spec.rules;
         let lane = &mut self.lanes[at as usize];
         lane.serial = lane.serial.wrapping_add(1);
-        lane.maybe |= matches!(lane.stage, Stage::Sent | Stage::Waits);
+        lane.maybe |= matches!(lane.stage, Stage::Sent | Stage::WaitSent);
         lane.failures += 1;
         lane.deadline = NEVER;
         let failures = lane.failures;
         let node = lane.node;
         let text = match why {
-            Why::Refused => "connection refused",
-            Why::Closed => "connection lost",
-            Why::Timeout => {
+            Failure::Refused => "connection refused",
+            Failure::Closed => "connection lost",
+            Failure::Timeout => {
                 self.history.counts.timeouts += 1;
                 "timeout"
             }
@@ -551,13 +577,13 @@ impl App {
             OnFailure::Reconnect { .. } => self.end(cx, at, Outcome::Refused, text),
             _ if !self.may_retry(at) => self.end(cx, at, Outcome::Refused, text),
             OnFailure::RefreshAndRetry => {
-                self.lanes[at as usize].node = NOBODY;
+                self.lanes[at as usize].node = NO_INDEX;
                 self.await_map(cx, at, None);
             }
             OnFailure::RetryThenRefresh if failures < 2 => self.send_to(cx, at, node),
             OnFailure::RetryThenRefresh => {
                 self.lanes[at as usize].failures = 0;
-                self.lanes[at as usize].node = NOBODY;
+                self.lanes[at as usize].node = NO_INDEX;
                 self.back_off(cx, at);
             }
             OnFailure::Retry => self.back_off(cx, at),
@@ -596,11 +622,11 @@ impl App {
         self.sleep(cx, at, pause);
     }
 
-    fn sleep(&mut self, cx: &mut Cx<'_>, at: u32, d: Dur) {
+    fn sleep(&mut self, cx: &mut Cx<'_>, at: u32, pause: Dur) {
         let lane = &mut self.lanes[at as usize];
         lane.stage = Stage::Sleeping;
         lane.deadline = NEVER;
-        self.wake(cx, d.max(Dur::us(1)), Wake::Lane(at));
+        self.wake(cx, pause.max(Dur::us(1)), Wake::Lane(at));
     }
 
     /// Records the final outcome of a command.
@@ -620,8 +646,8 @@ impl App {
                 Outcome::Refused => self.history.refused(key, version),
                 Outcome::Unknown => self.history.unknown(key, version),
             }
-            let part = self.first_map.as_ref().map_or(0, |map| map.group(slot));
-            let news = self.history.outage(part, ok, cx.now);
+            let group = self.first_map.as_ref().map_or(0, |map| map.group(slot));
+            let has_changed = self.history.outage(group, ok, cx.now);
             let by = cx.host;
             if outcome == Outcome::Acked {
                 cx.note(Level::Debug, || Fact::WriteAcked { by, key, version, slot });
@@ -634,10 +660,11 @@ impl App {
                     error: text.into(),
                 });
             }
-            if news {
-                cx.emit(match ok {
-                    true => Fact::WriteAccepted { by, slot },
-                    false => Fact::WriteRefused { by, slot, error: text.into() },
+            if has_changed {
+                cx.emit(if ok {
+                    Fact::WriteAccepted { by, slot }
+                } else {
+                    Fact::WriteRefused { by, slot, error: text.into() }
                 });
             }
         } else if !ok {

@@ -1,7 +1,9 @@
 //! How an application finds the master of a deployment that is not a cluster.
 
-use super::library::{OnFailure, Rules, Sharing, Sources};
-use super::{Addr, Value, address};
+use super::library::{LibraryRules, OnFailure, Sharing, Sources};
+use crate::base::address;
+use crate::redis::Addr;
+use crate::resp::Value;
 
 /// The kind of deployment, which decides how an application finds its masters.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,12 +19,15 @@ pub enum Discovery {
 impl Discovery {
     /// Adapts the rules of a cluster library. Outside a cluster nothing redirects a client, so it
     /// has to look for the master after every failure. Timeouts and retries stay the same.
-    pub(super) fn adapt(&self, rules: &mut Rules) {
+    pub(super) fn adapt(&self, rules: &mut LibraryRules) {
         if *self == Discovery::Cluster {
             return;
         }
-        rules.trouble =
-            if rules.retries > 0 { OnFailure::RefreshAndRetry } else { Rules::PLAIN.trouble };
+        rules.trouble = if rules.retries > 0 {
+            OnFailure::RefreshAndRetry
+        } else {
+            LibraryRules::PLAIN.trouble
+        };
         rules.sharing = Sharing::Pool;
         rules.sources = Sources::Configured;
     }

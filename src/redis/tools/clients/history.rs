@@ -4,11 +4,10 @@
 //! any copy of the data shows which write it contains. Memory use grows with the number of written
 //! keys and of failures, not with the number of commands.
 
-use super::{Dur, NodeTime};
 use std::collections::BTreeSet;
 
-use super::topology::{NOBODY, Node};
-use crate::base::{Bytes, SparseVec};
+use super::topology::{NO_INDEX, Node};
+use crate::base::{Bytes, Dur, NodeTime, SparseVec};
 
 /// Counts of commands. `sent` equals `acked + refused + unknown` plus the writes in progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
@@ -48,7 +47,7 @@ pub struct Register {
 
 impl Default for Register {
     fn default() -> Register {
-        Register { issued: 0, acked: 0, slot: 0, via: NOBODY, busy: false }
+        Register { issued: 0, acked: 0, slot: 0, via: NO_INDEX, busy: false }
     }
 }
 
@@ -100,33 +99,33 @@ impl History {
 
     /// Begins a write and returns its number.
     pub fn begin(&mut self, key: u32, slot: u16) -> u32 {
-        let r = self.registers.entry(key);
-        r.slot = slot;
-        debug_assert!(!r.busy, "one write at a time to a key");
-        r.busy = true;
-        r.issued += 1;
+        let register = self.registers.entry(key);
+        register.slot = slot;
+        debug_assert!(!register.busy, "one write at a time to a key");
+        register.busy = true;
+        register.issued += 1;
         self.counts.sent += 1;
-        r.issued
+        register.issued
     }
 
     pub fn acked(&mut self, key: u32, version: u32, via: Node) {
-        let r = self.registers.entry(key);
-        r.busy = false;
-        if r.via != via {
-            r.via = via;
+        let register = self.registers.entry(key);
+        register.busy = false;
+        if register.via != via {
+            register.via = via;
             self.changes.push(Change { key, version, node: via });
         }
-        debug_assert!(r.acked < version);
-        r.acked = version;
+        debug_assert!(register.acked < version);
+        register.acked = version;
         self.counts.acked += 1;
     }
 
     /// Records a write that was not executed. The next write reuses its number.
     pub fn refused(&mut self, key: u32, version: u32) {
-        let r = self.registers.entry(key);
-        r.busy = false;
-        debug_assert_eq!(r.issued, version);
-        r.issued -= 1;
+        let register = self.registers.entry(key);
+        register.busy = false;
+        debug_assert_eq!(register.issued, version);
+        register.issued -= 1;
         self.counts.refused += 1;
     }
 
@@ -139,28 +138,30 @@ impl History {
 
     /// Records whether a write to a group of slots succeeded. Returns true if it is the first write
     /// to the group, or if the result differs from the previous one.
-    pub fn outage(&mut self, part: u16, ok: bool, now: NodeTime) -> bool {
-        let part = usize::from(part);
-        if self.outages.len() <= part {
-            self.outages.resize_with(part + 1, Outage::default);
+    pub fn outage(&mut self, group: u16, ok: bool, now: NodeTime) -> bool {
+        let group = usize::from(group);
+        if self.outages.len() <= group {
+            self.outages.resize_with(group + 1, Outage::default);
         }
-        let o = &mut self.outages[part];
+        let outage = &mut self.outages[group];
         if ok {
-            if let Some(last) = o.last_ok.or(o.first_failure) {
-                o.longest = o.longest.max(now.since(last));
+            if let Some(last) = outage.last_ok.or(outage.first_failure) {
+                outage.longest = outage.longest.max(now.since(last));
             }
-            o.last_ok = Some(now);
+            outage.last_ok = Some(now);
         } else {
-            o.first_failure.get_or_insert(now);
+            outage.first_failure.get_or_insert(now);
         }
-        o.ok.replace(ok) != Some(ok)
+        outage.ok.replace(ok) != Some(ok)
     }
 
     /// Returns the longest period that any group of slots went without a successful write. If a
     /// group never had one, the period begins with its first failure.
     pub fn longest_outage(&self, now: NodeTime) -> Dur {
-        let open = |o: &Outage| o.last_ok.or(o.first_failure).map_or(Dur::ZERO, |at| now.since(at));
-        self.outages.iter().map(|o| o.longest.max(open(o))).max().unwrap_or_default()
+        let open = |outage: &Outage| {
+            outage.last_ok.or(outage.first_failure).map_or(Dur::ZERO, |at| now.since(at))
+        };
+        self.outages.iter().map(|outage| outage.longest.max(open(outage))).max().unwrap_or_default()
     }
 
     /// Returns how many of the key's writes numbered `from + 1` to `to` were acknowledged.

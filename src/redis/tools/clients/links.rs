@@ -1,11 +1,12 @@
 //! An application's connections and their outstanding replies.
 
-use super::{ConnId, Cx, Message};
 use std::collections::VecDeque;
 
 use super::topology::Node;
 use crate::base::Bytes;
 use crate::redis::request::Command;
+use crate::redis::{Cx, Message};
+use crate::trace::ConnId;
 
 /// The request that a reply belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,12 +39,19 @@ pub struct Link {
 pub struct Links {
     links: Vec<Link>,
     free: Vec<u32>,
-    /// For each node, the idle connections and the shared connection.
-    pools: Vec<(Vec<u32>, Option<u32>)>,
+    /// Indexed by node.
+    pools: Vec<Pool>,
+}
+
+/// The connections to one node that a command can use.
+#[derive(Clone, Debug, Default)]
+struct Pool {
+    idle: Vec<u32>,
+    shared: Option<u32>,
 }
 
 impl Links {
-    fn pool(&mut self, node: Node) -> &mut (Vec<u32>, Option<u32>) {
+    fn pool(&mut self, node: Node) -> &mut Pool {
         let i = usize::from(node);
         if self.pools.len() <= i {
             self.pools.resize_with(i + 1, Default::default);
@@ -68,7 +76,7 @@ impl Links {
     /// node's pool.
     pub fn take(&mut self, node: Node, shared: bool) -> Option<u32> {
         let pool = self.pool(node);
-        if shared { pool.1 } else { pool.0.pop() }
+        if shared { pool.shared } else { pool.idle.pop() }
     }
 
     /// Adds a connection that is about to be opened.
@@ -80,7 +88,7 @@ impl Links {
         });
         *self.get_mut(link) = fresh;
         if shared {
-            self.pool(node).1 = Some(link);
+            self.pool(node).shared = Some(link);
         }
         link
     }
@@ -91,10 +99,9 @@ impl Links {
 
     /// Puts a connection back into its pool, unless it is shared or closed.
     pub fn give_back(&mut self, link: u32) {
-        let l = self.get(link);
-        if !l.shared && l.up {
-            let node = l.node;
-            self.pool(node).0.push(link);
+        let Link { node, shared, up, .. } = *self.get(link);
+        if !shared && up {
+            self.pool(node).idle.push(link);
         }
     }
 
@@ -102,9 +109,9 @@ impl Links {
     pub fn remove(&mut self, link: u32) -> Link {
         let node = self.get(link).node;
         let pool = self.pool(node);
-        pool.0.retain(|&l| l != link);
-        if pool.1 == Some(link) {
-            pool.1 = None;
+        pool.idle.retain(|&idle| idle != link);
+        if pool.shared == Some(link) {
+            pool.shared = None;
         }
         self.free.push(link);
         let closed =
@@ -112,7 +119,6 @@ impl Links {
         std::mem::replace(self.get_mut(link), closed)
     }
 
-    #[inline]
     pub fn command(
         &mut self,
         cx: &mut Cx<'_>,
@@ -127,10 +133,9 @@ impl Links {
         let words: Command = words.iter().map(|&w| Bytes::from(w)).collect();
         self.send(cx, link, Message::Request(words), expected);
     }
-    #[inline(always)] // passes `expected` in registers
     fn send(&mut self, cx: &mut Cx<'_>, link: u32, message: Message, expected: Expected) {
-        let l = self.get_mut(link);
-        l.expected.push_back(expected);
-        cx.send(l.conn, message);
+        let link = self.get_mut(link);
+        link.expected.push_back(expected);
+        cx.send(link.conn, message);
     }
 }

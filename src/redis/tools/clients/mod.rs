@@ -19,16 +19,14 @@ pub mod workload;
 
 use std::sync::Arc;
 
-// The submodules import most of these from here, too.
 use crate::base::{Dur, NodeTime, Quantiles, Rng, address};
 use crate::redis::{Addr, ClusterShape, Cx, Input, Message, Timer};
 use crate::resp::Value;
-use crate::trace::ConnId;
 
 pub use app::{App, AppSpec, ReadFrom};
 pub use discovery::Discovery;
 pub use history::{Counts, History};
-pub use library::Rules;
+pub use library::LibraryRules;
 
 /// The kind and configuration of a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -163,7 +161,6 @@ impl Client {
         self.writes.len() * size_of::<Write>() + self.app.as_ref().map_or(0, |a| a.history.bytes())
     }
 
-    #[inline(never)] // see `Program::handle`
     pub fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         match input {
             Input::Boot(_) if self.at_once => self.begin(cx),
@@ -191,7 +188,9 @@ impl Client {
 
 fn handle(app: &mut App, cx: &mut Cx<'_>, input: Input) {
     match input {
-        Input::Message { conn, tag, message: Message::Reply(v) } => app.reply(cx, conn, tag, &v),
+        Input::Message { conn, tag, message: Message::Reply(reply) } => {
+            app.reply(cx, conn, tag, &reply)
+        }
         Input::Timer(Timer::Tick(SEND)) => app.due(cx),
         Input::Timer(Timer::Tick(EXPIRE)) => app.expire(cx),
         Input::Timer(Timer::Tick(WAKE)) => app.woken(cx),
@@ -212,10 +211,10 @@ fn target(error: &str) -> Option<Addr> {
     Some(Addr { ip: address::told(ip)?, port: port.parse().ok()? })
 }
 
-fn answer(v: &Value) -> Answer {
-    if !v.is_error() {
+fn answer(reply: &Value) -> Answer {
+    if !reply.is_error() {
         return Answer::Ok;
     }
-    let text = v.as_str().unwrap_or("");
+    let text = reply.as_str().unwrap_or("");
     target(text).map_or_else(|| Answer::Error(text.into()), Answer::Moved)
 }

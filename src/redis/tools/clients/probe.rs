@@ -1,13 +1,13 @@
 //! The writer and the prober, which mimic the clients used when recording real clusters. Each uses
 //! one node, one key and one connection.
 
-use super::{
-    Answer, Client, ClientSpec, ConnId, Cx, Dur, EXPIRE, Input, Message, NodeTime, Outcome, SEND,
-    Timer, Value, Write, answer,
-};
+use super::{Answer, Client, ClientSpec, EXPIRE, Outcome, SEND, Write, answer};
+use crate::base::{Dur, NodeTime};
 use crate::redis::request::request;
+use crate::redis::{Cx, Input, Message, Timer};
+use crate::resp::Value;
 use crate::slot::key_slot;
-use crate::trace::Fact;
+use crate::trace::{ConnId, Fact};
 
 /// A prober's timeout for connecting and for replies.
 const PROBE_TIMEOUT: Dur = Dur::secs(1);
@@ -57,7 +57,9 @@ impl Client {
             Input::Closed { conn, .. } if conn == self.probe.conn => {
                 self.lost(cx, Outcome::Unknown)
             }
-            Input::Message { message: Message::Reply(v), conn, .. } => self.reply(cx, conn, &v),
+            Input::Message { message: Message::Reply(reply), conn, .. } => {
+                self.reply(cx, conn, &reply)
+            }
             _ => {}
         }
     }
@@ -67,8 +69,8 @@ impl Client {
         self.probe.conn = ConnId::NONE;
         self.probe.connected = false;
         if let ClientSpec::Writer { reconnects, .. } = self.spec {
-            for w in self.writes[self.probe.oldest..].iter_mut() {
-                w.done = Some((cx.now, unanswered));
+            for write in &mut self.writes[self.probe.oldest..] {
+                write.done = Some((cx.now, unanswered));
             }
             self.probe.oldest = self.writes.len();
             self.running &= reconnects;
@@ -116,18 +118,18 @@ impl Client {
         }
     }
 
-    fn reply(&mut self, cx: &mut Cx<'_>, conn: ConnId, v: &Value) {
+    fn reply(&mut self, cx: &mut Cx<'_>, conn: ConnId, reply: &Value) {
         match &self.spec {
             ClientSpec::Writer { .. } => {
-                let outcome = if v.is_error() { Outcome::Refused } else { Outcome::Acked };
-                self.note(cx, !v.is_error(), v);
-                if let Some(w) = self.writes.get_mut(self.probe.oldest) {
-                    w.done = Some((cx.now, outcome));
+                let outcome = if reply.is_error() { Outcome::Refused } else { Outcome::Acked };
+                self.note(cx, !reply.is_error(), reply);
+                if let Some(write) = self.writes.get_mut(self.probe.oldest) {
+                    write.done = Some((cx.now, outcome));
                     self.probe.oldest += 1;
                 }
             }
             ClientSpec::Prober { .. } if self.probe.waiting && conn == self.probe.conn => {
-                self.answered(cx, answer(v));
+                self.answered(cx, answer(reply));
             }
             _ => {}
         }
@@ -146,14 +148,14 @@ impl Client {
     }
 
     /// Records the result of a probe and schedules the next one.
-    fn answered(&mut self, cx: &mut Cx<'_>, a: Answer) {
+    fn answered(&mut self, cx: &mut Cx<'_>, answer: Answer) {
         let ClientSpec::Prober { period, .. } = self.spec else { return };
         if !self.probe.waiting {
             return;
         }
         self.probe.waiting = false;
-        if self.changes.last().is_none_or(|(_, last)| *last != a) {
-            self.changes.push((cx.now, a));
+        if self.changes.last().is_none_or(|(_, last)| *last != answer) {
+            self.changes.push((cx.now, answer));
         }
         if self.running {
             // An epoll loop sleeps in whole milliseconds, with a minimum of one.
@@ -163,15 +165,16 @@ impl Client {
         }
     }
 
-    fn note(&mut self, cx: &mut Cx<'_>, ok: bool, v: &Value) {
+    fn note(&mut self, cx: &mut Cx<'_>, ok: bool, reply: &Value) {
         if self.probe.last_ok.replace(ok) == Some(ok) {
             return;
         }
         let by = cx.host;
-        let slot = self.writes.get(self.probe.oldest).map_or(0, |w| w.slot);
-        cx.emit(match ok {
-            true => Fact::WriteAccepted { by, slot },
-            false => Fact::WriteRefused { by, slot, error: v.as_str().unwrap_or("").into() },
+        let slot = self.writes.get(self.probe.oldest).map_or(0, |write| write.slot);
+        cx.emit(if ok {
+            Fact::WriteAccepted { by, slot }
+        } else {
+            Fact::WriteRefused { by, slot, error: reply.as_str().unwrap_or("").into() }
         });
     }
 }

@@ -3,14 +3,17 @@
 //!
 //! Each client writes numbered keys and records which address acknowledged each write.
 
-use super::discovery::host_and_port;
-use super::{Addr, ConnId, Cx, Dur, Input, Message, NodeTime, Timer, Value, address};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use crate::redis::{pubsub::published, request::request};
+use super::discovery::host_and_port;
+use crate::base::{Dur, NodeTime, address};
+use crate::redis::pubsub::published;
+use crate::redis::request::request;
+use crate::redis::{Addr, Cx, Input, Message, Timer};
+use crate::resp::Value;
 use crate::slot::key_slot;
-use crate::trace::Fact;
+use crate::trace::{ConnId, Fact};
 
 /// How a client discovers the master, and when it repeats the discovery.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -107,7 +110,7 @@ pub struct Errors {
 enum Phase {
     /// Pausing before the next attempt.
     #[default]
-    Resting,
+    Pausing,
     /// Waiting for a reply from the sentinel at this index of `order`.
     Asking(usize),
     Connecting,
@@ -146,10 +149,10 @@ pub struct SentinelClient {
 
 const SEND: u8 = 0;
 const EXPIRE: u8 = 1;
-const LISTEN: u8 = 2;
+const RESUBSCRIBE: u8 = 2;
 /// Pause before the client looks for the master again. With Lettuce, the pause grows after each
 /// failure instead.
-const REST: Dur = Dur::ms(10);
+const RETRY_DELAY: Dur = Dur::ms(10);
 /// How long to wait for a sentinel's reply.
 const ASK_TIMEOUT: Dur = Dur::ms(100);
 /// Interval between checks for timeouts.
@@ -157,10 +160,10 @@ const TIMEOUT_CHECK: Dur = Dur::ms(50);
 /// A client that falls behind schedule by more than this skips the oldest overdue writes.
 const MAX_BACKLOG: Dur = Dur::ms(200);
 /// Upper limit on Lettuce's reconnect backoff. lettuce: Delay.exponential
-const LONGEST_WAIT: Dur = Dur::secs(30);
+const MAX_BACKOFF: Dur = Dur::secs(30);
 /// Delay before Jedis resubscribes to a sentinel after losing the connection.
-const RESUBSCRIBE: Dur = Dur::secs(5);
-const DATA_TAG: u32 = 1000;
+const RESUBSCRIBE_DELAY: Dur = Dur::secs(5);
+const SUBSCRIPTION_TAG: u32 = 1000;
 
 /// Returns how long a `select` with this timeout really takes. The kernel adds up to 0.1% of slack,
 /// and there is a short scheduling delay, so ten checks 50 ms apart take more than half a second.
@@ -188,7 +191,6 @@ impl SentinelClient {
         self.unacked.extend(self.inflight.drain(..).map(|(n, _)| n));
     }
 
-    #[inline(never)] // see `Program::handle`
     pub fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         let starts = match input {
             Input::Boot(_) => self.at_once,
@@ -199,11 +201,12 @@ impl SentinelClient {
             self.running = true;
             self.next_send = cx.now;
             if self.spec.preset == Preset::Jedis {
-                for s in 0..self.spec.sentinels.len() {
-                    self.subscribe(cx, s);
+                for sentinel in 0..self.spec.sentinels.len() {
+                    self.subscribe(cx, sentinel);
                 }
             }
-            return self.find(cx);
+            self.find(cx);
+            return;
         }
         if !self.running {
             return;
@@ -211,7 +214,7 @@ impl SentinelClient {
         match input {
             Input::Timer(Timer::Tick(SEND)) => self.due(cx),
             Input::Timer(Timer::Tick(EXPIRE)) => self.expire(cx),
-            Input::Timer(Timer::Tick(LISTEN)) => self.listen_again(cx),
+            Input::Timer(Timer::Tick(RESUBSCRIBE)) => self.listen_again(cx),
             Input::Connected { conn, .. } if conn == self.conn => self.connected(cx),
             Input::ConnectFailed { conn, .. } if conn == self.conn => {
                 self.conn = ConnId::NONE;
@@ -229,11 +232,11 @@ impl SentinelClient {
             Input::Message { message: Message::Published(words), .. } => {
                 self.hear(cx, &published(&words))
             }
-            Input::Message { conn, message: Message::Reply(v), .. } if conn == self.conn => {
-                self.answer(cx, &v)
+            Input::Message { conn, message: Message::Reply(reply), .. } if conn == self.conn => {
+                self.answer(cx, &reply)
             }
-            Input::Message { tag, message: Message::Reply(v), .. } => {
-                self.sentinel_answer(cx, tag, &v)
+            Input::Message { tag, message: Message::Reply(reply), .. } => {
+                self.sentinel_answer(cx, tag, &reply)
             }
             _ => {}
         }
@@ -244,7 +247,6 @@ impl SentinelClient {
         self.addrs.get(self.current).copied().or(self.spec.addr)
     }
 
-    /// Returns the number of writes in flight.
     pub fn under_way(&self) -> u64 {
         self.inflight.len() as u64
     }
@@ -258,9 +260,9 @@ impl SentinelClient {
     /// Records an event in the trace when writes start or stop being acknowledged.
     fn tell(&mut self, cx: &mut Cx<'_>, n: u64, error: Option<&str>) {
         let ok = error.is_none();
-        let news = self.serves != Some(ok) && (ok || self.serves.is_some());
+        let has_changed = self.serves != Some(ok) && (ok || self.serves.is_some());
         self.serves = Some(ok);
-        if !news || self.at_once {
+        if !has_changed || self.at_once {
             return;
         }
         let by = cx.host;
@@ -273,10 +275,10 @@ impl SentinelClient {
 
     fn note(&mut self, cx: &Cx<'_>, class: &str) {
         let now = cx.now;
-        let e =
+        let stats =
             self.errors.entry(class.into()).or_insert(Errors { count: 0, first: now, last: now });
-        e.count += 1;
-        e.last = now;
+        stats.count += 1;
+        stats.last = now;
     }
 
     // ---- finding the master ---------------------------------------------------------------------
@@ -293,25 +295,28 @@ impl SentinelClient {
 
     /// Asks the sentinel at index `i` of `order`.
     fn ask(&mut self, cx: &mut Cx<'_>, i: usize) {
-        let Some(&s) = self.order.get(i) else {
+        let Some(&sentinel) = self.order.get(i) else {
             self.note(cx, "no-address");
-            return self.rest(cx);
+            self.rest(cx);
+            return;
         };
         self.phase = Phase::Asking(i);
-        if self.sentinel_conns[s] == ConnId::NONE {
-            self.sentinel_conns[s] = cx.connect(self.spec.sentinels[s], s as u32);
+        if self.sentinel_conns[sentinel] == ConnId::NONE {
+            self.sentinel_conns[sentinel] =
+                cx.connect(self.spec.sentinels[sentinel], sentinel as u32);
         }
         let words = match self.spec.preset {
             Preset::RedisPy => request(&["SENTINEL", "MASTERS"]),
             _ => request(&["SENTINEL", "get-master-addr-by-name", &self.spec.group]),
         };
-        cx.send(self.sentinel_conns[s], Message::Request(words));
+        cx.send(self.sentinel_conns[sentinel], Message::Request(words));
         cx.arm(Timer::Tick(EXPIRE), select_time(ASK_TIMEOUT));
     }
 
     fn sentinel_answer(&mut self, cx: &mut Cx<'_>, tag: u32, value: &Value) {
         if matches!(value, Value::Push(_)) {
-            return self.hear(cx, value);
+            self.hear(cx, value);
+            return;
         }
         let Phase::Asking(i) = self.phase else { return };
         if self.order.get(i) != Some(&(tag as usize)) {
@@ -321,7 +326,10 @@ impl SentinelClient {
             Preset::RedisPy => self.in_masters(value),
             _ => host_and_port(value),
         };
-        let Some(addr) = found else { return self.ask(cx, i + 1) };
+        let Some(addr) = found else {
+            self.ask(cx, i + 1);
+            return;
+        };
         if self.spec.preset == Preset::RedisPy {
             self.order[..=i].rotate_right(1);
         }
@@ -338,33 +346,34 @@ impl SentinelClient {
                 pairs.iter().find(|(k, _)| k.as_str() == Some(name)).and_then(|(_, v)| v.as_str())
             };
             let flags: Vec<&str> = field("flags")?.split(',').collect();
-            let fine = flags.contains(&"master")
+            let is_up = flags.contains(&"master")
                 && !flags.contains(&"s_down")
                 && !flags.contains(&"o_down");
             let addr =
                 Addr { ip: address::told(field("ip")?)?, port: field("port")?.parse().ok()? };
-            (field("name")? == self.spec.group && fine).then_some(addr)
+            (field("name")? == self.spec.group && is_up).then_some(addr)
         })
     }
 
     fn sentinel_gone(&mut self, cx: &mut Cx<'_>, tag: u32) {
-        let s = (tag % DATA_TAG) as usize;
-        if tag >= DATA_TAG {
-            self.lost_subscriptions.push((cx.now + RESUBSCRIBE, s));
-            return cx.arm(Timer::Tick(LISTEN), RESUBSCRIBE);
+        let sentinel = (tag % SUBSCRIPTION_TAG) as usize;
+        if tag >= SUBSCRIPTION_TAG {
+            self.lost_subscriptions.push((cx.now + RESUBSCRIBE_DELAY, sentinel));
+            cx.arm(Timer::Tick(RESUBSCRIBE), RESUBSCRIBE_DELAY);
+            return;
         }
-        if let Some(conn) = self.sentinel_conns.get_mut(s) {
+        if let Some(conn) = self.sentinel_conns.get_mut(sentinel) {
             *conn = ConnId::NONE;
         }
         if let Phase::Asking(i) = self.phase
-            && self.order.get(i) == Some(&s)
+            && self.order.get(i) == Some(&sentinel)
         {
             self.ask(cx, i + 1);
         }
     }
 
-    fn subscribe(&mut self, cx: &mut Cx<'_>, s: usize) {
-        let conn = cx.connect(self.spec.sentinels[s], DATA_TAG + s as u32);
+    fn subscribe(&mut self, cx: &mut Cx<'_>, sentinel: usize) {
+        let conn = cx.connect(self.spec.sentinels[sentinel], SUBSCRIPTION_TAG + sentinel as u32);
         cx.send(conn, Message::Request(request(&["SUBSCRIBE", "+switch-master"])));
     }
 
@@ -373,18 +382,21 @@ impl SentinelClient {
     /// jedis: JedisSentinelPool.MasterListener.run, subscribeRetryWaitTimeMillis
     fn listen_again(&mut self, cx: &mut Cx<'_>) {
         let due: Vec<_> = self.lost_subscriptions.extract_if(.., |(at, _)| *at <= cx.now).collect();
-        for (_, s) in due {
-            self.subscribe(cx, s);
+        for (_, sentinel) in due {
+            self.subscribe(cx, sentinel);
         }
         if let Some(next) = self.lost_subscriptions.iter().map(|(at, _)| *at).min() {
-            cx.arm(Timer::Tick(LISTEN), next.since(cx.now));
+            cx.arm(Timer::Tick(RESUBSCRIBE), next.since(cx.now));
         }
     }
 
     /// Handles `+switch-master name oldip oldport newip newport`.
     fn hear(&mut self, cx: &mut Cx<'_>, value: &Value) {
         let Some([kind, _, message]) = value.as_array() else { return };
-        let (Some("message"), Some(text)) = (kind.as_str(), message.as_str()) else { return };
+        if kind.as_str() != Some("message") {
+            return;
+        }
+        let Some(text) = message.as_str() else { return };
         let words: Vec<&str> = text.split(' ').collect();
         let [name, _, _, ip, port] = words.as_slice() else { return };
         let (Some(ip), Ok(port)) = (address::told(ip), port.parse()) else { return };
@@ -402,7 +414,7 @@ impl SentinelClient {
     // ---- the connection to the master -----------------------------------------------------------
 
     fn connect(&mut self, cx: &mut Cx<'_>, addr: Addr) {
-        self.conn = cx.connect(addr, DATA_TAG * 2);
+        self.conn = cx.connect(addr, SUBSCRIPTION_TAG * 2);
         self.phase = Phase::Connecting;
         self.current = self.addrs.iter().position(|a| *a == addr).unwrap_or_else(|| {
             self.addrs.push(addr);
@@ -424,16 +436,15 @@ impl SentinelClient {
         }
     }
 
-    /// Schedules the next attempt.
     fn rest(&mut self, cx: &mut Cx<'_>) {
-        self.phase = Phase::Resting;
+        self.phase = Phase::Pausing;
         let wait = match self.spec.preset {
             Preset::Lettuce => {
                 let wait = Dur::ms(1 << self.failures.min(16));
                 self.failures += 1;
-                wait.min(LONGEST_WAIT)
+                wait.min(MAX_BACKOFF)
             }
-            _ => REST,
+            _ => RETRY_DELAY,
         };
         cx.arm(Timer::Tick(EXPIRE), select_time(wait));
     }
@@ -443,7 +454,7 @@ impl SentinelClient {
         self.note(cx, why);
         self.tell(cx, self.sent, Some(why));
         self.unacked.extend(self.inflight.drain(..).map(|(n, _)| n));
-        self.phase = Phase::Resting;
+        self.phase = Phase::Pausing;
     }
 
     /// Sends the writes that are due, up to the in-flight limit, and schedules the next one.
@@ -474,12 +485,14 @@ impl SentinelClient {
         let Value::Error(text) = value else {
             self.acks.push((n, cx.now, self.current));
             self.tell(cx, n, None);
-            return self.due(cx);
+            self.due(cx);
+            return;
         };
         let class = text.split(' ').next().unwrap_or("").to_string();
         if self.spec.preset == Preset::Sticky {
             self.note(cx, &class);
-            return self.due(cx);
+            self.due(cx);
+            return;
         }
         self.drop_connection(cx, &class);
         self.rest(cx);
@@ -488,11 +501,11 @@ impl SentinelClient {
     /// Handles a timeout, or the end of a pause.
     fn expire(&mut self, cx: &mut Cx<'_>) {
         match self.phase {
-            Phase::Resting => self.find(cx),
+            Phase::Pausing => self.find(cx),
             Phase::Asking(i) => {
-                let s = self.order[i];
-                cx.close(self.sentinel_conns[s]);
-                self.sentinel_conns[s] = ConnId::NONE;
+                let sentinel = self.order[i];
+                cx.close(self.sentinel_conns[sentinel]);
+                self.sentinel_conns[sentinel] = ConnId::NONE;
                 self.ask(cx, i + 1);
             }
             Phase::Connecting => {

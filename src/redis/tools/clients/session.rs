@@ -4,16 +4,18 @@
 //! `serve` forwards the data that arrives on real sockets. Replaying a recorded session reproduces
 //! the same run.
 
-use super::{Addr, ConnId, Cx, Dur, Input, Message, Timer, address};
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
-use crate::base::{SimTime, tr};
+use crate::base::{Dur, SimTime, address, tr};
 use crate::redis::request::Command;
+use crate::redis::{Addr, Cx, Input, Message, Timer};
 use crate::resp::{quote_if_odd, split_args};
+use crate::trace::ConnId;
 
 /// The first line of a session file.
-const HEAD: &str = "# slotscope session 1";
+const HEADER: &str = "# slotscope session 1";
 
 /// An action that a real program performs on a connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,7 +43,7 @@ impl Session {
     /// Formats the session as the contents of a session file.
     pub fn text(&self) -> String {
         let mut out = format!(
-            "{HEAD}\n# seconds, connection, action: + opens it, > sends a command, - closes it\n"
+            "{HEADER}\n# seconds, connection, action: + opens it, > sends a command, - closes it\n"
         );
         for TimedAction { at, conn, what } in &self.0 {
             let what = match what {
@@ -61,12 +63,12 @@ impl Session {
     /// # Errors
     /// Returns the line number of the first invalid line and an error message.
     pub fn read(text: &str) -> Result<Session, (usize, String)> {
-        if text.lines().next().map(str::trim_end) != Some(HEAD) {
+        if text.lines().next().map(str::trim_end) != Some(HEADER) {
             return Err((
                 1,
                 tr!(
-                    "a recorded session must begin with `{HEAD}`",
-                    "录制的会话必须以 `{HEAD}` 开头"
+                    "a recorded session must begin with `{HEADER}`",
+                    "录制的会话必须以 `{HEADER}` 开头"
                 ),
             ));
         }
@@ -101,11 +103,12 @@ fn parse_action(line: &str) -> Option<TimedAction> {
     let (time, rest) = line.split_once(' ')?;
     let (conn, rest) = rest.split_once(' ')?;
     let (whole, part) = time.split_once('.')?;
+    if part.len() != 6 {
+        return None;
+    }
     let digits =
         |text: &str| text.bytes().all(|b| b.is_ascii_digit()).then(|| text.parse::<u64>().ok())?;
-    let at = digits(whole)?
-        .checked_mul(1_000_000)?
-        .checked_add(digits(part).filter(|_| part.len() == 6)?)?;
+    let at = digits(whole)?.checked_mul(1_000_000)?.checked_add(digits(part)?)?;
     let what = match rest.split_at_checked(1)? {
         ("+", to) => {
             let (ip, port) = to.trim().rsplit_once(':')?;
@@ -171,7 +174,6 @@ impl Outside {
         self.due = actions;
     }
 
-    #[inline(never)] // see `Program::handle`
     pub fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         match input {
             Input::Timer(Timer::Tick(_)) => self.act(cx),
@@ -199,7 +201,8 @@ impl Outside {
         while let Some(action) = session.0.get(self.next) {
             let left = (formed + action.at).since(cx.at);
             if left > Dur::ZERO {
-                return cx.arm(Timer::Tick(0), left);
+                cx.arm(Timer::Tick(0), left);
+                return;
             }
             self.next += 1;
             self.carry_out(cx, action.conn, action.what.clone());
@@ -235,7 +238,7 @@ mod tests {
         let session = Session::read(text).expect("a session");
         assert_eq!((session.0.len(), session.text().as_str()), (4, text));
         let wrong =
-            |line: &str| Session::read(&format!("{HEAD}\n2.000000 1 -\n{line}\n")).unwrap_err();
+            |line: &str| Session::read(&format!("{HEADER}\n2.000000 1 -\n{line}\n")).unwrap_err();
         assert_eq!(
             wrong("1.000000 1 -"),
             (3, "the time is earlier than in the line before".into())

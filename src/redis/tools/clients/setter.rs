@@ -2,12 +2,16 @@
 //! sets one key at a time and counts the replies. With [`Pick::All`], it instead writes all keys to
 //! the source node in batches.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use super::{Addr, ConnId, Cx, Dur, Input, Message, NodeTime, Rng, Timer, Value, address, target};
-use crate::base::Bytes;
-use crate::redis::{Effect, request::request};
+use super::target;
+use crate::base::{Bytes, Dur, NodeTime, Rng, address};
+use crate::redis::request::request;
+use crate::redis::{Addr, Cx, Effect, Input, Message, Timer};
+use crate::resp::Value;
 use crate::slot::SLOTS;
+use crate::trace::ConnId;
 
 /// Which keys the client sets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -90,10 +94,10 @@ const DUE: Timer = Timer::Tick(0);
 const PAUSE: Timer = Timer::Tick(1);
 /// Pause after an error that is not a redirection.
 const PAUSE_TIME: Dur = Dur::ms(10);
-const TRIES: u32 = 20;
+const MAX_TRIES: u32 = 20;
 /// The client's CPU time per command and reply in microseconds, as (minimum, maximum jitter).
 /// Measured as the difference between the recorded client and a plain socket.
-const OWN_TIME: (u64, u32) = (60, 80);
+const CPU_TIME_US: (u64, u32) = (60, 80);
 /// Batch size for [`Pick::All`].
 const BATCH: u32 = 500;
 
@@ -121,7 +125,6 @@ impl Setter {
         self.map.get(usize::from(slot)).copied().unwrap_or(self.spec.seed)
     }
 
-    #[inline(never)] // see `Program::handle`
     pub fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         match input {
             Input::Boot(_) => {
@@ -155,7 +158,7 @@ impl Setter {
             return;
         };
         if let Some(rng) = &mut self.rng {
-            let own = OWN_TIME.0 + u64::from(rng.below(OWN_TIME.1));
+            let own = CPU_TIME_US.0 + u64::from(rng.below(CPU_TIME_US.1));
             cx.out.push(Effect::Busy(Dur::us(own)));
         }
         let mut send = |words: &[&str]| cx.send(conn, Message::Request(request(words)));
@@ -223,7 +226,7 @@ impl Setter {
             };
             let ip = node.first().and_then(Value::as_str).and_then(address::told);
             let port = node.get(1).and_then(Value::as_int);
-            let (Some(ip), Some(port)) = (ip, port) else { continue };
+            let Some((ip, port)) = ip.zip(port) else { continue };
             let slots = *first as usize..=(*last as usize).min(usize::from(SLOTS) - 1);
             self.map[slots].fill(Addr { ip, port: port as u16 });
         }
@@ -273,7 +276,8 @@ impl Setter {
             self.last.insert(self.key.clone(), format!("v{}", self.written));
             self.took.push(cx.now.since(self.sent_at));
             self.state = State::Idle;
-            return self.next(cx);
+            self.next(cx);
+            return;
         };
         let code = error.split(' ').next().unwrap_or("");
         match (code, target(error)) {
@@ -298,9 +302,10 @@ impl Setter {
                 return;
             }
         }
-        if self.tries >= TRIES {
+        if self.tries >= MAX_TRIES {
             self.state = State::Idle;
-            return self.next(cx);
+            self.next(cx);
+            return;
         }
         self.state = State::Connecting;
         self.put(cx);

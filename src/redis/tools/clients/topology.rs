@@ -1,20 +1,23 @@
 //! A client's slot map: the nodes it knows and the slots they serve.
 
-use super::{Addr, Value, address};
-use std::{collections::BTreeMap, sync::Arc};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
+use crate::base::address;
+use crate::redis::Addr;
+use crate::resp::Value;
 use crate::slot::SLOTS;
 
 /// Index of a node in [`Topology::nodes`].
 pub type Node = u16;
 /// A placeholder index meaning "no node" or "no shard".
-pub const NOBODY: u16 = u16::MAX;
+pub const NO_INDEX: u16 = u16::MAX;
 
 /// Highest group number in a [`History`](super::History). Shards with a higher index share this
 /// group.
-const MOST: u16 = 1024;
+const MAX_GROUP: u16 = 1024;
 /// Maximum number of slot ranges to search linearly. Beyond that, the per-slot table is used.
-const FEW: usize = 8;
+const MAX_LINEAR_RANGES: usize = 8;
 
 /// A master and its replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,7 +58,7 @@ impl Topology {
         let shard = match &self.ranges[..] {
             // Later ranges override earlier ones. Searching a few ranges is faster than a random
             // access to the large table.
-            ranges @ [_, ..] if ranges.len() <= FEW => {
+            ranges @ [_, ..] if ranges.len() <= MAX_LINEAR_RANGES => {
                 ranges.iter().rfind(|(range, _)| range.contains(&slot))?.1
             }
             _ => *self.of_slot.get(slot)?,
@@ -64,26 +67,27 @@ impl Topology {
     }
 
     /// Returns the group in which the slot's outages are recorded: its shard index, capped at
-    /// `MOST`.
+    /// `MAX_GROUP`.
     pub fn group(&self, slot: u16) -> u16 {
-        self.of_slot.get(usize::from(slot)).copied().unwrap_or(0).min(MOST)
+        self.of_slot.get(usize::from(slot)).copied().unwrap_or(0).min(MAX_GROUP)
     }
 
     /// Reassigns a slot to `node` in response to a MOVED redirect.
     pub fn patch(&mut self, slot: u16, node: Node) {
-        if !self.is_known() || self.shard(slot).is_some_and(|s| s.master == node) {
+        if !self.is_known() || self.shard(slot).is_some_and(|shard| shard.master == node) {
             return;
         }
-        let shard = self.shards.iter().position(|s| s.master == node).unwrap_or_else(|| {
-            // If a replica was promoted, the old master becomes its replica.
-            let mut replicas = Vec::new();
-            if let Some(old) = self.shard(slot).filter(|s| s.replicas.contains(&node)) {
-                replicas.extend(old.replicas.iter().copied().filter(|&r| r != node));
-                replicas.push(old.master);
-            }
-            self.shards.push(Shard { master: node, replicas });
-            self.shards.len() - 1
-        });
+        let shard =
+            self.shards.iter().position(|shard| shard.master == node).unwrap_or_else(|| {
+                // If a replica was promoted, the old master becomes its replica.
+                let mut replicas = Vec::new();
+                if let Some(old) = self.shard(slot).filter(|shard| shard.replicas.contains(&node)) {
+                    replicas.extend(old.replicas.iter().copied().filter(|&r| r != node));
+                    replicas.push(old.master);
+                }
+                self.shards.push(Shard { master: node, replicas });
+                self.shards.len() - 1
+            });
         Arc::make_mut(&mut self.of_slot)[usize::from(slot)] = shard as u16;
         self.ranges.clear();
     }
@@ -100,10 +104,11 @@ impl Topology {
             let master = self.node(master);
             let replicas =
                 replicas.iter().filter_map(|r| address(r, from)).map(|a| self.node(a)).collect();
-            let shard = shards.iter().position(|s| s.master == master).unwrap_or_else(|| {
-                shards.push(Shard { master, replicas });
-                shards.len() - 1
-            });
+            let shard =
+                shards.iter().position(|shard| shard.master == master).unwrap_or_else(|| {
+                    shards.push(Shard { master, replicas });
+                    shards.len() - 1
+                });
             let range = first.clamp(0, i64::from(SLOTS)) as usize
                 ..(last + 1).clamp(0, i64::from(SLOTS)) as usize;
             ranges.push((range, shard as u16));
@@ -127,7 +132,7 @@ impl Topology {
         self.shards = shards;
         // Rebuild the per-slot table only if the ranges have changed, which is rare.
         if ranges != self.ranges {
-            let mut of_slot = vec![NOBODY; usize::from(SLOTS)];
+            let mut of_slot = vec![NO_INDEX; usize::from(SLOTS)];
             for (range, shard) in &ranges {
                 if let Some(part) = of_slot.get_mut(range.clone()) {
                     part.fill(*shard);

@@ -1,12 +1,15 @@
 //! Maintains the connections, the slot map and the timers of a simulated application.
 
-use super::app::{App, NEVER, ReadFrom, Refresh, Stage, Wake, Why};
+use super::app::{App, Failure, NEVER, ReadFrom, Refresh, Stage, Wake};
 use super::discovery::{Discovery, host_and_port, replicas_of_master};
 use super::library::{OnFailure, Sharing, Sources};
-use super::topology::{NOBODY, Node};
-use super::{
-    Addr, ConnId, Cx, Dur, EXPIRE, NodeTime, Outcome, Timer, Value, WAKE, links::Expected,
-};
+use super::links::Expected;
+use super::topology::{NO_INDEX, Node};
+use super::{EXPIRE, Outcome, WAKE};
+use crate::base::{Dur, NodeTime};
+use crate::redis::{Addr, Cx, Timer};
+use crate::resp::Value;
+use crate::trace::ConnId;
 
 /// Maximum pause before reconnecting. lettuce: DefaultClientResources.DEFAULT_RECONNECT_DELAY
 const RECONNECT_MAX: Dur = Dur::secs(30);
@@ -32,9 +35,9 @@ impl App {
     fn open(&mut self, cx: &mut Cx<'_>, link: u32) {
         let addr = self.addr(self.links.get(link).node);
         let conn = cx.connect(addr, link);
-        let l = self.links.get_mut(link);
-        l.conn = conn;
-        l.attempts += 1;
+        let state = self.links.get_mut(link);
+        state.conn = conn;
+        state.attempts += 1;
     }
 
     /// Returns whether `conn` is still the current connection of the link identified by `tag`.
@@ -46,14 +49,14 @@ impl App {
         if !self.is_current(conn, tag) {
             return;
         }
-        let l = self.links.get_mut(tag);
-        l.up = true;
-        l.attempts = 0;
-        let waiting = std::mem::take(&mut l.waiting);
+        let state = self.links.get_mut(tag);
+        state.up = true;
+        state.attempts = 0;
+        let waiting = std::mem::take(&mut state.waiting);
         if self.spec.read_from == ReadFrom::Replica && self.discovery == Discovery::Cluster {
             self.links.words(cx, tag, &["READONLY"], Expected::Nothing);
         }
-        if self.refresh.as_ref().is_some_and(|r| r.link == tag) {
+        if self.refresh.as_ref().is_some_and(|refresh| refresh.link == tag) {
             self.ask_map(cx, tag);
         }
         for lane in waiting {
@@ -67,12 +70,12 @@ impl App {
         if !self.is_current(conn, tag) {
             return;
         }
-        let refreshing = self.refresh.as_ref().is_some_and(|r| r.link == tag);
+        let refreshing = self.refresh.as_ref().is_some_and(|refresh| refresh.link == tag);
         if self.links.get(tag).shared && self.waits_for_links() {
             self.reopen(cx, tag);
         } else {
             let gone = self.links.remove(tag);
-            let why = if refused { Why::Refused } else { Why::Closed };
+            let why = if refused { Failure::Refused } else { Failure::Closed };
             for expected in gone.expected {
                 if let Expected::Command { lane, serial } = expected
                     && self.lanes[lane as usize].serial == serial
@@ -94,31 +97,34 @@ impl App {
     /// Reconnects a shared connection after a delay. Its commands stay queued, including those sent
     /// but not yet answered.
     fn reopen(&mut self, cx: &mut Cx<'_>, link: u32) {
-        let l = self.links.get_mut(link);
-        l.up = false;
-        l.conn = ConnId::NONE;
-        let attempts = l.attempts;
-        for expected in std::mem::take(&mut l.expected) {
+        let state = self.links.get_mut(link);
+        state.up = false;
+        state.conn = ConnId::NONE;
+        let attempts = state.attempts;
+        for expected in std::mem::take(&mut state.expected) {
             if let Expected::Command { lane, serial } = expected {
-                let at = &mut self.lanes[lane as usize];
-                if at.serial == serial && matches!(at.stage, Stage::Sent | Stage::Waits) {
-                    at.stage = Stage::Connecting;
-                    at.serial = at.serial.wrapping_add(1);
-                    at.maybe = true;
+                let command = &mut self.lanes[lane as usize];
+                if command.serial == serial
+                    && matches!(command.stage, Stage::Sent | Stage::WaitSent)
+                {
+                    command.stage = Stage::Connecting;
+                    command.serial = command.serial.wrapping_add(1);
+                    command.maybe = true;
                     self.links.wait(link, lane);
                 }
             }
         }
-        if let OnFailure::Reconnect { refresh: Some((from, rest)) } = self.spec.rules.trouble
+        if let OnFailure::Reconnect { refresh: Some((from, min_interval)) } =
+            self.spec.rules.trouble
             && attempts >= from
         {
-            self.refresh_in_background(cx, rest);
+            self.refresh_in_background(cx, min_interval);
         }
         let delay = Dur::ms(1 << attempts.min(20)).min(RECONNECT_MAX);
         self.wake(cx, delay, Wake::Link(link));
     }
 
-    pub(super) fn reply(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32, v: &Value) {
+    pub(super) fn reply(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32, reply: &Value) {
         if !self.is_current(conn, tag) {
             return;
         }
@@ -126,9 +132,9 @@ impl App {
             Some(Expected::Command { lane, serial })
                 if self.lanes[lane as usize].serial == serial =>
             {
-                self.answered(cx, lane, v);
+                self.answered(cx, lane, reply);
             }
-            Some(Expected::Map) => self.receive_map(cx, tag, v),
+            Some(Expected::Map) => self.receive_map(cx, tag, reply),
             _ => {}
         }
     }
@@ -136,25 +142,25 @@ impl App {
     // ---- slot map -------------------------------------------------------------------------------
 
     /// Parks a command until a new slot map arrives. The command then goes to its chosen node or,
-    /// if it has none ([`NOBODY`]), is routed using the new map. If `first` is given, that node is
-    /// asked for the map first.
+    /// if it has none ([`NO_INDEX`]), is routed using the new map. If `first` is given, that node
+    /// is asked for the map first.
     pub(super) fn await_map(&mut self, cx: &mut Cx<'_>, lane: u32, first: Option<Node>) {
-        let at = &mut self.lanes[lane as usize];
-        at.stage = Stage::NeedsMap;
-        at.deadline = NEVER;
+        let command = &mut self.lanes[lane as usize];
+        command.stage = Stage::NeedsMap;
+        command.deadline = NEVER;
         if self.refresh.is_none() {
             self.start_refresh(cx, first);
         }
         match &mut self.refresh {
-            Some(r) => r.waiting.push(lane),
+            Some(refresh) => refresh.waiting.push(lane),
             None => self.end(cx, lane, Outcome::Refused, "no node to ask for the slots"),
         }
     }
 
     /// Refreshes the slot map in the background, unless a refresh is in progress or the last
-    /// background refresh started less than `rest` ago.
-    pub(super) fn refresh_in_background(&mut self, cx: &mut Cx<'_>, rest: Dur) {
-        if self.refresh.is_some() || self.asked_at.is_some_and(|t| cx.now.since(t) < rest) {
+    /// background refresh started less than `min_interval` ago.
+    pub(super) fn refresh_in_background(&mut self, cx: &mut Cx<'_>, min_interval: Dur) {
+        if self.refresh.is_some() || self.asked_at.is_some_and(|t| cx.now.since(t) < min_interval) {
             return;
         }
         self.asked_at = Some(cx.now);
@@ -185,21 +191,25 @@ impl App {
 
     /// Requests the slot map from the next node.
     fn ask_next(&mut self, cx: &mut Cx<'_>) {
-        let Some(node) = self.refresh.as_mut().and_then(|r| r.queue.pop()) else {
-            return self.refreshed(cx, false);
+        let Some(node) = self.refresh.as_mut().and_then(|refresh| refresh.queue.pop()) else {
+            self.refreshed(cx, false);
+            return;
         };
         // If this node's shared connection is reconnecting, skip to the next node.
         let link = match self.links.take(node, self.spec.rules.sharing == Sharing::Shared) {
             Some(link) if self.links.is_up(link) => link,
-            Some(_) => return self.ask_next(cx),
+            Some(_) => {
+                self.ask_next(cx);
+                return;
+            }
             None => self.link_to(cx, node),
         };
         let up = self.links.is_up(link);
         let timeout = if up { self.spec.rules.timeout } else { self.spec.rules.connect_timeout };
         let deadline = timeout.map_or(NEVER, |t| cx.now + t);
-        if let Some(r) = &mut self.refresh {
-            r.link = link;
-            r.deadline = deadline;
+        if let Some(refresh) = &mut self.refresh {
+            refresh.link = link;
+            refresh.deadline = deadline;
         }
         self.expire_by(cx, deadline);
         if up {
@@ -209,22 +219,23 @@ impl App {
 
     fn ask_map(&mut self, cx: &mut Cx<'_>, link: u32) {
         let deadline = self.spec.rules.timeout.map_or(NEVER, |t| cx.now + t);
-        if let Some(r) = &mut self.refresh {
-            r.deadline = deadline;
+        if let Some(refresh) = &mut self.refresh {
+            refresh.deadline = deadline;
         }
         let question = self.discovery.question(self.addr(self.links.get(link).node));
         self.links.words(cx, link, &question, Expected::Map);
         self.expire_by(cx, deadline);
     }
 
-    fn receive_map(&mut self, cx: &mut Cx<'_>, link: u32, v: &Value) {
+    fn receive_map(&mut self, cx: &mut Cx<'_>, link: u32, reply: &Value) {
         self.links.give_back(link);
-        if self.refresh.as_ref().is_none_or(|r| r.link != link) {
+        if self.refresh.as_ref().is_none_or(|refresh| refresh.link != link) {
             return;
         }
         let from = self.addr(self.links.get(link).node);
-        if !self.apply_map(v, from) {
-            return self.ask_next(cx);
+        if !self.apply_map(reply, from) {
+            self.ask_next(cx);
+            return;
         }
         if self.first_map.is_none() {
             self.first_map = Some(self.topology.clone().into());
@@ -245,7 +256,8 @@ impl App {
             return true;
         }
         // A sentinel has named the master, which is asked next.
-        if let (Some(master), Some(refresh)) = (host_and_port(reply), &mut self.refresh)
+        if let Some(master) = host_and_port(reply)
+            && let Some(refresh) = &mut self.refresh
             && master != from
         {
             refresh.queue.push(self.topology.node(master));
@@ -254,16 +266,16 @@ impl App {
     }
 
     /// Resumes the commands waiting for a slot map once the refresh has succeeded or failed.
-    fn refreshed(&mut self, cx: &mut Cx<'_>, heard: bool) {
-        let Some(r) = self.refresh.take() else { return };
-        for lane in r.waiting {
+    fn refreshed(&mut self, cx: &mut Cx<'_>, succeeded: bool) {
+        let Some(refresh) = self.refresh.take() else { return };
+        for lane in refresh.waiting {
             if self.lanes[lane as usize].stage != Stage::NeedsMap {
                 continue;
             }
             let node = self.lanes[lane as usize].node;
-            if !self.topology.is_known() || (!heard && self.spec.rules.needs_map) {
+            if !self.topology.is_known() || (!succeeded && self.spec.rules.needs_map) {
                 self.end(cx, lane, Outcome::Refused, "no node told the slots");
-            } else if node == NOBODY {
+            } else if node == NO_INDEX {
                 self.route(cx, lane);
             } else {
                 self.send_to(cx, lane, node);
@@ -305,14 +317,13 @@ impl App {
         }
     }
 
-    /// Retries a command after its backoff.
     fn slept(&mut self, cx: &mut Cx<'_>, lane: u32) {
         let node = self.lanes[lane as usize].node;
         let first = self.lanes[lane as usize].failures < 2;
         match self.spec.rules.trouble {
             // No node has been chosen yet, because these libraries refresh the slot map before
             // retrying.
-            OnFailure::RefreshAndRetry | OnFailure::RetryThenRefresh if node == NOBODY => {
+            OnFailure::RefreshAndRetry | OnFailure::RetryThenRefresh if node == NO_INDEX => {
                 self.await_map(cx, lane, None)
             }
             OnFailure::Retry if !first => self.route(cx, lane),
@@ -331,27 +342,30 @@ impl App {
     /// Handles all requests that have timed out.
     pub(super) fn expire(&mut self, cx: &mut Cx<'_>) {
         self.expiry_at = NEVER;
-        if let Some(link) = self.refresh.as_ref().filter(|r| r.deadline <= cx.now).map(|r| r.link) {
+        if let Some(link) = self
+            .refresh
+            .as_ref()
+            .filter(|refresh| refresh.deadline <= cx.now)
+            .map(|refresh| refresh.link)
+        {
             self.drop_link(cx, link);
             self.ask_next(cx);
         }
         for lane in 0..self.lanes.len() as u32 {
-            let l = &self.lanes[lane as usize];
-            if l.deadline <= cx.now
-                && matches!(l.stage, Stage::Connecting | Stage::Sent | Stage::Waits)
-            {
-                let link = l.link;
+            let command = &self.lanes[lane as usize];
+            if command.deadline <= cx.now && command.can_time_out() {
+                let link = command.link;
                 if !self.waits_for_links() {
                     self.drop_link(cx, link);
                 }
-                self.failed(cx, lane, Why::Timeout);
+                self.failed(cx, lane, Failure::Timeout);
             }
         }
-        let next = self
-            .lanes
-            .iter()
-            .filter(|l| matches!(l.stage, Stage::Connecting | Stage::Sent | Stage::Waits));
-        let next = next.map(|l| l.deadline).chain(self.refresh.as_ref().map(|r| r.deadline)).min();
+        let pending = self.lanes.iter().filter(|lane| lane.can_time_out());
+        let next = pending
+            .map(|lane| lane.deadline)
+            .chain(self.refresh.as_ref().map(|refresh| refresh.deadline))
+            .min();
         self.expire_by(cx, next.unwrap_or(NEVER));
     }
 

@@ -1,9 +1,8 @@
 //! An application's workload: when it sends commands and which keys it uses.
 
-use super::{Dur, Rng};
 use std::sync::{Arc, LazyLock};
 
-use crate::base::exponential;
+use crate::base::{Dur, Rng, exponential};
 
 /// When commands are sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
