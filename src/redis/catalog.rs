@@ -123,18 +123,18 @@ impl Catalog {
         if keys.is_empty() && entry.props & prop::NO_MANDATORY_KEYS == 0 {
             return refuse("Invalid arguments specified for command");
         }
-        let one = |(at, flags): (usize, &'static str)| match with_flags {
-            true => Value::Array(vec![
-                Value::bulk(&words[at]),
-                key_flags(if flags.contains('V') {
-                    actual_flags(&entry.name, words)
-                } else {
-                    flags
-                }),
-            ]),
-            false => Value::bulk(&words[at]),
-        };
-        Some(Value::Array(keys.into_iter().map(one).collect()))
+        let mut replies = Vec::new();
+        for (at, flags) in keys {
+            let key = Value::bulk(&words[at]);
+            if with_flags {
+                let flags =
+                    if flags.contains('V') { actual_flags(&entry.name, words) } else { flags };
+                replies.push(Value::Array(vec![key, key_flags(flags)]));
+            } else {
+                replies.push(key);
+            }
+        }
+        Some(Value::Array(replies))
     }
 }
 

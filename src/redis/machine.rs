@@ -61,8 +61,8 @@ pub struct Machine {
     /// Speed of copying from a file or pipe to a socket, or from a socket to a file, in bytes per
     /// second.
     pub copy_rate: u64,
-    /// Disk throughput in bytes per second, 0 for no limit.
-    pub disk_rate: u64,
+    /// Disk throughput in bytes per second, or `None` for no limit.
+    pub disk_rate: Option<u64>,
     /// Time to fdatasync a small file.
     pub fsync: Dur,
     /// Extra time needed to replace a small file and sync its directory, compared with overwriting
@@ -93,7 +93,7 @@ impl Default for Machine {
             lose_slot_ns: 66,
             gain_slot_ns: 9,
             copy_rate: 500_000_000,
-            disk_rate: 0,
+            disk_rate: None,
             fsync: Dur::ms(2),
             replace: Dur::us(600),
         }
@@ -112,7 +112,7 @@ const FORK_START: Dur = Dur::us(150);
 
 impl Machine {
     fn disk_time(&self, bytes: u64) -> Dur {
-        Dur((bytes * 1_000_000).checked_div(self.disk_rate).unwrap_or(0))
+        self.disk_rate.map_or(Dur::ZERO, |rate| Dur(bytes * 1_000_000 / rate))
     }
     /// How long a fork blocks the main thread, for a dataset of this size.
     pub fn fork(&self, bytes: u64) -> Dur {
@@ -163,7 +163,7 @@ mod tests {
         assert_eq!(m.slots(5461, 5461), Dur::us(409));
         assert_eq!(m.dump(100_000, 100_000_000, false), Dur::us(951_200));
         assert!(m.load(100_000, 100_000_000) < Dur::ms(250));
-        let slow = Machine { disk_rate: 10_000_000, ..m };
+        let slow = Machine { disk_rate: Some(10_000_000), ..m };
         assert_eq!(slow.dump(100_000, 100_000_000, true), Dur::secs(10) + m.fsync);
     }
 }

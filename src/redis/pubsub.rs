@@ -162,7 +162,7 @@ impl PubSub {
     pub fn client_gone(&mut self, conn: ConnId) {
         let Some(own) = self.clients.remove(&conn) else { return };
         for (which, names) in Table::ALL.into_iter().zip(own) {
-            for name in names.iter() {
+            for name in &names {
                 self.forget(conn, which, name);
             }
         }
@@ -180,22 +180,22 @@ impl PubSub {
         mut send: impl FnMut(ConnId, Message),
     ) -> i64 {
         let mut receivers = 0;
-        let mut tell = |conns: &[ConnId], words: Command| {
-            for &conn in conns.iter() {
+        let mut deliver = |conns: &[ConnId], words: Command| {
+            for &conn in conns {
                 send(conn, Message::Published(words.clone()));
             }
             receivers += conns.len() as i64;
         };
         if let Some(conns) = self.tables[which as usize].get(channel) {
             let word: &[u8] = if which == Table::Shards { b"smessage" } else { b"message" };
-            tell(conns, [word.into(), channel.clone(), message.clone()].into());
+            deliver(conns, [word.into(), channel.clone(), message.clone()].into());
         }
         if which == Table::Shards {
             return receivers;
         }
         for (pattern, conns) in &self.tables[Table::Patterns as usize] {
             if glob_match(pattern, channel, false) {
-                tell(
+                deliver(
                     conns,
                     [b"pmessage".into(), pattern.clone(), channel.clone(), message.clone()].into(),
                 );

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::request::Command;
-use super::sentinel::commands::CATALOG as OF_SENTINEL;
+use super::sentinel::commands::CATALOG as SENTINEL_CATALOG;
 use super::server::command::lookup;
 use super::server::commands::absent::is_absent;
 use crate::base::Bytes;
@@ -60,7 +60,7 @@ impl Renamed {
     fn command_called(&self, name: &str) -> Option<String> {
         let command = self.original(name)?.to_ascii_lowercase();
         let exists = lookup(command.as_bytes()).is_some()
-            || (OF_SENTINEL.find)(command.as_bytes()).is_some()
+            || (SENTINEL_CATALOG.find)(command.as_bytes()).is_some()
             || is_absent(&command);
         (exists && !command.contains('|')).then_some(command)
     }

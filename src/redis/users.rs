@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::catalog::Entry;
 use super::pubsub::{PubSub, Table};
-use super::sentinel::commands::CATALOG as OF_SENTINEL;
+use super::sentinel::commands::CATALOG as SENTINEL_CATALOG;
 use super::server::commands::{absent::is_absent, catalog::CATALOG, shown};
 use crate::base::{Bytes, Release};
 use crate::params::Config;
@@ -214,8 +214,9 @@ impl Users {
         ];
         let flags = Value::Set(flags.into_iter().flatten().map(Value::bulk).collect());
         let passwords = Value::bulks(required.iter().chain(&user.passwords));
-        let selectors =
-            Value::Array(user.selectors.iter().map(|s| Value::fields(s.describe())).collect());
+        let selectors = Value::Array(
+            user.selectors.iter().map(|selector| Value::fields(selector.describe())).collect(),
+        );
         let own = [("flags", flags), ("passwords", passwords)]
             .into_iter()
             .chain(user.permissions.describe());
@@ -228,7 +229,13 @@ impl Users {
         if names.clone().any(|name| name == DEFAULT) {
             return Err(Value::error("ERR The 'default' user cannot be removed"));
         }
-        Ok(names.filter(|name| Arc::make_mut(&mut self.all).remove(&**name).is_some()).collect())
+        let mut removed = Vec::new();
+        for name in names {
+            if Arc::make_mut(&mut self.all).remove(&*name).is_some() {
+                removed.push(name);
+            }
+        }
+        Ok(removed)
     }
 
     /// Loads users from an ACL file, whose lines have the form `user NAME RULE...`.
@@ -295,10 +302,9 @@ impl User {
             }
             (_, Some(("(", rules))) => {
                 let mut selector = Permissions::new(all_channels);
-                rules
-                    .trim_end_matches(')')
-                    .split_whitespace()
-                    .try_for_each(|rule| selector.apply(rule))?;
+                for rule in rules.trim_end_matches(')').split_whitespace() {
+                    selector.apply(rule)?;
+                }
                 self.selectors.push(selector);
             }
             _ => self.permissions.apply(rule)?,
@@ -352,7 +358,10 @@ impl Permissions {
                 self.commands = Commands::All;
                 self.rules = vec!["+@all".into()];
             }
-            ("nocommands" | "-@all", _) => (self.commands, self.rules) = Default::default(),
+            ("nocommands" | "-@all", _) => {
+                self.commands = Commands::default();
+                self.rules.clear();
+            }
             (_, Some(("~" | "%", _))) if self.has_all_keys() => {
                 return useless("allkeys", "resetkeys", "patterns");
             }
@@ -495,7 +504,7 @@ fn joined(rules: &[Bytes]) -> Result<Vec<String>, String> {
 /// name.
 fn commands(rule: &str) -> Option<BTreeSet<String>> {
     let mut names = BTreeSet::new();
-    for entry in [CATALOG, OF_SENTINEL].iter().flat_map(|catalog| (catalog.all)()) {
+    for entry in [CATALOG, SENTINEL_CATALOG].iter().flat_map(|catalog| (catalog.all)()) {
         let is_meant = |e: &Entry| match rule.strip_prefix('@') {
             Some(category) => category == "all" || e.categories().any(|own| own == category),
             None => e.name == rule || entry.name == rule,

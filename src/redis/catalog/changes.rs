@@ -50,9 +50,11 @@ pub(super) fn apply(
         if !release.has(since) {
             continue;
         }
-        for (sign, word) in
-            changes.split(' ').map(|change| change.split_at(1)).filter(|c| is_kind(c.1))
-        {
+        for change in changes.split(' ') {
+            let (sign, word) = change.split_at(1);
+            if !is_kind(word) {
+                continue;
+            }
             words.retain(|known| known != word);
             if sign == "+" {
                 words.push(word.into());

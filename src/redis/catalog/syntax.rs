@@ -41,7 +41,9 @@ impl Syntax {
             let (name, argument) = self.argument();
             names.push(name);
             all.push(argument);
-            let _ = self.eat(" ") || self.eat("|");
+            if !self.eat(" ") {
+                self.eat("|");
+            }
         }
         (names.join("_"), all)
     }
@@ -100,9 +102,12 @@ impl Syntax {
                 _ => "string",
             }
         };
-        self.key = key.map_or(self.key, |key| key + 1);
+        if let Some(key) = key {
+            self.key = key + 1;
+        }
         let repeated = [(self.eat("..."), "multiple"), (self.eat("+"), "multiple_token")];
-        let since = self.eat("^").then(|| self.take(|c| c.is_ascii_digit() || c == '.'));
+        let since =
+            if self.eat("^") { Some(self.take(|c| c.is_ascii_digit() || c == '.')) } else { None };
         if optional {
             self.eat("]");
         }
@@ -114,15 +119,18 @@ impl Syntax {
             (Value::bulk("name"), Value::bulk(&name)),
             (Value::bulk("type"), Value::bulk(kind)),
         ];
-        let mut tell =
-            |name: &str, value: Option<Value>| fields.extend(value.map(|v| (Value::bulk(name), v)));
-        tell("key_spec_index", key.map(Value::Int));
-        tell("token", token.map(Value::bulk));
-        tell("since", since.map(Value::bulk));
+        let mut add_field = |name: &str, value: Option<Value>| {
+            if let Some(value) = value {
+                fields.push((Value::bulk(name), value));
+            }
+        };
+        add_field("key_spec_index", key.map(Value::Int));
+        add_field("token", token.map(Value::bulk));
+        add_field("since", since.map(Value::bulk));
         let flags = [(optional, "optional")].into_iter().chain(repeated).filter(|(on, _)| *on);
         let flags: Vec<Value> = flags.map(|(_, flag)| Value::status(flag)).collect();
-        tell("flags", (!flags.is_empty()).then_some(Value::Set(flags)));
-        tell("arguments", parts.map(|(_, parts)| Value::Array(parts)));
+        add_field("flags", (!flags.is_empty()).then_some(Value::Set(flags)));
+        add_field("arguments", parts.map(|(_, parts)| Value::Array(parts)));
         (name, Value::Map(fields))
     }
 }

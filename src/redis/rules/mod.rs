@@ -91,7 +91,7 @@ impl Version {
                     digits += 1;
                 }
                 b'.' if digits > 0 && part < 2 => {
-                    part = part + 1;
+                    part += 1;
                     digits = 0;
                 }
                 _ => return None,
@@ -289,8 +289,11 @@ macro_rules! rules {
                 takes: <$type as $crate::redis::rules::Choice>::takes,
                 text: |rules| $crate::redis::rules::Choice::text(rules.$part.$field),
                 set: |rules, text| {
-                    let value = <$type as $crate::redis::rules::Choice>::read(text);
-                    value.map(|value| rules.$part.$field = value).is_some()
+                    let Some(value) = <$type as $crate::redis::rules::Choice>::read(text) else {
+                        return false;
+                    };
+                    rules.$part.$field = value;
+                    true
                 },
             },)*];
         }
@@ -569,7 +572,7 @@ mod tests {
     fn every_rule_has_a_test() {
         let mut tests = String::new();
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-        for folder in ["src/redis", "src/scenario"].iter() {
+        for folder in ["src/redis", "src/scenario"] {
             texts(&root.join(folder), &mut tests);
         }
         let is_tested = |key: &str| tests.contains(key);
