@@ -41,20 +41,20 @@ fn everyone() -> Vec<Contender<'static>> {
 
 fn main() {
     let words: Vec<String> = std::env::args().skip(1).filter(|a| !a.starts_with("--")).collect();
-    let alone = words.first().is_some_and(|w| w == "table");
-    let chosen = if alone { &words[1..] } else { &[] };
+    let is_table_only = words.first().is_some_and(|word| word == "table");
+    let chosen = if is_table_only { &words[1..] } else { &[] };
     let mut workloads = workloads();
     let mut all = everyone();
-    if workloads.iter().any(|w| chosen.contains(&w.name)) {
-        workloads.retain(|w| chosen.contains(&w.name));
+    if workloads.iter().any(|workload| chosen.contains(&workload.name)) {
+        workloads.retain(|workload| chosen.contains(&workload.name));
     }
-    if all.iter().any(|c| chosen.contains(&c.name)) {
+    if all.iter().any(|contender| chosen.contains(&contender.name)) {
         // The first is what the others are compared with.
         let baseline = all.remove(0);
-        all.retain(|c| chosen.contains(&c.name));
+        all.retain(|contender| chosen.contains(&contender.name));
         all.insert(0, baseline);
     }
-    if !alone {
+    if !is_table_only {
         let mut criterion = Criterion::default()
             .sample_size(10)
             .warm_up_time(Duration::from_millis(50))

@@ -1,9 +1,15 @@
 //! Slot hashing kernels, run-time selection of the fastest one, and key batches.
 
 use std::sync::atomic::{AtomicU8, Ordering};
-use std::{error::Error, fmt};
+use std::{error::Error, fmt, ops::Range};
 
 use super::portable;
+
+/// Maximum number of hashed bytes per key in a batch kernel. Longer keys are hashed one by one.
+pub(super) const MAX_LEN: usize = 64;
+
+/// A function that returns the slot of one key.
+pub(super) type SingleFn = fn(&[u8]) -> u16;
 
 /// An implementation of slot hashing. All kernels give the same results. [`kernels`] lists those
 /// that this processor supports.
@@ -14,7 +20,7 @@ pub struct Kernel {
     pub name: &'static str,
     /// One-line description of the kernel's requirements and method.
     pub about: &'static str,
-    single: fn(&[u8]) -> u16,
+    single: SingleFn,
     batch: fn(&Keys<'_>, &mut [u16]),
 }
 
@@ -22,7 +28,7 @@ impl Kernel {
     pub(super) const fn new(
         name: &'static str,
         about: &'static str,
-        single: fn(&[u8]) -> u16,
+        single: SingleFn,
         batch: fn(&Keys<'_>, &mut [u16]),
     ) -> Kernel {
         Kernel { name, about, single, batch }
@@ -36,9 +42,17 @@ impl Kernel {
 
     /// Computes the hash slots of a batch of keys. See [`key_slots`].
     pub fn slots(&self, keys: &Keys<'_>, out: &mut [u16]) -> usize {
-        let n = keys.len().min(out.len());
-        (self.batch)(&keys.first(n), &mut out[..n]);
-        n
+        let count = keys.len().min(out.len());
+        // Batch kernels gain nothing on long keys, so they start at the first short one.
+        for (i, slot) in out[..count].iter_mut().enumerate() {
+            let key = &keys.bytes[keys.starts[i] as usize..keys.ends[i] as usize];
+            if key.len() <= MAX_LEN {
+                (self.batch)(&keys.slice(i..count), &mut out[i..count]);
+                break;
+            }
+            *slot = self.slot(key);
+        }
+        count
     }
 }
 
@@ -56,65 +70,86 @@ fn slots_portable(keys: &Keys<'_>, out: &mut [u16]) {
     }
 }
 
+/// Hashes `bytes[starts[i]..ends[i]]` into `out[i]`. Batch kernels fall back to this with their own
+/// single-key function, so that they do no more work than a loop over [`key_slot`].
+#[cfg(any(target_arch = "aarch64", target_arch = "x86_64"))]
+#[inline(always)]
+pub(super) fn hash_one_by_one(
+    bytes: &[u8],
+    starts: &[u32],
+    ends: &[u32],
+    out: &mut [u16],
+    single: SingleFn,
+) {
+    for (i, slot) in out.iter_mut().enumerate() {
+        *slot = single(&bytes[starts[i] as usize..ends[i] as usize]);
+    }
+}
+
 /// A kernel and the processor features it requires.
-pub(super) struct Choice {
+pub(super) struct Candidate {
     pub kernel: Kernel,
     /// Returns the required processor features, as (name, is supported) pairs.
-    pub needs: fn() -> Vec<(&'static str, bool)>,
+    pub features: fn() -> Vec<(&'static str, bool)>,
     /// The implementation of [`in_bounds`] for processors with these features.
     pub in_bounds: fn(&[u32], &[u32], u32) -> bool,
 }
 
-impl Choice {
-    fn can_run(&self) -> bool {
-        (self.needs)().iter().all(|&(_, here)| here)
+impl Candidate {
+    fn is_supported(&self) -> bool {
+        (self.features)().iter().all(|&(_, here)| here)
     }
 }
 
 #[cfg(target_arch = "aarch64")]
-use super::arm::CHOICES;
+use super::arm::CANDIDATES;
 #[cfg(target_arch = "x86_64")]
-use super::x86::CHOICES;
+use super::x86::CANDIDATES;
 #[cfg(not(any(target_arch = "aarch64", target_arch = "x86_64")))]
-static CHOICES: [Choice; 1] = [ANYWHERE];
+static CANDIDATES: [Candidate; 1] = [FALLBACK];
 
 /// The portable fallback, which works on every machine.
-pub(super) const ANYWHERE: Choice = Choice { kernel: PORTABLE, needs: Vec::new, in_bounds };
+pub(super) const FALLBACK: Candidate =
+    Candidate { kernel: PORTABLE, features: Vec::new, in_bounds };
 
 /// 1-based index of the fastest kernel on this machine, or zero if it has not been determined yet.
-static CHOSEN: AtomicU8 = AtomicU8::new(0);
+static SELECTED: AtomicU8 = AtomicU8::new(0);
 
-/// Single-key hash functions, indexed by [`CHOSEN`]. A table look-up with a predictable indirect
+/// Single-key hash functions, indexed by [`SELECTED`]. A table look-up with a predictable indirect
 /// call is cheaper than comparing and branching. The table has eight entries so that the compiler
 /// can omit the bounds check.
-static SINGLE: [fn(&[u8]) -> u16; 8] = {
-    let mut all: [fn(&[u8]) -> u16; 8] = [|key| choose().kernel.slot(key); 8];
+static SINGLE: [SingleFn; 8] = {
+    let mut all: [SingleFn; 8] = [|key| select_fastest().kernel.slot(key); 8];
     let mut i = 0;
-    while i < CHOICES.len() {
-        all[i + 1] = CHOICES[i].kernel.single;
+    while i < CANDIDATES.len() {
+        all[i + 1] = CANDIDATES[i].kernel.single;
         i += 1;
     }
     all
 };
 
 #[cold]
-fn choose() -> &'static Choice {
-    let fastest = CHOICES.iter().rposition(Choice::can_run).unwrap_or(0);
-    CHOSEN.store(fastest as u8 + 1, Ordering::Relaxed);
-    &CHOICES[fastest]
+fn select_fastest() -> &'static Candidate {
+    let fastest = CANDIDATES.iter().rposition(Candidate::is_supported).unwrap_or(0);
+    SELECTED.store(fastest as u8 + 1, Ordering::Relaxed);
+    &CANDIDATES[fastest]
 }
 
-fn chosen() -> &'static Choice {
-    match CHOSEN.load(Ordering::Relaxed) {
-        0 => choose(),
-        n => &CHOICES[usize::from(n) - 1],
+fn selected() -> &'static Candidate {
+    match SELECTED.load(Ordering::Relaxed) {
+        0 => select_fastest(),
+        n => &CANDIDATES[usize::from(n) - 1],
     }
 }
 
 /// Returns the kernels that this processor supports, from the slowest to the fastest. The first one
 /// is always `portable`, and [`key_slot`](super::key_slot) uses the last one.
 pub fn kernels() -> Vec<Kernel> {
-    CHOICES.iter().filter(|choice| choice.can_run()).map(|choice| choice.kernel).collect()
+    CANDIDATES
+        .iter()
+        .filter(|candidate| candidate.is_supported())
+        .map(|candidate| candidate.kernel)
+        .collect()
 }
 
 /// Returns all processor features that kernels use. The flag tells whether this processor has the
@@ -127,7 +162,7 @@ pub fn kernels() -> Vec<Kernel> {
 /// ```
 pub fn features() -> Vec<(&'static str, bool)> {
     let mut all = Vec::new();
-    for feature in CHOICES.iter().flat_map(|choice| (choice.needs)()) {
+    for feature in CANDIDATES.iter().flat_map(|candidate| (candidate.features)()) {
         if !all.contains(&feature) {
             all.push(feature);
         }
@@ -140,16 +175,16 @@ pub fn features() -> Vec<(&'static str, bool)> {
 /// redis: cluster.c keyHashSlot @7.0.15
 #[inline]
 pub fn key_slot(key: &[u8]) -> u16 {
-    SINGLE[usize::from(CHOSEN.load(Ordering::Relaxed)) % SINGLE.len()](key)
+    SINGLE[usize::from(SELECTED.load(Ordering::Relaxed)) % SINGLE.len()](key)
 }
 
 /// Writes the hash slots of the keys to `out`, in order. Stops at the end of `out` and returns the
 /// number of slots written.
 ///
-/// This is several times as fast as a loop over [`key_slot`], especially for keys of up to 16
-/// bytes.
+/// For short keys, this is several times as fast as a loop over [`key_slot`]. Long keys take the
+/// same time either way.
 pub fn key_slots(keys: &Keys<'_>, out: &mut [u16]) -> usize {
-    chosen().kernel.slots(keys, out)
+    selected().kernel.slots(keys, out)
 }
 
 /// Returns whether `start <= end <= len` holds for every key. There is no early exit, so that the
@@ -221,7 +256,7 @@ impl<'a> Keys<'a> {
             return Err(BadOffsets::Uneven { starts: starts.len(), ends: ends.len() });
         }
         let len = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
-        let good = (chosen().in_bounds)(starts, ends, len);
+        let good = (selected().in_bounds)(starts, ends, len);
         if !good {
             for (index, (&start, &end)) in starts.iter().zip(ends).enumerate() {
                 if start > end || end > len {
@@ -257,7 +292,7 @@ impl<'a> Keys<'a> {
         (self.bytes, self.starts, self.ends)
     }
 
-    fn first(&self, n: usize) -> Keys<'a> {
-        Keys { bytes: self.bytes, starts: &self.starts[..n], ends: &self.ends[..n] }
+    fn slice(&self, range: Range<usize>) -> Keys<'a> {
+        Keys { bytes: self.bytes, starts: &self.starts[range.clone()], ends: &self.ends[range] }
     }
 }

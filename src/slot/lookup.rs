@@ -9,22 +9,19 @@
 //! into the next two bytes.
 //!
 //! All keys take the same steps regardless of length and tag, which avoids mispredicted branches.
-//! Keys longer than [`LONGEST`] bytes without a tag near the start fall back to the single-key
-//! kernel.
+//! Keys longer than [`MAX_LEN`] bytes without a tag near the start fall back to the single-key
+//! kernel. So do all keys of a group that has many long ones.
 
 use std::mem::MaybeUninit;
 
-use super::{pieces::Lanes, portable};
-
-/// Maximum number of hashed bytes per key. Longer keys fall back to the single-key kernel.
-pub(super) const LONGEST: usize = 64;
+use super::{kernel::MAX_LEN, pieces::Aligned, portable};
 
 /// Number of bytes of each key that one round processes.
 pub(super) const ROUND: usize = 16;
 
 /// Four look-up tables for each byte of a round. The first two give the low nibble's contribution
 /// to the low and high bytes of the CRC; the other two do the same for the high nibble.
-pub(super) static PARTS: Lanes<[[u8; 16]; 4], ROUND> = Lanes({
+pub(super) static NIBBLE_TABLES: Aligned<[[u8; 16]; 4], ROUND> = Aligned({
     let all = portable::tables();
     let mut parts = [[[0; 16]; 4]; ROUND];
     let mut i = 0;
@@ -44,7 +41,7 @@ pub(super) static PARTS: Lanes<[[u8; 16]; 4], ROUND> = Lanes({
 
 /// Nibble masks. Entry `[i][n]` is `0x0F` if byte `i` is among the last `n + 1` bytes of a round
 /// (the key's bytes), and 0 otherwise.
-pub(super) static REACHED: Lanes<[u8; 16], ROUND> = Lanes({
+pub(super) static KEY_BYTE_MASKS: Aligned<[u8; 16], ROUND> = Aligned({
     let mut all = [[0; 16]; ROUND];
     let mut i = 0;
     while i < 16 * ROUND {
@@ -58,36 +55,36 @@ pub(super) static REACHED: Lanes<[u8; 16], ROUND> = Lanes({
 
 /// Maximum number of key bytes copied to a padded buffer when it is unsafe to read the memory
 /// around them.
-const COPIED: usize = 64 * LONGEST;
+const MAX_COPIED: usize = 64 * MAX_LEN;
 
 /// A copy of one group's keys, padded on both sides.
-pub(super) struct Copied(MaybeUninit<[u8; LONGEST + COPIED + LONGEST]>);
+pub(super) struct PaddedCopy(MaybeUninit<[u8; MAX_LEN + MAX_COPIED + MAX_LEN]>);
 
-impl Copied {
-    pub(super) fn new() -> Copied {
-        Copied(MaybeUninit::uninit())
+impl PaddedCopy {
+    pub(super) fn new() -> PaddedCopy {
+        PaddedCopy(MaybeUninit::uninit())
     }
 
     /// Copies `bytes[first..last]` and adds padding. Returns a base pointer that makes offsets into
     /// `bytes` valid for the copy, or `None` if the range is too long.
     #[inline(never)]
     pub(super) fn fill(&mut self, bytes: &[u8], first: usize, last: usize) -> Option<*const u8> {
-        let keys = bytes.get(first..last).filter(|keys| keys.len() <= COPIED)?;
+        let keys = bytes.get(first..last).filter(|keys| keys.len() <= MAX_COPIED)?;
         let start = self.0.as_mut_ptr().cast::<u8>();
         // SAFETY: all three parts fit into the array.
         unsafe {
-            start.write_bytes(0, LONGEST);
-            start.add(LONGEST).copy_from_nonoverlapping(keys.as_ptr(), keys.len());
-            start.add(LONGEST + keys.len()).write_bytes(0, LONGEST);
+            start.write_bytes(0, MAX_LEN);
+            start.add(MAX_LEN).copy_from_nonoverlapping(keys.as_ptr(), keys.len());
+            start.add(MAX_LEN + keys.len()).write_bytes(0, MAX_LEN);
         }
-        Some(start.wrapping_add(LONGEST).wrapping_sub(first))
+        Some(start.wrapping_add(MAX_LEN).wrapping_sub(first))
     }
 }
 
 /// Interleaves sixteen rows. Each pass shifts one bit of every byte's row index into its column
 /// index, so four passes transpose the matrix.
 #[rustfmt::skip]
-macro_rules! turned {
+macro_rules! interleave {
     ($rows:expr) => {{
         let [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p] = $rows;
         [
@@ -99,23 +96,30 @@ macro_rules! turned {
     }};
 }
 
-/// Generates the functions `slots`, `slots_with`, `group` and `crcs`, which hash `$keys` keys at a
-/// time. The surrounding module defines the vector instructions for registers of `$keys` bytes.
+/// Generates the function `slots`, its variants and its helpers, which hash `$keys` keys at a time.
+/// The surrounding module defines the vector instructions for registers of `$keys` bytes.
 macro_rules! batch {
     ($keys:literal, $features:literal) => {
         #[target_feature(enable = $features)]
         pub(in super::super) fn slots(keys: &Keys<'_>, out: &mut [u16]) {
-            slots_with(keys, out, |_, _, _, _| false, |key| slot_of_one(key));
+            slots_with(keys, out, single_slot);
         }
 
-        /// Like `slots`, but uses `one` for single keys. `short` is an optional fast path that
-        /// returns whether it handled a group.
+        /// Like `slots`, but uses `single` for the keys that are hashed one by one.
         #[target_feature(enable = $features)]
-        pub(in super::super) fn slots_with(
+        pub(in super::super) fn slots_with(keys: &Keys<'_>, out: &mut [u16], single: SingleFn) {
+            slots_with_fast_path(keys, out, single, |_, _, _, _| false);
+        }
+
+        /// Like `slots_with`, but first offers each group to `try_fast_path`, which returns whether
+        /// it hashed the group.
+        #[inline]
+        #[target_feature(enable = $features)]
+        pub(in super::super) fn slots_with_fast_path(
             keys: &Keys<'_>,
             out: &mut [u16],
-            short: impl Fn(&[u8], &[u32; $keys], &[u32; $keys], &mut [u16; $keys]) -> bool,
-            one: impl Fn(&[u8]) -> u16,
+            single: SingleFn,
+            try_fast_path: impl Fn(&[u8], &[u32; $keys], &[u32; $keys], &mut [u16; $keys]) -> bool,
         ) {
             let (bytes, starts, ends) = keys.parts();
             let (start_groups, start_rest) = starts.as_chunks::<$keys>();
@@ -123,25 +127,25 @@ macro_rules! batch {
             let (out_groups, out_rest) = out.as_chunks_mut::<$keys>();
             let mut tags = false;
             for ((starts, ends), out) in start_groups.iter().zip(end_groups).zip(out_groups) {
-                if !short(bytes, starts, ends, out) {
-                    tags = group(bytes, starts, ends, out, tags, &one);
+                if !try_fast_path(bytes, starts, ends, out) {
+                    tags = group(bytes, starts, ends, out, tags, single);
                 }
             }
             let (Some(&start), Some(&end)) = (start_rest.last(), end_rest.last()) else { return };
             // If the remaining keys are few or long, it is faster to hash them one by one.
             let room = end.wrapping_sub(start_rest[0]) as usize;
-            if start_rest.len() < $keys / 4 || room > LONGEST * start_rest.len() {
-                for ((&start, &end), slot) in start_rest.iter().zip(end_rest).zip(out_rest) {
-                    *slot = one(&bytes[start as usize..end as usize]);
-                }
+            if start_rest.len() < $keys / 4 || room > MAX_LEN * start_rest.len() {
+                hash_one_by_one(bytes, start_rest, end_rest, out_rest, single);
                 return;
             }
             // Pad the last group with empty keys.
-            let (mut starts, mut ends, mut slots) = ([start; $keys], [start; $keys], [0; $keys]);
+            let mut starts = [start; $keys];
+            let mut ends = [start; $keys];
+            let mut slots = [0; $keys];
             starts[..start_rest.len()].copy_from_slice(start_rest);
             ends[..end_rest.len()].copy_from_slice(end_rest);
-            if !short(bytes, &starts, &ends, &mut slots) {
-                group(bytes, &starts, &ends, &mut slots, tags, &one);
+            if !try_fast_path(bytes, &starts, &ends, &mut slots) {
+                group(bytes, &starts, &ends, &mut slots, tags, single);
             }
             out_rest.copy_from_slice(&slots[..out_rest.len()]);
         }
@@ -157,33 +161,34 @@ macro_rules! batch {
             ends: &[u32; $keys],
             out: &mut [u16; $keys],
             tags_before: bool,
-            one: &impl Fn(&[u8]) -> u16,
+            single: SingleFn,
         ) -> bool {
             let mut hashed =
-                Hashed { ends: *ends, lens: [0; $keys], long: 0, longest: 0, tags: false };
-            let (first, last) = survey(starts, ends, &mut hashed);
-            // Prefetch the next group, because the hardware prefetcher would not load it in time.
-            for at in (last..last + (last - first).min(LONGEST * $keys)).step_by(64) {
-                call_for(bytes.as_ptr().wrapping_add(at));
+                HashedParts { ends: *ends, lens: [0; $keys], long: 0, longest: 0, tags: false };
+            let (first, last) = measure_keys(starts, ends, &mut hashed);
+            // The tables spend time on the long keys too, which are then hashed again.
+            if hashed.long.count_ones() >= $keys / 4 {
+                hash_one_by_one(bytes, starts, ends, out, single);
+                return tags_before;
             }
-            let mut copied = Copied::new();
-            let base = if hashed.long.count_ones() > $keys / 2 {
-                None // most keys are too long for this method
-            } else if first >= LONGEST && last + LONGEST <= bytes.len() {
+            // Prefetch the next group, because the hardware prefetcher would not load it in time.
+            for at in (last..last + (last - first).min(MAX_LEN * $keys)).step_by(64) {
+                prefetch(bytes.as_ptr().wrapping_add(at));
+            }
+            let mut copied = PaddedCopy::new();
+            let base = if first >= MAX_LEN && last + MAX_LEN <= bytes.len() {
                 Some(bytes.as_ptr())
             } else {
                 copied.fill(bytes, first, last)
             };
             let Some(base) = base else {
-                for i in 0..$keys {
-                    out[i] = one(&bytes[starts[i] as usize..ends[i] as usize]);
-                }
+                hash_one_by_one(bytes, starts, ends, out, single);
                 return tags_before;
             };
-            // SAFETY: all keys are readable at their offsets from `base`, with LONGEST more bytes
+            // SAFETY: all keys are readable at their offsets from `base`, with MAX_LEN more bytes
             // on each side.
             unsafe {
-                if hashed.longest > LONGEST || tags_before || any_brace(base, first, last) {
+                if hashed.longest > MAX_LEN || tags_before || any_brace(base, first, last) {
                     find_tags(base, starts, ends, &mut hashed);
                 }
                 crcs(base, &hashed, out);
@@ -191,7 +196,7 @@ macro_rules! batch {
             let mut long = hashed.long;
             while long != 0 {
                 let i = long.trailing_zeros() as usize;
-                out[i] = one(&bytes[starts[i] as usize..ends[i] as usize]);
+                out[i] = single(&bytes[starts[i] as usize..ends[i] as usize]);
                 long &= long - 1;
             }
             hashed.tags
@@ -204,20 +209,23 @@ macro_rules! batch {
         /// where `n` is `hashed.longest` rounded up to a multiple of `ROUND`.
         #[inline]
         #[target_feature(enable = $features)]
-        unsafe fn crcs(base: *const u8, hashed: &Hashed<$keys>, out: &mut [u16; $keys]) {
+        unsafe fn crcs(base: *const u8, hashed: &HashedParts<$keys>, out: &mut [u16; $keys]) {
             // SAFETY: there are as many lengths as bytes in the register.
             let lens = unsafe { load(hashed.lens.as_ptr().cast()) };
-            let (mut low, mut high) = (zero(), zero());
+            let mut low = zero();
+            let mut high = zero();
             for round in (0..hashed.longest.div_ceil(ROUND)).rev() {
                 let behind = ROUND * round;
                 // Number of the key's bytes that this round processes, minus one. Negative if there
                 // are none.
-                let reach = least(minus(lens, splat(behind as i8 + 1)), splat(ROUND as i8 - 1));
-                let (ends, reached, parts) = (anew(&hashed.ends), anew(&REACHED), anew(&PARTS));
+                let reach = min(sub(lens, splat(behind as i8 + 1)), splat(ROUND as i8 - 1));
+                let ends = opaque_ref(&hashed.ends);
+                let reached = opaque_ref(&KEY_BYTE_MASKS);
+                let parts = opaque_ref(&NIBBLE_TABLES);
                 let base = opaque(base.wrapping_sub(behind + ROUND));
                 // SAFETY: guaranteed by the caller.
                 let row = |i| unsafe { row(base, ends, i) };
-                let rows = turned!(turned!(turned!(turned!([
+                let rows = interleave!(interleave!(interleave!(interleave!([
                     row(0),
                     row(1),
                     row(2),
@@ -236,11 +244,13 @@ macro_rules! batch {
                     row(15),
                 ]))));
                 let before = [high, low];
-                (low, high) = (zero(), zero());
+                low = zero();
+                high = zero();
                 let mut add = |i: usize, row| {
                     let parts = &parts.0[i];
                     let reached = look_up(table(&reached.0[i]), reach);
-                    let (lower, upper) = (and(row, reached), and(right::<4>(row), reached));
+                    let lower = and(row, reached);
+                    let upper = and(shift_right::<4>(row), reached);
                     low = xor(
                         low,
                         xor(look_up(table(&parts[0]), lower), look_up(table(&parts[2]), upper)),
@@ -287,19 +297,19 @@ pub(super) fn opaque<T>(mut at: *const T) -> *const T {
 }
 
 #[inline(always)]
-pub(super) fn anew<T>(at: &T) -> &T {
+pub(super) fn opaque_ref<T>(at: &T) -> &T {
     // SAFETY: the pointer and its lifetime are unchanged.
     unsafe { &*opaque(at) }
 }
 
 /// The part of each key in a group that gets hashed: its hash tag, or else the whole key.
-pub(super) struct Hashed<const N: usize> {
+pub(super) struct HashedParts<const N: usize> {
     /// The end offset of each hashed part.
     pub ends: [u32; N],
     /// The lengths of the hashed parts. Zero for keys that fall back to the single-key kernel.
     pub lens: [u8; N],
     /// Bit mask of the keys that must be hashed one by one. Initially, these are all keys longer
-    /// than [`LONGEST`].
+    /// than [`MAX_LEN`].
     pub long: u64,
     /// The length of the longest hashed part.
     pub longest: usize,
@@ -307,4 +317,4 @@ pub(super) struct Hashed<const N: usize> {
     pub tags: bool,
 }
 
-pub(super) use {batch, turned};
+pub(super) use {batch, interleave};

@@ -9,15 +9,14 @@ use super::{Measure, SLOTS, SlotSet, Tally};
 pub fn even_split(masters: u16) -> Vec<SlotSet> {
     let n = u32::from(masters.max(1));
     let mut first = 0u32;
-    (1..=n)
-        .map(|i| {
-            // End of the i-th range, rounded to the nearest slot.
-            let next = (2 * i * u32::from(SLOTS) + n) / (2 * n);
-            let set = (first..next).map(|s| s as u16).collect();
-            first = next;
-            set
-        })
-        .collect()
+    let mut sets = Vec::new();
+    for i in 1..=n {
+        // End of the i-th range, rounded to the nearest slot.
+        let next = (2 * i * u32::from(SLOTS) + n) / (2 * n);
+        sets.push((first..next).map(|slot| slot as u16).collect());
+        first = next;
+    }
+    sets
 }
 
 /// A single slot move. Masters are identified by index.
@@ -72,19 +71,20 @@ pub fn plan_moves(
 ) -> MovePlan {
     let mut load: Vec<u64> = masters.iter().map(|set| tally.of(set).by(measure)).collect();
     // The slots that each master can give away, sorted by load or by slot number.
-    let mut owned: Vec<Vec<(u64, u16)>> = masters
-        .iter()
-        .map(|set| {
-            let order = |s: u16| (tally.slot(s).by(measure), s);
-            let mut all: Vec<(u64, u16)> = set
-                .iter()
-                .map(|s| if choice == Choice::Lowest { (u64::from(s), s) } else { order(s) })
-                .filter(|&(_, s)| choice == Choice::Lowest || tally.slot(s).by(measure) > 0)
-                .collect();
-            all.sort_unstable();
-            all
-        })
-        .collect();
+    let mut owned: Vec<Vec<(u64, u16)>> = Vec::new();
+    for set in masters {
+        let mut slots = Vec::new();
+        for slot in set.iter() {
+            let weight = tally.slot(slot).by(measure);
+            match choice {
+                Choice::Lowest => slots.push((u64::from(slot), slot)),
+                Choice::Any if weight > 0 => slots.push((weight, slot)),
+                Choice::Any => {}
+            }
+        }
+        slots.sort_unstable();
+        owned.push(slots);
+    }
     let n = masters.len().max(1) as u64;
     let total: u64 = load.iter().sum();
     let mean = total / n;
@@ -95,15 +95,12 @@ pub fn plan_moves(
     let over: u64 = load.iter().map(|&l| l.saturating_sub(high)).sum();
     let under: u64 = load.iter().map(|&l| low.saturating_sub(l)).sum();
     let mut moves = Vec::new();
-    let within = |load: &[u64]| load.iter().all(|&l| (low..=high).contains(&l));
+    let is_balanced = |load: &[u64]| load.iter().all(|&l| (low..=high).contains(&l));
     // Moved slots are removed from `owned`, so each slot moves at most once.
-    while !within(&load) {
+    while !is_balanced(&load) {
         let by_load = |&i: &usize| (load[i], i);
-        let (Some(from), Some(to)) =
-            ((0..load.len()).max_by_key(by_load), (0..load.len()).min_by_key(by_load))
-        else {
-            break;
-        };
+        let Some(from) = (0..load.len()).max_by_key(by_load) else { break };
+        let Some(to) = (0..load.len()).min_by_key(by_load) else { break };
         let gap = load[from] - load[to];
         let wanted = (load[from] - mean.min(load[from])).min(mean.saturating_sub(load[to])).max(1);
         let pick = match choice {
@@ -122,7 +119,7 @@ pub fn plan_moves(
         load[to] += weight;
         moves.push(Move { slot, from, to, load: weight });
     }
-    MovePlan { reached: within(&load), moves, after: load, at_least: over.max(under) }
+    MovePlan { reached: is_balanced(&load), moves, after: load, at_least: over.max(under) }
 }
 
 #[cfg(test)]

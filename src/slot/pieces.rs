@@ -37,7 +37,7 @@ pub(super) const fn window(p: usize) -> u64 {
 }
 
 /// Multipliers for the last 96 bytes of a key, starting at its end.
-pub(super) static WINDOWS: Lanes<u64, 16> = Lanes({
+pub(super) static WINDOWS: Aligned<u64, 16> = Aligned({
     let mut all = [0; 16];
     let mut i = 0;
     while i < 16 {
@@ -48,7 +48,7 @@ pub(super) static WINDOWS: Lanes<u64, 16> = Lanes({
 });
 
 #[repr(C, align(64))]
-pub(super) struct Lanes<T, const N: usize>(pub [T; N]);
+pub(super) struct Aligned<T, const N: usize>(pub [T; N]);
 
 /// Number of blocks that are folded together, each with its own constant, before their sum is
 /// carried over to the next group. It is small enough for the compiler to unroll the loop.
@@ -73,8 +73,8 @@ pub(super) const fn folds<const BITS: usize, const N: usize>() -> [[u64; 2]; N] 
     }
     all
 }
-pub(super) static FOLD_BYTES: Lanes<[u64; 2], { 32 * UNROLLED + 1 }> =
-    Lanes(folds::<8, { 32 * UNROLLED + 1 }>());
+pub(super) static FOLD_BYTES: Aligned<[u64; 2], { 32 * UNROLLED + 1 }> =
+    Aligned(folds::<8, { 32 * UNROLLED + 1 }>());
 
 /// Computes the slot from the low 16 bits of the CRC quotient.
 #[inline(always)]
@@ -92,9 +92,9 @@ pub(super) const fn from_end(at: usize) -> usize {
 /// Row n is the shuffle mask that splits the n bytes at the start of a register into the first two
 /// pieces, and zeroes the rest. The next table does the same for the third piece. Pieces are
 /// counted from the end of the key.
-pub(super) static CUT_SHORT: Lanes<[u8; 16], 17> = Lanes(short_cuts(0));
+pub(super) static CUT_SHORT: Aligned<[u8; 16], 17> = Aligned(short_cuts(0));
 
-pub(super) static CUT_SHORT_THIRD: Lanes<[u8; 16], 17> = Lanes(short_cuts(12));
+pub(super) static CUT_SHORT_THIRD: Aligned<[u8; 16], 17> = Aligned(short_cuts(12));
 
 pub(super) const fn short_cuts(skip: usize) -> [[u8; 16]; 17] {
     let mut all = [[0x80; 16]; 17];
@@ -114,7 +114,7 @@ pub(super) const fn short_cuts(skip: usize) -> [[u8; 16]; 17] {
 
 /// Shuffle masks that reverse the first `n` bytes of a block and zero the others. The mask for `n`
 /// starts at offset `16 - n`.
-pub(super) static REVERSE: Lanes<u8, 32> = Lanes({
+pub(super) static REVERSE: Aligned<u8, 32> = Aligned({
     let mut all = [0x80; 32];
     let mut i = 0;
     while i < 16 {
@@ -126,7 +126,7 @@ pub(super) static REVERSE: Lanes<u8, 32> = Lanes({
 
 /// Row n (8 to 16) is the shuffle mask that reassembles an n-byte key from a register holding its
 /// first and last eight bytes.
-pub(super) static JOIN: Lanes<[u8; 16], 17> = Lanes({
+pub(super) static JOIN: Aligned<[u8; 16], 17> = Aligned({
     let mut all = [[0x80; 16]; 17];
     let mut n = 8;
     while n <= 16 {
@@ -143,7 +143,7 @@ pub(super) static JOIN: Lanes<[u8; 16], 17> = Lanes({
 /// Row n (8 to 16) holds two shuffle masks for a register with the first and last eight bytes of an
 /// n-byte key, as in [`JOIN`]. The first mask extracts the first two pieces, and the second
 /// extracts the third.
-pub(super) static CUT_JOINED: Lanes<[[u8; 16]; 2], 17> = Lanes({
+pub(super) static CUT_JOINED: Aligned<[[u8; 16]; 2], 17> = Aligned({
     let mut all = [[[0x80; 16]; 2]; 17];
     let mut n = 8;
     while n <= 16 {
@@ -167,7 +167,7 @@ pub(super) static CUT_JOINED: Lanes<[[u8; 16]; 2], 17> = Lanes({
 /// Masks that keep some bytes of a register and zero the others. To keep the first `n` of 16 bytes,
 /// load the mask at index `80 - n`. To keep the last `n` bytes of a register of 16 or 32 bytes,
 /// load the mask that ends at index `32 + n`.
-pub(super) static EDGES: Lanes<u8, 96> = Lanes({
+pub(super) static EDGES: Aligned<u8, 96> = Aligned({
     let mut all = [0; 96];
     let mut i = 32;
     while i < 80 {

@@ -31,7 +31,8 @@ impl SlotSet {
         old
     }
     pub fn insert_range(&mut self, range: RangeInclusive<u16>) {
-        let (mut from, end) = (usize::from(*range.start()), usize::from(*range.end()) + 1);
+        let mut from = usize::from(*range.start());
+        let end = usize::from(*range.end()) + 1;
         while from < end {
             let upto = end.min((from | 63) + 1);
             self.words[from >> 6] |= u64::MAX >> (64 - (upto - from)) << (from & 63);
@@ -40,20 +41,20 @@ impl SlotSet {
     }
     /// Adds every slot in `other` to this set.
     pub fn insert_all(&mut self, other: &SlotSet) {
-        for (mine, w) in self.words.iter_mut().zip(&other.words) {
-            *mine |= w;
+        for (mine, word) in self.words.iter_mut().zip(&other.words) {
+            *mine |= word;
         }
     }
     /// Removes every slot in `other` from this set.
     pub fn remove_all(&mut self, other: &SlotSet) {
-        for (mine, w) in self.words.iter_mut().zip(&other.words) {
-            *mine &= !w;
+        for (mine, word) in self.words.iter_mut().zip(&other.words) {
+            *mine &= !word;
         }
     }
     /// Keeps only the slots that are also in `other`.
     pub fn keep_all(&mut self, other: &SlotSet) {
-        for (mine, w) in self.words.iter_mut().zip(&other.words) {
-            *mine &= w;
+        for (mine, word) in self.words.iter_mut().zip(&other.words) {
+            *mine &= word;
         }
     }
     /// Returns the slots in this set that are not in the other.
@@ -63,20 +64,20 @@ impl SlotSet {
         left
     }
     pub fn from_range(range: RangeInclusive<u16>) -> SlotSet {
-        let mut s = SlotSet::EMPTY;
-        s.insert_range(range);
-        s
+        let mut set = SlotSet::EMPTY;
+        set.insert_range(range);
+        set
     }
     pub fn len(&self) -> u16 {
-        self.words.iter().map(|w| w.count_ones() as u16).sum()
+        self.words.iter().map(|word| word.count_ones() as u16).sum()
     }
     pub fn is_empty(&self) -> bool {
-        self.words.iter().all(|&w| w == 0)
+        self.words.iter().all(|&word| word == 0)
     }
     /// Returns the slots in ascending order.
     pub fn iter(&self) -> impl Iterator<Item = u16> + '_ {
-        self.words.iter().enumerate().flat_map(|(i, &w)| {
-            let mut rest = w;
+        self.words.iter().enumerate().flat_map(|(i, &word)| {
+            let mut rest = word;
             std::iter::from_fn(move || {
                 if rest == 0 {
                     return None;
@@ -125,8 +126,8 @@ impl Ord for SlotSet {
     fn cmp(&self, other: &SlotSet) -> Ordering {
         // Most sets are equal in most blocks, and testing for equality is much faster than
         // ordering.
-        let blocks = self.words.as_chunks::<32>().0.iter().zip(other.words.as_chunks::<32>().0);
-        blocks.into_iter().find(|(a, b)| a != b).map_or(Ordering::Equal, |(a, b)| a.cmp(b))
+        let mut blocks = self.words.as_chunks::<32>().0.iter().zip(other.words.as_chunks::<32>().0);
+        blocks.find(|(a, b)| a != b).map_or(Ordering::Equal, |(a, b)| a.cmp(b))
     }
 }
 impl PartialOrd for SlotSet {
@@ -141,11 +142,11 @@ impl Default for SlotSet {
 }
 impl FromIterator<u16> for SlotSet {
     fn from_iter<I: IntoIterator<Item = u16>>(iter: I) -> Self {
-        let mut s = SlotSet::EMPTY;
+        let mut set = SlotSet::EMPTY;
         for slot in iter {
-            s.insert(slot);
+            set.insert(slot);
         }
-        s
+        set
     }
 }
 impl fmt::Display for SlotSet {
@@ -179,13 +180,13 @@ mod tests {
 
     #[test]
     fn displays_slots_like_redis() {
-        let mut s = SlotSet::from_range(0..=5460);
-        s.insert(5462);
-        s.insert(16383);
-        assert_eq!(s.to_string(), "0-5460 5462 16383");
-        assert_eq!(s.len(), 5463);
-        assert!(s.remove(5462) && !s.remove(5462));
-        assert_eq!(s.iter().count(), 5462);
+        let mut set = SlotSet::from_range(0..=5460);
+        set.insert(5462);
+        set.insert(16383);
+        assert_eq!(set.to_string(), "0-5460 5462 16383");
+        assert_eq!(set.len(), 5463);
+        assert!(set.remove(5462) && !set.remove(5462));
+        assert_eq!(set.iter().count(), 5462);
         assert!(SlotSet::EMPTY.is_empty());
     }
 
@@ -199,11 +200,13 @@ mod tests {
             let one: BTreeSet<u16> = ranges().flatten().collect();
             let two: BTreeSet<u16> = others.iter().copied().collect();
             let mut set = SlotSet::EMPTY;
-            ranges().for_each(|r| set.insert_range(r));
+            for range in ranges() {
+                set.insert_range(range);
+            }
             let other: SlotSet = others.iter().copied().collect();
             prop_assert!(set.iter().eq(one.iter().copied()));
             prop_assert!(set.ranges().into_iter().flatten().eq(one.iter().copied()));
-            prop_assert!(set.ranges().windows(2).all(|w| w[0].end() + 1 < *w[1].start()));
+            prop_assert!(set.ranges().windows(2).all(|word| word[0].end() + 1 < *word[1].start()));
             prop_assert!(set.without(&other).iter().eq(one.difference(&two).copied()));
             let mut both = set.clone();
             both.keep_all(&other);

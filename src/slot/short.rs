@@ -16,8 +16,8 @@ impl Short {
     #[inline(always)]
     pub(super) fn of(bytes: &[u8]) -> Option<Short> {
         match bytes.len() {
-            0..=8 => Some(Short::One(one(bytes))),
-            9..=16 => two(bytes),
+            0..=8 => Some(Short::One(load_word(bytes))),
+            9..=16 => load_two_words(bytes),
             _ => None,
         }
     }
@@ -31,12 +31,12 @@ impl Short {
     #[inline(always)]
     pub(super) fn of_key(key: &[u8]) -> Option<Short> {
         let Some(first) = key.first_chunk() else {
-            let word = one(key);
+            let word = load_word(key);
             return (equal_bytes(word, b'{') == 0).then_some(Short::One(word));
         };
         let open = equal_bytes(u64::from_le_bytes(*first), b'{');
         if open != 0 {
-            return tag(&key[open.trailing_zeros() as usize / 8 + 1..]).map(Short::One);
+            return load_tag(&key[open.trailing_zeros() as usize / 8 + 1..]).map(Short::One);
         }
         if key.len() == 8 {
             return Some(Short::One(u64::from_be_bytes(*first)));
@@ -44,7 +44,7 @@ impl Short {
         if key.len() > 16 {
             return None;
         }
-        match two(key) {
+        match load_two_words(key) {
             Some(Short::Two(high, low)) if equal_bytes(low, b'{') == 0 => {
                 Some(Short::Two(high, low))
             }
@@ -56,7 +56,7 @@ impl Short {
 /// Loads the bytes before the first `}`, if there are one to eight of them and `rest` has at least
 /// eight bytes.
 #[inline(always)]
-fn tag(rest: &[u8]) -> Option<u64> {
+fn load_tag(rest: &[u8]) -> Option<u64> {
     let first = rest.first_chunk()?;
     let close = equal_bytes(u64::from_le_bytes(*first), b'}');
     let first = u64::from_be_bytes(*first);
@@ -69,7 +69,7 @@ fn tag(rest: &[u8]) -> Option<u64> {
 /// Loads up to eight bytes using overlapping reads, which takes fewer branches than reading byte by
 /// byte.
 #[inline(always)]
-pub(super) fn one(bytes: &[u8]) -> u64 {
+pub(super) fn load_word(bytes: &[u8]) -> u64 {
     let len = bytes.len();
     if let (Some(first), Some(last)) = (bytes.first_chunk(), bytes.last_chunk()) {
         // The overlapping bytes land in the same positions, so ORing them twice is harmless.
@@ -86,7 +86,7 @@ pub(super) fn one(bytes: &[u8]) -> u64 {
 
 /// Loads nine to sixteen bytes.
 #[inline(always)]
-fn two(bytes: &[u8]) -> Option<Short> {
+fn load_two_words(bytes: &[u8]) -> Option<Short> {
     let first = bytes.first_chunk()?;
     let last = bytes.last_chunk()?;
     // Shift the overlapping bytes out of the first half.

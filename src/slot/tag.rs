@@ -63,7 +63,7 @@ pub(super) fn find(bytes: &[u8], byte: u8) -> Option<usize> {
     let place = |word: u64| equal_bytes(word, byte).trailing_zeros() as usize / 8;
     let Some(last) = bytes.len().checked_sub(8) else {
         // The word is zero-padded, and zero never matches a brace.
-        let word = short::one(bytes).swap_bytes() >> (8 * (8 - bytes.len()) % 64);
+        let word = short::load_word(bytes).swap_bytes() >> (8 * (8 - bytes.len()) % 64);
         return Some(place(word)).filter(|&at| at < bytes.len());
     };
     let absent = |step: &&[u8; STEP]| !step.iter().fold(false, |any, &b| any | (b == byte));

@@ -79,8 +79,8 @@ impl Tally {
 
     fn sum(&self, slots: impl IntoIterator<Item = u16>) -> Load {
         let mut all = Load::default();
-        for s in slots {
-            all.add(self.slot(s));
+        for slot in slots {
+            all.add(self.slot(slot));
         }
         all
     }

@@ -6,12 +6,12 @@ mod edges;
 
 use super::*;
 
-fn definition(key: &[u8]) -> u16 {
+fn reference_slot(key: &[u8]) -> u16 {
     crc16_bitwise(hash_tag(key)) & (SLOTS - 1)
 }
 
 /// Generates random keys from a mix of arbitrary bytes, text and braces.
-fn some_keys(seed: u64, count: usize, max_len: usize) -> Vec<Vec<u8>> {
+fn random_keys(seed: u64, count: usize, max_len: usize) -> Vec<Vec<u8>> {
     let mut state = seed.wrapping_mul(0x9E37_79B9_7F4A_7C15) | 1;
     let mut next = move || {
         state ^= state << 13;
@@ -63,13 +63,13 @@ fn hashes_all_keys_of_one_and_two_bytes() {
     let mut keys: Vec<Vec<u8>> = (0..=255).map(|b| vec![b]).collect();
     keys.extend((0..=u16::MAX).map(|w| w.to_be_bytes().to_vec()));
     keys.push(Vec::new());
-    same_as_the_definition(&keys);
+    assert_matches_reference(&keys);
 }
 
 /// Checks every kernel and the dispatching functions against the reference implementation, both per
 /// key and in a batch.
-fn same_as_the_definition(keys: &[Vec<u8>]) {
-    let want: Vec<u16> = keys.iter().map(|k| definition(k)).collect();
+fn assert_matches_reference(keys: &[Vec<u8>]) {
+    let want: Vec<u16> = keys.iter().map(|k| reference_slot(k)).collect();
     let (bytes, offsets) = pack(keys);
     let packed = Keys::packed(&bytes, &offsets).unwrap();
     for kernel in kernels() {
@@ -95,7 +95,7 @@ fn hashes_keys_of_all_lengths() {
     for len in 0..=2100 {
         for at in [0, 1, len % 67] {
             let key = &bytes[at..at + len];
-            let want = definition(key);
+            let want = reference_slot(key);
             for kernel in kernels() {
                 assert_eq!(kernel.slot(key), want, "{} {len} {at}", kernel.name);
             }
@@ -108,7 +108,7 @@ fn hashes_mixed_keys() {
     for (seed, max_len) in
         [(1, 12), (2, 16), (3, 20), (4, 48), (5, 64), (6, 70), (7, 300), (8, 3000)]
     {
-        same_as_the_definition(&some_keys(seed, 2000, max_len));
+        assert_matches_reference(&random_keys(seed, 2000, max_len));
     }
 }
 
@@ -161,14 +161,14 @@ fn matches_recorded_replies_of_a_real_server() {
         assert_eq!(key_slot(key), slot);
     }
     assert_eq!(key_slot(&[b'x'; 1000]), 3195);
-    same_as_the_definition(&KNOWN.map(|(key, _)| key.to_vec()));
+    assert_matches_reference(&KNOWN.map(|(key, _)| key.to_vec()));
 }
 
 /// Checks `crc16` and `crc16_bitwise` against three third-party CRC crates.
 #[test]
 fn other_crates_agree_with_the_definition() {
     let crc = crc::Crc::<u16>::new(&crc::CRC_16_XMODEM);
-    for key in some_keys(99, 3000, 400) {
+    for key in random_keys(99, 3000, 400) {
         let want = crc16_bitwise(&key);
         assert_eq!(crc16::State::<crc16::XMODEM>::calculate(&key), want);
         assert_eq!(crc.checksum(&key), want);
@@ -194,12 +194,30 @@ fn finds_braces_at_every_position_of_a_register() {
             }
         }
     }
-    same_as_the_definition(&keys);
+    assert_matches_reference(&keys);
+}
+
+/// Batch kernels treat a group differently depending on how many of its keys are long.
+#[test]
+fn hashes_batches_with_any_share_of_long_keys() {
+    let key = |i: usize, len: usize| format!("{i:x<len$}").into_bytes();
+    for (short, long) in [(9, 49), (16, 64), (24, 65), (40, 300)] {
+        for long_keys in 0..=32 {
+            let len = |i: usize| if i * 13 % 32 < long_keys { long } else { short };
+            let mut keys: Vec<Vec<u8>> = (0..150).map(|i| key(i, len(i))).collect();
+            assert_matches_reference(&keys);
+            // The first keys of a batch decide which method some kernels use.
+            for first in [b"{tag}.key".to_vec(), key(0, 20)] {
+                keys.splice(..0, vec![first; 32]);
+                assert_matches_reference(&keys);
+            }
+        }
+    }
 }
 
 #[test]
 fn hashes_keys_with_gaps_and_in_any_order() {
-    let keys = some_keys(5, 3000, 40);
+    let keys = random_keys(5, 3000, 40);
     let mut bytes = Vec::new();
     let mut spans: Vec<(u32, u32)> = keys
         .iter()
@@ -217,7 +235,7 @@ fn hashes_keys_with_gaps_and_in_any_order() {
         }
         let (starts, ends): (Vec<u32>, Vec<u32>) = spans.iter().copied().unzip();
         let all = Keys::between(&bytes, &starts, &ends).unwrap();
-        let want: Vec<u16> = all.iter().map(definition).collect();
+        let want: Vec<u16> = all.iter().map(reference_slot).collect();
         for kernel in kernels() {
             // If the output buffer is one element too short, it is still filled completely.
             let mut got = vec![0; keys.len() - 1];
@@ -253,13 +271,13 @@ mod any {
         fn any_bytes(key in proptest::collection::vec(any::<u8>(), 0..4000), at in 0usize..64) {
             let at = at.min(key.len());
             for kernel in kernels() {
-                prop_assert_eq!(kernel.slot(&key[at..]), definition(&key[at..]));
+                prop_assert_eq!(kernel.slot(&key[at..]), reference_slot(&key[at..]));
             }
         }
 
         #[test]
         fn any_braces(keys in proptest::collection::vec("[{}ab]{0,30}|[a-z{}]{40,200}|[a-z:]{0,14}", 0..70)) {
-            same_as_the_definition(&keys.into_iter().map(String::into_bytes).collect::<Vec<_>>());
+            assert_matches_reference(&keys.into_iter().map(String::into_bytes).collect::<Vec<_>>());
         }
     }
 }
@@ -302,7 +320,7 @@ fn agrees_with_a_running_server() {
         let mut keys: Vec<Vec<u8>> = KNOWN.iter().map(|(k, _)| k.to_vec()).collect();
         keys.extend((0..=255).map(|b| vec![b]));
         for (seed, max_len) in [(11, 20), (12, 70), (13, 1200)] {
-            keys.extend(some_keys(seed, 1000, max_len));
+            keys.extend(random_keys(seed, 1000, max_len));
         }
         let mut replies = BufReader::new(stream.try_clone()?);
         for some in keys.chunks(100) {

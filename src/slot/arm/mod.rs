@@ -6,15 +6,15 @@ mod lookup_128;
 use std::arch::aarch64::*;
 use std::arch::is_aarch64_feature_detected;
 
-use super::kernel::{self, Choice, Kernel};
+use super::kernel::{self, Candidate, Kernel};
 use super::pieces::*;
 use super::short::{self, Short};
 use super::{hash_tag, tag};
 
 /// The kernels, from slowest to fastest. The first one runs on every machine.
-pub(super) static CHOICES: [Choice; 2] = [
-    kernel::ANYWHERE,
-    Choice {
+pub(super) static CANDIDATES: [Candidate; 2] = [
+    kernel::FALLBACK,
+    Candidate {
         kernel: Kernel::new(
             "pmull",
             "128-bit carry-less multiplication for one key; batches by tables in registers: NEON, \
@@ -24,7 +24,7 @@ pub(super) static CHOICES: [Choice; 2] = [
             |key| unsafe { slot_pmull(key) },
             |keys, out| unsafe { lookup_128::slots(keys, out) },
         ),
-        needs: || {
+        features: || {
             vec![
                 ("neon", is_aarch64_feature_detected!("neon")),
                 ("pmull", is_aarch64_feature_detected!("pmull")),
@@ -40,10 +40,10 @@ pub(super) static CHOICES: [Choice; 2] = [
 #[target_feature(enable = "neon,aes")]
 fn slot_pmull(key: &[u8]) -> u16 {
     if key.len() < 8 {
-        let word = short::one(key);
+        let word = short::load_word(key);
         let brace = tag::equal_bytes(word, b'{') != 0;
         return if brace {
-            slot_pmull_more(key)
+            slot_pmull_general(key)
         } else {
             slot_of_quotient(quotient_of_sixteen(0, word))
         };
@@ -51,11 +51,11 @@ fn slot_pmull(key: &[u8]) -> u16 {
     let len = key.len().min(16);
     // SAFETY: both loads read eight bytes of the key, which has at least eight.
     let both = unsafe { vcombine_u8(vld1_u8(key.as_ptr()), vld1_u8(key.as_ptr().add(len - 8))) };
-    if places_of(both, b'{') != 0 {
+    if match_mask(both, b'{') != 0 {
         return slot_pmull_braced(key, both);
     }
     if key.len() > 16 {
-        return slot_pmull_more(key);
+        return slot_pmull_general(key);
     }
     let [cut, cut_third] = &CUT_JOINED.0[len];
     slot_of_quotient(quotient_of_pieces(
@@ -74,7 +74,7 @@ fn table(row: &[u8; 16]) -> uint8x16_t {
 /// Returns a mask with one nibble per byte of `block`, set where the byte equals `byte`.
 #[inline]
 #[target_feature(enable = "neon")]
-fn places_of(block: uint8x16_t, byte: u8) -> u64 {
+fn match_mask(block: uint8x16_t, byte: u8) -> u64 {
     let hits = vreinterpretq_u16_u8(vceqq_u8(block, vdupq_n_u8(byte)));
     vget_lane_u64::<0>(vreinterpret_u64_u8(vshrn_n_u16::<4>(hits)))
 }
@@ -87,13 +87,13 @@ fn places_of(block: uint8x16_t, byte: u8) -> u64 {
 #[target_feature(enable = "neon,aes")]
 fn slot_pmull_braced(key: &[u8], both: uint8x16_t) -> u16 {
     let block = vqtbl1q_u8(both, table(&JOIN.0[key.len().min(16)]));
-    let open = places_of(block, b'{');
+    let open = match_mask(block, b'{');
     let through = open ^ open.wrapping_sub(1);
-    let close = places_of(block, b'}') & !through;
+    let close = match_mask(block, b'}') & !through;
     let start = open.trailing_zeros() as usize / 4 + 1;
     let end = close.trailing_zeros() as usize / 4;
     if close == 0 || start == end {
-        return slot_pmull_more(key);
+        return slot_pmull_general(key);
     }
     // SAFETY: `REVERSE` has 32 bytes and `EDGES` has 96. The offsets are at most 16 and 80, so both
     // 16-byte loads are in bounds.
@@ -103,13 +103,13 @@ fn slot_pmull_braced(key: &[u8], both: uint8x16_t) -> u16 {
             vld1q_u8(EDGES.0.as_ptr().add(80 - (end.wrapping_sub(start) & 15))),
         )
     };
-    slot_of_quotient(quotient_of_turned(vandq_u8(vqtbl1q_u8(block, order), kept)))
+    slot_of_quotient(quotient_of_reversed(vandq_u8(vqtbl1q_u8(block, order), kept)))
 }
 
 /// The general path: returns the slot for a key of any length.
 #[inline(never)]
 #[target_feature(enable = "neon,aes")]
-fn slot_pmull_more(key: &[u8]) -> u16 {
+fn slot_pmull_general(key: &[u8]) -> u16 {
     if key.len() > 16 {
         let (q, brace) = fold(key);
         if !brace {
@@ -130,14 +130,14 @@ fn slot_pmull_more(key: &[u8]) -> u16 {
 #[inline]
 #[target_feature(enable = "neon,aes")]
 fn quotient_of_sixteen(high: u64, low: u64) -> u64 {
-    quotient_of_turned(vreinterpretq_u8_u64(vcombine_u64(vcreate_u64(low), vcreate_u64(high))))
+    quotient_of_reversed(vreinterpretq_u8_u64(vcombine_u64(vcreate_u64(low), vcreate_u64(high))))
 }
 
 /// Returns the CRC quotient of the sixteen bytes in a register, by splitting them into pieces of
 /// six, six and four bytes.
 #[inline]
 #[target_feature(enable = "neon,aes")]
-fn quotient_of_turned(bytes: uint8x16_t) -> u64 {
+fn quotient_of_reversed(bytes: uint8x16_t) -> u64 {
     let cut = [0, 1, 2, 3, 4, 5, 255, 255, 6, 7, 8, 9, 10, 11, 255, 255];
     quotient_of_pieces(vqtbl1q_u8(bytes, table(&cut)), vextq_u8::<12>(bytes, vdupq_n_u8(0)))
 }
@@ -192,5 +192,5 @@ fn fold(bytes: &[u8]) -> (u64, bool) {
         }
     }
     sum = veorq_u8(sum, vqtbl1q_u8(vandq_u8(last, kept), turn));
-    (quotient_of_turned(sum), vmaxvq_u8(hits) != 0)
+    (quotient_of_reversed(sum), vmaxvq_u8(hits) != 0)
 }

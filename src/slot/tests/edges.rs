@@ -3,14 +3,14 @@
 use super::{Keys, crc16_bitwise, hash_tag, kernels};
 
 /// A memory region with a guard page on each side.
-struct Fenced {
+struct GuardedMemory {
     all: *mut u8,
     page: usize,
     pages: usize,
 }
 
-impl Fenced {
-    fn new(pages: usize) -> Fenced {
+impl GuardedMemory {
+    fn new(pages: usize) -> GuardedMemory {
         // SAFETY: this is a new private mapping, and only its middle part becomes accessible.
         unsafe {
             let page = libc::sysconf(libc::_SC_PAGESIZE) as usize;
@@ -23,7 +23,7 @@ impl Fenced {
                 libc::mprotect(middle.cast(), pages * page, libc::PROT_READ | libc::PROT_WRITE),
                 0
             );
-            Fenced { all: all.cast(), page, pages }
+            GuardedMemory { all: all.cast(), page, pages }
         }
     }
     fn bytes(&mut self) -> &mut [u8] {
@@ -32,7 +32,7 @@ impl Fenced {
     }
 }
 
-impl Drop for Fenced {
+impl Drop for GuardedMemory {
     fn drop(&mut self) {
         // SAFETY: this is the mapping created in `new`, and no references to it remain.
         unsafe { libc::munmap(self.all.cast(), (self.pages + 2) * self.page) };
@@ -42,8 +42,8 @@ impl Drop for Fenced {
 /// Any read outside the buffer would hit a guard page and crash the process.
 #[test]
 fn reads_nothing_outside_mapped_memory() {
-    let mut fenced = Fenced::new(3);
-    let bytes = fenced.bytes();
+    let mut memory = GuardedMemory::new(3);
+    let bytes = memory.bytes();
     for (i, b) in bytes.iter_mut().enumerate() {
         *b = b"abcdefgh{ijklmnop}qrstuv:0123"[i * 7 % 29];
     }

@@ -9,14 +9,14 @@ use super::*;
 single!(
     slot_vpclmul,
     slot_vpclmul_braced,
-    slot_vpclmul_more,
+    slot_vpclmul_general,
     "avx2,pclmulqdq,vpclmulqdq,bmi1,bmi2,lzcnt,popcnt"
 );
 
-/// Like [`slot_pclmul_more`], but folds in registers twice as wide.
+/// Like [`slot_pclmul_general`], but folds in registers twice as wide.
 #[inline(never)]
 #[target_feature(enable = "avx2,pclmulqdq,vpclmulqdq,bmi1,bmi2,lzcnt,popcnt")]
-pub(super) fn slot_vpclmul_more(key: &[u8]) -> u16 {
+pub(super) fn slot_vpclmul_general(key: &[u8]) -> u16 {
     if key.len() > 16 {
         let (q, brace) = if key.len() > 32 { fold_256(key) } else { fold_128(key) };
         if !brace {
@@ -45,7 +45,7 @@ fold! {
 #[inline]
 #[target_feature(enable = "avx2,vpclmulqdq")]
 pub(super) fn quotient_of_thirty_two(sum: __m256i) -> u64 {
-    let pieces = _mm256_shuffle_epi8(sum, _mm256_broadcastsi128_si256(cut_turned()));
+    let pieces = _mm256_shuffle_epi8(sum, _mm256_broadcastsi128_si256(cut_reversed()));
     let third = _mm256_bsrli_epi128::<12>(sum);
     let windows = _mm256_setr_epi64x(
         const { window(128) } as i64,
@@ -84,14 +84,12 @@ pub(super) fn slots_vpclmul(keys: &Keys<'_>, out: &mut [u16]) {
     // If the first key has a tag, the others usually have one too, and trying to multiply each
     // group would cost 5%.
     if keys.iter().next().is_some_and(|first| first.len() <= 32 && first.contains(&b'{')) {
-        return lookup_256::slots(keys, out);
+        lookup_256::slots_with(keys, out, slot_vpclmul);
+    } else {
+        lookup_256::slots_with_fast_path(keys, out, slot_vpclmul, |bytes, starts, ends, out| {
+            short_keys(bytes, starts, ends, out)
+        });
     }
-    lookup_256::slots_with(
-        keys,
-        out,
-        |bytes, s, e, out| short_keys(bytes, s, e, out),
-        |key| slot_vpclmul(key),
-    );
 }
 
 /// Hashes 32 keys of up to 16 bytes. Returns false if one of them is longer, has a `{`, or is too
@@ -103,20 +101,24 @@ fn short_keys(bytes: &[u8], starts: &[u32; 32], ends: &[u32; 32], out: &mut [u16
     if ends[0] - starts[0] > 16 {
         return false;
     }
-    let groups = starts.as_chunks::<EIGHT>().0.iter().zip(ends.as_chunks::<EIGHT>().0);
-    for ((starts, ends), out) in groups.zip(out.as_chunks_mut::<EIGHT>().0) {
-        let e = eight_numbers(ends);
-        let lens = _mm256_sub_epi32(e, eight_numbers(starts));
+    for (i, out) in out.as_chunks_mut::<EIGHT>().0.iter_mut().enumerate() {
+        let starts = &starts.as_chunks::<EIGHT>().0[i];
+        let ends = &ends.as_chunks::<EIGHT>().0[i];
+        let ends_vector = load_eight(ends);
+        let lens = _mm256_sub_epi32(ends_vector, load_eight(starts));
+        if at_most(ends_vector, 15) != 0 {
+            return false;
+        }
         // SAFETY (both): `at_most` has checked that each end is at least 16, and that no length
         // exceeds the `MAX` parameter.
-        let done = at_most(e, 15) == 0
-            && if at_most(lens, 12) == u8::MAX {
-                unsafe { eight_short_keys::<12>(bytes, lens, ends, out) }
-            } else {
-                at_most(lens, 16) == u8::MAX
-                    && unsafe { eight_short_keys::<16>(bytes, lens, ends, out) }
-            };
-        if !done {
+        let is_hashed = if at_most(lens, 12) == u8::MAX {
+            unsafe { eight_short_keys::<12>(bytes, lens, ends, out) }
+        } else if at_most(lens, 16) == u8::MAX {
+            unsafe { eight_short_keys::<16>(bytes, lens, ends, out) }
+        } else {
+            false
+        };
+        if !is_hashed {
             return false;
         }
     }
@@ -125,7 +127,7 @@ fn short_keys(bytes: &[u8], starts: &[u32; 32], ends: &[u32; 32], out: &mut [u16
 
 #[inline]
 #[target_feature(enable = "avx2")]
-pub(super) fn eight_numbers(numbers: &[u32; EIGHT]) -> __m256i {
+pub(super) fn load_eight(numbers: &[u32; EIGHT]) -> __m256i {
     // SAFETY: this is an unaligned load of the 32 referenced bytes.
     unsafe { _mm256_loadu_si256(numbers.as_ptr().cast()) }
 }

@@ -2,16 +2,17 @@
 
 use std::arch::x86_64::*;
 
-use super::super::{SLOTS, kernel::Keys};
+use super::super::SLOTS;
+use super::super::kernel::{Keys, hash_one_by_one};
 use super::*;
 
 /// Number of blocks that are folded together. See [`UNROLLED`].
 const BLOCKS: usize = 16;
 
-static FOLD_512: Lanes<[u64; 2], { BLOCKS + 1 }> = Lanes(folds::<512, { BLOCKS + 1 }>());
+static FOLD_512: Aligned<[u64; 2], { BLOCKS + 1 }> = Aligned(folds::<512, { BLOCKS + 1 }>());
 
 /// Row n is the shuffle mask that splits n bytes of a key into pieces.
-pub(super) static CUTS: Lanes<[u8; 64], 65> = Lanes({
+pub(super) static CUTS: Aligned<[u8; 64], 65> = Aligned({
     let mut all = [[0; 64]; 65];
     let mut n = 0;
     while n <= 64 {
@@ -27,7 +28,7 @@ pub(super) static CUTS: Lanes<[u8; 64], 65> = Lanes({
 
 /// Like the last row of [`CUTS`], for a register in which the bytes of each 16-byte lane are
 /// reversed.
-pub(super) static CUT_TURNED: Lanes<u8, 64> = Lanes({
+pub(super) static CUT_REVERSED: Aligned<u8, 64> = Aligned({
     let mut all = CUTS.0[64];
     let mut i = 0;
     while i < 64 {
@@ -40,12 +41,12 @@ pub(super) static CUT_TURNED: Lanes<u8, 64> = Lanes({
 /// six-byte pieces (first mask) and three more of six, six and four bytes (second mask). Each piece
 /// gets its own word.
 pub(super) const SIX_OF_EIGHT: u64 = 0x3F3F_3F3F_3F3F_3F3F;
-pub(super) const ABOVE: u64 = 0x0F_3F3F;
+pub(super) const UPPER_PIECES: u64 = 0x0F_3F3F;
 
 #[inline]
 #[target_feature(enable = "avx512f")]
-pub(super) fn all_of<T, const N: usize>(lanes: &Lanes<T, N>) -> __m512i {
-    const { assert!(size_of::<Lanes<T, N>>() >= 64) };
+pub(super) fn load_aligned<T, const N: usize>(lanes: &Aligned<T, N>) -> __m512i {
+    const { assert!(size_of::<Aligned<T, N>>() >= 64) };
     // SAFETY: the referenced value is at least 64 bytes long and 64-byte aligned.
     unsafe { _mm512_load_si512((&raw const lanes.0).cast()) }
 }
@@ -77,12 +78,12 @@ pub(super) fn products<const WIDE: bool>(block: __m512i, hashed: u64) -> __m512i
     // SAFETY: this is one of the 65 rows, each of which is 64 bytes long and 64-byte aligned.
     let cut = unsafe { _mm512_load_si512(CUTS.0.as_ptr().add(end).cast()) };
     let pieces = _mm512_maskz_permutexvar_epi8(_pdep_u64(places, SIX_OF_EIGHT), cut, block);
-    let sum = times_windows(pieces, all_of(&WINDOWS));
+    let sum = times_windows(pieces, load_aligned(&WINDOWS));
     if !WIDE {
         return sum;
     }
     let cut = _mm512_sub_epi8(cut, _mm512_set1_epi8(48));
-    let pieces = _mm512_maskz_permutexvar_epi8(_pdep_u64(places >> 48, ABOVE), cut, block);
+    let pieces = _mm512_maskz_permutexvar_epi8(_pdep_u64(places >> 48, UPPER_PIECES), cut, block);
     _mm512_xor_si512(sum, times_windows(pieces, windows_above()))
 }
 
@@ -115,13 +116,13 @@ pub(super) fn quotient(products: __m512i) -> u64 {
 
 #[target_feature(enable = "avx512f,avx512bw,avx512vl,avx512vbmi,vpclmulqdq,bmi1,bmi2,lzcnt,popcnt")]
 pub(super) fn slot_avx512(key: &[u8]) -> u16 {
-    if key.len() <= 16 { slot_of_quotient(quotient_short(key)) } else { slot_avx512_more(key) }
+    if key.len() <= 16 { slot_of_quotient(quotient_short(key)) } else { slot_avx512_general(key) }
 }
 
 // Kept out of line so that the short-key path doesn't have to save the registers used here.
 #[inline(never)]
 #[target_feature(enable = "avx512f,avx512bw,avx512vl,avx512vbmi,vpclmulqdq,bmi1,bmi2,lzcnt,popcnt")]
-pub(super) fn slot_avx512_more(key: &[u8]) -> u16 {
+pub(super) fn slot_avx512_general(key: &[u8]) -> u16 {
     if key.len() > 64 {
         return slot_of_quotient(quotient_long(key));
     }
@@ -173,7 +174,7 @@ pub(super) fn quotient_short(key: &[u8]) -> u64 {
     };
     let pieces = _mm_shuffle_epi8(block, cut);
     let third = _mm_shuffle_epi8(block, cut_third);
-    let windows = unknown(&WINDOWS).0.as_ptr();
+    let windows = force_load(&WINDOWS).0.as_ptr();
     // SAFETY: these are the first two 16-byte blocks of a 128-byte table that is 64-byte aligned.
     let (windows, window_3) =
         unsafe { (_mm_load_si128(windows.cast()), _mm_load_si128(windows.add(2).cast())) };
@@ -265,13 +266,16 @@ pub(super) fn fold_long(bytes: &[u8]) -> (u64, bool) {
         sum = _mm512_xor_si512(sum, other);
         blocks = later;
     }
-    let cut = all_of(&CUT_TURNED);
+    let cut = load_aligned(&CUT_REVERSED);
     // Subtracting 48 also works with reversed lanes: reversal only changes the low four bits of an
     // index, which are zero in 48.
     let cut_above = _mm512_sub_epi8(cut, _mm512_set1_epi8(48));
     let products = _mm512_xor_si512(
-        times_windows(_mm512_maskz_permutexvar_epi8(SIX_OF_EIGHT, cut, sum), all_of(&WINDOWS)),
-        times_windows(_mm512_maskz_permutexvar_epi8(ABOVE, cut_above, sum), windows_above()),
+        times_windows(
+            _mm512_maskz_permutexvar_epi8(SIX_OF_EIGHT, cut, sum),
+            load_aligned(&WINDOWS),
+        ),
+        times_windows(_mm512_maskz_permutexvar_epi8(UPPER_PIECES, cut_above, sum), windows_above()),
     );
     (quotient(products), _mm512_testn_epi8_mask(nearest, nearest) != 0)
 }
@@ -293,6 +297,10 @@ pub(super) fn fold_512(block: __m512i, distance: usize) -> __m512i {
 /// Number of keys that are hashed together.
 pub(super) const GROUP: usize = 16;
 
+/// Maximum number of keys longer than 48 bytes in a group that [`middle_keys`] hashes. It spends
+/// time on them too, and is only about a tenth faster per key than the single-key function.
+const MAX_LONG_KEYS: u32 = 2;
+
 #[target_feature(
     enable = "avx512f,avx512bw,avx512vl,avx512vbmi,avx512vbmi2,vpclmulqdq,bmi1,bmi2,lzcnt,popcnt"
 )]
@@ -301,69 +309,104 @@ pub(super) fn slots_avx512(keys: &Keys<'_>, out: &mut [u16]) {
     let (start_groups, start_rest) = starts.as_chunks::<GROUP>();
     let (end_groups, end_rest) = ends.as_chunks::<GROUP>();
     let (out_groups, out_rest) = out.as_chunks_mut::<GROUP>();
-    // Offsets are 32-bit, so no key lies beyond 4 GiB.
-    let last_block = u32::try_from(bytes.len()).unwrap_or(u32::MAX).checked_sub(64);
     for ((starts, ends), out) in start_groups.iter().zip(end_groups).zip(out_groups) {
-        // SAFETY: these are unaligned loads of the 64 referenced bytes.
-        let (s, e) = unsafe {
-            (_mm512_loadu_si512(starts.as_ptr().cast()), _mm512_loadu_si512(ends.as_ptr().cast()))
-        };
-        let lens = _mm512_sub_epi32(e, s);
-        if any_above::<16>(lens) {
-            for line in 0..8 {
-                let at = bytes.as_ptr().wrapping_add(starts[0] as usize + AHEAD + 64 * line);
-                _mm_prefetch::<_MM_HINT_T0>(at.cast());
-            }
-            // A 64-byte load from the start of any key must stay within `bytes`.
-            let room = last_block.is_some_and(|last| {
-                _mm512_cmpgt_epu32_mask(s, _mm512_set1_epi32(last as i32)) == 0
-            });
-            if room {
-                // SAFETY: `Keys` has checked that the ranges are inside `bytes`, and the 64 bytes
-                // after each start are too.
-                unsafe {
-                    if any_above::<48>(lens) {
-                        middle_keys::<true>(bytes, starts, ends, out);
-                    } else {
-                        middle_keys::<false>(bytes, starts, ends, out);
-                    }
-                }
-                let mut long = _mm512_cmpgt_epu32_mask(lens, _mm512_set1_epi32(64));
-                while long != 0 {
-                    let i = long.trailing_zeros() as usize;
-                    out[i] = slot_of_quotient(quotient_long(
-                        &bytes[starts[i] as usize..ends[i] as usize],
-                    ));
-                    long &= long - 1;
-                }
-                continue;
-            }
+        let lens = _mm512_sub_epi32(load_offsets(ends), load_offsets(starts));
+        // SAFETY (both): `Keys` has checked that the ranges are inside `bytes`.
+        let is_hashed = if any_above::<16>(lens) {
+            unsafe { try_middle_group(bytes, starts, ends, lens, out) }
         } else {
-            // Distance from each start and end to the end of the last key in its group of four. All
-            // four keys must fit in the 64 bytes before that end, and those bytes must lie within
-            // `bytes`.
-            let last = _mm512_shuffle_epi32::<0xFF>(e);
-            let back = _mm512_max_epu32(_mm512_sub_epi32(last, s), _mm512_sub_epi32(last, e));
-            let room = _mm512_cmplt_epu32_mask(last, _mm512_set1_epi32(64)) == 0;
-            // SAFETY (both): checked by the comparisons above.
-            let done = room
-                && !any_above::<64>(back)
-                && if any_above::<12>(lens) {
-                    unsafe { short_keys::<16>(bytes, e, lens, ends, out) }
-                } else {
-                    unsafe { short_keys::<12>(bytes, e, lens, ends, out) }
-                };
-            if done {
-                continue;
-            }
-        }
-        for ((&start, &end), slot) in starts.iter().zip(ends).zip(out) {
-            *slot = slot_avx512(&bytes[start as usize..end as usize]);
+            unsafe { try_short_group(bytes, starts, ends, lens, out) }
+        };
+        if !is_hashed {
+            hash_one_by_one(bytes, starts, ends, out, slot_avx512);
         }
     }
-    for ((&start, &end), slot) in start_rest.iter().zip(end_rest).zip(out_rest) {
-        *slot = slot_avx512(&bytes[start as usize..end as usize]);
+    hash_one_by_one(bytes, start_rest, end_rest, out_rest, slot_avx512);
+}
+
+/// Hashes a group in which most keys have up to 48 bytes. Returns false without hashing anything if
+/// many keys are longer, or if one is too close to the end of `bytes`.
+///
+/// # Safety
+/// All keys must be inside `bytes`, and `lens` must hold their lengths.
+#[inline]
+#[target_feature(
+    enable = "avx512f,avx512bw,avx512vl,avx512vbmi,avx512vbmi2,vpclmulqdq,bmi1,bmi2,lzcnt,popcnt"
+)]
+unsafe fn try_middle_group(
+    bytes: &[u8],
+    starts: &[u32; GROUP],
+    ends: &[u32; GROUP],
+    lens: __m512i,
+    out: &mut [u16; GROUP],
+) -> bool {
+    let mut long = _mm512_cmpgt_epu32_mask(lens, _mm512_set1_epi32(48));
+    if long.count_ones() > MAX_LONG_KEYS {
+        return false;
     }
+    // A 64-byte load from the start of any key must stay within `bytes`. Offsets are 32-bit, so no
+    // key lies beyond 4 GiB.
+    let Some(last_block) = u32::try_from(bytes.len()).unwrap_or(u32::MAX).checked_sub(64) else {
+        return false;
+    };
+    if _mm512_cmpgt_epu32_mask(load_offsets(starts), _mm512_set1_epi32(last_block as i32)) != 0 {
+        return false;
+    }
+    for line in 0..8 {
+        let at = bytes.as_ptr().wrapping_add(starts[0] as usize + PREFETCH_DISTANCE + 64 * line);
+        _mm_prefetch::<_MM_HINT_T0>(at.cast());
+    }
+    // SAFETY: the 64 bytes after each start are inside `bytes`, as checked above.
+    unsafe { middle_keys(bytes, starts, ends, out) };
+    while long != 0 {
+        let i = long.trailing_zeros() as usize;
+        out[i] = slot_avx512_general(&bytes[starts[i] as usize..ends[i] as usize]);
+        long &= long - 1;
+    }
+    true
+}
+
+/// Hashes a group of keys of up to 16 bytes. Returns false without writing anything if they are far
+/// apart or too close to the start of `bytes`, or if one has a `{`.
+///
+/// # Safety
+/// All keys must be inside `bytes`, and `lens` must hold their lengths, none of which exceeds 16.
+#[inline]
+#[target_feature(
+    enable = "avx512f,avx512bw,avx512vl,avx512vbmi,avx512vbmi2,vpclmulqdq,bmi1,bmi2,lzcnt,popcnt"
+)]
+unsafe fn try_short_group(
+    bytes: &[u8],
+    starts: &[u32; GROUP],
+    ends: &[u32; GROUP],
+    lens: __m512i,
+    out: &mut [u16; GROUP],
+) -> bool {
+    // Distance from each start and end to the end of the last key in its group of four. All four
+    // keys must fit in the 64 bytes before that end, and those bytes must lie within `bytes`.
+    let ends_vector = load_offsets(ends);
+    let last = _mm512_shuffle_epi32::<0xFF>(ends_vector);
+    let distances = _mm512_max_epu32(
+        _mm512_sub_epi32(last, load_offsets(starts)),
+        _mm512_sub_epi32(last, ends_vector),
+    );
+    let is_near_start = _mm512_cmplt_epu32_mask(last, _mm512_set1_epi32(64)) != 0;
+    if is_near_start || any_above::<64>(distances) {
+        return false;
+    }
+    // SAFETY (both): checked by the comparisons above.
+    if any_above::<12>(lens) {
+        unsafe { short_keys::<16>(bytes, ends_vector, lens, ends, out) }
+    } else {
+        unsafe { short_keys::<12>(bytes, ends_vector, lens, ends, out) }
+    }
+}
+
+#[inline]
+#[target_feature(enable = "avx512f")]
+fn load_offsets(offsets: &[u32; GROUP]) -> __m512i {
+    // SAFETY: this is an unaligned load of the 64 referenced bytes.
+    unsafe { _mm512_loadu_si512(offsets.as_ptr().cast()) }
 }
 
 #[inline]
@@ -408,12 +451,12 @@ pub(super) unsafe fn short_keys<const MAX: usize>(
 
     let mut nearest = _mm512_set1_epi8(-1);
     let mut quotients = _mm512_setzero_si512();
-    let ends = unknown(ends);
+    let ends = force_load(ends);
     for i in 0..4 {
         // SAFETY: the caller guarantees that these 64 bytes are in `bytes`.
         let block =
             unsafe { _mm512_loadu_si512(bytes.as_ptr().add(ends[4 * i + 3] as usize - 64).cast()) };
-        let spread = all_of(&SPREAD[i]);
+        let spread = load_aligned(&SPREAD[i]);
         let len = _mm512_permutexvar_epi8(spread, lens);
         let tail = _mm512_permutexvar_epi8(spread, tails);
         let pieces = _mm512_maskz_permutexvar_epi8(
@@ -446,7 +489,7 @@ pub(super) unsafe fn short_keys<const MAX: usize>(
         _mm512_slli_epi16::<12>(quotients),
     );
     let slots = _mm512_and_si512(crcs, _mm512_set1_epi16((SLOTS - 1) as i16));
-    let slots = _mm512_castsi512_si256(_mm512_permutexvar_epi16(all_of(&IN_ORDER), slots));
+    let slots = _mm512_castsi512_si256(_mm512_permutexvar_epi16(load_aligned(&IN_ORDER), slots));
     // SAFETY: this is an unaligned store to the 32 bytes of `out`.
     unsafe { _mm256_storeu_si256(out.as_mut_ptr().cast(), slots) };
     true
@@ -461,20 +504,20 @@ pub(super) fn lanes(bytes: [i8; 16]) -> __m512i {
 
 /// Table i picks the i-th group of four from sixteen 32-bit values, and broadcasts each value's low
 /// byte across one 128-bit lane.
-pub(super) static SPREAD: [Lanes<u8, 64>; 4] = [spread(0), spread(1), spread(2), spread(3)];
+pub(super) static SPREAD: [Aligned<u8, 64>; 4] = [spread(0), spread(1), spread(2), spread(3)];
 
-pub(super) const fn spread(four: u8) -> Lanes<u8, 64> {
+pub(super) const fn spread(four: u8) -> Aligned<u8, 64> {
     let mut all = [0u8; 64];
     let mut i = 0;
     while i < 64 {
         all[i] = 16 * four + 4 * (i / 16) as u8;
         i += 1;
     }
-    Lanes(all)
+    Aligned(all)
 }
 
 /// Restores the order of the keys: key 4 f + l of [`short_keys`] is in lane l, 16-bit word 3 - f.
-pub(super) static IN_ORDER: Lanes<u16, 32> = Lanes({
+pub(super) static IN_ORDER: Aligned<u16, 32> = Aligned({
     let mut all = [0u16; 32];
     let mut key = 0;
     while key < GROUP {
@@ -485,7 +528,7 @@ pub(super) static IN_ORDER: Lanes<u16, 32> = Lanes({
 });
 
 /// Hashes sixteen keys without branching on their length or tag. The slot is unspecified for keys
-/// longer than 64 bytes. Unless `WIDE` is set, keys must be at most 48 bytes long.
+/// longer than 48 bytes.
 ///
 /// # Safety
 /// For each key, the 64 bytes from its start must be in `bytes`.
@@ -493,14 +536,14 @@ pub(super) static IN_ORDER: Lanes<u16, 32> = Lanes({
 #[target_feature(
     enable = "avx512f,avx512bw,avx512vl,avx512vbmi,avx512vbmi2,vpclmulqdq,bmi1,bmi2,lzcnt,popcnt"
 )]
-pub(super) unsafe fn middle_keys<const WIDE: bool>(
+pub(super) unsafe fn middle_keys(
     bytes: &[u8],
     starts: &[u32; GROUP],
     ends: &[u32; GROUP],
     out: &mut [u16; GROUP],
 ) {
-    let starts = unknown(starts);
-    let ends = unknown(ends);
+    let starts = force_load(starts);
+    let ends = force_load(ends);
     // The low word of each lane collects the quotients of four keys, with the latest in the lowest
     // bits. This is a macro, because a function would not be inlined.
     macro_rules! four {
@@ -515,7 +558,7 @@ pub(super) unsafe fn middle_keys<const WIDE: bool>(
                 let open = _mm512_cmpeq_epi8_mask(block, _mm512_set1_epi8(b'{' as i8));
                 let close = _mm512_cmpeq_epi8_mask(block, _mm512_set1_epi8(b'}' as i8));
                 let hashed = hashed_bytes(live, open & live, close & live);
-                gathered = _mm512_shldi_epi64::<16>(gathered, products::<WIDE>(block, hashed));
+                gathered = _mm512_shldi_epi64::<16>(gathered, products::<false>(block, hashed));
             }
             gathered
         }};

@@ -2,23 +2,24 @@
 
 use std::arch::x86_64::*;
 use std::arch::x86_64::{
-    _mm256_and_si256 as and, _mm256_loadu_si256 as load, _mm256_min_epi8 as least,
+    _mm256_and_si256 as and, _mm256_loadu_si256 as load, _mm256_min_epi8 as min,
     _mm256_set1_epi8 as splat, _mm256_setzero_si256 as zero, _mm256_shuffle_epi8 as look_up,
-    _mm256_srli_epi16 as right, _mm256_sub_epi8 as minus, _mm256_unpackhi_epi8 as zip_high,
+    _mm256_srli_epi16 as shift_right, _mm256_sub_epi8 as sub, _mm256_unpackhi_epi8 as zip_high,
     _mm256_unpacklo_epi8 as zip_low, _mm256_xor_si256 as xor,
 };
 
+use super::super::SLOTS;
+use super::super::kernel::{Keys, MAX_LEN, SingleFn, hash_one_by_one};
 use super::super::lookup::*;
-use super::super::{SLOTS, kernel::Keys};
-use super::avx2::{at_most, eight_numbers, two_blocks};
-use super::sse::slot_pclmul as slot_of_one;
+use super::avx2::{at_most, load_eight, two_blocks};
+use super::sse::slot_pclmul as single_slot;
 
 batch!(32, "avx2,pclmulqdq,bmi1,bmi2,lzcnt,popcnt");
 
 /// Prefetches the cache line that contains `at`.
 #[inline]
 #[target_feature(enable = "sse")]
-pub(super) fn call_for(at: *const u8) {
+pub(super) fn prefetch(at: *const u8) {
     _mm_prefetch::<_MM_HINT_T0>(at.cast());
 }
 
@@ -58,7 +59,11 @@ fn store(first: __m256i, second: __m256i, out: &mut [u16; 32]) {
 /// start and the highest end.
 #[inline]
 #[target_feature(enable = "avx2")]
-fn survey(starts: &[u32; 32], ends: &[u32; 32], hashed: &mut Hashed<32>) -> (usize, usize) {
+fn measure_keys(
+    starts: &[u32; 32],
+    ends: &[u32; 32],
+    hashed: &mut HashedParts<32>,
+) -> (usize, usize) {
     let mut first = _mm256_set1_epi32(-1);
     let mut last = zero();
     let mut longest = zero();
@@ -71,18 +76,21 @@ fn survey(starts: &[u32; 32], ends: &[u32; 32], hashed: &mut Hashed<32>) -> (usi
         first = _mm256_min_epu32(first, start);
         last = _mm256_max_epu32(last, end);
         longest = _mm256_max_epu32(longest, len);
-        hashed.long |= u64::from(!at_most(len, LONGEST as u32)) << (8 * i);
+        hashed.long |= u64::from(!at_most(len, MAX_LEN as u32)) << (8 * i);
         *bytes = _mm256_min_epu32(len, most);
     }
     store_bytes(lens, &mut hashed.lens);
-    hashed.longest = most_of(longest) as usize;
-    (!most_of(_mm256_xor_si256(first, _mm256_set1_epi32(-1))) as usize, most_of(last) as usize)
+    hashed.longest = max_element(longest) as usize;
+    (
+        !max_element(_mm256_xor_si256(first, _mm256_set1_epi32(-1))) as usize,
+        max_element(last) as usize,
+    )
 }
 
 /// Returns the largest of the eight 32-bit elements.
 #[inline]
 #[target_feature(enable = "avx2")]
-fn most_of(numbers: __m256i) -> u32 {
+fn max_element(numbers: __m256i) -> u32 {
     let most =
         _mm_max_epu32(_mm256_castsi256_si128(numbers), _mm256_extracti128_si256::<1>(numbers));
     let most = _mm_max_epu32(most, _mm_shuffle_epi32::<0b01_00_11_10>(most));
@@ -93,11 +101,11 @@ fn most_of(numbers: __m256i) -> u32 {
 /// without searching.
 ///
 /// # Safety
-/// All bytes from `base + first - LONGEST` to `base + last` must be readable.
+/// All bytes from `base + first - MAX_LEN` to `base + last` must be readable.
 #[inline]
 #[target_feature(enable = "avx2")]
 unsafe fn any_brace(base: *const u8, first: usize, last: usize) -> bool {
-    if last - first > 32 * LONGEST {
+    if last - first > 32 * MAX_LEN {
         return true;
     }
     let brace = _mm256_set1_epi8(b'{' as i8);
@@ -116,7 +124,7 @@ unsafe fn any_brace(base: *const u8, first: usize, last: usize) -> bool {
 #[inline]
 #[target_feature(enable = "avx2")]
 fn eight(all: &[u32; 32], i: usize) -> __m256i {
-    eight_numbers(&all.as_chunks().0[i])
+    load_eight(&all.as_chunks().0[i])
 }
 
 /// Narrows 32 values, each at most 255, to bytes and stores them in `out`.
@@ -131,17 +139,17 @@ fn store_bytes([a, b, c, d]: [__m256i; 4], out: &mut [u8; 32]) {
 
 /// Finds the hashed part of each key. A key falls back to the single-key kernel if it is longer
 /// than 32 bytes, has no tag in the first 32, and either contains a `{` or is longer than
-/// [`LONGEST`].
+/// [`MAX_LEN`].
 ///
 /// # Safety
-/// For each key `i`, the [`LONGEST`] bytes that start at `base + starts[i]` must be readable.
+/// For each key `i`, the [`MAX_LEN`] bytes that start at `base + starts[i]` must be readable.
 #[inline]
 #[target_feature(enable = "avx2")]
 unsafe fn find_tags(
     base: *const u8,
     starts: &[u32; 32],
     ends: &[u32; 32],
-    hashed: &mut Hashed<32>,
+    hashed: &mut HashedParts<32>,
 ) {
     hashed.long = 0;
     let mut open = [0; 32];
@@ -196,7 +204,7 @@ unsafe fn find_tags(
         let unclear = _mm256_or_si256(open, _mm256_and_si256(eight(&later, i), live(above)));
         let is_short = _mm256_cmpeq_epi32(_mm256_min_epu32(len, _mm256_set1_epi32(32)), len);
         let is_middle =
-            _mm256_cmpeq_epi32(_mm256_min_epu32(len, _mm256_set1_epi32(LONGEST as i32)), len);
+            _mm256_cmpeq_epi32(_mm256_min_epu32(len, _mm256_set1_epi32(MAX_LEN as i32)), len);
         let clear = _mm256_or_si256(
             is_short,
             _mm256_and_si256(is_middle, _mm256_cmpeq_epi32(unclear, none)),
@@ -216,6 +224,6 @@ unsafe fn find_tags(
         }
     }
     store_bytes(lens, &mut hashed.lens);
-    hashed.longest = most_of(longest) as usize;
+    hashed.longest = max_element(longest) as usize;
     hashed.tags = _mm256_movemask_epi8(tags) != 0;
 }

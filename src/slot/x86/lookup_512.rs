@@ -3,15 +3,16 @@
 
 use std::arch::x86_64::*;
 use std::arch::x86_64::{
-    _mm512_and_si512 as and, _mm512_loadu_si512 as load, _mm512_min_epi8 as least,
+    _mm512_and_si512 as and, _mm512_loadu_si512 as load, _mm512_min_epi8 as min,
     _mm512_set1_epi8 as splat, _mm512_setzero_si512 as zero, _mm512_shuffle_epi8 as look_up,
-    _mm512_srli_epi16 as right, _mm512_sub_epi8 as minus, _mm512_unpackhi_epi8 as zip_high,
+    _mm512_srli_epi16 as shift_right, _mm512_sub_epi8 as sub, _mm512_unpackhi_epi8 as zip_high,
     _mm512_unpacklo_epi8 as zip_low, _mm512_xor_si512 as xor,
 };
 
+use super::super::SLOTS;
+use super::super::kernel::{Keys, MAX_LEN, SingleFn, hash_one_by_one};
 use super::super::lookup::*;
-use super::super::{SLOTS, kernel::Keys};
-use super::{lookup_256::call_for, sse::slot_pclmul as slot_of_one};
+use super::{lookup_256::prefetch, sse::slot_pclmul as single_slot};
 
 batch!(64, "avx512f,avx512bw,avx512vl,avx512cd,avx512dq,pclmulqdq,bmi1,bmi2,lzcnt,popcnt");
 
@@ -58,7 +59,11 @@ fn store(first: __m512i, second: __m512i, out: &mut [u16; 64]) {
 /// the lowest start and the highest end.
 #[inline]
 #[target_feature(enable = "avx512f")]
-fn survey(starts: &[u32; 64], ends: &[u32; 64], hashed: &mut Hashed<64>) -> (usize, usize) {
+fn measure_keys(
+    starts: &[u32; 64],
+    ends: &[u32; 64],
+    hashed: &mut HashedParts<64>,
+) -> (usize, usize) {
     let mut first = _mm512_set1_epi32(-1);
     let mut last = zero();
     let mut longest = zero();
@@ -72,7 +77,7 @@ fn survey(starts: &[u32; 64], ends: &[u32; 64], hashed: &mut Hashed<64>) -> (usi
         first = _mm512_min_epu32(first, start);
         last = _mm512_max_epu32(last, end);
         longest = _mm512_max_epu32(longest, len);
-        let long = _mm512_cmpgt_epu32_mask(len, _mm512_set1_epi32(LONGEST as i32));
+        let long = _mm512_cmpgt_epu32_mask(len, _mm512_set1_epi32(MAX_LEN as i32));
         hashed.long |= u64::from(long) << (16 * i);
         // SAFETY: this writes sixteen of the 64 bytes in `hashed.lens`, because `i` is at most 3.
         unsafe {
@@ -87,17 +92,17 @@ fn survey(starts: &[u32; 64], ends: &[u32; 64], hashed: &mut Hashed<64>) -> (usi
 /// without searching.
 ///
 /// # Safety
-/// All bytes from `base + first - LONGEST` to `base + last` must be readable.
+/// All bytes from `base + first - MAX_LEN` to `base + last` must be readable.
 #[inline]
 #[target_feature(enable = "avx512f,avx512bw")]
 unsafe fn any_brace(base: *const u8, first: usize, last: usize) -> bool {
-    if last - first > 64 * LONGEST {
+    if last - first > 64 * MAX_LEN {
         return true;
     }
     let brace = _mm512_set1_epi8(b'{' as i8);
     let mut nearest = brace;
     for i in 1..=(last - first).div_ceil(64) {
-        // SAFETY: the loads go backwards from the end of the last key, to at most [`LONGEST`] bytes
+        // SAFETY: the loads go backwards from the end of the last key, to at most [`MAX_LEN`] bytes
         // before the first key.
         let block =
             unsafe { _mm512_loadu_si512(base.wrapping_add(last).wrapping_sub(64 * i).cast()) };
@@ -106,18 +111,18 @@ unsafe fn any_brace(base: *const u8, first: usize, last: usize) -> bool {
     _mm512_testn_epi8_mask(nearest, nearest) != 0
 }
 
-/// Finds the hashed part of each key from the braces in its first [`LONGEST`] bytes. Longer keys
+/// Finds the hashed part of each key from the braces in its first [`MAX_LEN`] bytes. Longer keys
 /// with no tag in that prefix fall back to the single-key kernel.
 ///
 /// # Safety
-/// For each key `i`, the [`LONGEST`] bytes that start at `base + starts[i]` must be readable.
+/// For each key `i`, the [`MAX_LEN`] bytes that start at `base + starts[i]` must be readable.
 #[inline]
 #[target_feature(enable = "avx512f,avx512bw,avx512vl,avx512cd,avx512dq")]
 unsafe fn find_tags(
     base: *const u8,
     starts: &[u32; 64],
     ends: &[u32; 64],
-    hashed: &mut Hashed<64>,
+    hashed: &mut HashedParts<64>,
 ) {
     hashed.long = 0;
     let mut open = [0u64; 64];
@@ -154,7 +159,7 @@ unsafe fn find_tags(
         // One bit per key, set if the key has a non-empty hash tag.
         let tag = _mm512_mask_cmpgt_epi64_mask(_mm512_test_epi64_mask(close, close), to, from);
         hashed.tags |= tag != 0;
-        let long = _mm512_mask_cmpgt_epu64_mask(!tag, len, _mm512_set1_epi64(LONGEST as i64));
+        let long = _mm512_mask_cmpgt_epu64_mask(!tag, len, _mm512_set1_epi64(MAX_LEN as i64));
         hashed.long |= u64::from(long) << (8 * i);
         let to = _mm512_mask_mov_epi64(len, tag, to);
         let part = _mm512_mask_sub_epi64(len, tag, to, from);

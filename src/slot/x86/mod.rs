@@ -11,57 +11,57 @@ mod sse;
 use self::avx2::{slot_vpclmul, slots_vpclmul};
 use self::avx512::{slot_avx512, slots_avx512};
 use self::sse::{slot_pclmul, slots_pclmul};
-use super::kernel::{self, Choice, Kernel, Keys};
+use super::kernel::{self, Candidate, Kernel, Keys};
 use super::pieces::*;
 
 /// Declares a kernel from its name, description, single-key and batch functions, bounds check, and
 /// required processor features.
-macro_rules! choice {
+macro_rules! candidate {
     ($name:literal, $about:literal, $slot:path, $slots:path, $in_bounds:expr, $($feature:tt)*) => {
-        Choice {
+        Candidate {
             // SAFETY: a kernel is only selected if the processor has the listed features, which its
             // functions are compiled for.
             kernel: Kernel::new(
                 $name, $about, |key| unsafe { $slot(key) }, |keys, out| unsafe { $slots(keys, out) },
             ),
-            needs: || vec![$(($feature, is_x86_feature_detected!($feature))),*],
+            features: || vec![$(($feature, is_x86_feature_detected!($feature))),*],
             in_bounds: $in_bounds,
         }
     };
 }
 
 /// The kernels, from slowest to fastest. The first one runs on every machine.
-pub(super) static CHOICES: [Choice; 7] = [
-    kernel::ANYWHERE,
-    choice!(
+pub(super) static CANDIDATES: [Candidate; 7] = [
+    kernel::FALLBACK,
+    candidate!(
         "pclmul", "128-bit carry-less multiplication: SSE4.1, PCLMULQDQ",
         slot_pclmul, slots_pclmul, kernel::in_bounds, "pclmulqdq" "ssse3" "sse4.1"
     ),
-    choice!(
+    candidate!(
         "avx2", "the same for one key; batches by tables in 256-bit registers: AVX2, PCLMULQDQ",
         slot_pclmul, lookup_256::slots, IN_BOUNDS_256, "pclmulqdq" "avx2" "bmi1" "bmi2" "lzcnt" "popcnt"
     ),
     // `avx512bw` does its bounds check in 256-bit registers. Using 512-bit registers would
     // temporarily lower the clock speed, which is not worth it for this check.
-    choice!(
+    candidate!(
         "avx512bw", "the same for one key; batches by tables in 512-bit registers: AVX-512 BW and CD, PCLMULQDQ",
         slot_pclmul, lookup_512::slots, IN_BOUNDS_256, "pclmulqdq" "avx2" "bmi1" "bmi2" "lzcnt" "popcnt"
         "avx512f" "avx512bw" "avx512vl" "avx512dq" "avx512cd"
     ),
-    choice!(
+    candidate!(
         "vpclmul",
         "256-bit carry-less multiplication; batches with tags or middle lengths like avx2: AVX2, VPCLMULQDQ",
         slot_vpclmul, slots_vpclmul, IN_BOUNDS_256,
         "pclmulqdq" "vpclmulqdq" "avx2" "bmi1" "bmi2" "lzcnt" "popcnt"
     ),
-    choice!(
+    candidate!(
         "avx512", "512-bit carry-less multiplication: AVX-512 VBMI2, VPCLMULQDQ",
         slot_avx512, slots_avx512, |starts, ends, len| unsafe { in_bounds_512(starts, ends, len) },
         "pclmulqdq" "vpclmulqdq" "avx2" "bmi1" "bmi2" "lzcnt" "popcnt"
         "avx512f" "avx512bw" "avx512vl" "avx512vbmi" "avx512vbmi2"
     ),
     // Requiring SSE4a restricts this kernel to AMD processors.
-    choice!(
+    candidate!(
         "zen4", "avx512 for one key; for batches the fastest kernel for their length: AMD since Zen 4",
         slot_avx512, slots_zen4, |starts, ends, len| unsafe { in_bounds_512(starts, ends, len) },
         "pclmulqdq" "vpclmulqdq" "avx2" "bmi1" "bmi2" "lzcnt" "popcnt"
@@ -76,14 +76,15 @@ pub(super) static CHOICES: [Choice; 7] = [
 #[target_feature(enable = "vpclmulqdq,bmi1,bmi2,lzcnt,popcnt")]
 fn slots_zen4(keys: &Keys<'_>, out: &mut [u16]) {
     let (bytes, starts, ends) = keys.parts();
-    let (Some(starts), Some(ends)) = (starts.first_chunk::<32>(), ends.first_chunk::<32>()) else {
-        return slots_avx512(keys, out);
-    };
+    if starts.len() < 32 {
+        slots_avx512(keys, out);
+        return;
+    }
     let first = &bytes[starts[0] as usize..ends[0] as usize];
-    match (0..32).fold(0, |longest, i| longest.max(ends[i] - starts[i])) {
-        ..=32 if first.contains(&b'{') => lookup_256::slots(keys, out),
-        17..=32 => lookup_512::slots(keys, out),
-        ..=256 if first.len() > 64 => slots_vpclmul(keys, out),
+    let longest = (0..32).map(|i| ends[i] - starts[i]).max().unwrap_or(0);
+    match longest {
+        ..=32 if first.contains(&b'{') => lookup_256::slots_with(keys, out, slot_avx512),
+        17..=32 => lookup_512::slots_with(keys, out, slot_avx512),
         _ => slots_avx512(keys, out),
     }
 }
@@ -104,13 +105,13 @@ fn in_bounds_256(starts: &[u32], ends: &[u32], len: u32) -> bool {
 
 /// Prefetch distance in bytes, for groups with a key longer than 16 bytes, where the hardware
 /// prefetcher cannot keep up.
-const AHEAD: usize = 1536;
+const PREFETCH_DISTANCE: usize = 1536;
 
 /// Forces the compiler to load the value from memory. Otherwise it would use immediates, or extract
 /// the elements from a vector register that also holds them, which is slower.
 #[inline(always)]
 #[allow(clippy::pointers_in_nomem_asm_block)] // nothing is read or written there
-fn unknown<T>(at: &T) -> &T {
+fn force_load<T>(at: &T) -> &T {
     let mut at: *const T = at;
     // SAFETY: this emits no instruction, and the pointer and its lifetime are unchanged.
     unsafe {

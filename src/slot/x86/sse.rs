@@ -1,9 +1,11 @@
 //! Kernels with 128-bit registers, and helpers shared with the wider kernels.
 
 use std::arch::x86_64::*;
+use std::convert::identity;
 
+use super::super::kernel::{Keys, hash_one_by_one};
 use super::super::short::{self, Short};
-use super::super::{hash_tag, kernel::Keys, tag};
+use super::super::{hash_tag, tag};
 use super::*;
 
 /// Generates `$slot`, which returns the slot of a key, and its helper `$braced` for keys of at
@@ -14,17 +16,18 @@ macro_rules! single {
         #[target_feature(enable = $features)]
         pub(super) fn $slot(key: &[u8]) -> u16 {
             if key.len() < 8 {
-                let word = short::one(key);
+                let word = short::load_word(key);
                 let brace = tag::equal_bytes(word, b'{') != 0;
                 return if brace { $more(key) } else { slot_of_quotient(quotient_of_eight(word)) };
             }
             let len = key.len().min(16);
             // SAFETY: both loads read eight bytes of the key, which has at least eight.
             let both = unsafe {
-                let (first, last) = (key.as_ptr(), key.as_ptr().add(len - 8));
+                let first = key.as_ptr();
+                let last = first.add(len - 8);
                 _mm_unpacklo_epi64(_mm_loadl_epi64(first.cast()), _mm_loadl_epi64(last.cast()))
             };
-            if places_of(both, b'{') != 0 {
+            if match_mask(both, b'{') != 0 {
                 return $braced(key, both);
             }
             if key.len() > 16 {
@@ -35,7 +38,8 @@ macro_rules! single {
                 let row = CUT_JOINED.0.as_ptr().add(len).cast();
                 [_mm_load_si128(row), _mm_load_si128(row.add(1))]
             };
-            let (pieces, third) = (_mm_shuffle_epi8(both, cut), _mm_shuffle_epi8(both, cut_third));
+            let pieces = _mm_shuffle_epi8(both, cut);
+            let third = _mm_shuffle_epi8(both, cut_third);
             slot_of_quotient(quotient_of_pieces(pieces, third))
         }
 
@@ -50,19 +54,18 @@ macro_rules! single {
     };
 }
 
-single!(slot_pclmul, slot_pclmul_braced, slot_pclmul_more, "pclmulqdq,ssse3,sse4.1");
+single!(slot_pclmul, slot_pclmul_braced, slot_pclmul_general, "pclmulqdq,ssse3,sse4.1");
 
 #[target_feature(enable = "pclmulqdq,ssse3,sse4.1")]
 pub(super) fn slots_pclmul(keys: &Keys<'_>, out: &mut [u16]) {
-    for (slot, key) in out.iter_mut().zip(keys.iter()) {
-        *slot = slot_pclmul(key);
-    }
+    let (bytes, starts, ends) = keys.parts();
+    hash_one_by_one(bytes, starts, ends, out, slot_pclmul);
 }
 
 /// Returns a bit mask of the positions that hold `byte`.
 #[inline]
 #[target_feature(enable = "sse2")]
-pub(super) fn places_of(block: __m128i, byte: u8) -> u32 {
+pub(super) fn match_mask(block: __m128i, byte: u8) -> u32 {
     _mm_movemask_epi8(_mm_cmpeq_epi8(block, _mm_set1_epi8(byte as i8))) as u32
 }
 
@@ -76,9 +79,9 @@ pub(super) fn quotient_near_tag(key: &[u8], both: __m128i) -> Option<u64> {
     // SAFETY: this is one of the 17 rows, aligned to 16 bytes.
     let join = unsafe { _mm_load_si128(JOIN.0.as_ptr().add(key.len().min(16)).cast()) };
     let block = _mm_shuffle_epi8(both, join);
-    let open = places_of(block, b'{');
+    let open = match_mask(block, b'{');
     let through = open ^ open.wrapping_sub(1);
-    let close = places_of(block, b'}') & !through;
+    let close = match_mask(block, b'}') & !through;
     let start = open.trailing_zeros() + 1;
     let end = close.trailing_zeros();
     if close == 0 || start == end {
@@ -98,7 +101,7 @@ pub(super) fn quotient_near_tag(key: &[u8], both: __m128i) -> Option<u64> {
 /// The general path: returns the slot for a key of any length.
 #[inline(never)]
 #[target_feature(enable = "pclmulqdq,ssse3,sse4.1")]
-pub(super) fn slot_pclmul_more(key: &[u8]) -> u16 {
+pub(super) fn slot_pclmul_general(key: &[u8]) -> u16 {
     if key.len() > 16 {
         let (q, brace) = fold_128(key);
         if !brace {
@@ -136,7 +139,7 @@ pub(super) fn tag_sse(key: &[u8]) -> &[u8] {
 pub(super) fn find_sse(bytes: &[u8], byte: u8) -> Option<usize> {
     let places = |block: &[u8; 16]| {
         // SAFETY: this is an unaligned load of the 16 referenced bytes.
-        places_of(unsafe { _mm_loadu_si128(block.as_ptr().cast()) }, byte)
+        match_mask(unsafe { _mm_loadu_si128(block.as_ptr().cast()) }, byte)
     };
     let (blocks, rest) = bytes.as_chunks::<16>();
     for (i, block) in blocks.iter().enumerate() {
@@ -181,7 +184,7 @@ pub(super) fn quotient_of_eight(word: u64) -> u64 {
 #[target_feature(enable = "pclmulqdq,ssse3,sse4.1")]
 pub(super) fn quotient_of_sixteen(sum: __m128i) -> u64 {
     // Three pieces of six, six and four bytes.
-    let pieces = _mm_shuffle_epi8(sum, cut_turned());
+    let pieces = _mm_shuffle_epi8(sum, cut_reversed());
     quotient_of_pieces(pieces, _mm_srli_si128::<12>(sum))
 }
 
@@ -189,7 +192,7 @@ pub(super) fn quotient_of_sixteen(sum: __m128i) -> u64 {
 /// the next six into its upper half.
 #[inline]
 #[target_feature(enable = "sse2")]
-pub(super) fn cut_turned() -> __m128i {
+pub(super) fn cut_reversed() -> __m128i {
     _mm_setr_epi8(0, 1, 2, 3, 4, 5, -1, -1, 6, 7, 8, 9, 10, 11, -1, -1)
 }
 
@@ -212,7 +215,7 @@ pub(super) fn quotient_of_pieces(pieces: __m128i, third: __m128i) -> u64 {
 #[inline]
 #[target_feature(enable = "sse2")]
 pub(super) fn windows_at(first: usize) -> __m128i {
-    let windows: &[u64; 2] = unknown(&WINDOWS).0[first..].first_chunk().unwrap_or(&[0; 2]);
+    let windows: &[u64; 2] = force_load(&WINDOWS).0[first..].first_chunk().unwrap_or(&[0; 2]);
     // SAFETY: this is an unaligned load of the 16 referenced bytes.
     unsafe { _mm_loadu_si128(windows.as_ptr().cast()) }
 }
@@ -275,19 +278,13 @@ macro_rules! fold {
     };
 }
 
+// With only one lane, there is nothing to broadcast.
 fold! {
     #[inline]
     #[target_feature(enable = "pclmulqdq,ssse3,sse4.1")]
     fn fold_128: 16, quotient_of_sixteen,
     _mm_loadu_si128 _mm_set1_epi8 _mm_setzero_si128 _mm_cmpeq_epi8 _mm_and_si128 _mm_or_si128 _mm_xor_si128
     _mm_shuffle_epi8 _mm_clmulepi64_si128 _mm_movemask_epi8 identity
-}
-
-/// Returns the value unchanged. The macro requires a broadcast function, but [`fold_128`] has only
-/// one lane.
-#[inline(always)]
-pub(super) fn identity<T>(same: T) -> T {
-    same
 }
 
 pub(super) use {fold, single};
