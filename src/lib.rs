@@ -129,6 +129,7 @@
 //! | L5 | [`lab`] | experiments with many runs, their statistics and reports |
 //! | L5 | [`production`] | logs and topology of real deployments |
 //! | L5 | [`fidelity`] | comparison with recordings and with real servers |
+//! | L5 | `keys` | lists of real keys, and how they spread over slots and masters |
 //! | L6 | [`web`] | the engine of the browser page |
 //! | L6 | [`tui`] | the terminal interface |
 //! | L6 | [`serve`] | real clients connected to a simulated deployment |
@@ -164,6 +165,9 @@ pub mod fidelity;
 #[cfg(feature = "engine")]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 pub mod files;
+#[cfg(all(feature = "lab", feature = "terminal"))]
+#[allow(clippy::disallowed_types, clippy::disallowed_methods)] // floats, threads and the wall clock
+mod keys;
 #[cfg(feature = "lab")]
 #[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
 pub mod lab;

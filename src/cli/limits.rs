@@ -2,9 +2,10 @@
 
 use std::fmt::Write;
 
-use super::{export::length, slot};
+use super::export::length;
 use crate::fidelity::{real, recording};
 use crate::files::{size, table};
+use crate::keys::{groups::MAX_GROUP_BYTES, read::MAX_KEY_BYTES};
 use crate::lab::experiment;
 use crate::lab::recovery;
 use crate::production::{compose, ingest, what_if};
@@ -51,8 +52,8 @@ fn input() -> Vec<Limit> {
             size(compose::MAX_EXPANDED_BYTES),
             REJECTED,
         ),
-        ("a key in a list of keys", size(slot::MAX_KEY_BYTES as u64), "rejected, as in Redis"),
-        ("a group of keys for `slot --groups`", size(slot::MAX_GROUP_BYTES as u64), REJECTED),
+        ("a key in a list of keys", size(MAX_KEY_BYTES as u64), "rejected, as in Redis"),
+        ("a group of keys for `slot --groups`", size(MAX_GROUP_BYTES as u64), REJECTED),
         ("a row of a table of keys or hosts", size(table::MAX_ROW_BYTES as u64), REJECTED),
         ("cells of such a row", grouped(table::MAX_CELLS), REJECTED),
         ("requests of a recorded session", size(scenario::MAX_SESSION_BYTES), REJECTED),

@@ -1,27 +1,22 @@
-//! `slotscope slot --groups`: finds groups of keys that cannot be used in a single command. Only
-//! one group is in memory at a time.
+//! `slotscope slot --groups`: reports the groups of keys that cross slots while the file is read.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::collections::BTreeSet;
-use std::io::{BufRead, BufReader, Read};
+use std::io::Read;
 
 use serde::ser::{Error as _, SerializeMap as _, SerializeSeq as _};
 use serde::{Serialize, Serializer};
 
-use super::keys::{self, KeyRow};
-use super::{braces::Proposal, layout::Layout, odd::OddKeys, source::is_fence};
+use super::lookup::{self, KeyRow};
 use crate::base::tr;
 use crate::cli::output;
-use crate::files::decode_lossy;
-use crate::files::lookalike::{Lookalike, ascii};
+use crate::keys::groups::{Group, Groups};
+use crate::keys::{braces::TagProposal, layout::Layout};
 use crate::report::{Report, Tone, counted, grouped};
 use crate::slot::key_slot;
 
-/// Maximum length of a group of keys, in bytes.
-pub const MAX_GROUP_BYTES: usize = 4 << 20;
-
 /// The number of groups that the default report shows.
-const MOST_SHOWN: usize = 3;
+const MAX_SHOWN: usize = 3;
 /// The number of groups that `-v` prints at a time.
 const BATCH: usize = 100;
 
@@ -42,6 +37,19 @@ struct GroupRow {
 }
 
 impl GroupRow {
+    fn new(group: &Group, layout: &Layout) -> GroupRow {
+        let keys: Vec<&[u8]> = group.keys.iter().map(Vec::as_slice).collect();
+        let slots: BTreeSet<u16> = keys.iter().map(|key| key_slot(key)).collect();
+        let owners = slots.iter().filter_map(|&slot| layout.owner(slot));
+        GroupRow {
+            keys: keys.iter().map(|key| KeyRow::new(key, layout)).collect(),
+            line: group.line,
+            masters: owners.map(|master| master.name.clone()).collect(),
+            slots,
+            with_braces: TagProposal::of(&keys).map_or(Vec::new(), |proposal| proposal.shown()),
+        }
+    }
+
     fn describe(&self, file: &str, report: &mut Report) {
         let line = self.line;
         let slots = self.slots.len();
@@ -53,230 +61,93 @@ impl GroupRow {
         } else {
             tr!("{file}:{line}: CROSSSLOT: {slots} slots", "{file}:{line}: CROSSSLOT：涉及 {slots} 个槽")
         });
-        report.table(keys::table(&self.keys));
+        report.table(lookup::table(&self.keys));
         if !self.with_braces.is_empty() {
             report.item(tr!("In one slot: {}", "改为同一个槽：{}", self.with_braces.join(" ")));
         }
     }
 }
 
-/// Groups of keys in a file, one space-separated group per line. The file is streamed as the report
-/// is written.
-pub struct Groups<'a, R> {
-    input: RefCell<BufReader<R>>,
-    layout: &'a Layout,
-    /// Number of groups read so far.
-    seen: Cell<u64>,
-    /// Number of groups whose keys are in more than one slot.
-    crossing: Cell<u64>,
-    failed: RefCell<Option<String>>,
-    doubts: RefCell<Doubts>,
-}
-
-/// Signs that the lines were not split into the keys that their author meant.
-#[derive(Default)]
-struct Doubts {
-    odd: OddKeys,
-    has_two_keys: bool,
-    /// The first line that seems to have another separator, and that character.
-    separator: Option<(u64, char)>,
-    /// The first line that is the fence of a code block.
-    fence: Option<u64>,
-}
-
-impl Doubts {
-    fn add<'a>(&mut self, line: u64, keys: impl Iterator<Item = &'a [u8]> + Clone) {
-        let is_alone = keys.clone().nth(1).is_none();
-        self.has_two_keys |= !is_alone;
-        for key in keys {
-            self.odd.add(key);
-            if self.separator.is_none() {
-                self.separator = separator_in(key, is_alone).map(|found| (line, found));
-            }
+/// Prints the totals and the first groups whose keys are in several slots. `-v` prints all such
+/// groups while they are read, so its totals come last.
+pub fn show(groups: &mut Groups<impl Read>, layout: &Layout, file: &str) -> Result<(), String> {
+    let mut report = output::report();
+    let mut kept = Vec::new();
+    while let Some(group) = groups.next_crossing()? {
+        if report.is_verbose() || kept.len() < MAX_SHOWN {
+            kept.push(GroupRow::new(&group, layout));
         }
-    }
-}
-
-/// Returns the comma, quote or other separator that ends a key. If the key is alone on its line,
-/// the separator may be anywhere.
-fn separator_in(key: &[u8], is_alone: bool) -> Option<char> {
-    let is_separator = |c: &char| matches!(ascii(*c), ',' | ';' | '|' | ' ' | '"' | '\'');
-    let key = decode_lossy(key);
-    if is_alone {
-        key.chars().find(is_separator)
-    } else {
-        key.chars().next_back().filter(is_separator)
-    }
-}
-
-impl<'a, R: Read> Groups<'a, R> {
-    pub fn new(input: R, layout: &'a Layout) -> Groups<'a, R> {
-        Groups {
-            input: RefCell::new(BufReader::new(input)),
-            layout,
-            seen: Cell::new(0),
-            crossing: Cell::new(0),
-            failed: RefCell::default(),
-            doubts: RefCell::default(),
-        }
-    }
-
-    /// Returns notes about the groups that have been read.
-    pub fn notes(&self) -> Vec<String> {
-        let doubts = self.doubts.borrow();
-        let mut notes = Vec::new();
-        if let Some(line) = doubts.fence {
-            notes.push(tr!(
-                "ignored the fences of code blocks, the first in line {line}",
-                "已忽略代码块的围栏，第一处在第 {line} 行"
-            ));
-        }
-        if !doubts.has_two_keys && self.seen.get() > 0 {
-            notes.push(tr!(
-                "no group has two keys, so none can cross slots",
-                "没有哪一组有两个键，所以不可能跨槽"
-            ));
-        }
-        if let Some((line, found)) = doubts.separator {
-            let name = Lookalike::of(found).map_or(format!("`{found}`"), |l| l.to_string());
-            notes.push(tr!(
-                "line {line}: {name} counts as part of a key; only spaces and tabs separate keys",
-                "第 {line} 行：{name} 算作键的一部分；只有空格和制表符才分隔键"
-            ));
-        }
-        notes.extend(doubts.odd.lookalike_note());
-        notes.extend(doubts.odd.nul_note());
-        notes
-    }
-
-    /// Returns the number of groups whose keys are in more than one slot, or the read error that
-    /// ended the report.
-    pub fn crossing(self) -> Result<u64, String> {
-        self.failed.into_inner().map_or(Ok(self.crossing.get()), Err)
-    }
-
-    /// Calls `report` for each group whose keys are in different slots. Stops at the first error.
-    fn each_crossing<E>(
-        &self,
-        stopped: impl Fn(String) -> E,
-        mut report: impl FnMut(GroupRow) -> Result<(), E>,
-    ) -> Result<(), E> {
-        let mut line = Vec::new();
-        for number in 1.. {
-            match self.next(number, &mut line) {
-                Ok(true) => {}
-                Ok(false) => break,
-                Err(what) => {
-                    *self.failed.borrow_mut() = Some(what.clone());
-                    return Err(stopped(what));
-                }
-            }
-            let keys = || line.split(u8::is_ascii_whitespace).filter(|k| !k.is_empty());
-            let Some(first) = keys().next().map(key_slot) else { continue };
-            if keys().nth(1).is_none() && is_fence(&decode_lossy(line.trim_ascii())) {
-                self.doubts.borrow_mut().fence.get_or_insert(number);
-                continue;
-            }
-            self.seen.set(self.seen.get() + 1);
-            self.doubts.borrow_mut().add(number, keys());
-            if keys().all(|key| key_slot(key) == first) {
-                continue;
-            }
-            self.crossing.set(self.crossing.get() + 1);
-            report(GroupRow {
-                keys: keys().map(|key| KeyRow::new(key, self.layout)).collect(),
-                line: number,
-                masters: keys()
-                    .filter_map(|k| Some(self.layout.owner(key_slot(k))?.name.clone()))
-                    .collect(),
-                slots: keys().map(key_slot).collect(),
-                with_braces: Proposal::of(&keys().collect::<Vec<_>>())
-                    .map_or(Vec::new(), |p| p.shown()),
-            })?;
-        }
-        Ok(())
-    }
-
-    /// Reads a line. Returns false at the end of the file.
-    fn next(&self, number: u64, line: &mut Vec<u8>) -> Result<bool, String> {
-        line.clear();
-        let mut input = self.input.borrow_mut();
-        let mut input = Read::by_ref(&mut *input).take(MAX_GROUP_BYTES as u64 + 1);
-        let n = input.read_until(b'\n', line).map_err(|e| e.to_string())?;
-        if n <= MAX_GROUP_BYTES {
-            return Ok(n > 0);
-        }
-        let limit = MAX_GROUP_BYTES >> 20;
-        Err(tr!(
-            "line {number} is longer than {limit} MiB; each line must have the keys of one command",
-            "第 {number} 行超过了 {limit} MiB；每一行应当只有一条命令的键"
-        ))
-    }
-
-    /// Prints the totals and the first groups whose keys are in several slots. `-v` prints all such
-    /// groups while they are read, so its totals come last.
-    pub fn show(&self, file: &str) -> Result<(), String> {
-        let mut report = output::report();
-        let mut kept = Vec::new();
-        self.each_crossing(String::from, |group| {
-            if report.is_verbose() || kept.len() < MOST_SHOWN {
-                kept.push(group);
-            }
-            if kept.len() < BATCH {
-                return Ok(());
-            }
+        if kept.len() == BATCH {
             let mut batch = output::report();
-            for group in kept.drain(..) {
-                group.describe(file, &mut batch);
+            for row in kept.drain(..) {
+                row.describe(file, &mut batch);
             }
-            output::show(&batch)
-        })?;
-        if !report.is_verbose() {
-            self.answer(&mut report);
+            output::show(&batch)?;
         }
-        for group in &kept {
-            group.describe(file, &mut report);
-        }
-        report.blank();
-        if report.is_verbose() {
-            self.answer(&mut report);
-        } else if self.crossing.get() > kept.len() as u64 {
-            report.aside(tr!("All groups that cross slots: -v", "所有跨槽的组：-v"));
-        }
-        output::show(&report)
     }
+    if !report.is_verbose() {
+        answer(&mut report, groups);
+    }
+    for row in &kept {
+        row.describe(file, &mut report);
+    }
+    report.blank();
+    if report.is_verbose() {
+        answer(&mut report, groups);
+    } else if groups.crossing > kept.len() as u64 {
+        report.aside(tr!("All groups that cross slots: -v", "所有跨槽的组：-v"));
+    }
+    output::show(&report)
+}
 
-    fn answer(&self, report: &mut Report) {
-        let groups = counted(self.seen.get(), "group", "组键");
-        let crossing = grouped(self.crossing.get());
-        match self.crossing.get() {
-            0 => report.answer(
-                Tone::Good,
-                tr!("No group crosses slots ({groups} checked).", "{groups}都没有跨槽。"),
-            ),
-            1 => report
-                .answer(Tone::Bad, tr!("1 of {groups} crosses slots.", "{groups}中有 1 组跨槽。")),
-            _ => report.answer(
-                Tone::Bad,
-                tr!("{crossing} of {groups} cross slots.", "{groups}中有 {crossing} 组跨槽。"),
-            ),
+fn answer(report: &mut Report, groups: &Groups<impl Read>) {
+    let count = groups.crossing;
+    let crossing = grouped(count);
+    let groups = counted(groups.seen, "group", "组键");
+    match count {
+        0 => report.answer(
+            Tone::Good,
+            tr!("No group crosses slots ({groups} checked).", "{groups}都没有跨槽。"),
+        ),
+        1 => {
+            report.answer(Tone::Bad, tr!("1 of {groups} crosses slots.", "{groups}中有 1 组跨槽。"))
         }
+        _ => report.answer(
+            Tone::Bad,
+            tr!("{crossing} of {groups} cross slots.", "{groups}中有 {crossing} 组跨槽。"),
+        ),
     }
 }
 
-impl<R: Read> Serialize for Groups<'_, R> {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        struct Crossing<'a, 'b, R>(&'a Groups<'b, R>);
-        impl<R: Read> Serialize for Crossing<'_, '_, R> {
-            fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-                let mut all = to.serialize_seq(None)?;
-                self.0.each_crossing(S::Error::custom, |group| all.serialize_element(&group))?;
-                all.end()
-            }
+pub fn print_json(groups: &mut Groups<impl Read>, layout: &Layout) -> Result<(), String> {
+    output::json(&Json(Crossing { groups: RefCell::new(groups), layout }))
+}
+
+/// Serialises the groups that cross slots while it reads them. serde only passes `&self`.
+struct Crossing<'a, R> {
+    groups: RefCell<&'a mut Groups<R>>,
+    layout: &'a Layout,
+}
+
+impl<R: Read> Serialize for Crossing<'_, R> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut groups = self.groups.borrow_mut();
+        let mut rows = serializer.serialize_seq(None)?;
+        while let Some(group) = groups.next_crossing().map_err(S::Error::custom)? {
+            rows.serialize_element(&GroupRow::new(&group, self.layout))?;
         }
-        let mut map = to.serialize_map(Some(2))?;
-        map.serialize_entry("crossing", &Crossing(self))?;
-        map.serialize_entry("groups", &self.seen.get())?;
+        rows.end()
+    }
+}
+
+/// The whole output. The number of groups comes last, because it is only known then.
+struct Json<'a, R>(Crossing<'a, R>);
+
+impl<R: Read> Serialize for Json<'_, R> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut map = serializer.serialize_map(Some(2))?;
+        map.serialize_entry("crossing", &self.0)?;
+        map.serialize_entry("groups", &self.0.groups.borrow().seen)?;
         map.end()
     }
 }

@@ -13,17 +13,15 @@ const SHADES: [char; 10] = [' ', '.', ':', '-', '=', '+', '*', '#', '%', '@'];
 const COLUMNS: usize = 64;
 const SLOTS_PER_CELL: usize = 16;
 
-/// Returns sixteen lines of 64 cells. Each cell shows the mean of 16 consecutive
-/// slots.
-pub fn text(tally: &Tally, measure: Measure) -> String {
-    let loads: Vec<u64> = tally.slots().iter().map(|l| l.by(measure)).collect();
+/// Returns sixteen lines of 64 cells. Each cell shows the mean load of 16 consecutive slots.
+pub fn text(loads: &[u64]) -> String {
     let mean = loads.iter().sum::<u64>() as f64 / loads.len() as f64;
     let mut out = String::new();
     for (row, cells) in loads.chunks(COLUMNS * SLOTS_PER_CELL).enumerate() {
         let _ = write!(out, "{:>6} |", row * COLUMNS * SLOTS_PER_CELL);
         for cell in cells.chunks(SLOTS_PER_CELL) {
-            let here = cell.iter().sum::<u64>() as f64 / cell.len() as f64;
-            out.push(SHADES[shade(here, mean)]);
+            let cell_mean = cell.iter().sum::<u64>() as f64 / cell.len() as f64;
+            out.push(SHADES[shade(cell_mean, mean)]);
         }
         out.push_str("|\n");
     }
@@ -40,8 +38,8 @@ pub fn legend() -> String {
 }
 
 /// Returns the index in [`SHADES`]: 0 for no load, about 5 for the mean.
-fn shade(here: f64, mean: f64) -> usize {
-    if here <= 0.0 { 0 } else { ((here / mean / 0.2) as usize).clamp(1, 9) }
+fn shade(cell_mean: f64, mean: f64) -> usize {
+    if cell_mean <= 0.0 { 0 } else { ((cell_mean / mean / 0.2) as usize).clamp(1, 9) }
 }
 
 /// Five colours from the viridis scale, which works for colour-blind readers and in greyscale

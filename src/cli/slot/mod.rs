@@ -1,54 +1,32 @@
 //! `slotscope slot`: the hash slots of keys, and reports on lists of keys.
 //!
-//! For a report, `source` opens the list and `form` detects its format. `input`, `sheet`,
-//! `replies`, `terminal`, `quoted` and `dumped` count the keys of each format. `report` computes
-//! the result, with statistics from `chance` and heat maps from `heat`, and `summary` words it.
-//! `keys` shows single keys, `groups` finds commands that cross slots, `braces` suggests hash tags,
-//! and `odd` notes keys that may have been garbled. `speed` reports on the benchmark in `bench`.
+//! `lookup` reports on keys that are given as arguments, `groups` on commands that cross slots,
+//! `summary` and `heat` on a list, and `speed` on the benchmark. The work is done in `crate::keys`.
 
-use std::io::{self, IsTerminal};
+use std::io::{self, IsTerminal, Read};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::{ffi::OsString, fmt::Display, num::NonZeroUsize, process::ExitCode, time::Duration};
 
-pub mod bench;
-mod braces;
-mod chance;
-mod decorated;
-mod dumped;
-mod form;
 mod groups;
 mod heat;
-mod input;
-mod keys;
-mod layout;
-mod long;
-mod odd;
-mod quoted;
-mod replies;
-mod report;
-mod sheet;
-mod source;
+mod lookup;
 mod speed;
-mod spread;
 mod summary;
-mod tags;
-mod terminal;
 #[cfg(test)]
 mod tests;
 
-use super::{Format, finish, output};
+use super::{Format, finish, output, read_paste};
 use crate::base::{Lang, tr};
 use crate::files;
+pub use crate::keys::bench;
+use crate::keys::distribution::{Distribution, Options};
+use crate::keys::read::delimited::{Delimiter, count_delimited};
+use crate::keys::read::source::{self, Input, KeyList};
+use crate::keys::read::{InputError, KeyCounts, decorated, format, resp};
+use crate::keys::{groups::Groups, layout::Layout};
 use crate::report::with_help;
 use crate::slot::Measure;
-use groups::Groups;
-pub(super) use groups::MAX_GROUP_BYTES;
-pub(super) use input::MAX_KEY_BYTES;
-use input::{Counted, End, InputError};
-use layout::Layout;
-use report::{Options, report};
-use source::{List, Metered};
 
 /// The options of `slotscope slot`.
 #[derive(clap::Args, Debug)]
@@ -186,8 +164,8 @@ fn try_run(args: &SlotArgs) -> Result<ExitCode, String> {
         return Ok(ExitCode::SUCCESS);
     }
     // clap does not enforce `requires` if another argument conflicts with --keys.
-    if args.keys.is_none() && (args.null || args.raw || args.resp || args.csv || args.svg.is_some())
-    {
+    let needs_list = args.null || args.raw || args.resp || args.csv || args.svg.is_some();
+    if needs_list && args.keys.is_none() {
         return Err(tr!(
             "--null, --raw, --resp, --csv and --svg need --keys FILE",
             "--null、--raw、--resp、--csv 和 --svg 需要与 --keys FILE 一起使用"
@@ -202,7 +180,7 @@ fn try_run(args: &SlotArgs) -> Result<ExitCode, String> {
     }
     let layout = match &args.nodes {
         Some(path) => {
-            let (layout, note) = Layout::from_file(path)?;
+            let (layout, note) = Layout::parse(&path.display().to_string(), &read_paste(path)?)?;
             print_notes(path, note.as_slice());
             layout
         }
@@ -221,34 +199,28 @@ fn try_run(args: &SlotArgs) -> Result<ExitCode, String> {
         return Err(with_help(tr!("no keys given", "没有给出键"), help));
     } else {
         let keys: Vec<&[u8]> = args.key.iter().map(|k| k.as_encoded_bytes()).collect();
-        keys::show(&keys, &layout, args.format)?;
+        lookup::show(&keys, &layout, args.format)?;
     }
     Ok(ExitCode::SUCCESS)
 }
 
-/// Formats a key for the terminal. Keys with control characters or invalid UTF-8 are escaped.
-pub(crate) fn shown(bytes: &[u8]) -> String {
-    match std::str::from_utf8(bytes) {
-        Ok(text) if !text.chars().any(char::is_control) => text.to_owned(),
-        _ => bytes.escape_ascii().to_string(),
-    }
-}
-
 fn check_groups(path: &Path, layout: &Layout, format: Format) -> Result<ExitCode, String> {
     let fail = |e: &dyn Display| format!("{}: {e}", path.display());
-    let mut list = List::new(source::open(path)?.0).map_err(|e| fail(&e))?;
+    let mut list = KeyList::new(source::open(path)?.0).map_err(|e| fail(&e))?;
     list.end_lines();
     print_notes(path, &list.notes);
     print_notes(path, decorated::note(list.sample().0).as_slice());
-    let groups = Groups::new(list.input(), layout);
+    let mut groups = Groups::new(list.input());
     let printed = match format {
-        Format::Json => output::json(&groups),
-        Format::Text => groups.show(&path.display().to_string()),
+        Format::Json => groups::print_json(&mut groups, layout),
+        Format::Text => groups::show(&mut groups, layout, &path.display().to_string()),
     };
     print_notes(path, &groups.notes());
-    let crossing = groups.crossing().map_err(|e| fail(&e))?;
+    if let Some(error) = &groups.error {
+        return Err(fail(error));
+    }
     printed?;
-    Ok(ExitCode::from(u8::from(crossing > 0)))
+    Ok(ExitCode::from(u8::from(groups.crossing > 0)))
 }
 
 /// Prints notes to stderr about how a file was interpreted.
@@ -264,7 +236,7 @@ fn report_on(path: &Path, args: &SlotArgs, layout: &Layout) -> Result<(), String
     }
     let (input, len) = source::open(path)?;
     let read = AtomicU64::new(0);
-    let input = Metered { input, read: &read };
+    let input = CountingReader { input, read: &read };
     let counted = with_progress(&read, len, || count(input, args))
         .map_err(|e| format!("{}: {e}", path.display()))?;
     print_notes(path, &counted.notes);
@@ -283,25 +255,42 @@ fn report_on(path: &Path, args: &SlotArgs, layout: &Layout) -> Result<(), String
         top: args.top,
         address: address.unwrap_or_else(|| "<host:port>".into()),
     };
-    let distribution = args.format.lang().scope(|| report(&counted, layout, &options));
+    let distribution = args.format.lang().scope(|| Distribution::of(&counted, layout, &options));
     if args.format == Format::Json {
         return output::json(&distribution);
     }
     let mut report = output::report();
-    distribution.describe(&mut report);
+    summary::describe(&distribution, &mut report);
     output::show(&report)
 }
 
-fn count(input: Metered<'_>, args: &SlotArgs) -> Result<Counted, InputError> {
+fn count(input: CountingReader<'_>, args: &SlotArgs) -> Result<KeyCounts, InputError> {
     let threads = args
         .threads
         .or_else(|| std::thread::available_parallelism().ok())
         .unwrap_or(NonZeroUsize::MIN);
-    match () {
-        () if args.resp => replies::count(input),
-        () if args.null => input::count_delimited(input, End::Null, threads),
-        () if args.raw => input::count_delimited(input, End::Line, threads),
-        () => form::count(List::new(input)?, args.csv, threads),
+    if args.resp {
+        resp::count(input)
+    } else if args.null {
+        count_delimited(input, Delimiter::Null, threads)
+    } else if args.raw {
+        count_delimited(input, Delimiter::Line, threads)
+    } else {
+        format::count(KeyList::new(input)?, args.csv, threads)
+    }
+}
+
+/// A reader that counts the bytes read, for a progress bar.
+struct CountingReader<'a> {
+    input: Input,
+    read: &'a AtomicU64,
+}
+
+impl Read for CountingReader<'_> {
+    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        let n = self.input.read(out)?;
+        self.read.fetch_add(n as u64, Ordering::Relaxed);
+        Ok(n)
     }
 }
 

@@ -1,8 +1,8 @@
 //! `slotscope slot --bench`: runs the benchmark and reports its results.
 
-use super::bench::{self, BASELINE, Effort, Measured};
 use crate::base::tr;
 use crate::cli::{Format, output, progress};
+use crate::keys::bench::{self, BASELINE, Effort, Measured};
 use crate::report::{Column, Report, Table, Tone};
 
 /// The functions that programs call, which use the best kernel of the machine.

@@ -1,29 +1,38 @@
 //! The report on a list of keys, for people.
 
-use super::report::{Distribution, MasterRow, Plan};
+use super::heat;
 use crate::base::tr;
+use crate::keys::distribution::{Distribution, MasterRow, MovesReport};
 use crate::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped, percent};
 
 /// The number of masters, hash tags and commands that the default report lists.
-const MOST_MASTERS: usize = 8;
-const MOST_TAGS: usize = 3;
-const MOST_COMMANDS: usize = 3;
+const MAX_MASTERS: usize = 8;
+const MAX_TAGS: usize = 3;
+const MAX_COMMANDS: usize = 3;
 
-impl Distribution {
-    pub fn describe(&self, report: &mut Report) {
+pub fn describe(list: &Distribution, report: &mut Report) {
+    Summary { list }.describe(report);
+}
+
+struct Summary<'a> {
+    list: &'a Distribution,
+}
+
+impl Summary<'_> {
+    fn describe(&self, report: &mut Report) {
         self.answer(report);
-        if self.empty_lines_skipped > 0 {
-            let lines = counted(self.empty_lines_skipped, "empty line", "个空行");
+        if self.list.empty_lines_skipped > 0 {
+            let lines = counted(self.list.empty_lines_skipped, "empty line", "个空行");
             report.aside(tr!(
                 "Skipped {lines}. With --null, an empty record is the empty key.",
                 "跳过了 {lines}。使用 --null 时，空记录算作空键。"
             ));
         }
-        if self.keys == 0 {
+        if self.list.keys == 0 {
             return;
         }
-        if self.unowned.keys > 0 {
-            let keys = counted(self.unowned.keys, "key", "个键");
+        if self.list.unowned.keys > 0 {
+            let keys = counted(self.list.unowned.keys, "key", "个键");
             report.warning(tr!(
                 "no master owns the slots of {keys}",
                 "{keys}所在的槽不属于任何主节点"
@@ -46,11 +55,15 @@ impl Distribution {
     }
 
     fn is_by_keys(&self) -> bool {
-        self.measure == "keys"
+        self.list.measure == "keys"
     }
 
     fn load(&self, master: &MasterRow) -> u64 {
         if self.is_by_keys() { master.keys } else { master.bytes }
+    }
+
+    fn load_per_slot(&self) -> &[u64] {
+        if self.is_by_keys() { &self.list.keys_per_slot } else { &self.list.bytes_per_slot }
     }
 
     fn amount(&self, load: u64) -> String {
@@ -63,30 +76,31 @@ impl Distribution {
 
     /// Returns how far a master's load is above the average, in per cent.
     fn excess(&self, master: &MasterRow) -> f64 {
-        let total: u64 = self.masters.iter().map(|master| self.load(master)).sum();
+        let total: u64 = self.list.masters.iter().map(|master| self.load(master)).sum();
         if total == 0 {
             return 0.0;
         }
-        100.0 * (self.load(master) as f64 * self.masters.len() as f64 / total as f64 - 1.0)
+        100.0 * (self.load(master) as f64 * self.list.masters.len() as f64 / total as f64 - 1.0)
     }
 
     fn is_balanced(&self) -> bool {
-        self.balance.plan.reached && self.balance.plan.moves.is_empty()
+        self.list.balance.plan.reached && self.list.balance.plan.moves.is_empty()
     }
 
     /// Returns the masters, the one furthest from the average first.
     fn by_deviation(&self) -> Vec<&MasterRow> {
-        let mut masters: Vec<&MasterRow> = self.masters.iter().collect();
+        let mut masters: Vec<&MasterRow> = self.list.masters.iter().collect();
         masters.sort_by(|a, b| self.excess(b).abs().total_cmp(&self.excess(a).abs()));
         masters
     }
 
     fn answer(&self, report: &mut Report) {
-        let keys = counted(self.keys, "key", "个键");
-        let list = tr!("{keys}, {}", "{keys}，共 {}", counted(self.bytes, "byte", "字节"));
-        let threshold = self.balance.threshold_percent;
-        if self.keys == 0 {
-            return report.answer(Tone::Strong, tr!("The list has no keys.", "列表中没有键。"));
+        let keys = counted(self.list.keys, "key", "个键");
+        let list = tr!("{keys}, {}", "{keys}，共 {}", counted(self.list.bytes, "byte", "字节"));
+        let threshold = self.list.balance.threshold_percent;
+        if self.list.keys == 0 {
+            report.answer(Tone::Strong, tr!("The list has no keys.", "列表中没有键。"));
+            return;
         }
         let furthest = self.by_deviation()[0];
         let name = &furthest.name;
@@ -127,12 +141,12 @@ impl Distribution {
         } else {
             columns.push(Column::fixed(""));
         }
-        let mut listed: Vec<&MasterRow> = self.masters.iter().collect();
-        if !report.is_verbose() && listed.len() > MOST_MASTERS {
+        let mut listed: Vec<&MasterRow> = self.list.masters.iter().collect();
+        if !report.is_verbose() && listed.len() > MAX_MASTERS {
             listed = self.by_deviation();
-            listed.truncate(MOST_MASTERS);
+            listed.truncate(MAX_MASTERS);
         }
-        let most = self.masters.iter().map(|master| self.load(master)).max().unwrap_or(0);
+        let most = self.list.masters.iter().map(|master| self.load(master)).max().unwrap_or(0);
         let mut table = Table::new(columns);
         for master in &listed {
             let mut row: Vec<Cell> = vec![master.name.as_str().into()];
@@ -151,7 +165,7 @@ impl Distribution {
         }
         report.blank();
         report.table(table);
-        let more = self.masters.len() - listed.len();
+        let more = self.list.masters.len() - listed.len();
         if more > 0 {
             report
                 .item(tr!("and {more} more, closer to the average", "其余 {more} 个更接近平均值"));
@@ -159,12 +173,12 @@ impl Distribution {
     }
 
     fn list_tags(&self, report: &mut Report) {
-        let tags = &self.tags;
+        let tags = &self.list.tags;
         if tags.keys_with_tag == 0 {
             return;
         }
         report.blank();
-        let share = percent(tags.keys_with_tag, self.keys);
+        let share = percent(tags.keys_with_tag, self.list.keys);
         report.text(tr!("{share} of the keys have a hash tag.", "{share} 的键带有哈希标签。"));
         let mut table = Table::new([
             Column::left(tr!("largest tags", "最大的标签")),
@@ -172,10 +186,15 @@ impl Distribution {
             Column::right(tr!("share", "占比")),
             Column::right(tr!("slot", "槽")),
         ]);
-        let most = if report.is_verbose() { usize::MAX } else { MOST_TAGS };
+        let most = if report.is_verbose() { usize::MAX } else { MAX_TAGS };
         for row in tags.top.iter().take(most) {
             let tag = format!("{{{}}}", row.tag);
-            table.row([tag, grouped(row.keys), percent(row.keys, self.keys), row.slot.to_string()]);
+            table.row([
+                tag,
+                grouped(row.keys),
+                percent(row.keys, self.list.keys),
+                row.slot.to_string(),
+            ]);
         }
         report.table(table);
         if tags.count_may_miss > 0 && !tags.top.is_empty() {
@@ -188,7 +207,7 @@ impl Distribution {
     }
 
     fn list_slots(&self, report: &mut Report) {
-        let slots = &self.slots;
+        let slots = &self.list.slots;
         report.heading(tr!("Slots", "槽"));
         report.text(tr!(
             "{} of 16,384 slots are used, with {:.1} keys per slot on average. The fullest is slot \
@@ -219,8 +238,8 @@ impl Distribution {
             ));
         }
         report.blank();
-        report.verbatim(&self.heat);
-        report.aside(super::heat::legend());
+        report.verbatim(heat::text(self.load_per_slot()));
+        report.aside(heat::legend());
     }
 
     fn list_sizes(&self, report: &mut Report) {
@@ -233,7 +252,7 @@ impl Distribution {
             tr!("slots to move", "需迁移的槽"),
         ];
         let mut table = Table::new(titles.map(Column::right));
-        for size in &self.masters_more_or_less {
+        for size in &self.list.masters_more_or_less {
             let row = [size.masters.into(), size.mean, size.max, size.moved, size.moved_slots];
             table.row(row.map(grouped));
         }
@@ -244,12 +263,13 @@ impl Distribution {
         if self.is_balanced() {
             return;
         }
-        let balance = &self.balance;
+        let balance = &self.list.balance;
         report.blank();
         if !balance.plan.reached
             && let Some(reason) = self.heavy_slot()
         {
-            return report.text(reason);
+            report.text(reason);
+            return;
         }
         if report.is_verbose() || !balance.redis_cli.reached {
             report.text(self.outcome(&balance.plan));
@@ -273,17 +293,17 @@ impl Distribution {
             ));
         }
         report.text(self.outcome(&balance.redis_cli));
-        if report.is_verbose() || balance.commands.len() <= MOST_COMMANDS {
+        if report.is_verbose() || balance.commands.len() <= MAX_COMMANDS {
             for command in &balance.commands {
                 report.command(command);
             }
         }
     }
 
-    fn outcome(&self, plan: &Plan) -> String {
+    fn outcome(&self, plan: &MovesReport) -> String {
         let slots = counted(plan.slots, "slot", "个槽");
         let load = self.amount(plan.moved);
-        let threshold = self.balance.threshold_percent;
+        let threshold = self.list.balance.threshold_percent;
         if plan.reached {
             tr!(
                 "Moving {slots} ({load}) brings all masters within {threshold}% of the average.",
@@ -299,7 +319,7 @@ impl Distribution {
     }
 
     fn list_cheapest_moves(&self, report: &mut Report) {
-        let plan = &self.balance.plan;
+        let plan = &self.list.balance.plan;
         let mut table = Table::new([
             Column::left(tr!("from", "源")),
             Column::left(tr!("to", "目标")),
@@ -320,14 +340,15 @@ impl Distribution {
 
     /// Describes the fullest slot if its load alone is more than one master is allowed to carry.
     fn heavy_slot(&self) -> Option<String> {
-        let loads = if self.is_by_keys() { &self.keys_per_slot } else { &self.bytes_per_slot };
+        let loads = self.load_per_slot();
         let (slot, &load) = (0_u16..).zip(loads).max_by_key(|(_, load)| **load)?;
         let total: u64 = loads.iter().sum();
-        let most = (1.0 + self.balance.threshold_percent / 100.0) / self.masters.len() as f64;
+        let most =
+            (1.0 + self.list.balance.threshold_percent / 100.0) / self.list.masters.len() as f64;
         if load as f64 <= most * total as f64 {
             return None;
         }
-        let cure = match self.tags.top.iter().find(|tag| tag.slot == slot) {
+        let cure = match self.list.tags.top.iter().find(|tag| tag.slot == slot) {
             Some(row) => {
                 tr!(
                     " Use several hash tags instead of {{{}}}.",

@@ -2,9 +2,9 @@
 
 use serde::Serialize;
 
-use super::chance::{chi_square, expected_max};
 use super::layout::{Layout, Master};
-use super::{heat, input::Counted, shown};
+use super::statistics::{chi_square, expected_max};
+use super::{display_key, read::KeyCounts};
 use crate::base::tr;
 use crate::slot::{Choice, Load, Measure, MovePlan, SLOTS, SlotSet, even_split, plan_moves};
 
@@ -33,7 +33,7 @@ pub struct Distribution {
     /// Slots, keys and bytes of each master.
     pub masters: Vec<MasterRow>,
     /// Keys in slots without an owner.
-    pub unowned: Row,
+    pub unowned: Totals,
     /// How many keys have a hash tag, and the most frequent tags.
     pub tags: TagsReport,
     /// How the load would spread over fewer or more masters.
@@ -44,8 +44,6 @@ pub struct Distribution {
     pub keys_per_slot: Vec<u64>,
     /// Number of bytes in each slot, indexed by slot.
     pub bytes_per_slot: Vec<u64>,
-    #[serde(skip)]
-    pub heat: String,
 }
 
 #[derive(Serialize)]
@@ -68,7 +66,7 @@ pub struct SlotsReport {
 }
 
 #[derive(Serialize, Clone, Copy)]
-pub struct Row {
+pub struct Totals {
     /// Number of keys.
     pub keys: u64,
     /// Total length of these keys in bytes, or their total size if the list contains sizes.
@@ -134,16 +132,16 @@ pub struct Balance {
     /// Allowed deviation of a master's load from the mean, in percent.
     pub threshold_percent: f64,
     /// The cheapest moves found.
-    pub plan: Plan,
+    pub plan: MovesReport,
     /// The moves that redis-cli would make. It always takes a master's lowest slots.
-    pub redis_cli: Plan,
+    pub redis_cli: MovesReport,
     /// The commands that carry out the `redis_cli` plan. They balance the masters only if
     /// `redis_cli.reached` is true.
     pub commands: Vec<String>,
 }
 
 #[derive(Serialize)]
-pub struct Plan {
+pub struct MovesReport {
     /// Whether all masters are within the threshold after the moves.
     pub reached: bool,
     /// Number of slots that move.
@@ -153,11 +151,11 @@ pub struct Plan {
     /// Lower bound on the load that any plan has to move.
     pub at_least: u64,
     /// The slots to move, with their old and new masters.
-    pub moves: Vec<PlanRow>,
+    pub moves: Vec<MovesRow>,
 }
 
 #[derive(Serialize)]
-pub struct PlanRow {
+pub struct MovesRow {
     /// The master that gives up the slots.
     pub from: String,
     /// The master that receives the slots.
@@ -174,93 +172,94 @@ fn unit(measure: Measure) -> &'static str {
     if matches!(measure, Measure::Keys) { "keys" } else { "bytes" }
 }
 
-pub fn report(counted: &Counted, layout: &Layout, options: &Options) -> Distribution {
-    let tally = &counted.tally;
-    let total = tally.total();
-    let measure = options.measure;
-    let keys: Vec<u64> = tally.slots().iter().map(|l| l.keys).collect();
-    let (max_slot, max_keys) = (0u16..)
-        .zip(keys.iter().copied())
-        .max_by_key(|&(s, k)| (k, std::cmp::Reverse(s)))
-        .unwrap_or((0, 0));
-    let chi = chi_square(&keys);
-    let mean_keys = total.keys as f64 / keys.len() as f64;
+impl Distribution {
+    pub fn of(counted: &KeyCounts, layout: &Layout, options: &Options) -> Distribution {
+        let tally = &counted.tally;
+        let total = tally.total();
+        let measure = options.measure;
+        let keys: Vec<u64> = tally.slots().iter().map(|l| l.keys).collect();
+        let (max_slot, max_keys) = (0u16..)
+            .zip(keys.iter().copied())
+            .max_by_key(|&(s, k)| (k, std::cmp::Reverse(s)))
+            .unwrap_or((0, 0));
+        let chi = chi_square(&keys);
+        let mean_keys = total.keys as f64 / keys.len() as f64;
 
-    let share = |part: u64, all: u64| if all == 0 { 0.0 } else { part as f64 / all as f64 };
-    let master = |m: &Master| {
-        let load = tally.of(&m.slots);
-        let due = f64::from(m.slots.len()) / 16384.0;
-        MasterRow {
-            name: m.name.clone(),
-            slots: m.slots.len(),
+        let share = |part: u64, all: u64| if all == 0 { 0.0 } else { part as f64 / all as f64 };
+        let master = |m: &Master| {
+            let load = tally.of(&m.slots);
+            let due = f64::from(m.slots.len()) / 16384.0;
+            MasterRow {
+                name: m.name.clone(),
+                slots: m.slots.len(),
+                keys: load.keys,
+                bytes: load.bytes,
+                against_share: if due > 0.0 {
+                    share(load.by(measure), total.by(measure)) / due
+                } else {
+                    0.0
+                },
+            }
+        };
+        let masters = layout.masters.iter().map(master).collect();
+        let mut unowned = SlotSet::from_range(0..=SLOTS - 1);
+        for master in &layout.masters {
+            unowned.remove_all(&master.slots);
+        }
+        let unowned = tally.of(&unowned);
+
+        let tagged = counted.tags.total().keys;
+        let tag = |(tag, slot, load): (&[u8], u16, Load)| TagRow {
+            tag: display_key(tag),
+            slot,
             keys: load.keys,
             bytes: load.bytes,
-            against_share: if due > 0.0 {
-                share(load.by(measure), total.by(measure)) / due
-            } else {
-                0.0
+            share: share(load.keys, total.keys),
+        };
+        let tags = TagsReport {
+            keys_with_tag: tagged,
+            share: share(tagged, total.keys),
+            count_may_miss: counted.tags.missed(),
+            top: counted.tags.top(options.top).into_iter().map(tag).collect(),
+        };
+
+        let sets = layout.sets();
+        let plan = plan_moves(tally, &sets, measure, options.permille, Choice::Any);
+        let reshard = plan_moves(tally, &sets, measure, options.permille, Choice::Lowest);
+        let balance = Balance {
+            threshold_percent: options.permille as f64 / 10.0,
+            commands: commands(&reshard, layout, &options.address),
+            plan: rows(&plan, layout),
+            redis_cli: rows(&reshard, layout),
+        };
+        Distribution {
+            keys: total.keys,
+            bytes: total.bytes,
+            empty_lines_skipped: counted.empty_lines,
+            measure: unit(measure),
+            slots: SlotsReport {
+                used: keys.iter().filter(|&&k| k > 0).count(),
+                mean_keys,
+                max_keys,
+                max_slot,
+                expected_max_keys: expected_max(mean_keys, 16384),
+                chi_square: chi.map(|c| c.0),
+                p_value: chi.map(|c| c.1),
             },
+            masters,
+            unowned: Totals { keys: unowned.keys, bytes: unowned.bytes },
+            tags,
+            masters_more_or_less: resizes(counted, &sets, measure),
+            balance,
+            bytes_per_slot: tally.slots().iter().map(|l| l.bytes).collect(),
+            keys_per_slot: keys,
         }
-    };
-    let masters = layout.masters.iter().map(master).collect();
-    let mut unowned = SlotSet::from_range(0..=SLOTS - 1);
-    for m in layout.masters.iter() {
-        unowned.remove_all(&m.slots);
-    }
-    let unowned = tally.of(&unowned);
-
-    let tagged = counted.tags.total().keys;
-    let tag = |(tag, slot, load): (&[u8], u16, Load)| TagRow {
-        tag: shown(tag),
-        slot,
-        keys: load.keys,
-        bytes: load.bytes,
-        share: share(load.keys, total.keys),
-    };
-    let tags = TagsReport {
-        keys_with_tag: tagged,
-        share: share(tagged, total.keys),
-        count_may_miss: counted.tags.missed(),
-        top: counted.tags.top(options.top).into_iter().map(tag).collect(),
-    };
-
-    let sets = layout.sets();
-    let plan = plan_moves(tally, &sets, measure, options.permille, Choice::Any);
-    let reshard = plan_moves(tally, &sets, measure, options.permille, Choice::Lowest);
-    let balance = Balance {
-        threshold_percent: options.permille as f64 / 10.0,
-        commands: commands(&reshard, layout, &options.address),
-        plan: rows(&plan, layout),
-        redis_cli: rows(&reshard, layout),
-    };
-    Distribution {
-        keys: total.keys,
-        bytes: total.bytes,
-        empty_lines_skipped: counted.empty_lines,
-        measure: unit(measure),
-        slots: SlotsReport {
-            used: keys.iter().filter(|&&k| k > 0).count(),
-            mean_keys,
-            max_keys,
-            max_slot,
-            expected_max_keys: expected_max(mean_keys, 16384),
-            chi_square: chi.map(|c| c.0),
-            p_value: chi.map(|c| c.1),
-        },
-        masters,
-        unowned: Row { keys: unowned.keys, bytes: unowned.bytes },
-        tags,
-        masters_more_or_less: resizes(counted, &sets, measure),
-        balance,
-        heat: heat::text(tally, measure),
-        bytes_per_slot: tally.slots().iter().map(|l| l.bytes).collect(),
-        keys_per_slot: keys,
     }
 }
 
 /// Returns the load distribution, and how much load would move, for cluster sizes from two fewer to
 /// three more masters.
-fn resizes(counted: &Counted, sets: &[SlotSet], measure: Measure) -> Vec<Resize> {
+fn resizes(counted: &KeyCounts, sets: &[SlotSet], measure: Measure) -> Vec<Resize> {
     let now = sets.len() as u16;
     let mut all = Vec::new();
     for n in now.saturating_sub(2).max(1)..=(now + 3).min(SLOTS) {
@@ -308,24 +307,33 @@ fn resize(sets: &[SlotSet], n: usize) -> (Vec<SlotSet>, SlotSet) {
     (after.into_iter().map(|(_, slots)| slots).collect(), moved)
 }
 
-fn rows(plan: &MovePlan, layout: &Layout) -> Plan {
+fn rows(plan: &MovePlan, layout: &Layout) -> MovesReport {
     let mut pairs: Vec<((usize, usize), SlotSet, u64)> = Vec::new();
-    for m in &plan.moves {
-        match pairs.iter_mut().find(|(pair, ..)| *pair == (m.from, m.to)) {
+    for step in &plan.moves {
+        match pairs.iter_mut().find(|(pair, ..)| *pair == (step.from, step.to)) {
             Some((_, slots, load)) => {
-                slots.insert(m.slot);
-                *load += m.load;
+                slots.insert(step.slot);
+                *load += step.load;
             }
-            None => pairs.push(((m.from, m.to), [m.slot].into_iter().collect(), m.load)),
+            None => {
+                pairs.push(((step.from, step.to), [step.slot].into_iter().collect(), step.load))
+            }
         }
     }
     let row = |((from, to), slots, load): ((usize, usize), SlotSet, u64)| {
-        let [from, to] = [from, to].map(|i| layout.masters[i].name.clone());
-        PlanRow { from, to, count: slots.len(), slots: slots.to_string(), load }
+        let from = layout.masters[from].name.clone();
+        let to = layout.masters[to].name.clone();
+        MovesRow { from, to, count: slots.len(), slots: slots.to_string(), load }
     };
     let slots = plan.moves.len();
     let moves = pairs.into_iter().map(row).collect();
-    Plan { reached: plan.reached, slots, moved: plan.moved(), at_least: plan.at_least, moves }
+    MovesReport {
+        reached: plan.reached,
+        slots,
+        moved: plan.moved(),
+        at_least: plan.at_least,
+        moves,
+    }
 }
 
 /// Returns the `redis-cli --cluster reshard` commands for the moves of a plan, in order.
@@ -333,10 +341,10 @@ fn commands(plan: &MovePlan, layout: &Layout, address: &str) -> Vec<String> {
     let mut out: Vec<(usize, usize, usize)> = Vec::new();
     // `reshard` takes the lowest slots of the source. So moves from one master to another can share
     // a command, unless the source gives slots to a third master in between.
-    for m in &plan.moves {
-        match out.iter_mut().rev().find(|(from, ..)| *from == m.from) {
-            Some((_, to, count)) if *to == m.to => *count += 1,
-            _ => out.push((m.from, m.to, 1)),
+    for step in &plan.moves {
+        match out.iter_mut().rev().find(|(from, ..)| *from == step.from) {
+            Some((_, to, count)) if *to == step.to => *count += 1,
+            _ => out.push((step.from, step.to, 1)),
         }
     }
     let id = |i: usize| {

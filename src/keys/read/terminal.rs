@@ -4,8 +4,9 @@
 use std::io::{BufRead, BufReader, Cursor, Read};
 use std::{borrow::Cow, collections::BTreeMap, num::NonZeroUsize};
 
-use super::input::{Counted, End, InputError, count_delimited};
+use super::delimited::{Delimiter, count_delimited};
 use super::quoted::unquoted;
+use super::{InputError, KeyCounts};
 use crate::base::tr;
 use crate::slot::Load;
 use crate::text::paste::is_around;
@@ -14,7 +15,7 @@ use crate::text::paste::is_around;
 const MAX_LINE_BYTES: u64 = 16 << 20;
 
 /// A line of the input, interpreted as terminal output of redis-cli.
-enum Shown<'a> {
+enum TerminalLine<'a> {
     Key {
         key: Cow<'a, [u8]>,
         /// Position of the item in the outermost list.
@@ -28,7 +29,7 @@ enum Shown<'a> {
     Other,
 }
 
-fn shown(line: &[u8]) -> Shown<'_> {
+fn shown(line: &[u8]) -> TerminalLine<'_> {
     let mut rest = line.trim_ascii();
     while let Some(quoted) = rest.strip_prefix(b"> ") {
         rest = quoted.trim_ascii_start();
@@ -36,19 +37,25 @@ fn shown(line: &[u8]) -> Shown<'_> {
     let mut number = 0;
     let mut depth = 0;
     while let Some((n, after)) = numbered(rest) {
-        number = if depth == 0 { n } else { number };
+        if depth == 0 {
+            number = n;
+        }
         depth += 1;
         rest = after;
     }
     if let Some(key) = unquoted(rest) {
-        return Shown::Key { key, number, depth };
+        return TerminalLine::Key { key, number, depth };
     }
     let empty = matches!(
         rest,
         b"(empty array)" | b"(empty list or set)" | b"(empty set)" | b"(nil)" | b"```"
     );
     let around = || depth == 0 && std::str::from_utf8(rest).is_ok_and(is_around);
-    if rest.is_empty() || empty || around() { Shown::Nothing { number } } else { Shown::Other }
+    if rest.is_empty() || empty || around() {
+        TerminalLine::Nothing { number }
+    } else {
+        TerminalLine::Other
+    }
 }
 
 /// Strips a list item's number prefix, such as `12) ` or `12~ `, and returns the number and the
@@ -68,12 +75,12 @@ pub fn is_shown(sample: &[u8], whole: bool) -> Option<bool> {
     let mut has_numbers = false;
     for line in sample[..end].split(|&b| b == b'\n') {
         match shown(line) {
-            Shown::Key { depth, .. } => {
+            TerminalLine::Key { depth, .. } => {
                 keys = true;
                 has_numbers = has_numbers || depth > 0;
             }
-            Shown::Nothing { .. } => {}
-            Shown::Other => return None,
+            TerminalLine::Nothing { .. } => {}
+            TerminalLine::Other => return None,
         }
     }
     keys.then_some(has_numbers)
@@ -82,10 +89,13 @@ pub fn is_shown(sample: &[u8], whole: bool) -> Option<bool> {
 /// Counts the keys in terminal output. If a line turns out not to be terminal output, treats the
 /// whole input as a plain list with one key per line instead. Until then, each line is counted both
 /// ways.
-pub fn count_shown(input: impl Read + Send, threads: NonZeroUsize) -> Result<Counted, InputError> {
+pub fn count_shown(
+    input: impl Read + Send,
+    threads: NonZeroUsize,
+) -> Result<KeyCounts, InputError> {
     let mut input = BufReader::with_capacity(1 << 18, input);
-    let mut meant = Counted::default();
-    let mut as_is = Counted::default();
+    let mut parsed = KeyCounts::default();
+    let mut as_is = KeyCounts::default();
     // The first item of a list, if it is a number. If the second item is a list, the number is a
     // SCAN cursor.
     let mut first = None::<Vec<u8>>;
@@ -96,24 +106,29 @@ pub fn count_shown(input: impl Read + Send, threads: NonZeroUsize) -> Result<Cou
             break;
         }
         let text = line.strip_suffix(b"\n").unwrap_or(&line);
-        let item = if line.len() as u64 == MAX_LINE_BYTES { Shown::Other } else { shown(text) };
-        let cursor = match &item {
-            Shown::Key { number, depth, .. } => *number == 2 && *depth > 1,
-            Shown::Nothing { number } => *number == 2,
-            Shown::Other => false,
+        let item =
+            if line.len() as u64 == MAX_LINE_BYTES { TerminalLine::Other } else { shown(text) };
+        let is_cursor = match &item {
+            TerminalLine::Key { number, depth, .. } => *number == 2 && *depth > 1,
+            TerminalLine::Nothing { number } => *number == 2,
+            TerminalLine::Other => false,
         };
-        for key in first.take().filter(|_| !cursor).iter() {
-            meant.add_key(key);
+        if let Some(key) = first.take()
+            && !is_cursor
+        {
+            parsed.add_key(&key);
         }
         match item {
-            Shown::Key { key, number: 1, depth: 1 } if key.iter().all(u8::is_ascii_digit) => {
+            TerminalLine::Key { key, number: 1, depth: 1 }
+                if key.iter().all(u8::is_ascii_digit) =>
+            {
                 first = Some(key.into_owned());
             }
-            Shown::Key { key, .. } => meant.add_key(&key),
-            Shown::Nothing { .. } => {}
-            Shown::Other => {
+            TerminalLine::Key { key, .. } => parsed.add_key(&key),
+            TerminalLine::Nothing { .. } => {}
+            TerminalLine::Other => {
                 let rest = Cursor::new(std::mem::take(&mut line)).chain(input);
-                as_is.merge(count_delimited(rest, End::Line, threads)?);
+                as_is.merge(count_delimited(rest, Delimiter::Line, threads)?);
                 as_is.notes.push(tr!(
                     "treated as one key per line: lines 1 to {} look like terminal output of \
                      redis-cli, but line {number} does not",
@@ -130,16 +145,16 @@ pub fn count_shown(input: impl Read + Send, threads: NonZeroUsize) -> Result<Cou
             as_is.add_key(text);
         }
     }
-    for key in first.iter() {
-        meant.add_key(key);
+    if let Some(key) = &first {
+        parsed.add_key(key);
     }
     let note = tr!(
         "read as terminal output of redis-cli, without quotes and numbers; --raw treats each line \
          as a key",
         "按 redis-cli 的终端输出读取，去掉了引号和序号；--raw 会把每一行当作一个键"
     );
-    meant.notes.push(note);
-    Ok(meant)
+    parsed.notes.push(note);
+    Ok(parsed)
 }
 
 /// Returns whether the text is the output of --bigkeys, --memkeys or --hotkeys.
@@ -149,7 +164,7 @@ pub fn names_biggest(sample: &[u8]) -> bool {
 
 /// Counts the keys in the output of `--bigkeys`, `--memkeys` or `--hotkeys`. A key that is listed
 /// several times counts once. Sizes are only used if the output gives them in bytes for all keys.
-pub fn count_biggest(input: impl Read) -> Result<Counted, InputError> {
+pub fn count_biggest(input: impl Read) -> Result<KeyCounts, InputError> {
     let mut input = BufReader::new(input);
     let mut all = BTreeMap::new();
     let mut line = Vec::new();
@@ -165,10 +180,13 @@ pub fn count_biggest(input: impl Read) -> Result<Counted, InputError> {
         line.clear();
     }
     // --bigkeys gives bytes for strings, but the number of items for lists.
-    let sized = all.values().all(Option::is_some);
-    let mut counted = Counted::default();
+    let all_have_sizes = all.values().all(Option::is_some);
+    let mut counted = KeyCounts::default();
     for (key, bytes) in &all {
-        let bytes = bytes.filter(|_| sized).unwrap_or(key.len() as u64);
+        let bytes = match bytes {
+            Some(bytes) if all_have_sizes => *bytes,
+            _ => key.len() as u64,
+        };
         counted.add(key, Load { keys: 1, bytes });
     }
     let of = sampled.map(|n| tr!(" of {n}", "（共 {n} 个）")).unwrap_or_default();

@@ -4,7 +4,7 @@
 use crc::{CRC_16_XMODEM, Crc, Digest, Table};
 use memchr::memchr;
 
-use super::tags::MAX_TAG_BYTES;
+use crate::keys::tags::MAX_TAG_BYTES;
 use crate::slot::SLOTS;
 
 static CRC: Crc<u16, Table<16>> = Crc::<u16, Table<16>>::new(&CRC_16_XMODEM);
@@ -14,13 +14,13 @@ static CRC: Crc<u16, Table<16>> = Crc::<u16, Table<16>>::new(&CRC_16_XMODEM);
 pub struct LongKey {
     pub len: usize,
     whole: Digest<'static, u16, Table<16>>,
-    tag: Tag,
+    tag: TagSearch,
 }
 
 /// State of the search for the hash tag, which is the non-empty text between the first `{` and the
 /// next `}`.
 #[derive(Clone)]
-enum Tag {
+enum TagSearch {
     Before,
     Inside { hash: Digest<'static, u16, Table<16>>, begin: Vec<u8>, len: usize },
     After { slot: u16, begin: Vec<u8> },
@@ -29,18 +29,18 @@ enum Tag {
 
 impl LongKey {
     pub fn new() -> LongKey {
-        LongKey { len: 0, whole: CRC.digest(), tag: Tag::Before }
+        LongKey { len: 0, whole: CRC.digest(), tag: TagSearch::Before }
     }
 
     pub fn add(&mut self, mut bytes: &[u8]) {
         self.len += bytes.len();
         self.whole.update(bytes);
-        if let Tag::Before = self.tag {
+        if let TagSearch::Before = self.tag {
             let Some(open) = memchr(b'{', bytes) else { return };
             bytes = &bytes[open + 1..];
-            self.tag = Tag::Inside { hash: CRC.digest(), begin: Vec::new(), len: 0 };
+            self.tag = TagSearch::Inside { hash: CRC.digest(), begin: Vec::new(), len: 0 };
         }
-        let Tag::Inside { hash, begin, len } = &mut self.tag else { return };
+        let TagSearch::Inside { hash, begin, len } = &mut self.tag else { return };
         let close = memchr(b'}', bytes);
         let inside = &bytes[..close.unwrap_or(bytes.len())];
         hash.update(inside);
@@ -49,9 +49,9 @@ impl LongKey {
         if close.is_some() {
             let slot = hash.clone().finalize() % SLOTS;
             self.tag = if *len == 0 {
-                Tag::Empty
+                TagSearch::Empty
             } else {
-                Tag::After { slot, begin: std::mem::take(begin) }
+                TagSearch::After { slot, begin: std::mem::take(begin) }
             };
         }
     }
@@ -59,7 +59,7 @@ impl LongKey {
     /// Returns the slot of the key, and the first bytes of its hash tag if it has one.
     pub fn end(self) -> (u16, Option<Vec<u8>>) {
         match self.tag {
-            Tag::After { slot, begin } => (slot, Some(begin)),
+            TagSearch::After { slot, begin } => (slot, Some(begin)),
             _ => (self.whole.finalize() % SLOTS, None),
         }
     }

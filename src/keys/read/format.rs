@@ -3,17 +3,22 @@
 
 use std::num::NonZeroUsize;
 
-use super::input::{Counted, InputError, count_delimited};
-use super::sheet::{count_csv, list_shape};
-use super::{decorated, dumped, quoted, replies, source::List, spread, terminal};
+use super::csv::{count_csv, list_shape};
+use super::delimited::count_delimited;
+use super::source::KeyList;
+use super::{InputError, KeyCounts, cluster_info, decorated, quoted, rdb, resp, terminal};
 use crate::base::{listed, tr};
 use crate::text::paste::{Kind, kind};
 
 /// Counts the keys of a list in any format. With `csv`, the list is read as a table unless it is
 /// clearly an RDB file, RESP or output of redis-cli.
-pub fn count(mut list: List<'_>, csv: bool, threads: NonZeroUsize) -> Result<Counted, InputError> {
-    if dumped::is_dump(list.sample().0) {
-        return dumped::count(list.input());
+pub fn count(
+    mut list: KeyList<'_>,
+    csv: bool,
+    threads: NonZeroUsize,
+) -> Result<KeyCounts, InputError> {
+    if rdb::is_dump(list.sample().0) {
+        return rdb::count(list.input());
     }
     if !csv {
         list.end_lines();
@@ -38,7 +43,7 @@ pub fn count(mut list: List<'_>, csv: bool, threads: NonZeroUsize) -> Result<Cou
             "read as RESP replies; --raw treats each line as a key",
             "按 RESP 响应读取；--raw 会把每一行当作一个键"
         ));
-        replies::count(list.input())
+        resp::count(list.input())
     } else if !is_quoted_table(sample) && quoted::is_array(sample, whole) {
         notes.push(tr!(
             "read as an array of keys, as redis-cli prints it; --raw treats each line as a key",
@@ -74,10 +79,10 @@ pub fn count(mut list: List<'_>, csv: bool, threads: NonZeroUsize) -> Result<Cou
 
 /// Counts the keys in a list with one key per line.
 fn lines(
-    list: List<'_>,
+    list: KeyList<'_>,
     notes: &mut Vec<String>,
     threads: NonZeroUsize,
-) -> Result<Counted, InputError> {
+) -> Result<KeyCounts, InputError> {
     if has_header(list.sample().0) {
         notes.push(tr!(
             "treated as one key per line, but it has a header: use --csv to read a table",
@@ -104,7 +109,7 @@ fn lines(
         ));
     }
     let all = counted.tally.total().keys;
-    let mut kept = |count: u64, what: &str, command: &str| {
+    let mut note_suffix = |count: u64, what: &str, command: &str| {
         if count > 0 {
             let note = tr!(
                 "{count} of {all} keys end with {what}, which counts as part of the key; remove \
@@ -114,8 +119,12 @@ fn lines(
             notes.push(note);
         }
     };
-    kept(if counted.crlf { 0 } else { counted.returns }, &tr!("a CR", "回车符"), "tr -d '\\r'");
-    kept(counted.blanks, &tr!("a blank", "空白"), "sed 's/[[:blank:]]*$//'");
+    note_suffix(
+        if counted.crlf { 0 } else { counted.returns },
+        &tr!("a CR", "回车符"),
+        "tr -d '\\r'",
+    );
+    note_suffix(counted.blanks, &tr!("a blank", "空白"), "sed 's/[[:blank:]]*$//'");
     notes.extend(counted.odd.nul_note());
     Ok(counted)
 }
@@ -151,11 +160,14 @@ fn wrong_file(sample: &[u8]) -> Option<String> {
     let lines = || text.lines().take(100).filter(|line| !line.trim().is_empty());
     let is_other =
         |k: &Kind| matches!(k, Kind::ClusterNodes | Kind::ClusterCheck | Kind::Log | Kind::Monitor);
-    let most = lines().filter_map(kind).filter(is_other).count() * 2 > lines().count();
+    let is_mostly_other = lines().filter_map(kind).filter(is_other).count() * 2 > lines().count();
     let is_info = || lines().any(|line| line.starts_with("# ") && kind(line) == Some(Kind::Info));
     let is_totals = || lines().any(|line| kind(line) == Some(Kind::ClusterTotals));
-    let kind = if most || is_info() || is_totals() { kind(&text)? } else { return None };
-    let judgement = spread::judgement(&text).unwrap_or_default();
+    if !is_mostly_other && !is_info() && !is_totals() {
+        return None;
+    }
+    let kind = kind(&text)?;
+    let judgement = cluster_info::judgement(&text).unwrap_or_default();
     Some(tr!(
         "this is {kind}, not a list of keys: `redis-cli --scan` lists them{judgement}",
         "这是{kind}，不是键的列表：可以用 `redis-cli --scan` 列出键{judgement}"
@@ -167,14 +179,14 @@ fn is_resp(sample: &[u8]) -> bool {
     let Some(end) = sample.windows(2).take(16).position(|two| two == b"\r\n") else { return false };
     let head = &sample[..end];
     let next = sample.get(end + 2).copied().unwrap_or(b'*');
-    let counts = |number: &[u8]| !number.is_empty() && number.iter().all(u8::is_ascii_digit);
+    let is_number = |number: &[u8]| !number.is_empty() && number.iter().all(u8::is_ascii_digit);
     match head {
-        [b'*' | b'~' | b'%', number @ ..] => counts(number) && b"*~%$:+_".contains(&next),
+        [b'*' | b'~' | b'%', number @ ..] => is_number(number) && b"*~%$:+_".contains(&next),
         [b'$', number @ ..] => {
             // The string must end where its length prefix says it does.
             let len = std::str::from_utf8(number).ok().and_then(|n| n.parse::<usize>().ok());
             let after = len.and_then(|len| sample.get(end + 2 + len..)?.get(..2));
-            counts(number) && after == Some(b"\r\n")
+            is_number(number) && after == Some(b"\r\n")
         }
         _ => false,
     }

@@ -1,10 +1,7 @@
 //! Slot ownership, taken from an even split over N masters, CLUSTER NODES,
 //! `redis-cli --cluster check` or a nodes.conf.
 
-use std::path::Path;
-
 use crate::base::tr;
-use crate::cli::read_paste;
 use crate::slot::{SlotSet, even_split};
 use crate::text::{NodeFlags, NodeLine, paste::nodes};
 
@@ -28,8 +25,8 @@ pub struct Master {
 impl Layout {
     fn new(masters: Vec<Master>) -> Layout {
         let mut owners = vec![None; 16384];
-        for (i, m) in masters.iter().enumerate() {
-            for slot in m.slots.iter() {
+        for (i, master) in masters.iter().enumerate() {
+            for slot in master.slots.iter() {
                 owners[usize::from(slot)] = Some(i);
             }
         }
@@ -43,35 +40,31 @@ impl Layout {
         Layout::new((1_usize..).zip(even_split(masters)).map(master).collect())
     }
 
-    /// Reads a nodes.conf, or the output of CLUSTER NODES or `redis-cli --cluster check`. Also
+    /// Parses a nodes.conf, or the output of CLUSTER NODES or `redis-cli --cluster check`. Also
     /// returns a note if any lines were ignored.
-    pub fn from_file(path: &Path) -> Result<(Layout, Option<String>), String> {
-        let name = path.display().to_string();
-        let text = read_paste(path)?;
-        let (nodes, note) = nodes(&name, &text).map_err(|wrong| wrong.join("\n"))?;
-        let owners =
-            nodes.nodes.iter().filter(|n| n.flags.has(NodeFlags::MASTER) && !n.slots.is_empty());
-        let master = |n: &NodeLine| {
+    pub fn parse(file: &str, text: &str) -> Result<(Layout, Option<String>), String> {
+        let (nodes, note) = nodes(file, text).map_err(|wrong| wrong.join("\n"))?;
+        let owners = nodes
+            .nodes
+            .iter()
+            .filter(|node| node.flags.has(NodeFlags::MASTER) && !node.slots.is_empty());
+        let master = |node: &NodeLine| {
             let mut slots = SlotSet::EMPTY;
-            for &(a, b) in n.slots.iter() {
-                slots.insert_range(a..=b.min(16383));
+            for &(first, last) in &node.slots {
+                slots.insert_range(first..=last.min(16383));
             }
-            let port = n.client_port().0;
-            let host = if n.ip.is_empty() { &n.hostname } else { &n.ip };
+            let port = node.client_port().0;
+            let host = if node.ip.is_empty() { &node.hostname } else { &node.ip };
             let name = if host.is_empty() {
-                n.name.as_str()[..8].to_owned()
+                node.name.as_str()[..8].to_owned()
             } else {
                 format!("{host}:{port}")
             };
-            Master { name, id: Some(n.name.as_str().to_owned()), slots }
+            Master { name, id: Some(node.name.as_str().to_owned()), slots }
         };
         let masters: Vec<Master> = owners.map(master).collect();
         if masters.is_empty() {
-            return Err(tr!(
-                "{}: no master owns a slot",
-                "{}: 没有任何主节点拥有槽",
-                path.display()
-            ));
+            return Err(tr!("{file}: no master owns a slot", "{file}: 没有任何主节点拥有槽"));
         }
         Ok((Layout::new(masters), note))
     }
@@ -81,6 +74,6 @@ impl Layout {
     }
 
     pub fn sets(&self) -> Vec<SlotSet> {
-        self.masters.iter().map(|m| m.slots.clone()).collect()
+        self.masters.iter().map(|master| master.slots.clone()).collect()
     }
 }

@@ -2,6 +2,7 @@
 //! `redis-cli --cluster info`.
 
 use crate::base::tr;
+
 /// A line such as `10.0.0.1:7000 (a1a1a1a1...) -> 5000 keys | 5461 slots | 1 slaves.`
 struct Master<'a> {
     address: &'a str,
@@ -15,7 +16,7 @@ impl<'a> Master<'a> {
         let mut counts = counts.split(" | ").map(|count| count.split_once(' '));
         let mut next = |unit: &str| {
             let (number, what) = counts.next()??;
-            what.starts_with(unit).then(|| number.parse().ok())?
+            if what.starts_with(unit) { number.parse().ok() } else { None }
         };
         let keys = next("key")?;
         let slots = next("slot")?;

@@ -1,86 +1,54 @@
 //! Suggests hash tags that put the keys of one command into the same slot.
 
-use super::shown;
-use crate::base::tr;
-use crate::report::Report;
+use super::display_key;
 use crate::slot::key_slot;
 
 /// Keys rewritten with a common hash tag, so that they share a slot.
-pub struct Proposal {
+pub struct TagProposal {
     keys: Vec<Vec<u8>>,
-    tag: Vec<u8>,
+    pub tag: Vec<u8>,
     /// Whether the tag identifies a single object, like `user:1`, rather than a kind of object,
     /// like `user`.
-    is_one: bool,
+    pub is_one: bool,
 }
 
 /// Maximum number of words in a hash tag. The tag must also start within this many words.
 const MAX_PARTS: usize = 32;
 
-impl Proposal {
+impl TagProposal {
     /// Wraps the keys' longest common part in braces, preferring parts that contain a number.
     /// Returns `None` if the keys already share a slot or have no common part.
-    pub fn of(keys: &[&[u8]]) -> Option<Proposal> {
+    pub fn of(keys: &[&[u8]]) -> Option<TagProposal> {
         let first = key_slot(keys.first()?);
         if keys.iter().all(|key| key_slot(key) == first) {
             return None;
         }
         let plain: Vec<Vec<u8>> = keys.iter().map(|key| without_braces(key)).collect();
         let parts = parts(&plain[0]);
-        let mut best: Option<(bool, usize, &[u8])> = None;
+        let rank = |part: &[u8]| (is_one(part), part.len());
+        let mut best: Option<&[u8]> = None;
         for (i, &(start, _)) in parts.iter().enumerate().take(MAX_PARTS) {
             for &(_, end) in parts.iter().skip(i).take(MAX_PARTS) {
                 let part = &plain[0][start..end];
-                let rank = (is_one(part), part.len(), part);
-                if best.is_none_or(|b| (b.0, b.1) < (rank.0, rank.1))
-                    && plain.iter().all(|k| find(k, part).is_some())
-                {
-                    best = Some(rank);
+                let is_better = best.is_none_or(|best| rank(best) < rank(part));
+                if is_better && plain.iter().all(|key| find(key, part).is_some()) {
+                    best = Some(part);
                 }
             }
         }
-        let (is_one, _, tag) = best?;
+        let tag = best?;
         let keys: Option<Vec<Vec<u8>>> = plain.iter().map(|key| with_braces(key, tag)).collect();
         let keys = keys?;
         let slot = key_slot(tag);
-        keys.iter().all(|key| key_slot(key) == slot).then(|| Proposal {
-            tag: tag.to_vec(),
-            keys,
-            is_one,
-        })
+        if keys.iter().any(|key| key_slot(key) != slot) {
+            return None;
+        }
+        Some(TagProposal { tag: tag.to_vec(), keys, is_one: is_one(tag) })
     }
 
     /// Returns the keys, escaped for the terminal.
     pub fn shown(&self) -> Vec<String> {
-        self.keys.iter().map(|key| shown(key)).collect()
-    }
-}
-
-/// Adds advice on how to handle keys that are in different slots.
-pub fn advise(report: &mut Report, keys: &[&[u8]]) {
-    let Some(proposal) = Proposal::of(keys) else {
-        return report.text(tr!(
-            "Their names have nothing in common. Use a separate command for each, or rename them \
-             with a common hash tag, such as {{cart7}}:items and {{cart7}}:total.",
-            "这些键名没有共同的部分。请分别使用单独的命令，或者给它们加上相同的哈希标签，\
-             例如 {{cart7}}:items 和 {{cart7}}:total。"
-        ));
-    };
-    report.text(tr!(
-        "Braces around their common part put them into one slot:",
-        "给共同的部分加上花括号，它们就会落在同一个槽："
-    ));
-    for key in proposal.shown() {
-        report.item(format!("'{key}'"));
-    }
-    if !proposal.is_one {
-        let tag = shown(&proposal.tag);
-        report.text(tr!(
-            "But then all keys with {{{tag}}} are in that slot, however many there are. If they \
-             are unrelated, use a separate command for each.",
-            "但这样一来，所有带 {{{tag}}} 的键不论多少都会挤在这个槽里。如果它们互不相关，\
-             请分别使用单独的命令。"
-        ));
+        self.keys.iter().map(|key| display_key(key)).collect()
     }
 }
 
@@ -134,7 +102,7 @@ mod tests {
 
     fn proposed(keys: &[&str]) -> Option<(Vec<String>, bool)> {
         let keys: Vec<&[u8]> = keys.iter().map(|k| k.as_bytes()).collect();
-        Proposal::of(&keys).map(|p| (p.shown(), p.is_one))
+        TagProposal::of(&keys).map(|p| (p.shown(), p.is_one))
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use std::io::{BufRead, BufReader, Read};
 
-use super::input::{Counted, InputError, check_length};
+use super::{InputError, KeyCounts, check_length};
 use crate::base::tr;
 
 /// Maximum nesting depth of a reply.
@@ -10,19 +10,21 @@ const MAX_DEPTH: usize = 64;
 
 /// Counts the keys in a series of RESP replies: KEYS and SCAN replies, sets, and single bulk
 /// strings. Skips SCAN cursors and maps, such as the reply to HELLO 3.
-pub fn count(input: impl Read) -> Result<Counted, InputError> {
-    let mut reader = Resp { input: BufReader::with_capacity(1 << 18, input), at: 0 };
-    let mut counted = Counted::default();
-    let mut open: Vec<List> = Vec::new();
+pub fn count(input: impl Read) -> Result<KeyCounts, InputError> {
+    let mut reader = RespReader { input: BufReader::with_capacity(1 << 18, input), at: 0 };
+    let mut counted = KeyCounts::default();
+    let mut open: Vec<OpenList> = Vec::new();
     let mut key = Vec::new();
     while let Some((kind, number)) = reader.header()? {
         let is_list = matches!(kind, b'*' | b'~' | b'>' | b'%' | b'|');
         let skipped = open.last().is_some_and(|l| l.skipped);
         if let Some(list) = open.last_mut() {
             // If an array follows, the first element is a SCAN cursor.
-            let first = list.first.take().filter(|_| !(is_list && list.left == 1));
-            for first in first.iter() {
-                counted.add_key(first);
+            let is_cursor = is_list && list.left == 1;
+            if let Some(first) = list.first.take()
+                && !is_cursor
+            {
+                counted.add_key(&first);
             }
             // Attributes do not count as elements of the array.
             list.left -= u64::from(kind != b'|');
@@ -45,16 +47,20 @@ pub fn count(input: impl Read) -> Result<Counted, InputError> {
             let pairs = matches!(kind, b'%' | b'|');
             let left = if pairs { (number as u64).saturating_mul(2) } else { number as u64 };
             let skipped = skipped || pairs || kind == b'>';
-            open.push(List { left, skipped, may_be_scan: kind == b'*' && left == 2, first: None });
+            open.push(OpenList {
+                left,
+                skipped,
+                may_be_scan: kind == b'*' && left == 2,
+                first: None,
+            });
         }
-        while open.last().is_some_and(|list| list.left == 0) {
-            let first = open.pop().and_then(|list| list.first);
-            for first in first.iter() {
-                counted.add_key(first);
+        while let Some(list) = open.pop_if(|list| list.left == 0) {
+            if let Some(first) = list.first {
+                counted.add_key(&first);
             }
         }
     }
-    let Some(&List { left, .. }) = open.last() else { return Ok(counted) };
+    let Some(&OpenList { left, .. }) = open.last() else { return Ok(counted) };
     let more = crate::report::counted(left, "more element", "个元素");
     let what =
         tr!("the reply is cut off: {more} should follow", "响应被截断了：后面应当还有 {more}");
@@ -62,7 +68,7 @@ pub fn count(input: impl Read) -> Result<Counted, InputError> {
 }
 
 /// An array that is being read.
-struct List {
+struct OpenList {
     /// Number of elements left to read.
     left: u64,
     /// Whether to skip the elements because they are not keys.
@@ -75,12 +81,12 @@ struct List {
     first: Option<Vec<u8>>,
 }
 
-struct Resp<R> {
+struct RespReader<R> {
     input: BufReader<R>,
     at: u64,
 }
 
-impl<R: Read> Resp<R> {
+impl<R: Read> RespReader<R> {
     /// Reads the next line. Returns its type and, for arrays and strings, its length.
     fn header(&mut self) -> Result<Option<(u8, i64)>, InputError> {
         let at = self.at;

@@ -5,7 +5,7 @@ use std::io::{BufRead, BufReader, Read};
 
 use memchr::memchr;
 
-use super::input::{Counted, InputError, check_length};
+use super::{InputError, KeyCounts, check_length};
 use crate::base::tr;
 use crate::resp::escaped;
 
@@ -65,36 +65,36 @@ fn json_escape(after: &[u8], bytes: &mut Vec<u8>) -> Option<usize> {
 /// or three cells.
 pub fn is_array(sample: &[u8], whole: bool) -> bool {
     let mut rest = sample.trim_ascii_start();
-    let json = rest.starts_with(b"[");
+    let is_json = rest.starts_with(b"[");
     let mut lines = 0;
     let mut on_line = 0;
-    let mut most = 0;
+    let mut most_on_line = 0;
     let mut commas = 0;
-    let mut comma = true;
+    let mut is_after_comma = true;
     while let Some(&first) = rest.first() {
         let taken = match first {
             b'"' => {
-                if !comma && on_line > 0 {
+                if !is_after_comma && on_line > 0 {
                     return false;
                 }
                 let Some(end) = end_of_string(&rest[1..]) else { break };
                 lines += usize::from(on_line == 0);
                 on_line += 1;
-                most = most.max(on_line);
-                comma = false;
+                most_on_line = most_on_line.max(on_line);
+                is_after_comma = false;
                 end + 1
             }
             b',' => {
                 commas += 1;
-                comma = true;
+                is_after_comma = true;
                 1
             }
             b'\n' => {
                 on_line = 0;
                 1
             }
-            b'[' | b']' if json => {
-                comma = true;
+            b'[' | b']' if is_json => {
+                is_after_comma = true;
                 1
             }
             b' ' | b'\t' | b'\r' => 1,
@@ -102,12 +102,12 @@ pub fn is_array(sample: &[u8], whole: bool) -> bool {
         };
         rest = &rest[taken..];
     }
-    let cut = !rest.is_empty();
-    if cut && whole {
+    let is_cut_off = !rest.is_empty();
+    if is_cut_off && whole {
         return false;
     }
-    let keys = lines > 0 || cut;
-    keys && (json || most > 3 || (commas > 0 && (lines <= 1 || most == 1)))
+    let has_keys = lines > 0 || is_cut_off;
+    has_keys && (is_json || most_on_line > 3 || (commas > 0 && (lines <= 1 || most_on_line == 1)))
 }
 
 /// Returns the length of a string up to and including its closing quote. `text` starts after the
@@ -130,9 +130,9 @@ fn is_closed(inner: &[u8]) -> bool {
 
 /// Counts the keys in arrays of quoted strings, as redis-cli prints them. The cursor at the start
 /// of a SCAN reply is not a key.
-pub fn count_array(input: impl Read) -> Result<Counted, InputError> {
+pub fn count_array(input: impl Read) -> Result<KeyCounts, InputError> {
     let mut input = BufReader::with_capacity(1 << 18, input);
-    let mut counted = Counted::default();
+    let mut counted = KeyCounts::default();
     let mut at = 0_u64;
     let mut text = Vec::new();
     // The first element of the current array, if it is a number. If an array follows it, it is
@@ -175,8 +175,8 @@ pub fn count_array(input: impl Read) -> Result<Counted, InputError> {
                 return Err(InputError::Syntax { at, what });
             }
         }
-        for key in cursor.take().iter() {
-            counted.add_key(key);
+        if let Some(key) = cursor.take() {
+            counted.add_key(&key);
         }
         let key = unquoted(&text).unwrap_or(Cow::Borrowed(&text));
         if opened && key.iter().all(u8::is_ascii_digit) {
@@ -187,7 +187,7 @@ pub fn count_array(input: impl Read) -> Result<Counted, InputError> {
         opened = false;
         at += text.len() as u64;
     }
-    for key in cursor.iter() {
+    if let Some(key) = &cursor {
         counted.add_key(key);
     }
     Ok(counted)

@@ -1,8 +1,9 @@
 //! Notices line numbers, bullets and quotes that were copied with a list of keys. Real keys may
 //! look the same, so they are hashed as they are, and get a note.
 
-use super::{shown, source::is_fence};
+use super::source::is_fence;
 use crate::base::tr;
+use crate::keys::display_key;
 
 /// Returns a note about decoration in the start of a list.
 pub fn note(sample: &[u8]) -> Option<String> {
@@ -49,17 +50,17 @@ pub fn indent_note(sample: &[u8]) -> Option<String> {
 }
 
 fn shortened(line: &str) -> String {
-    shown(line.chars().take(40).collect::<String>().replace('\t', " ").as_bytes())
+    display_key(line.chars().take(40).collect::<String>().replace('\t', " ").as_bytes())
 }
 
 /// Returns the lines whose number is one more or less than that of their neighbour.
 fn numbered<'a>(lines: &[&'a str]) -> Vec<&'a str> {
     let numbers: Vec<Option<u32>> = lines.iter().map(|line| leading_number(line)).collect();
-    let counts_on = |at: usize| match numbers.get(at..at + 2) {
+    let is_consecutive = |at: usize| match numbers.get(at..at + 2) {
         Some(&[Some(first), Some(second)]) => second.checked_sub(first) == Some(1),
         _ => false,
     };
-    let is_numbered = |&at: &usize| counts_on(at) || at > 0 && counts_on(at - 1);
+    let is_numbered = |&at: &usize| is_consecutive(at) || at > 0 && is_consecutive(at - 1);
     (0..lines.len()).filter(is_numbered).map(|at| lines[at]).collect()
 }
 

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use super::{braces, layout::Layout, odd::OddKeys, shown};
 use crate::base::{Localized, localized, tr};
 use crate::cli::{Format, output};
+use crate::keys::{braces::TagProposal, display_key, layout::Layout, odd::OddKeys};
 use crate::report::{Column, Report, Table, Tone};
 use crate::slot::{TagRule, hash_tag, key_slot};
 
@@ -32,9 +32,9 @@ impl KeyRow {
         let slot = key_slot(key);
         let tag_rule = TagRule::of(key);
         KeyRow {
-            key: shown(key),
+            key: display_key(key),
             slot,
-            hashed: shown(hash_tag(key)),
+            hashed: display_key(hash_tag(key)),
             rule: rule_text(tag_rule).en,
             owner: layout.owner(slot).map(|master| master.name.clone()),
             tag_rule,
@@ -92,7 +92,7 @@ pub fn show(keys: &[&[u8]], layout: &Layout, format: Format) -> Result<(), Strin
     let rows: Vec<KeyRow> = keys.iter().map(|key| KeyRow::new(key, layout)).collect();
     let slots: BTreeSet<u16> = rows.iter().map(|row| row.slot).collect();
     if format == Format::Json {
-        let braces = braces::Proposal::of(keys).map_or(Vec::new(), |p| p.shown());
+        let braces = TagProposal::of(keys).map_or(Vec::new(), |p| p.shown());
         let same = slots.len() == 1;
         return output::json(
             &serde_json::json!({ "keys": rows, "same_slot": same, "with_braces": braces }),
@@ -104,7 +104,7 @@ pub fn show(keys: &[&[u8]], layout: &Layout, format: Format) -> Result<(), Strin
     report.table(table(&rows));
     if slots.len() > 1 {
         report.blank();
-        braces::advise(&mut report, keys);
+        advise(&mut report, keys);
     }
     output::show(&report)
 }
@@ -125,5 +125,34 @@ fn answer(report: &mut Report, rows: &[KeyRow], slots: usize) {
         report.answer(Tone::Good, text);
     } else {
         report.answer(Tone::Strong, tr!("The key is in slot {slot}.", "这个键在槽 {slot} 中。"));
+    }
+}
+
+/// Adds advice on how to handle keys that are in different slots.
+fn advise(report: &mut Report, keys: &[&[u8]]) {
+    let Some(proposal) = TagProposal::of(keys) else {
+        report.text(tr!(
+            "Their names have nothing in common. Use a separate command for each, or rename them \
+             with a common hash tag, such as {{cart7}}:items and {{cart7}}:total.",
+            "这些键名没有共同的部分。请分别使用单独的命令，或者给它们加上相同的哈希标签，\
+             例如 {{cart7}}:items 和 {{cart7}}:total。"
+        ));
+        return;
+    };
+    report.text(tr!(
+        "Braces around their common part put them into one slot:",
+        "给共同的部分加上花括号，它们就会落在同一个槽："
+    ));
+    for key in proposal.shown() {
+        report.item(format!("'{key}'"));
+    }
+    if !proposal.is_one {
+        let tag = display_key(&proposal.tag);
+        report.text(tr!(
+            "But then all keys with {{{tag}}} are in that slot, however many there are. If they \
+             are unrelated, use a separate command for each.",
+            "但这样一来，所有带 {{{tag}}} 的键不论多少都会挤在这个槽里。如果它们互不相关，\
+             请分别使用单独的命令。"
+        ));
     }
 }

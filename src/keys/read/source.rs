@@ -1,12 +1,11 @@
 //! Opens a key list and detects its encoding and line endings.
 
 use std::io::{self, Cursor, Read};
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::{fs::File, path::Path};
 
 use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
 
-use super::input::End;
+use super::delimited::Delimiter;
 use crate::base::tr;
 use crate::files::{Utf16, path_error, table::SAMPLE_BYTES};
 use crate::text::paste::{clean_verbatim, is_around};
@@ -30,23 +29,9 @@ pub fn open(path: &Path) -> Result<(Input, Option<u64>), String> {
     Ok((Box::new(file), meta.is_file().then_some(meta.len())))
 }
 
-/// A reader that counts the bytes read, for a progress bar.
-pub struct Metered<'a> {
-    pub input: Input,
-    pub read: &'a AtomicU64,
-}
-
-impl Read for Metered<'_> {
-    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        let n = self.input.read(out)?;
-        self.read.fetch_add(n as u64, Ordering::Relaxed);
-        Ok(n)
-    }
-}
-
 /// A key list with any byte-order mark removed. Input with a UTF-16 byte-order mark is decoded.
 /// Anything else is kept byte for byte, because keys may contain arbitrary bytes.
-pub struct List<'a> {
+pub struct KeyList<'a> {
     /// The first [`SAMPLE_BYTES`] bytes, or the whole list if it is shorter.
     start: Vec<u8>,
     rest: Box<dyn Read + Send + 'a>,
@@ -57,20 +42,20 @@ pub struct List<'a> {
     pub notes: Vec<String>,
 }
 
-impl<'a> List<'a> {
-    pub fn new(input: impl Read + Send + 'a) -> io::Result<List<'a>> {
+impl<'a> KeyList<'a> {
+    pub fn new(input: impl Read + Send + 'a) -> io::Result<KeyList<'a>> {
         let (mut start, rest) = sampled(input)?;
         let whole = start.len() < SAMPLE_BYTES;
         let Some(encoding) = utf_16(&start) else {
             let marked = start.starts_with(MARK);
             start.drain(..if marked { MARK.len() } else { 0 });
-            return Ok(List { start, rest: Box::new(rest), whole, marked, notes: Vec::new() });
+            return Ok(KeyList { start, rest: Box::new(rest), whole, marked, notes: Vec::new() });
         };
         let text = Utf16::new(Cursor::new(start).chain(rest), encoding, true);
         let (start, rest) = sampled(text)?;
         let whole = start.len() < SAMPLE_BYTES;
         let notes = vec![tr!("read as {}", "按 {} 编码读取", encoding.name())];
-        Ok(List { start, rest: Box::new(rest), whole, marked: false, notes })
+        Ok(KeyList { start, rest: Box::new(rest), whole, marked: false, notes })
     }
 
     /// Returns the start of the list, and whether that is the whole list.
@@ -78,12 +63,12 @@ impl<'a> List<'a> {
         (&self.start, self.whole)
     }
 
-    /// Returns [`End::CrLf`] if every line in the sample ends with CRLF.
-    pub fn end(&self) -> End {
+    /// Returns [`Delimiter::CrLf`] if every line in the sample ends with CRLF.
+    pub fn end(&self) -> Delimiter {
         let mut ends = memchr::memchr_iter(b'\n', &self.start).peekable();
         let is_crlf =
             ends.peek().is_some() && ends.all(|end| end > 0 && self.start[end - 1] == b'\r');
-        if is_crlf { End::CrLf } else { End::Line }
+        if is_crlf { Delimiter::CrLf } else { Delimiter::Line }
     }
 
     /// Converts CR line endings to LF if the list contains no LF. Only works if the whole list is

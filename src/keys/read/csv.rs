@@ -2,10 +2,9 @@
 
 use std::io::{BufReader, Read};
 
-use super::input::{Counted, InputError};
 use super::source::is_fence;
-use crate::base::listed;
-use crate::base::tr;
+use super::{InputError, KeyCounts};
+use crate::base::{listed, tr};
 use crate::files::decode_lossy;
 use crate::files::lookalike::{Lookalike, is_wide_separator, normalized};
 use crate::files::table::{Row, Shape, TableError, whole_number};
@@ -42,14 +41,14 @@ pub fn list_shape(start: &[u8]) -> Shape {
 
 /// Counts the keys in a CSV table with the columns key, count and bytes. The count defaults to 1,
 /// and bytes to the key's length times the count.
-pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
+pub fn count_csv(input: impl Read) -> Result<KeyCounts, InputError> {
     let (start, input) = super::source::sampled(input)?;
     let shape = list_shape(&start);
     let mut rows = shape.rows(BufReader::with_capacity(1 << 18, start.as_slice().chain(input)))?;
     let header = shape.header.as_ref();
     let columns = header.map_or(&COLUMNS_WITHOUT_HEADER[..], |h| &h.columns);
-    let as_written = columns == RDB_TOOLS && header.is_some_and(|h| h.width == RDB_TOOLS_WIDTH);
-    let mut counted = Counted::default();
+    let is_rdb_tools = columns == RDB_TOOLS && header.is_some_and(|h| h.width == RDB_TOOLS_WIDTH);
+    let mut counted = KeyCounts::default();
     if header.is_none() && shape.separator != b',' {
         let by = shape.separator.escape_ascii();
         counted.notes.push(tr!(
@@ -59,33 +58,34 @@ pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
     }
     counted.notes.extend(header_notes(&shape.column_names(&start, &COLUMNS), columns));
     let mut short = 0u64;
-    let mut unsplit = Lines::default();
-    let mut uneven = Lines::default();
-    let mut unnamed = Lines::default();
-    let mut padded = Lines::default();
+    let mut unsplit = NotedLines::default();
+    let mut uneven = NotedLines::default();
+    let mut unnamed = NotedLines::default();
+    let mut padded = NotedLines::default();
     while let Some(row) = rows.next()? {
-        if row.width() == 1 && !row.quoted && row.get(0).is_some_and(|c| is_fence(&decode_lossy(c)))
-        {
+        let is_one_bare_cell = row.width() == 1 && !row.quoted;
+        if is_one_bare_cell && row.get(0).is_some_and(|cell| is_fence(&decode_lossy(cell))) {
             continue;
         }
-        let more = if as_written { row.width().saturating_sub(RDB_TOOLS_WIDTH) } else { 0 };
+        let extra_cells =
+            if is_rdb_tools { row.width().saturating_sub(RDB_TOOLS_WIDTH) } else { 0 };
         let width = header.map_or(COLUMNS_WITHOUT_HEADER.len(), |h| h.width);
         if row.width() < width && !row.quoted {
             check_separators(&row, header.is_some())?;
         }
-        if header.is_none() && row.width() == 1 && !row.quoted && has_other_columns(&row) {
+        if header.is_none() && is_one_bare_cell && has_other_columns(&row) {
             unsplit.add(row.line);
         }
         let lacks_cells = columns.iter().flatten().any(|&column| column >= row.width());
-        if header.is_some() && (lacks_cells || row.len() > width + more) {
+        if header.is_some() && (lacks_cells || row.len() > width + extra_cells) {
             uneven.add(row.line);
         }
-        let Some(key) = columns[0].and_then(|c| row.span(c, c + more)) else {
+        let Some(key) = columns[0].and_then(|c| row.span(c, c + extra_cells)) else {
             short += 1;
             continue;
         };
         let keys = number(&row, columns[1])?;
-        let bytes = number(&row, columns[2].map(|c| c + more))?;
+        let bytes = number(&row, columns[2].map(|c| c + extra_cells))?;
         if is_total(key, keys, bytes, &counted) {
             let what = tr!(
                 "line {} is the total of the lines above it, and is not counted",
@@ -187,12 +187,12 @@ fn has_other_columns(row: &Row<'_>) -> bool {
 
 /// The rows that a note is about.
 #[derive(Default)]
-struct Lines {
+struct NotedLines {
     first: Option<u64>,
     more: u64,
 }
 
-impl Lines {
+impl NotedLines {
     fn add(&mut self, line: u64) {
         match self.first {
             None => self.first = Some(line),
@@ -242,7 +242,7 @@ fn number(row: &Row<'_>, column: Option<usize>) -> Result<Option<u64>, TableErro
 
 /// Returns whether a row is named `total` or similar, and its numbers equal the sums of the rows
 /// above it.
-fn is_total(key: &[u8], keys: Option<u64>, bytes: Option<u64>, above: &Counted) -> bool {
+fn is_total(key: &[u8], keys: Option<u64>, bytes: Option<u64>, above: &KeyCounts) -> bool {
     const NAMES: [&str; 6] = ["total", "totals", "sum", "grand total", "合计", "总计"];
     let key = decode_lossy(key);
     if !NAMES.iter().any(|name| key.trim().eq_ignore_ascii_case(name)) {

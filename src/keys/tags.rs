@@ -102,8 +102,8 @@ impl TopTags {
             }
         }
         let off = set.keys.iter().copied().min().unwrap_or(0).min(load.keys);
-        for k in set.keys.iter_mut() {
-            *k -= off;
+        for keys in &mut set.keys {
+            *keys -= off;
         }
         set.taken_off += off;
         if load.keys > off

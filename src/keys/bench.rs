@@ -17,12 +17,14 @@ pub struct Workload {
 
 impl Workload {
     pub fn new(name: &str, keys: impl IntoIterator<Item = Vec<u8>>) -> Workload {
-        let mut w = Workload { name: name.to_owned(), bytes: Vec::new(), offsets: vec![0] };
+        let mut workload = Workload { name: name.to_owned(), bytes: Vec::new(), offsets: vec![0] };
         for key in keys {
-            w.bytes.extend_from_slice(&key);
-            w.offsets.push(u32::try_from(w.bytes.len()).expect("bench keys are small"));
+            workload.bytes.extend_from_slice(&key);
+            workload
+                .offsets
+                .push(u32::try_from(workload.bytes.len()).expect("bench keys are small"));
         }
-        w
+        workload
     }
 
     fn part(&self, part: Range<usize>) -> Keys<'_> {
@@ -50,9 +52,9 @@ impl Workload {
 }
 
 /// A pseudorandom generator with fixed seeds, so that every benchmark hashes the same keys.
-struct Draw(u64);
+struct Xorshift(u64);
 
-impl Draw {
+impl Xorshift {
     fn next(&mut self) -> u64 {
         self.0 ^= self.0 << 13;
         self.0 ^= self.0 >> 7;
@@ -66,19 +68,19 @@ impl Draw {
 
 /// Returns keys of a fixed length, few enough to fit in the L1 cache.
 pub fn of_length(len: usize) -> Workload {
-    let mut draw = Draw(len as u64 + 1);
+    let mut rng = Xorshift(len as u64 + 1);
     let count = (24 * 1024 / len).clamp(16, 1000);
     let letters = b"abcdefghijklmnopqrstuvwxyz:0123456789";
-    let keys = (0..count).map(|_| (0..len).map(|_| letters[draw.below(37) as usize]).collect());
+    let keys = (0..count).map(|_| (0..len).map(|_| letters[rng.below(37) as usize]).collect());
     Workload::new(&format!("{len} B"), keys.collect::<Vec<_>>())
 }
 
 /// Returns keys such as `{user1000}.following`.
 pub fn tagged() -> Workload {
-    let mut draw = Draw(77);
+    let mut rng = Xorshift(77);
     let tails = [".following", ".followers", ":cart", ".inbox"];
     let keys = (0..1000).map(|_| {
-        format!("{{user{}}}{}", 1000 + draw.below(9000), tails[draw.below(4) as usize]).into_bytes()
+        format!("{{user{}}}{}", 1000 + rng.below(9000), tails[rng.below(4) as usize]).into_bytes()
     });
     Workload::new("tagged", keys.collect::<Vec<_>>())
 }
@@ -86,13 +88,13 @@ pub fn tagged() -> Workload {
 /// Returns realistic application keys: counters, sessions, UUIDs, tagged keys and a few long ones.
 /// Their mean length is 26.7 bytes.
 pub fn mixed(count: usize) -> Workload {
-    let mut draw = Draw(4711);
+    let mut rng = Xorshift(4711);
     let mut key = || {
-        let n = draw.next();
-        match draw.below(100) {
+        let n = rng.next();
+        match rng.below(100) {
             0..18 => format!("user:{}", n % 10_000_000),
             18..26 => format!("order:{:010}", n % 10_000_000_000),
-            26..42 => format!("session:{:016x}{:016x}", n, draw.next()),
+            26..42 => format!("session:{:016x}{:016x}", n, rng.next()),
             42..54 => {
                 format!(
                     "{{user{}}}.{}",
@@ -104,7 +106,7 @@ pub fn mixed(count: usize) -> Workload {
             64..72 => format!("rate:10.{}.{}.{}", n % 256, n / 256 % 256, n / 65536 % 256),
             72..84 => {
                 let n = n as u32;
-                let low = draw.next() & 0xFFFF_FFFF_FFFF;
+                let low = rng.next() & 0xFFFF_FFFF_FFFF;
                 format!(
                     "{n:08x}-{:04x}-4{:03x}-a{:03x}-{low:012x}",
                     low % 65536,
@@ -112,7 +114,7 @@ pub fn mixed(count: usize) -> Workload {
                     n % 4095
                 )
             }
-            84..92 => format!("{{tenant:{}}}:cart:{:x}", n % 500, draw.next() as u32),
+            84..92 => format!("{{tenant:{}}}:cart:{:x}", n % 500, rng.next() as u32),
             92..95 => format!("queue:mail:{}", n % 1000),
             _ => format!(
                 "page:/en/shop/{}/item-{}?sort=price&page={}&ref=newsletter-{}",
@@ -184,7 +186,7 @@ impl<'a> Contender<'a> {
     }
 }
 
-pub(super) const BASELINE: &str = "crc16 0.4";
+pub(crate) const BASELINE: &str = "crc16 0.4";
 
 /// Computes a slot with the `crc16` crate, like redis-rs.
 pub fn baseline(key: &[u8]) -> u16 {
@@ -332,9 +334,11 @@ pub fn measure(
     let mut out = vec![0; workload.len()];
     let parts = workload.parts();
     let calmest = warm_up();
-    let repeats: Vec<u128> =
-        contenders.iter_mut().map(|c| repeats(workload, c, &mut out, effort)).collect();
-    let is_steady = |s: &&Sample| s.noise < calmest * 1.08;
+    let repeats: Vec<u128> = contenders
+        .iter_mut()
+        .map(|contender| repeats(workload, contender, &mut out, effort))
+        .collect();
+    let is_steady = |sample: &&Sample| sample.noise < calmest * 1.08;
     // The samples of each contender, for each part of the keys.
     let mut samples = vec![vec![Vec::<Sample>::new(); parts.len()]; contenders.len()];
     let enough = |of_part: &Vec<Sample>| of_part.iter().filter(is_steady).count() >= effort.rounds;
@@ -343,12 +347,12 @@ pub fn measure(
     while !samples.iter().flatten().all(enough) && (begin.elapsed() < effort.patience || rounds < 5)
     {
         rounds += 1;
-        for ((c, &n), samples) in contenders.iter_mut().zip(&repeats).zip(&mut samples) {
+        for ((contender, &n), samples) in contenders.iter_mut().zip(&repeats).zip(&mut samples) {
             let mut before = canary();
             for (part, samples) in parts.iter().zip(samples) {
                 let start = Instant::now();
                 for _ in 0..n {
-                    c.run_part(workload, part.clone(), &mut out[part.clone()]);
+                    contender.run_part(workload, part.clone(), &mut out[part.clone()]);
                 }
                 let ns = start.elapsed().as_nanos() as f64 / n as f64;
                 let after = canary();
@@ -365,24 +369,30 @@ pub fn measure(
             (ns / workload.len() as f64, calm.unwrap_or(0))
         })
         .collect();
-    let measured = contenders.iter().zip(&typical).map(|(c, &(ns_per_key, calm))| Measured {
-        workload: workload.name.clone(),
-        mean_len: workload.mean_len(),
-        contender: c.name.clone(),
-        ns_per_key,
-        ratio: typical[0].0 / ns_per_key,
-        calm,
-    });
+    let measured =
+        contenders.iter().zip(&typical).map(|(contender, &(ns_per_key, calm))| Measured {
+            workload: workload.name.clone(),
+            mean_len: workload.mean_len(),
+            contender: contender.name.clone(),
+            ns_per_key,
+            ratio: typical[0].0 / ns_per_key,
+            calm,
+        });
     measured.collect()
 }
 
 /// Returns the number of passes over the keys for one measurement.
-fn repeats(workload: &Workload, c: &mut Contender<'_>, out: &mut [u16], effort: Effort) -> u128 {
-    c.run(workload, out);
+fn repeats(
+    workload: &Workload,
+    contender: &mut Contender<'_>,
+    out: &mut [u16],
+    effort: Effort,
+) -> u128 {
+    contender.run(workload, out);
     let start = Instant::now();
     let mut n = 0u32;
     while n < 2 || start.elapsed() < effort.slice / 2 {
-        c.run(workload, out);
+        contender.run(workload, out);
         n += 1;
     }
     let once = start.elapsed() / n;
@@ -407,7 +417,7 @@ pub fn table(rows: &[Measured]) -> String {
     report.render(Screen::PLAIN)
 }
 
-pub(super) fn all_results(rows: &[Measured]) -> Table {
+pub(crate) fn all_results(rows: &[Measured]) -> Table {
     let mut table = Table::new([
         Column::fixed(tr!("keys", "键")),
         Column::right(tr!("mean length", "平均长度")),
@@ -436,17 +446,18 @@ mod tests {
     /// Benchmark results are only comparable across versions if the keys stay the same.
     #[test]
     fn the_mixed_workload_does_not_change() {
-        let w = mixed(100_000);
-        assert!((26.6..26.8).contains(&w.mean_len()), "{}", w.mean_len());
-        let tagged = w.part(0..w.len()).iter().filter(|k| k.starts_with(b"{")).count();
+        let workload = mixed(100_000);
+        assert!((26.6..26.8).contains(&workload.mean_len()), "{}", workload.mean_len());
+        let tagged =
+            workload.part(0..workload.len()).iter().filter(|k| k.starts_with(b"{")).count();
         assert!((19_000..21_000).contains(&tagged), "{tagged}");
     }
 
     #[test]
     fn measures_all_functions_on_all_parts() {
-        let w = mixed(20_000);
+        let workload = mixed(20_000);
         let effort = Effort { slice: Duration::ZERO, rounds: 1, patience: Duration::ZERO };
-        let rows = measure(&w, &mut ours(), effort);
+        let rows = measure(&workload, &mut ours(), effort);
         assert_eq!(rows.len(), ours().len());
         assert!(rows.iter().all(|r| r.ns_per_key > 0.0 && r.ratio > 0.0));
         assert_eq!(rows[0].ratio, 1.0);

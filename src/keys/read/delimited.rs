@@ -6,13 +6,10 @@ use std::{num::NonZeroUsize, sync::Mutex};
 
 use memchr::{memchr, memchr_iter, memrchr};
 
-use super::{long::LongKey, odd::OddKeys, tags::TopTags};
-use crate::base::{Lang, tr};
-use crate::files::table::TableError;
-use crate::slot::{Keys, Load, Tally, key_slot, key_slots};
-
-/// Maximum length of a key in Redis.
-pub const MAX_KEY_BYTES: usize = 512 << 20;
+use super::{InputError, KeyCounts, check_length, long_key::LongKey};
+use crate::base::Lang;
+use crate::keys::odd::OddKeys;
+use crate::slot::{Keys, Load, key_slots};
 
 /// Number of bytes that a thread handles at a time, chosen to fit in the L2 cache.
 const BLOCK_BYTES: usize = 512 << 10;
@@ -20,29 +17,9 @@ const BLOCK_BYTES: usize = 512 << 10;
 /// Number of keys per batch, chosen so that their offsets and slots fit in the L1 cache.
 const BATCH: usize = 1024;
 
-/// The load of each slot and tag, and statistics about unusual lines in the list.
-#[derive(Default)]
-pub struct Counted {
-    pub tally: Tally,
-    pub tags: TopTags,
-    /// Number of empty lines. They are not counted as keys.
-    pub empty_lines: u64,
-    /// Number of keys that end with a carriage return.
-    pub returns: u64,
-    /// Number of keys that end with a space or a tab.
-    pub blanks: u64,
-    /// Whether all lines end with CR LF. If so, the CR is not part of the keys.
-    pub crlf: bool,
-    /// 1 if the last key is followed by neither a newline nor a carriage return, otherwise 0.
-    open_end: u64,
-    pub odd: OddKeys,
-    /// Notes on how the list was interpreted.
-    pub notes: Vec<String>,
-}
-
 /// The delimiter after each key in a list.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum End {
+pub enum Delimiter {
     /// A NUL byte. Two consecutive NUL bytes delimit an empty key.
     Null,
     /// A newline, or the end of the list.
@@ -53,47 +30,33 @@ pub enum End {
     CrLf,
 }
 
-impl End {
+impl Delimiter {
     fn byte(self) -> u8 {
-        if self == End::Null { 0 } else { b'\n' }
+        if self == Delimiter::Null { 0 } else { b'\n' }
     }
 
     fn without_return(self, key: &[u8]) -> &[u8] {
         match key {
-            [key @ .., b'\r'] if self == End::CrLf => key,
+            [key @ .., b'\r'] if self == Delimiter::CrLf => key,
             key => key,
         }
     }
 }
 
-/// An error in a list of keys.
-#[derive(Debug, thiserror::Error)]
-pub enum InputError {
-    #[error("{0}")]
-    Io(#[from] io::Error),
-    #[error("{}", tr!("byte {}: {}", "第 {} 字节：{}", .at, .what))]
-    Syntax { at: u64, what: String },
-    #[error(transparent)]
-    Table(#[from] TableError),
-    /// The file is not a list of keys.
-    #[error("{0}")]
-    Other(String),
-}
-
-struct Source<R> {
+struct BlockReader<R> {
     input: R,
-    end: End,
+    end: Delimiter,
     /// Bytes that have been read, but belong to the next block.
     carry: Vec<u8>,
     offset: u64,
     ended: bool,
     /// The counts of all keys that are longer than a block.
-    long: Counted,
+    long: KeyCounts,
     /// Like `long`, but with a carriage return at the end of a key counted as part of the key.
-    long_as_is: Counted,
+    long_as_is: KeyCounts,
 }
 
-impl<R: Read> Source<R> {
+impl<R: Read> BlockReader<R> {
     /// Fills `block` with complete keys. Returns their total length in bytes, or 0 at the end of
     /// the input.
     fn fill(&mut self, block: &mut Vec<u8>) -> Result<usize, InputError> {
@@ -152,7 +115,7 @@ impl<R: Read> Source<R> {
             used = 1 + self.read(&mut block[1..])?;
         };
         self.carry.extend_from_slice(block[..used].get(end + 1..).unwrap_or(&[]));
-        if self.end == End::CrLf {
+        if self.end == Delimiter::CrLf {
             let mut as_is = key.clone();
             as_is.add(&block[..end]);
             self.long_as_is.returns += u64::from(block[..end].ends_with(b"\r"));
@@ -166,31 +129,26 @@ impl<R: Read> Source<R> {
     }
 }
 
-pub fn check_length(len: usize, at: u64) -> Result<(), InputError> {
-    if len <= MAX_KEY_BYTES {
-        return Ok(());
-    }
-    let what = tr!(
-        "the key is longer than {MAX_KEY_BYTES} bytes, the limit of Redis",
-        "键的长度超过了 Redis 的上限 {MAX_KEY_BYTES} 字节"
-    );
-    Err(InputError::Syntax { at, what })
-}
-
 /// Counts keys that are separated by `end`. Empty lines are reported but do not count as keys.
 pub fn count_delimited(
     input: impl Read + Send,
-    end: End,
+    end: Delimiter,
     threads: NonZeroUsize,
-) -> Result<Counted, InputError> {
-    let (carry, long, long_as_is) = Default::default();
-    let source =
-        Mutex::new(Source { input, end, carry, offset: 0, ended: false, long, long_as_is });
-    let work = || -> Result<[Counted; 2], InputError> {
+) -> Result<KeyCounts, InputError> {
+    let source = Mutex::new(BlockReader {
+        input,
+        end,
+        carry: Vec::new(),
+        offset: 0,
+        ended: false,
+        long: KeyCounts::default(),
+        long_as_is: KeyCounts::default(),
+    });
+    let work = || -> Result<[KeyCounts; 2], InputError> {
         let mut counter = Counter { end, ..Counter::default() };
         // Whether all lines end with CR LF is only known at the end, so count the keys with and
         // without the CR.
-        let mut as_is = (end == End::CrLf).then(Counter::default);
+        let mut as_is = (end == Delimiter::CrLf).then(Counter::default);
         let mut block = Vec::new();
         loop {
             let used = source.lock().unwrap_or_else(|e| e.into_inner()).fill(&mut block)?;
@@ -198,8 +156,8 @@ pub fn count_delimited(
                 return Ok([counter.counted, as_is.unwrap_or_default().counted]);
             }
             counter.count(&block[..used]);
-            for c in as_is.iter_mut() {
-                c.count(&block[..used]);
+            if let Some(as_is) = &mut as_is {
+                as_is.count(&block[..used]);
             }
         }
     };
@@ -207,27 +165,28 @@ pub fn count_delimited(
         let lang = Lang::current();
         let spawn = |_| scope.spawn(move || lang.scope(work));
         let handles: Vec<_> = (1..threads.get()).map(spawn).collect();
-        let mine = work();
-        let others =
-            handles.into_iter().map(|h| h.join().unwrap_or_else(|e| std::panic::resume_unwind(e)));
-        std::iter::once(mine).chain(others.collect::<Vec<_>>()).collect()
+        let mut results = vec![work()];
+        for handle in handles {
+            results.push(handle.join().unwrap_or_else(|e| std::panic::resume_unwind(e)));
+        }
+        results
     });
     let source = source.into_inner().unwrap_or_else(|e| e.into_inner());
     let mut all = source.long;
     let mut as_is = source.long_as_is;
     for counted in results {
-        let [meant, literal] = counted?;
-        all.merge(meant);
+        let [trimmed, literal] = counted?;
+        all.merge(trimmed);
         as_is.merge(literal);
     }
     all.crlf = as_is.returns > 0 && as_is.returns + as_is.open_end == as_is.tally.total().keys;
-    Ok(if end == End::CrLf && !all.crlf { as_is } else { all })
+    Ok(if end == Delimiter::CrLf && !all.crlf { as_is } else { all })
 }
 
 #[derive(Default)]
 struct Counter {
-    counted: Counted,
-    end: End,
+    counted: KeyCounts,
+    end: Delimiter,
     starts: Vec<u32>,
     ends: Vec<u32>,
     slots: Vec<u16>,
@@ -243,10 +202,10 @@ impl Counter {
         for end in ends {
             let next = end + 1;
             let end = match kind {
-                End::CrLf => start + kind.without_return(&block[start..end]).len(),
+                Delimiter::CrLf => start + kind.without_return(&block[start..end]).len(),
                 _ => end,
             };
-            if end > start || kind == End::Null {
+            if end > start || kind == Delimiter::Null {
                 let last = if end > start { block[end - 1] } else { 0 };
                 let has_return = last == b'\r';
                 self.counted.returns += u64::from(has_return);
@@ -306,42 +265,6 @@ impl Counter {
                 );
             }
             at = end;
-        }
-    }
-}
-
-impl Counted {
-    pub fn merge(&mut self, other: Counted) {
-        self.tally.merge(&other.tally);
-        self.tags.merge(other.tags);
-        self.empty_lines += other.empty_lines;
-        self.returns += other.returns;
-        self.blanks += other.blanks;
-        self.open_end += other.open_end;
-        self.odd.merge(other.odd);
-        self.notes.extend(other.notes);
-    }
-
-    /// Counts a key, using its length in bytes as its size.
-    pub fn add_key(&mut self, key: &[u8]) {
-        self.add(key, Load { keys: 1, bytes: key.len() as u64 });
-    }
-
-    fn add_long(&mut self, key: LongKey) {
-        let load = Load { keys: 1, bytes: key.len as u64 };
-        let (slot, tag) = key.end();
-        self.tally.add(slot, load);
-        for tag in tag.iter() {
-            self.tags.add(tag, slot, load);
-        }
-    }
-
-    pub fn add(&mut self, key: &[u8], load: Load) {
-        let slot = key_slot(key);
-        self.tally.add(slot, load);
-        self.odd.add(key);
-        if let crate::slot::TagRule::Tag { start, end } = crate::slot::TagRule::of(key) {
-            self.tags.add(&key[start..end], slot, load);
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::io::Read;
 
-use super::input::{Counted, InputError};
+use super::{InputError, KeyCounts};
 use crate::base::tr;
 use crate::redis::data::files::rdb::{Item, RdbReader};
 use crate::redis::data::files::{FileError, Position};
@@ -21,8 +21,8 @@ pub fn is_dump(start: &[u8]) -> bool {
 
 /// Counts the keys in an RDB file and the bytes that keys and values take up. Streams the file, so
 /// only the largest value has to fit in memory.
-pub fn count(mut input: impl Read) -> Result<Counted, InputError> {
-    let mut counted = Counted::default();
+pub fn count(mut input: impl Read) -> Result<KeyCounts, InputError> {
+    let mut counted = KeyCounts::default();
     let mut part = Vec::new();
     let mut done = 0;
     let mut ended = false;

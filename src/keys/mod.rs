@@ -1,0 +1,24 @@
+//! L5: lists of real keys, and how they spread over slots and masters.
+//!
+//! `read` counts the keys of a list in any format, with the most frequent hash tags from `tags`.
+//! `distribution` compares the counts with the masters of a `layout`, using `statistics`. `groups`
+//! finds commands whose keys cross slots, `braces` proposes hash tags for them, and `odd` notices
+//! keys that may have been garbled. `bench` measures the slot functions on typical keys.
+
+pub mod bench;
+pub(crate) mod braces;
+pub(crate) mod distribution;
+pub(crate) mod groups;
+pub(crate) mod layout;
+pub(crate) mod odd;
+pub(crate) mod read;
+mod statistics;
+mod tags;
+
+/// Formats a key for the terminal. Keys with control characters or invalid UTF-8 are escaped.
+pub(crate) fn display_key(bytes: &[u8]) -> String {
+    match std::str::from_utf8(bytes) {
+        Ok(text) if !text.chars().any(char::is_control) => text.to_owned(),
+        _ => bytes.escape_ascii().to_string(),
+    }
+}

@@ -1,0 +1,61 @@
+//! The result of reading a list of keys.
+
+use super::long_key::LongKey;
+use crate::keys::{odd::OddKeys, tags::TopTags};
+use crate::slot::{Load, TagRule, Tally, key_slot};
+
+/// The load of each slot and tag, and statistics about unusual lines in the list.
+#[derive(Default)]
+pub struct KeyCounts {
+    pub tally: Tally,
+    pub tags: TopTags,
+    /// Number of empty lines. They are not counted as keys.
+    pub empty_lines: u64,
+    /// Number of keys that end with a carriage return.
+    pub returns: u64,
+    /// Number of keys that end with a space or a tab.
+    pub blanks: u64,
+    /// Whether all lines end with CR LF. If so, the CR is not part of the keys.
+    pub crlf: bool,
+    /// 1 if the last key is followed by neither a newline nor a carriage return, otherwise 0.
+    pub(super) open_end: u64,
+    pub odd: OddKeys,
+    /// Notes on how the list was interpreted.
+    pub notes: Vec<String>,
+}
+
+impl KeyCounts {
+    pub fn merge(&mut self, other: KeyCounts) {
+        self.tally.merge(&other.tally);
+        self.tags.merge(other.tags);
+        self.empty_lines += other.empty_lines;
+        self.returns += other.returns;
+        self.blanks += other.blanks;
+        self.open_end += other.open_end;
+        self.odd.merge(other.odd);
+        self.notes.extend(other.notes);
+    }
+
+    /// Counts a key, using its length in bytes as its size.
+    pub fn add_key(&mut self, key: &[u8]) {
+        self.add(key, Load { keys: 1, bytes: key.len() as u64 });
+    }
+
+    pub(super) fn add_long(&mut self, key: LongKey) {
+        let load = Load { keys: 1, bytes: key.len as u64 };
+        let (slot, tag) = key.end();
+        self.tally.add(slot, load);
+        if let Some(tag) = &tag {
+            self.tags.add(tag, slot, load);
+        }
+    }
+
+    pub fn add(&mut self, key: &[u8], load: Load) {
+        let slot = key_slot(key);
+        self.tally.add(slot, load);
+        self.odd.add(key);
+        if let TagRule::Tag { start, end } = TagRule::of(key) {
+            self.tags.add(&key[start..end], slot, load);
+        }
+    }
+}

@@ -1,0 +1,53 @@
+//! Reads lists of keys in many formats.
+//!
+//! `source` opens a list, and `format` detects what it is. `delimited`, `csv`, `resp`, `terminal`,
+//! `quoted` and `rdb` each count the keys of one format into [`KeyCounts`].
+
+use std::io;
+
+use crate::base::tr;
+use crate::files::table::TableError;
+pub(crate) use counts::KeyCounts;
+
+mod cluster_info;
+mod counts;
+mod csv;
+pub(crate) mod decorated;
+pub(crate) mod delimited;
+pub(crate) mod format;
+mod long_key;
+mod quoted;
+mod rdb;
+pub(crate) mod resp;
+pub(crate) mod source;
+mod terminal;
+#[cfg(test)]
+mod tests;
+
+/// Maximum length of a key in Redis.
+pub const MAX_KEY_BYTES: usize = 512 << 20;
+
+/// An error in a list of keys.
+#[derive(Debug, thiserror::Error)]
+pub enum InputError {
+    #[error("{0}")]
+    Io(#[from] io::Error),
+    #[error("{}", tr!("byte {}: {}", "第 {} 字节：{}", .at, .what))]
+    Syntax { at: u64, what: String },
+    #[error(transparent)]
+    Table(#[from] TableError),
+    /// The file is not a list of keys.
+    #[error("{0}")]
+    Other(String),
+}
+
+fn check_length(len: usize, at: u64) -> Result<(), InputError> {
+    if len <= MAX_KEY_BYTES {
+        return Ok(());
+    }
+    let what = tr!(
+        "the key is longer than {MAX_KEY_BYTES} bytes, the limit of Redis",
+        "键的长度超过了 Redis 的上限 {MAX_KEY_BYTES} 字节"
+    );
+    Err(InputError::Syntax { at, what })
+}
