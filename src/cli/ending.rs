@@ -11,9 +11,9 @@ use crate::trace::HostId;
 use crate::world::World;
 
 /// The number of findings that a report lists without `-v`.
-const MOST_FINDINGS: usize = 3;
+const MAX_FINDINGS: usize = 3;
 /// The number of outages whose causes a report lists without `-v`.
-const MOST_OUTAGES: usize = 2;
+const MAX_OUTAGES: usize = 2;
 
 pub(super) struct Ending<'a> {
     world: &'a World,
@@ -82,10 +82,11 @@ impl<'a> Ending<'a> {
             findings.retain(|finding| !cause.starts_with(finding));
         }
         if !report.is_verbose() {
-            findings.truncate(MOST_FINDINGS);
+            findings.truncate(MAX_FINDINGS);
         }
         if !self.is_alarming() {
-            return report.text(in_one_line(diagnosis, &findings));
+            report.text(in_one_line(diagnosis, &findings));
+            return;
         }
         findings.extend(diagnosis.stall_text(self.world, &self.directory));
         if !findings.is_empty() {
@@ -135,7 +136,7 @@ fn in_one_line(diagnosis: &Diagnosis, findings: &[String]) -> String {
 
 /// Adds why nobody replaced these masters.
 fn add_causes(report: &mut Report, all: &[&Lost]) {
-    let most = if report.is_verbose() { all.len() } else { MOST_OUTAGES };
+    let most = if report.is_verbose() { all.len() } else { MAX_OUTAGES };
     for lost in all.iter().take(most) {
         let names = some_names(&lost.masters);
         let heading = tr!("Why nobody replaced {names}:", "{names} 没有被接替的原因：");

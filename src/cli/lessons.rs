@@ -20,7 +20,7 @@ use crate::tui::picture::svg;
 use crate::tui::theme::{Depth, Theme};
 
 /// The sizes in which `--check` looks at every screen.
-const SIZES: [(u16, u16); 2] = [(80, 24), (120, 36)];
+const CHECKED_SIZES: [(u16, u16); 2] = [(80, 24), (120, 36)];
 
 #[derive(Args, Debug)]
 #[command(about = tr!(
@@ -96,14 +96,14 @@ pub fn run(args: &LessonsArgs) -> ExitCode {
 }
 
 /// A lesson and its file.
-struct Loaded {
+struct LoadedLesson {
     file: PathBuf,
     scenario: Scenario,
     lesson: std::sync::Arc<Lesson>,
 }
 
-impl Loaded {
-    fn from(file: PathBuf) -> Result<Loaded, String> {
+impl LoadedLesson {
+    fn from(file: PathBuf) -> Result<LoadedLesson, String> {
         let scenario = scenario::load(&file).map_err(|e| e.to_string())?;
         let Some(lesson) = scenario.lesson.clone() else {
             let file = file.display();
@@ -112,7 +112,7 @@ impl Loaded {
                 tr!("`slotscope lessons` lists them", "`slotscope lessons` 可以列出全部课程"),
             ));
         };
-        Ok(Loaded { file, scenario, lesson })
+        Ok(LoadedLesson { file, scenario, lesson })
     }
 
     fn staging(&self) -> Staging {
@@ -128,7 +128,7 @@ impl Loaded {
 fn try_run(args: &LessonsArgs) -> Result<ExitCode, String> {
     let lang = language(args.lang);
     let size = [parse_size(&args.size)?];
-    if size[0].0 < SIZES[0].0 || size[0].1 < SIZES[0].1 {
+    if size[0].0 < CHECKED_SIZES[0].0 || size[0].1 < CHECKED_SIZES[0].1 {
         return Err(tr!(
             "--size `{}`: lessons need at least 80x24",
             "--size `{}`：课程至少需要 80x24",
@@ -142,7 +142,7 @@ fn try_run(args: &LessonsArgs) -> Result<ExitCode, String> {
     if files.is_empty() {
         files.extend(library::paths().filter(|p| p.starts_with("@/lessons/")).map(PathBuf::from));
     }
-    let lessons = files.into_iter().map(Loaded::from).collect::<Result<Vec<_>, _>>()?;
+    let lessons = files.into_iter().map(LoadedLesson::from).collect::<Result<Vec<_>, _>>()?;
     if args.check {
         let checks: Vec<Checks> = lessons.iter().map(|l| check(l, args.strict, lang)).collect();
         output::show(&check_report(&lessons, &checks))?;
@@ -179,10 +179,10 @@ fn title(lesson: &Lesson) -> String {
     with_section(lesson.title.get(Lang::current()), &lesson.chapter, Lang::current())
 }
 
-fn list(lessons: &[Loaded]) -> Report {
+fn list(lessons: &[LoadedLesson]) -> Report {
     let mut report = output::report();
     let mut table = Table::new([Column::right(""), Column::left(""), Column::left("")]);
-    for Loaded { scenario, lesson, .. } in lessons {
+    for LoadedLesson { scenario, lesson, .. } in lessons {
         let name = if report.is_verbose() { scenario.name.as_str() } else { "" };
         table.row([
             lesson.order.to_string().into(),
@@ -200,18 +200,18 @@ fn list(lessons: &[Loaded]) -> Report {
 
 /// Adds the text of a lesson, without its answers. Each question comes before the story that
 /// answers it.
-fn describe(report: &mut Report, loaded: &Loaded) {
+fn describe(report: &mut Report, loaded: &LoadedLesson) {
     let lang = Lang::current();
-    let l = &loaded.lesson;
+    let lesson = &loaded.lesson;
     report.blank();
-    report.answer(Tone::Strong, format!("{} {}", l.order, title(l)));
-    report.text(l.goal.get(lang));
+    report.answer(Tone::Strong, format!("{} {}", lesson.order, title(lesson)));
+    report.text(lesson.goal.get(lang));
     report.blank();
     let mut rows = Vec::new();
-    for say in &l.says {
+    for say in &lesson.says {
         rows.push((say.at, vec![Cell::from(say.text.get(lang))]));
     }
-    for prediction in &l.predictions {
+    for prediction in &lesson.predictions {
         rows.push((prediction.at, question(prediction, loaded.scenario.seed)));
     }
     rows.sort_by_key(|(at, _)| *at);
@@ -224,17 +224,17 @@ fn describe(report: &mut Report, loaded: &Loaded) {
     }
     report.table(story);
     report.heading(tr!("Exercise", "练习"));
-    report.text(l.exercise.task.get(lang));
+    report.text(lesson.exercise.task.get(lang));
     report.heading(tr!("Summary", "小结"));
-    report.text(l.summary.get(lang));
+    report.text(lesson.summary.get(lang));
     report.blank();
-    for command in &l.commands {
+    for command in &lesson.commands {
         report.command(command);
     }
-    if !l.notes.is_empty() {
+    if !lesson.notes.is_empty() {
         report.heading(NOTES.get(lang));
     }
-    for note in &l.notes {
+    for note in &lesson.notes {
         report.item(note.text.get(lang));
     }
     report.blank();
@@ -261,7 +261,7 @@ fn question(prediction: &Prediction, seed: u64) -> Vec<Cell> {
     lines
 }
 
-fn check(loaded: &Loaded, is_strict: bool, lang: Lang) -> Checks {
+fn check(loaded: &LoadedLesson, is_strict: bool, lang: Lang) -> Checks {
     let staging = loaded.staging();
     let mut checks = verify(&loaded.scenario, &loaded.lesson, &staging, lang);
     if is_strict {
@@ -269,7 +269,7 @@ fn check(loaded: &Loaded, is_strict: bool, lang: Lang) -> Checks {
     }
     // A lesson without pointers makes no promise about its screens, and long cards are paged.
     let has_pointers = staging.pointing_says > 0;
-    let walk = loaded.tour(&Lang::ALL, &SIZES).walk();
+    let walk = loaded.tour(&Lang::ALL, &CHECKED_SIZES).walk();
     for (i, shot) in walk.shots.iter().enumerate() {
         for flaw in &shot.flaws {
             checks.add(
@@ -295,7 +295,7 @@ fn check(loaded: &Loaded, is_strict: bool, lang: Lang) -> Checks {
 }
 
 /// Describes the failed checks or, with `-v`, all of them.
-fn check_report(lessons: &[Loaded], checks: &[Checks]) -> Report {
+fn check_report(lessons: &[LoadedLesson], checks: &[Checks]) -> Report {
     let mut report = output::report();
     let lines = || checks.iter().flat_map(|checks| &checks.lines);
     let all = counted(lines().count(), "check", "项检查");

@@ -77,13 +77,13 @@ fn subcommands() -> [(Localized, Vec<Subcommand>); 5] {
         (localized("Experiment", "实验"), experiment),
         (localized("Your cluster", "你的集群"), your_cluster),
         (localized("Real clients", "真实客户端"), vec![Subcommand::new("serve", serve::run)]),
-        (EARLIER_NAMES, earlier),
+        (LEGACY_GROUP, earlier),
     ]
 }
 
 /// The group for legacy subcommands that have since become options or nested subcommands. They
 /// still work, but are hidden from `--help`.
-const EARLIER_NAMES: Localized = localized("", "");
+const LEGACY_GROUP: Localized = localized("", "");
 
 /// A row of [`subcommands`].
 struct Subcommand {
@@ -202,7 +202,7 @@ pub fn command() -> clap::Command {
     for (group, subcommands) in subcommands() {
         for Subcommand { name, define, .. } in subcommands {
             program =
-                program.subcommand(define(clap::Command::new(name)).hide(group == EARLIER_NAMES));
+                program.subcommand(define(clap::Command::new(name)).hide(group == LEGACY_GROUP));
         }
     }
     program

@@ -21,7 +21,7 @@ use crate::scenario::draft::{Draft, Remarks, Sentinels};
 /// The lines of a screen, without those of the next commands.
 const LINES_BEFORE_COMMANDS: usize = 20;
 const MAX_SENTINELS: usize = 99;
-const LONGEST_TIMEOUT: Dur = Dur::secs(3600);
+const MAX_TIMEOUT: Dur = Dur::secs(3600);
 
 #[derive(clap::Args, Debug)]
 #[command(about = tr!(
@@ -117,7 +117,7 @@ fn read_timeout(text: &str) -> Result<Dur, String> {
         Ok(ms) => Dur::ms(ms.into()),
         Err(_) => Dur::parse(text)?,
     };
-    if timeout.whole_ms()? == 0 || timeout > LONGEST_TIMEOUT {
+    if timeout.whole_ms()? == 0 || timeout > MAX_TIMEOUT {
         return Err(tr!("it must be between 1ms and 1h", "必须在 1ms 到 1h 之间"));
     }
     Ok(timeout)

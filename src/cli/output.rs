@@ -15,7 +15,7 @@ use crate::report::{DEFAULT_WIDTH, Detail, Report, Screen, Severity, Styles, asc
 use crate::tui::theme::Palette;
 
 /// Reports are not fitted to fewer columns than this.
-const NARROWEST: usize = 40;
+const MIN_WIDTH: usize = 40;
 
 /// The options that apply to the output of every command.
 #[derive(Clone, Copy, Default)]
@@ -50,7 +50,7 @@ pub(super) fn show(report: &Report) -> Result<(), String> {
         text = ascii(&text);
     }
     // The report has escaped its text, and escaping it again would spoil its colours.
-    Out::new(|text| Cow::Borrowed(text)).print(|out| out.write_all(text.as_bytes()))
+    EscapedStdout::new(|text| Cow::Borrowed(text)).print(|out| out.write_all(text.as_bytes()))
 }
 
 /// Prints an error to standard error. Commands return theirs to [`finish`](super::finish).
@@ -85,7 +85,7 @@ fn screen(stream: &impl IsTerminal) -> Screen {
     if width.is_none() && stream.is_terminal() {
         width = crossterm::terminal::size().ok().map(|(columns, _)| usize::from(columns));
     }
-    let width = width.filter(|width| *width > 0).unwrap_or(DEFAULT_WIDTH).max(NARROWEST);
+    let width = width.filter(|width| *width > 0).unwrap_or(DEFAULT_WIDTH).max(MIN_WIDTH);
     if !stream.is_terminal() || is_dumb() || var("NO_COLOR").is_some() {
         return Screen { width, styles: Styles::None };
     }
@@ -112,8 +112,10 @@ pub(super) fn read_version(name: &str) -> Result<Version, String> {
 ///
 /// # Errors
 /// If the write fails, for example because the disk is full. A closed pipe is not an error.
-pub(super) fn print(write: impl FnOnce(&mut Out) -> io::Result<()>) -> Result<(), String> {
-    Out::new(printable).print(write)
+pub(super) fn print(
+    write: impl FnOnce(&mut EscapedStdout) -> io::Result<()>,
+) -> Result<(), String> {
+    EscapedStdout::new(printable).print(write)
 }
 
 /// Prints a value as JSON.
@@ -131,12 +133,14 @@ pub(super) fn json(value: &impl Serialize) -> Result<(), String> {
 ///
 /// # Errors
 /// Same as [`print`].
-pub(super) fn json_by(write: impl FnOnce(&mut Out) -> io::Result<()>) -> Result<(), String> {
-    Out::new(escape_json).print(write)
+pub(super) fn json_by(
+    write: impl FnOnce(&mut EscapedStdout) -> io::Result<()>,
+) -> Result<(), String> {
+    EscapedStdout::new(escape_json).print(write)
 }
 
 /// Line-buffered standard output that escapes control characters.
-pub(super) struct Out {
+pub(super) struct EscapedStdout {
     stdout: StdoutLock<'static>,
     buffer: Vec<u8>,
     /// Complete lines are flushed once the buffer exceeds this many bytes.
@@ -145,15 +149,18 @@ pub(super) struct Out {
     failed: Option<io::Error>,
 }
 
-impl Out {
-    fn new(escape: fn(&str) -> Cow<'_, str>) -> Out {
+impl EscapedStdout {
+    fn new(escape: fn(&str) -> Cow<'_, str>) -> EscapedStdout {
         let stdout = io::stdout().lock();
         // Flush every line if the output is a terminal.
         let capacity = if stdout.is_terminal() { 0 } else { 16 << 10 };
-        Out { stdout, buffer: Vec::new(), capacity, escape, failed: None }
+        EscapedStdout { stdout, buffer: Vec::new(), capacity, escape, failed: None }
     }
 
-    fn print(mut self, write: impl FnOnce(&mut Out) -> io::Result<()>) -> Result<(), String> {
+    fn print(
+        mut self,
+        write: impl FnOnce(&mut EscapedStdout) -> io::Result<()>,
+    ) -> Result<(), String> {
         let written = write(&mut self).and_then(|()| self.flush());
         match self.failed.take().map_or(written, Err) {
             Err(e) if e.kind() != io::ErrorKind::BrokenPipe => {
@@ -171,15 +178,17 @@ impl Out {
         let rest = self.buffer.split_off(bytes);
         let lines = std::mem::replace(&mut self.buffer, rest);
         let escaped = (self.escape)(&String::from_utf8_lossy(&lines)).into_owned();
-        self.stdout.write_all(escaped.as_bytes()).and_then(|()| self.stdout.flush()).map_err(|e| {
-            let kind = e.kind();
-            self.failed = Some(e);
-            kind.into()
-        })
+        let written = self.stdout.write_all(escaped.as_bytes()).and_then(|()| self.stdout.flush());
+        if let Err(error) = written {
+            let kind = error.kind();
+            self.failed = Some(error);
+            return Err(kind.into());
+        }
+        Ok(())
     }
 }
 
-impl Write for Out {
+impl Write for EscapedStdout {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.buffer.extend_from_slice(bytes);
         if self.buffer.len() > self.capacity

@@ -155,11 +155,11 @@ fn introduction() -> Report {
 }
 
 fn play(args: &PlayArgs, file: &Path) -> Result<(), String> {
-    let s = args.overrides.load(file)?;
-    let seed = args.seed.unwrap_or(s.seed);
+    let scenario = args.overrides.load(file)?;
+    let seed = args.seed.unwrap_or(scenario.seed);
     if let Some(out) = &args.picture {
         check_out(out)?;
-        return write_out(out, &make_picture(args, &s, seed)?);
+        return write_out(out, &make_picture(args, &scenario, seed)?);
     }
     if !is_terminal() {
         return Err(with_help(
@@ -171,7 +171,7 @@ fn play(args: &PlayArgs, file: &Path) -> Result<(), String> {
         ));
     }
     let library = library(lessons::language(args.lang), theme(args.palette)?);
-    show(library.screen_of(&s, args.overrides.source(file).ok(), seed), library)
+    show(library.screen_of(&scenario, args.overrides.source(file).ok(), seed), library)
 }
 
 /// Shows a live view of a running `slotscope serve` deployment by repeatedly saving its session as
@@ -195,20 +195,20 @@ fn watch(args: &PlayArgs, port: u16) -> Result<(), String> {
         count += 1;
         let file = dir.path().join(format!("live-{count}.toml"));
         send_command(port, &["save", &file.to_string_lossy()])?;
-        let s = scenario::load(&file).map_err(|errors| errors.to_string())?;
+        let scenario = scenario::load(&file).map_err(|errors| errors.to_string())?;
         for saved in [file.with_extension("session"), file] {
             let _ = std::fs::remove_file(saved);
         }
-        let mut model = model(&s, s.seed, theme, layout::SMALLEST);
+        let mut model = model(&scenario, scenario.seed, theme, layout::SMALLEST);
         model.lang = lang;
         Ok(model)
     };
     show(AnyScreen::Live(Box::new(Live::new(Box::new(fetch))?)), library(lang, theme))
 }
 
-fn make_picture(args: &PlayArgs, s: &Scenario, seed: u64) -> Result<String, String> {
+fn make_picture(args: &PlayArgs, scenario: &Scenario, seed: u64) -> Result<String, String> {
     let theme = Theme::new(Depth::True).with(args.palette.unwrap_or_default());
-    let mut model = model(s, seed, theme, parse_size(&args.size)?);
+    let mut model = model(scenario, seed, theme, parse_size(&args.size)?);
     model.lang = args.lang.unwrap_or_default();
     settle(&mut model);
     if let Some(at) = &args.at {
@@ -235,21 +235,25 @@ pub(super) fn moment(model: &Model, at: &str) -> Result<SimTime, String> {
 }
 
 pub(super) fn parse_size(text: &str) -> Result<(u16, u16), String> {
-    let size = text.split_once('x').and_then(|(w, h)| Some((w.parse().ok()?, h.parse().ok()?)));
-    let fits = |&(w, h): &(u16, u16)| {
-        (layout::SMALLEST.0..=400).contains(&w) && (layout::SMALLEST.1..=200).contains(&h)
+    let size = text
+        .split_once('x')
+        .and_then(|(width, height)| Some((width.parse().ok()?, height.parse().ok()?)));
+    let fits = |&(width, height): &(u16, u16)| {
+        (layout::SMALLEST.0..=400).contains(&width) && (layout::SMALLEST.1..=200).contains(&height)
     };
     size.filter(fits).ok_or_else(|| {
-        let (w, h) = layout::SMALLEST;
+        let (width, height) = layout::SMALLEST;
         tr!(
-            "--size `{text}`: must be columns and rows such as 120x36, from {w}x{h} to 400x200",
-            "--size `{text}`：必须是列数和行数，例如 120x36，范围从 {w}x{h} 到 400x200"
+            "--size `{text}`: must be columns and rows such as 120x36, \
+             from {width}x{height} to 400x200",
+            "--size `{text}`：必须是列数和行数，例如 120x36，范围从 {width}x{height} 到 400x200"
         )
     })
 }
 
-pub(super) fn model(s: &Scenario, seed: u64, theme: Theme, size: (u16, u16)) -> Model {
-    Model::new(Arc::clone(&s.plan), seed, Some(s.script.end), theme, size).with_picture()
+pub(super) fn model(scenario: &Scenario, seed: u64, theme: Theme, size: (u16, u16)) -> Model {
+    Model::new(Arc::clone(&scenario.plan), seed, Some(scenario.script.end), theme, size)
+        .with_picture()
 }
 
 fn is_terminal() -> bool {

@@ -13,7 +13,8 @@ use crate::scenario::library::{self, FOLDERS};
 use crate::scenario::{self, Named, Source};
 
 /// The scenarios that the overview recommends.
-const FIRST: [&str; 4] = ["failover", "sentinel-failover", "frozen-master", "wait-is-no-promise"];
+const RECOMMENDED: [&str; 4] =
+    ["failover", "sentinel-failover", "frozen-master", "wait-is-no-promise"];
 
 #[derive(clap::Args, Debug)]
 #[command(about = tr!("List the built-in scenarios, or print one", "列出内置场景，或打印其中一个"))]
@@ -95,7 +96,7 @@ fn overview() -> Result<Report, String> {
         }
     } else {
         report.heading(tr!("To start with", "从这些开始"));
-        report.table(titles(&FIRST)?);
+        report.table(titles(&RECOMMENDED)?);
         report.heading(tr!("Folders", "目录"));
         let mut table = Table::new([Column::left(""), Column::right(""), Column::left("")]);
         for (folder, about) in FOLDERS {

@@ -11,9 +11,9 @@ use crate::trace::phase::{Phase, PhaseTime};
 use crate::world::World;
 
 /// The number of failovers up to which each has a row. More are summarised by phase.
-const MOST_ROWS: usize = 5;
+const MAX_ROWS: usize = 5;
 /// The number of moments that tell the story of a run without a failover.
-const MOST_MOMENTS: usize = 5;
+const MAX_MOMENTS: usize = 5;
 
 /// A part of an outage that has one cause, and one remedy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -117,8 +117,9 @@ fn largest_share(recap: &Recap) -> Option<(Share, Dur)> {
 }
 
 fn add_failovers(report: &mut Report, w: &World, summary: &Summary, slowest: &Recap) {
-    if summary.failovers.len() > MOST_ROWS {
-        return report.table(spread(&summary.failovers));
+    if summary.failovers.len() > MAX_ROWS {
+        report.table(spread(&summary.failovers));
+        return;
     }
     if summary.failovers.len() > 1 {
         let mut table = Table::new([Column::right(""), Column::left("")]);
@@ -168,7 +169,7 @@ fn spread(failovers: &[Recap]) -> Table {
 fn add_causes(report: &mut Report, summary: &Summary, slowest: &Recap) {
     report.blank();
     let unserved = summary.failovers.iter().filter(|recap| recap.outage().is_none()).count();
-    if unserved > 0 && summary.failovers.len() > MOST_ROWS {
+    if unserved > 0 && summary.failovers.len() > MAX_ROWS {
         let failovers = counted(unserved, "failover", "次故障转移");
         report.text(tr!(
             "After {failovers}, the cluster was still down.",
@@ -206,7 +207,7 @@ fn add_remedy(report: &mut Report, w: &World, recap: &Recap, scenario: &str) {
     // Reports take up to a timeout to go around, and nodes send them about once per second.
     let usual = Dur::ms(ms) + Dur::secs(1);
     if share == Share::Detection && length_of(recap, Phase::Agreement) > usual {
-        return report.text(if recap.milestones.by_sentinels {
+        report.text(if recap.milestones.by_sentinels {
             tr!(
                 "For longer than the timeout, too few sentinels reported the failure.",
                 "报告故障的哨兵一直不够，持续时间超过了超时本身。"
@@ -217,13 +218,15 @@ fn add_remedy(report: &mut Report, w: &World, recap: &Recap, scenario: &str) {
                 "报告故障的主节点一直不够，持续时间超过了超时本身。"
             )
         });
+        return;
     }
     let now = Dur::ms(ms).rounded();
     if setting == "failover-timeout" {
-        return report.text(tr!(
+        report.text(tr!(
             "To retry sooner, lower {setting} (now {now}).",
             "要更早重试，可以调低 {setting}（现为 {now}）。"
         ));
+        return;
     }
     report.text(tr!(
         "To shorten the outage, lower {setting} (now {now}):",
@@ -236,7 +239,7 @@ fn add_remedy(report: &mut Report, w: &World, recap: &Recap, scenario: &str) {
 fn add_moments(report: &mut Report, w: &World, summary: &Summary) {
     let mut table = Table::new([Column::right(""), Column::left("")]);
     let moments = summary.key_moments();
-    let most = if report.is_verbose() { moments.len() } else { MOST_MOMENTS };
+    let most = if report.is_verbose() { moments.len() } else { MAX_MOMENTS };
     for moment in moments.iter().take(most) {
         table.row([clock(w, moment.at), moment.text.clone()]);
     }

@@ -1,6 +1,6 @@
 //! The details of failovers in a cluster: phases, chain of causes, votes and mechanisms.
 
-use super::{MOST_IN_DETAIL, add_mechanisms, add_reasons};
+use super::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
 use crate::base::{Id as _, Lang, SimTime, tr};
 use crate::explain::{self, Ballot, Failover};
 use crate::redis::bus::node::flag;
@@ -11,70 +11,77 @@ use crate::world::World;
 
 pub(super) fn add(report: &mut Report, w: &World) {
     let mut all = explain::analyse(w);
-    if all.len() > MOST_IN_DETAIL {
+    if all.len() > MAX_IN_DETAIL {
         report.heading(tr!("The slowest failover:", "最慢的一次故障转移："));
-        let slowest = all.into_iter().max_by_key(|(f, _)| (f.outage().is_none(), f.outage()));
+        let slowest = all
+            .into_iter()
+            .max_by_key(|(failover, _)| (failover.outage().is_none(), failover.outage()));
         all = slowest.into_iter().collect();
     }
-    for (f, recap) in &all {
+    for (failover, recap) in &all {
         report.heading(recap.sentence());
         add_reasons(report, recap);
-        add_chain(report, w, f);
-        for ballot in &f.ballots {
-            add_ballot(report, w, f, ballot);
+        add_chain(report, w, failover);
+        for ballot in &failover.ballots {
+            add_ballot(report, w, failover, ballot);
         }
         report.blank();
-        for loser in &f.losers {
+        for loser in &failover.losers {
             report.item(loser.text(&w.names));
         }
-        add_mechanisms(report, &mechanisms(w, f));
+        add_mechanisms(report, &mechanisms(w, failover));
     }
 }
 
-pub(super) fn mechanisms(w: &World, f: &Failover) -> Vec<String> {
-    let rules = f.rules(&w.trace, &w.plan);
-    f.mechanisms.iter().map(|mechanism| mechanism.text_by(&w.names, &rules)).collect()
+pub(super) fn mechanisms(w: &World, failover: &Failover) -> Vec<String> {
+    let rules = failover.rules(&w.trace, &w.plan);
+    failover.mechanisms.iter().map(|mechanism| mechanism.text_by(&w.names, &rules)).collect()
 }
 
 /// Explains an event by the rules of the version that its node runs.
-pub(super) fn why(w: &World, f: &Failover, e: &Event) -> Option<String> {
-    if matches!(e.fact, Fact::ElectionScheduled { .. }) && f.kind != FailoverKind::Automatic {
+pub(super) fn why(w: &World, failover: &Failover, event: &Event) -> Option<String> {
+    if matches!(event.fact, Fact::ElectionScheduled { .. })
+        && failover.kind != FailoverKind::Automatic
+    {
         return Some(tr!(
             "A failover by command skips the delay.",
             "由命令发起的故障转移不必等待。"
         ));
     }
-    let node = w.plan.nodes.get(e.host.index())?;
-    let rules = explain::rules_at(&w.trace, &w.plan, e.host, e.at);
-    explain::why_by(&e.fact, &rules, node.conf.cluster_node_timeout)
+    let node = w.plan.nodes.get(event.host.index())?;
+    let rules = explain::rules_at(&w.trace, &w.plan, event.host, event.at);
+    explain::why_by(&event.fact, &rules, node.conf.cluster_node_timeout)
 }
 
-fn add_chain(report: &mut Report, w: &World, f: &Failover) {
+fn add_chain(report: &mut Report, w: &World, failover: &Failover) {
     let mut table = Table::new([
         Column::right(tr!("time", "时间")),
         Column::right(tr!("gap", "间隔")),
         Column::left(tr!("chain of causes", "因果链")),
     ]);
-    let mut last = f.injected_at;
-    for e in f.chain.iter().filter_map(|&id| w.trace.get(id)) {
-        let gap =
-            if e.at > last { format!("+{}", e.at.since(last).rounded()) } else { String::new() };
-        let what = headline_in(&e.fact, &w.names, Lang::current());
-        let host = w.names.host_name(e.host);
-        table.row([e.at.since(f.injected_at).rounded(), gap, format!("{host} {what}")]);
-        if let Some(why) = why(w, f, e) {
+    let mut last = failover.injected_at;
+    for event in failover.chain.iter().filter_map(|&id| w.trace.get(id)) {
+        let gap = if event.at > last {
+            format!("+{}", event.at.since(last).rounded())
+        } else {
+            String::new()
+        };
+        let what = headline_in(&event.fact, &w.names, Lang::current());
+        let host = w.names.host_name(event.host);
+        table.row([event.at.since(failover.injected_at).rounded(), gap, format!("{host} {what}")]);
+        if let Some(why) = why(w, failover, event) {
             table.row([Cell::default(), Cell::default(), Cell::new(Tone::Dim, format!("  {why}"))]);
         }
-        last = e.at;
+        last = event.at;
     }
     report.blank();
     report.table(table);
 }
 
-fn add_ballot(report: &mut Report, w: &World, f: &Failover, ballot: &Ballot) {
+fn add_ballot(report: &mut Report, w: &World, failover: &Failover, ballot: &Ballot) {
     let name = |host| w.names.host_name(host).to_string();
     let candidate = name(ballot.candidate);
-    let at = ballot.started.since(f.injected_at).rounded();
+    let at = ballot.started.since(failover.injected_at).rounded();
     let epoch = ballot.epoch;
     report.blank();
     report.text(if ballot.won {

@@ -32,7 +32,8 @@ pub(super) fn of(
     let outlook = rehearsed.map(|rehearsed| rehearsed.sentences(directory)).unwrap_or_default();
     let (failovers, recaps): (Vec<Failover>, Vec<Recap>) = explain::analyse(w).into_iter().unzip();
     let described = failovers.iter().zip(&recaps);
-    all["failovers"] = described.map(|(f, recap)| failover_json(f, recap, w, &outlook)).collect();
+    all["failovers"] =
+        described.map(|(failover, recap)| failover_json(failover, recap, w, &outlook)).collect();
     let away = explain::absences(&w.trace, &w.names, &w.plan, &failovers);
     let describe = |lost: Lost| {
         let hindrances = [&lost.causes[..], &outlook].concat();
@@ -52,52 +53,52 @@ fn outage(recap: &Recap) -> Option<Value> {
 }
 
 /// Returns why the master was not replaced and the `outlook`, or nothing if it was replaced.
-fn hindrances(f: &Failover, w: &World, outlook: &[String]) -> Vec<String> {
-    if f.winner.is_some() {
+fn hindrances(failover: &Failover, w: &World, outlook: &[String]) -> Vec<String> {
+    if failover.winner.is_some() {
         return Vec::new();
     }
-    match Lost::of(w, f.victim, Some(f.victim_node), None) {
+    match Lost::of(w, failover.victim, Some(failover.victim_node), None) {
         Some(lost) => [&lost.causes, outlook].concat(),
         None => vec!["it is back when the run ends".into()],
     }
 }
 
-fn failover_json(f: &Failover, recap: &Recap, w: &World, outlook: &[String]) -> Value {
+fn failover_json(failover: &Failover, recap: &Recap, w: &World, outlook: &[String]) -> Value {
     let name = |h| w.names.host_name(h).to_string();
-    let at = |t: SimTime| ms(f.since(t));
+    let at = |t: SimTime| ms(failover.since(t));
     let event = |id| {
         w.trace.get(id).map(|e| {
             json!({
                 "at": at(e.at), "host": name(e.host), "what": headline(&e.fact, &w.names),
-                "why": why(w, f, e),
+                "why": why(w, failover, e),
             })
         })
     };
-    let phases = f
+    let phases = failover
         .phases
         .iter()
         .map(|p| json!({ "name": p.name, "from": at(p.from), "to": at(p.to), "what": p.what }));
-    let ballots = f.ballots.iter().map(|b| {
+    let ballots = failover.ballots.iter().map(|ballot| {
         json!({
-            "candidate": name(b.candidate), "epoch": b.epoch, "started": at(b.started),
-            "won": b.won,
-            "granted": b.granted.iter()
+            "candidate": name(ballot.candidate), "epoch": ballot.epoch, "started": at(ballot.started),
+            "won": ballot.won,
+            "granted": ballot.granted.iter()
                 .map(|&(h, t)| json!({ "by": name(h), "at": at(t) }))
                 .collect::<Vec<_>>(),
-            "denied": b.denied.iter()
+            "denied": ballot.denied.iter()
                 .map(|r| json!({ "by": name(r.by), "at": at(r.at), "why": denied(&r.why) }))
                 .collect::<Vec<_>>(),
-            "silent": b.silent.iter().map(|&h| name(h)).collect::<Vec<_>>(),
+            "silent": ballot.silent.iter().map(|&h| name(h)).collect::<Vec<_>>(),
         })
     });
     json!({
-        "victim": name(f.victim), "winner": f.winner.map(name),
-        "hindrances": hindrances(f, w, outlook),
+        "victim": name(failover.victim), "winner": failover.winner.map(name),
+        "hindrances": hindrances(failover, w, outlook),
         "phases": phases.collect::<Vec<_>>(),
-        "chain": f.chain.iter().filter_map(|&id| event(id)).collect::<Vec<_>>(),
+        "chain": failover.chain.iter().filter_map(|&id| event(id)).collect::<Vec<_>>(),
         "ballots": ballots.collect::<Vec<_>>(),
-        "losers": f.losers.iter().map(|l| l.text(&w.names)).collect::<Vec<_>>(),
-        "seen_here": mechanisms(w, f),
+        "losers": failover.losers.iter().map(|l| l.text(&w.names)).collect::<Vec<_>>(),
+        "seen_here": mechanisms(w, failover),
         "outage": outage(recap),
     })
 }
@@ -106,20 +107,21 @@ fn failover_json(f: &Failover, recap: &Recap, w: &World, outlook: &[String]) -> 
 /// which hosts can fail without blocking a failover.
 fn sentinel_json(w: &World) -> Value {
     let all = sentinel::analyse(&w.trace, &w.names, &w.plan);
-    let attempts: Vec<Value> = all.iter().map(|(a, recap)| attempt_json(a, recap, w)).collect();
-    let table = |p: &Placement| {
-        let rows = p.rows.iter().map(|r| {
+    let attempts: Vec<Value> =
+        all.iter().map(|(attempt, recap)| attempt_json(attempt, recap, w)).collect();
+    let table = |placement: &Placement| {
+        let rows = placement.rows.iter().map(|row| {
             json!({
-                "lost": r.lost, "sentinels_left": r.sentinels_left, "detects": r.detects,
-                "authorises": r.authorises, "master_lost": r.master_lost,
-                "replicas_left": r.replicas_left, "verdict": r.verdict(),
+                "lost": row.lost, "sentinels_left": row.sentinels_left, "detects": row.detects,
+                "authorises": row.authorises, "master_lost": row.master_lost,
+                "replicas_left": row.replicas_left, "verdict": row.verdict(),
             })
         });
         let hosts: serde_json::Map<String, Value> =
-            p.hosts.iter().map(|(host, what)| (host.clone(), json!(what))).collect();
+            placement.hosts.iter().map(|(host, what)| (host.clone(), json!(what))).collect();
         json!({
-            "group": p.group, "sentinels": p.sentinels, "gone": p.gone, "quorum": p.quorum,
-            "votes_needed": p.needed,
+            "group": placement.group, "sentinels": placement.sentinels, "gone": placement.gone, "quorum": placement.quorum,
+            "votes_needed": placement.needed,
             "hosts": hosts, "rows": rows.collect::<Vec<_>>(),
         })
     };
@@ -127,41 +129,41 @@ fn sentinel_json(w: &World) -> Value {
     json!({ "attempts": attempts, "placements": tables })
 }
 
-fn attempt_json(a: &Attempt, recap: &Recap, w: &World) -> Value {
+fn attempt_json(attempt: &Attempt, recap: &Recap, w: &World) -> Value {
     let name = |h: HostId| w.names.host_name(h).to_string();
-    let at = |t: SimTime| ms(a.since(t));
-    let cause = a.injected.and_then(|id| w.trace.get(id));
+    let at = |t: SimTime| ms(attempt.since(t));
+    let cause = attempt.injected.and_then(|id| w.trace.get(id));
     let phase =
         |p: &Phase| json!({ "name": p.name, "from": at(p.from), "to": at(p.to), "what": p.what });
-    let votes = a.votes.iter().map(|v| {
+    let votes = attempt.votes.iter().map(|vote| {
         json!({
-            "of": name(v.of), "at": v.at.map(at), "granted": v.granted, "heard": v.heard.map(at),
-            "why": v.why,
+            "of": name(vote.of), "at": vote.at.map(at), "granted": vote.granted, "heard": vote.heard.map(at),
+            "why": vote.why,
         })
     });
-    let choice = a.choice.iter().map(|r| {
+    let choice = attempt.choice.iter().map(|replica| {
         json!({
-            "address": format!("{}:{}", address::shown(r.at.ip), r.at.port), "priority": r.priority,
-            "offset": r.offset,
-            "runid": r.runid, "not_possible": r.unfit.map(|u| u.text()),
+            "address": format!("{}:{}", address::shown(replica.at.ip), replica.at.port), "priority": replica.priority,
+            "offset": replica.offset,
+            "runid": replica.runid, "not_possible": replica.unfit.map(|u| u.text()),
         })
     });
-    let clocks = a.clocks.iter().map(|c| {
+    let clocks = attempt.clocks.iter().map(|clock| {
         json!({
-            "host": name(c.host), "name": c.name, "from": at(c.from), "due": at(c.due),
-            "ended": at(c.ended),
-            "struck": c.struck(), "what": c.what,
+            "host": name(clock.host), "name": clock.name, "from": at(clock.from), "due": at(clock.due),
+            "ended": at(clock.ended),
+            "struck": clock.struck(), "what": clock.what,
         })
     });
     json!({
-        "group": a.group, "by": name(a.by), "epoch": a.epoch, "manual": a.manual,
-        "master": a.master,
+        "group": attempt.group, "by": name(attempt.by), "epoch": attempt.epoch, "manual": attempt.manual,
+        "master": attempt.master,
         "cause": cause.map(|e| format!("{} {}", name(e.host), headline(&e.fact, &w.names))),
-        "began": at(a.began), "ended": at(a.ended), "outcome": a.outcome.word(),
-        "result": a.outcome.text(),
-        "phases": a.phases.iter().map(phase).collect::<Vec<_>>(),
+        "began": at(attempt.began), "ended": at(attempt.ended), "outcome": attempt.outcome.word(),
+        "result": attempt.outcome.text(),
+        "phases": attempt.phases.iter().map(phase).collect::<Vec<_>>(),
         "votes": votes.collect::<Vec<_>>(),
         "replicas": choice.collect::<Vec<_>>(), "clocks": clocks.collect::<Vec<_>>(),
-        "seen_here": a.mechanisms, "outage": outage(recap),
+        "seen_here": attempt.mechanisms, "outage": outage(recap),
     })
 }

@@ -26,7 +26,7 @@ use crate::world::{World, plan::Plan};
 use plan::Rehearsed;
 
 /// The number of failovers up to which `-v` explains each one.
-const MOST_IN_DETAIL: usize = 20;
+const MAX_IN_DETAIL: usize = 20;
 
 #[derive(clap::Args, Debug)]
 #[command(about = tr!(
@@ -172,7 +172,9 @@ fn report(
         report.aside(tr!("Each step and the rule behind it: -v", "每一步及其背后的规则：-v"));
     } else {
         let mut words = args.overrides.words(&args.file);
-        words.extend(args.seed.map(|seed| format!(" --seed {seed}")));
+        if let Some(seed) = args.seed {
+            words += &format!(" --seed {seed}");
+        }
         report.aside(tr!("To see all events of this run:", "查看这次运行的全部事件："));
         report.command(format!("slotscope run {words} -v"));
     }
@@ -223,16 +225,24 @@ fn add_mechanisms(report: &mut Report, sentences: &[String]) {
 }
 
 /// Writes a bug report folder for the defect that the scenario exposes.
-fn write_bug_report(args: &ExplainArgs, s: &Scenario, dir: &Path) -> Result<ExitCode, String> {
+fn write_bug_report(
+    args: &ExplainArgs,
+    scenario: &Scenario,
+    dir: &Path,
+) -> Result<ExitCode, String> {
     let programs: Vec<Program> =
         args.verify.iter().map(|p| Program::find(Some(p))).collect::<Result<_, _>>()?;
-    let outcome = hunt::run(s);
+    let outcome = hunt::run(scenario);
     let broken: Vec<_> =
         outcome.findings.iter().filter(|f| f.is_broken()).map(|f| f.invariant).collect();
-    if broken.is_empty() && !(outcome.ok() && Cost::least(s, &outcome).lost > 0) {
+    if broken.is_empty() && !(outcome.ok() && Cost::least(scenario, &outcome).lost > 0) {
         let file = args.file.display();
         return Err(with_help(
-            tr!("{file} shows no defect with seed {}", "{file} 在种子 {} 下没有表现出缺陷", s.seed),
+            tr!(
+                "{file} shows no defect with seed {}",
+                "{file} 在种子 {} 下没有表现出缺陷",
+                scenario.seed
+            ),
             tr!(
                 "the run must violate an invariant, or lose writes as `expect.writes` says",
                 "这次运行必须违反某个不变量，或者如 `expect.writes` 所预期的那样丢失写入"
@@ -240,7 +250,7 @@ fn write_bug_report(args: &ExplainArgs, s: &Scenario, dir: &Path) -> Result<Exit
         ));
     }
     let stop = stop_on_ctrl_c();
-    folder::write(dir, s, &broken, &programs, args.trials, &stop)?;
+    folder::write(dir, scenario, &broken, &programs, args.trials, &stop)?;
     let mut report = output::report();
     report.answer(Tone::Plain, tr!("Wrote {}.", "已写入 {}。", dir.join("report.md").display()));
     output::show(&report)?;

@@ -1,7 +1,7 @@
 //! The details of failovers by sentinels: phases, votes, the choice of a replica, timers, and which
 //! further host failures the deployment survives.
 
-use super::{MOST_IN_DETAIL, add_mechanisms, add_reasons};
+use super::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
 use crate::base::{SimTime, address, listed, tr};
 use crate::explain::recap::Recap;
 use crate::explain::sentinel::{Attempt, Clock, Placement, analyse, placements_now};
@@ -10,11 +10,11 @@ use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::world::World;
 
 /// The width of a timer's bar, in columns.
-const BAR: u64 = 20;
+const BAR_WIDTH: u64 = 20;
 
 pub(super) fn add(report: &mut Report, w: &World) {
     let all = analyse(&w.trace, &w.names, &w.plan);
-    for (attempt, recap) in all.iter().take(MOST_IN_DETAIL) {
+    for (attempt, recap) in all.iter().take(MAX_IN_DETAIL) {
         add_heading(report, w, attempt, recap);
         add_reasons(report, recap);
         add_votes(report, w, attempt);
@@ -22,8 +22,8 @@ pub(super) fn add(report: &mut Report, w: &World) {
         add_timers(report, w, attempt);
         add_mechanisms(report, &attempt.mechanisms);
     }
-    if all.len() > MOST_IN_DETAIL {
-        let attempts = counted(all.len() - MOST_IN_DETAIL, "more attempt", "次尝试");
+    if all.len() > MAX_IN_DETAIL {
+        let attempts = counted(all.len() - MAX_IN_DETAIL, "more attempt", "次尝试");
         report.heading(tr!("{attempts}: --format json", "另有 {attempts}：--format json"));
     }
 }
@@ -34,11 +34,11 @@ pub(super) fn add_placements(report: &mut Report, w: &World) {
     }
 }
 
-fn add_heading(report: &mut Report, w: &World, a: &Attempt, recap: &Recap) {
-    let Attempt { group, master, epoch, .. } = a;
-    let by = w.names.host_name(a.by);
-    let outcome = a.outcome.text();
-    report.heading(if a.manual {
+fn add_heading(report: &mut Report, w: &World, attempt: &Attempt, recap: &Recap) {
+    let Attempt { group, master, epoch, .. } = attempt;
+    let by = w.names.host_name(attempt.by);
+    let outcome = attempt.outcome.text();
+    report.heading(if attempt.manual {
         tr!(
             "{by} leads the failover of {group} ({master}) in epoch {epoch}, by command: {outcome}",
             "{by} 按命令在纪元 {epoch} 发起 {group}（{master}）的故障转移：{outcome}"
@@ -62,7 +62,7 @@ fn add_heading(report: &mut Report, w: &World, a: &Attempt, recap: &Recap) {
     });
 }
 
-fn add_votes(report: &mut Report, w: &World, a: &Attempt) {
+fn add_votes(report: &mut Report, w: &World, attempt: &Attempt) {
     let mut table = Table::new([
         Column::left(tr!("votes", "投票")),
         Column::right(tr!("cast", "投出")),
@@ -70,11 +70,11 @@ fn add_votes(report: &mut Report, w: &World, a: &Attempt) {
         Column::left(""),
     ]);
     let after = |at: Option<SimTime>| match at {
-        Some(at) if at < a.began => tr!("earlier", "更早"),
-        Some(at) => format!("+{}", at.since(a.began).rounded()),
+        Some(at) if at < attempt.began => tr!("earlier", "更早"),
+        Some(at) => format!("+{}", at.since(attempt.began).rounded()),
         None => String::new(),
     };
-    for vote in &a.votes {
+    for vote in &attempt.votes {
         let why = &vote.why;
         let answer = if vote.granted {
             tr!("yes: {why}", "同意：{why}")
@@ -85,18 +85,18 @@ fn add_votes(report: &mut Report, w: &World, a: &Attempt) {
     }
     report.blank();
     report.table(table);
-    if !a.votes.is_empty() && a.known > a.votes.len() {
-        let gone = counted(a.known - a.votes.len(), "more sentinel", "个哨兵");
+    if !attempt.votes.is_empty() && attempt.known > attempt.votes.len() {
+        let gone = counted(attempt.known - attempt.votes.len(), "more sentinel", "个哨兵");
         report.item(tr!(
             "The majority is counted with {gone} that {} remembers until SENTINEL RESET.",
             "{} 还记得另外 {gone}，在 SENTINEL RESET 之前，它们也计入总数。",
-            w.names.host_name(a.by)
+            w.names.host_name(attempt.by)
         ));
     }
 }
 
-fn add_choice(report: &mut Report, w: &World, a: &Attempt) {
-    if a.choice.is_empty() {
+fn add_choice(report: &mut Report, w: &World, attempt: &Attempt) {
+    if attempt.choice.is_empty() {
         return;
     }
     let mut table = Table::new([
@@ -106,7 +106,7 @@ fn add_choice(report: &mut Report, w: &World, a: &Attempt) {
         Column::left("runid"),
         Column::left(""),
     ]);
-    for replica in &a.choice {
+    for replica in &attempt.choice {
         let name = match w.host_at(Addr { ip: replica.at.ip, port: replica.at.port }) {
             Some(host) => w.names.host_name(host).into(),
             None => format!("{}:{}", address::shown(replica.at.ip), replica.at.port),
@@ -129,14 +129,15 @@ fn add_choice(report: &mut Report, w: &World, a: &Attempt) {
 }
 
 /// Adds the timers as bars on a common scale, and then the effect of each.
-fn add_timers(report: &mut Report, w: &World, a: &Attempt) {
-    if a.clocks.is_empty() {
+fn add_timers(report: &mut Report, w: &World, attempt: &Attempt) {
+    if attempt.clocks.is_empty() {
         return;
     }
-    let from = a.clocks.iter().map(|c| c.from).fold(a.injected_at, SimTime::min);
-    let to = a.clocks.iter().map(|c| c.ended).fold(a.ended, SimTime::max);
+    let from =
+        attempt.clocks.iter().map(|clock| clock.from).fold(attempt.injected_at, SimTime::min);
+    let to = attempt.clocks.iter().map(|clock| clock.ended).fold(attempt.ended, SimTime::max);
     let span = to.since(from);
-    let column = |at: SimTime| at.since(from).0 * BAR / span.0.max(1);
+    let column = |at: SimTime| at.since(from).0 * BAR_WIDTH / span.0.max(1);
     let mut effects: Vec<&str> = Vec::new();
     let mut table = Table::new([
         Column::left(""),
@@ -146,7 +147,7 @@ fn add_timers(report: &mut Report, w: &World, a: &Attempt) {
         Column::right(tr!("ran", "已走")),
         Column::right(""),
     ]);
-    for clock in &a.clocks {
+    for clock in &attempt.clocks {
         if !effects.contains(&clock.what.as_str()) {
             effects.push(&clock.what);
         }
@@ -172,34 +173,43 @@ fn add_timers(report: &mut Report, w: &World, a: &Attempt) {
     }
 }
 
-fn bar(c: &Clock, column: impl Fn(SimTime) -> u64) -> String {
-    let from = column(c.from).min(BAR - 1);
-    let end = column(c.ended).max(from);
-    let due = column(c.due).min(BAR);
-    let cell = |i: u64| match i {
-        _ if c.struck() && i == end.min(BAR - 1) => '!',
-        _ if (from..=end).contains(&i) => '#',
-        _ if i > end && i < due => '.',
-        _ => ' ',
+fn bar(clock: &Clock, column: impl Fn(SimTime) -> u64) -> String {
+    let from = column(clock.from).min(BAR_WIDTH - 1);
+    let end = column(clock.ended).max(from);
+    let due = column(clock.due).min(BAR_WIDTH);
+    let cell = |i: u64| {
+        if clock.struck() && i == end.min(BAR_WIDTH - 1) {
+            '!'
+        } else if (from..=end).contains(&i) {
+            '#'
+        } else if i > end && i < due {
+            '.'
+        } else {
+            ' '
+        }
     };
-    (0..BAR).map(cell).collect()
+    (0..BAR_WIDTH).map(cell).collect()
 }
 
-fn add_placement(report: &mut Report, w: &World, p: &Placement) {
-    let Placement { group, quorum, .. } = p;
-    let sentinels = counted(p.sentinels, "sentinel", "个哨兵");
-    let votes = counted(p.needed, "vote", "票");
+fn add_placement(report: &mut Report, w: &World, placement: &Placement) {
+    let Placement { group, quorum, .. } = placement;
+    let sentinels = counted(placement.sentinels, "sentinel", "个哨兵");
+    let votes = counted(placement.needed, "vote", "票");
     report.heading(tr!(
         "{group} when the run ends: {sentinels}, quorum {quorum}, {votes} to elect a leader",
         "运行结束时的 {group}：{sentinels}，quorum 为 {quorum}，选出领头哨兵需要 {votes}"
     ));
-    if !p.gone.is_empty() {
-        report.item(tr!("missing, but counted: {}", "已不存在，但仍计入总数：{}", listed(&p.gone)));
+    if !placement.gone.is_empty() {
+        report.item(tr!(
+            "missing, but counted: {}",
+            "已不存在，但仍计入总数：{}",
+            listed(&placement.gone)
+        ));
     }
     let is_running = |name: &String| w.host(name).is_some_and(|host| w.hosts[host].is_active());
     // Losing a host on which nothing runs changes nothing.
     let mut idle: Vec<&String> = Vec::new();
-    for (host, processes) in &p.hosts {
+    for (host, processes) in &placement.hosts {
         let states: Vec<String> = processes.iter().map(|name| state(w, name)).collect();
         if *processes != [host.clone()] {
             report.item(tr!("{host}: {}", "{host}：{}", listed(&states)));
@@ -211,7 +221,8 @@ fn add_placement(report: &mut Report, w: &World, p: &Placement) {
         }
     }
     let mut outcomes: Vec<(&str, Vec<String>)> = Vec::new();
-    for row in p.rows.iter().filter(|row| !row.lost.iter().any(|host| idle.contains(&host))) {
+    for row in placement.rows.iter().filter(|row| !row.lost.iter().any(|host| idle.contains(&host)))
+    {
         let lost = if row.lost.is_empty() { tr!("none", "无") } else { row.lost.join("+") };
         match outcomes.iter_mut().find(|(verdict, _)| *verdict == row.verdict()) {
             Some((_, all)) => all.push(lost),

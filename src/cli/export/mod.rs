@@ -84,24 +84,24 @@ pub fn run(args: &ExportArgs) -> ExitCode {
 fn export(args: &ExportArgs) -> Result<(), String> {
     // The file may be a pipe, which can be read only once.
     let source = args.overrides.source(&args.file)?;
-    let s = scenario::read(&source).map_err(|e| e.to_string())?;
-    super::note_ignored(&s);
-    let seed = args.seed.unwrap_or(s.seed);
+    let scenario = scenario::read(&source).map_err(|e| e.to_string())?;
+    super::note_ignored(&scenario);
+    let seed = args.seed.unwrap_or(scenario.seed);
     let lang = args.lang.unwrap_or_default();
     let mut receipt = Receipt::new();
-    args.picture.draw(&s, seed, lang, &mut receipt)?;
+    args.picture.draw(&scenario, seed, lang, &mut receipt)?;
     if let Some(path) = &args.html {
         check_out(path)?;
-        length::check(&s.plan, s.script.end, &earlier_end())?;
-        write_out(path, &web_page(source.clone(), &s, seed, lang)?)?;
+        length::check(&scenario.plan, scenario.script.end, &earlier_end())?;
+        write_out(path, &web_page(source.clone(), &scenario, seed, lang)?)?;
         receipt.file(path, &tr!("It replays the run offline.", "它可以离线回放这次运行。"));
         explain_missing_engine(&source);
     }
     if let Some(dir) = &args.site {
-        site(dir, source, &s, seed, &mut receipt.report)?;
+        site(dir, source, &scenario, seed, &mut receipt.report)?;
     }
     if let Some(dir) = &args.deploy {
-        deploy(dir, &s, seed, &mut receipt.report)?;
+        deploy(dir, &scenario, seed, &mut receipt.report)?;
     }
     receipt.show()
 }
@@ -154,7 +154,7 @@ fn can_run(source: &Source) -> bool {
 fn site(
     dir: &Path,
     source: Source,
-    s: &Scenario,
+    scenario: &Scenario,
     seed: u64,
     report: &mut Report,
 ) -> Result<(), String> {
@@ -165,7 +165,8 @@ fn site(
             source.shown
         ));
     }
-    let Some(files) = page::site(&mut Session::of(s.clone(), source, Some(seed), Lang::En))? else {
+    let Some(files) = page::site(&mut Session::of(scenario.clone(), source, Some(seed), Lang::En))?
+    else {
         return Err(with_help(
             tr!(
                 "this program was built without the engine of the page",
@@ -187,9 +188,9 @@ fn site(
     Ok(())
 }
 
-fn web_page(source: Source, s: &Scenario, seed: u64, lang: Lang) -> Result<String, String> {
+fn web_page(source: Source, scenario: &Scenario, seed: u64, lang: Lang) -> Result<String, String> {
     let can_run = can_run(&source);
-    let session = Session::of(s.clone(), source, Some(seed), lang);
+    let session = Session::of(scenario.clone(), source, Some(seed), lang);
     let most = html::MAX_PAGE >> 20;
     page::page(session, can_run, html::MAX_PAGE)?.ok_or_else(|| {
         with_help(tr!("the page would exceed {most} MiB", "网页会超过 {most} MiB"), earlier_end())
@@ -211,7 +212,7 @@ fn explain_missing_engine(source: &Source) {
     }
 }
 
-fn deploy(dir: &Path, s: &Scenario, seed: u64, report: &mut Report) -> Result<(), String> {
+fn deploy(dir: &Path, scenario: &Scenario, seed: u64, report: &mut Report) -> Result<(), String> {
     let fail = |path: &Path, e: std::io::Error| path_error(path, &e);
     let script_path = dir.join(SCRIPT);
     if script_path.exists() {
@@ -220,7 +221,7 @@ fn deploy(dir: &Path, s: &Scenario, seed: u64, report: &mut Report) -> Result<()
             tr!("choose another folder", "请换一个目录"),
         ));
     }
-    let plan = placed(&s.plan, &own_ports(&s.plan));
+    let plan = placed(&scenario.plan, &own_ports(&scenario.plan));
     let permit = |path: &Path, mode: u32| {
         fs::set_permissions(path, fs::Permissions::from_mode(mode)).map_err(|e| fail(path, e))
     };
@@ -234,12 +235,12 @@ fn deploy(dir: &Path, s: &Scenario, seed: u64, report: &mut Report) -> Result<()
         write_home(&home_path, &home)?;
     }
     // Write the script last, so that it exists only if all other files were written.
-    write_whole(&script_path, Lang::En.scope(|| script(&s.title, &plan)).as_bytes())?;
+    write_whole(&script_path, Lang::En.scope(|| script(&scenario.title, &plan)).as_bytes())?;
     permit(&script_path, if is_secret { 0o700 } else { 0o755 })?;
     let nodes = counted(plan.nodes.len(), "node", "个节点");
     let dir = dir.display();
     report.answer(Tone::Plain, tr!("Wrote {nodes} to {dir}.", "已把 {nodes}写入 {dir}。"));
-    for what in left_out(&s.plan) {
+    for what in left_out(&scenario.plan) {
         report.note(tr!("Left out: {what}.", "未包含：{what}。"));
     }
     for node in starts_once(&plan) {

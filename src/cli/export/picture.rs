@@ -156,10 +156,10 @@ pub fn run(args: &ShotArgs) -> ExitCode {
 }
 
 fn shoot(args: &ShotArgs) -> Result<(), String> {
-    let s = args.overrides.load(&args.file)?;
-    let seed = args.seed.unwrap_or(s.seed);
+    let scenario = args.overrides.load(&args.file)?;
+    let seed = args.seed.unwrap_or(scenario.seed);
     let mut receipt = Receipt::new();
-    args.picture.draw(&s, seed, args.lang.unwrap_or_default(), &mut receipt)?;
+    args.picture.draw(&scenario, seed, args.lang.unwrap_or_default(), &mut receipt)?;
     receipt.show()
 }
 
@@ -167,7 +167,7 @@ impl PictureArgs {
     /// Writes the picture and the recording, if requested.
     pub(super) fn draw(
         &self,
-        s: &Scenario,
+        scenario: &Scenario,
         seed: u64,
         lang: Lang,
         receipt: &mut Receipt,
@@ -184,15 +184,17 @@ impl PictureArgs {
                 self.speed
             ));
         }
-        outputs().try_for_each(|out| check_out(out))?;
+        for out in outputs() {
+            check_out(out)?;
+        }
         length::check(
-            &s.plan,
-            self.last_moment(s)?,
+            &scenario.plan,
+            self.last_moment(scenario)?,
             &tr!("choose an earlier moment", "选一个更早的时刻"),
         )?;
         let theme = Theme::new(Depth::True).with(self.palette.unwrap_or_default());
         let player = || {
-            let mut m = model(s, seed, theme, size);
+            let mut m = model(scenario, seed, theme, size);
             m.lang = lang;
             settle(&mut m);
             m
@@ -220,14 +222,14 @@ impl PictureArgs {
     }
 
     /// Returns how long the run must last, counted from the formation of the deployment.
-    fn last_moment(&self, s: &Scenario) -> Result<Dur, String> {
+    fn last_moment(&self, scenario: &Scenario) -> Result<Dur, String> {
         let time =
             |option: &str, t: &str| text::parse_time(t).map_err(|e| format!("{option}: {e}"));
         let at = time("--at", &self.at)?.saturating_add(time("--then", &self.then)?.max(0));
         let until = match (self.cast.as_ref().or(self.animation.as_ref()), &self.until) {
             (None, _) => 0,
             (_, Some(t)) => time("--until", t)?,
-            (_, None) => s.script.end.0 as i64,
+            (_, None) => scenario.script.end.0 as i64,
         };
         Ok(Dur(at.max(until).max(0) as u64))
     }

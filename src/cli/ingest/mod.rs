@@ -121,20 +121,20 @@ fn files(path: &Path) -> Result<Vec<PathBuf>, String> {
         return Ok(vec![path.to_path_buf()]);
     }
     let shown = path.display();
-    let inside = |folder: &Path| -> Result<Vec<PathBuf>, String> {
-        let inside = std::fs::read_dir(folder).map_err(|e| path_error(folder, &e))?;
-        let mut inside: Vec<PathBuf> = inside.flatten().map(|entry| entry.path()).collect();
-        inside.sort();
-        Ok(inside)
+    let entries = |folder: &Path| -> Result<Vec<PathBuf>, String> {
+        let entries = std::fs::read_dir(folder).map_err(|e| path_error(folder, &e))?;
+        let mut entries: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
+        entries.sort();
+        Ok(entries)
     };
     let is_log = |file: &PathBuf| {
         !file.is_dir() && file.file_name().is_some_and(|n| ingest::is_log(&n.to_string_lossy()))
     };
-    let here = inside(path)?;
+    let here = entries(path)?;
     let mut logs: Vec<PathBuf> = here.iter().filter(|file| is_log(file)).cloned().collect();
     if logs.is_empty() {
         for folder in here.iter().filter(|path| path.is_dir()) {
-            logs.extend(inside(folder)?.into_iter().filter(is_log));
+            logs.extend(entries(folder)?.into_iter().filter(is_log));
         }
     }
     if logs.is_empty() {
@@ -145,15 +145,26 @@ fn files(path: &Path) -> Result<Vec<PathBuf>, String> {
 }
 
 fn try_run(args: &IngestArgs) -> Result<(), String> {
-    let mut wrong = Vec::new();
+    let mut errors = Vec::new();
     let mut paths = Vec::new();
     for path in &args.logs {
-        paths.extend(files(path).map_err(|e| wrong.push(e)).unwrap_or_default());
+        match files(path) {
+            Ok(found) => paths.extend(found),
+            Err(error) => errors.push(error),
+        }
     }
-    let logs = LogFile::open_all(&paths).map_err(|e| wrong.extend(e)).unwrap_or_default();
-    wrong.extend(args.trace.as_deref().and_then(|path| check_writable(path).err()));
-    if !wrong.is_empty() {
-        return Err(one_error(wrong));
+    let mut logs = Vec::new();
+    match LogFile::open_all(&paths) {
+        Ok(opened) => logs = opened,
+        Err(more) => errors.extend(more),
+    }
+    if let Some(path) = &args.trace
+        && let Err(error) = check_writable(path)
+    {
+        errors.push(error);
+    }
+    if !errors.is_empty() {
+        return Err(one_error(errors));
     }
     let known = Known {
         ids: args.node.clone(),

@@ -12,11 +12,11 @@ use crate::trace::text::{Topic, headline_in};
 use crate::trace::{Event, Fact, Level, log::Date};
 
 /// Without `-v`, the maximum number of incidents to list.
-const LISTED: usize = 4;
+const MAX_INCIDENTS: usize = 4;
 /// Without `-v`, the number of remarks to keep at each end of a long list.
-const REMARKS: usize = 3;
+const REMARKS_PER_END: usize = 3;
 /// The number of lines that a report without `-v` should not exceed.
-const SCREEN: usize = 24;
+const SCREEN_LINES: usize = 24;
 /// The timeline is laid out in parts of this many rows, because it can have millions.
 const TIMELINE_ROWS: usize = 10_000;
 
@@ -29,7 +29,7 @@ pub(super) enum Room {
 
 pub(super) fn show(args: &IngestArgs, analysis: &Analysis) -> Result<(), String> {
     let mut report = overview(args, analysis, Room::Enough);
-    if !report.is_verbose() && report.render(Screen::PLAIN).lines().count() > SCREEN {
+    if !report.is_verbose() && report.render(Screen::PLAIN).lines().count() > SCREEN_LINES {
         report = overview(args, analysis, Room::Tight);
     }
     let events: Vec<&Event> = if report.is_verbose() && !args.brief {
@@ -166,7 +166,7 @@ fn sentence(incident: &Incident) -> String {
 
 fn add_list(report: &mut Report, incidents: &[Incident]) {
     let mut list = Table::new(["", ""].map(Column::left));
-    let earlier = incidents.len().saturating_sub(LISTED);
+    let earlier = incidents.len().saturating_sub(MAX_INCIDENTS);
     if earlier > 0 {
         list.row([Cell::new(Tone::Dim, tr!("{earlier} earlier", "更早还有 {earlier} 次"))]);
     }
@@ -218,9 +218,12 @@ fn add_incident(report: &mut Report, incident: &Incident, room: Room) {
     let mut remarks = incident.remarks.clone();
     if report.is_verbose() {
         remarks.splice(..0, recap.reasons.values().cloned());
-    } else if remarks.len() > 2 * REMARKS + 1 {
-        let end = remarks.len() - REMARKS;
-        remarks.splice(REMARKS..end, [tr!("{} more: -v", "另有 {} 条：-v", end - REMARKS)]);
+    } else if remarks.len() > 2 * REMARKS_PER_END + 1 {
+        let end = remarks.len() - REMARKS_PER_END;
+        remarks.splice(
+            REMARKS_PER_END..end,
+            [tr!("{} more: -v", "另有 {} 条：-v", end - REMARKS_PER_END)],
+        );
     }
     if room == Room::Enough {
         report.blank();
@@ -289,14 +292,14 @@ fn is_shown(fact: &Fact) -> bool {
 fn timeline(events: &[&Event], all: &Ingested, zero: u64) -> Table {
     let mut table =
         Table::new([Column::right(""), Column::right(""), Column::left(""), Column::left("")]);
-    for e in events {
-        let sign = if e.clock < zero { '-' } else { '+' };
-        let text = headline_in(&e.fact, &all.names, Lang::current());
+    for event in events {
+        let sign = if event.clock < zero { '-' } else { '+' };
+        let text = headline_in(&event.fact, &all.names, Lang::current());
         table.row([
-            Cell::from(time_of_day(e.clock)),
-            Cell::new(Tone::Dim, format!("{sign}{}", Dur(e.clock.abs_diff(zero)).rounded())),
-            Cell::from(Topic::of(&e.fact).mark().to_string()),
-            Cell::from(format!("{} {text}", all.names.host_name(e.host))),
+            Cell::from(time_of_day(event.clock)),
+            Cell::new(Tone::Dim, format!("{sign}{}", Dur(event.clock.abs_diff(zero)).rounded())),
+            Cell::from(Topic::of(&event.fact).mark().to_string()),
+            Cell::from(format!("{} {text}", all.names.host_name(event.host))),
         ]);
     }
     table

@@ -10,10 +10,9 @@ use crate::report::{Report, Tone, counted};
 use crate::trace::read::is_id;
 
 /// Without `-v`, the maximum number of problems, and of kinds of warnings.
-const PROBLEMS: usize = 2;
-const WARNINGS: usize = 4;
-/// In microseconds.
-const DAY: u64 = 86_400_000_000;
+const MAX_PROBLEMS: usize = 2;
+const MAX_WARNINGS: usize = 4;
+const DAY_US: u64 = 86_400_000_000;
 
 /// Adds the first sentences if something is still wrong, and returns whether that is so.
 pub(super) fn add_headline(report: &mut Report, verdict: &Verdict) -> bool {
@@ -83,7 +82,7 @@ pub(super) fn add_ending(report: &mut Report, analysis: &Analysis, room: Room) {
     if let Some(gate) = verdict.gate() {
         report.text(tr!("First closed gate: {}.", "第一道未通过的关卡：{}。", gate.name()));
     }
-    let shown = shown(report, room, PROBLEMS);
+    let shown = shown(report, room, MAX_PROBLEMS);
     for problem in verdict.problems.iter().take(shown) {
         report.item(sentences(problem));
         report.item(cited(&problem.evidence, analysis));
@@ -117,7 +116,7 @@ fn cited(line: &Quote, analysis: &Analysis) -> String {
     let short = |word: &str| if is_id(word) { format!("{}~", &word[..8]) } else { word.into() };
     let words: Vec<String> = line.text.split(' ').map(short).collect();
     let log = analysis.all.names.host_name(line.host);
-    let is_one_day = analysis.span.is_some_and(|(first, last)| first / DAY == last / DAY);
+    let is_one_day = analysis.span.is_some_and(|(first, last)| first / DAY_US == last / DAY_US);
     let time = if is_one_day { time_of_day(line.clock) } else { moment(line.clock) };
     format!("> {log} {time} {}", words.join(" "))
 }
@@ -130,7 +129,7 @@ pub(super) fn add_warnings(report: &mut Report, analysis: &Analysis, room: Room)
         return;
     }
     report.text(tr!("Other lines that report trouble:", "其他报告异常的日志："));
-    let shown = shown(report, room, WARNINGS);
+    let shown = shown(report, room, MAX_WARNINGS);
     for warning in warnings.iter().take(shown) {
         let line = cited(&warning.first, analysis);
         report.item(match (warning.count, warning.hosts.len()) {

@@ -95,7 +95,7 @@ pub struct BudgetArgs {
 
 const DEFAULT_TIMEOUTS: [u64; 6] = [1000, 2000, 5000, 10_000, 15_000, 30_000];
 /// The number of timeouts that are listed without `-v`.
-const LISTED: usize = 10;
+const MAX_LISTED: usize = 10;
 
 /// Parses a time with a unit, or a number of milliseconds.
 fn time(text: &str) -> Result<Dur, String> {
@@ -123,7 +123,9 @@ fn try_run(args: &BudgetArgs) -> Result<ExitCode, String> {
     let source = args.overrides.source(&args.file)?;
     let detector = Detector::of(&source)?;
     crate::cli::note_ignored(&scenario);
-    args.svg.as_deref().map_or(Ok(()), check_writable)?;
+    if let Some(path) = &args.svg {
+        check_writable(path)?;
+    }
     let killed = add_missing_fault(&mut scenario);
     let (measured, stopped) = measure(args, &source)?;
     if stopped.is_none() && !measured.iter().any(|m| m.has_failover) {
@@ -196,12 +198,12 @@ struct Budget<'a> {
     stopped: Option<Stopped>,
 }
 
-fn outage(m: &Measured, quantile: f64) -> String {
-    Scale::Time.cell(m.outage.quantile(quantile))
+fn outage(measured: &Measured, quantile: f64) -> String {
+    Scale::Time.cell(measured.outage.quantile(quantile))
 }
 
-fn timeout_text(m: &Measured) -> String {
-    Dur::ms(m.cost.timeout).rounded()
+fn timeout_text(measured: &Measured) -> String {
+    Dur::ms(measured.cost.timeout).rounded()
 }
 
 /// Writes `1.4 unnecessary failovers per week`.
@@ -348,11 +350,12 @@ impl Budget<'_> {
         let limit = self.args.limit;
         let cost = per_week(choice.cost.false_per_week);
         if choice.cost.false_per_week > limit {
-            return report.warning(tr!(
+            report.warning(tr!(
                 "with the pauses assumed below, this costs {cost}, which is more than --limit \
                  {limit} accepts",
                 "按下面假设的暂停情况，代价是{cost}，超过了 --limit {limit} 允许的范围"
             ));
+            return;
         }
         if self.args.max_outage.is_some() {
             report.text(tr!("This costs {cost}.", "代价是{cost}。"));
@@ -390,19 +393,20 @@ impl Budget<'_> {
             Column::right(tr!("unnecessary failovers per week", "每周不必要的故障转移")),
         ]);
         let sorted = self.sorted();
-        let choice = self.choice().map(|m| m.cost.timeout);
-        let count = if report.is_verbose() { sorted.len() } else { sorted.len().min(LISTED) };
-        let middle = sorted.iter().position(|m| Some(m.cost.timeout) == choice).unwrap_or(0);
+        let choice = self.choice().map(|measured| measured.cost.timeout);
+        let count = if report.is_verbose() { sorted.len() } else { sorted.len().min(MAX_LISTED) };
+        let middle =
+            sorted.iter().position(|measured| Some(measured.cost.timeout) == choice).unwrap_or(0);
         let first = middle.saturating_sub(count / 2).min(sorted.len() - count);
-        for m in &sorted[first..first + count] {
-            let is_choice = Some(m.cost.timeout) == choice;
+        for measured in &sorted[first..first + count] {
+            let is_choice = Some(measured.cost.timeout) == choice;
             let cells = [
                 if is_choice { ">".into() } else { String::new() },
-                timeout_text(m),
-                outage(m, 0.5),
-                outage(m, 0.99),
-                if has_open_trials { grouped(m.not_recovered) } else { String::new() },
-                Scale::Number.exact(m.cost.false_per_week),
+                timeout_text(measured),
+                outage(measured, 0.5),
+                outage(measured, 0.99),
+                if has_open_trials { grouped(measured.not_recovered) } else { String::new() },
+                Scale::Number.exact(measured.cost.false_per_week),
             ];
             let tone = if is_choice { Tone::Good } else { Tone::Plain };
             table.row(cells.map(|text| Cell::new(tone, text)));
@@ -413,8 +417,8 @@ impl Budget<'_> {
         }
     }
 
-    fn write_details(&self, report: &mut Report, m: &Measured) {
-        report.heading(format!("{} {}", self.detector.directive(), m.cost.timeout));
+    fn write_details(&self, report: &mut Report, measured: &Measured) {
+        report.heading(format!("{} {}", self.detector.directive(), measured.cost.timeout));
         let mut table = Table::new([
             Column::left(tr!("phase", "阶段")),
             Column::right(tr!("median", "中位数")),
@@ -427,33 +431,33 @@ impl Budget<'_> {
             let [p50, p90, p99] = [0.5, 0.9, 0.99].map(|q| Scale::Time.cell(times.quantile(q)));
             table.row([name, p50, p90, p99, remark]);
         };
-        let trials = counted(m.runs, "trial", "次试验");
-        for (key, times) in &m.phases {
+        let trials = counted(measured.runs, "trial", "次试验");
+        for (key, times) in &measured.phases {
             let by_sentinels = self.detector == Detector::Sentinels;
             let Some(phase) = Phase::with_key(key, by_sentinels) else { continue };
             let count = times.exact().len();
-            let remark = if 2 * count <= m.cost.outage.len() {
+            let remark = if 2 * count <= measured.cost.outage.len() {
                 tr!("in {count} of {trials}", "{trials}中出现 {count} 次")
             } else if phase.is_part_of_outage() {
-                bar(median(times), median(&m.outage), 24)
+                bar(median(times), median(&measured.outage), 24)
             } else {
                 tr!("after the outage", "不计入不可用时间")
             };
             add(phase.name().to_string(), times, remark);
         }
-        add(tr!("outage", "不可用时间"), &m.outage, String::new());
+        add(tr!("outage", "不可用时间"), &measured.outage, String::new());
         report.table(table);
-        if m.outage.len() < m.runs {
-            let count = m.runs - m.outage.len();
+        if measured.outage.len() < measured.runs {
+            let count = measured.runs - measured.outage.len();
             report.item(tr!(
                 "{count} of {trials} recovered without a failover.",
                 "{trials}中有 {count} 次未经故障转移就恢复了。"
             ));
         }
-        let least = Dur::ms(m.cost.timeout / 2).rounded();
-        let pauses = counted(m.cost.paused, "pause", "次暂停");
-        let failovers = grouped(m.cost.failovers);
-        report.item(if m.cost.paused == 0 {
+        let least = Dur::ms(measured.cost.timeout / 2).rounded();
+        let pauses = counted(measured.cost.paused, "pause", "次暂停");
+        let failovers = grouped(measured.cost.failovers);
+        report.item(if measured.cost.paused == 0 {
             tr!("No pause reaches half of this timeout.", "没有哪次暂停能达到这个超时时间的一半。")
         } else {
             tr!(
@@ -503,22 +507,22 @@ impl Budget<'_> {
         let spread = |sample: &Sample| {
             quantiles_json(sample, &[("median", 0.5), ("p90", 0.9), ("p99", 0.99), ("max", 1.0)])
         };
-        let one = |p: &Measured| {
-            let phases: serde_json::Map<_, _> = p
+        let one = |measured: &Measured| {
+            let phases: serde_json::Map<_, _> = measured
                 .phases
                 .iter()
                 .map(|(name, lengths)| (name.to_string(), spread(lengths)))
                 .collect();
             json!({
-                "timeout_ms": p.cost.timeout,
+                "timeout_ms": measured.cost.timeout,
                 "phases_ms": phases,
-                "outage_ms": spread(&p.outage),
-                "unserved": p.cost.unserved,
-                "not_recovered": p.not_recovered,
-                "pauses_run": p.cost.paused,
-                "pauses_that_failed_over": p.cost.failovers,
-                "false_failovers_per_week": p.cost.false_per_week,
-                "false_failovers_per_week_at_most": p.false_per_week_at_most,
+                "outage_ms": spread(&measured.outage),
+                "unserved": measured.cost.unserved,
+                "not_recovered": measured.not_recovered,
+                "pauses_run": measured.cost.paused,
+                "pauses_that_failed_over": measured.cost.failovers,
+                "false_failovers_per_week": measured.cost.false_per_week,
+                "false_failovers_per_week_at_most": measured.false_per_week_at_most,
             })
         };
         let mut json = json!({

@@ -173,10 +173,10 @@ fn scenario_sweep(sources: &[Source]) -> Result<Sweep, String> {
 
 /// Returns the experiment and the metrics to report, or the first error in the options.
 fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<String>), String> {
-    let a = &args.experiment;
-    let mut settings: Vec<String> = a.overrides.set.iter().map(Setting::to_string).collect();
-    settings.extend(a.overrides.version.map(|version| format!("{VERSION_OPTION}={version}")));
-    let mut sweeps = a.sweep.clone();
+    let options = &args.experiment;
+    let mut settings: Vec<String> = options.overrides.set.iter().map(Setting::to_string).collect();
+    settings.extend(options.overrides.version.map(|version| format!("{VERSION_OPTION}={version}")));
+    let mut sweeps = options.sweep.clone();
     if sources.len() > 1 {
         sweeps.insert(0, scenario_sweep(&sources)?);
     }
@@ -191,10 +191,11 @@ fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<Stri
         trials: args.trials,
         precision: None,
     };
-    let mut e = Experiment::of(sources, identity)?;
-    let names = &a.outputs.metric;
-    let metrics = names.iter().map(|name| e.metric(name)).collect::<Result<Vec<_>, _>>()?;
-    if let Some(precision) = &a.precision {
+    let mut experiment = Experiment::of(sources, identity)?;
+    let names = &options.outputs.metric;
+    let metrics =
+        names.iter().map(|name| experiment.metric(name)).collect::<Result<Vec<_>, _>>()?;
+    if let Some(precision) = &options.precision {
         share(precision)?;
         // Folders of earlier releases have these names for the outage.
         let metric = match metrics.first().map(String::as_str) {
@@ -202,24 +203,24 @@ fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<Stri
             Some(OUTAGE) | None => SLOTS_SERVED,
             Some(metric) => metric,
         };
-        e.grid.identity.precision = Some((metric.into(), precision.clone()));
+        experiment.grid.identity.precision = Some((metric.into(), precision.clone()));
     }
-    for note in e.notes() {
+    for note in experiment.notes() {
         output::note(note);
     }
-    Ok((e, metrics))
+    Ok((experiment, metrics))
 }
 
 pub(super) fn run(args: &LabArgs, sources: Vec<Source>) -> Result<ExitCode, String> {
-    let (e, metrics) = prepare(args, sources)?;
-    let a = &args.experiment;
-    let shard = match &a.shard {
+    let (experiment, metrics) = prepare(args, sources)?;
+    let options = &args.experiment;
+    let shard = match &options.shard {
         Some(text) => Shard::parse(text, |name| std::env::var(name).ok())?,
         None => Shard::WHOLE,
     };
-    let (store, rows, mixed) = match &a.out {
+    let (store, rows, mixed) = match &options.out {
         Some(dir) => {
-            let opened = Store::open_for(dir, &e, shard, a.resume)?;
+            let opened = Store::open_for(dir, &experiment, shard, options.resume)?;
             for note in &opened.notes {
                 output::note(note);
             }
@@ -228,16 +229,20 @@ pub(super) fn run(args: &LabArgs, sources: Vec<Source>) -> Result<ExitCode, Stri
         None => (None, Vec::new(), None),
     };
     // A shard has no reports.
-    let folder = if shard.of == 1 { a.out.as_deref() } else { None };
-    a.outputs.check(folder)?;
-    let rows = trials(&e, shard, rows, store.as_ref())?;
-    let stopped = Progress::of(&e.grid, &rows, shard);
+    let folder = if shard.of == 1 { options.out.as_deref() } else { None };
+    options.outputs.check(folder)?;
+    let rows = trials(&experiment, shard, rows, store.as_ref())?;
+    let stopped = Progress::of(&experiment.grid, &rows, shard);
     if let Some(progress) = stopped {
         let message = tr!("stopped after {progress}", "已中止，完成了 {progress}");
-        output::warn(if a.out.is_some() { with_help(message, resume_help()) } else { message });
+        output::warn(if options.out.is_some() {
+            with_help(message, resume_help())
+        } else {
+            message
+        });
     }
     let mut code = ExitCode::SUCCESS;
-    if let Some(dir) = &a.out
+    if let Some(dir) = &options.out
         && shard.of > 1
     {
         let Shard { index, of } = shard;
@@ -248,9 +253,14 @@ pub(super) fn run(args: &LabArgs, sources: Vec<Source>) -> Result<ExitCode, Stri
             dir.display()
         ));
     } else if !rows.is_empty() {
-        let finished =
-            Finished { grid: &e.grid, provenance: &e.provenance(), rows, metrics, mixed };
-        code = a.outputs.write(finished, folder)?;
+        let finished = Finished {
+            grid: &experiment.grid,
+            provenance: &experiment.provenance(),
+            rows,
+            metrics,
+            mixed,
+        };
+        code = options.outputs.write(finished, folder)?;
     }
     Ok(if stopped.is_some() { ExitCode::from(130) } else { code })
 }
@@ -264,29 +274,40 @@ fn resume_help() -> String {
 
 /// Runs the remaining trials. Stops early if the user interrupts or a result cannot be stored.
 fn trials(
-    e: &Experiment,
+    experiment: &Experiment,
     shard: Shard,
     mut rows: Vec<TrialRow>,
     store: Option<&Store>,
 ) -> Result<Vec<TrialRow>, String> {
-    let job = Job::new(missing(&e.grid, &[], shard).len() as u64, &tr!("trials", "次试验"));
+    let job =
+        Job::new(missing(&experiment.grid, &[], shard).len() as u64, &tr!("trials", "次试验"));
     job.advance(rows.len() as u64);
-    let broken = OnceLock::new();
-    let goes_on = || !job.is_stopped() && broken.get().is_none();
-    let run = |(p, i): (usize, u64)| {
-        let row = goes_on().then(|| e.trial(p, i))?;
-        store.map_or(Ok(()), |s| s.add(&row)).map_err(|message| broken.set(message)).ok()?;
+    let store_error = OnceLock::new();
+    let should_stop = || job.is_stopped() || store_error.get().is_some();
+    let run = |(point, trial): (usize, u64)| {
+        if should_stop() {
+            return None;
+        }
+        let row = experiment.trial(point, trial);
+        if let Some(store) = store
+            && let Err(message) = store.add(&row)
+        {
+            store_error.get_or_init(|| message);
+            return None;
+        }
         job.advance(1);
         Some(row)
     };
-    let mut remaining = Remaining::new(&e.grid, shard)?;
-    while goes_on()
-        && let todo @ [_, ..] = &remaining.next(&rows)[..]
-    {
+    let mut remaining = Remaining::new(&experiment.grid, shard)?;
+    while !should_stop() {
+        let todo = remaining.next(&rows);
+        if todo.is_empty() {
+            break;
+        }
         rows.extend(par_filter_map(todo.len(), |i| run(todo[i])));
     }
     job.bar.finish_and_clear();
-    match broken.into_inner() {
+    match store_error.into_inner() {
         Some(message) => Err(with_help(message, resume_help())),
         None => Ok(rows),
     }

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use super::{finish, verify::recording::Repeat};
+use super::{finish, verify::recording::Replay};
 use crate::base::tr;
 use crate::files;
 use crate::lab::bounds::{Sample, Value};
@@ -128,7 +128,7 @@ fn repeat_recording(args: &LabArgs, scenario: &Scenario) -> Result<ExitCode, Str
             "重现录制的场景不支持 {option}"
         ));
     }
-    let repeat = Repeat {
+    let repeat = Replay {
         trials: args.trials,
         seed: args.seed,
         recording: args.compare.as_deref(),

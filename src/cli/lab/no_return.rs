@@ -78,7 +78,7 @@ pub struct NoReturnArgs {
 }
 
 /// The width of a bar that represents 100%.
-const BAR: usize = 20;
+const BAR_WIDTH: usize = 20;
 
 /// The answer, with counts of the branches from all points in time.
 #[derive(Serialize)]
@@ -98,7 +98,9 @@ fn try_run(args: &NoReturnArgs) -> Result<ExitCode, String> {
     let scenario = args.overrides.load(&args.file)?;
     let length = run_length(&args.overrides.source(&args.file)?.text);
     crate::cli::note_ignored(&scenario);
-    args.svg.as_deref().map_or(Ok(()), check_writable)?;
+    if let Some(path) = &args.svg {
+        check_writable(path)?;
+    }
     let question = Question {
         scenario: &scenario,
         seed: args.seed.unwrap_or(scenario.seed),
@@ -162,12 +164,16 @@ struct Odds<'a> {
 
 impl Odds<'_> {
     /// Returns whether undecided branches could raise the share of this point.
-    fn is_open(&self, m: &Moment) -> bool {
-        self.unfinished[&m.at_us].undecided > 0
+    fn is_open(&self, moment: &Moment) -> bool {
+        self.unfinished[&moment.at_us].undecided > 0
     }
 
-    fn share(&self, m: &Moment) -> String {
-        format!("{}{}", if self.is_open(m) { "≥" } else { "" }, percent(m.so.into(), m.of.into()))
+    fn share(&self, moment: &Moment) -> String {
+        format!(
+            "{}{}",
+            if self.is_open(moment) { "≥" } else { "" },
+            percent(moment.so.into(), moment.of.into())
+        )
     }
 
     /// Returns the outcome as the subject of a sentence.
@@ -187,7 +193,7 @@ impl Odds<'_> {
                     "The search was stopped, so the point of no return is unknown.",
                     "搜索已中止，无法确定何时成为定局。"
                 )
-            } else if self.answer.moments.iter().any(|m| self.is_open(m)) {
+            } else if self.answer.moments.iter().any(|moment| self.is_open(moment)) {
                 tr!(
                     "Some branches ended undecided, so the point of no return is unknown.",
                     "有些分支到结束时仍无定论，无法确定何时成为定局。"
@@ -203,9 +209,9 @@ impl Odds<'_> {
             );
         }
         let time = at.rounded();
-        let before = self.answer.moments.iter().rfind(|m| m.at_us < at.0);
-        let earlier = before.map(|m| Dur(m.at_us).rounded()).unwrap_or_default();
-        if before.is_some_and(|m| at.0 - m.at_us > CLOSE.0) && earlier != time {
+        let before = self.answer.moments.iter().rfind(|moment| moment.at_us < at.0);
+        let earlier = before.map(|moment| Dur(moment.at_us).rounded()).unwrap_or_default();
+        if before.is_some_and(|moment| at.0 - moment.at_us > CLOSE.0) && earlier != time {
             return tr!(
                 "{outcome} became certain between {earlier} and {time}.",
                 "{outcome}在 {earlier} 到 {time} 之间成为定局。"
@@ -265,8 +271,11 @@ impl Odds<'_> {
     }
 
     /// Returns the share of a point, as a number and as a bar.
-    fn share_cells(&self, m: &Moment) -> [Cell; 2] {
-        [self.share(m).into(), Cell::new(Tone::Accent, bar(m.so.into(), m.of.into(), BAR))]
+    fn share_cells(&self, moment: &Moment) -> [Cell; 2] {
+        [
+            self.share(moment).into(),
+            Cell::new(Tone::Accent, bar(moment.so.into(), moment.of.into(), BAR_WIDTH)),
+        ]
     }
 
     /// Lists the start, the leaps and the point of no return.
@@ -278,20 +287,20 @@ impl Odds<'_> {
             Column::left(tr!("what happened", "发生了什么")),
         ]);
         let mut shown = None;
-        for m in &self.answer.moments {
-            let leap = self.answer.leaps.iter().find(|leap| leap.after.at_us == m.at_us);
-            let is_certain = self.answer.certain_from_us == Some(m.at_us);
+        for moment in &self.answer.moments {
+            let leap = self.answer.leaps.iter().find(|leap| leap.after.at_us == moment.at_us);
+            let is_certain = self.answer.certain_from_us == Some(moment.at_us);
             let what = match (leap, shown) {
                 (Some(leap), _) => what_happened(leap),
                 (None, None) => String::new(),
-                (None, Some(so)) if is_certain && so != m.so => {
+                (None, Some(so)) if is_certain && so != moment.so => {
                     tr!("no single jump was found", "没有发现明显的跳变")
                 }
                 _ => continue,
             };
-            let [share, bar] = self.share_cells(m);
-            table.row([Dur(m.at_us).rounded().into(), share, bar, what.into()]);
-            shown = Some(m.so);
+            let [share, bar] = self.share_cells(moment);
+            table.row([Dur(moment.at_us).rounded().into(), share, bar, what.into()]);
+            shown = Some(moment.so);
         }
         report.table(table);
     }
@@ -319,15 +328,17 @@ impl Odds<'_> {
         // Of consecutive points with equal odds, only the first and the last are shown.
         let is_inner = |i: usize| {
             let three = i.checked_sub(1).and_then(|first| moments.get(first..=i + 1));
-            three.is_some_and(|three| three.iter().all(|m| self.share(m) == self.share(&three[0])))
+            three.is_some_and(|three| {
+                three.iter().all(|moment| self.share(moment) == self.share(&three[0]))
+            })
         };
-        for (i, m) in moments.iter().enumerate() {
+        for (i, moment) in moments.iter().enumerate() {
             if !is_inner(i) {
-                let (low, high) = m.interval();
-                let high = if self.is_open(m) { "?".into() } else { Scale::Share.exact(high) };
+                let (low, high) = moment.interval();
+                let high = if self.is_open(moment) { "?".into() } else { Scale::Share.exact(high) };
                 let interval = tr!("{} to {high}", "{} 到 {high}", Scale::Share.exact(low));
-                let [share, bar] = self.share_cells(m);
-                table.row([precise(m.at_us as i64).into(), share, bar, interval.into()]);
+                let [share, bar] = self.share_cells(moment);
+                table.row([precise(moment.at_us as i64).into(), share, bar, interval.into()]);
             } else if !is_inner(i - 1) {
                 table.row(["..."]);
             }
@@ -338,8 +349,9 @@ impl Odds<'_> {
 
     fn write_leaps(&self, report: &mut Report) {
         for leap in &self.answer.leaps {
-            let [from, to] = [&leap.before, &leap.after].map(|m| self.share(m));
-            let [began, ended] = [&leap.before, &leap.after].map(|m| precise(m.at_us as i64));
+            let [from, to] = [&leap.before, &leap.after].map(|moment| self.share(moment));
+            let [began, ended] =
+                [&leap.before, &leap.after].map(|moment| precise(moment.at_us as i64));
             report.heading(if !leap.is_sudden() {
                 tr!(
                     "Between {began} and {ended}, the chance goes from {from} to {to}:",
@@ -369,10 +381,11 @@ impl Odds<'_> {
 }
 
 fn what_happened(leap: &Leap) -> String {
+    if !leap.is_sudden() {
+        let since = Dur(leap.before.at_us).rounded();
+        return tr!("a gradual change since {since}", "从 {since} 起逐渐变化");
+    }
     match leap.events.first() {
-        _ if !leap.is_sudden() => {
-            tr!("a gradual change since {}", "从 {} 起逐渐变化", Dur(leap.before.at_us).rounded())
-        }
         Some(event) => event.sentence(),
         None => tr!("no event was recorded at this time", "此刻没有记录到事件"),
     }

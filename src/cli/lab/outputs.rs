@@ -59,7 +59,9 @@ impl Outputs {
         for path in self.svg.iter().chain(&self.html) {
             files::check_writable(path)?;
         }
-        for path in folder.iter().flat_map(|dir| REPORTS.map(|name| dir.join(name))) {
+        let Some(dir) = folder else { return Ok(()) };
+        for name in REPORTS {
+            let path = dir.join(name);
             // This process has locked the folder, so nobody else is writing these files.
             files::remove_leftovers(&path);
             files::check_writable(&path)?;
@@ -84,7 +86,7 @@ impl Outputs {
 
         let mut errors = Vec::new();
         if let Some(dir) = folder {
-            Lang::En.scope(|| errors = store(&Study::new(&results, provenance, &metrics), dir));
+            errors = Lang::En.scope(|| store(&Study::new(&results, provenance, &metrics), dir));
         }
         let mut written = Vec::new();
         let chart = self.svg.as_ref().map(|path| (path, plots::slide(&study)));
@@ -95,7 +97,9 @@ impl Outputs {
                 Err(error) => errors.push(error),
             }
         }
-        errors.extend(self.print(&study, &written).err());
+        if let Err(error) = self.print(&study, &written) {
+            errors.push(error);
+        }
         if !errors.is_empty() {
             return Err(errors.join("\n\n"));
         }
@@ -145,6 +149,11 @@ fn store(study: &Study<'_>, dir: &Path) -> Vec<String> {
         return vec![error.to_string()];
     }
     let contents = [json, csv, full_text(study).into(), html::render(study).into()];
-    let files = REPORTS.iter().zip(contents);
-    files.filter_map(|(name, bytes)| files::write_whole(&dir.join(name), &bytes).err()).collect()
+    let mut errors = Vec::new();
+    for (name, bytes) in REPORTS.iter().zip(contents) {
+        if let Err(error) = files::write_whole(&dir.join(name), &bytes) {
+            errors.push(error);
+        }
+    }
+    errors
 }

@@ -79,12 +79,12 @@ pub struct VersionsArgs {
         "写出各版本不可用时间的图表"
     ))]
     svg: Option<PathBuf>,
-    #[arg(long, value_enum, default_value_t = Printed::Text, help = tr!("Output format", "输出格式"))]
-    format: Printed,
+    #[arg(long, value_enum, default_value_t = OutputFormat::Text, help = tr!("Output format", "输出格式"))]
+    format: OutputFormat,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-enum Printed {
+enum OutputFormat {
     Text,
     Markdown,
     Json,
@@ -111,38 +111,41 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
             ),
         ));
     }
-    let s = args.overrides.load(&args.file)?;
+    let scenario = args.overrides.load(&args.file)?;
     let length = run_length(&args.overrides.source(&args.file)?.text);
-    crate::cli::note_ignored(&s);
-    if s.plan.nodes.iter().any(|node| !node.rules.changed().is_empty()) {
+    crate::cli::note_ignored(&scenario);
+    if scenario.plan.nodes.iter().any(|node| !node.rules.changed().is_empty()) {
         output::note(tr!(
             "each version runs with its own rules, so the scenario's `rules` have no effect",
             "每个版本都使用自己的规则，场景中的 `rules` 不起作用"
         ));
     }
-    args.svg.as_deref().map_or(Ok(()), check_writable)?;
-    let (cases, is_stopped) = measure(args, &s, length)?;
+    if let Some(path) = &args.svg {
+        check_writable(path)?;
+    }
+    let (cases, is_stopped) = measure(args, &scenario, length)?;
     let all = || cases.iter().flat_map(|case| &case.rows).map(|row| &row.figures);
     let not_recovered = all().map(|figures| figures.not_recovered).sum();
     // A later `end` might help. Otherwise, the scenario has no failover to compare.
     let is_cut_short = length == RunLength::Fixed && not_recovered > 0;
     if !is_stopped && !is_cut_short && all().all(|figures| figures.outage.is_empty()) {
-        return Err(no_takeover(&s, args.seed));
+        return Err(no_takeover(&scenario, args.seed));
     }
     let trials = counted(all().count() as u64 * args.trials, "trial", "次试验");
     let warning = recovery_warning(not_recovered, &trials, length);
-    let comparison = Comparison { args, title: s.title_in(Lang::current()), cases, is_stopped };
+    let comparison =
+        Comparison { args, title: scenario.title_in(Lang::current()), cases, is_stopped };
     let mut report = output::report();
     comparison.write(&mut report, warning.as_deref());
     // The result is printed even if the chart cannot be written.
     let written = write_chart(&mut report, args.svg.as_deref(), || comparison.chart());
     match args.format {
-        Printed::Text => output::show(&report)?,
-        Printed::Markdown => output::print(|out| Lang::En.scope(|| comparison.markdown(out)))?,
-        Printed::Json => output::json(&comparison.json())?,
+        OutputFormat::Text => output::show(&report)?,
+        OutputFormat::Markdown => output::print(|out| Lang::En.scope(|| comparison.markdown(out)))?,
+        OutputFormat::Json => output::json(&comparison.json())?,
     }
     if let Some(warning) = warning
-        && args.format != Printed::Text
+        && args.format != OutputFormat::Text
     {
         output::warn(warning);
     }
@@ -155,21 +158,22 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
 /// Returns the results of each value of `--killed`, and whether the work was interrupted.
 fn measure(
     args: &VersionsArgs,
-    s: &Scenario,
+    scenario: &Scenario,
     length: RunLength,
 ) -> Result<(Vec<Case>, bool), String> {
     let mut subjects: Vec<(Option<usize>, Scenario)> = Vec::new();
     for &n in &args.killed {
-        let (1.., Some(s)) = (n, killing(s, n)) else {
+        let subject = if n > 0 { killing(scenario, n) } else { None };
+        let Some(subject) = subject else {
             return Err(tr!(
                 "--killed {n}: must be from 1 to the number of nodes that the scenario kills",
                 "--killed {n}：必须在 1 到场景杀死的节点数之间"
             ));
         };
-        subjects.push((Some(n), s));
+        subjects.push((Some(n), subject));
     }
     if subjects.is_empty() {
-        subjects.push((None, s.clone()));
+        subjects.push((None, scenario.clone()));
     }
     let versions = if args.versions.is_empty() { &Version::ALL[..] } else { &args.versions };
     let planned = args.trials * (versions.len() * subjects.len()) as u64;
@@ -182,10 +186,11 @@ fn measure(
     };
     let trials = Trials { count: args.trials, first_seed: args.seed };
     let mut cases: Vec<Case> = Vec::new();
-    for (killed, s) in &subjects {
-        let mut rows: Vec<Row> = Vec::new();
+    for (killed, scenario) in &subjects {
+        let mut rows: Vec<VersionRow> = Vec::new();
         for &version in versions {
-            let Some(figures) = figures_of_length(s, length, &Rules::of(version), trials, &tick)
+            let Some(figures) =
+                figures_of_length(scenario, length, &Rules::of(version), trials, &tick)
             else {
                 break;
             };
@@ -194,17 +199,25 @@ fn measure(
             let longer = rows.last().and_then(|row| figures.longer_than(&row.figures));
             let differs = longer.is_some_and(|ms| ms.abs() >= figures.noticeable());
             let mut effects = None;
+            // Changes of two phases may cancel each other out.
+            let phases_differ =
+                |before: &VersionRow| !figures.changed_phases(&before.figures).is_empty();
             if let Some(before) = rows.last()
-                // Changes of two phases may cancel each other out.
-                && (differs || change.is_some() || !figures.changed_phases(&before.figures).is_empty())
+                && (differs || change.is_some() || phases_differ(before))
             {
                 let older = before.version;
                 let usual = &figures;
-                let upgrade =
-                    Upgrade { s, older, newer: version, usual, trials, tick: &tick_extra };
+                let upgrade = Upgrade {
+                    s: scenario,
+                    older,
+                    newer: version,
+                    usual,
+                    trials,
+                    tick: &tick_extra,
+                };
                 effects = upgrade.causes(figures.noticeable());
             }
-            rows.push(Row { version, figures, change, differs, effects });
+            rows.push(VersionRow { version, figures, change, differs, effects });
         }
         cases.push(Case { killed: *killed, rows });
     }
@@ -222,16 +235,16 @@ struct Comparison<'a> {
 }
 
 /// Returns the text of a column for a row.
-type CellOf = fn(&Row) -> String;
+type CellFn = fn(&VersionRow) -> String;
 
 /// The results for one value of `--killed`, or for the unmodified scenario.
 struct Case {
     killed: Option<usize>,
-    rows: Vec<Row>,
+    rows: Vec<VersionRow>,
 }
 
 /// A version, and how it differs from the previous row.
-struct Row {
+struct VersionRow {
     version: Version,
     figures: Figures,
     /// The change of the median outage in ms, if it is significant.
@@ -242,7 +255,7 @@ struct Row {
     effects: Option<Vec<Effect>>,
 }
 
-impl Row {
+impl VersionRow {
     fn outage(&self, quantile: f64) -> Option<bounds::Value> {
         self.figures.outages().quantile(quantile)
     }
@@ -268,7 +281,7 @@ impl Row {
     }
 
     /// Says which phases differ from `before`, and whether a rule is responsible.
-    fn write_reason(&self, report: &mut Report, before: &Row) {
+    fn write_reason(&self, report: &mut Report, before: &VersionRow) {
         let version = self.version;
         let phases = phase_changes(&self.figures, &before.figures);
         if !phases.is_empty() {
@@ -315,7 +328,7 @@ impl Case {
     }
 
     fn verdict(&self) -> String {
-        let known = |row: &Row| Some((row.outage(0.5)?.exact()?, row.version));
+        let known = |row: &VersionRow| Some((row.outage(0.5)?.exact()?, row.version));
         let medians: Option<Vec<(f64, Version)>> = self.rows.iter().map(known).collect();
         let Some(mut medians) = medians else {
             return tr!(
@@ -353,7 +366,7 @@ impl Case {
         let pairs = self.rows.iter().zip(self.rows.iter().skip(1));
         let mut pairs: Vec<_> = pairs.filter(|(_, row)| row.effects.is_some()).collect();
         if !report.is_verbose() {
-            let size = |row: &Row| row.change.unwrap_or_default().abs();
+            let size = |row: &VersionRow| row.change.unwrap_or_default().abs();
             pairs.sort_by(|(_, a), (_, b)| size(b).total_cmp(&size(a)));
             pairs.truncate(1);
         }
@@ -374,7 +387,7 @@ impl Case {
     }
 
     fn write_table(&self, report: &mut Report) {
-        let mut columns: Vec<(String, CellOf)> = vec![
+        let mut columns: Vec<(String, CellFn)> = vec![
             (tr!("median outage", "不可用时间中位数"), |row| {
                 Scale::Time.cell(row.outage(0.5))
             }),
@@ -457,7 +470,7 @@ impl Case {
     /// Returns a sentence for each version in which some trials had no outage to measure.
     fn without_failover(&self, trials: u64) -> Vec<String> {
         let mut remarks = Vec::new();
-        for Row { version, figures, .. } in &self.rows {
+        for VersionRow { version, figures, .. } in &self.rows {
             let quiet = trials - figures.outages().len() as u64;
             if quiet > 0 {
                 remarks.push(tr!(
@@ -475,7 +488,7 @@ fn rule_doc(key: &str) -> &'static str {
     rule(key).map_or("", |rule| rule.doc)
 }
 
-fn pair_verdict(older: Version, row: &Row) -> String {
+fn pair_verdict(older: Version, row: &VersionRow) -> String {
     let newer = row.version;
     let Some(change) = row.change else {
         return tr!(
@@ -538,17 +551,14 @@ impl Comparison<'_> {
         }
         self.last().write(report, self.args.trials);
         report.blank();
+        let is_explained =
+            |row: &VersionRow| row.change.is_some() && row.significant().next().is_some();
         report.aside(if self.cases.len() > 1 {
             tr!(
                 "The other values of --killed, and all details: -v",
                 "--killed 的其他取值和全部细节：-v"
             )
-        } else if self
-            .last()
-            .rows
-            .iter()
-            .any(|row| row.change.is_some() && row.significant().next().is_some())
-        {
+        } else if self.last().rows.iter().any(is_explained) {
             tr!(
                 "Each rule was switched back on its own, with the same seeds. Details: -v",
                 "每条规则都在相同的种子下单独换回旧值验证过。细节：-v"
@@ -562,7 +572,7 @@ impl Comparison<'_> {
     }
 
     fn chart(&self) -> Chart {
-        let bar = |row: &Row| {
+        let bar = |row: &VersionRow| {
             let estimate = Estimate::median(&row.figures.outages(), row.figures.not_recovered);
             Bar::new(row.version.name(), estimate)
         };
@@ -606,7 +616,7 @@ impl Comparison<'_> {
             for remark in case.without_failover(self.args.trials) {
                 writeln!(out, "\n{remark}")?;
             }
-            if case.rows.iter().any(Row::has_causes) {
+            if case.rows.iter().any(VersionRow::has_causes) {
                 writeln!(out)?;
             }
             for row in &case.rows {
@@ -626,7 +636,7 @@ impl Comparison<'_> {
             json!({"rule": c.key, "from": c.from, "to": c.to,
                    "outage_change_without_it_ms": c.worth})
         };
-        let version = |row: &Row| {
+        let version = |row: &VersionRow| {
             let found = &row.figures;
             json!({"version": row.version.name(),
                    "outage_ms": quantiles_json(&found.outages(), &[("median", 0.5), ("p99", 0.99)]),
@@ -643,7 +653,7 @@ impl Comparison<'_> {
     }
 }
 
-fn markdown_cells(row: &Row) -> [String; 7] {
+fn markdown_cells(row: &VersionRow) -> [String; 7] {
     let cell = |value: Option<bounds::Value>, decimals: usize| {
         value.map_or("-".into(), |value| format!("{}{:.decimals$}", value.mark(), value.low()))
     };

@@ -6,7 +6,7 @@ use crate::check::{Outcome, reword};
 use crate::report::{Cell, Column, Report, Table, Tone, counted};
 
 /// The number of failures that are described without `-v`.
-const MOST_FAILURES: usize = 3;
+const MAX_FAILURES: usize = 3;
 
 /// Returns the word that marks the result of a check in a table.
 pub(in crate::cli) fn mark(ok: bool) -> Cell {
@@ -43,7 +43,7 @@ pub(super) fn add_result(report: &mut Report, outcome: &Outcome) {
         outcome.findings.iter().filter(|f| !f.is_ok()).map(|f| tr!("FAILED: {f}", "失败：{f}")),
     );
     failures.extend(outcome.verdicts.iter().filter(|v| !v.ok).map(ToString::to_string));
-    let most = if report.is_verbose() { failures.len() } else { MOST_FAILURES };
+    let most = if report.is_verbose() { failures.len() } else { MAX_FAILURES };
     for failure in failures.iter().take(most) {
         report.paragraph(Tone::Bad, failure);
     }
@@ -55,7 +55,7 @@ pub(super) fn add_result(report: &mut Report, outcome: &Outcome) {
         return;
     }
     let known: Vec<&Finding> = outcome.findings.iter().filter(|f| f.is_broken()).collect();
-    for finding in known.iter().take(MOST_FAILURES) {
+    for finding in known.iter().take(MAX_FAILURES) {
         report.text(finding.to_string());
     }
     let invariants = match known.len() {

@@ -59,10 +59,10 @@ pub(super) fn write(dir: &Path, w: &World) -> Result<(), String> {
     let mut nodes: Vec<(Threshold, String)> =
         w.plan.nodes.iter().map(|n| (Threshold::new(&n.conf), String::new())).collect();
     let mut lines: Vec<LogLine> = Vec::new();
-    for (i, e) in w.trace.events.iter().enumerate() {
+    for (i, event) in w.trace.events.iter().enumerate() {
         logger.lines(&w.trace.events, i, &w.names, &mut lines);
-        if let Some((threshold, text)) = nodes.get_mut(e.host.index()) {
-            threshold.follow(&e.fact);
+        if let Some((threshold, text)) = nodes.get_mut(event.host.index()) {
+            threshold.follow(&event.fact);
             for line in lines.iter().filter(|line| threshold.passes(line.level)) {
                 let _ = writeln!(text, "{line}");
             }
@@ -75,8 +75,8 @@ pub(super) fn write(dir: &Path, w: &World) -> Result<(), String> {
     for ((_, text), name) in nodes.iter().zip(&names) {
         fs::write(part.path().join(name), text).map_err(fail)?;
     }
-    names
-        .iter()
-        .try_for_each(|name| fs::rename(part.path().join(name), dir.join(name)))
-        .map_err(fail)
+    for name in &names {
+        fs::rename(part.path().join(name), dir.join(name)).map_err(fail)?;
+    }
+    Ok(())
 }

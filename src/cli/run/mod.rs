@@ -64,7 +64,9 @@ pub fn run(args: &RunArgs) -> ExitCode {
 
 fn try_run(args: &RunArgs) -> Result<ExitCode, String> {
     let scenario = args.overrides.load(&args.file)?;
-    args.trace.as_deref().map_or(Ok(()), check_writable)?;
+    if let Some(path) = &args.trace {
+        check_writable(path)?;
+    }
     if let Some(dir) = &args.log {
         fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
         for node in &scenario.plan.nodes {
@@ -101,31 +103,39 @@ fn write_files(args: &RunArgs, w: &World) -> Result<(), String> {
             Lang::En.scope(|| crate::trace::ndjson::write(&w.trace, &w.names, out))
         })?;
     }
-    args.log.as_deref().map_or(Ok(()), |dir| logs::write(dir, w))
+    if let Some(dir) = &args.log {
+        logs::write(dir, w)?;
+    }
+    Ok(())
 }
 
 fn writes_json(w: &World, outcome: &Outcome) -> Value {
-    let one = |client: Option<&str>| {
-        let l = check::ledger(w, &outcome.book, client);
-        let causes: serde_json::Map<_, _> =
-            l.lost_by_cause.iter().map(|(cause, n)| (cause.name().to_string(), json!(n))).collect();
-        json!({"sent": l.sent, "acked": l.acked, "kept": l.kept, "lost": l.lost, "lost_by_cause": causes,
-               "refused": l.refused, "unknown": l.unknown, "unserved": l.unserved,
-               "reads": l.reads, "stale_reads": l.stale_reads})
+    let ledger_json = |client: Option<&str>| {
+        let ledger = check::ledger(w, &outcome.book, client);
+        let causes: serde_json::Map<_, _> = ledger
+            .lost_by_cause
+            .iter()
+            .map(|(cause, n)| (cause.name().to_string(), json!(n)))
+            .collect();
+        json!({
+            "sent": ledger.sent, "acked": ledger.acked, "kept": ledger.kept, "lost": ledger.lost,
+            "lost_by_cause": causes, "refused": ledger.refused, "unknown": ledger.unknown,
+            "unserved": ledger.unserved, "reads": ledger.reads, "stale_reads": ledger.stale_reads,
+        })
     };
-    let mut all = one(None);
+    let mut all = ledger_json(None);
     let clients = check::ledger::longest_gaps(w).map(|(host, gap)| {
         let name = w.names.host_name(host);
-        let mut client = one(Some(name));
+        let mut client = ledger_json(Some(name));
         client["longest_gap_ms"] = json!(gap.map(|d| d.0 as f64 / 1000.0));
         if let Some(app) = w.client(host).and_then(|c| c.app()) {
-            let c = app.history.counts;
+            let counts = app.history.counts;
             client["library"] = json!(app.spec().rules.name);
-            client["retries"] = json!(c.retries);
-            client["redirections"] = json!(c.redirections);
-            client["refreshes"] = json!(c.refreshes);
-            client["timeouts"] = json!(c.timeouts);
-            client["dropped"] = json!(c.dropped);
+            client["retries"] = json!(counts.retries);
+            client["redirections"] = json!(counts.redirections);
+            client["refreshes"] = json!(counts.refreshes);
+            client["timeouts"] = json!(counts.timeouts);
+            client["dropped"] = json!(counts.dropped);
         }
         (name.to_string(), client)
     });
@@ -135,23 +145,30 @@ fn writes_json(w: &World, outcome: &Outcome) -> Value {
 
 fn as_json(scenario: &Scenario, seed: u64, outcome: &Outcome) -> Value {
     let w = &outcome.world;
-    let expectation = |v: &Verdict| json!({"at_ms": v.at.0 as f64 / 1000.0, "text": v.text, "ok": v.ok, "seen": v.seen});
-    let check = |f: &Finding| json!({"name": f.invariant.name, "kind": f.invariant.kind.name(), "ok": f.is_ok()});
-    let failover = |f: &Failover| {
+    let expectation = |verdict: &Verdict| {
+        let at_ms = verdict.at.0 as f64 / 1000.0;
+        json!({"at_ms": at_ms, "text": verdict.text, "ok": verdict.ok, "seen": verdict.seen})
+    };
+    let check = |finding: &Finding| {
+        let invariant = &finding.invariant;
+        json!({"name": invariant.name, "kind": invariant.kind.name(), "ok": finding.is_ok()})
+    };
+    let failover = |failover: &Failover| {
         let mut metrics = serde_json::Map::new();
-        for (name, t) in f.times.moments() {
-            let ms = t.map(|t| (f.since(t) as f64 / 100.0).round() / 10.0);
+        for (name, t) in failover.times.moments() {
+            let ms = t.map(|t| (failover.since(t) as f64 / 100.0).round() / 10.0);
             metrics.insert(name.to_string(), json!(ms));
         }
-        metrics.insert("announced_delay".to_string(), json!(f.times.announced_delay_ms));
+        metrics.insert("announced_delay".to_string(), json!(failover.times.announced_delay_ms));
         json!({
             "kind": "cluster",
-            "victim": w.names.host_name(f.victim),
-            "winner": f.winner.map(|h| w.names.host_name(h)),
-            "injected_at_ms": w.since_formed(f.injected_at) as f64 / 1000.0,
+            "victim": w.names.host_name(failover.victim),
+            "winner": failover.winner.map(|h| w.names.host_name(h)),
+            "injected_at_ms": w.since_formed(failover.injected_at) as f64 / 1000.0,
             "metrics": metrics,
         })
     };
+    let failovers = explain::failovers(&w.trace, &w.names, &w.plan);
     json!({
         "scenario": scenario.name,
         "seed": seed,
@@ -161,7 +178,7 @@ fn as_json(scenario: &Scenario, seed: u64, outcome: &Outcome) -> Value {
         "events": w.dispatched(),
         "ok": outcome.ok(),
         "verdict": Ending::of(w).json(),
-        "failovers": explain::failovers(&w.trace, &w.names, &w.plan).iter().map(failover).collect::<Value>(),
+        "failovers": failovers.iter().map(failover).collect::<Value>(),
         "writes": writes_json(w, outcome),
         "expectations": outcome.verdicts.iter().map(expectation).collect::<Value>(),
         "checks": outcome.findings.iter().map(check).collect::<Value>(),

@@ -13,18 +13,18 @@ use crate::trace::MODEL;
 use crate::world::{World, plan::Plan, probe::health::Overall};
 
 /// The number of lines that a report should not exceed without `-v`.
-const SCREEN: usize = 24;
+const SCREEN_LINES: usize = 24;
 /// The verdict ends within this many lines.
-const FIRST_LINES: usize = 3;
+const VERDICT_LINES: usize = 3;
 /// The number of moments in the longest and in the shortest story.
-const MOST_MOMENTS: usize = 12;
-const LEAST_MOMENTS: usize = 2;
+const MAX_MOMENTS: usize = 12;
+const MIN_MOMENTS: usize = 2;
 /// The number of notes, or of reasons why a deployment does not form, without `-v`.
-const MOST_REMARKS: usize = 3;
+const MAX_REMARKS: usize = 3;
 /// The number of failovers whose phases `-v` shows. The slowest ones are chosen.
-const MOST_FAILOVERS: usize = 20;
+const MAX_FAILOVERS: usize = 20;
 
-struct Described<'a> {
+struct RunReport<'a> {
     scenario: &'a Scenario,
     outcome: &'a Outcome,
     /// The arguments with which another command repeats the run.
@@ -39,15 +39,15 @@ pub(super) fn describe(scenario: &Scenario, outcome: &Outcome, arguments: &str) 
     let ending = Ending::of(&outcome.world);
     let summary = ending.summary();
     let run =
-        Described { scenario, outcome, arguments, summary, ending, writes: Writes::of(outcome) };
+        RunReport { scenario, outcome, arguments, summary, ending, writes: Writes::of(outcome) };
     if output::report().is_verbose() {
         return run.in_full();
     }
     let story = Story::of(&outcome.world, &run.summary, scenario.lesson.is_some());
-    let mut moments = MOST_MOMENTS;
+    let mut moments = MAX_MOMENTS;
     loop {
         let report = run.in_short(&story, moments);
-        if moments == LEAST_MOMENTS || report.render(Screen::PLAIN).lines().count() <= SCREEN {
+        if moments == MIN_MOMENTS || report.render(Screen::PLAIN).lines().count() <= SCREEN_LINES {
             return report;
         }
         moments -= 1;
@@ -63,7 +63,7 @@ pub(in crate::cli) fn title(scenario: &Scenario, seed: u64) -> String {
 /// Adds the notes about the scenario, such as directives without effect.
 pub(in crate::cli) fn add_notes(report: &mut Report, scenario: &Scenario) {
     let notes = &scenario.notes;
-    let most = if report.is_verbose() { notes.len() } else { MOST_REMARKS };
+    let most = if report.is_verbose() { notes.len() } else { MAX_REMARKS };
     for note in notes.iter().take(most) {
         report.note(note);
     }
@@ -87,16 +87,16 @@ pub(in crate::cli) fn versions(plan: &Plan) -> String {
     some_names(&names)
 }
 
-impl Described<'_> {
+impl RunReport<'_> {
     fn in_short(&self, story: &Story, moments: usize) -> Report {
         let mut report = self.opening();
         if let Some(conditions) = &self.summary.unformed {
             report.text(tr!("It is waiting for:", "它还在等待："));
-            for condition in conditions.iter().take(MOST_REMARKS) {
+            for condition in conditions.iter().take(MAX_REMARKS) {
                 report.item(condition);
             }
-            if conditions.len() > MOST_REMARKS {
-                let more = conditions.len() - MOST_REMARKS;
+            if conditions.len() > MAX_REMARKS {
+                let more = conditions.len() - MAX_REMARKS;
                 report.item(tr!("and {more} more", "另有 {more} 项"));
             }
         }
@@ -144,11 +144,11 @@ impl Described<'_> {
         let writes = self.writes.sentence().unwrap_or_default();
         let verdict = tr!("{} {writes}", "{}{writes}", self.ending.after(self.summary.verdict()));
         let height = |text: &str| wrap::wrap(text, DEFAULT_WIDTH).len();
-        let lines = height(&title) + failure.iter().len() + height(&verdict);
-        if lines <= FIRST_LINES {
+        let lines = height(&title) + usize::from(failure.is_some()) + height(&verdict);
+        if lines <= VERDICT_LINES {
             report.aside(&title);
         }
-        if lines < FIRST_LINES {
+        if lines < VERDICT_LINES {
             report.blank();
         }
         if let Some(failure) = failure {
@@ -156,7 +156,7 @@ impl Described<'_> {
         }
         let tone = if self.writes.has_losses() { Tone::Warning } else { Tone::Strong };
         report.answer(self.ending.tone(tone), verdict);
-        if lines > FIRST_LINES {
+        if lines > VERDICT_LINES {
             report.aside(&title);
         }
         add_notes(&mut report, self.scenario);
@@ -167,14 +167,14 @@ impl Described<'_> {
     fn add_failovers(&self, report: &mut Report) {
         let mut recaps: Vec<_> =
             self.summary.failovers.iter().chain(&self.summary.attempts).collect();
-        if recaps.len() > MOST_FAILOVERS {
+        if recaps.len() > MAX_FAILOVERS {
             recaps.sort_by_key(|recap| std::cmp::Reverse(recap.outage()));
             report.heading(tr!(
-                "The {MOST_FAILOVERS} slowest of {} failovers:",
-                "{} 次故障转移中最慢的 {MOST_FAILOVERS} 次：",
+                "The {MAX_FAILOVERS} slowest of {} failovers:",
+                "{} 次故障转移中最慢的 {MAX_FAILOVERS} 次：",
                 recaps.len()
             ));
-            recaps.truncate(MOST_FAILOVERS);
+            recaps.truncate(MAX_FAILOVERS);
         }
         for recap in recaps {
             report.heading(recap.sentence());

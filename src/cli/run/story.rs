@@ -12,9 +12,9 @@ use crate::trace::{Event, Fact, HostId, Names as _};
 use crate::world::{World, plan::Action};
 
 /// Longer lines, such as commands with many arguments, are cut to this many characters.
-const LONGEST_LINE: usize = 120;
+const MAX_LINE_CHARS: usize = 120;
 /// Longer replies are left to `-v`.
-const LONGEST_REPLY: usize = 20;
+const MAX_REPLY_BYTES: usize = 20;
 
 /// The order in which moments get a place in a story that is too long.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -206,9 +206,9 @@ pub(in crate::cli) fn delays(w: &World) -> Vec<KeyMoment> {
 /// Describes what the operator types, and how redis-cli ends.
 fn commands(w: &World, events: &[Event]) -> Vec<KeyMoment> {
     let mut moments = Vec::new();
-    for e in events {
-        let name = w.names.host_name(e.host);
-        let text = match &e.fact {
+    for event in events {
+        let name = w.names.host_name(event.host);
+        let text = match &event.fact {
             Fact::Command { text, reply } => {
                 let command = shortened(w, text);
                 match gist(reply) {
@@ -226,10 +226,10 @@ fn commands(w: &World, events: &[Event]) -> Vec<KeyMoment> {
                 tr!("redis-cli ends with exit code {code}", "redis-cli 结束，退出码 {code}")
             }
             Fact::FileCopied { .. } => localized("the operator {0}", "运维人员 {0}")
-                .with(Lang::current(), &[&headline_in(&e.fact, &w.names, Lang::current())]),
+                .with(Lang::current(), &[&headline_in(&event.fact, &w.names, Lang::current())]),
             _ => continue,
         };
-        moments.push(KeyMoment { at: e.at, text });
+        moments.push(KeyMoment { at: event.at, text });
     }
     moments
 }
@@ -240,7 +240,7 @@ fn gist(reply: &str) -> Option<&str> {
     if let Some(error) = reply.strip_prefix("(error) ") {
         return error.split(' ').next();
     }
-    let is_short = (1..=LONGEST_REPLY).contains(&reply.len()) && !reply.contains('\n');
+    let is_short = (1..=MAX_REPLY_BYTES).contains(&reply.len()) && !reply.contains('\n');
     (is_short && reply != "OK").then_some(reply)
 }
 
@@ -248,7 +248,7 @@ fn gist(reply: &str) -> Option<&str> {
 fn shortened(w: &World, command: &str) -> String {
     let named = |word: &str| w.names.called_by(word).unwrap_or_else(|| word.into());
     let command = command.split(' ').map(named).collect::<Vec<_>>().join(" ");
-    match command.char_indices().nth(LONGEST_LINE) {
+    match command.char_indices().nth(MAX_LINE_CHARS) {
         Some((end, _)) => format!("{}...", &command[..end]),
         None => command,
     }
@@ -257,19 +257,23 @@ fn shortened(w: &World, command: &str) -> String {
 /// Returns the narration, unless a part of it is missing in the current language.
 fn narration(w: &World, events: &[Event]) -> Vec<KeyMoment> {
     let mut moments = Vec::new();
-    for e in events {
-        let Fact::Say { text } = &e.fact else { continue };
+    for event in events {
+        let Fact::Say { text } = &event.fact else { continue };
         let shown = w.plan.text_in(text, Lang::current());
         if Lang::current() == Lang::Zh && shown.is_ascii() {
             return Vec::new();
         }
-        moments.push(KeyMoment { at: e.at, text: shown.into() });
+        moments.push(KeyMoment { at: event.at, text: shown.into() });
     }
     moments
 }
 
-fn sentence(w: &World, e: &Event) -> String {
-    format!("{} {}", w.names.host_name(e.host), headline_in(&e.fact, &w.names, Lang::current()))
+fn sentence(w: &World, event: &Event) -> String {
+    format!(
+        "{} {}",
+        w.names.host_name(event.host),
+        headline_in(&event.fact, &w.names, Lang::current())
+    )
 }
 
 fn names(w: &World, hosts: impl IntoIterator<Item = HostId>) -> String {

@@ -10,26 +10,30 @@ use crate::trace::{Event, Fact, HostId, Level, NodeId};
 use crate::world::World;
 
 /// Similar events within this time of each other are combined.
-const TOGETHER: Dur = Dur::secs(1);
+const MERGE_WINDOW: Dur = Dur::secs(1);
 /// A timeline with more lines than this is printed in short form.
-const MOST_LINES: usize = 5_000;
+const MAX_LINES: usize = 5_000;
 
 pub(super) fn add(report: &mut Report, w: &World) {
     // Events from before the deployment was formed appear only in the --trace and --log output.
-    let is_shown =
-        |e: &&Event| w.formed_at.is_none_or(|t| e.at >= t) && e.fact.level() == Level::Headline;
+    let is_shown = |event: &&Event| {
+        w.formed_at.is_none_or(|t| event.at >= t) && event.fact.level() == Level::Headline
+    };
     let shown: Vec<&Event> = w.trace.events.iter().filter(is_shown).collect();
     let moves = moves(&shown);
     let mut table = Table::new([Column::right(""), Column::left(""), Column::left("")]);
-    if shown.iter().filter(|e| move_of(&moves, e).is_none()).count() > MOST_LINES {
+    if shown.iter().filter(|event| move_of(&moves, event).is_none()).count() > MAX_LINES {
         add_in_short(&mut table, w, &shown);
     } else {
         let mut printed = vec![false; moves.len()];
-        for e in shown {
-            match move_of(&moves, e) {
-                Some(i) if std::mem::replace(&mut printed[i], true) => {}
-                Some(i) => table.row(row(w, e, &tr!("nodes", "各节点"), moves[i].text(w))),
-                None => table.row(row(w, e, &source(w, e), text(w, e))),
+        for event in shown {
+            match move_of(&moves, event) {
+                Some(i) if printed[i] => {}
+                Some(i) => {
+                    printed[i] = true;
+                    table.row(row(w, event, &tr!("nodes", "各节点"), moves[i].text(w)));
+                }
+                None => table.row(row(w, event, &source(w, event), text(w, event))),
             }
         }
     }
@@ -41,21 +45,21 @@ pub(super) fn add(report: &mut Report, w: &World) {
     }
 }
 
-fn row(w: &World, e: &Event, source: &str, text: String) -> [Cell; 3] {
-    let source = format!("{} {source}", Topic::of(&e.fact).mark());
-    [Cell::new(Tone::Dim, seconds(w, e.at)), source.into(), text.into()]
+fn row(w: &World, event: &Event, source: &str, text: String) -> [Cell; 3] {
+    let source = format!("{} {source}", Topic::of(&event.fact).mark());
+    [Cell::new(Tone::Dim, seconds(w, event.at)), source.into(), text.into()]
 }
 
-fn source(w: &World, e: &Event) -> String {
-    if w.hosts.get(e.host).is_some() {
-        w.names.host_name(e.host).into()
+fn source(w: &World, event: &Event) -> String {
+    if w.hosts.get(event.host).is_some() {
+        w.names.host_name(event.host).into()
     } else {
         tr!("world", "全局")
     }
 }
 
-fn text(w: &World, e: &Event) -> String {
-    match &e.fact {
+fn text(w: &World, event: &Event) -> String {
+    match &event.fact {
         // Tool output is never abbreviated.
         Fact::Printed { text, .. } => format!("| {text}"),
         Fact::Say { text } => w.plan.text_in(text, Lang::current()).into(),
@@ -71,27 +75,36 @@ fn seconds(w: &World, at: SimTime) -> String {
     format!("{sign}{}.{:03} s", us.unsigned_abs() / 1_000_000, us.unsigned_abs() / 1000 % 1000)
 }
 
+/// Similar events that share a line.
+struct Burst<'a> {
+    first: &'a Event,
+    /// The number of events after the first.
+    more: usize,
+    last: SimTime,
+}
+
 /// Adds events, collapsing similar events within one second into a single line with a count.
 fn add_in_short(table: &mut Table, w: &World, events: &[&Event]) {
-    let mut groups: Vec<(&Event, usize, SimTime)> = Vec::new();
+    let mut bursts: Vec<Burst<'_>> = Vec::new();
     let mut latest: Vec<usize> = Vec::new();
-    for &e in events {
-        let is_alike = |&&i: &&usize| discriminant(&groups[i].0.fact) == discriminant(&e.fact);
+    for &event in events {
+        let is_alike =
+            |&&i: &&usize| discriminant(&bursts[i].first.fact) == discriminant(&event.fact);
         let known = latest.iter().find(is_alike).copied();
-        match known.filter(|&i| e.at.since(groups[i].0.at) <= TOGETHER) {
+        match known.filter(|&i| event.at.since(bursts[i].first.at) <= MERGE_WINDOW) {
             Some(i) => {
-                groups[i].1 = groups[i].1 + 1;
-                groups[i].2 = e.at;
+                bursts[i].more += 1;
+                bursts[i].last = event.at;
             }
             None => {
                 latest.retain(|&i| Some(i) != known);
-                latest.push(groups.len());
-                groups.push((e, 0, e.at));
+                latest.push(bursts.len());
+                bursts.push(Burst { first: event, more: 0, last: event.at });
             }
         }
     }
-    for (e, more, last) in groups {
-        let mut text = text(w, e);
+    for Burst { first: event, more, last } in bursts {
+        let mut text = text(w, event);
         if more > 0 {
             let last = seconds(w, last);
             text += &tr!(
@@ -99,13 +112,13 @@ fn add_in_short(table: &mut Table, w: &World, events: &[&Event]) {
                 "（到 {last} 为止还有 {more} 条类似事件）"
             );
         }
-        table.row(row(w, e, &source(w, e), text));
+        table.row(row(w, event, &source(w, event), text));
     }
 }
 
 /// Slots that are migrated one at a time between two nodes.
 #[derive(Debug)]
-struct Move {
+struct Migration {
     pair: (NodeId, NodeId),
     first: SimTime,
     last: SimTime,
@@ -114,14 +127,14 @@ struct Move {
     seen: BTreeMap<HostId, (u32, u32)>,
 }
 
-impl Move {
+impl Migration {
     fn text(&self, w: &World) -> String {
         let name = |node| {
             w.names
                 .owner(node)
                 .map_or_else(|| tr!("a node", "某个节点"), |h| w.names.host_name(h).to_string())
         };
-        let slots = self.seen.values().map(|seen| seen.0).max().unwrap_or(0);
+        let slots = self.seen.values().map(|&(slots, _)| slots).max().unwrap_or(0);
         let slots = counted(slots, "slot", "个槽");
         let from = name(self.pair.0);
         let to = name(self.pair.1);
@@ -133,8 +146,8 @@ impl Move {
     }
 }
 
-fn pair(e: &Event) -> Option<((NodeId, NodeId), u16)> {
-    match e.fact {
+fn pair(event: &Event) -> Option<((NodeId, NodeId), u16)> {
+    match event.fact {
         Fact::SlotsMoved { to, from, count } => Some(((from, to), count)),
         _ => None,
     }
@@ -142,26 +155,28 @@ fn pair(e: &Event) -> Option<((NodeId, NodeId), u16)> {
 
 /// Finds slots that are migrated one at a time between two nodes and would otherwise each take up a
 /// line. Ignores slots that move together, as in a failover.
-fn moves(events: &[&Event]) -> Vec<Move> {
-    let mut all: Vec<Move> = Vec::new();
+fn moves(events: &[&Event]) -> Vec<Migration> {
+    let mut all: Vec<Migration> = Vec::new();
     let mut latest: BTreeMap<(NodeId, NodeId), usize> = BTreeMap::new();
-    for e in events {
-        let Some((pair, count)) = pair(e) else { continue };
-        let open = latest.get(&pair).copied().filter(|&i| e.at.since(all[i].last) <= TOGETHER);
-        let i = open.unwrap_or_else(|| {
-            all.push(Move { pair, first: e.at, last: e.at, seen: BTreeMap::new() });
-            all.len() - 1
-        });
+    for event in events {
+        let Some((pair, count)) = pair(event) else { continue };
+        let open =
+            latest.get(&pair).copied().filter(|&i| event.at.since(all[i].last) <= MERGE_WINDOW);
+        let i = open.unwrap_or(all.len());
+        if open.is_none() {
+            all.push(Migration { pair, first: event.at, last: event.at, seen: BTreeMap::new() });
+        }
         latest.insert(pair, i);
-        all[i].last = e.at;
-        let seen = all[i].seen.entry(e.host).or_default();
-        *seen = (seen.0 + u32::from(count), seen.1 + 1);
+        all[i].last = event.at;
+        let (slots, reports) = all[i].seen.entry(event.host).or_default();
+        *slots += u32::from(count);
+        *reports += 1;
     }
-    all.retain(|m| m.seen.values().any(|seen| seen.1 > 2));
+    all.retain(|m| m.seen.values().any(|&(_, reports)| reports > 2));
     all
 }
 
-fn move_of(moves: &[Move], e: &Event) -> Option<usize> {
-    let (pair, _) = pair(e)?;
-    moves.iter().position(|m| m.pair == pair && (m.first..=m.last).contains(&e.at))
+fn move_of(moves: &[Migration], event: &Event) -> Option<usize> {
+    let (pair, _) = pair(event)?;
+    moves.iter().position(|m| m.pair == pair && (m.first..=m.last).contains(&event.at))
 }

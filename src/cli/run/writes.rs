@@ -7,11 +7,11 @@ use crate::check::{self, Cause, Ledger, Outcome};
 use crate::report::{Cell, Column, Report, Table, counted, grouped};
 
 /// The number of clients that get a row without `-v`.
-const MOST_CLIENTS: usize = 3;
+const MAX_CLIENTS: usize = 3;
 
 /// When a column of counts is shown without `-v`.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Shown {
+enum Visibility {
     Always,
     UnlessZero,
     Never,
@@ -19,19 +19,19 @@ enum Shown {
 
 type Count = fn(&Ledger) -> u64;
 
-const COLUMNS: [(Localized, Shown, Count); 9] = [
-    (localized("sent", "发送"), Shown::Always, |l| l.sent),
-    (localized("acknowledged", "已确认"), Shown::Always, |l| l.acked),
-    (localized("kept", "保留"), Shown::Never, |l| l.kept),
-    (localized("lost", "丢失"), Shown::Always, |l| l.lost),
-    (localized("unavailable", "无法访问"), Shown::UnlessZero, |l| l.unserved),
-    (localized("refused", "被拒绝"), Shown::Always, |l| l.refused),
-    (localized("unknown", "结果不明"), Shown::UnlessZero, |l| l.unknown),
-    (localized("reads", "读取"), Shown::Never, |l| l.reads),
-    (localized("stale reads", "读到旧值"), Shown::UnlessZero, |l| l.stale_reads),
+const COLUMNS: [(Localized, Visibility, Count); 9] = [
+    (localized("sent", "发送"), Visibility::Always, |l| l.sent),
+    (localized("acknowledged", "已确认"), Visibility::Always, |l| l.acked),
+    (localized("kept", "保留"), Visibility::Never, |l| l.kept),
+    (localized("lost", "丢失"), Visibility::Always, |l| l.lost),
+    (localized("unavailable", "无法访问"), Visibility::UnlessZero, |l| l.unserved),
+    (localized("refused", "被拒绝"), Visibility::Always, |l| l.refused),
+    (localized("unknown", "结果不明"), Visibility::UnlessZero, |l| l.unknown),
+    (localized("reads", "读取"), Visibility::Never, |l| l.reads),
+    (localized("stale reads", "读到旧值"), Visibility::UnlessZero, |l| l.stale_reads),
 ];
 
-struct Client {
+struct ClientWrites {
     name: String,
     ledger: Ledger,
     /// `None` if no write has succeeded.
@@ -47,7 +47,7 @@ struct Loss {
 
 pub(super) struct Writes {
     all: Ledger,
-    clients: Vec<Client>,
+    clients: Vec<ClientWrites>,
     /// The largest comes first.
     losses: Vec<Loss>,
 }
@@ -61,7 +61,7 @@ impl Writes {
             let name = w.names.host_name(host);
             let ledger = check::ledger(w, &outcome.book, Some(name));
             if ledger.sent > 0 || ledger.reads > 0 {
-                clients.push(Client { name: name.into(), ledger, longest_gap });
+                clients.push(ClientWrites { name: name.into(), ledger, longest_gap });
             }
         }
         let mut losses = Vec::new();
@@ -94,9 +94,10 @@ impl Writes {
     pub fn sentence(&self) -> Option<String> {
         let Ledger { sent, acked, lost, unserved, .. } = self.all;
         let writes = |n: u64| counted(n, "acknowledged write", "次已确认的写入");
-        Some(if sent == 0 {
+        if sent == 0 {
             return None;
-        } else if acked == 0 {
+        }
+        Some(if acked == 0 {
             tr!("No write was acknowledged.", "没有写入得到确认。")
         } else if lost > 0 {
             let were = if lost == 1 { "was" } else { "were" };
@@ -111,18 +112,18 @@ impl Writes {
 
     /// Adds a row for each client or, if there are many, for those that suffered most.
     pub fn add_clients(&self, report: &mut Report) {
-        let mut clients: Vec<&Client> = self.clients.iter().collect();
-        let is_capped = !report.is_verbose() && clients.len() > MOST_CLIENTS + 1;
+        let mut clients: Vec<&ClientWrites> = self.clients.iter().collect();
+        let is_capped = !report.is_verbose() && clients.len() > MAX_CLIENTS + 1;
         if is_capped {
             clients
                 .sort_by_key(|c| Reverse((c.ledger.lost, c.longest_gap.is_none(), c.longest_gap)));
-            clients.truncate(MOST_CLIENTS);
+            clients.truncate(MAX_CLIENTS);
         }
         let mut counts = COLUMNS.to_vec();
         counts.retain(|(_, shown, count)| match shown {
-            Shown::Always => true,
-            Shown::UnlessZero => report.is_verbose() || count(&self.all) > 0,
-            Shown::Never => report.is_verbose(),
+            Visibility::Always => true,
+            Visibility::UnlessZero => report.is_verbose() || count(&self.all) > 0,
+            Visibility::Never => report.is_verbose(),
         });
         let mut columns = vec![Column::left(tr!("client", "客户端"))];
         columns.extend(counts.iter().map(|(title, ..)| Column::right(title.to_string())));
@@ -134,7 +135,7 @@ impl Writes {
             row.push(gap.into());
             table.row(row);
         };
-        for Client { name, ledger, longest_gap } in clients {
+        for ClientWrites { name, ledger, longest_gap } in clients {
             let gap = match longest_gap {
                 Some(gap) => gap.rounded(),
                 None if ledger.sent > 0 => tr!("whole run", "全程"),

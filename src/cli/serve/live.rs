@@ -18,7 +18,7 @@ use crate::world::{World, plan::NodeSpec};
 /// The number of reports that may wait for a slow reader. Further ones are dropped.
 const BACKLOG: usize = 1000;
 /// How long the program waits at its end for a reader who has stopped reading.
-const PATIENCE: Duration = Duration::from_secs(1);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 /// The times of all lines are aligned to this many columns.
 const TIME_WIDTH: usize = 7;
 
@@ -32,13 +32,13 @@ pub(super) fn run(mut server: Server, stop: &AtomicBool) -> Result<(), String> {
     output::show(&start)?;
 
     let printer = Printer::start();
-    let mut news = News { explains: !server.has_programs(), ..News::default() };
+    let mut feed = EventFeed { explains: !server.has_programs(), ..EventFeed::default() };
     let (summary, world) = server.run_watched(stop, |world| {
-        if let Some(report) = news.since_last_call(world) {
+        if let Some(report) = feed.since_last_call(world) {
             printer.show(report);
         }
     })?;
-    let ending = news.explains.then(|| Ending::of(&world));
+    let ending = feed.explains.then(|| Ending::of(&world));
     printer.show(summarise(&summary, ending.as_ref()));
     printer.finish()
 }
@@ -107,7 +107,7 @@ fn addresses(w: &World) -> Vec<String> {
 
 /// Finds the faults and failovers that have not been printed yet.
 #[derive(Default)]
-struct News {
+struct EventFeed {
     /// Whether failovers are analysed. Programs that come and go share hosts, which defeats that.
     explains: bool,
     /// The number of events, steps and delays that have been seen.
@@ -120,7 +120,7 @@ struct News {
     is_waiting: bool,
 }
 
-impl News {
+impl EventFeed {
     fn since_last_call(&mut self, w: &World) -> Option<Report> {
         let formed = w.formed_at?;
         let events = &w.trace.events[self.events..];
@@ -226,6 +226,6 @@ impl Printer {
 
     fn finish(self) -> Result<(), String> {
         drop(self.reports);
-        self.result.recv_timeout(PATIENCE).unwrap_or(Ok(()))
+        self.result.recv_timeout(FLUSH_TIMEOUT).unwrap_or(Ok(()))
     }
 }

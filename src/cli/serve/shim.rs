@@ -27,19 +27,19 @@ use crate::serve::universe::{Address, find};
 pub const NAMES: [&str; 2] = ["redis-server", "redis-sentinel"];
 /// Environment variable that preserves the original command line when the process re-executes to
 /// change its title.
-const WORDS: &str = "SLOTSCOPE_PROGRAM";
+const ARGS_VAR: &str = "SLOTSCOPE_PROGRAM";
 /// Environment variable that preserves standard input across the re-exec, since it can be read only
 /// once.
-const INPUT: &str = "SLOTSCOPE_PROGRAM_INPUT";
+const STDIN_VAR: &str = "SLOTSCOPE_PROGRAM_INPUT";
 /// Environment variable with the version to simulate.
 const VERSION: &str = "SLOTSCOPE_VERSION";
 /// How long to retry joining, in case the previous deployment is still shutting down.
-const ENDS_WITHIN: Duration = Duration::from_secs(10);
+const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// Default PID file with `daemonize`. redis: server.h CONFIG_DEFAULT_PID_FILE @7.0.15
 const PID_FILE: &str = "/var/run/redis.pid";
 
 /// Directives that have no effect in a scenario, but work in these programs.
-const OF_THE_PROCESS: [&str; 6] =
+const PROCESS_DIRECTIVES: [&str; 6] =
     ["aclfile", "daemonize", "include", "pidfile", "sentinel", "user"];
 
 /// Returns the name of the Redis program that this process was invoked as, if any.
@@ -51,8 +51,8 @@ pub fn called_as() -> Option<&'static str> {
 }
 
 pub fn run(name: &'static str) -> ExitCode {
-    let titled = std::env::var(WORDS).ok();
-    let words = match &titled {
+    let saved_args = std::env::var(ARGS_VAR).ok();
+    let words = match &saved_args {
         Some(line) => split_args(line).unwrap_or_default(),
         None => std::env::args_os().skip(1).map(OsString::into_encoded_bytes).collect(),
     };
@@ -72,7 +72,7 @@ pub fn run(name: &'static str) -> ExitCode {
             })
         }),
         Some("-h" | "--help") => output::print(|out| out.write_all(USAGE.as_bytes())),
-        _ => start(name, &words, titled.is_some()),
+        _ => start(name, &words, saved_args.is_some()),
     };
     match done {
         Ok(()) => ExitCode::SUCCESS,
@@ -110,7 +110,7 @@ fn version() -> Result<Version, String> {
 
 /// A parsed command line.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Line {
+struct CommandLine {
     file: Option<String>,
     input: bool,
     /// The command-line options, converted to lines of a configuration file.
@@ -119,8 +119,8 @@ struct Line {
 }
 
 /// redis: server.c main, checkForSentinelMode @7.0.15
-fn read_line(name: &str, words: &[String]) -> Line {
-    let mut line = Line { sentinel: name == NAMES[1], ..Line::default() };
+fn read_line(name: &str, words: &[String]) -> CommandLine {
+    let mut line = CommandLine { sentinel: name == NAMES[1], ..CommandLine::default() };
     line.sentinel |= words.iter().any(|word| word == "--sentinel");
     let mut rest = words;
     if let Some((first, after)) = words.split_first().filter(|(first, _)| !first.starts_with('-')) {
@@ -129,23 +129,23 @@ fn read_line(name: &str, words: &[String]) -> Line {
     }
     // Whether a following `--` word starts a new option, rather than being the value of the
     // previous one.
-    let mut whole = true;
+    let mut is_option_complete = true;
     for (i, word) in rest.iter().enumerate() {
         let next_is_option = rest.get(i + 1).is_none_or(|next| next.starts_with("--"));
         match word.strip_prefix("--") {
             _ if word == "-" && (i == 0 || i + 1 == rest.len()) => line.input = true,
-            Some(option) if whole => {
+            Some(option) if is_option_complete => {
                 line.options += &format!("\n{option} ");
-                whole = option.trim().contains(' ');
+                is_option_complete = option.trim().contains(' ');
                 if next_is_option && option.eq_ignore_ascii_case("save") {
                     line.options += "\"\"";
-                    whole = true;
+                    is_option_complete = true;
                 }
-                whole |= next_is_option && option.eq_ignore_ascii_case("sentinel");
+                is_option_complete |= next_is_option && option.eq_ignore_ascii_case("sentinel");
             }
             _ => {
                 line.options += &format!("{} ", quote(word.as_bytes()));
-                whole = true;
+                is_option_complete = true;
             }
         }
     }
@@ -166,7 +166,7 @@ struct Settings {
 
 impl Settings {
     /// redis: config.c loadServerConfig; sentinel.c sentinelCheckConfigFile @7.0.15
-    fn read(line: &Line, input: &str) -> Result<Settings, String> {
+    fn read(line: &CommandLine, input: &str) -> Result<Settings, String> {
         let mut text = String::new();
         let mut file = None;
         if let Some(name) = &line.file {
@@ -189,7 +189,7 @@ impl Settings {
         let name = line.file.as_deref().unwrap_or("command line");
         let mut read = read_conf(line.sentinel, name, &text)
             .map_err(|all| format!("\n*** FATAL CONFIG FILE ERROR (Redis 7.0.15) ***\n{all}"))?;
-        read.unmodelled.retain(|directive| !OF_THE_PROCESS.contains(&&*directive.name));
+        read.unmodelled.retain(|directive| !PROCESS_DIRECTIVES.contains(&&*directive.name));
         let has_both = line.file.is_some() && !line.options.is_empty();
         let place = if has_both { format!("{name} and command line") } else { name.to_string() };
         let note = without_effect(&place, &read.unmodelled, &mut Vec::new());
@@ -212,24 +212,24 @@ impl Settings {
 
 /// Starts the node. The process first re-executes itself, because that is the only way it can set
 /// its title.
-fn start(name: &str, words: &[String], titled: bool) -> Result<(), String> {
+fn start(name: &str, words: &[String], has_title: bool) -> Result<(), String> {
     let line = read_line(name, words);
-    let mut input = std::env::var(INPUT).unwrap_or_default();
-    if line.input && !titled {
+    let mut input = std::env::var(STDIN_VAR).unwrap_or_default();
+    if line.input && !has_title {
         let read = read_limited(io::stdin(), MAX_CONF_BYTES as u64).and_then(decode);
         input += &read.map_err(|e| format!("standard input: {e}"))?.text;
     }
     let settings = Settings::read(&line, &input)?;
-    if titled {
+    if has_title {
         return run_node(&settings);
     }
-    let own = std::env::args_os().next().unwrap_or_else(|| name.into());
-    let mut again = Command::new(&own);
+    let program = std::env::args_os().next().unwrap_or_else(|| name.into());
+    let mut command = Command::new(&program);
     let words: Vec<String> = words.iter().map(|word| quote(word.as_bytes())).collect();
-    again.env(WORDS, words.join(" ")).env(INPUT, input);
-    again.arg0(format!("{} {}", own.to_string_lossy(), settings.title()));
+    command.env(ARGS_VAR, words.join(" ")).env(STDIN_VAR, input);
+    command.arg0(format!("{} {}", program.to_string_lossy(), settings.title()));
     if !settings.conf.daemonize {
-        return Err(format!("{}: {}", own.to_string_lossy(), again.exec()));
+        return Err(format!("{}: {}", program.to_string_lossy(), command.exec()));
     }
     // A daemon without a log file has nowhere else to write the note.
     if let Some(note) = &settings.note
@@ -237,8 +237,8 @@ fn start(name: &str, words: &[String], titled: bool) -> Result<(), String> {
     {
         print_like_redis(note);
     }
-    again.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-    again.spawn().map(drop).map_err(|e| format!("{}: {e}", own.to_string_lossy()))
+    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    command.spawn().map(drop).map_err(|e| format!("{}: {e}", program.to_string_lossy()))
 }
 
 /// Joins the deployment and exits when the node stops.
@@ -258,14 +258,16 @@ fn run_node(settings: &Settings) -> Result<(), String> {
         log.write(&format!("# {note}"));
     }
     forward_signals(signals, &stream)?;
-    let pid_file = match conf.pidfile.as_str() {
+    let mut pid_file = match conf.pidfile.as_str() {
         "" => conf.daemonize.then_some(PID_FILE),
         file => Some(file),
     };
-    let pid_file = pid_file.filter(|file| {
-        let written = fs::write(file, format!("{}\n", std::process::id()));
-        written.inspect_err(|e| log.write(&format!("# Failed to write PID file: {e}"))).is_ok()
-    });
+    if let Some(file) = pid_file
+        && let Err(e) = fs::write(file, format!("{}\n", std::process::id()))
+    {
+        log.write(&format!("# Failed to write PID file: {e}"));
+        pid_file = None;
+    }
     let code = write_log(&mut stream, &log)?;
     if code == KILLED {
         let _ =
@@ -307,7 +309,7 @@ fn join(settings: &Settings) -> Result<TcpStream, String> {
     // The deployment may be shutting down, so retry until it is gone and a new one starts.
     let begin = Instant::now();
     loop {
-        let last = begin.elapsed() > ENDS_WITHIN;
+        let is_last_try = begin.elapsed() > JOIN_TIMEOUT;
         let Address { port, word } = find(&dir, &mut || start_universe(&dir))?;
         let pid = std::process::id().to_string();
         let mut out = Vec::new();
@@ -322,10 +324,10 @@ fn join(settings: &Settings) -> Result<TcpStream, String> {
         });
         match asked {
             Ok(Some(stream)) => return Ok(stream),
-            Err(e) if last => {
+            Err(e) if is_last_try => {
                 return Err(format!("cannot join the deployment on port {port}: {e}"));
             }
-            Ok(None) if last => return Err("the simulated deployment has ended".into()),
+            Ok(None) if is_last_try => return Err("the simulated deployment has ended".into()),
             _ => std::thread::sleep(Duration::from_millis(20)),
         }
     }
@@ -337,8 +339,8 @@ fn start_universe(dir: &Path) -> io::Result<()> {
     let mut command = Command::new(std::env::current_exe()?);
     command
         .args(["serve", "--programs", "--while-used", "--control", "0"])
-        .env_remove(WORDS)
-        .env_remove(INPUT);
+        .env_remove(ARGS_VAR)
+        .env_remove(STDIN_VAR);
     command
         .current_dir(dir)
         .stdin(Stdio::null())
@@ -406,8 +408,9 @@ mod tests {
         assert!(with_file.input && !with_file.sentinel);
         let sentinel = line("s.conf --sentinel --port 5");
         assert!(sentinel.sentinel);
-        let settings = Settings::read(&Line { file: None, sentinel: false, ..with_file }, "")
-            .expect("valid options");
+        let settings =
+            Settings::read(&CommandLine { file: None, sentinel: false, ..with_file }, "")
+                .expect("valid options");
         assert_eq!((settings.conf.port, settings.conf.save.len()), (7000, 0));
         assert_eq!(settings.title(), "*:7000");
     }

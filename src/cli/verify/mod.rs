@@ -128,20 +128,20 @@ pub fn run(args: &VerifyArgs) -> ExitCode {
 
 fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
     let source = scenario::source(&args.file).map_err(|d| d.to_string())?;
-    let s = scenario::load_with(&args.file, &args.set)?;
-    super::note_ignored(&s);
+    let scenario = scenario::load_with(&args.file, &args.set)?;
+    super::note_ignored(&scenario);
     if args.compare.is_some() {
-        let repeat = recording::Repeat {
+        let repeat = recording::Replay {
             trials: args.simulated,
             seed: args.seed,
             recording: args.compare.as_deref(),
             report: args.report.as_deref(),
             format: if args.format == Format::Json { lab::Format::Json } else { lab::Format::Text },
         };
-        return repeat.run(&s);
+        return repeat.run(&scenario);
     }
     let files = scenario::named(&source).map_err(|d| d.to_string())?;
-    let subject = Subject::new(&s).map_err(|wrong| wrong.join("\n\n"))?;
+    let subject = Subject::new(&scenario).map_err(|wrong| wrong.join("\n\n"))?;
     if let Some(range) = &args.ports {
         let nodes = subject.plan.nodes.len() as u64;
         let jobs = args.jobs.min(args.trials);
@@ -162,8 +162,8 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
     settings.extend(args.version.map(|v| format!("version={v}")));
     let identity = Identity {
         format: FORMAT,
-        scenario: s.name.clone(),
-        title: s.title.clone(),
+        scenario: scenario.name.clone(),
+        title: scenario.title.clone(),
         text: source.text,
         settings,
         sweeps: Vec::new(),
@@ -242,14 +242,20 @@ fn real_trials(
                 return;
             }
             let row = trial::real(subject, i, args.seed.wrapping_add(i), stop);
-            let stored = row.and_then(|row| store.map_or(Ok(()), |s| s.add(&row)).map(|()| row));
+            let stored = row.and_then(|row| {
+                if let Some(store) = store {
+                    store.add(&row)?;
+                }
+                Ok(row)
+            });
             let mut results = results.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+            let (finished, errors) = &mut *results;
             match stored {
-                Ok(row) => results.0.push(row),
+                Ok(row) => finished.push(row),
                 Err(_) if stop.load(Ordering::Relaxed) => return,
-                Err(e) => results.1.push(tr!("trial {i}: {e}", "第 {i} 次试验：{e}")),
+                Err(e) => errors.push(tr!("trial {i}: {e}", "第 {i} 次试验：{e}")),
             }
-            if results.1.len() >= 3 && results.1.len() > results.0.len() {
+            if errors.len() >= 3 && errors.len() > finished.len() {
                 failed.store(true, Ordering::Relaxed);
             }
             bar.inc(1);

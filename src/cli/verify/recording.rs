@@ -24,7 +24,7 @@ use crate::scenario::Scenario;
 const TRIALS_PER_CLUSTER: u64 = 5;
 
 /// Options for repeating the trials of a recording in the simulator.
-pub(in crate::cli) struct Repeat<'a> {
+pub(in crate::cli) struct Replay<'a> {
     pub trials: u64,
     pub seed: u64,
     pub recording: Option<&'a Path>,
@@ -32,7 +32,7 @@ pub(in crate::cli) struct Repeat<'a> {
     pub format: Format,
 }
 
-impl Repeat<'_> {
+impl Replay<'_> {
     /// Runs the trials of a scenario with an `[oracle]` table and compares them with the recording,
     /// if there is one.
     pub(in crate::cli) fn run(&self, scenario: &Scenario) -> Result<ExitCode, String> {
@@ -44,7 +44,9 @@ impl Repeat<'_> {
             ));
         };
         let recording = self.recording.map(Recording::read).transpose().map_err(|e| e.message())?;
-        self.report.map_or(Ok(()), files::check_writable)?;
+        if let Some(path) = self.report {
+            files::check_writable(path)?;
+        }
         let mut scenario = scenario.clone();
         let release = recording.as_ref().and_then(|r| r.release);
         if let Some((release, version)) = release.and_then(|r| Some((r, r.version()?)))
@@ -89,35 +91,35 @@ impl Repeat<'_> {
                 SCENARIOS.join(", ")
             ));
         }
-        if let Some(r) = recording.filter(|r| r.scenario != name) {
+        if let Some(recording) = recording.filter(|recording| recording.scenario != name) {
             return Err(tr!(
                 "the recording is of {}, but the scenario repeats {name}",
                 "录制的是 {}，但场景重现的是 {name}",
-                r.scenario
+                recording.scenario
             ));
         }
         if of_sentinel {
             let mut setup = sentinel::Setup::new(name, scenario.plan.clone());
-            if let Some(r) = recording {
-                setup.adopt(r);
+            if let Some(recording) = recording {
+                setup.adopt(recording);
             }
             return self.separate_trials(job, |k, seed| setup.trial(k, seed));
         }
         if of_replication {
             let mut setup = replication::Setup::new(name, scenario.plan.clone());
-            if let Some(r) = recording {
-                setup.adopt(r);
+            if let Some(recording) = recording {
+                setup.adopt(recording);
             }
             return self.separate_trials(job, |k, seed| setup.trial(k, seed));
         }
         let mut setup = Setup::new(name, scenario.plan.clone());
         let mut jobs = 1;
-        if let Some(r) = recording {
-            setup.adopt(&r.params);
-            setup.adopt_reader(r);
-            setup.adopt_machine(&r.samples());
-            jobs = r.params.jobs.unwrap_or(1).max(1);
-            setup.numbers = (r.trials.len() as u64).next_multiple_of(jobs).max(1);
+        if let Some(recording) = recording {
+            setup.adopt(&recording.params);
+            setup.adopt_reader(recording);
+            setup.adopt_machine(&recording.samples());
+            jobs = recording.params.jobs.unwrap_or(1).max(1);
+            setup.numbers = (recording.trials.len() as u64).next_multiple_of(jobs).max(1);
         }
         // In each round, every job runs a series of trials. Series `i` belongs to job `i mod jobs`
         // in round `i / jobs`, and its trials have the same numbers as in the recorder.
@@ -184,17 +186,17 @@ impl Repeat<'_> {
         recording: Option<&Recording>,
     ) -> Result<ExitCode, String> {
         let summary = rows::summarise(samples, Bootstrap::default());
-        let comparison: Option<Comparison> = recording.map(|r| {
+        let comparison: Option<Comparison> = recording.map(|recording| {
             let shown = self.recording.map_or(String::new(), |p| p.display().to_string());
             // The notes of a comparison are part of its JSON.
             let is_for_people = self.format == Format::Text && self.report.is_none();
             let lang = if is_for_people { Lang::current() } else { Lang::En };
-            lang.scope(|| compare_recording(&shown, samples, r, Options::default()))
+            lang.scope(|| compare_recording(&shown, samples, recording, Options::default()))
         });
         let printed = match (self.format, &comparison) {
-            (Format::Text, Some(c)) => {
+            (Format::Text, Some(comparison)) => {
                 let mut report = output::report();
-                text::describe(c, None, &mut report);
+                text::describe(comparison, None, &mut report);
                 output::show(&report)
             }
             (Format::Text, None) => {
@@ -202,7 +204,7 @@ impl Repeat<'_> {
                 rows::describe_summary(&mut report, samples, &summary);
                 output::show(&report)
             }
-            (Format::Json, Some(c)) => output::json(c),
+            (Format::Json, Some(comparison)) => output::json(comparison),
             (Format::Json, None) => output::json_by(|out| {
                 rows::write_json(out, rows, &summary)?;
                 writeln!(out)
@@ -210,29 +212,31 @@ impl Repeat<'_> {
             (Format::Jsonl, _) => output::json_by(|out| rows::write_json_lines(out, rows)),
             (Format::Csv, _) => output::print(|out| rows::write_csv(out, rows)),
         };
-        if let (Some(path), Some(c), Some(r)) = (self.report, &comparison, recording) {
-            let written =
-                write_comparison(path, c, samples, &r.samples()).map_err(|e| e.to_string())?;
+        if let (Some(path), Some(comparison), Some(recording)) =
+            (self.report, &comparison, recording)
+        {
+            let written = write_comparison(path, comparison, samples, &recording.samples())
+                .map_err(|e| e.to_string())?;
             for file in written {
                 output::note(tr!("wrote {}", "已写入 {}", file.display()));
             }
         }
         printed?;
         Ok(match &comparison {
-            Some(c) if !c.passes => ExitCode::from(3),
-            None if rows.iter().any(|r| !r.ok) => ExitCode::from(1),
+            Some(comparison) if !comparison.passes => ExitCode::from(3),
+            None if rows.iter().any(|row| !row.ok) => ExitCode::from(1),
             _ => ExitCode::SUCCESS,
         })
     }
 }
 
-fn row(t: Trial) -> TrialRow {
+fn row(trial: Trial) -> TrialRow {
     TrialRow {
-        trial: t.number,
-        seed: t.seed,
-        variant: t.variant,
+        trial: trial.number,
+        seed: trial.seed,
+        variant: trial.variant,
         ok: true,
-        digest: t.digest,
-        metrics: t.metrics,
+        digest: trial.digest,
+        metrics: trial.metrics,
     }
 }

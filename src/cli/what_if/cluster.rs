@@ -5,12 +5,10 @@ use std::{cmp::Reverse, collections::BTreeSet, process::ExitCode};
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
-use super::present::{self, Present};
+use super::present::{self, CurrentState};
 use super::report::{Doubles, Repair, Summary};
-use super::rows::{CLASSES, Noun, Row, Target};
-use super::{
-    Format, Input, Job, MOST_MOVES, WhatIfArgs, already_down, conclude, one_error, output,
-};
+use super::rows::{CLASSES, FailedUnit, FailureRow, Noun};
+use super::{Format, Input, Job, MAX_MOVES, WhatIfArgs, already_down, conclude, one_error, output};
 use super::{outage_json, rules, start_job};
 use crate::base::{Dur, tr};
 use crate::production::what_if::grow::{add_host, add_masters};
@@ -29,7 +27,7 @@ use crate::report::{counted, grouped};
 struct Findings<'a> {
     args: &'a WhatIfArgs,
     survey: Survey<'a>,
-    present: Present,
+    present: CurrentState,
     advice: Advice,
     /// If Ctrl-C interrupted the run, how many failures had been simulated, and the total.
     stopped: Option<(u64, u64)>,
@@ -68,20 +66,20 @@ pub(super) fn run(
     if let Some(hosts) = hosts {
         layout = args.format.read(|| placed(layout.clone(), hosts))?;
     }
-    let run = start_job();
-    let present = Present::of(args, paste, is_master_down(&layout), &run);
+    let job = start_job();
+    let present = CurrentState::of(args, paste, is_master_down(&layout), &job);
     if !present.needs_survey(args) {
-        return present.show_alone(args, &run);
+        return present.show_alone(args, &job);
     }
-    let mut survey = Survey::new(&layout, !args.single, &run);
-    survey.simulate(args.node_timeout, args.trials, &run)?;
+    let mut survey = Survey::new(&layout, !args.single, &job);
+    survey.simulate(args.node_timeout, args.trials, &job)?;
     let advice = if present.is_calm() {
-        args.format.lang().scope(|| advice(args, &survey, &run))?
+        args.format.lang().scope(|| advice(args, &survey, &job))?
     } else {
         Advice::default()
     };
-    run.bar.finish_and_clear();
-    let stopped = run.is_stopped().then(|| survey.tried(args.trials));
+    job.bar.finish_and_clear();
+    let stopped = job.is_stopped().then(|| survey.tried(args.trials));
     let findings = Findings { args, survey, present, advice, stopped };
     let summary = findings.summary();
     match args.format {
@@ -106,22 +104,22 @@ fn is_master_down(layout: &Layout) -> bool {
 
 /// Finds changes that remove single points of failure, and rehearses them. Then simulates the
 /// previously fatal failures again.
-fn advice(args: &WhatIfArgs, survey: &Survey<'_>, run: &Job) -> Result<Advice, String> {
-    let l = survey.layout;
+fn advice(args: &WhatIfArgs, survey: &Survey<'_>, job: &Job) -> Result<Advice, String> {
+    let layout = survey.layout;
     // While a master is down, moving its replica would erase the last copy of its data.
-    if is_master_down(l) {
+    if is_master_down(layout) {
         return Ok(Advice::default());
     }
-    let fatal = |l: &Layout| {
-        let shards = Shards::of(l);
-        l.units().iter().filter(|u| shards.toll(&u.nodes).class == Class::Fatal).count()
+    let fatal = |layout: &Layout| {
+        let shards = Shards::of(layout);
+        layout.units().iter().filter(|u| shards.toll(&u.nodes).class == Class::Fatal).count()
     };
-    let before = fatal(l);
-    let repair = |base: &Layout| repair_while(base, MOST_MOVES, &|| run.goes_on());
-    let grown = if before > 0 { add_masters(l) } else { None };
-    let (mut tasks, base) = grown.unwrap_or_else(|| (Vec::new(), l.clone()));
+    let before = fatal(layout);
+    let repair = |base: &Layout| repair_while(base, MAX_MOVES, &|| job.goes_on());
+    let grown = if before > 0 { add_masters(layout) } else { None };
+    let (mut tasks, base) = grown.unwrap_or_else(|| (Vec::new(), layout.clone()));
     let (mut moves, mut after) = repair(&base);
-    let two_hosts = if fatal(&after) > 0 && tasks.is_empty() { add_host(l) } else { None };
+    let two_hosts = if fatal(&after) > 0 && tasks.is_empty() { add_host(layout) } else { None };
     let needs_host = two_hosts.is_some();
     if let Some((widening, wide)) = two_hosts {
         let (more, wider) = repair(&wide);
@@ -135,7 +133,7 @@ fn advice(args: &WhatIfArgs, survey: &Survey<'_>, run: &Job) -> Result<Advice, S
     if tasks.is_empty() {
         return Ok(Advice { needs_host, ..Advice::default() });
     }
-    let Some(plan) = rehearse(l, &tasks, args.node_timeout, run) else {
+    let Some(plan) = rehearse(layout, &tasks, args.node_timeout, job) else {
         return Ok(Advice { needs_host, is_rejected: true, ..Advice::default() });
     };
     Ok(Advice {
@@ -143,8 +141,8 @@ fn advice(args: &WhatIfArgs, survey: &Survey<'_>, run: &Job) -> Result<Advice, S
         is_rejected: false,
         needs_host,
         fatal: (before, fatal(&after)),
-        proof: survey.prove(&after, args.node_timeout, run)?,
-        relapse: relapse(&after, run),
+        proof: survey.prove(&after, args.node_timeout, job)?,
+        relapse: relapse(&after, job),
     })
 }
 
@@ -159,11 +157,11 @@ impl Findings<'_> {
         for (i, &u) in by_name.iter().enumerate() {
             rank[u] = i;
         }
-        let worst = |c: &&Case| {
-            let toll = (c.toll.stranded, c.toll.slots, c.toll.bare);
-            (Reverse(toll), rank[c.first()], c.second().map(|b| rank[b]))
+        let worst = |case: &&Case| {
+            let toll = (case.toll.stranded, case.toll.slots, case.toll.bare);
+            (Reverse(toll), rank[case.first()], case.second().map(|b| rank[b]))
         };
-        let mut out: Vec<&Case> = cases.iter().filter(|c| c.toll.class == class).collect();
+        let mut out: Vec<&Case> = cases.iter().filter(|case| case.toll.class == class).collect();
         if most < out.len() {
             out.select_nth_unstable_by_key(most, worst);
             out.truncate(most);
@@ -174,21 +172,21 @@ impl Findings<'_> {
 
     fn summary(&self) -> Summary<'_> {
         let Findings { args, survey, .. } = self;
-        let l = survey.layout;
-        let placed = l.members.iter().filter(|m| m.maybe.is_empty());
+        let layout = survey.layout;
+        let placed = layout.members.iter().filter(|m| m.maybe.is_empty());
         let hosts = placed.map(|m| &m.host).collect::<BTreeSet<_>>().len();
         let deployment = tr!(
             "{} on {}. Assumed: {}, cluster-node-timeout {}.",
             "{}，{}。假设：{}，cluster-node-timeout {}。",
-            counted(l.members.len(), "node", "个节点"),
+            counted(layout.members.len(), "node", "个节点"),
             counted(hosts, "host", "台主机"),
-            l.version,
+            layout.version,
             Dur::ms(args.node_timeout).rounded()
         );
-        let mut notes = Vec::from_iter(already_down(&failing(l)));
-        notes.extend(Guess::of(&l.members).map(|guess| guess.note()));
-        notes.extend(l.notes.iter().cloned());
-        if !args.single && l.members.len() > MOST_NODES {
+        let mut notes = Vec::from_iter(already_down(&failing(layout)));
+        notes.extend(Guess::of(&layout.members).map(|guess| guess.note()));
+        notes.extend(layout.notes.iter().cloned());
+        if !args.single && layout.members.len() > MOST_NODES {
             notes.push(tr!(
                 "Double failures are only examined in clusters of up to {} nodes.",
                 "只有不超过 {} 个节点的集群才检查双重故障。",
@@ -203,7 +201,7 @@ impl Findings<'_> {
         }
         let rows = |cases, most| {
             let ranked = CLASSES.iter().flat_map(|&class| self.ranked(cases, class, most));
-            ranked.map(|c| self.row(c)).collect()
+            ranked.map(|case| self.row(case)).collect()
         };
         Summary {
             subject: tr!("cluster", "集群"),
@@ -214,7 +212,7 @@ impl Findings<'_> {
             notes,
             singles: rows(&survey.singles, usize::MAX),
             doubles: Doubles {
-                counts: Doubles::count(survey.doubles.iter().map(|c| c.toll.class)),
+                counts: Doubles::count(survey.doubles.iter().map(|case| case.toll.class)),
                 worst: rows(&survey.doubles, Doubles::most_rows(args.show)),
             },
             repair: self.repair(),
@@ -222,21 +220,21 @@ impl Findings<'_> {
         }
     }
 
-    fn row(&self, c: &Case) -> Row<'_> {
+    fn row(&self, case: &Case) -> FailureRow<'_> {
         let survey = &self.survey;
-        Row {
-            targets: survey.lost(c).map(|unit| self.target(unit)).collect(),
-            class: c.toll.class,
-            staggered: c.staggered,
-            reason: survey.reason(c),
-            guessed: survey.guessed(c),
-            outages: survey.outages(c),
+        FailureRow {
+            targets: survey.lost(case).map(|unit| self.target(unit)).collect(),
+            class: case.toll.class,
+            staggered: case.staggered,
+            reason: survey.reason(case),
+            guessed: survey.guessed(case),
+            outages: survey.outages(case),
         }
     }
 
-    fn target(&self, unit: &Unit) -> Target {
+    fn target(&self, unit: &Unit) -> FailedUnit {
         let members = &self.survey.layout.members;
-        Target::of(unit, |k| match &members[k] {
+        FailedUnit::of(unit, |k| match &members[k] {
             member if member.master.is_some() => Noun::Replica,
             member if member.slots.is_empty() => Noun::EmptyMaster,
             _ => Noun::Master,
@@ -267,7 +265,7 @@ impl Findings<'_> {
         }
         let after_failover = advice.relapse.as_ref().map(|(first, next, count)| {
             // The roles are those after the changes, so a node is named without one.
-            let [first, next] = [first, next].map(|unit| Target::of(unit, |_| Noun::Node));
+            let [first, next] = [first, next].map(|unit| FailedUnit::of(unit, |_| Noun::Node));
             let others = match count - 1 {
                 0 => String::new(),
                 more => tr!(", and {more} more", "（另外还有 {more} 个）"),
@@ -301,7 +299,7 @@ impl Findings<'_> {
         notes.extend(already_down(&failing(layout)));
         notes.extend(Guess::of(&layout.members).map(|guess| guess.json_note()));
         notes.extend(layout.notes.iter().cloned());
-        Page {
+        JsonReport {
             present: self.present.json(),
             already_failing: failing(layout),
             plan: Rehearsed::json(advice.plan.as_ref()),
@@ -318,20 +316,21 @@ impl Findings<'_> {
         }
     }
 
-    fn case(&self, c: &Case) -> Value {
-        let v = self.survey.verdict(c);
+    fn case(&self, case: &Case) -> Value {
+        let verdict = self.survey.verdict(case);
+        let lost = self.survey.lost(case).map(|unit| json!({"kind": unit.kind, "name": unit.name}));
         json!({
-            "lost": self.survey.lost(c).map(|u| json!({"kind": u.kind, "name": u.name})).collect::<Vec<_>>(),
-            "class": v.class,
-            "why": v.why,
-            "masters_lost": v.masters.len(),
-            "slots_interrupted": v.slots,
-            "slots_stranded": v.stranded,
-            "votes": v.votes,
-            "votes_needed": v.needed,
-            "masters_without_replica": v.bare,
-            "one_after_the_other": v.staggered,
-            "outage_ms": outage_json(self.survey.outages(c)),
+            "lost": lost.collect::<Vec<_>>(),
+            "class": verdict.class,
+            "why": verdict.why,
+            "masters_lost": verdict.masters.len(),
+            "slots_interrupted": verdict.slots,
+            "slots_stranded": verdict.stranded,
+            "votes": verdict.votes,
+            "votes_needed": verdict.needed,
+            "masters_without_replica": verdict.bare,
+            "one_after_the_other": verdict.staggered,
+            "outage_ms": outage_json(self.survey.outages(case)),
         })
     }
 }
@@ -346,7 +345,7 @@ fn sort_key(unit: &Unit) -> String {
 
 /// The report as JSON. The cases are serialised one by one, because there may be half a million.
 #[derive(Serialize)]
-struct Page<'a> {
+struct JsonReport<'a> {
     #[serde(flatten)]
     present: present::Fields<'a>,
     already_failing: Vec<&'a str>,
@@ -371,9 +370,9 @@ struct Page<'a> {
 struct Cases<'a>(&'a Findings<'a>, &'a [Case]);
 
 impl Serialize for Cases<'_> {
-    fn serialize<S: Serializer>(&self, s: S) -> Result<S::Ok, S::Error> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let Cases(findings, cases) = self;
         let ranked = CLASSES.iter().flat_map(|&class| findings.ranked(cases, class, usize::MAX));
-        s.collect_seq(ranked.map(|c| findings.case(c)))
+        serializer.collect_seq(ranked.map(|case| findings.case(case)))
     }
 }

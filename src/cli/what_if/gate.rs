@@ -1,6 +1,6 @@
 //! The conditions of `slotscope what-if --gate`.
 
-use super::rows::{Row, outage_time};
+use super::rows::{FailureRow, outage_time};
 use crate::base::{Dur, tr};
 use crate::lab::stats::quantile;
 use crate::production::what_if::Class;
@@ -56,8 +56,9 @@ impl Limit {
 
 impl Gate {
     /// Returns why the single failures violate the condition, or `None` if it holds.
-    pub(super) fn failure(&self, singles: &[Row<'_>]) -> Option<String> {
-        let fatal: Vec<&Row<'_>> = singles.iter().filter(|row| row.class == Class::Fatal).collect();
+    pub(super) fn failure(&self, singles: &[FailureRow<'_>]) -> Option<String> {
+        let fatal: Vec<&FailureRow<'_>> =
+            singles.iter().filter(|row| row.class == Class::Fatal).collect();
         let why = match (self.limit, &fatal[..]) {
             (Limit::Fatal(most), _) if fatal.len() <= most => return None,
             (Limit::Fatal(_), [first, _, ..]) => tr!(
@@ -88,7 +89,7 @@ impl Gate {
     }
 }
 
-fn too_long(row: &Row<'_>, ms: f64) -> String {
+fn too_long(row: &FailureRow<'_>, ms: f64) -> String {
     let title = row.title();
     match outage_time(ms) {
         Some(time) => tr!(

@@ -143,7 +143,7 @@ const NODE_TIMEOUTS_MS: RangeInclusive<u64> = 100..=600_000;
 
 /// Maximum number of suggested moves or, with Sentinel, changes. A change may take several
 /// commands.
-const MOST_MOVES: usize = 200;
+const MAX_MOVES: usize = 200;
 
 fn node_timeout(text: &str) -> Result<u64, String> {
     let ms = milliseconds(text)?;
@@ -275,9 +275,11 @@ fn conclude(args: &WhatIfArgs, summary: &Summary<'_>) -> Result<ExitCode, String
 
 /// Returns the note about processes that the survey treats as lost, if there are any.
 fn already_down(names: &[&str]) -> Option<String> {
-    (!names.is_empty()).then(|| {
-        tr!("already down, and treated as lost: {}", "已经下线，按故障计算：{}", some_names(names))
-    })
+    if names.is_empty() {
+        return None;
+    }
+    let names = some_names(names);
+    Some(tr!("already down, and treated as lost: {names}", "已经下线，按故障计算：{names}"))
 }
 
 /// Returns the simulated version for JSON.

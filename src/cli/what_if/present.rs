@@ -15,7 +15,7 @@ use crate::production::what_if::{procedure::Rehearsed, sentinels::is_sentinel};
 use crate::report::{Report, Tone, split_help};
 use crate::scenario;
 
-pub(super) struct Present {
+pub(super) struct CurrentState {
     trouble: Option<Trouble>,
     /// `None` if all processes have been asked.
     question: Option<Question>,
@@ -32,15 +32,15 @@ pub(super) struct Fields<'a> {
     pub trouble: Option<Value>,
 }
 
-impl Present {
+impl CurrentState {
     /// Reads the evidence, and rehearses the remedies for any trouble that it shows.
-    pub fn of(args: &WhatIfArgs, paste: &Input, lacks_master: bool, job: &Job) -> Present {
+    pub fn of(args: &WhatIfArgs, paste: &Input, lacks_master: bool, job: &Job) -> CurrentState {
         let assumed = Assumptions {
             version: args.version_of(&paste.text),
             node_timeout_ms: args.node_timeout,
         };
         let mut present =
-            Present { trouble: None, question: None, lacks_master, is_stopped: false };
+            CurrentState { trouble: None, question: None, lacks_master, is_stopped: false };
         args.format.lang().scope(|| {
             if let Ok(evidence) = Evidence::read(&paste.name, &paste.text)
                 && !evidence.witnesses.iter().any(names_several_masters)
@@ -180,7 +180,7 @@ pub(super) fn without_layout(
     error: String,
 ) -> Result<ExitCode, String> {
     let job = start_job();
-    let present = Present::of(args, paste, true, &job);
+    let present = CurrentState::of(args, paste, true, &job);
     job.bar.finish_and_clear();
     let Some(trouble) = &present.trouble else { return Err(error) };
     let has_sentinels = is_sentinel(&paste.text);

@@ -1,7 +1,7 @@
 //! The report of `slotscope what-if`, which is the same for clusters and for Sentinel.
 
-use super::present::Present;
-use super::rows::{CLASSES, Row, detailed, grouped_singles};
+use super::present::CurrentState;
+use super::rows::{CLASSES, FailureRow, detailed, grouped_singles};
 use crate::base::tr;
 use crate::cli::{output, part};
 use crate::production::what_if::Class;
@@ -9,7 +9,7 @@ use crate::production::what_if::procedure::Rehearsed;
 use crate::report::{Report, Tone, counted, grouped};
 
 /// The default of `--show`, without and with `-v`.
-const ROWS: usize = 4;
+const DEFAULT_ROWS: usize = 4;
 const VERBOSE_ROWS: usize = 10;
 
 pub(super) struct Summary<'a> {
@@ -20,10 +20,10 @@ pub(super) struct Summary<'a> {
     /// The options that change the assumptions.
     pub options: &'static str,
     pub hosts: usize,
-    pub present: &'a Present,
+    pub present: &'a CurrentState,
     pub notes: Vec<String>,
     /// All single failures, worst first.
-    pub singles: Vec<Row<'a>>,
+    pub singles: Vec<FailureRow<'a>>,
     pub doubles: Doubles<'a>,
     pub repair: Repair<'a>,
     /// If Ctrl-C interrupted the run, how many failures had been simulated, and the total.
@@ -34,7 +34,7 @@ pub(super) struct Summary<'a> {
 pub(super) struct Doubles<'a> {
     pub counts: [usize; 3],
     /// The first few of each class.
-    pub worst: Vec<Row<'a>>,
+    pub worst: Vec<FailureRow<'a>>,
 }
 
 impl Doubles<'_> {
@@ -89,7 +89,7 @@ impl Summary<'_> {
         } else {
             report.aside(&self.deployment);
             report.blank();
-            report.table(grouped_singles(&self.singles, self.hosts, show.unwrap_or(ROWS)));
+            report.table(grouped_singles(&self.singles, self.hosts, show.unwrap_or(DEFAULT_ROWS)));
             report.blank();
             if let Some(doubles) = doubles_sentence(self.doubles.counts) {
                 report.text(doubles);
@@ -112,7 +112,7 @@ impl Summary<'_> {
         report
     }
 
-    fn fatal(&self) -> Vec<&Row<'_>> {
+    fn fatal(&self) -> Vec<&FailureRow<'_>> {
         self.singles.iter().filter(|row| row.class == Class::Fatal).collect()
     }
 
@@ -145,7 +145,8 @@ impl Summary<'_> {
                     ),
                 ),
             };
-            return report.answer(tone, verdict);
+            report.answer(tone, verdict);
+            return;
         };
         let worst = worst.title();
         let verdict = match certain {
@@ -195,7 +196,10 @@ impl Summary<'_> {
         for sentence in &repair.needs {
             report.text(sentence);
         }
-        let Some(plan) = repair.plan else { return report.text(self.why_no_plan()) };
+        let Some(plan) = repair.plan else {
+            report.text(self.why_no_plan());
+            return;
+        };
         report.paragraph(Tone::Strong, repair.heading(plan.changes));
         for line in &plan.script {
             report.command(line);

@@ -40,14 +40,14 @@ impl Noun {
 }
 
 /// A node, host, rack or zone that fails.
-pub(super) struct Target {
+pub(super) struct FailedUnit {
     noun: Noun,
     name: String,
 }
 
-impl Target {
+impl FailedUnit {
     /// `role` returns the noun for the node with an index.
-    pub fn of(unit: &Unit, role: impl Fn(usize) -> Noun) -> Target {
+    pub fn of(unit: &Unit, role: impl Fn(usize) -> Noun) -> FailedUnit {
         let noun = match unit.kind {
             Kind::Node => unit.nodes.first().map_or(Noun::Node, |&k| role(k)),
             Kind::Host => Noun::Host,
@@ -59,19 +59,19 @@ impl Target {
             Noun::Host if [NEW_HOST, THIRD_HOST].contains(&&*unit.name) => tr!("(new)", "（新增）"),
             _ => unit.name.clone(),
         };
-        Target { noun, name }
+        FailedUnit { noun, name }
     }
 }
 
-impl Display for Target {
+impl Display for FailedUnit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.noun.name(), self.name)
     }
 }
 
 /// A single or double failure, and its effect.
-pub(super) struct Row<'a> {
-    pub targets: Vec<Target>,
+pub(super) struct FailureRow<'a> {
+    pub targets: Vec<FailedUnit>,
     pub class: Class,
     /// The class of a double failure if there is time to recover in between.
     pub staggered: Option<Class>,
@@ -87,11 +87,11 @@ pub(super) fn outage_time(ms: f64) -> Option<String> {
     (ms != f64::MAX).then(|| Dur((ms * 1000.0) as u64).rounded())
 }
 
-impl Row<'_> {
+impl FailureRow<'_> {
     pub fn title(&self) -> String {
         match &self.targets[..] {
             [first, second] if first.noun == second.noun => format!("{first} + {}", second.name),
-            all => all.iter().map(Target::to_string).collect::<Vec<_>>().join(" + "),
+            all => all.iter().map(FailedUnit::to_string).collect::<Vec<_>>().join(" + "),
         }
     }
 
@@ -102,7 +102,8 @@ impl Row<'_> {
 
     fn outage(&self) -> Option<String> {
         let [median, p99] = [0.5, 0.99].map(|q| quantile(self.outages, q).and_then(outage_time));
-        if let unrecovered @ 1.. = self.unrecovered() {
+        let unrecovered = self.unrecovered();
+        if unrecovered > 0 {
             let trials = counted(self.outages.len(), "trial", "次试验");
             return Some(tr!(
                 "no recovery in {unrecovered} of {trials}",
@@ -157,7 +158,7 @@ fn add_rest(table: &mut Table, class: Class, count: usize) {
 }
 
 /// Lists up to `most` failures of each class. `counts` has the number of all failures in each.
-pub(super) fn detailed(rows: &[Row<'_>], counts: [usize; 3], most: usize) -> Table {
+pub(super) fn detailed(rows: &[FailureRow<'_>], counts: [usize; 3], most: usize) -> Table {
     let mut table = new_table();
     for (class, count) in CLASSES.into_iter().zip(counts) {
         for row in rows.iter().filter(|row| row.class == class).take(most) {
@@ -170,10 +171,10 @@ pub(super) fn detailed(rows: &[Row<'_>], counts: [usize; 3], most: usize) -> Tab
 
 /// Lists single failures with one row for all that have the same effect, and up to `most` rows for
 /// each class. `hosts` is the number of hosts, including those with only one node.
-pub(super) fn grouped_singles(rows: &[Row<'_>], hosts: usize, most: usize) -> Table {
+pub(super) fn grouped_singles(rows: &[FailureRow<'_>], hosts: usize, most: usize) -> Table {
     let mut table = new_table();
     for class in CLASSES {
-        let mut groups: Vec<(Noun, String, Vec<&Row<'_>>)> = Vec::new();
+        let mut groups: Vec<(Noun, String, Vec<&FailureRow<'_>>)> = Vec::new();
         for row in rows.iter().filter(|row| row.class == class) {
             let noun = row.targets[0].noun;
             let effect = row.effect(&row.reason.general);
@@ -199,7 +200,7 @@ pub(super) fn grouped_singles(rows: &[Row<'_>], hosts: usize, most: usize) -> Ta
 }
 
 /// Names the failures of a group. `all` is the number of targets with this noun.
-fn group_title(noun: Noun, members: &[&Row<'_>], all: usize) -> String {
+fn group_title(noun: Noun, members: &[&FailureRow<'_>], all: usize) -> String {
     let noun = noun.name();
     let mut names: Vec<&str> = members.iter().map(|row| row.targets[0].name.as_str()).collect();
     names.sort_unstable();

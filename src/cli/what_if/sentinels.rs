@@ -4,12 +4,10 @@ use std::{collections::BTreeSet, process::ExitCode};
 
 use serde_json::{Value, json};
 
-use super::present::{self, Present};
+use super::present::{self, CurrentState};
 use super::report::{Doubles, Repair, Summary};
-use super::rows::{CLASSES, Noun, Row, Target};
-use super::{
-    Format, Input, Job, MOST_MOVES, WhatIfArgs, already_down, conclude, one_error, output,
-};
+use super::rows::{CLASSES, FailedUnit, FailureRow, Noun};
+use super::{Format, Input, Job, MAX_MOVES, WhatIfArgs, already_down, conclude, one_error, output};
 use super::{outage_json, rules, start_job};
 use crate::base::{Dur, tr};
 use crate::lab::parallel::par_map;
@@ -73,10 +71,10 @@ pub(super) fn run(
             "--node-timeout 对哨兵不起作用，哨兵使用自己的 down-after-milliseconds"
         ));
     }
-    let run = start_job();
-    let present = Present::of(args, paste, watch.is_master_down(), &run);
+    let job = start_job();
+    let present = CurrentState::of(args, paste, watch.is_master_down(), &job);
     if !present.needs_survey(args) {
-        return present.show_alone(args, &run);
+        return present.show_alone(args, &job);
     }
     let down = watch.down();
     let unplaced = watch.unplaced();
@@ -86,37 +84,46 @@ pub(super) fn run(
         |units: Vec<Unit>| Case { judged: watch.judge_units(&units), units, outages: Vec::new() };
     let mut singles: Vec<Case> = units.iter().map(|u| case(vec![u.clone()])).collect();
     let mut doubles = Vec::new();
-    for (i, a) in units.iter().enumerate().filter(|_| !args.single) {
-        let others = units[i + 1..].iter().filter(|b| are_two(a, b, &unplaced));
-        doubles.extend(others.map(|b| case(vec![a.clone(), b.clone()])));
+    if !args.single {
+        for (i, first) in units.iter().enumerate() {
+            for second in &units[i + 1..] {
+                if are_two(first, second, &unplaced) {
+                    doubles.push(case(vec![first.clone(), second.clone()]));
+                }
+            }
+        }
     }
     // Double failures are classified analytically rather than simulated.
-    let failovers = singles.iter().filter(|c| c.judged.class == Class::Degraded).count();
-    run.expects(failovers as u64 * args.trials);
+    let failovers = singles.iter().filter(|case| case.judged.class == Class::Degraded).count();
+    job.expects(failovers as u64 * args.trials);
     let outages = par_map(singles.len(), |i| {
-        let c = &singles[i];
-        if c.judged.class != Class::Degraded {
+        let case = &singles[i];
+        if case.judged.class != Class::Degraded {
             return Vec::new();
         }
-        let one = |seed: u64| {
-            let outage = watch.outage(&c.units[0].nodes, seed + 1).unwrap_or(f64::MAX);
-            run.one_more();
-            outage
-        };
-        sorted(&(0..args.trials).take_while(|_| run.goes_on()).map(one).collect::<Vec<_>>())
+        let mut outages = Vec::new();
+        for seed in 1..=args.trials {
+            if !job.goes_on() {
+                break;
+            }
+            outages.push(watch.outage(&case.units[0].nodes, seed).unwrap_or(f64::MAX));
+            job.one_more();
+        }
+        sorted(&outages)
     });
-    for (c, outages) in singles.iter_mut().zip(outages) {
-        c.outages = outages;
+    for (case, outages) in singles.iter_mut().zip(outages) {
+        case.outages = outages;
     }
-    run.bar.finish_and_clear();
-    let advice = if run.goes_on() && present.is_calm() {
-        lang.scope(|| advice(&watch, asked.as_ref(), &run))
+    job.bar.finish_and_clear();
+    let advice = if job.goes_on() && present.is_calm() {
+        lang.scope(|| advice(&watch, asked.as_ref(), &job))
     } else {
         no_advice(&watch)
     };
-    let stopped = (!run.goes_on()).then(|| {
-        let is_tried =
-            |c: &&Case| c.judged.class != Class::Degraded || c.outages.len() as u64 == args.trials;
+    let stopped = (!job.goes_on()).then(|| {
+        let is_tried = |case: &&Case| {
+            case.judged.class != Class::Degraded || case.outages.len() as u64 == args.trials
+        };
         let tried = singles.iter().filter(is_tried).count();
         let all = singles.len();
         ((tried + doubles.len()) as u64, (all + doubles.len()) as u64)
@@ -140,12 +147,12 @@ fn failing(watch: &Watch) -> Vec<&str> {
 }
 
 /// Finds changes that remove single points of failure, and rehearses them.
-fn advice(watch: &Watch, asked: Option<&Address>, run: &Job) -> Advice {
-    let (changes, after) = repair(watch, MOST_MOVES);
+fn advice(watch: &Watch, asked: Option<&Address>, job: &Job) -> Advice {
+    let (changes, after) = repair(watch, MAX_MOVES);
     if changes.is_empty() {
         return no_advice(watch);
     }
-    let Some(plan) = procedure(watch, asked, &changes).rehearse(run) else {
+    let Some(plan) = procedure(watch, asked, &changes).rehearse(job) else {
         return Advice { is_rejected: true, ..no_advice(watch) };
     };
     Advice {
@@ -169,7 +176,7 @@ fn fatal_after_failover(watch: &Watch) -> usize {
 
 struct Findings<'a> {
     watch: &'a Watch,
-    present: Present,
+    present: CurrentState,
     singles: Vec<Case>,
     doubles: Vec<Case>,
     advice: Advice,
@@ -179,20 +186,20 @@ struct Findings<'a> {
 
 impl Findings<'_> {
     fn summary(&self, show: Option<usize>) -> Summary<'_> {
-        let w = self.watch;
-        let count = |part| w.processes.iter().filter(|p| p.part == part).count();
+        let watch = self.watch;
+        let count = |part| watch.processes.iter().filter(|p| p.part == part).count();
         let deployment = tr!(
             "{}: {}, {}, quorum {}, down after {}. Assumed: {}.",
             "{}：{}，{}，quorum {}，{} 无响应即判下线。假设：{}。",
-            w.name,
+            watch.name,
             counted(count(Part::Replica), "replica", "个从节点"),
             counted(count(Part::Sentinel), "sentinel", "个哨兵"),
-            w.quorum,
-            Dur::ms(w.down_after_ms.max(0) as u64).rounded(),
-            w.version
+            watch.quorum,
+            Dur::ms(watch.down_after_ms.max(0) as u64).rounded(),
+            watch.version
         );
-        let mut notes = Vec::from_iter(already_down(&failing(w)));
-        if !w.unplaced().is_empty() {
+        let mut notes = Vec::from_iter(already_down(&failing(watch)));
+        if !watch.unplaced().is_empty() {
             notes.push(tr!(
                 "The host of the queried sentinel is unknown, so the worst case is assumed. Add \
                  `{ASKED} HOST` to the --hosts file.",
@@ -200,8 +207,8 @@ impl Findings<'_> {
                  `{ASKED} HOST`。"
             ));
         }
-        notes.extend(w.notes.iter().cloned());
-        let placed = w.processes.iter().filter(|p| p.maybe.is_empty());
+        notes.extend(watch.notes.iter().cloned());
+        let placed = watch.processes.iter().filter(|p| p.maybe.is_empty());
         Summary {
             subject: tr!("deployment", "这套部署"),
             deployment,
@@ -211,7 +218,7 @@ impl Findings<'_> {
             notes,
             singles: self.rows(&self.singles, usize::MAX),
             doubles: Doubles {
-                counts: Doubles::count(self.doubles.iter().map(|c| c.judged.class)),
+                counts: Doubles::count(self.doubles.iter().map(|case| case.judged.class)),
                 worst: self.rows(&self.doubles, Doubles::most_rows(show)),
             },
             repair: self.repair(),
@@ -220,24 +227,25 @@ impl Findings<'_> {
     }
 
     /// Returns up to `most` rows of each class.
-    fn rows<'c>(&self, cases: &'c [Case], most: usize) -> Vec<Row<'c>> {
-        let w = self.watch;
-        let noun = |i: usize| match w.processes[i].part {
+    fn rows<'c>(&self, cases: &'c [Case], most: usize) -> Vec<FailureRow<'c>> {
+        let watch = self.watch;
+        let noun = |i: usize| match watch.processes[i].part {
             Part::Master => Noun::Master,
             Part::Replica => Noun::Replica,
             Part::Sentinel => Noun::Sentinel,
         };
         let mut rows = Vec::new();
         for class in CLASSES {
-            for c in cases.iter().filter(|c| c.judged.class == class).take(most) {
-                let is_guess = class == Class::Fatal && w.is_guess(&c.units);
-                rows.push(Row {
-                    targets: c.units.iter().map(|unit| Target::of(unit, noun)).collect(),
+            for case in cases.iter().filter(|case| case.judged.class == class).take(most) {
+                let is_guess = class == Class::Fatal && watch.is_guess(&case.units);
+                rows.push(FailureRow {
+                    targets: case.units.iter().map(|unit| FailedUnit::of(unit, noun)).collect(),
                     class,
                     staggered: None,
-                    reason: w.reason(&c.units.iter().flat_map(|u| u.nodes.clone()).collect()),
+                    reason: watch
+                        .reason(&case.units.iter().flat_map(|u| u.nodes.clone()).collect()),
                     guessed: is_guess.then(|| tr!("the queried sentinel", "被询问的哨兵")),
-                    outages: &c.outages,
+                    outages: &case.outages,
                 });
             }
         }
@@ -272,37 +280,39 @@ impl Findings<'_> {
     }
 
     fn json(&self) -> Value {
-        let Findings { watch: w, advice, .. } = self;
+        let Findings { watch, advice, .. } = self;
         let mut notes = self.present.json_notes();
-        notes.extend(already_down(&failing(w)));
-        notes.extend(w.json_notes());
-        let case = |c: &Case| {
+        notes.extend(already_down(&failing(watch)));
+        notes.extend(watch.json_notes());
+        let case = |case: &Case| {
+            let lost = case.units.iter().map(|unit| json!({"kind": unit.kind, "name": unit.name}));
             json!({
-                "lost": c.units.iter().map(|u| json!({"kind": u.kind, "name": u.name})).collect::<Vec<_>>(),
-                "class": c.judged.class,
-                "why": c.judged.why,
-                "master_lost": c.judged.master,
-                "outage_ms": outage_json(&c.outages),
+                "lost": lost.collect::<Vec<_>>(),
+                "class": case.judged.class,
+                "why": case.judged.why,
+                "master_lost": case.judged.master,
+                "outage_ms": outage_json(&case.outages),
             })
         };
         let present = self.present.json();
         let mut all = json!({
             "trouble": present.trouble,
             "question": present.question,
-            "master": w.name,
-            "quorum": w.quorum,
+            "master": watch.name,
+            "quorum": watch.quorum,
             "single": self.singles.iter().map(case).collect::<Vec<_>>(),
             "double": self.doubles.iter().map(case).collect::<Vec<_>>(),
             "fatal_after": advice.fatal,
             "fatal_after_failover": advice.next,
-            "already_down": failing(w),
+            "already_down": failing(watch),
             "notes": notes,
-            "rules": rules(w.version),
+            "rules": rules(watch.version),
             "proof": {"losses": advice.proof.0, "served_again": advice.proof.1},
         });
-        for (name, value) in Rehearsed::json(advice.plan.as_ref()).as_object().into_iter().flatten()
-        {
-            all[name] = value.clone();
+        if let Value::Object(fields) = Rehearsed::json(advice.plan.as_ref()) {
+            for (name, value) in fields {
+                all[name] = value;
+            }
         }
         if let Some((tried, losses)) = self.stopped {
             all["stopped"] = json!({"losses_tried": tried, "losses": losses});

@@ -21,11 +21,11 @@ mod target;
 mod visit;
 
 /// The timeout for a connection and for each reply, in seconds.
-const PATIENCE_S: u64 = 3;
+const TIMEOUT_S: u64 = 3;
 /// Maximum number of processes to ask.
-const MOST_PROCESSES: usize = 250;
+const MAX_PROCESSES: usize = 250;
 /// Maximum number of processes to ask at the same time.
-const AT_ONCE: usize = 100;
+const MAX_PARALLEL: usize = 100;
 
 /// Returns a shell script that writes the same transcript as [`collect`].
 pub(super) fn script(target: Option<&Target>, group: Option<&str>) -> String {
@@ -45,8 +45,8 @@ pub(super) fn script(target: Option<&Target>, group: Option<&str>) -> String {
         ("group", group.unwrap_or_default()),
         ("server_user", user.unwrap_or_default()),
         ("options", options),
-        ("patience", &PATIENCE_S.to_string()),
-        ("most", &MOST_PROCESSES.to_string()),
+        ("patience", &TIMEOUT_S.to_string()),
+        ("most", &MAX_PROCESSES.to_string()),
         ("hung", HUNG),
     ]
     .map(|(name, value)| format!("{name}={}", shell_quote(value)));
@@ -241,7 +241,9 @@ impl Reply {
     fn leads<'a>(&self, first: Asked<'a>) -> Vec<Lead<'a>> {
         let mut leads = Vec::new();
         let mut add = |address: Option<Address>, id: Option<String>, asked| {
-            leads.extend(address.map(|address| Lead { address, id, asked }));
+            if let Some(address) = address {
+                leads.push(Lead { address, id, asked });
+            }
         };
         let Witness { table, records, fields, .. } = &self.witness;
         for node in table.iter().flat_map(|table| &table.nodes) {
@@ -278,7 +280,7 @@ struct Lead<'a> {
 /// Returns `first`, and the replies of the processes that it names directly or indirectly.
 fn ask_the_others(first: Reply, asked: Asked<'_>, logins: &Logins) -> Vec<Reply> {
     // The replies of a cluster's nodes are about equally long, and must fit into one text.
-    let most = MOST_PROCESSES.min(MAX_TEXT_BYTES * 9 / 10 / first.transcript.len());
+    let most = MAX_PROCESSES.min(MAX_TEXT_BYTES * 9 / 10 / first.transcript.len());
     let first_id = first.witness.table.as_ref().and_then(|t| t.myself()).map(|me| me.name);
     let mut addresses = BTreeSet::from([first.address.clone()]);
     let mut replies = vec![first];
@@ -321,7 +323,7 @@ fn ask_all(leads: &[Lead<'_>], logins: &Logins) -> Vec<Reply> {
         }
     };
     std::thread::scope(|scope| {
-        for _ in 1..leads.len().min(AT_ONCE) {
+        for _ in 1..leads.len().min(MAX_PARALLEL) {
             if std::thread::Builder::new().spawn_scoped(scope, work).is_err() {
                 break;
             }

@@ -5,13 +5,13 @@ use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 use std::sync::mpsc;
 use std::time::Duration;
 
-use super::PATIENCE_S;
+use super::TIMEOUT_S;
 use crate::production::evidence::{Address, Connection, HUNG};
 use crate::resp::Value;
 
-const PATIENCE: Duration = Duration::from_secs(PATIENCE_S);
+const TIMEOUT: Duration = Duration::from_secs(TIMEOUT_S);
 /// Maximum number of IP addresses to try for a name.
-const MOST_IPS: usize = 3;
+const MAX_IPS: usize = 3;
 
 #[derive(Clone, PartialEq, Eq)]
 pub(super) struct Login {
@@ -82,8 +82,8 @@ fn is_error(reply: &Value, code: &str) -> bool {
 /// may be the process's has stayed silent.
 fn connect(address: &Address) -> io::Result<Connection> {
     let mut errors = Vec::new();
-    for to in resolve(address)?.into_iter().take(MOST_IPS) {
-        match Connection::open(to, PATIENCE) {
+    for to in resolve(address)?.into_iter().take(MAX_IPS) {
+        match Connection::open(to, TIMEOUT) {
             Ok(connection) => return Ok(connection),
             Err(why) => errors.push(why),
         }
@@ -105,5 +105,5 @@ fn resolve(address: &Address) -> io::Result<Vec<SocketAddr>> {
     let place = (address.host.clone(), address.port);
     std::thread::Builder::new()
         .spawn(move || sender.send(place.to_socket_addrs().map(Vec::from_iter)).is_ok())?;
-    receiver.recv_timeout(PATIENCE).unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()))
+    receiver.recv_timeout(TIMEOUT).unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()))
 }
