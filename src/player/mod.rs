@@ -7,7 +7,7 @@
 //!   file.
 //! - `branches` keeps the unmodified run, and [`accounts`] counts writes, outages and takeovers.
 //! - `adviser` rehearses remedies for a moment of the run, and follows the user through the plan.
-//! - `failovers` has the phases that pictures draw.
+//! - `failovers` has the phases that pictures draw, and `speed` the type of playback speeds.
 //! - `path` leads through a lesson, stop by stop.
 //! - `panels` builds the contents of the text-only panels.
 //! - [`answers`], [`text`] and [`words`] contain user-facing text in every language.
@@ -29,6 +29,7 @@ pub(crate) mod panels;
 pub(crate) mod path;
 pub(crate) mod pending;
 pub mod save;
+pub(crate) mod speed;
 pub(crate) mod stage;
 pub mod steps;
 pub mod text;

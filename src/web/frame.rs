@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use super::Session;
 use crate::base::{Id, Lang, Localized, SimTime, localized};
 use crate::player::panels::Ink;
+use crate::player::speed::Speed;
 use crate::player::stage::{Scene, Situation, Span, on_screen};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::{Fact, HostId};
@@ -13,9 +14,6 @@ use crate::world::{World, plan::Action};
 
 /// The largest deployment for which the page shows how each node sees the others, in nodes.
 const MAX_OBSERVERS: usize = 12;
-
-/// A speed as a fraction of real time.
-pub(super) type Speed = (u64, u64);
 
 /// How the reader looks at a moment.
 #[derive(Clone, Copy, Default)]
@@ -41,13 +39,13 @@ impl Session {
         }
         let branch = self.branch();
         let scene_at = |speed: Speed| Scene::new(branch.moment(lang, on_screen(speed)));
-        let mut scene = scene_at(look.speed.unwrap_or((1, 1)));
+        let mut scene = scene_at(look.speed.unwrap_or(Speed::REAL_TIME));
         let speed = if cue.blind { None } else { scene.speed() };
-        if let Some((times, per)) = speed
-            && times < per
+        if let Some(speed) = speed
+            && speed.is_slow_motion()
             && look.speed.is_none()
         {
-            scene = scene_at((times, per));
+            scene = scene_at(speed);
         }
         let actions = match look.selected {
             Some(node) if !cue.blind => actions(branch.present().world(), node, lang),

@@ -36,6 +36,7 @@ use crate::player::console::{self, Request};
 use crate::player::path::{self, Path};
 use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
 use crate::player::save::{Run, text_of};
+use crate::player::speed::Speed;
 use crate::player::{branches, checks, files, panels, steps, text, words};
 use crate::scenario::lesson::panel::Panel;
 use crate::scenario::vary::{Setting, varied_text};
@@ -122,7 +123,7 @@ impl Session {
             Some(node) if node >= self.plan.nodes.len() as u64 => Err(misuse("no such node")),
             node => Ok(node.map(|node| node as usize)),
         };
-        let speed = request["speed"][0].as_u64().zip(request["speed"][1].as_u64());
+        let speed = request["speed"][0].as_u64().zip(request["speed"][1].as_u64()).map(Speed::from);
         let look = Look { selected: node("node")?, observer: node("as")?, speed };
         let selected = look.selected.unwrap_or(0);
         match request["do"].as_str().unwrap_or_default() {

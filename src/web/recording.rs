@@ -4,6 +4,7 @@ use serde_json::{Map, Value, json};
 
 use super::{Session, frame::Look};
 use crate::base::{Dur, SimTime};
+use crate::player::speed::Speed;
 use crate::trace::Level;
 
 /// The wall-clock time between frames while the stage sets the speed, as it does in a failover.
@@ -45,8 +46,9 @@ pub(super) fn frames(session: &mut Session, most: usize) -> Option<String> {
             if let Some(headline) = headlines.get(headlines.partition_point(|at| *at <= t)) {
                 next = next.min(*headline.max(&(t + HEADLINES_APART)));
             }
-            if let Some((times, per)) = frame["speed"][0].as_u64().zip(frame["speed"][1].as_u64()) {
-                next = next.min(t + Dur((BUSY_PERIOD.0 * times / per).max(1)));
+            let speed = frame["speed"][0].as_u64().zip(frame["speed"][1].as_u64());
+            if let Some(speed) = speed.map(Speed::from) {
+                next = next.min(t + speed.simulated_in(BUSY_PERIOD).max(Dur::us(1)));
             }
             next = session.branch_mut().play(t, next);
             busy_frames += usize::from(next < periodic);

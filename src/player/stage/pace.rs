@@ -2,6 +2,7 @@
 
 use super::{Scene, Situation};
 use crate::base::{Dur, SimTime};
+use crate::player::speed::Speed;
 use crate::scenario::lesson::shown::SPEEDS;
 use crate::trace::Fact;
 use crate::trace::phase::Phase;
@@ -18,8 +19,8 @@ const SLOW_VOTE: Dur = Dur::secs(10);
 const SLOWEST: [(u64, u64); 3] = [(1, 10_000), (2, 10_000), (5, 10_000)];
 
 /// Returns the simulated time for which a message stays visible at this speed.
-pub(crate) fn on_screen((times, per): (u64, u64)) -> Dur {
-    Dur(VISIBLE.0 * times / per).min(VISIBLE)
+pub(crate) fn on_screen(speed: Speed) -> Dur {
+    speed.simulated_in(VISIBLE).min(VISIBLE)
 }
 
 /// If a replica has asked for votes after `before`, goes back to that moment so that the vote can
@@ -53,20 +54,22 @@ pub(crate) fn look_ahead(timeline: &mut Timeline) {
 }
 
 impl Scene<'_> {
-    /// Returns the speed for this moment as a fraction of real time, or `None` if any will do.
-    pub fn speed(&self) -> Option<(u64, u64)> {
+    /// Returns the speed for this moment, or `None` if any will do.
+    pub fn speed(&self) -> Option<Speed> {
         if let Some(took) = self.vote_in_progress() {
-            let is_fast_enough = |&(times, per): &(u64, u64)| took.0 * per <= SLOW_VOTE.0 * times;
-            return SLOWEST.into_iter().chain(SPEEDS).find(is_fast_enough);
+            let is_fast_enough = |speed: &Speed| took <= speed.simulated_in(SLOW_VOTE);
+            return SLOWEST.into_iter().chain(SPEEDS).map(Speed::from).find(is_fast_enough);
         }
         let agreed = self.failover.as_ref().and_then(|f| f.end_of(Phase::Agreement));
         match self.situation {
-            Situation::Failed(_) if agreed > Some(self.ago(Dur::ms(1500))) => Some((2, 10)),
-            Situation::Silent(_) => Some((2, 1)),
+            Situation::Failed(_) if agreed > Some(self.ago(Dur::ms(1500))) => {
+                Some(Speed { simulated: 2, real: 10 })
+            }
+            Situation::Silent(_) => Some(Speed::times(2)),
             Situation::Suspected(_)
             | Situation::Failed(_)
             | Situation::Voting { .. }
-            | Situation::Won { .. } => Some((1, 1)),
+            | Situation::Won { .. } => Some(Speed::REAL_TIME),
             _ => None,
         }
     }

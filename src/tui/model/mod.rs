@@ -376,7 +376,7 @@ impl Model {
         self.goal == Goal::Formed
     }
     pub fn speed_text(&self) -> String {
-        text::speed(self.pace())
+        text::speed(self.pace().into())
     }
     /// Converts a time to microseconds since formation, or since the start if the cluster never
     /// formed.

@@ -1,8 +1,9 @@
 //! The model's side of the stage: whether it is shown, what it shows, and at what speed.
 
-use super::{Model, REAL_TIME, SPEEDS, is_landmark};
+use super::{Model, REAL_TIME, is_landmark};
 use crate::base::{Dur, Id, SimTime};
 use crate::player::path;
+use crate::player::speed::Speed;
 use crate::player::stage::{self, Exchange, Moment, ReplyLine, Scene, Situation, Stage};
 use crate::scenario::lesson::text::reading_time;
 use crate::trace::HostId;
@@ -10,7 +11,7 @@ use crate::tui::{panel::Panel, theme::Ink};
 use crate::world::{plan::Action, probe::view::Observer};
 
 /// The speed while nothing happens.
-const BRISK: (u64, u64) = (5, 1);
+const BRISK: Speed = Speed::times(5);
 
 /// The state of a player that has a stage.
 pub(super) struct Picture {
@@ -18,13 +19,13 @@ pub(super) struct Picture {
     is_wanted: bool,
     situation: Situation,
     /// The playback speed that suits the situation.
-    speed: (u64, u64),
+    speed: Speed,
 }
 
 impl Model {
     /// Starts the player with the stage shown.
     pub(crate) fn with_picture(mut self) -> Model {
-        let speed = SPEEDS[REAL_TIME];
+        let speed = Speed::REAL_TIME;
         self.picture = Some(Picture { is_wanted: true, situation: Situation::Forming, speed });
         self
     }
@@ -126,14 +127,14 @@ impl Model {
         }
         let scene = self.scene();
         let situation = scene.situation;
-        let ordinary = if self.is_quiet() { BRISK } else { SPEEDS[REAL_TIME] };
+        let ordinary = if self.is_quiet() { BRISK } else { Speed::REAL_TIME };
         // The speed would give away what a blind stage hides.
         let mut speed =
-            if self.cue.blind { SPEEDS[REAL_TIME] } else { scene.speed().unwrap_or(ordinary) };
+            if self.cue.blind { Speed::REAL_TIME } else { scene.speed().unwrap_or(ordinary) };
         if let Some(cruise) = self.cruise
-            && speed.0 >= speed.1
+            && !speed.is_slow_motion()
         {
-            speed = (cruise, 1);
+            speed = Speed::times(cruise);
         }
         if let Some(picture) = &mut self.picture {
             picture.situation = situation;
@@ -142,7 +143,7 @@ impl Model {
     }
 
     /// Returns the speed that suits the situation, unless the user has chosen one.
-    pub(super) fn automatic_speed(&self) -> Option<(u64, u64)> {
+    pub(super) fn automatic_speed(&self) -> Option<Speed> {
         let picture = self.picture.as_ref()?;
         (self.speed == REAL_TIME).then_some(picture.speed)
     }

@@ -6,6 +6,7 @@ use ratatui::crossterm::event::KeyEvent;
 
 use super::Model;
 use crate::base::Dur;
+use crate::player::speed::Speed;
 
 #[derive(Default)]
 pub(super) struct Playback {
@@ -20,12 +21,11 @@ pub(super) struct Playback {
 }
 
 impl Playback {
-    /// Converts wall-clock time to simulated time at the speed `mul / div`. Rounding errors do not
-    /// accumulate.
-    pub(super) fn simulated(&mut self, passed: Dur, (mul, div): (u64, u64)) -> Dur {
-        let us = passed.0 * mul + self.carry;
-        self.carry = us % div;
-        Dur(us / div)
+    /// Converts wall-clock time to simulated time at this speed. Rounding errors do not accumulate.
+    pub(super) fn simulated(&mut self, passed: Dur, speed: Speed) -> Dur {
+        let us = passed.0 * speed.simulated + self.carry;
+        self.carry = us % speed.real;
+        Dur(us / speed.real)
     }
 
     pub(super) fn restart_note(&mut self) {

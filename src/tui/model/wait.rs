@@ -7,6 +7,7 @@ use super::{Ask, Model, Overlay, REAL_TIME, SPEEDS, time::Goal};
 use crate::base::{Dur, SimTime};
 use crate::player::adviser;
 use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
+use crate::player::speed::Speed;
 use crate::tui::text::about;
 use crate::tui::words::{Localized, localized};
 
@@ -139,18 +140,19 @@ impl Model {
         }
     }
 
-    /// Returns the speed relative to real time, as (numerator, denominator). While the user is
-    /// waiting for a command, it starts at real time or faster and ramps up, except in a lesson.
-    pub(super) fn pace(&self) -> (u64, u64) {
+    /// Returns the current speed. While the user is waiting for a command, it starts at real time
+    /// or faster and ramps up, except in a lesson.
+    pub(super) fn pace(&self) -> Speed {
         let Some(awaited) = &self.awaited else {
-            return self.automatic_speed().unwrap_or(SPEEDS[self.speed]);
+            return self.automatic_speed().unwrap_or(Speed::from(SPEEDS[self.speed]));
         };
         if self.lesson.is_some() {
-            return SPEEDS[REAL_TIME];
+            return Speed::REAL_TIME;
         }
         let doublings =
             awaited.watched.0.saturating_sub(NORMAL_SPEED_FOR.0).div_ceil(1_000_000).min(6);
-        let (mul, div) = SPEEDS[self.speed.max(REAL_TIME)];
-        ((mul << doublings).min(mul.max(FASTEST)), div)
+        let chosen = Speed::from(SPEEDS[self.speed.max(REAL_TIME)]);
+        let limit = chosen.simulated.max(FASTEST);
+        Speed { simulated: (chosen.simulated << doublings).min(limit), ..chosen }
     }
 }
