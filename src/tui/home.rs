@@ -52,7 +52,7 @@ impl Offers {
 impl Model {
     /// Returns the lesson that the Enter key currently opens.
     pub(crate) fn offer(&self) -> Option<&Offer> {
-        let offers = &self.offers;
+        let offers = &self.navigation.offers;
         let explains = match self.situation() {
             Situation::Recovered { .. } | Situation::Returned { .. } => {
                 let has_sentinels = self.timeline().world().plan.has_sentinels();
@@ -72,7 +72,7 @@ impl Home {
     /// Creates the home screen for a cluster. Lessons are suggested from `entries`.
     pub fn new(model: Model, entries: &[Entry]) -> Home {
         let mut model = model.with_picture();
-        model.offers = Offers::new(entries);
+        model.navigation.offers = Offers::new(entries);
         Home { model }
     }
 }

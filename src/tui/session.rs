@@ -109,7 +109,7 @@ impl Screen for Model {
         (self.theme, self.lang)
     }
     fn take_request(&mut self) -> Option<Request> {
-        self.request.take()
+        self.navigation.request.take()
     }
 }
 
@@ -243,8 +243,12 @@ impl Session {
         }
         let left = self.screens.pop();
         match self.screens.last_mut() {
-            Some(AnyScreen::Home(home)) => home.model.offers = Offers::new(&self.catalog.entries()),
-            Some(AnyScreen::Run(model)) => model.offers = Offers::new(&self.catalog.entries()),
+            Some(AnyScreen::Home(home)) => {
+                home.model.navigation.offers = Offers::new(&self.catalog.entries())
+            }
+            Some(AnyScreen::Run(model)) => {
+                model.navigation.offers = Offers::new(&self.catalog.entries())
+            }
             Some(AnyScreen::List(list)) => {
                 list.refresh(self.catalog.entries());
                 if matches!(left, Some(AnyScreen::Lesson(player)) if player.passed) {

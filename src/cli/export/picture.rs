@@ -201,7 +201,7 @@ impl PictureArgs {
         };
         if let Some(out) = &self.animation {
             let mut m = player();
-            m.offers = Offers::new(&Library::new(lang, theme, None).entries());
+            m.navigation.offers = Offers::new(&Library::new(lang, theme, None).entries());
             write_out(out, &lang.scope(|| self.animate(m))?)?;
             receipt.file(out, &tr!("It plays in any browser.", "可以在任意浏览器中播放。"));
         }

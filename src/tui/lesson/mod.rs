@@ -272,7 +272,8 @@ impl LessonPlayer {
         self.path.press(input, Attempt { actions: self.model.timeline().actions(), now });
         if self.path.is_finished() {
             let next = Request::Lesson(self.lesson.order + 1);
-            self.model.request = Some(if self.path.has_next() { next } else { Request::Finished });
+            self.model.navigation.request =
+                Some(if self.path.has_next() { next } else { Request::Finished });
             self.quit = true;
             return;
         }
@@ -337,7 +338,7 @@ impl LessonPlayer {
         match self.motion {
             Motion::Due => {
                 self.model.hold = None;
-                self.model.cruise = None;
+                self.model.set_lesson_speed(None);
                 self.model.speed = REAL_TIME;
                 self.model.seek(self.time(clock.from));
                 self.motion = Motion::Seeking;
@@ -345,7 +346,7 @@ impl LessonPlayer {
             _ if self.model.is_waiting() => {}
             Motion::Seeking if clock.is_playing() => {
                 self.model.hold = Some(self.time(clock.to));
-                self.model.cruise = Some(clock.least_speed());
+                self.model.set_lesson_speed(Some(clock.least_speed()));
                 self.model.speed = self.path.authored_speed().unwrap_or(REAL_TIME);
                 self.model.play();
                 self.motion = Motion::Playing;
@@ -445,6 +446,6 @@ impl Screen for LessonPlayer {
         (self.model.theme, self.lang)
     }
     fn take_request(&mut self) -> Option<Request> {
-        self.model.request.take()
+        self.model.navigation.request.take()
     }
 }

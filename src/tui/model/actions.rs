@@ -2,14 +2,19 @@
 
 use std::path::Path;
 
-use super::{Accounts, Ask, Model, Overlay};
+use super::{Accounts, Ask, Model, Overlay, time::Goal};
 use crate::base::{Dur, Id, SimTime};
 use crate::player::save::{Run, save};
 use crate::player::{adviser, branches, checks, files, transcript::transcript};
 use crate::scenario;
 use crate::trace::{Event, Fact, HostId};
 use crate::tui::console::{self, Request};
-use crate::tui::{layout::areas, panel::Panel, steps, words::localized};
+use crate::tui::{
+    layout::areas,
+    panel::Panel,
+    steps,
+    words::{self, localized},
+};
 use crate::world::{plan::Action, probe::view::Process, timeline::Timeline};
 
 /// A branch of the run.
@@ -76,10 +81,16 @@ fn same(a: &Fact, b: &Fact) -> bool {
 }
 
 impl Model {
+    /// Applies an action at the current time.
+    pub fn action(&mut self, action: Action) {
+        self.do_all(vec![action]);
+        self.derived.invalidate();
+    }
+
     /// Runs a console line.
     pub(super) fn do_line(&mut self, line: &str) {
         self.history.add(line);
-        self.stale = true;
+        self.derived.invalidate();
         if self.panel == Panel::Console || self.has_picture() {
             self.scroll = 0;
         }
@@ -155,7 +166,7 @@ impl Model {
             return self.notify(checks::NOT_FORMED, &[]);
         };
         let Some(first) = actions.first() else { return };
-        self.goal = super::Goal::Nothing;
+        self.playback.goal = Goal::Nothing;
         self.events.cursor = None;
         self.stop_rehearsing();
         let now = self.now();
@@ -169,6 +180,14 @@ impl Model {
         self.window.extend_to(last.since(formed) + Dur::secs(5));
         self.accounts = Accounts::new(&self.timeline);
         self.reset_derived();
+    }
+
+    /// Returns the display name of branch `i`.
+    pub fn future_name(&self, i: usize) -> &str {
+        match self.futures[i].name.as_str() {
+            "" => self.say(words::AS_WRITTEN),
+            name => name,
+        }
     }
 
     /// Starts a new branch at the current time, leaving the existing one unchanged.

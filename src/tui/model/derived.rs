@@ -24,9 +24,16 @@ pub(super) struct Derived {
     roles_known: bool,
     /// Each node's role when the deployment was formed. This is the same in all branches.
     formed_roles: Vec<Role>,
+    /// Whether nothing has changed since the last frame.
+    is_current: bool,
 }
 
 impl Derived {
+    /// Has the data updated before the next frame.
+    pub(super) fn invalidate(&mut self) {
+        self.is_current = false;
+    }
+
     pub(super) fn knows_roles(&self) -> bool {
         self.roles_known
     }
@@ -53,7 +60,7 @@ impl Model {
         // While the run plays, the stage does not need new counts for every frame.
         let is_due = !self.playing || self.accounts.counted_to() + RECOUNT < self.now();
         self.panel == Panel::Writes
-            || matches!(self.goal, Goal::Find { what: Kind::Loss, .. })
+            || matches!(self.playback.goal, Goal::Find { what: Kind::Loss, .. })
             || self.has_picture() && is_due
     }
 
@@ -77,7 +84,7 @@ impl Model {
         } else {
             self.collect_advice();
         }
-        self.stale = true;
+        self.derived.invalidate();
     }
 
     /// Feeds new trace events into the lanes.
@@ -110,20 +117,16 @@ impl Model {
     }
 
     pub(super) fn present(&mut self) {
-        if !self.stale {
+        if self.derived.is_current {
             return;
         }
-        self.stale = false;
+        self.derived.is_current = true;
         self.read_trace();
-        if self.goal == Goal::Nothing {
+        if self.playback.goal == Goal::Nothing {
             self.window.reach(self.now());
         }
         self.shot = self.timeline.world().view_in(self.observer, self.lang);
-        let said = self.current_narration();
-        if self.said != said {
-            self.said = said;
-            self.narrated = Dur::ZERO;
-        }
+        self.update_narration();
         self.update_picture();
         self.update_advice();
         self.seen = match self.observer {

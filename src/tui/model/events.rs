@@ -64,7 +64,7 @@ impl Model {
     pub(super) fn rebuild_list(&mut self) {
         self.listed.clear();
         self.events.checked = 0;
-        self.stale = true;
+        self.derived.invalidate();
     }
 
     /// Returns whether an event is visible to the observer. A node sees only its own events.

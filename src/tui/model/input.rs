@@ -32,7 +32,7 @@ impl Model {
             self.quit = true;
             return;
         }
-        self.stale = true;
+        self.derived.invalidate();
         match std::mem::replace(&mut self.overlay, Overlay::None) {
             Overlay::Asking(Ask::Console, line) => self.console_key(key, line),
             Overlay::Asking(ask, line) => self.typed(key, ask, line),
@@ -300,8 +300,10 @@ impl Model {
             | Action::LessonDown => {}
             Action::LessonWords => self.overlay = Overlay::Glossary(0),
             Action::Picture => self.show_picture(!self.has_picture()),
-            Action::Lessons => self.request = Some(Request::List),
-            Action::Proceed => self.request = self.offer().map(|o| Request::Open(o.entry)),
+            Action::Lessons => self.navigation.request = Some(Request::List),
+            Action::Proceed => {
+                self.navigation.request = self.offer().map(|o| Request::Open(o.entry))
+            }
             Action::Palette => {
                 self.theme = self.theme.next();
                 self.note = Some(self.say(self.theme.palette.what()).into());
@@ -312,6 +314,18 @@ impl Model {
 
     fn ask(&mut self, ask: Ask, line: String) {
         self.overlay = Overlay::Asking(ask, line);
+    }
+
+    /// Shows a panel. It replaces the event list if there is no room for both.
+    pub fn show_panel(&mut self, panel: Panel) {
+        if self.panel != panel {
+            self.scroll = 0;
+        }
+        self.panel = panel;
+        if panel == Panel::Futures && self.other.is_none_or(|i| i == self.future) {
+            self.other = (0..self.futures.len()).rev().find(|&i| i != self.future);
+        }
+        self.derived.invalidate();
     }
 
     fn step_panel(&mut self, by: i64) {
@@ -386,7 +400,7 @@ impl Model {
     pub(super) fn mouse(&mut self, mouse: MouseEvent) {
         let a = areas(self);
         let at = Position { x: mouse.column, y: mouse.row };
-        self.stale = true;
+        self.derived.invalidate();
         match mouse.kind {
             MouseEventKind::Down(MouseButton::Left) => self.click(&a, at),
             _ if self.has_picture() => {}

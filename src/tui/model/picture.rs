@@ -5,7 +5,7 @@ use crate::base::{Dur, Id, SimTime};
 use crate::player::path;
 use crate::player::speed::Speed;
 use crate::player::stage::{self, Exchange, Moment, ReplyLine, Scene, Situation, Stage};
-use crate::scenario::lesson::text::reading_time;
+
 use crate::trace::HostId;
 use crate::tui::{panel::Panel, theme::Ink};
 use crate::world::{plan::Action, probe::view::Observer};
@@ -131,10 +131,10 @@ impl Model {
         // The speed would give away what a blind stage hides.
         let mut speed =
             if self.cue.blind { Speed::REAL_TIME } else { scene.speed().unwrap_or(ordinary) };
-        if let Some(cruise) = self.cruise
+        if let Some(factor) = self.playback.lesson_speed
             && !speed.is_slow_motion()
         {
-            speed = Speed::times(cruise);
+            speed = Speed::times(factor);
         }
         if let Some(picture) = &mut self.picture {
             picture.situation = situation;
@@ -163,10 +163,5 @@ impl Model {
             && next > self.now() + Dur::ms(1500)
             && self.unread() == Dur::ZERO
             && !self.recent(Dur::secs(3)).any(|event| is_landmark(&event.fact))
-    }
-
-    /// Returns the reading time that is left for the narration.
-    pub(super) fn unread(&self) -> Dur {
-        self.narration().map_or(Dur::ZERO, reading_time).saturating_sub(self.narrated)
     }
 }

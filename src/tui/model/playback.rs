@@ -4,12 +4,17 @@ use std::collections::VecDeque;
 
 use ratatui::crossterm::event::KeyEvent;
 
-use super::Model;
+use super::{Model, time::Goal, wait::Awaited};
 use crate::base::Dur;
 use crate::player::speed::Speed;
 
 #[derive(Default)]
 pub(super) struct Playback {
+    pub(super) goal: Goal,
+    /// The command whose result the user is waiting for.
+    pub(super) awaited: Option<Awaited>,
+    /// The multiple of real time at which a lesson plays to its next stop, apart from slow motion.
+    pub(super) lesson_speed: Option<u64>,
     /// Whether playback resumes when the popup closes.
     pub(super) held: bool,
     /// The rounding remainder from converting wall-clock time to simulated time.
@@ -59,11 +64,16 @@ impl Model {
         self.hold_for_overlay();
     }
 
+    /// Sets [`Playback::lesson_speed`].
+    pub(in crate::tui) fn set_lesson_speed(&mut self, factor: Option<u64>) {
+        self.playback.lesson_speed = factor;
+    }
+
     /// Pauses playback while a popup needs the user's attention, and resumes it afterwards.
     pub(in crate::tui) fn hold_for_overlay(&mut self) {
         if !self.overlay.pauses_run() {
             self.playing |= std::mem::take(&mut self.playback.held);
-        } else if self.awaited.is_none() {
+        } else if self.playback.awaited.is_none() {
             self.playback.held |= std::mem::take(&mut self.playing);
         }
     }

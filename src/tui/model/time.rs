@@ -1,7 +1,7 @@
 //! Navigation through a run: playback, seeking, and jumping to the next or previous event of a
 //! given kind.
 
-use super::{Model, READING};
+use super::{Model, narration::READING};
 use crate::base::{Dur, Id, SimTime};
 use crate::player::stage::{first_vote, look_ahead};
 use crate::trace::{Event, Fact, FactId, HostId};
@@ -14,9 +14,10 @@ use crate::world::{World, plan::Action};
 const SEARCH_LIMIT: Dur = Dur::secs(600);
 
 /// The seek or search that the simulation is currently working on.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Goal {
     Nothing,
+    #[default]
     Formed,
     At(SimTime),
     /// Find the next event of kind `what`.
@@ -60,11 +61,25 @@ impl Kind {
 }
 
 impl Model {
+    /// Returns whether the user is waiting for the simulation, for example during a seek or search.
+    pub fn is_waiting(&self) -> bool {
+        self.playback.goal != Goal::Nothing
+    }
+
+    /// Returns whether there is any pending work, in the foreground or the background.
+    pub fn is_working(&self) -> bool {
+        self.is_waiting() || self.has_background()
+    }
+
+    pub fn is_forming(&self) -> bool {
+        self.playback.goal == Goal::Formed
+    }
+
     /// Returns whether a seek or search is still in progress.
     pub(super) fn is_seeking(&self) -> bool {
         !self.playing
-            && self.awaited.is_none()
-            && matches!(self.goal, Goal::At(_) | Goal::Find { .. })
+            && self.playback.awaited.is_none()
+            && matches!(self.playback.goal, Goal::At(_) | Goal::Find { .. })
     }
 
     pub(super) fn tick(&mut self, passed: Dur) {
@@ -73,14 +88,14 @@ impl Model {
             return;
         }
         self.count_waiting(passed);
-        self.narrated += passed;
+        self.narration.shown_for += passed;
         let to = self.now() + self.playback.simulated(passed, self.pace());
         let mut hold = self.hold.into_iter().chain(self.story_hold()).min();
-        if self.awaited.is_some() {
+        if self.playback.awaited.is_some() {
             // A command that was typed where playback had stopped must still finish.
             hold = self.hold.filter(|hold| *hold > self.now());
         }
-        self.goal = Goal::At(hold.map_or(to, |hold| to.min(hold.max(self.now()))));
+        self.playback.goal = Goal::At(hold.map_or(to, |hold| to.min(hold.max(self.now()))));
     }
 
     /// Returns the time at which playback of a scenario must stop: just before the next narration
@@ -124,7 +139,7 @@ impl Model {
     /// Hides the note after a few seconds of playback, because it covers the key hints in the
     /// footer.
     fn expire_note(&mut self, passed: Dur) {
-        if self.note.is_none() || !self.playing || self.awaited.is_some() {
+        if self.note.is_none() || !self.playing || self.playback.awaited.is_some() {
             self.playback.restart_note();
         } else if self.playback.show_note_for(passed) > READING {
             self.note = None;
@@ -144,21 +159,21 @@ impl Model {
 
     fn go_on(&mut self, events: u64) {
         let known = self.timeline.record().len();
-        match self.goal {
+        match self.playback.goal {
             Goal::Nothing if self.has_background() => return self.background(events),
             Goal::Nothing => return,
             Goal::Formed => self.form(events),
-            Goal::At(t) if self.awaited.is_some() => self.go_to_answer(t, events),
+            Goal::At(t) if self.playback.awaited.is_some() => self.go_to_answer(t, events),
             Goal::At(t) => {
                 let before = self.now();
                 if self.timeline.approach(t, events) {
-                    self.goal = Goal::Nothing;
+                    self.playback.goal = Goal::Nothing;
                 }
                 let is_automatic = self.playing && self.automatic_speed().is_some();
                 if is_automatic && !self.cue.blind && first_vote(&mut self.timeline, before) {
-                    self.goal = Goal::Nothing;
+                    self.playback.goal = Goal::Nothing;
                 }
-                if self.goal == Goal::Nothing && self.has_stage() {
+                if self.playback.goal == Goal::Nothing && self.has_stage() {
                     look_ahead(&mut self.timeline);
                     self.end_story();
                 }
@@ -175,7 +190,7 @@ impl Model {
                 self.look(what, from, arrived);
             }
         }
-        self.stale = true;
+        self.derived.invalidate();
         if self.timeline.record().len() > known || !self.derived.knows_roles() {
             self.read_trace();
         }
@@ -183,7 +198,7 @@ impl Model {
 
     fn form(&mut self, events: u64) {
         let Some(formed) = self.timeline.form(events) else { return };
-        self.goal = Goal::Nothing;
+        self.playback.goal = Goal::Nothing;
         self.rebuild_list();
         if !formed {
             let never = localized(
@@ -219,9 +234,9 @@ impl Model {
     pub fn seek(&mut self, t: SimTime) {
         self.playing = false;
         self.playback.held = false;
-        self.awaited = None;
+        self.playback.awaited = None;
         self.events.cursor = None;
-        self.goal = Goal::At(t);
+        self.playback.goal = Goal::At(t);
     }
 
     pub(super) fn skip(&mut self, ms: i64) {
@@ -259,9 +274,9 @@ impl Model {
         }
         let plays = std::mem::take(&mut self.playing);
         self.look(what, from, false);
-        if self.goal == Goal::Nothing {
+        if self.playback.goal == Goal::Nothing {
             let from = self.record().len().max(from);
-            self.goal = Goal::Find { what, from, after: self.now(), until, plays };
+            self.playback.goal = Goal::Find { what, from, after: self.now(), until, plays };
         }
     }
 
@@ -270,7 +285,7 @@ impl Model {
     fn look(&mut self, what: Kind, from: usize, not_found: bool) {
         if what == Kind::Loss {
             let ready = self.accounts.are_ready(&self.timeline);
-            let after = match self.goal {
+            let after = match self.playback.goal {
                 Goal::Find { after, .. } => after,
                 _ => self.now(),
             };
@@ -285,15 +300,15 @@ impl Model {
             self.show(i);
         } else if not_found {
             self.not_found(what);
-        } else if let Goal::Find { from: place, .. } = &mut self.goal {
+        } else if let Goal::Find { from: place, .. } = &mut self.playback.goal {
             *place = self.timeline.record().len().max(from);
         }
     }
 
     /// Ends an unsuccessful search, returns to where it started, and notifies the user.
     fn not_found(&mut self, what: Kind) {
-        if let Goal::Find { after, plays, .. } = self.goal {
-            self.goal = Goal::At(after);
+        if let Goal::Find { after, plays, .. } = self.playback.goal {
+            self.playback.goal = Goal::At(after);
             self.playing = plays;
         }
         let none = localized("There is no {0} in the next 10 minutes.", "接下来 10 分钟没有{0}。");

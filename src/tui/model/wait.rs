@@ -45,8 +45,8 @@ impl Model {
         // If the run was only paused by a menu, it resumes by itself.
         let runs = self.playing || self.playback.held && !self.overlay.pauses_run();
         if at == self.now() && !runs && self.needs_time() {
-            self.awaited = Some(Awaited { at, watched: Dur::ZERO });
-            self.goal = Goal::At(at + MOMENT);
+            self.playback.awaited = Some(Awaited { at, watched: Dur::ZERO });
+            self.playback.goal = Goal::At(at + MOMENT);
         }
     }
 
@@ -60,7 +60,7 @@ impl Model {
             if !self.timeline.approach(next, events) {
                 return;
             }
-            let is_quick = self.awaited.as_ref().is_some_and(|a| next <= a.at + MOMENT);
+            let is_quick = self.playback.awaited.as_ref().is_some_and(|a| next <= a.at + MOMENT);
             // Only check if something has happened, because a check reads all events since the
             // command.
             let has_news = std::mem::replace(&mut seen, self.progress()) != seen;
@@ -68,7 +68,7 @@ impl Model {
                 return self.end_wait(RAN);
             }
             if next == t {
-                self.goal = Goal::Nothing;
+                self.playback.goal = Goal::Nothing;
                 return self.show_waiting();
             }
         }
@@ -86,7 +86,7 @@ impl Model {
 
     /// Starts playback once the command has taken longer than [`MOMENT`].
     fn show_waiting(&mut self) {
-        let Some(awaited) = &self.awaited else { return };
+        let Some(awaited) = &self.playback.awaited else { return };
         if self.now() >= awaited.at + self.max_wait() || self.hold == Some(self.now()) {
             return self.end_wait(NOT_DONE);
         }
@@ -101,8 +101,8 @@ impl Model {
     }
 
     fn end_wait(&mut self, said: Localized) {
-        let Some(awaited) = self.awaited.take() else { return };
-        self.goal = Goal::Nothing;
+        let Some(awaited) = self.playback.awaited.take() else { return };
+        self.playback.goal = Goal::Nothing;
         // No message is needed if the command finished before playback started.
         if std::mem::take(&mut self.playing) {
             self.notify(said, &[&about(self.now().since(awaited.at))]);
@@ -111,7 +111,7 @@ impl Model {
 
     /// Returns whether a command is within its first [`MOMENT`], which no key may cut short.
     pub(super) fn is_finishing_command(&self) -> bool {
-        self.awaited.is_some() && !self.playing && self.is_waiting()
+        self.playback.awaited.is_some() && !self.playing && self.is_waiting()
     }
 
     /// Stops waiting for a command to finish, unless the user is only typing the next one. Returns
@@ -128,14 +128,14 @@ impl Model {
                 _ => return false,
             }
         }
-        let waits = self.awaited.is_some();
+        let waits = self.playback.awaited.is_some();
         self.end_wait(NOT_DONE);
         waits && matches!(key.code, KeyCode::Esc | KeyCode::Char(' ') | KeyCode::Enter)
     }
 
     /// Adds wall-clock time to the time spent waiting.
     pub(super) fn count_waiting(&mut self, passed: Dur) {
-        if let Some(awaited) = &mut self.awaited {
+        if let Some(awaited) = &mut self.playback.awaited {
             awaited.watched += passed;
         }
     }
@@ -143,7 +143,7 @@ impl Model {
     /// Returns the current speed. While the user is waiting for a command, it starts at real time
     /// or faster and ramps up, except in a lesson.
     pub(super) fn pace(&self) -> Speed {
-        let Some(awaited) = &self.awaited else {
+        let Some(awaited) = &self.playback.awaited else {
             return self.automatic_speed().unwrap_or(Speed::from(SPEEDS[self.speed]));
         };
         if self.lesson.is_some() {

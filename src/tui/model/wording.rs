@@ -1,13 +1,28 @@
-//! Describes events and narration in the user's language.
+//! Describes events, and shows notes, in the user's language.
 
-use super::{Model, READING, is_landmark};
+use super::Model;
 use crate::base::SimTime;
 use crate::player::{steps, text};
 use crate::trace::{Event, Fact};
-use crate::tui::words::{self, localized};
+use crate::tui::words::{self, Localized, localized};
 use crate::world::{probe::view::Observer, timeline::Timeline};
 
 impl Model {
+    /// Returns the text in the user's language.
+    pub fn say(&self, said: Localized) -> &'static str {
+        said.get(self.lang)
+    }
+
+    /// Shows a transient note in the user's language.
+    pub(super) fn notify(&mut self, said: Localized, parts: &[&dyn std::fmt::Display]) {
+        self.note = Some(said.with(self.lang, parts));
+        self.playback.restart_note();
+    }
+
+    pub fn title(&self) -> &str {
+        self.translated(&self.timeline.world().plan.title)
+    }
+
     /// Returns the name of an event's source, which is usually a node.
     pub fn who(&self, event: &Event) -> &str {
         let names = &self.timeline.world().names;
@@ -55,26 +70,5 @@ impl Model {
             Observer::Truth => self.say(words::AS_IT_IS).to_string(),
             Observer::Node(h) => words::AS_SEEN.with(self.lang, &[&self.host_name(h)]),
         }
-    }
-
-    /// Returns the current narration, unless it is muted.
-    pub fn narration(&self) -> Option<&str> {
-        if self.muted { None } else { self.said.as_deref() }
-    }
-
-    /// Returns the latest narration, unless it has timed out and a landmark event has happened
-    /// since.
-    pub(super) fn current_narration(&self) -> Option<String> {
-        let past = self.past();
-        let (i, text) = past.iter().enumerate().rev().find_map(|(i, e)| match &e.fact {
-            Fact::Say { text } => Some((i, text)),
-            _ => None,
-        })?;
-        let at = past[i].at;
-        let is_old = || past[i..].iter().any(|e| e.at > at && is_landmark(&e.fact));
-        if self.now() >= at + READING && is_old() {
-            return None;
-        }
-        Some(self.marked(at, self.translated(text).to_string()))
     }
 }

@@ -124,7 +124,7 @@ fn offer(m: &Model, situation: Situation) -> Option<String> {
             "Press Enter to see why in lesson {0}, or l to begin with lesson 1.",
             "按 Enter 到第 {0} 课看看为什么，或者按 l 从第 1 课学起。",
         ),
-        Situation::Healthy | Situation::ReplicaDown(_) if m.offers.begun => localized(
+        Situation::Healthy | Situation::ReplicaDown(_) if m.navigation.offers.begun => localized(
             "Or press Enter to continue with lesson {0}, “{1}”.",
             "或者按 Enter 继续学习第 {0} 课《{1}》。",
         ),

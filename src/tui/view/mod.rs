@@ -449,8 +449,8 @@ fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
                     .with(m.lang, &[&o.lesson.number.unwrap_or(0)]),
                 None => continue,
             },
-            Action::Lessons if m.offers.finished.0 > 0 => {
-                let (finished, all) = m.offers.finished;
+            Action::Lessons if m.navigation.offers.finished.0 > 0 => {
+                let (finished, all) = m.navigation.offers.finished;
                 localized("lessons {0}/{1}", "课程 {0}/{1}").with(m.lang, &[&finished, &all])
             }
             _ => m.say(name).to_string(),

@@ -1,0 +1,38 @@
+//! Lets the player follow a run that goes on in another process.
+
+use super::{Model, Msg, Overlay, update};
+
+impl Model {
+    /// Seeks to the end of the run. If the deployment is still forming, finishes forming it first.
+    pub fn go_to_end(&mut self) {
+        while self.is_forming() && self.is_waiting() {
+            update(self, Msg::Work(u64::MAX));
+        }
+        self.seek(self.end());
+    }
+
+    /// Returns whether the end of the run is shown, no popup is open, and the user hasn't changed
+    /// the run.
+    pub fn is_at_end(&self) -> bool {
+        let is_idle = self.overlay == Overlay::None && !self.is_waiting();
+        is_idle && self.futures.len() == 1 && self.now() >= self.end()
+    }
+
+    /// Copies the view settings of another player.
+    pub fn copy_view_from(&mut self, other: &Model) {
+        self.size = other.size;
+        self.lang = other.lang;
+        self.theme = other.theme;
+        self.observer = other.observer;
+        self.node = other.node;
+        self.slot = other.slot;
+        self.panel = other.panel;
+        self.expanded = other.expanded;
+        self.scroll = other.scroll;
+        self.window.copy_zoom_from(&other.window);
+        self.filter.clone_from(&other.filter);
+        self.bookmarks.clone_from(&other.bookmarks);
+        self.note.clone_from(&other.note);
+        self.derived.invalidate();
+    }
+}
