@@ -35,9 +35,8 @@ pub(crate) fn advise(cases: &[Case], workers: &dyn Workers) -> Option<Advice> {
             continue;
         }
         // More seeds can only make a remedy look worse, so only the winners need them.
-        if cases[0].world.plan.nodes.len() >= MANY_NODES
-            && matches!(advice.answer, Answer::Depends(_))
-        {
+        let is_large = cases[0].world.plan.nodes.len() >= MANY_NODES;
+        if is_large && matches!(advice.answer, Answer::Depends(_)) {
             return Some(advice);
         }
         printed.push(IDLE);
@@ -83,7 +82,8 @@ impl<'a> Trials<'a> {
     fn add(&mut self, intents: &[Intent], workers: &dyn Workers) -> Option<()> {
         let cases = self.cases;
         let mut attempts = Vec::new();
-        for &approach @ (intent, _) in approaches(&cases.first()?.world) {
+        for &approach in approaches(&cases.first()?.world) {
+            let (intent, _) = approach;
             for (case, idle) in cases.iter().zip(&self.candidates[IDLE].outcomes) {
                 let is_futile = intent == Intent::Wait && !idle.standing.is_writable();
                 if intents.contains(&intent) && !is_futile {

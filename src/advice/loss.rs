@@ -40,8 +40,8 @@ pub(super) fn discards(
     for node in before.node_hosts() {
         let had = before.dataset(node);
         let Some(data) = had.data.filter(|data| data.has_keys()) else { continue };
-        let mut continued = keepers.iter().filter(|&&keeper| continues(after, keeper, had));
-        if continued.next().is_some() || kept.iter().any(|&kept| covers(kept, had)) {
+        let is_continued = keepers.iter().any(|&keeper| continues(after, keeper, had));
+        if is_continued || kept.iter().any(|&kept| covers(kept, had)) {
             continue;
         }
         let keys = missing_keys(data, &kept);
@@ -78,9 +78,12 @@ fn continues(w: &World, node: HostId, earlier: Dataset<'_>) -> bool {
     };
     let repl = &server.repl;
     // Without a backlog, writes do not count towards the offset.
-    offset > 0
-        && (id == repl.replid && offset <= repl.offset
-            || id == repl.replid2 && offset < repl.second_offset)
+    if offset <= 0 {
+        return false;
+    }
+    let is_in_current_history = id == repl.replid && offset <= repl.offset;
+    let is_in_previous_history = id == repl.replid2 && offset < repl.second_offset;
+    is_in_current_history || is_in_previous_history
 }
 
 /// Counts the servers that ran `before`, and whose replication stream no writer has continued.

@@ -126,11 +126,13 @@ impl Rehearsal {
     /// Carries out the steps, and lets the deployment come to rest. Returns false if a wait never
     /// ended.
     pub fn follow(&mut self, remedy: &Remedy) -> bool {
-        let is_finished = remedy.steps.iter().all(|step| self.take(step));
-        if is_finished {
-            self.settle(patience(&self.world));
+        for step in &remedy.steps {
+            if !self.take(step) {
+                return false;
+            }
         }
-        is_finished
+        self.settle(patience(&self.world));
+        true
     }
 
     /// Carries out one step. Returns false if it is a wait that does not end.
@@ -242,8 +244,8 @@ impl Rehearsal {
         self.look();
         let diagnosis = Diagnosis::of(&self.world);
         let lost = |w: &World, book: &Book| ledger(w, book, None).lost;
-        let books = case.book.as_ref().zip(self.book.as_ref());
-        let books = books.filter(|_| !case.world.plan.clients.is_empty());
+        let has_clients = !case.world.plan.clients.is_empty();
+        let books = if has_clients { case.book.as_ref().zip(self.book.as_ref()) } else { None };
         let was_down = |master: &HostId| !case.world.hosts[*master].is_up();
         let rivals = Diagnosis::brief(&case.world).nodes(Kind::TwoMasters).into_iter();
         Outcome {

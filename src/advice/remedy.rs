@@ -240,15 +240,18 @@ pub(super) fn is_cut(w: &World, node: HostId) -> bool {
 
 impl Sign {
     pub fn shows(&self, w: &World) -> bool {
-        let server = |node: HostId| w.server(node).filter(|_| is_responsive(w, node));
+        let server = |node: HostId| if is_responsive(w, node) { w.server(node) } else { None };
         let bus = |node: HostId| server(node)?.bus.as_ref();
         let row = |node: HostId, of: HostId| {
             let bus = bus(node)?;
             Some((bus, bus.row(bus.find(w.node_id(of)?)?)))
         };
-        let watcher = |sentinel: HostId, group: &str| {
-            let s = w.sentinel(sentinel).filter(|_| is_responsive(w, sentinel))?;
-            Some((s, &s.groups[s.group(group)?]))
+        let watcher = |host: HostId, group: &str| {
+            if !is_responsive(w, host) {
+                return None;
+            }
+            let sentinel = w.sentinel(host)?;
+            Some((sentinel, &sentinel.groups[sentinel.group(group)?]))
         };
         match self {
             Sign::Replies(node) => {
@@ -277,17 +280,21 @@ impl Sign {
             Sign::KnowsReplica { node, master, replica } => row(*node, *replica)
                 .is_some_and(|(bus, row)| Some(bus.master_of(row)) == w.node_id(*master)),
             Sign::Lists { sentinel, group, replica } => {
-                let Some((s, group)) = watcher(*sentinel, group) else { return false };
-                group.replicas.iter().any(|&i| w.host_at(s.instances[i].addr) == Some(*replica))
+                let Some((sentinel, group)) = watcher(*sentinel, group) else { return false };
+                group
+                    .replicas
+                    .iter()
+                    .any(|&i| w.host_at(sentinel.instances[i].addr) == Some(*replica))
             }
             Sign::Counts { sentinel, group, count } => {
-                let Some((s, group)) = watcher(*sentinel, group) else { return false };
-                let others = group.sentinels.iter().filter(|&&i| !s.instances[i].is(S_DOWN));
+                let Some((sentinel, group)) = watcher(*sentinel, group) else { return false };
+                let others = group.sentinels.iter().filter(|&&i| !sentinel.instances[i].is(S_DOWN));
                 others.count() + 1 == *count
             }
             Sign::Monitors { sentinel, group, master } => {
-                let Some(s) = w.sentinel(*sentinel) else { return false };
-                let Some(named) = s.group(group).map(|group| s.master(group)) else { return false };
+                let Some(state) = w.sentinel(*sentinel) else { return false };
+                let Some(group) = state.group(group) else { return false };
+                let named = state.master(group);
                 is_responsive(w, *sentinel)
                     && !named.is(S_DOWN)
                     && master.is_none_or(|master| w.host_at(named.addr) == Some(master))

@@ -172,10 +172,10 @@ impl Plan {
     /// Says what the rehearsals have shown: the time to recover, and the cost.
     pub fn effect(&self, directory: &Directory) -> String {
         let mut sentences = vec![recovery(&self.outcome)];
-        if self.outcome.standing != Standing::Healthy
-            && self.remedy.steps.iter().any(Step::is_repair)
-            || self.outcome.problems.iter().all(|problem| !problem.kind.needs_repair())
-        {
+        let has_failed_repair = self.outcome.standing != Standing::Healthy
+            && self.remedy.steps.iter().any(Step::is_repair);
+        let needs_repair = self.outcome.problems.iter().any(|problem| problem.kind.needs_repair());
+        if has_failed_repair || !needs_repair {
             let left = causes(&self.outcome.problems).first().map(|p| p.describe(directory));
             sentences.extend(left.map(|left| spaced(&tr!("Still, {left}.", "但{left}。"))));
         }

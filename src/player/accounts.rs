@@ -157,18 +157,7 @@ impl Accounts {
             let before = world.trace.events.len();
             world.step();
             book.watch(&world);
-            let matters = |f: &Fact| {
-                use Fact::{Killed, Promoted, Ready, SlotsMoved, WriteAccepted};
-                matches!(
-                    f,
-                    Promoted { .. }
-                        | SlotsMoved { .. }
-                        | Ready { .. }
-                        | Killed
-                        | WriteAccepted { .. }
-                )
-            };
-            if world.trace.events[before..].iter().any(|e| matters(&e.fact)) {
+            if world.trace.events[before..].iter().any(may_change_counts) {
                 self.next = self.next.min(self.last + APART);
             }
             if world.formed_at.is_some() && world.now() >= self.next {
@@ -213,11 +202,11 @@ impl Accounts {
 
     /// Returns the times at which acknowledged writes were lost, with the number of lost writes.
     pub fn losses(&self) -> impl DoubleEndedIterator<Item = (SimTime, u64)> + '_ {
-        let lost = |i: usize| self.pages[i].1.lost;
-        let grown = move |i: usize| lost(i) - i.checked_sub(1).map_or(0, lost).min(lost(i));
-        (0..self.pages.len())
-            .filter(move |&i| grown(i) > 0)
-            .map(move |i| (self.pages[i].0, grown(i)))
+        (0..self.pages.len()).filter_map(|i| {
+            let (at, counts) = &self.pages[i];
+            let before = if i == 0 { 0 } else { self.pages[i - 1].1.lost };
+            (counts.lost > before).then(|| (*at, counts.lost - before))
+        })
     }
     pub fn next_loss(&self, after: SimTime) -> Option<SimTime> {
         self.losses().map(|(t, _)| t).find(|t| *t > after)
@@ -231,6 +220,17 @@ impl Accounts {
 pub(super) fn counting_world(plan: &Arc<Plan>, seed: u64) -> World {
     let level = if plan.has_sentinels() { Level::Notice } else { Level::Headline };
     World::new(Arc::clone(plan), seed, level)
+}
+
+fn may_change_counts(event: &Event) -> bool {
+    matches!(
+        event.fact,
+        Fact::Promoted { .. }
+            | Fact::SlotsMoved { .. }
+            | Fact::Ready { .. }
+            | Fact::Killed
+            | Fact::WriteAccepted { .. }
+    )
 }
 
 /// Returns the latest value recorded at or before `t`.

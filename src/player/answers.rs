@@ -80,11 +80,13 @@ pub fn name(measure: &Measure, lang: Lang) -> String {
 /// Describes how the run fulfils an expectation: the measured numbers, or the evidence if there are
 /// none.
 pub fn found(f: &Found, lang: Lang) -> String {
-    let one = |(m, n): &(Measure, u64)| PAIR.with(lang, &[&name(m, lang), &with_unit(m, n, lang)]);
-    match f.numbers.is_empty() {
-        true => f.evidence.clone(),
-        false => f.numbers.iter().map(one).collect::<Vec<_>>().join(", "),
+    if f.numbers.is_empty() {
+        return f.evidence.clone();
     }
+    let one = |(measure, n): &(Measure, u64)| {
+        PAIR.with(lang, &[&name(measure, lang), &with_unit(measure, n, lang)])
+    };
+    f.numbers.iter().map(one).collect::<Vec<_>>().join(", ")
 }
 
 /// Formats a change as three strings: what changed, the old value and the new value.

@@ -21,10 +21,11 @@ pub(crate) fn is_needed(timeline: &Timeline, now: SimTime, actions: &[Action]) -
 /// Adds a branch and makes it current. At the branch limit, evicts the oldest branch other than the
 /// original run and the current branch, and returns the evicted branch's index.
 pub(crate) fn add<B>(all: &mut Vec<B>, current: &mut usize, branch: B) -> Option<usize> {
-    let dropped =
-        (all.len() >= MAX_BRANCHES).then(|| (1..all.len()).find(|i| i != current).unwrap_or(1));
-    if let Some(i) = dropped {
-        all.remove(i);
+    let mut dropped = None;
+    if all.len() >= MAX_BRANCHES {
+        let oldest = (1..all.len()).find(|i| i != current).unwrap_or(1);
+        all.remove(oldest);
+        dropped = Some(oldest);
     }
     all.push(branch);
     *current = all.len() - 1;

@@ -345,9 +345,18 @@ fn verb_line(
             let to = all_hosts(plan).into_iter().filter(|n| !from.contains(n)).collect();
             act(Action::Slow { from, to, extra })
         }
-        "clock" => node_and_time().and_then(|(node, by_us)| act(Action::ClockJump { node, by_us })),
-        "busy" => length().and_then(|(node, time)| act(Action::Busy { node, time })),
-        "slow-disk" => length().and_then(|(node, extra)| act(Action::SlowDisk { node, extra })),
+        "clock" => {
+            let (node, by_us) = node_and_time()?;
+            act(Action::ClockJump { node, by_us })
+        }
+        "busy" => {
+            let (node, time) = length()?;
+            act(Action::Busy { node, time })
+        }
+        "slow-disk" => {
+            let (node, extra) = length()?;
+            act(Action::SlowDisk { node, extra })
+        }
         "error" => {
             let [node, command, text @ ..] = words else { return Err(usage()) };
             let node = plan.nodes[find(plan, node, lang)?].name.clone();
@@ -450,8 +459,8 @@ pub fn completions(line: &str, plan: &Plan) -> Vec<String> {
             out.extend(names.map(|n| format!("{}> ", n.name)));
         }
         out.extend(CLI.iter().filter(|c| c.starts_with(typed)).map(|c| (*c).to_string()));
-        if let (true, Some((before, part))) =
-            (typed.starts_with("redis-cli"), typed.rsplit_once('{'))
+        if typed.starts_with("redis-cli")
+            && let Some((before, part)) = typed.rsplit_once('{')
         {
             let names = plan.nodes.iter().filter(|n| n.name.starts_with(part));
             out.extend(names.map(|n| format!("{before}{{{}}}", n.name)));

@@ -31,8 +31,11 @@ pub(crate) fn read(lanes: &mut Lanes, timeline: &Timeline) {
         if !recap.has_first_write && !plan.clients.is_empty() {
             recap.milestones.writable = None;
         }
-        let winner = recap.successor.and_then(|name| timeline.world().host(&name));
-        lanes.explained.extend(winner.map(|winner| (winner, recap.milestones)));
+        if let Some(name) = recap.successor
+            && let Some(winner) = timeline.world().host(&name)
+        {
+            lanes.explained.push((winner, recap.milestones));
+        }
     }
 }
 

@@ -88,7 +88,8 @@ pub fn text_of(run: &Run<'_>, text: String, dir: &Path, lang: Lang) -> Result<St
     let other_run = first.map(|(at, _)| (*at, UNCHANGED));
     let remarks = Remarks { lang, untrue: UNTRUE, broken: BROKEN, other_run };
     let text = scenario::amended(&run.source.name, &text, dir, &remarks).map_err(unreadable)?;
-    read(&text).map(|_| text)
+    read(&text)?;
+    Ok(text)
 }
 
 /// Copies the files that the scenario refers to into the folder of `file`. Returns the scenario

@@ -147,7 +147,9 @@ fn first_step_after(text: &str, at: Dur) -> Option<usize> {
         let bare = line.trim();
         if bare.starts_with('[') && !bare.starts_with("[step.") {
             header = (bare == "[[step]]").then_some(place);
-        } else if let (Some(begin), Some(rest)) = (header, bare.strip_prefix("at")) {
+        } else if let Some(begin) = header
+            && let Some(rest) = bare.strip_prefix("at")
+        {
             let value = rest.trim_start().strip_prefix('=').map(str::trim);
             let value =
                 value.map(|v| v.split('#').next().unwrap_or("").trim().trim_matches(['"', '\'']));

@@ -117,11 +117,15 @@ impl<'a> Reader<'a> {
 
     fn track_power(&mut self, action: &'a Action) {
         match action {
-            Action::Crash { node } => _ = self.off.insert(node),
+            Action::Crash { node } => {
+                self.off.insert(node);
+            }
             Action::Start { node, .. }
             | Action::Restart { node, .. }
             | Action::Move { node, .. }
-            | Action::Upgrade { node, .. } => _ = self.off.remove(node.as_str()),
+            | Action::Upgrade { node, .. } => {
+                self.off.remove(node.as_str());
+            }
             _ => {}
         }
     }

@@ -269,11 +269,10 @@ impl Connection {
     /// Queues a notification about planned maintenance. Returns false if the client has not enabled
     /// such notifications, or uses RESP2.
     pub fn notify(&mut self, message: &[Value]) -> bool {
-        let Some(endpoint) =
-            self.moving_endpoint.as_ref().filter(|_| self.protocol == Protocol::Resp3)
-        else {
+        if self.protocol != Protocol::Resp3 {
             return false;
-        };
+        }
+        let Some(endpoint) = &self.moving_endpoint else { return false };
         let mut message = message.to_vec();
         if endpoint == "none" && message[0] == Value::bulk("MOVING") {
             message[3] = Value::Nil;

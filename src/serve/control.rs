@@ -103,10 +103,7 @@ impl Server {
             }
             ("push", [node, name, fields @ ..]) => self.push(node, name, fields),
             ("speed", []) => Ok(text(&pace(self.clock.pace()))),
-            ("speed", [word]) => Pace::read(word).map(|pace| {
-                self.clock.set(Some(pace), self.world.now());
-                Value::ok()
-            }),
+            ("speed", [word]) => self.set_speed(word),
             ("events", []) => Ok(self.events(20)),
             ("events", [n]) => {
                 n.parse().map(|n| self.events(n)).map_err(|_| format!("`{n}` is not a number"))
@@ -134,6 +131,11 @@ impl Server {
             },
         };
         Some(done.unwrap_or_else(|wrong| Value::error(format!("ERR {wrong}"))))
+    }
+
+    fn set_speed(&mut self, word: &str) -> Result<Value, String> {
+        self.clock.set(Some(Pace::read(word)?), self.world.now());
+        Ok(Value::ok())
     }
 
     /// Answers HELLO, which client libraries send when they connect.

@@ -168,20 +168,18 @@ impl Folder {
             return Ok(());
         }
         fs::create_dir_all(&dir).map_err(wrong)?;
-        if let (Some(base), Held::Data(data)) =
-            (list.base.as_ref().filter(|_| list.base != self.manifest.base), &image.written)
+        if list.base != self.manifest.base
+            && let Some(base) = &list.base
+            && let Held::Data(data) = &image.written
         {
             let rdb = crate::redis::Rdb { data: data.clone(), repl: None };
             let dump = RdbFile { is_base: true, ..RdbFile::new(rdb, now, data.total().1) };
             write_soon(&dir.join(&base.file), &dump.write())?;
         }
         self.commands = None;
-        self.commands = list
-            .commands
-            .last()
-            .map(|last| File::create(dir.join(&last.file)))
-            .transpose()
-            .map_err(wrong)?;
+        if let Some(last) = list.commands.last() {
+            self.commands = Some(File::create(dir.join(&last.file)).map_err(wrong)?);
+        }
         write_soon(&dir.join(file_name(&name)), list.text().as_bytes())?;
         let old = std::mem::replace(&mut self.manifest, list);
         let new = &self.manifest;

@@ -99,8 +99,10 @@ impl Listener {
 
     /// Accepts the next pending connection, if any.
     pub fn accept(&self) -> Option<TcpStream> {
-        let listener = self.listener.as_ref().filter(|_| self.state == Reachability::Accepts)?;
-        let (stream, _) = listener.accept().ok()?;
+        if self.state != Reachability::Accepts {
+            return None;
+        }
+        let (stream, _) = self.listener.as_ref()?.accept().ok()?;
         let _ = stream.set_nodelay(true);
         Some(stream)
     }

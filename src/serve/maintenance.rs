@@ -140,9 +140,10 @@ impl Server {
         let mut moved = Vec::new();
         for (to, (slots, _)) in &known.slots {
             let gained = before.get(to).map_or(SlotSet::EMPTY, |(old, _)| slots.without(old));
-            for (from, (old, _)) in
-                before.iter().filter(|(from, _)| *from != to && !gained.is_empty())
-            {
+            if gained.is_empty() {
+                continue;
+            }
+            for (from, (old, _)) in before.iter().filter(|(from, _)| *from != to) {
                 let mut taken = gained.clone();
                 taken.keep_all(old);
                 if !taken.is_empty() && self.world.bus(*from).is_some() {

@@ -305,7 +305,8 @@ impl Server {
     // ---- input ----------------------------------------------------------------------------------
 
     fn accept(&mut self, listener: usize) {
-        let node = Some(listener).filter(|&i| i + 1 < self.listeners.len());
+        let is_control_port = listener + 1 >= self.listeners.len();
+        let node = if is_control_port { None } else { Some(listener) };
         while let Some(mut stream) = self.listeners[listener].accept() {
             let number = self.next;
             let token = Token(self.listeners.len() + number as usize);
@@ -343,7 +344,8 @@ impl Server {
     fn read_from(&mut self, number: u32) {
         let Some(connection) = self.connections.get_mut(&number) else { return };
         if !connection.read(&mut self.buffer) {
-            return self.disconnect(number);
+            self.disconnect(number);
+            return;
         }
         let node = connection.node;
         let by_sentinel = node.is_some_and(|node| self.world.plan.nodes[node].sentinel.is_some());
@@ -387,7 +389,10 @@ impl Server {
         let limit = self.clock.due(self.world.now()) + AHEAD;
         let links = self.world.net.conns.iter().filter(|conn| !conn.is_bus() && !conn.is_real());
         let last = links.flat_map(|conn| conn.last_arrival).filter(|&at| at <= limit).max();
-        if let Some(last) = last.filter(|&at| self.world.net.model.wakes && at > self.world.now()) {
+        if let Some(last) = last
+            && self.world.net.model.wakes
+            && last > self.world.now()
+        {
             self.world.run_until(last);
         }
     }
@@ -454,9 +459,8 @@ impl Server {
         };
         while let Some(next) = self.world.next_time().filter(|&next| next <= due) {
             let until = due.min(next + Dur::ms(1));
-            if leaps && self.world.run_until_output(self.outside, 1, until)
-                || begin.elapsed() > SLICE
-            {
+            let has_output = leaps && self.world.run_until_output(self.outside, 1, until);
+            if has_output || begin.elapsed() > SLICE {
                 break;
             }
             self.world.run_until(until);
@@ -505,14 +509,16 @@ impl Server {
             if connection.has_input() {
                 self.pending.insert(number);
             }
-            match connection.output.is_empty() {
-                true => self.backlogged.remove(&number),
-                false => self.backlogged.insert(number),
-            };
-            match connection.is_waiting() {
-                true => self.waiting.insert(number),
-                false => self.waiting.remove(&number),
-            };
+            if connection.output.is_empty() {
+                self.backlogged.remove(&number);
+            } else {
+                self.backlogged.insert(number);
+            }
+            if connection.is_waiting() {
+                self.waiting.insert(number);
+            } else {
+                self.waiting.remove(&number);
+            }
         }
     }
 
@@ -555,11 +561,10 @@ impl Server {
 
     /// Runs a deferred control command once all earlier requests have been answered.
     fn run_deferred(&mut self, number: u32) {
-        let Some(connection) =
-            self.connections.get_mut(&number).filter(|connection| !connection.has_unanswered())
-        else {
+        let Some(connection) = self.connections.get_mut(&number) else { return };
+        if connection.has_unanswered() {
             return;
-        };
+        }
         let node = connection.node;
         match connection.deferred.take() {
             Some(Deferred::ProtocolError(error)) => {
@@ -575,8 +580,8 @@ impl Server {
                     Some(node) if !self.is_authorised(number, node) => Some(Value::error(NOAUTH)),
                     _ => self.control_command(number, node, &words),
                 };
-                if let (Some(answer), Some(connection)) =
-                    (answer, self.connections.get_mut(&number))
+                if let Some(answer) = answer
+                    && let Some(connection) = self.connections.get_mut(&number)
                 {
                     connection.send(&answer);
                 }

@@ -197,10 +197,10 @@ impl Server {
             matches!(self.world.hosts[HostId::new(i)].power, Power::Up | Power::Starting)
         };
         if let Some(i) = nodes.iter().position(|n| !n.name.is_empty() && n.addr() == node.addr()) {
-            return match runs(i) {
-                true => Err(format!("{} already uses {}", nodes[i].name, node.addr())),
-                false => Ok(i),
-            };
+            if runs(i) {
+                return Err(format!("{} already uses {}", nodes[i].name, node.addr()));
+            }
+            return Ok(i);
         }
         let free = nodes.iter().position(|n| n.name.is_empty());
         let free = free.or_else(|| (0..nodes.len()).find(|&i| !runs(i)));
@@ -211,8 +211,8 @@ impl Server {
 
     /// If the closed connection belonged to a program, records that its process has exited.
     pub(super) fn program_disconnected(&mut self, connection: u32) {
-        if let Some(programs) =
-            self.programs.as_mut().filter(|p| p.running.contains_key(&connection))
+        if let Some(programs) = &mut self.programs
+            && programs.running.contains_key(&connection)
         {
             programs.gone.push(connection);
         }
@@ -236,7 +236,8 @@ impl Server {
             programs.checked = Instant::now();
             for program in programs.running.values_mut() {
                 let stopped = is_stopped(program.pid);
-                if std::mem::replace(&mut program.stopped, stopped) != stopped {
+                if program.stopped != stopped {
+                    program.stopped = stopped;
                     let node = self.world.names.host_name(program.host).into();
                     self.act(if stopped {
                         Action::Pause { node }
@@ -273,7 +274,10 @@ impl Server {
         for program in programs.running.values().filter(|p| asked.contains(&p.host.index())) {
             let conf = self.world.server(program.host).map(|server| server.conf.clone());
             let mut refused = program.folder.refused(conf.as_ref().unwrap_or(&program.folder.conf));
-            let lacks = |what: &ClientAction| matches!(what, ClientAction::Send(words) if program.folder.lacks_script(words));
+            let lacks = |what: &ClientAction| match what {
+                ClientAction::Send(words) => program.folder.lacks_script(words),
+                _ => false,
+            };
             refused.script = inputs.iter().any(|(_, what)| lacks(what));
             self.world.hosts[program.host].refused = refused;
         }
@@ -357,7 +361,8 @@ pub fn read_conf(sentinel: bool, name: &str, text: &str) -> Result<ConfFile, Str
         let read = if sentinel { parse_sentinel_conf(name, text) } else { parse_conf(name, text) };
         read.map_err(|errors| errors.iter().map(|e| e.to_string()).collect::<Vec<_>>().join("\n"))
     })?;
-    check_sockets(&read.config).map(|()| read)
+    check_sockets(&read.config)?;
+    Ok(read)
 }
 
 /// Reads the ACL users in the configuration and in its `aclfile`. redis: acl.c

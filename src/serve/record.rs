@@ -104,13 +104,15 @@ fn set_aside(file: &Path) -> Vec<(PathBuf, PathBuf)> {
     if table.is_none_or(|table| !table.contains_key("model")) {
         return Vec::new();
     }
-    let both = [file.to_path_buf(), file.with_extension("session")].into_iter();
-    let renamed = both.map(|path| {
+    let mut moved = Vec::new();
+    for path in [file.to_path_buf(), file.with_extension("session")] {
         let mut aside = path.clone().into_os_string();
         aside.push("~");
-        (path, PathBuf::from(aside))
-    });
-    renamed.filter(|(path, aside)| fs::rename(path, aside).is_ok()).collect()
+        if fs::rename(&path, &aside).is_ok() {
+            moved.push((path, PathBuf::from(aside)));
+        }
+    }
+    moved
 }
 
 #[cfg(test)]

@@ -102,7 +102,8 @@ pub fn find(dir: &Path, start: &mut dyn FnMut() -> io::Result<()>) -> Result<Add
         }
         // Release the shared lock. Otherwise, the new deployment could not lock the file.
         drop(file);
-        if !runs && !std::mem::replace(&mut started, true) {
+        if !runs && !started {
+            started = true;
             start().map_err(fail)?;
         }
         std::thread::sleep(Duration::from_millis(5));

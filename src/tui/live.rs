@@ -78,13 +78,16 @@ impl Screen for Live {
     fn update(&mut self, msg: Msg) {
         match &msg {
             Msg::Tick(passed) => {
-                self.took += if self.coming.is_some() { *passed } else { Dur::ZERO };
+                if self.coming.is_some() {
+                    self.took += *passed;
+                }
                 self.fetch_if_due(*passed);
             }
             Msg::Work(events) if !self.shown.is_waiting() => {
                 if let Some(next) = &mut self.coming {
                     update(next, Msg::Work(*events));
-                    return self.swap();
+                    self.swap();
+                    return;
                 }
             }
             _ => {}

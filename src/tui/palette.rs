@@ -108,13 +108,16 @@ impl Palette {
         self.chosen = 0;
         // Remove the item that would run the previous query as a console line.
         self.items.retain(|t| !matches!(&t.does, Command::Type(line) if !line.ends_with(' ')));
-        let all = self.items.iter().enumerate();
-        let found = all.filter_map(|(i, t)| {
-            let named = rank(&self.query, &t.name, &t.what);
-            let other = rank(&self.query, &t.also, &t.key).map(|n| n + 4);
-            Some((named.into_iter().chain(other).min()?, i))
-        });
-        self.found = best_first(found.collect());
+
+        let mut found = Vec::new();
+        for (i, item) in self.items.iter().enumerate() {
+            let by_name = rank(&self.query, &item.name, &item.what);
+            let by_keyword = rank(&self.query, &item.also, &item.key).map(|rank| rank + 4);
+            if let Some(best) = by_name.into_iter().chain(by_keyword).min() {
+                found.push((best, i));
+            }
+        }
+        self.found = best_first(found);
         // The console may understand the query even if no item matches.
         let query = self.query.trim();
         if self.console && !query.is_empty() {
@@ -204,9 +207,10 @@ fn nodes(m: &Model, lang: Lang, items: &mut Vec<Item>) {
 /// Adds the console commands. Commands that need no arguments run immediately.
 fn verbs(lang: Lang, items: &mut Vec<Item>) {
     for v in VERBS {
-        let does = match v.form.is_empty() || v.form.starts_with('[') {
-            true => Command::Line(v.word.into()),
-            false => Command::Type(format!("{} ", v.word)),
+        let does = if v.form.is_empty() || v.form.starts_with('[') {
+            Command::Line(v.word.into())
+        } else {
+            Command::Type(format!("{} ", v.word))
         };
         let name = format!("{} {}", v.word, v.form);
         items.push(Item::new(
@@ -252,7 +256,10 @@ pub(super) fn rank(query: &str, name: &str, what: &str) -> Option<usize> {
 /// Matches `word` as a subsequence of `text`, starting at a word boundary. Returns the number of
 /// characters skipped.
 fn scattered(word: &str, text: &str) -> Option<usize> {
-    let first = word.chars().next().filter(|_| word.chars().count() > 1)?;
+    if word.chars().count() < 2 {
+        return None;
+    }
+    let first = word.chars().next()?;
     let starts = text.char_indices().filter(|(at, c)| {
         *c == first
             && text[..*at].chars().next_back().is_none_or(|before| !before.is_alphanumeric())

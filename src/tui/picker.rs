@@ -140,7 +140,8 @@ impl List {
     /// Selects an entry and opens its folder.
     pub(super) fn choose(&mut self, entry: usize) {
         let Some(folder) = self.entries.get(entry).map(Entry::folder) else {
-            return self.update_rows();
+            self.update_rows();
+            return;
         };
         self.open = self.entries.iter().position(|e| e.folder() == folder);
         self.query = None;
@@ -277,20 +278,25 @@ impl List {
                 KeyCode::Esc => {
                     let chosen = self.rows.get(self.chosen).copied();
                     self.query = None;
-                    return match chosen {
+                    match chosen {
                         Some(Row::Entry(i)) => self.choose(i),
                         _ => self.update_rows(),
-                    };
+                    }
+                    return;
                 }
                 KeyCode::Backspace => {
                     query.pop();
                 }
                 KeyCode::Char('u') if control => query.clear(),
                 KeyCode::Char(c) if !control && query.len() < 80 => query.push(c),
-                _ => return self.move_to(key.code),
+                _ => {
+                    self.move_to(key.code);
+                    return;
+                }
             }
             self.chosen = 0;
-            return self.update_rows();
+            self.update_rows();
+            return;
         }
         match key.code {
             KeyCode::Esc => self.quit = true,

@@ -196,19 +196,27 @@ impl Session {
     pub fn update(&mut self, msg: Msg) {
         match &msg {
             Msg::Term(Event::Resize(w, h)) => self.size = (*w, *h),
-            Msg::Term(event) if is_ctrl_c(event) => return self.quit = true,
+            Msg::Term(event) if is_ctrl_c(event) => {
+                self.quit = true;
+                return;
+            }
             Msg::Term(Event::Key(key)) if key.kind == KeyEventKind::Release => return,
-            Msg::Term(Event::Key(key)) if self.palette.is_some() => return self.palette_key(*key),
+            Msg::Term(Event::Key(key)) if self.palette.is_some() => {
+                self.palette_key(*key);
+                return;
+            }
             Msg::Term(Event::Key(key)) if keys::action(*key) == Some(Action::Everything) => {
-                return self.open_palette();
+                self.open_palette();
+                return;
             }
             Msg::Term(Event::Mouse(mouse)) if self.palette.is_some() => {
-                return match mouse.kind {
+                match mouse.kind {
                     MouseEventKind::ScrollUp => self.palette_key(KeyEvent::from(KeyCode::Up)),
                     MouseEventKind::ScrollDown => self.palette_key(KeyEvent::from(KeyCode::Down)),
                     MouseEventKind::Down(_) => self.palette = None,
                     _ => {}
-                };
+                }
+                return;
             }
             _ => {}
         }
@@ -265,7 +273,8 @@ impl Session {
     /// Closes a lesson that has no successor, and shows the list.
     fn finish(&mut self) {
         if self.screens.len() > 1 || self.catalog.entries().is_empty() {
-            return self.leave();
+            self.leave();
+            return;
         }
         self.close_lesson();
         self.list();
@@ -371,5 +380,6 @@ impl Session {
 }
 
 pub(super) fn is_ctrl_c(event: &Event) -> bool {
-    matches!(event, Event::Key(k) if k.code == KeyCode::Char('c') && k.modifiers.contains(KeyModifiers::CONTROL))
+    let Event::Key(key) = event else { return false };
+    key.code == KeyCode::Char('c') && key.modifiers.contains(KeyModifiers::CONTROL)
 }

@@ -74,7 +74,9 @@ impl Session {
             key_moment = Some(picture.at);
         } else if let Some(stop) = request["stop"].as_u64() {
             path.go_to_number(stop as usize);
-        } else if let Some(t @ 1..) = request["t"].as_u64() {
+        } else if let Some(t) = request["t"].as_u64()
+            && t > 0
+        {
             path.go_to_text_at(Dur(t));
         }
         self.path = Some(path);

@@ -132,7 +132,10 @@ impl Session {
             "chart" => Ok(chart::chart(self.branch(), self.end_time(), self.is_blind(), lang)),
             "see" => {
                 let since = request["since"].as_i64().map(|since| self.branch().at(since));
-                let t = since.map_or(t, |since| self.branch_mut().play(since, t));
+                let t = match since {
+                    Some(since) => self.branch_mut().play(since, t),
+                    None => t,
+                };
                 Ok(self.frame(t, look))
             }
             "panel" | "beliefs" | "totals" if self.is_blind() => Ok(json!([])),
@@ -361,7 +364,11 @@ impl Session {
     /// whether the run passed.
     fn digest(&self) -> Value {
         let outcome = self.scenario.run(self.seed, Level::Headline);
-        json!({"digest": outcome.world.trace.digest.to_string(), "events": outcome.world.dispatched(), "ok": outcome.ok()})
+        json!({
+            "digest": outcome.world.trace.digest.to_string(),
+            "events": outcome.world.dispatched(),
+            "ok": outcome.ok(),
+        })
     }
 }
 

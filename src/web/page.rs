@@ -72,8 +72,10 @@ pub fn page(mut session: Session, can_run: bool, most: usize) -> Result<Option<S
     data.push_str(&frames);
     data.push('}');
     let data = base64(&compress_to_vec_zlib(data.as_bytes(), 6));
-    let engine =
-        ENGINE.filter(|_| can_run).map_or_else(String::new, |e| format!("<script>{e}</script>\n"));
+    let engine = match ENGINE {
+        Some(engine) if can_run => format!("<script>{engine}</script>\n"),
+        _ => String::new(),
+    };
     Ok(Some(with_scripts(&format!(
         "<script type=\"text/plain\" id=\"recording\">{data}</script>\n{engine}"
     ))))
@@ -117,28 +119,26 @@ fn text(session: &Session) -> Option<String> {
 /// Returns the page with its stylesheet and scripts inlined, and `more` inserted before the first
 /// script.
 fn with_scripts(more: &str) -> String {
-    let page = PAGE.replace(STYLE.0, &format!("<style>\n{}</style>", STYLE.1));
-    let inside = |page: String, (place, script): &(&str, &str)| {
-        page.replace(place, &format!("<script>\n{script}</script>"))
-    };
-    SCRIPTS.iter().fold(page, inside).replacen("<script>", &format!("{more}<script>"), 1)
+    let mut page = PAGE.replace(STYLE.0, &format!("<style>\n{}</style>", STYLE.1));
+    for (place, script) in SCRIPTS {
+        page = page.replace(place, &format!("<script>\n{script}</script>"));
+    }
+    page.replacen("<script>", &format!("{more}<script>"), 1)
 }
 
 /// Encodes bytes as Base64, to be decoded by `unpack` in `load.js`.
 fn base64(bytes: &[u8]) -> String {
     const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    let digits = bytes.chunks(3).flat_map(|three| {
-        let byte = |i: usize| u32::from(three.get(i).copied().unwrap_or(0));
+    let mut text = String::new();
+    for chunk in bytes.chunks(3) {
+        let byte = |i: usize| u32::from(chunk.get(i).copied().unwrap_or(0));
         let bits = byte(0) << 16 | byte(1) << 8 | byte(2);
-        (0..4).map(move |i| {
-            if i > three.len() {
-                '='
-            } else {
-                char::from(DIGITS[(bits >> (18 - 6 * i)) as usize % 64])
-            }
-        })
-    });
-    digits.collect()
+        for i in 0..4 {
+            let digit = DIGITS[(bits >> (18 - 6 * i)) as usize % 64];
+            text.push(if i > chunk.len() { '=' } else { char::from(digit) });
+        }
+    }
+    text
 }
 
 #[cfg(test)]

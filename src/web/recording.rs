@@ -60,9 +60,11 @@ pub(super) fn frames(session: &mut Session, most: usize) -> Option<String> {
 /// Returns the parts of `stage` that differ from `shown`, and updates `shown`.
 fn changes(shown: &mut Map<String, Value>, mut stage: Value) -> Value {
     // Frames are too far apart for the dots that keep flowing along links.
-    for arrow in stage["arrows"].as_array_mut().into_iter().flatten() {
-        if arrow["kind"] != "message" {
-            arrow["way"] = Value::Null;
+    if let Some(arrows) = stage["arrows"].as_array_mut() {
+        for arrow in arrows {
+            if arrow["kind"] != "message" {
+                arrow["way"] = Value::Null;
+            }
         }
     }
     let mut changed = json!({});

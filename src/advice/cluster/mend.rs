@@ -226,7 +226,9 @@ fn close_slots(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
     for (node, bus) in views(w, members) {
         // A replica has the open slots of its master.
         let master = master_of(w, node).unwrap_or(node);
-        open.extend(bus.migrating_to.keys().chain(bus.importing_from.keys()).map(|&s| (s, master)));
+        for &slot in bus.migrating_to.keys().chain(bus.importing_from.keys()) {
+            open.insert((slot, master));
+        }
     }
     let has_stray_keys = |&&(slot, node): &&(u16, HostId)| {
         let owns = w.claimed(node).is_some_and(|slots| slots.contains(slot));

@@ -147,7 +147,9 @@ fn start_replicas_if_all_are_down(operator: &mut Operator<'_>) -> Option<()> {
 
 /// Returns `None` if there is nobody to promote.
 fn promote(operator: &mut Operator<'_>, heirs: &[HostId], command: &'static str) -> Option<()> {
-    heirs.first()?;
+    if heirs.is_empty() {
+        return None;
+    }
     operator.bring_back(heirs)?;
     // A former master first has to learn that it was replaced.
     for &heir in heirs {

@@ -37,7 +37,9 @@ fn check_service(w: &World, diagnosis: &mut Diagnosis) {
         // Clients only know of a master that a sentinel names, or has named before a partition.
         let is_watched = family.watchers(w).next().is_some();
         let is_named = |master: HostId| {
-            family.watchers(w).any(|(_, s, g)| w.host_at(s.current_address(g)) == Some(master))
+            family.watchers(w).any(|(_, sentinel, group)| {
+                w.host_at(sentinel.current_address(group)) == Some(master)
+            })
         };
         let is_known = |master: HostId| !is_watched || is_named(master);
         let serves = |master: &HostId| is_known(*master) && !is_out_of_reach(w, *master);

@@ -65,7 +65,8 @@ impl Family {
 
     /// Returns the running servers that are not replicas.
     pub fn masters<'a>(&'a self, w: &'a World) -> impl Iterator<Item = HostId> {
-        active(w, &self.servers).filter(|&s| w.server(s).is_some_and(|s| !s.repl.is_replica()))
+        active(w, &self.servers)
+            .filter(|&host| w.server(host).is_some_and(|server| !server.repl.is_replica()))
     }
 
     pub fn replicas(&self, w: &World) -> Vec<HostId> {
@@ -75,12 +76,16 @@ impl Family {
     /// Returns the server that ought to be the master: the one that the best-informed sentinel
     /// names, or else the one that most others follow.
     pub fn head(&self, w: &World) -> HostId {
-        let newest = self.watchers(w).max_by_key(|(_, s, g)| s.groups[*g].config_epoch);
-        let named = newest.and_then(|(_, s, g)| node_at(w, s.current_address(g)));
+        let newest = self
+            .watchers(w)
+            .max_by_key(|(_, sentinel, group)| sentinel.groups[*group].config_epoch);
+        let named =
+            newest.and_then(|(_, sentinel, group)| node_at(w, sentinel.current_address(group)));
         let followed = || {
             let weight = |&server: &HostId| {
                 let is_master = upstream(w, server).is_none();
-                let followers = self.servers.iter().filter(|&&s| upstream(w, s) == Some(server));
+                let followers =
+                    self.servers.iter().filter(|&&other| upstream(w, other) == Some(server));
                 (is_master, w.hosts[server].is_active(), followers.count())
             };
             self.servers.iter().copied().rev().max_by_key(weight)
@@ -137,8 +142,10 @@ fn monitored(w: &World, sentinel: HostId) -> Vec<(String, Addr)> {
         let at = Addr { ip: address::host(&monitor.host), port: monitor.port };
         masters.push((monitor.name.clone(), at));
     }
-    if let Some(s) = w.sentinel(sentinel) {
-        masters.extend(s.order.iter().map(|&g| (s.groups[g].name.to_string(), s.master(g).addr)));
+    if let Some(running) = w.sentinel(sentinel) {
+        for &group in &running.order {
+            masters.push((running.groups[group].name.to_string(), running.master(group).addr));
+        }
     }
     masters
 }

@@ -15,10 +15,10 @@ use crate::world::World;
 pub(in crate::advice) const APPROACHES: &[Approach] = &[
     (Intent::Wait, wait_for_failovers),
     (Intent::Restore, restore_the_masters),
-    (Intent::Replace, |operator| order_failovers(operator).and_then(|()| restore(operator))),
+    (Intent::Replace, fail_over_and_restore),
     (Intent::Replace, |operator| promote_by_hand(operator, richest)),
     (Intent::Replace, |operator| promote_by_hand(operator, rival)),
-    (Intent::Fallback, |operator| order_failovers(operator).map(|()| operator.waive_replicas())),
+    (Intent::Fallback, fail_over_without_repairs),
     (Intent::Fallback, |operator| serve_on_one_side(operator, 0)),
     (Intent::Fallback, |operator| serve_on_one_side(operator, 1)),
 ];
@@ -33,11 +33,15 @@ fn headless(operator: &Operator<'_>) -> Vec<Family> {
 
 fn wait_for_failovers(operator: &mut Operator<'_>) -> Option<()> {
     let families = headless(operator);
-    families.first()?;
+    if families.is_empty() {
+        return None;
+    }
     for family in families {
         family.watchers(operator.world()).next()?;
         let heirs = family.replicas(operator.world());
-        heirs.first()?;
+        if heirs.is_empty() {
+            return None;
+        }
         operator.wait(Sign::IsMaster(heirs))?;
         wait_for_the_switch(operator, &family)?;
     }
@@ -82,14 +86,29 @@ fn restore(operator: &mut Operator<'_>) -> Option<()> {
     Some(())
 }
 
+fn fail_over_and_restore(operator: &mut Operator<'_>) -> Option<()> {
+    order_failovers(operator)?;
+    restore(operator)
+}
+
+fn fail_over_without_repairs(operator: &mut Operator<'_>) -> Option<()> {
+    order_failovers(operator)?;
+    operator.waive_replicas();
+    Some(())
+}
+
 fn order_failovers(operator: &mut Operator<'_>) -> Option<()> {
     let families = headless(operator);
-    families.first()?;
+    if families.is_empty() {
+        return None;
+    }
     for family in families {
         admit_sentinels(operator, &family);
         let w = operator.world();
         let heirs = family.replicas(w);
-        heirs.first()?;
+        if heirs.is_empty() {
+            return None;
+        }
         let reached = |sentinel: HostId| {
             heirs.iter().filter(|&&heir| !w.is_cut_between(sentinel, heir)).count()
         };
@@ -125,7 +144,9 @@ fn promote_by_hand(
         repoint(operator, &family.servers, heir);
         promoted.push((family, heir, settings));
     }
-    promoted.first()?;
+    if promoted.is_empty() {
+        return None;
+    }
     operator.repair_running_nodes()?;
     for (family, heir, settings) in promoted {
         repoint(operator, &family.servers, heir);
@@ -158,7 +179,10 @@ fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Option<()> {
 /// Mends what is still wrong when all nodes run.
 fn mend(operator: &mut Operator<'_>) -> Option<()> {
     // No step may name a master that the sentinels were free to choose.
-    let is_choice = |step: &Step| matches!(step, Step::Wait(Sign::IsMaster(all)) | Step::Insist(_, all) if all.len() > 1);
+    let is_choice = |step: &Step| match step {
+        Step::Wait(Sign::IsMaster(heirs)) | Step::Insist(_, heirs) => heirs.len() > 1,
+        _ => false,
+    };
     if operator.steps().iter().any(is_choice) {
         return Some(());
     }
@@ -173,7 +197,7 @@ fn mend(operator: &mut Operator<'_>) -> Option<()> {
             richest(w, &family, if masters.is_empty() { &family.servers } else { &masters })?
         };
         let mut settings = Vec::new();
-        if master != head || family.sentinels.iter().any(|s| outdated.contains(s)) {
+        if master != head || family.sentinels.iter().any(|sentinel| outdated.contains(sentinel)) {
             settings = dismiss_sentinels(operator, &family, &family.sentinels);
         }
         lead(operator, master)?;
@@ -199,7 +223,9 @@ fn follows(w: &World, replica: HostId, master: HostId, hops: usize) -> bool {
 fn richest(w: &World, family: &Family, candidates: &[HostId]) -> Option<HostId> {
     let head = family.head(w);
     let others = holders(w, head).into_iter().map(|holder| holder.host);
-    let best = others.chain(family.servers.clone()).find(|s| *s != head && candidates.contains(s));
+    let best = others
+        .chain(family.servers.clone())
+        .find(|server| *server != head && candidates.contains(server));
     let may_lead = w.hosts[head].is_up() && candidates.contains(&head);
     if may_lead && best.is_none_or(|best| has_all_of(w, head, best)) {
         return Some(head);
@@ -210,8 +236,10 @@ fn richest(w: &World, family: &Family, candidates: &[HostId]) -> Option<HostId> 
 /// Returns a second master, other than the [`richest`] server.
 fn rival(w: &World, family: &Family, candidates: &[HostId]) -> Option<HostId> {
     let mut masters: Vec<HostId> = family.masters(w).collect();
-    let is_split = masters.len() > 1;
-    masters.retain(|&master| is_split && Some(master) != richest(w, family, candidates));
+    if masters.len() <= 1 {
+        return None;
+    }
+    masters.retain(|&master| Some(master) != richest(w, family, candidates));
     masters.first().copied()
 }
 
@@ -326,7 +354,9 @@ fn lead(operator: &mut Operator<'_>, server: HostId) -> Option<()> {
 fn repoint(operator: &mut Operator<'_>, servers: &[HostId], master: HostId) {
     let w = operator.world();
     let follows = |server| master_of(w, server).and_then(|at| w.host_at(at)) == Some(master);
-    for server in Vec::from_iter(active(w, servers).filter(|&s| s != master && !follows(s))) {
+    for server in
+        Vec::from_iter(active(w, servers).filter(|&server| server != master && !follows(server)))
+    {
         operator.share_password(server, master);
         operator.command(server, "REPLICAOF", [Word::Host(master), Word::Port(master)]);
         operator.command(server, "CONFIG REWRITE", []);

@@ -56,7 +56,7 @@ fn failover(m: &Moment<'_>, f: &Failover, out: &mut Vec<Line>) {
     let phases: Vec<String> = f.phases.iter().map(phase).collect();
     out.push(vec![(format!("   {}", phases.join(" · ")), Ink::Text)]);
     let is_open = f.winner.is_none();
-    for b in f.ballots.iter() {
+    for b in &f.ballots {
         ballot(m, b, is_open, out);
     }
     // While there is no winner yet, skip the replicas whose elections are already listed above.
@@ -117,9 +117,10 @@ fn ballot(m: &Moment<'_>, b: &Ballot, is_open: bool, out: &mut Vec<Line>) {
         out.push(vec![(text.with(m.lang, &[&m.name(r.by), &denied_in(&r.why, m.lang)]), Ink::Bad)]);
     }
     for by in &b.silent {
-        let text = match is_open {
-            true => localized("       …    {0} has not answered yet", "       …    {0} 还没有响应"),
-            false => localized("       …    {0} did not answer", "       …    {0} 没有响应"),
+        let text = if is_open {
+            localized("       …    {0} has not answered yet", "       …    {0} 还没有响应")
+        } else {
+            localized("       …    {0} did not answer", "       …    {0} 没有响应")
         };
         out.push(vec![(text.with(m.lang, &[&m.name(*by)]), Ink::Faint)]);
     }

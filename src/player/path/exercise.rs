@@ -225,9 +225,13 @@ impl Path {
         card.heading = words::EXERCISE.get(lang).into();
         card.cue.blind = task.blind;
         card.cue.pointers.clone_from(&task.pointers);
-        let Some(outcome) = &self.work.outcome else { return self.task_card(card, attempt, lang) };
+        let Some(outcome) = &self.work.outcome else {
+            self.task_card(card, attempt, lang);
+            return;
+        };
         if self.clock.is_playing() {
-            return card.aside(words::CHECKING.get(lang));
+            card.aside(words::CHECKING.get(lang));
+            return;
         }
         for (i, met) in outcome.results.iter().enumerate() {
             card.verdict(met.ok, &goal_line(met, outcome.without.get(i), lang));

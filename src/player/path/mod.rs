@@ -360,7 +360,11 @@ impl Path {
             self.clock = Clock::at(Run::Lesson, at);
         }
         match stop {
-            Stop::Keys => self.typed.extend(self.staging.keys.iter().map(|k| k.first.as_str())),
+            Stop::Keys => {
+                if let Some(keys) = &self.staging.keys {
+                    self.typed.push_str(&keys.first);
+                }
+            }
             Stop::Dial => self.begin_dial(),
             Stop::Bug(i) => self.begin_hunt(i),
             Stop::Exercise => self.begin_exercise(),

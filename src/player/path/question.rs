@@ -86,7 +86,8 @@ impl Path {
         card.cue.pointers.clone_from(&self.staging.questions[i].answered);
         card.aside(p.question.get(lang));
         let Some(truth) = self.sentence(words::THE_ANSWER, i, reply.truth, lang) else {
-            return card.text(words::UNDECIDED.get(lang), Ink::Warn);
+            card.text(words::UNDECIDED.get(lang), Ink::Warn);
+            return;
         };
         let is_close = reply.given.zip(reply.truth).is_some_and(|(a, b)| p.is_close(a, b));
         let form = match (reply.right, is_close) {

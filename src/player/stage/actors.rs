@@ -249,12 +249,14 @@ impl Scene<'_> {
             return Some(self.phrase(&forms, &parts, Ink::Warn));
         }
         let failed = holding(Opinion::Failed);
+        if failed.is_empty() {
+            return None;
+        }
         let forms = [
             localized("sees {0} as FAIL", "认为 {0} 已下线"),
             localized("sees {1} FAIL", "{1} 个已下线"),
         ];
-        let phrase = self.phrase(&forms, &[&self.names(&failed), &failed.len()], Ink::Bad);
-        (!failed.is_empty()).then_some(phrase)
+        Some(self.phrase(&forms, &[&self.names(&failed), &failed.len()], Ink::Bad))
     }
 
     /// Returns what a cluster node thinks of another.

@@ -101,9 +101,10 @@ impl Scene<'_> {
 
     fn replication(&self) -> Vec<Arrow> {
         let mut arrows = Vec::new();
-        for replica in (0..self.node_count())
-            .filter(|&node| self.successor(node).is_none() || self.answers(node))
-        {
+        for replica in 0..self.node_count() {
+            if self.successor(replica).is_some() && !self.answers(replica) {
+                continue;
+            }
             let Some(master) = self.master_of(replica) else { continue };
             let works = self.answers(master) && self.answers(replica);
             let mut link =
@@ -255,7 +256,9 @@ impl Scene<'_> {
             }
         }
         // A vote answers its request.
-        let votes: Vec<(usize, usize)> = (arrows.iter().filter(|arrow| arrow.ink == Ink::Good))
+        let votes: Vec<(usize, usize)> = arrows
+            .iter()
+            .filter(|arrow| arrow.ink == Ink::Good)
             .map(|vote| (vote.to, vote.from))
             .collect();
         arrows.retain(|arrow| !votes.contains(&(arrow.from, arrow.to)));

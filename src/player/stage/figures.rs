@@ -37,7 +37,9 @@ impl Scene<'_> {
     pub(super) fn figures(&self, cue: &Cue, at_risk: &AtRisk) -> Vec<Figure> {
         let mut figures = Vec::new();
         for pointer in &cue.pointers {
-            figures.extend(self.rows_for(pointer).map(|rows| Figure { rows, lit: true }));
+            if let Some(rows) = self.rows_for(pointer) {
+                figures.push(Figure { rows, lit: true });
+            }
         }
         figures.extend(cue.figures.iter().cloned());
         let writes = self.writes_figure(at_risk, cue.has(&Pointer::Writes));
@@ -54,10 +56,11 @@ impl Scene<'_> {
         if cue.pointers.is_empty() {
             let lags =
                 |&node: &usize| self.master_of(node).is_some_and(|master| at_risk.on(master) > 0);
-            let lagging = (0..self.node_count()).find(lags);
-            figures.extend(
-                lagging.and_then(|node| self.lag(node)).map(|rows| Figure { rows, lit: false }),
-            );
+            if let Some(node) = (0..self.node_count()).find(lags)
+                && let Some(rows) = self.lag(node)
+            {
+                figures.push(Figure { rows, lit: false });
+            }
         }
         figures
     }

@@ -137,7 +137,9 @@ impl Scene<'_> {
         let fixed = address.and_then(|address| self.world.last_host_at(address));
         let mut targets: Vec<usize> = fixed.into_iter().map(HostId::index).collect();
         if let Some(app) = self.world.client(host).and_then(|client| client.app()) {
-            let mut masters: Vec<topology::Node> = (app.slots().take(SAMPLE))
+            let mut masters: Vec<topology::Node> = app
+                .slots()
+                .take(SAMPLE)
                 .filter_map(|slot| Some(app.topology.shard(slot)?.master))
                 .collect();
             masters.sort_unstable();

@@ -15,13 +15,15 @@ impl LessonPlayer {
     pub(super) fn key(&mut self, key: KeyEvent) {
         let is_ctrl = key.modifiers.contains(KeyModifiers::CONTROL);
         if is_ctrl && key.code == KeyCode::Char('r') && self.path.stop() == Stop::Exercise {
-            return self.press(Input::Exercise);
+            self.press(Input::Exercise);
+            return;
         }
         if key.code == KeyCode::Enter
             && let Some(line) = self.typed_line()
         {
             if line.trim().is_empty() && self.card.has_console {
-                return self.enter();
+                self.enter();
+                return;
             }
             if self.card.cue.blind && self.reveals_state(line) {
                 let text = localized("Here you have to ask the nodes.", "这里只能向节点查询。");
@@ -30,7 +32,8 @@ impl LessonPlayer {
             }
         }
         if self.model.overlay != Overlay::None {
-            return self.pass_on(key);
+            self.pass_on(key);
+            return;
         }
         self.model.note = None;
         if let Some(input) = self.card_input(key) {
@@ -172,7 +175,9 @@ fn edited(text: &str, is_number: bool, key: KeyEvent) -> Option<String> {
     let is_ctrl = key.modifiers.contains(KeyModifiers::CONTROL);
     let mut text = text.to_string();
     match key.code {
-        KeyCode::Backspace => _ = text.pop(),
+        KeyCode::Backspace => {
+            text.pop();
+        }
         KeyCode::Char('u') if is_ctrl => text.clear(),
         KeyCode::Char(c) if !is_ctrl && (!is_number || c.is_ascii_digit()) => text.push(c),
         _ => return None,

@@ -219,7 +219,8 @@ impl LessonPlayer {
                 "Lessons need {0} x {1}. Please enlarge it.",
                 "课程需要 {0} x {1}，请放大窗口。",
             );
-            return too_small(&self.model, frame, frame.area(), needs, SMALLEST);
+            too_small(&self.model, frame, frame.area(), needs, SMALLEST);
+            return;
         }
         view(&self.model, frame);
         panel::draw(self, frame);

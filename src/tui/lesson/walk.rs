@@ -194,10 +194,10 @@ impl Walker<'_> {
                 Some(current) if current == order => {}
                 next if next == has_next.then_some(order + 1) => return,
                 _ => {
-                    return self
-                        .walk
+                    self.walk
                         .obstacles
                         .push(tr!("Enter leads to the wrong screen", "按 Enter 进入了错误的画面"));
+                    return;
                 }
             }
             self.look("");
@@ -209,7 +209,8 @@ impl Walker<'_> {
                         "the solution fails when it is typed into the console",
                         "在控制台输入参考答案后没有通过"
                     );
-                    return self.walk.obstacles.push(why);
+                    self.walk.obstacles.push(why);
+                    return;
                 }
             }
             self.enter();

@@ -55,8 +55,8 @@ pub fn merged(a: &[Event], b: &[Event], shown: impl Fn(&Event) -> bool) -> Vec<R
         match (x, y) {
             (Some(x), Some(y)) if x.at == y.at && x.host == y.host && same(&x.fact, &y.fact) => {
                 out.push(Row::Both(left[i], right[j]));
-                i = i + 1;
-                j = j + 1;
+                i += 1;
+                j += 1;
             }
             (Some(x), y) if y.is_none_or(|y| x.at <= y.at) => {
                 out.push(Row::Left(left[i]));
@@ -95,11 +95,18 @@ impl Model {
             self.scroll = 0;
         }
         if adviser::is_request(line) {
-            return self.ask_for_advice();
+            self.ask_for_advice();
+            return;
         }
         match files::list(line, self.timeline.world(), self.lang) {
-            Some(Ok(files)) => return self.print(line, files),
-            Some(Err(why)) => return self.note = Some(why),
+            Some(Ok(files)) => {
+                self.print(line, files);
+                return;
+            }
+            Some(Err(why)) => {
+                self.note = Some(why);
+                return;
+            }
             None => {}
         }
         let asked = console::read(line, &self.timeline.world().plan, self.node, self.lang);
@@ -148,7 +155,10 @@ impl Model {
     fn do_checked(&mut self, actions: Vec<Action>) {
         let checked = match checks::faults(self.timeline.world(), actions, self.lang) {
             Ok(checked) => checked,
-            Err(why) => return self.note = Some(why),
+            Err(why) => {
+                self.note = Some(why);
+                return;
+            }
         };
         if !checked.actions.is_empty() {
             self.do_all(checked.actions);
@@ -163,7 +173,8 @@ impl Model {
     /// [`branches::is_needed`].
     pub(super) fn do_all(&mut self, actions: Vec<Action>) {
         let Some(formed) = self.timeline.formed_at().filter(|t| *t <= self.now()) else {
-            return self.notify(checks::NOT_FORMED, &[]);
+            self.notify(checks::NOT_FORMED, &[]);
+            return;
         };
         let Some(first) = actions.first() else { return };
         self.playback.goal = Goal::Nothing;
@@ -218,7 +229,8 @@ impl Model {
                 "There is no other branch yet. Change something first.",
                 "还没有别的分支。请先做点改变。",
             );
-            return self.notify(none, &[]);
+            self.notify(none, &[]);
+            return;
         }
         let now = self.now();
         let next = &mut self.futures[i];
@@ -247,7 +259,8 @@ impl Model {
                 "There is nothing to undo before this moment.",
                 "在这之前没有可以撤销的操作。",
             );
-            return self.notify(none, &[]);
+            self.notify(none, &[]);
+            return;
         };
         let words = steps::short_in(action, self.lang);
         self.seek(SimTime(at.0 - 1));
@@ -266,7 +279,10 @@ impl Model {
         }
         let slot = match console::slot(text, self.lang) {
             Ok(slot) => slot,
-            Err(why) => return self.note = Some(why),
+            Err(why) => {
+                self.note = Some(why);
+                return;
+            }
         };
         self.slot = slot;
         if text.parse::<u64>().is_err() {
@@ -314,15 +330,16 @@ impl Model {
                 "This run has no scenario file to add your actions to.",
                 "这次运行没有可以加入操作的场景文件。",
             );
-            return self.notify(none, &[]);
+            self.notify(none, &[]);
+            return;
         };
         let formed = self.timeline.formed_at().unwrap_or_default();
         let actions: Vec<(Dur, Action)> =
             self.timeline.actions().iter().map(|(at, a)| (at.since(formed), a.clone())).collect();
-        let named = self
-            .named
-            .clone()
-            .map_or_else(|| scenario::named(source).map_err(|e| e.to_string()), Ok);
+        let named = match &self.named {
+            Some(named) => Ok(named.clone()),
+            None => scenario::named(source).map_err(|e| e.to_string()),
+        };
         let saved = named.and_then(|named| {
             let run = Run {
                 source,

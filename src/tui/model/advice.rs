@@ -65,7 +65,10 @@ impl Model {
     pub(super) fn ask_for_advice(&mut self) {
         let question = match Question::new(&self.timeline, self.lesson.is_some()) {
             Ok(question) => question,
-            Err(why) => return self.notify(why, &[]),
+            Err(why) => {
+                self.notify(why, &[]);
+                return;
+            }
         };
         self.seek(self.now());
         if !self.has_picture() {

@@ -74,7 +74,10 @@ impl Model {
     fn typed(&mut self, key: KeyEvent, ask: Ask, mut line: String) {
         match key.code {
             KeyCode::Esc => return,
-            KeyCode::Enter => return self.answered(ask, line),
+            KeyCode::Enter => {
+                self.answered(ask, line);
+                return;
+            }
             KeyCode::Backspace => {
                 line.pop();
             }
@@ -200,11 +203,12 @@ impl Model {
         if self.has_picture()
             && let Some((dx, dy)) = keys::direction(keys::Key::of(key))
         {
-            return self
-                .select(stage::neighbour(self, (dx as i32, dy as i32)).unwrap_or(self.node));
+            self.select(stage::neighbour(self, (dx as i32, dy as i32)).unwrap_or(self.node));
+            return;
         }
         if action.needs_cluster() && !self.is_cluster() {
-            return self.notify(ONLY_IN_CLUSTER, &[]);
+            self.notify(ONLY_IN_CLUSTER, &[]);
+            return;
         }
         match action {
             Action::PlayPause if self.playing => self.playing = false,
@@ -249,8 +253,8 @@ impl Model {
             Action::NodeDown => self.select(self.node + 1),
             Action::NodeByNumber => {
                 let number = key.code.as_char().and_then(|c| c.to_digit(10));
-                if let Some(i) =
-                    number.map(|n| n.saturating_sub(1) as usize).filter(|i| *i < self.nodes())
+                if let Some(i) = number.map(|n| n.saturating_sub(1) as usize)
+                    && i < self.nodes()
                 {
                     self.select(i);
                 }
@@ -378,7 +382,8 @@ impl Model {
     fn page(&mut self, by: i64) {
         let a = areas(self);
         if self.panel == Panel::Events {
-            return self.move_cursor(by * (i64::from(a.log_rows.height.max(2)) - 1));
+            self.move_cursor(by * (i64::from(a.log_rows.height.max(2)) - 1));
+            return;
         }
         self.scroll_panel(by * (i64::from(a.panel().height.max(2)) - 1));
     }
@@ -427,10 +432,12 @@ impl Model {
             return;
         }
         if let Some(panel) = a.tabs.iter().find(|(_, r)| r.contains(at)).map(|(p, _)| *p) {
-            return self.show_panel(panel);
+            self.show_panel(panel);
+            return;
         }
         if a.slots.contains(at) {
-            return self.click_slot(a, at);
+            self.click_slot(a, at);
+            return;
         }
         if a.node_rows.contains(at) || (a.chart.contains(at) && at.y >= a.node_rows.y) {
             let i = a.first_node + usize::from(at.y - a.node_rows.y);

@@ -4,6 +4,7 @@
 use super::{Model, narration::READING};
 use crate::base::{Dur, Id, SimTime};
 use crate::player::stage::{first_vote, look_ahead};
+use crate::trace::sentinel::Kind as Sentinel;
 use crate::trace::{Event, Fact, FactId, HostId};
 use crate::tui::console;
 use crate::tui::words::{Localized, localized};
@@ -104,9 +105,12 @@ impl Model {
         if !self.is_story() {
             return None;
         }
-        let says = |action: &Action| matches!(action, Action::Say { .. });
-        let next = self.next_step(says).filter(|_| self.unread() > Dur::ZERO);
-        next.map(|at| SimTime(at.0 - 1)).or(Some(self.end()).filter(|end| *end > self.now()))
+        if self.unread() > Dur::ZERO
+            && let Some(at) = self.next_step(|action| matches!(action, Action::Say { .. }))
+        {
+            return Some(SimTime(at.0 - 1));
+        }
+        (self.end() > self.now()).then_some(self.end())
     }
 
     /// Returns whether this run has no scripted steps, so that nothing happens unless the user
@@ -160,7 +164,10 @@ impl Model {
     fn go_on(&mut self, events: u64) {
         let known = self.timeline.record().len();
         match self.playback.goal {
-            Goal::Nothing if self.has_background() => return self.background(events),
+            Goal::Nothing if self.has_background() => {
+                self.background(events);
+                return;
+            }
             Goal::Nothing => return,
             Goal::Formed => self.form(events),
             Goal::At(t) if self.playback.awaited.is_some() => self.go_to_answer(t, events),
@@ -205,7 +212,8 @@ impl Model {
                 "This deployment did not form a cluster within 10 minutes.",
                 "这个部署在 10 分钟内没有组成集群。",
             );
-            return self.notify(never, &[]);
+            self.notify(never, &[]);
+            return;
         }
         self.wait_for_processes();
         if self.has_stage() && self.lesson.is_none() {
@@ -270,7 +278,8 @@ impl Model {
                 "No client writes here, so no write can be lost.",
                 "这里没有客户端写入，所以不会丢失。",
             );
-            return self.notify(none, &[]);
+            self.notify(none, &[]);
+            return;
         }
         let plays = std::mem::take(&mut self.playing);
         self.look(what, from, false);
@@ -321,10 +330,11 @@ impl Model {
                 "No lost write was found before this moment.",
                 "在这之前没有发现丢失的写入。",
             );
-            return match self.accounts.last_loss(self.now()) {
+            match self.accounts.last_loss(self.now()) {
                 Some(t) => self.seek(t),
                 None => self.notify(none, &[]),
-            };
+            }
+            return;
         }
         let before = self
             .events
@@ -364,7 +374,8 @@ impl Model {
         let mut all = self.bookmarks.iter();
         let none =
             localized("There is no bookmark. Press b to set one.", "那边没有书签。按 b 设一个。");
-        match if forward { all.find(|t| **t > now) } else { all.rfind(|t| **t < now) } {
+        let nearest = if forward { all.find(|t| **t > now) } else { all.rfind(|t| **t < now) };
+        match nearest {
             Some(&t) => self.seek(t),
             None => self.notify(none, &[]),
         }
@@ -408,7 +419,8 @@ impl Model {
                     "{0} has never changed its opinion of {1}.",
                     "{0} 对 {1} 的判断从未改变。",
                 );
-                return self.notify(never, &[&who, &whom]);
+                self.notify(never, &[&who, &whom]);
+                return;
             }
             (Some(wanted), _) => (self.go_to_opinion(&all, wanted), wanted),
         };
@@ -435,7 +447,8 @@ impl Model {
     /// [`Observer::Truth`], a change by any node counts.
     pub(super) fn believed(&mut self) {
         if let Observer::Node(h) = self.observer {
-            return self.when(h.index(), self.node, None);
+            self.when(h.index(), self.node, None);
+            return;
         }
         let names = &self.timeline.world().names;
         let about = Some(HostId::new(self.node));
@@ -512,16 +525,18 @@ fn is_fault(fact: &Fact) -> bool {
 
 /// Returns whether an event is a fault, a detected failure or an election.
 fn is_failure(fact: &Fact) -> bool {
-    use crate::trace::sentinel::Kind as Sentinel;
     is_fault(fact)
         || matches!(fact, Fact::FailQuorum { .. } | Fact::ElectionStarted { .. })
         || matches!(fact, Fact::ElectionWon { .. } | Fact::Promoted { .. })
-        || matches!(fact, Fact::Sentinel(e) if matches!(e.event, Sentinel::Odown | Sentinel::Switch))
+        || is_sentinel_event(fact, &[Sentinel::Odown, Sentinel::Switch])
 }
 
 /// Whether an event is an election or its result.
 fn is_election(fact: &Fact) -> bool {
-    use crate::trace::sentinel::Kind as Sentinel;
     matches!(fact, Fact::ElectionStarted { .. } | Fact::ElectionWon { .. } | Fact::Promoted { .. })
-        || matches!(fact, Fact::Sentinel(e) if matches!(e.event, Sentinel::TryFailover | Sentinel::Elected))
+        || is_sentinel_event(fact, &[Sentinel::TryFailover, Sentinel::Elected])
+}
+
+fn is_sentinel_event(fact: &Fact, kinds: &[Sentinel]) -> bool {
+    matches!(fact, Fact::Sentinel(told) if kinds.contains(&told.event))
 }

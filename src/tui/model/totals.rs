@@ -28,9 +28,10 @@ impl Model {
         let accounts = self.accounts_of(branch);
         let now = self.now();
         let writes = accounts.filter(|a| a.clients() > 0).and_then(|a| a.at(now));
+        let outage = if writes.is_some() { accounts.and_then(|a| a.outage(now)) } else { None };
         Totals {
             writes,
-            outage: accounts.and_then(|a| a.outage(now)).filter(|_| writes.is_some()),
+            outage,
             takeovers: accounts.map_or(&[], |a| a.takeovers(now)),
             is_counted: self.is_counted(branch),
         }
@@ -80,7 +81,8 @@ impl Model {
         let now = self.now();
         if branch == self.future {
             let to = if self.panel == Panel::Futures { now } else { self.timeline.known_to() };
-            return self.accounts.go_to(&self.timeline, to, events);
+            self.accounts.go_to(&self.timeline, to, events);
+            return;
         }
         if let Some(Future { timeline: Some(timeline), accounts: Some(accounts), .. }) =
             self.futures.get_mut(branch)

@@ -28,7 +28,8 @@ pub fn update(m: &mut Model, msg: Msg) {
         Msg::Line(line) => m.do_line(&line),
         Msg::Term(TermEvent::Key(key)) if key.kind != KeyEventKind::Release => {
             if m.must_wait(key) {
-                return m.playback.queue_key(key);
+                m.playback.queue_key(key);
+                return;
             }
             m.key(key);
             m.hold_for_overlay();

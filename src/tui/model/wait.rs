@@ -63,13 +63,17 @@ impl Model {
             let is_quick = self.playback.awaited.as_ref().is_some_and(|a| next <= a.at + MOMENT);
             // Only check if something has happened, because a check reads all events since the
             // command.
-            let has_news = std::mem::replace(&mut seen, self.progress()) != seen;
+            let progress = self.progress();
+            let has_news = progress != seen;
+            seen = progress;
             if (is_quick || has_news || next == t) && !self.needs_time() {
-                return self.end_wait(RAN);
+                self.end_wait(RAN);
+                return;
             }
             if next == t {
                 self.playback.goal = Goal::Nothing;
-                return self.show_waiting();
+                self.show_waiting();
+                return;
             }
         }
     }
@@ -88,7 +92,8 @@ impl Model {
     fn show_waiting(&mut self) {
         let Some(awaited) = &self.playback.awaited else { return };
         if self.now() >= awaited.at + self.max_wait() || self.hold == Some(self.now()) {
-            return self.end_wait(NOT_DONE);
+            self.end_wait(NOT_DONE);
+            return;
         }
         if !self.playing {
             self.playing = true;

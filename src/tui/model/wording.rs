@@ -59,9 +59,10 @@ impl Model {
     /// describes the original run.
     pub fn marked(&self, at: SimTime, written: String) -> String {
         let mut before = self.timeline.actions().iter().take_while(|(t, _)| *t <= at);
-        match before.any(|(_, action)| steps::changes(action)) {
-            true => words::UNCHANGED.with(self.lang, &[&written]),
-            false => written,
+        if before.any(|(_, action)| steps::changes(action)) {
+            words::UNCHANGED.with(self.lang, &[&written])
+        } else {
+            written
         }
     }
 

@@ -25,7 +25,8 @@ pub(super) fn draw(m: &Model, actor: &Actor, canvas: &mut Canvas<'_>, area: Rect
     // In a lesson, the keys that act on the selected node are not in use until the exercise.
     let is_selected = actor.host == m.node && !m.only_looked_at && m.lesson.is_none();
     if area.height == 1 {
-        return line(actor, is_selected, canvas, area);
+        line(actor, is_selected, canvas, area);
+        return;
     }
     let ink = if actor.lit { Ink::Voice } else { actor.ink };
     let [top_left, top_right, bottom_left, bottom_right, across, down] =

@@ -57,9 +57,9 @@ impl Layout {
         let lit_figures = figure::lines(stage.figures.iter().filter(|f| f.lit), width, !is_tight);
         let lit_reply = transcript::least_rows(&stage.transcript, width, is_tight);
         let gap = usize::from(!is_tight && !lit_figures.is_empty() && lit_reply > 0);
-        let needed = (lit_figures.len() + gap + lit_reply) as u16;
+        let mut needed = (lit_figures.len() + gap + lit_reply) as u16;
         let mut wanted = needed.max((spare * 2 / 5).min(MOST_RESERVED));
-        let mut needed = needed;
+
         if is_console && stage.transcript.last().is_some_and(|exchange| exchange.is_fresh) {
             // The hosts give way to a reply that then fits. Otherwise they keep a few rows.
             let reply = transcript::latest_rows(&stage.transcript, width, is_tight) as u16;

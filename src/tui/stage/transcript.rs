@@ -37,12 +37,11 @@ impl View {
             let has_more = first + self.rows < all.len();
             let rows = self.rows.saturating_sub(usize::from(has_more));
             let more = localized("… (pgdn shows more)", "……（pgdn 查看更多）").get(self.lang);
-            return all
-                .into_iter()
-                .skip(first)
-                .take(rows)
-                .chain(has_more.then(|| faint(more)))
-                .collect();
+            let mut lines: Vec<Line> = all.into_iter().skip(first).take(rows).collect();
+            if has_more {
+                lines.push(faint(more));
+            }
+            return lines;
         }
         let mut lines = self.whole(latest);
         if lines.len() > self.rows {

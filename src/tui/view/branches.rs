@@ -226,9 +226,10 @@ fn summary(
         .iter()
         .map(|(at, a)| format!("{} {}", seconds(m.relative(*at), 3), steps::short_in(a, m.lang)))
         .collect();
-    let (done, ink) = match done.is_empty() {
-        true => (m.say(localized("no actions", "没有操作")).to_string(), Ink::Faint),
-        false => (done.join(", "), Ink::Text),
+    let (done, ink) = if done.is_empty() {
+        (m.say(localized("no actions", "没有操作")).to_string(), Ink::Faint)
+    } else {
+        (done.join(", "), Ink::Text)
     };
     let room = usize::from(area.width).saturating_sub(2);
     put(frame, area, 2, &format!(" {}", shorten(&done, room)), theme.style(ink));

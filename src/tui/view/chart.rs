@@ -90,14 +90,14 @@ fn axis(m: &Model, frame: &mut Frame<'_>, a: &Areas, scale: &Scale) {
 
 /// Returns how severe a state is. If a column covers several states, it shows the most severe one.
 fn severity(s: &LaneState) -> u8 {
-    match s {
-        s if s.failed_by > 0 => 6,
-        s if s.suspected_by > 0 => 5,
-        LaneState { process: Process::Off | Process::Stopped, .. } => 4,
-        LaneState { process: Process::Paused | Process::Busy, .. } => 3,
-        LaneState { process: Process::Starting, .. } => 2,
-        s if s.syncing => 2,
-        s if !s.state_ok => 1,
+    match s.process {
+        _ if s.failed_by > 0 => 6,
+        _ if s.suspected_by > 0 => 5,
+        Process::Off | Process::Stopped => 4,
+        Process::Paused | Process::Busy => 3,
+        Process::Starting => 2,
+        _ if s.syncing => 2,
+        _ if !s.state_ok => 1,
         _ => 0,
     }
 }
@@ -287,10 +287,8 @@ fn outside_labels(
 ) {
     let needed: u16 = labels.iter().map(|(l, _)| Span::raw(l.as_str()).width() as u16 + 2).sum();
     let right = area.width.saturating_sub(bar.1 + 1);
-    let mut x = match (right >= needed, bar.0 >= needed) {
-        (false, true) => bar.0 - needed,
-        _ => bar.1 + 2,
-    };
+    let only_fits_left = right < needed && bar.0 >= needed;
+    let mut x = if only_fits_left { bar.0 - needed } else { bar.1 + 2 };
     for (label, style) in labels {
         let w = Span::raw(label.as_str()).width() as u16 + 2;
         if x + w > area.width + 2 {

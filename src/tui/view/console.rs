@@ -54,9 +54,10 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let t = m.theme;
     let mut lines: Vec<Line<'_>> = Vec::new();
     for (at, mine, text) in m.transcript() {
-        let (mut head, ink) = match mine {
-            true => (format!(" {:>11} ", seconds(m.relative(at), 6)), Ink::Accent),
-            false => (" ".repeat(MARGIN), Ink::Text),
+        let (mut head, ink) = if mine {
+            (format!(" {:>11} ", seconds(m.relative(at), 6)), Ink::Accent)
+        } else {
+            (" ".repeat(MARGIN), Ink::Text)
         };
         for part in fold(&text, usize::from(area.width).saturating_sub(MARGIN)) {
             let spans = vec![t.span(head, Ink::Faint), t.span(part, ink)];

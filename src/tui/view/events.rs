@@ -50,8 +50,8 @@ fn event(m: &Model, frame: &mut Frame<'_>, area: Rect, i: usize, selected: bool)
     let is_future = e.at > m.now();
     let mut line = Line::from(spans(m, e, usize::from(area.width)));
     if is_future {
-        for s in line.spans.iter_mut() {
-            s.style = m.theme.style(Ink::Faint);
+        for span in &mut line.spans {
+            span.style = m.theme.style(Ink::Faint);
         }
     }
     put_line(frame, area, 0, line);
@@ -115,7 +115,8 @@ pub fn inspector(m: &Model, frame: &mut Frame<'_>, area: Rect, current: Option<u
     let what = format!("{} {}", m.who(e), m.words(e));
     if area.height == 1 {
         let line = t.line(format!(" {}", shorten(&format!("{what}{why}"), width)), Ink::Text);
-        return put_line(frame, area, 0, line);
+        put_line(frame, area, 0, line);
+        return;
     }
     let first = vec![
         t.span(format!(" {} ", seconds(m.relative(e.at), 6)), Ink::Accent),

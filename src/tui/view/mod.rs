@@ -65,7 +65,8 @@ fn screen(m: &Model, frame: &mut Frame<'_>) {
         _ => LEAST_ROWS,
     };
     if all.width < SMALLEST.0 || all.height < rows {
-        return too_small(m, frame, all, words::SMALL_NEEDS, SMALLEST);
+        too_small(m, frame, all, words::SMALL_NEEDS, SMALLEST);
+        return;
     }
     let a = areas(m);
     if m.has_picture() {
@@ -303,9 +304,10 @@ fn header(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let h = &m.shot.health;
     // Nodes take a while to notice a partition, so show it even if they still report a healthy
     // cluster.
-    let ((ink, dot), health) = match m.is_split() && h.level == HealthLevel::Healthy {
-        true => ((Ink::Warn, '◐'), localized("partitioned", "网络分区")),
-        false => (health_ink(h.level), words::health(h.level)),
+    let ((ink, dot), health) = if m.is_split() && h.level == HealthLevel::Healthy {
+        ((Ink::Warn, '◐'), localized("partitioned", "网络分区"))
+    } else {
+        (health_ink(h.level), words::health(h.level))
     };
     let mut right = vec![t.span(format!("{dot} {}", m.say(health)), ink)];
     if m.is_cluster() {
@@ -404,10 +406,12 @@ fn footer(m: &Model, frame: &mut Frame<'_>, area: Rect) {
             t.span(help, Ink::Faint),
         ];
         put_line(frame, area, 0, Line::from(spans));
-        return note(m, frame, Rect { height: area.y, y: 0, ..area });
+        note(m, frame, Rect { height: area.y, y: 0, ..area });
+        return;
     }
     if m.note.is_some() {
-        return note(m, frame, Rect { height: area.bottom(), y: 0, ..area });
+        note(m, frame, Rect { height: area.bottom(), y: 0, ..area });
+        return;
     }
     put_line(frame, area, 0, Line::from(footer_keys(m, usize::from(area.width))));
 }
@@ -428,9 +432,12 @@ fn note(m: &Model, frame: &mut Frame<'_>, area: Rect) {
 fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
     let t = m.theme;
     let has_picture = m.has_picture();
-    let rank = |b: &Binding| match has_picture {
-        true => PICTURE_KEYS.iter().position(|action| *action == b.action).map(|i| i as u8),
-        false => b.footer.map(|(rank, _)| rank),
+    let rank = |b: &Binding| {
+        if has_picture {
+            PICTURE_KEYS.iter().position(|action| *action == b.action).map(|i| i as u8)
+        } else {
+            b.footer.map(|(rank, _)| rank)
+        }
     };
     let works = KEYMAP.iter().filter(|b| !m.only_looked_at || b.group.looks());
     let works = works.filter(|b| b.action != Action::Picture || m.has_stage());

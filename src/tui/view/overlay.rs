@@ -84,7 +84,10 @@ fn two_columns(keys: usize, signs: usize) -> usize {
 
 /// Draws the help: its first page at position 0, then all keys and a legend of the symbols.
 pub fn help(m: &Model, frame: &mut Frame<'_>, all: Rect, position: u16) {
-    let Some(skip) = position.checked_sub(1) else { return first_page(m, frame, all) };
+    let Some(skip) = position.checked_sub(1) else {
+        first_page(m, frame, all);
+        return;
+    };
     let two = all.width >= WIDE;
     let (width, column) = help_columns(all.width);
     let mut keys = key_lines(m, column);
@@ -276,7 +279,8 @@ pub fn steps(m: &Model, frame: &mut Frame<'_>, all: Rect) {
     let inside = popup(m.theme, frame, all, (all.width.min(100), height), &name);
     if lines.is_empty() {
         let none = m.theme.line(m.say(words::NO_STEPS), Ink::Faint);
-        return put_line(frame, inside, 0, none);
+        put_line(frame, inside, 0, none);
+        return;
     }
     let skip = lines.len().saturating_sub(usize::from(inside.height));
     let shown = lines.into_iter().skip(skip).map(|line| format!(" {line}"));

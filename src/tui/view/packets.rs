@@ -20,11 +20,13 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let all = &m.details.flights;
     let nodes = columns(m, all, area);
     if nodes.is_empty() || area.height < 3 {
-        let none = match m.has_packets() {
-            true => localized(" There are no packets around this moment.", " 此刻前后没有报文。"),
-            false => localized(" looking for packets…", " 正在寻找报文…"),
+        let none = if m.has_packets() {
+            localized(" There are no packets around this moment.", " 此刻前后没有报文。")
+        } else {
+            localized(" looking for packets…", " 正在寻找报文…")
         };
-        return put(frame, area, 0, m.say(none), t.style(Ink::Faint));
+        put(frame, area, 0, m.say(none), t.style(Ink::Faint));
+        return;
     }
     let step = (area.width.saturating_sub(TIME + TOOK) / nodes.len() as u16).clamp(4, 22);
     let x_of = |h: HostId| -> Option<u16> {
@@ -134,7 +136,8 @@ fn flight(
     let Some((from, to)) = ends else {
         let at = Rect { x: area.x + TIME + 3, width: area.width.saturating_sub(TIME + 3), ..area };
         let to = f.to.map_or("?", |h| m.host_name(h));
-        return put(frame, at, y, &format!("{} {name} → {to}", m.host_name(f.from)), style);
+        put(frame, at, y, &format!("{} {name} → {to}", m.host_name(f.from)), style);
+        return;
     };
     let left = from.min(to);
     let right = from.max(to);
@@ -148,7 +151,11 @@ fn flight(
     };
     put(frame, Rect { x: left + 1, width: inner as u16, ..area }, y, &body, style);
     let tail = if f.sent.is_some() { "●" } else { "◌" };
-    let tip = f.read.map_or("…", |_| if to > from { "▶" } else { "◀" });
+    let tip = match f.read {
+        None => "…",
+        Some(_) if to > from => "▶",
+        Some(_) => "◀",
+    };
     put(frame, Rect { x: from, width: 1, ..area }, y, tail, style);
     put(frame, Rect { x: to, width: 1, ..area }, y, tip, style);
     let took = match (f.sent, f.read) {

@@ -48,8 +48,9 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         let migrating = localized("  migrating to {0}", "  正在迁往 {0}");
         let importing = localized("  importing from {0}", "  正从 {0} 导入");
         for (other, what) in [(b.migrating_to, migrating), (b.importing_from, importing)] {
-            let text = other.map(|h| what.with(m.lang, &[&m.host_name(h)]));
-            spans.extend(text.map(|text| t.span(text, Ink::Warn)));
+            if let Some(host) = other {
+                spans.push(t.span(what.with(m.lang, &[&m.host_name(host)]), Ink::Warn));
+            }
         }
         out.push(Line::from(spans));
     }

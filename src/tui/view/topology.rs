@@ -85,7 +85,8 @@ fn shards(m: &Model) -> Vec<Line<'static>> {
 
 /// Returns the node that replaced master `i`, provided that `i` is down.
 fn replaced(m: &Model, i: usize) -> Option<usize> {
-    m.successor(i).filter(|_| m.shot.nodes[i].process.is_down())
+    let successor = m.successor(i)?;
+    m.shot.nodes[i].process.is_down().then_some(successor)
 }
 
 fn row(m: &Model, i: usize, n: &NodeView, tree: &str) -> Line<'static> {
