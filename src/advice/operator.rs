@@ -153,7 +153,7 @@ impl Operator<'_> {
     fn is_dispensable(&self, node: HostId) -> bool {
         let w = self.world();
         let is_frozen_master =
-            w.hosts[node].paused && w.server(node).is_some_and(|s| s.is_master());
+            w.hosts[node].paused && w.server(node).is_some_and(|server| server.is_master());
         let is_replaced = || self.diagnosis().standing().is_writable();
         self.case.dispensable.contains(&node) || is_frozen_master && is_replaced()
     }

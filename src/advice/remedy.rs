@@ -260,12 +260,13 @@ impl Sign {
                 });
                 is_responsive(w, *node) && !rejects
             }
-            Sign::IsMaster(nodes) => {
-                nodes.iter().filter_map(|&node| server(node)).any(|s| !s.repl.is_replica())
-            }
-            Sign::IsReplica(node) => server(*node).is_some_and(|s| s.repl.is_replica()),
+            Sign::IsMaster(nodes) => nodes
+                .iter()
+                .filter_map(|&node| server(node))
+                .any(|server| !server.repl.is_replica()),
+            Sign::IsReplica(node) => server(*node).is_some_and(|server| server.repl.is_replica()),
             Sign::InSync(node) => {
-                server(*node).is_some_and(|s| s.repl.state == LinkState::Connected)
+                server(*node).is_some_and(|server| server.repl.state == LinkState::Connected)
             }
             Sign::ClusterOk(node) => bus(*node).is_some_and(|bus| bus.state_ok),
             Sign::Knows { node, other } => {

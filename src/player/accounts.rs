@@ -187,14 +187,14 @@ impl Accounts {
 
     fn explain(&mut self, world: &World) {
         let events = &world.trace.events;
-        let turns = |e: &Event| match &e.fact {
+        let may_change_takeovers = |e: &Event| match &e.fact {
             Fact::Promoted { .. } => true,
             Fact::Sentinel(told) => told.event == Kind::Promoted,
             // A server's first write may end an outage.
             Fact::WriteAccepted { by, .. } => *by != e.host,
             _ => false,
         };
-        if events[self.explained..].iter().any(turns) {
+        if events[self.explained..].iter().any(may_change_takeovers) {
             self.takeovers = takeovers(world);
         }
         self.explained = events.len();

@@ -24,8 +24,8 @@ pub fn with_unit(measure: &Measure, n: &dyn std::fmt::Display, lang: Lang) -> St
 }
 
 /// Formats an answer to a question. Returns `None` if it is not one of the choices.
-pub fn answer(p: &Prediction, truth: Truth, lang: Lang) -> Option<String> {
-    match (&p.answer, truth) {
+pub fn answer(prediction: &Prediction, truth: Truth, lang: Lang) -> Option<String> {
+    match (&prediction.answer, truth) {
         (Answer::Choice(all), Truth::Choice(i)) => all.get(i).map(|c| c.text.get(lang).to_string()),
         (Answer::Number { measure, .. }, Truth::Number(n)) => Some(with_unit(measure, &n, lang)),
         _ => None,
@@ -79,19 +79,19 @@ pub fn name(measure: &Measure, lang: Lang) -> String {
 
 /// Describes how the run fulfils an expectation: the measured numbers, or the evidence if there are
 /// none.
-pub fn found(f: &Found, lang: Lang) -> String {
-    if f.numbers.is_empty() {
-        return f.evidence.clone();
+pub fn found(found: &Found, lang: Lang) -> String {
+    if found.numbers.is_empty() {
+        return found.evidence.clone();
     }
     let one = |(measure, n): &(Measure, u64)| {
         PAIR.with(lang, &[&name(measure, lang), &with_unit(measure, n, lang)])
     };
-    f.numbers.iter().map(one).collect::<Vec<_>>().join(", ")
+    found.numbers.iter().map(one).collect::<Vec<_>>().join(", ")
 }
 
 /// Formats a change as three strings: what changed, the old value and the new value.
-pub fn change(c: &Change, lang: Lang) -> [String; 3] {
-    match c {
+pub fn change(change: &Change, lang: Lang) -> [String; 3] {
+    match change {
         Change::Number { what, before, after } => {
             [name(what, lang), with_unit(what, before, lang), with_unit(what, after, lang)]
         }

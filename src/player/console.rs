@@ -409,10 +409,10 @@ fn verb_line(
 /// Expands placeholders such as `{n3.ip}` and `{n3.port}`, as in scenario files.
 fn with_ip_and_port(word: &str, plan: &Plan) -> String {
     let mut out = word.to_string();
-    for n in plan.nodes.iter().filter(|n| word.contains(&n.name)) {
-        let addr: Addr = n.addr();
-        out = out.replace(&format!("{{{}.ip}}", n.name), &address::shown(addr.ip));
-        out = out.replace(&format!("{{{}.port}}", n.name), &addr.port.to_string());
+    for node in plan.nodes.iter().filter(|node| word.contains(&node.name)) {
+        let addr: Addr = node.addr();
+        out = out.replace(&format!("{{{}.ip}}", node.name), &address::shown(addr.ip));
+        out = out.replace(&format!("{{{}.port}}", node.name), &addr.port.to_string());
     }
     out
 }
@@ -420,8 +420,8 @@ fn with_ip_and_port(word: &str, plan: &Plan) -> String {
 /// Replaces `{n3}` in an argument of redis-cli with the address of n3.
 fn with_addresses(word: &str, plan: &Plan) -> String {
     let mut out = word.to_string();
-    for n in &plan.nodes {
-        out = out.replace(&format!("{{{}}}", n.name), &n.addr().to_string());
+    for node in &plan.nodes {
+        out = out.replace(&format!("{{{}}}", node.name), &node.addr().to_string());
     }
     out
 }

@@ -92,8 +92,8 @@ fn is_node_working(world: &World, command: usize) -> bool {
         return true;
     }
     let mut is_open = false;
-    for e in events.iter().filter(|e| e.host == node) {
-        match &e.fact {
+    for event in events.iter().filter(|event| event.host == node) {
+        match &event.fact {
             Fact::Killed | Fact::Crashed | Fact::Exited { .. } => return false,
             Fact::ManualAccepted { .. } | Fact::FailoverRequested { .. } => is_open = true,
             Fact::Promoted { .. }
@@ -101,7 +101,7 @@ fn is_node_working(world: &World, command: usize) -> bool {
             | Fact::FailoverAborted { .. }
             | Fact::PartialResync { .. }
             | Fact::FullResync { .. } => is_open = false,
-            Fact::Sentinel(e) => match e.event {
+            Fact::Sentinel(event) => match event.event {
                 Kind::TryFailover => is_open = true,
                 Kind::Switch
                 | Kind::ConfigUpdate

@@ -96,37 +96,40 @@ pub fn text_of(run: &Run<'_>, text: String, dir: &Path, lang: Lang) -> Result<St
 /// text, updated to refer to the copies.
 fn with_copied_files(run: &Run<'_>, file: &Path, created: &mut Created) -> Result<String, String> {
     let names: Vec<String> =
-        run.named.iter().map(|n| copy(n, file, created)).collect::<Result<_, _>>()?;
+        run.named.iter().map(|named| copy(named, file, created)).collect::<Result<_, _>>()?;
     let mut text = run.source.text.clone();
-    for (n, name) in run.named.iter().zip(names).rev().filter(|(n, name)| n.name != *name) {
-        text.replace_range(n.place.clone(), &toml::Value::String(name).to_string());
+    for (named, name) in
+        run.named.iter().zip(names).rev().filter(|(named, name)| named.name != *name)
+    {
+        text.replace_range(named.place.clone(), &toml::Value::String(name).to_string());
     }
     Ok(text)
 }
 
 /// Copies a file next to the scenario and returns its new name. Reuses an existing file if its
 /// contents are identical.
-fn copy(n: &Named, file: &Path, created: &mut Created) -> Result<String, String> {
+fn copy(named: &Named, file: &Path, created: &mut Created) -> Result<String, String> {
     let dir = file.parent().unwrap_or(Path::new(""));
-    let own = Path::new(&n.name);
+    let own = Path::new(&named.name);
     let last = own.file_name().unwrap_or_default().to_string_lossy();
     let stem = file.file_stem().unwrap_or_default().to_string_lossy();
     // Files outside the scenario's folder are copied into it.
     let is_inside = own.components().all(|c| matches!(c, Component::Normal(_) | Component::CurDir));
-    let first = if is_inside { n.name.clone() } else { last.to_string() };
+    let first = if is_inside { named.name.clone() } else { last.to_string() };
     let others =
         (1..).map(|i| if i == 1 { format!("{stem}-{last}") } else { format!("{stem}-{i}-{last}") });
     for name in std::iter::once(first).chain(others) {
         let path = dir.join(&name);
-        if path.parent().is_some_and(|folder| created.folder(folder).is_err()) && name == n.name {
+        if path.parent().is_some_and(|folder| created.folder(folder).is_err()) && name == named.name
+        {
             // The folder cannot be created, for example because a file has the same name.
             continue;
         }
-        if write_new(&path, n.text.as_bytes())? {
+        if write_new(&path, named.text.as_bytes())? {
             created.0.push(path);
             return Ok(name);
         }
-        if scenario::source(&path).is_ok_and(|existing| existing.text == n.text) {
+        if scenario::source(&path).is_ok_and(|existing| existing.text == named.text) {
             return Ok(name);
         }
     }

@@ -21,8 +21,8 @@ pub fn seconds(us: i64, decimals: usize) -> String {
 
 /// Formats a duration to about three significant digits: `85 µs`, `1.25 ms`, `340 ms`, `2.44 s`,
 /// `3 min 20 s`.
-pub fn about(d: Dur) -> String {
-    d.rounded()
+pub fn about(duration: Dur) -> String {
+    duration.rounded()
 }
 
 /// Formats a time within a run in seconds, such as `13` or `21.7`.
@@ -56,8 +56,8 @@ pub fn parse_time(text: &str) -> Result<i64, String> {
     let (sign, t) = t.strip_prefix('-').map_or((1, t), |rest| (-1, rest));
     let bare = t.ends_with(|c: char| c.is_ascii_digit() || c == '.');
     let with_unit = if bare { format!("{t}s") } else { t.to_string() };
-    let d = Dur::parse(&with_unit)?;
-    i64::try_from(d.0).map(|us| sign * us).map_err(|_| format!("`{text}` is too far away"))
+    let duration = Dur::parse(&with_unit)?;
+    i64::try_from(duration.0).map(|us| sign * us).map_err(|_| format!("`{text}` is too far away"))
 }
 
 /// Describes an event in one line.

@@ -37,13 +37,13 @@ pub(crate) fn folder(name: &str) -> Option<Localized> {
 }
 
 /// Returns a one-word label for a process state.
-pub const fn process(p: Process) -> Localized {
-    p.text()
+pub const fn process(process: Process) -> Localized {
+    process.text()
 }
 
 /// Names the topic of an event.
-pub fn topic(t: Topic) -> Localized {
-    let zh = match t {
+pub fn topic(topic: Topic) -> Localized {
+    let zh = match topic {
         Topic::Action => "故障或步骤",
         Topic::Detection => "故障检测",
         Topic::Election => "选举",
@@ -53,7 +53,7 @@ pub fn topic(t: Topic) -> Localized {
         Topic::Replication => "复制",
         Topic::Client => "客户端",
     };
-    localized(t.name(), zh)
+    localized(topic.name(), zh)
 }
 
 /// Translates the name of a failover phase.

@@ -307,30 +307,30 @@ impl Server {
 
     /// Returns the name, address, role and state of each node.
     fn nodes(&self) -> Vec<[String; 4]> {
-        let one = |(i, n): (usize, &crate::world::plan::NodeSpec)| {
+        let one = |(i, node): (usize, &crate::world::plan::NodeSpec)| {
             let host = HostId::new(i);
             let role = match (self.world.server(host), self.world.sentinel(host)) {
-                (Some(s), _) if s.repl.is_replica() => "replica",
+                (Some(server), _) if server.repl.is_replica() => "replica",
                 (Some(_), _) => "master",
                 (_, Some(_)) => "sentinel",
                 _ => "",
             };
-            [&*n.name, &n.addr().to_string(), role, self.world.process(host).word()]
+            [&*node.name, &node.addr().to_string(), role, self.world.process(host).word()]
                 .map(String::from)
         };
         let nodes = self.world.plan.nodes.iter().enumerate();
-        nodes.filter(|(_, n)| !n.name.is_empty()).map(one).collect()
+        nodes.filter(|(_, node)| !node.name.is_empty()).map(one).collect()
     }
 
     fn events(&self, count: usize) -> Value {
         let all = &self.world.trace.events;
         let last = &all[all.len().saturating_sub(count)..];
-        let line = |e: &crate::trace::Event| {
-            let at = seconds(e.at.since(self.formed));
-            let host = self.world.names.host_name(e.host);
+        let line = |event: &crate::trace::Event| {
+            let at = seconds(event.at.since(self.formed));
+            let host = self.world.names.host_name(event.host);
             text(&format!(
                 "{at} {host} {}",
-                crate::trace::text::headline(&e.fact, &self.world.names)
+                crate::trace::text::headline(&event.fact, &self.world.names)
             ))
         };
         Value::Array(last.iter().map(line).collect())
@@ -350,8 +350,8 @@ fn handshake(verb: &str, rest: &[String]) -> Result<Value, String> {
     }
 }
 
-fn seconds(d: Dur) -> String {
-    format!("{}.{:06}", d.0 / 1_000_000, d.0 % 1_000_000)
+fn seconds(time: Dur) -> String {
+    format!("{}.{:06}", time.0 / 1_000_000, time.0 % 1_000_000)
 }
 
 fn duration(word: &str) -> Result<Dur, String> {

@@ -126,7 +126,7 @@ impl Server {
 
     /// Starts the node of a simulated `redis-server` or `redis-sentinel` program.
     pub(super) fn join(&mut self, connection: u32, words: &[String]) -> Result<Value, String> {
-        let asks = match words {
+        let request = match words {
             [word, pid, folder, kind, file, text, version]
                 if self.programs.as_ref().is_some_and(|p| p.secret == *word) =>
             {
@@ -136,7 +136,7 @@ impl Server {
             }
             _ => return Err("only programs of `slotscope serve --install-shims` can join".into()),
         };
-        let (node, folder) = self.node_of(&asks)?;
+        let (node, folder) = self.node_of(&request)?;
         let place = self.find_host(&node)?;
         let listener = Listener::free((node.ip, node.conf.port).into(), Token(place));
         self.listeners[place] = listener.map_err(|e| {
@@ -151,39 +151,39 @@ impl Server {
         let host = HostId::new(place);
         // Set the release now, because the startup event is logged before the simulated process can
         // set it.
-        self.world.names.set_release(host, asks.pid, asks.version.release());
-        self.world.join(host, node, asks.pid);
+        self.world.names.set_release(host, request.pid, request.version.release());
+        self.world.join(host, node, request.pid);
         self.seen = 0;
         if let Some(programs) = &mut self.programs {
             let notes = BTreeSet::new();
-            let program = Program { host, pid: asks.pid, folder, stopped: false, notes };
+            let program = Program { host, pid: request.pid, folder, stopped: false, notes };
             programs.running.insert(connection, program);
         }
         Ok(Value::ok())
     }
 
     /// Creates the node from its configuration and the files in its folder.
-    fn node_of(&mut self, asks: &JoinRequest<'_>) -> Result<(NodeSpec, Folder), String> {
-        let name = if asks.file.is_empty() { "the command line" } else { asks.file };
-        let read = read_conf(asks.sentinel, name, asks.text)?;
+    fn node_of(&mut self, request: &JoinRequest<'_>) -> Result<(NodeSpec, Folder), String> {
+        let name = if request.file.is_empty() { "the command line" } else { request.file };
+        let read = read_conf(request.sentinel, name, request.text)?;
         let mut conf = read.config;
-        conf.dir = asks.folder.into();
+        conf.dir = request.folder.into();
         let mut own = conf.bind.iter().filter_map(|at| at.trim_start_matches('-').parse().ok());
         let ip = own.find(Ipv4Addr::is_loopback).unwrap_or(Ipv4Addr::LOCALHOST);
-        let letter = if asks.sentinel { 's' } else { 'n' };
+        let letter = if request.sentinel { 's' } else { 'n' };
         let conf = Arc::new(conf);
-        let file = Some(PathBuf::from(asks.file)).filter(|file| !file.as_os_str().is_empty());
+        let file = Some(PathBuf::from(request.file)).filter(|file| !file.as_os_str().is_empty());
         let mut access = Access::of(&read.settings).map_err(|(_, why)| why)?;
         // Real clients know the passwords of all users, so the lines apply as they are.
-        access.users = read_users(&conf, &read.settings, asks.version)?;
+        access.users = read_users(&conf, &read.settings, request.version)?;
         access.lines.clear();
         let (folder, disk) = Folder::open(file, conf.clone(), &mut self.world.names)?;
         let node = NodeSpec {
             ip,
-            sentinel: asks.sentinel.then(|| Arc::new(read.sentinel.unwrap_or_default())),
+            sentinel: request.sentinel.then(|| Arc::new(read.sentinel.unwrap_or_default())),
             disk,
             access: Access { has_more_users: false, ..access },
-            rules: Arc::new(Rules::of(asks.version)),
+            rules: Arc::new(Rules::of(request.version)),
             ..NodeSpec::new(format!("{letter}{}", conf.port), (*conf).clone())
         };
         Ok((node, folder))

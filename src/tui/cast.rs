@@ -41,12 +41,12 @@ impl Recording {
 
 /// Records the model's playback. Returns `None` if the recording would exceed [`MAX_FRAMES`]
 /// frames.
-pub fn cast(m: &mut Model, r: Recording) -> Option<String> {
-    if r.pictures() > MAX_FRAMES {
+pub fn cast(m: &mut Model, recording: Recording) -> Option<String> {
+    if recording.pictures() > MAX_FRAMES {
         return None;
     }
     let mut out = Vec::new();
-    record(m, r, &mut out).expect("memory can be written");
+    record(m, recording, &mut out).expect("memory can be written");
     Some(String::from_utf8(out).expect("a recording is text"))
 }
 
@@ -54,17 +54,21 @@ pub fn cast(m: &mut Model, r: Recording) -> Option<String> {
 ///
 /// # Errors
 /// Fails if `out` cannot be written.
-pub fn record(m: &mut Model, r: Recording, out: &mut impl Write) -> io::Result<()> {
+pub fn record(m: &mut Model, recording: Recording, out: &mut impl Write) -> io::Result<()> {
     // Force colour output: NO_COLOR applies to the current terminal, not to the recording.
     crossterm::style::force_color_output(true);
-    let (w, h) = m.size;
+    let (width, height) = m.size;
     let title = serde_json::Value::from(m.title());
-    writeln!(out, "{{\"version\": 2, \"width\": {w}, \"height\": {h}, \"title\": {title}}}")?;
-    let mut terminal = Terminal::new(TestBackend::new(w, h)).expect("a terminal in memory");
-    let mut last = Buffer::empty(ratatui::layout::Rect::new(0, 0, w, h));
+    writeln!(
+        out,
+        "{{\"version\": 2, \"width\": {width}, \"height\": {height}, \"title\": {title}}}"
+    )?;
+    let mut terminal =
+        Terminal::new(TestBackend::new(width, height)).expect("a terminal in memory");
+    let mut last = Buffer::empty(ratatui::layout::Rect::new(0, 0, width, height));
     let mut lead = String::from("\u{1b}[?25l\u{1b}[2J");
-    for i in 0..r.pictures() {
-        m.seek(r.from + Dur(r.step().0 * i));
+    for i in 0..recording.pictures() {
+        m.seek(recording.from + Dur(recording.step().0 * i));
         m.playing = true;
         settle(m);
         terminal.draw(|frame| view(m, frame)).expect("a terminal in memory");
@@ -74,7 +78,7 @@ pub fn record(m: &mut Model, r: Recording, out: &mut impl Write) -> io::Result<(
         if text.is_empty() {
             continue;
         }
-        let ms = i * 1000 / u64::from(r.frames.max(1));
+        let ms = i * 1000 / u64::from(recording.frames.max(1));
         let text = serde_json::Value::from(text);
         writeln!(out, "[{}.{:03}, \"o\", {text}]", ms / 1000, ms % 1000)?;
     }

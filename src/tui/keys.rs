@@ -414,9 +414,9 @@ pub fn reference_markdown() -> String {
     );
     for group in Group::ALL {
         out.push_str(&format!("\n## {}\n\n| key | action |\n| --- | --- |\n", group.title().en));
-        for b in KEYMAP.iter().filter(|b| b.group == group) {
-            let keys = b.keys_text().replace('\\', "\\\\").replace('|', "\\|");
-            out.push_str(&format!("| {keys} | {} |\n", b.help.en));
+        for binding in KEYMAP.iter().filter(|binding| binding.group == group) {
+            let keys = binding.keys_text().replace('\\', "\\\\").replace('|', "\\|");
+            out.push_str(&format!("| {keys} | {} |\n", binding.help.en));
         }
     }
     out

@@ -105,32 +105,34 @@ const LOW: u16 = 34;
 /// Returns the layout of the details: the slots, the nodes, the chart and a panel.
 pub fn areas(m: &Model) -> Areas {
     let screen = m.area();
-    let w = screen.width;
-    let h = screen.height;
+    let width = screen.width;
+    let height = screen.height;
     let mut y = 0;
     let mut take = |rows: u16| {
-        let r = Rect::new(0, y.min(h), w, rows.min(h.saturating_sub(y)));
+        let area = Rect::new(0, y.min(height), width, rows.min(height.saturating_sub(y)));
         y += rows;
-        r
+        area
     };
-    let alone = m.expanded || (m.panel != Panel::Events && h < LOW);
-    let voice_rows =
-        m.narration().map_or(0, |t| voice_height(t, w)).min(if alone && h < LOW { 1 } else { 3 });
-    let low = h < SMALLEST.1;
+    let alone = m.expanded || (m.panel != Panel::Events && height < LOW);
+    let voice_rows = m
+        .narration()
+        .map_or(0, |t| voice_height(t, width))
+        .min(if alone && height < LOW { 1 } else { 3 });
+    let low = height < SMALLEST.1;
     let cluster = !m.shot.slots.is_empty() && !low;
-    let slot_rows = match h {
+    let slot_rows = match height {
         _ if alone || !cluster => 0,
         0..30 => 2,
         30..50 => 4,
         _ => 6,
     };
-    let phase_rows = match h {
+    let phase_rows = match height {
         _ if low => 0,
         0..30 => 1,
         _ => 3,
     };
     let phase_rows = (m.lanes.shown_failovers().count() as u16).min(phase_rows);
-    let inspector_rows = match h {
+    let inspector_rows = match height {
         _ if low => 0,
         22.. if !alone || m.panel == Panel::Events => 2,
         _ => 1,
@@ -139,7 +141,7 @@ pub fn areas(m: &Model) -> Areas {
     let wanted = (m.nodes() + strangers) as u16;
     let upper = if alone { 0 } else { u16::from(cluster) + slot_rows + 2 + phase_rows };
     let fixed = 1 + voice_rows + upper + 1 + inspector_rows + 1;
-    let room = h.saturating_sub(fixed);
+    let room = height.saturating_sub(fixed);
     // Reserve a third of the space for the event list, and at least three rows (one on a very short
     // screen). The list also gets any rows that the nodes don't need.
     let events = if low { 1 } else { (room / 3).max(3) };
@@ -160,22 +162,25 @@ pub fn areas(m: &Model) -> Areas {
     let inspector = take(inspector_rows);
     let footer = take(1);
 
-    let columns = columns(m, w);
-    let table = (columns.iter().map(|(_, w)| w + 1).sum::<u16>() + 1).min(w);
-    let left = |r: Rect| Rect { width: table, ..r };
+    let columns = columns(m, width);
+    let table = (columns.iter().map(|(_, width)| width + 1).sum::<u16>() + 1).min(width);
+    let left = |area: Rect| Rect { width: table, ..area };
     let chart = Rect {
         x: table,
         y: head.y,
-        width: w.saturating_sub(table + 1),
+        width: width.saturating_sub(table + 1),
         height: head.height + rows.height,
     };
     let shown = usize::from(node_count);
     let first_node =
         (m.node + 1).saturating_sub(shown).min(m.shot.nodes.len().saturating_sub(shown));
-    let (log_title, log_rows, panel_rows) = if w >= WIDE && m.panel != Panel::Events {
-        let events = w * 45 / 100;
-        let part = |r: Rect| {
-            (Rect { width: events, ..r }, Rect { x: events + 1, width: w - events - 1, ..r })
+    let (log_title, log_rows, panel_rows) = if width >= WIDE && m.panel != Panel::Events {
+        let events = width * 45 / 100;
+        let part = |area: Rect| {
+            (
+                Rect { width: events, ..area },
+                Rect { x: events + 1, width: width - events - 1, ..area },
+            )
         };
         let (title, panel_title) = part(log_title);
         let (rows, panel) = part(log_rows);
@@ -213,7 +218,7 @@ const COUNT: u16 = 26;
 /// shown.
 fn tabs(m: &Model, title: Rect) -> Vec<(Panel, Rect)> {
     let all = Panel::of(m);
-    let width = |p: &Panel| Span::raw(m.say(p.title())).width() as u16 + 3;
+    let width = |panel: &Panel| Span::raw(m.say(panel.title())).width() as u16 + 3;
     let right = match (m.panel, m.observer) {
         (Panel::Events, _) => COUNT,
         (_, Observer::Truth) => 3,
@@ -221,7 +226,7 @@ fn tabs(m: &Model, title: Rect) -> Vec<(Panel, Rect)> {
         _ => Span::raw(m.observer_text()).width() as u16 + 7,
     };
     let room = title.width.saturating_sub(right);
-    let at = all.iter().position(|p| *p == m.panel).unwrap_or(0);
+    let at = all.iter().position(|panel| *panel == m.panel).unwrap_or(0);
     let mut first = at;
     let mut last = at;
     let mut used = all.get(at).map_or(0, width);
@@ -237,12 +242,12 @@ fn tabs(m: &Model, title: Rect) -> Vec<(Panel, Rect)> {
     }
     let mut x = title.x + 2;
     let mut out = Vec::new();
-    for p in all.into_iter().skip(first).take(last + 1 - first) {
-        let w = Span::raw(m.say(p.title())).width() as u16 + 2;
+    for panel in all.into_iter().skip(first).take(last + 1 - first) {
+        let w = Span::raw(m.say(panel.title())).width() as u16 + 2;
         if x + w > title.right() {
             break;
         }
-        out.push((p, Rect { x, width: w, ..title }));
+        out.push((panel, Rect { x, width: w, ..title }));
         x += w + 1;
     }
     out
@@ -284,15 +289,15 @@ fn columns(m: &Model, width: u16) -> Vec<(Column, u16)> {
     // Leave more than half of the width to the chart, except on narrow screens.
     let mut room = (width * 47 / 100).max(34);
     let mut chosen = Vec::new();
-    for (c, w) in wanted {
-        if !m.is_cluster() && matches!(c, Column::Slots | Column::Epoch | Column::Pong) {
+    for (column, w) in wanted {
+        if !m.is_cluster() && matches!(column, Column::Slots | Column::Epoch | Column::Pong) {
             continue;
         }
         if w >= room {
             break;
         }
         room -= w + 1;
-        chosen.push(c);
+        chosen.push(column);
     }
-    all.into_iter().filter(|(c, _)| chosen.contains(c)).collect()
+    all.into_iter().filter(|(column, _)| chosen.contains(column)).collect()
 }

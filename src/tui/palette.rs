@@ -85,12 +85,18 @@ impl Palette {
             let what = localized("the list", "列表").get(lang);
             items.push(Item::new(LESSON.get(lang), name, what, "", Command::List));
         }
-        for (i, e) in entries.iter().enumerate() {
-            let (key, name, what) = match e.number {
-                Some(n) => (LESSON, format!("{n}  {}", e.title.get(lang)), ""),
-                None => (SCENARIO, e.title.get(lang).to_string(), e.name.as_str()),
+        for (i, entry) in entries.iter().enumerate() {
+            let (key, name, what) = match entry.number {
+                Some(n) => (LESSON, format!("{n}  {}", entry.title.get(lang)), ""),
+                None => (SCENARIO, entry.title.get(lang).to_string(), entry.name.as_str()),
             };
-            items.push(Item::new(key.get(lang), &name, what, &e.search_text(), Command::Open(i)));
+            items.push(Item::new(
+                key.get(lang),
+                &name,
+                what,
+                &entry.search_text(),
+                Command::Open(i),
+            ));
         }
         let found = (0..items.len()).collect();
         Palette { query: String::new(), chosen: 0, items, found, console: player.is_some(), lang }
@@ -167,25 +173,29 @@ impl Palette {
 fn keys(m: &Model, lang: Lang, items: &mut Vec<Item>) {
     // List the most useful keys first.
     let mut all: Vec<_> = KEYMAP.iter().collect();
-    all.sort_by_key(|b| b.footer.map_or(u8::MAX, |(rank, _)| rank));
-    for b in all {
-        if b.action.needs_cluster() && !m.is_cluster() {
+    all.sort_by_key(|binding| binding.footer.map_or(u8::MAX, |(rank, _)| rank));
+    for binding in all {
+        if binding.action.needs_cluster() && !m.is_cluster() {
             continue;
         }
-        let for_lessons = b.group == Group::Lesson && m.lesson.is_none();
-        if for_lessons || b.action == Action::Everything || b.action == Action::NodeByNumber {
+        let for_lessons = binding.group == Group::Lesson && m.lesson.is_none();
+        if for_lessons
+            || binding.action == Action::Everything
+            || binding.action == Action::NodeByNumber
+        {
             continue;
         }
-        let key = b.universal_key();
-        let name = b.help.get(lang);
-        let what = b.group.title().get(lang);
-        let also = format!("{} {}", b.help.en, b.footer.map_or("", |(_, name)| name.en));
+        let key = binding.universal_key();
+        let name = binding.help.get(lang);
+        let what = binding.group.title().get(lang);
+        let also =
+            format!("{} {}", binding.help.en, binding.footer.map_or("", |(_, name)| name.en));
         items.push(Item::new(&key.name(lang), name, what, &also, Command::Press(key)));
     }
-    for p in Panel::of(m) {
-        let name = p.title().get(lang);
-        let what = p.what().get(lang);
-        items.push(Item::new(PANEL.get(lang), name, what, p.name(), Command::Show(p)));
+    for panel in Panel::of(m) {
+        let name = panel.title().get(lang);
+        let what = panel.what().get(lang);
+        items.push(Item::new(PANEL.get(lang), name, what, panel.name(), Command::Show(panel)));
     }
 }
 
@@ -206,19 +216,19 @@ fn nodes(m: &Model, lang: Lang, items: &mut Vec<Item>) {
 
 /// Adds the console commands. Commands that need no arguments run immediately.
 fn verbs(lang: Lang, items: &mut Vec<Item>) {
-    for v in VERBS {
-        let does = if v.form.is_empty() || v.form.starts_with('[') {
-            Command::Line(v.word.into())
+    for verb in VERBS {
+        let command = if verb.form.is_empty() || verb.form.starts_with('[') {
+            Command::Line(verb.word.into())
         } else {
-            Command::Type(format!("{} ", v.word))
+            Command::Type(format!("{} ", verb.word))
         };
-        let name = format!("{} {}", v.word, v.form);
+        let name = format!("{} {}", verb.word, verb.form);
         items.push(Item::new(
             CONSOLE.get(lang),
             name.trim_end(),
-            v.what.get(lang),
-            v.what.en,
-            does,
+            verb.what.get(lang),
+            verb.what.en,
+            command,
         ));
     }
 }

@@ -345,17 +345,17 @@ impl Session {
         match palette.key(key) {
             Outcome::Stay => return,
             Outcome::Close => self.palette = None,
-            Outcome::Do(does) => {
+            Outcome::Do(command) => {
                 self.palette = None;
-                self.run_command(does);
+                self.run_command(command);
             }
         }
         self.handle_request();
     }
 
-    fn run_command(&mut self, does: Command) {
+    fn run_command(&mut self, command: Command) {
         let top = self.top_mut();
-        match does {
+        match command {
             Command::Press(key) => top.update(Msg::Term(Event::Key(KeyEvent::new(key.0, key.1)))),
             Command::Line(line) => top.update(Msg::Line(line)),
             Command::Show(panel) => {

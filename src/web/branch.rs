@@ -162,17 +162,17 @@ impl Branch {
     }
 
     pub fn seek(&mut self, t: SimTime) -> &Timeline {
-        let line = self.near.as_mut().unwrap_or(&mut self.ahead);
-        line.seek(t);
-        line
+        let timeline = self.near.as_mut().unwrap_or(&mut self.ahead);
+        timeline.seek(t);
+        timeline
     }
 
     /// Plays from `from` to `to`, or only until a vote begins. Returns the time that it reaches.
     pub fn play(&mut self, from: SimTime, to: SimTime) -> SimTime {
-        let line = self.near.as_mut().unwrap_or(&mut self.ahead);
-        line.seek(to);
-        first_vote(line, from);
-        line.now()
+        let timeline = self.near.as_mut().unwrap_or(&mut self.ahead);
+        timeline.seek(to);
+        first_vote(timeline, from);
+        timeline.now()
     }
 
     /// Seeks to `t`, and brings everything that the stage reads up to that time.
@@ -248,7 +248,9 @@ impl Branch {
     /// the plan, but for at most `limit`. Returns the time that it reaches.
     pub fn finish_command(&mut self, limit: Dur, mut advice: Option<Consultation>) -> SimTime {
         let end = self.ahead.now() + limit;
-        let news = |line: &Timeline| (line.world().trace.events.len(), line.world().replies.len());
+        let news = |timeline: &Timeline| {
+            (timeline.world().trace.events.len(), timeline.world().replies.len())
+        };
         while self.ahead.now() < end && needs_time(&mut advice, &self.ahead) {
             // A check reads all events since the command, so it waits for news.
             let seen = news(&self.ahead);
@@ -290,6 +292,10 @@ impl Branch {
 }
 
 /// Formats the user's actions in a branch as console commands.
-pub fn actions(b: &Branch) -> Value {
-    b.actions().iter().map(|(at, action)| json!([b.relative(*at), steps::line(action)])).collect()
+pub fn actions(branch: &Branch) -> Value {
+    branch
+        .actions()
+        .iter()
+        .map(|(at, action)| json!([branch.relative(*at), steps::line(action)]))
+        .collect()
 }

@@ -226,14 +226,14 @@ impl Session {
     /// branch.
     fn work(&mut self, events: u64) -> Reply {
         let end = self.end_time();
-        let b = self.branch_mut();
-        b.work(end, events)?;
-        let formed = b.is_formed();
-        let known = b.relative(b.reached());
-        let done = b.is_known(end);
-        let is_ready = |b: &Branch| b.is_known(end) && b.is_counted();
-        if is_ready(b)
-            && let Some(other) = self.branches.iter_mut().find(|b| !is_ready(b))
+        let branch = self.branch_mut();
+        branch.work(end, events)?;
+        let formed = branch.is_formed();
+        let known = branch.relative(branch.reached());
+        let done = branch.is_known(end);
+        let is_ready = |branch: &Branch| branch.is_known(end) && branch.is_counted();
+        if is_ready(branch)
+            && let Some(other) = self.branches.iter_mut().find(|branch| !is_ready(branch))
         {
             other.work(end, events)?;
         }
@@ -314,25 +314,26 @@ impl Session {
 
     /// Applies actions at time `t`, in a new branch if one is needed. See [`branches::is_needed`].
     fn act(&mut self, t: SimTime, actions: Vec<Action>) -> Result<(), String> {
-        let b = self.branch();
-        if !b.is_formed() {
+        let branch = self.branch();
+        if !branch.is_formed() {
             let wait = localized("Wait until the cluster is formed.", "请等集群组建完成。");
             return Err(wait.get(self.lang).into());
         }
-        if branches::is_needed(b.timeline(), t, &actions) {
-            let new = b.fork(t);
+        if branches::is_needed(branch.timeline(), t, &actions) {
+            let new = branch.fork(t);
             let parent = self.current;
             let dropped = branches::add(&mut self.branches, &mut self.current, new);
             self.branch_mut().parent = Some(parent);
             if let Some(gone) = dropped {
-                for b in &mut self.branches {
-                    b.parent = b.parent.filter(|i| *i != gone).map(|i| i - usize::from(i > gone));
+                for branch in &mut self.branches {
+                    branch.parent =
+                        branch.parent.filter(|i| *i != gone).map(|i| i - usize::from(i > gone));
                 }
             }
         }
-        let b = self.branch_mut();
-        b.act(t, actions);
-        let end = b.reached().since(b.formed()) + AFTER_ACTION;
+        let branch = self.branch_mut();
+        branch.act(t, actions);
+        let end = branch.reached().since(branch.formed()) + AFTER_ACTION;
         let timeout =
             settings(&self.plan).as_object().and_then(|all| all.values().find_map(Value::as_u64));
         self.end = self.end.max(end + Dur::ms(2 * timeout.unwrap_or(0)));
@@ -341,9 +342,9 @@ impl Session {
 
     /// Serialises the current branch as a scenario file.
     fn save(&self) -> Reply {
-        let b = self.branch();
+        let branch = self.branch();
         let mut actions: Vec<(Dur, Action)> =
-            b.actions().iter().map(|(at, a)| (at.since(b.formed()), a.clone())).collect();
+            branch.actions().iter().map(|(at, a)| (at.since(branch.formed()), a.clone())).collect();
         actions.sort_by_key(|(at, _)| *at);
         let run = Run {
             source: &self.source,

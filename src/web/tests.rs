@@ -13,17 +13,17 @@ fn open(name: &str) -> Session {
     Session::open(source, None, Lang::En).expect("a scenario")
 }
 
-fn ask(d: &mut Session, question: Value) -> Value {
-    d.ask(&question).unwrap_or_else(|why| panic!("{question}: {why}"))
+fn ask(session: &mut Session, question: Value) -> Value {
+    session.ask(&question).unwrap_or_else(|why| panic!("{question}: {why}"))
 }
 
 /// Simulates the run to completion.
-fn finish(d: &mut Session) {
-    while ask(d, json!({"do": "work", "events": 20_000}))["counted"] != true {}
+fn finish(session: &mut Session) {
+    while ask(session, json!({"do": "work", "events": 20_000}))["counted"] != true {}
 }
 
-fn see(d: &mut Session, t: u64) -> Value {
-    ask(d, json!({"do": "see", "t": t}))
+fn see(session: &mut Session, t: u64) -> Value {
+    ask(session, json!({"do": "see", "t": t}))
 }
 
 fn items(list: &Value) -> &[Value] {
@@ -37,11 +37,11 @@ fn role<'a>(frame: &'a Value, name: &str) -> &'a Value {
 }
 
 /// Follows a move of a lesson as the page does, and returns the time at which it ends.
-fn follow(d: &mut Session, moved: &Value) -> u64 {
+fn follow(session: &mut Session, moved: &Value) -> u64 {
     let to = moved["to"].as_u64().expect("a time");
-    while ask(d, json!({"do": "work", "events": 1000}))["formed"] != true {}
+    while ask(session, json!({"do": "work", "events": 1000}))["formed"] != true {}
     if moved["from"] != to {
-        ask(d, json!({"do": "press", "t": to}));
+        ask(session, json!({"do": "press", "t": to}));
     }
     to
 }
@@ -62,57 +62,57 @@ fn warns_about_a_link_that_another_model_made() {
 
 #[test]
 fn ticks_off_the_steps_of_a_rehearsed_plan() {
-    let mut d = open("cluster/sandbox");
-    while ask(&mut d, json!({"do": "work", "events": 1000}))["formed"] != true {}
+    let mut session = open("cluster/sandbox");
+    while ask(&mut session, json!({"do": "work", "events": 1000}))["formed"] != true {}
     let mut t = 3_000_000;
-    ask(&mut d, json!({"do": "line", "t": 1_000_000, "line": "kill n5 n6"}));
-    assert_eq!(see(&mut d, t)["hasTrouble"], true);
-    ask(&mut d, json!({"do": "line", "t": t, "line": "advise"}));
+    ask(&mut session, json!({"do": "line", "t": 1_000_000, "line": "kill n5 n6"}));
+    assert_eq!(see(&mut session, t)["hasTrouble"], true);
+    ask(&mut session, json!({"do": "line", "t": t, "line": "advise"}));
     let next_line = |frame: Value| {
         frame["advice"].as_array()?.iter().find_map(|e| e["line"].as_str().map(String::from))
     };
     let mut lines = Vec::new();
-    while let Some(line) = next_line(see(&mut d, t)) {
+    while let Some(line) = next_line(see(&mut session, t)) {
         assert!(!lines.contains(&line), "{line} is not ticked off");
-        let reply = ask(&mut d, json!({"do": "line", "t": t, "line": line}));
+        let reply = ask(&mut session, json!({"do": "line", "t": t, "line": line}));
         t = reply["done"].as_u64().expect("a time");
         lines.push(line);
     }
     assert_eq!(lines, ["start n5", "start n6"]);
-    let end = see(&mut d, t + 15_000_000);
+    let end = see(&mut session, t + 15_000_000);
     assert_eq!(end["stage"]["status"][0]["text"], "healthy");
     assert_eq!(end["advice"], Value::Null);
 }
 
 #[test]
 fn repeats_a_changed_run_from_its_actions() {
-    let mut d = open("cluster/sandbox");
-    while ask(&mut d, json!({"do": "work", "events": 1000}))["formed"] != true {}
-    assert_eq!(ask(&mut d, json!({"do": "work", "events": 1000}))["done"], false);
+    let mut session = open("cluster/sandbox");
+    while ask(&mut session, json!({"do": "work", "events": 1000}))["formed"] != true {}
+    assert_eq!(ask(&mut session, json!({"do": "work", "events": 1000}))["done"], false);
     // The page can show the start of the run while the rest is still being simulated.
-    let before = see(&mut d, 1_000_000);
+    let before = see(&mut session, 1_000_000);
     assert_eq!(before["stage"]["status"][0]["text"], "healthy");
     assert_eq!(role(&before, "n1"), "master");
-    finish(&mut d);
-    assert_eq!(see(&mut d, 1_000_000), before, "the same moment");
+    finish(&mut session);
+    assert_eq!(see(&mut session, 1_000_000), before, "the same moment");
 
-    let done = ask(&mut d, json!({"do": "line", "t": 1_000_000, "line": "kill n2"}));
+    let done = ask(&mut session, json!({"do": "line", "t": 1_000_000, "line": "kill n2"}));
     assert_eq!(done["info"]["current"], 1, "the original run is kept");
     let action = done["info"]["actions"][0].clone();
     assert_eq!(action[1], "kill n2");
-    finish(&mut d);
-    let chart = ask(&mut d, json!({"do": "chart"}));
-    let totals = ask(&mut d, json!({"do": "totals", "t": 60_000_000}));
+    finish(&mut session);
+    let chart = ask(&mut session, json!({"do": "chart"}));
+    let totals = ask(&mut session, json!({"do": "totals", "t": 60_000_000}));
     assert_eq!(totals[0]["takeovers"], json!([]));
     assert_eq!(totals[1]["takeovers"], json!([{"from": "n2", "by": "n5"}]));
-    let after = see(&mut d, 60_000_000);
+    let after = see(&mut session, 60_000_000);
     let outage = about(Dur(totals[1]["outage"].as_u64().expect("an outage")));
     let title = &after["stage"]["timeline"]["title"]["forms"][0];
     assert_eq!(*title, format!("n5 replaces n2: {outage}"), "the comparison agrees");
     assert_eq!(after["situation"], "recovered");
 
     // Playback stops where the vote begins, and is slow there.
-    let vote = ask(&mut d, json!({"do": "see", "since": 2_000_000, "t": 60_000_000}));
+    let vote = ask(&mut session, json!({"do": "see", "since": 2_000_000, "t": 60_000_000}));
     assert!(vote["t"].as_u64() < Some(20_000_000) && vote["speed"][1].as_u64() >= Some(100));
 
     // The same action at the same time gives the same run.
@@ -123,14 +123,14 @@ fn repeats_a_changed_run_from_its_actions() {
     assert_eq!(again["info"]["actions"][0], action);
     finish(&mut other);
     let view = json!({"do": "see", "t": 9_000_000, "as": 2});
-    assert_eq!(ask(&mut other, view.clone()), ask(&mut d, view));
+    assert_eq!(ask(&mut other, view.clone()), ask(&mut session, view));
     assert_eq!(ask(&mut other, json!({"do": "chart"})), chart);
 
     // The saved scenario contains the action.
-    let saved = ask(&mut d, json!({"do": "save"}));
+    let saved = ask(&mut session, json!({"do": "save"}));
     let text = saved["text"].as_str().expect("a scenario");
     let read = crate::scenario::parse("saved", text, "".as_ref()).expect("it can be read");
-    assert_eq!(read.plan.steps.len(), d.plan.steps.len() + 1);
+    assert_eq!(read.plan.steps.len(), session.plan.steps.len() + 1);
 
     // If a scenario refers to other files, the saved text includes their content.
     let mut named = open("cluster/chapter-cluster");
@@ -146,33 +146,39 @@ fn repeats_a_changed_run_from_its_actions() {
     );
 
     // The original run is unchanged.
-    assert_eq!(ask(&mut d, json!({"do": "branch", "branch": 0}))["actions"], json!([]));
-    assert_eq!(role(&see(&mut d, 2_000_000), "n2"), "master");
+    assert_eq!(ask(&mut session, json!({"do": "branch", "branch": 0}))["actions"], json!([]));
+    assert_eq!(role(&see(&mut session, 2_000_000), "n2"), "master");
 }
 
 #[test]
 fn the_console_replies_and_explains_mistakes() {
-    let mut d = open("cluster/chapter-cluster");
-    finish(&mut d);
-    ask(&mut d, json!({"do": "line", "t": 2_000_000, "line": "n2> CLUSTER KEYSLOT foo"}));
-    finish(&mut d);
-    let said = ask(&mut d, json!({"do": "console", "t": 3_000_000}));
+    let mut session = open("cluster/chapter-cluster");
+    finish(&mut session);
+    ask(&mut session, json!({"do": "line", "t": 2_000_000, "line": "n2> CLUSTER KEYSLOT foo"}));
+    finish(&mut session);
+    let said = ask(&mut session, json!({"do": "console", "t": 3_000_000}));
     let said: Vec<&str> =
         said.as_array().into_iter().flatten().filter_map(|line| line[1].as_str()).collect();
     assert!(said.ends_with(&["n2> CLUSTER KEYSLOT foo", "(integer) 12182"]), "{said:?}");
-    assert_eq!(ask(&mut d, json!({"do": "line", "t": 0, "line": "slot foo"}))["slot"], 12182);
-    assert_eq!(ask(&mut d, json!({"do": "line", "t": 0, "line": "go 12.5"}))["go"], 12_500_000);
-    assert_eq!(ask(&mut d, json!({"do": "complete", "line": "ki"}))["line"], "kill ");
+    assert_eq!(ask(&mut session, json!({"do": "line", "t": 0, "line": "slot foo"}))["slot"], 12182);
+    assert_eq!(
+        ask(&mut session, json!({"do": "line", "t": 0, "line": "go 12.5"}))["go"],
+        12_500_000
+    );
+    assert_eq!(ask(&mut session, json!({"do": "complete", "line": "ki"}))["line"], "kill ");
     for (line, part) in
         [("kill n9", "No node is named `n9`"), ("go soon", "is not a time"), ("", "`help`")]
     {
-        let why = d.ask(&json!({"do": "line", "t": 0, "line": line})).expect_err(line);
+        let why = session.ask(&json!({"do": "line", "t": 0, "line": line})).expect_err(line);
         assert!(why.contains(part), "{line}: {why}");
     }
-    assert!(d.ask(&json!({"do": "dance"})).is_err() && d.ask(&json!({"do": "teach"})).is_err());
+    assert!(
+        session.ask(&json!({"do": "dance"})).is_err()
+            && session.ask(&json!({"do": "teach"})).is_err()
+    );
 
     // The reply says when a slow command has finished.
-    let wait = ask(&mut d, json!({"do": "line", "t": 2_500_000, "line": "n2> WAIT 5 700"}));
+    let wait = ask(&mut session, json!({"do": "line", "t": 2_500_000, "line": "n2> WAIT 5 700"}));
     let done = wait["done"].as_u64().expect("a time");
     assert!((3_200_000..3_400_000).contains(&done), "{done}");
 }
@@ -191,9 +197,9 @@ fn explains_what_is_wrong_with_a_scenario() {
         "is not KEY=VALUE",
     );
     let set = json!({"name": "cluster/chapter-cluster", "set": ["cluster-node-timeout=2000"]});
-    let mut d =
+    let mut session =
         Session::open(source(&set).expect("a setting"), Some(3), Lang::Zh).expect("a scenario");
-    let info = ask(&mut d, json!({"do": "info"}));
+    let info = ask(&mut session, json!({"do": "info"}));
     assert_eq!(
         (&info["settings"]["cluster-node-timeout"], &info["seed"]),
         (&json!(2000), &json!(3))
@@ -202,29 +208,30 @@ fn explains_what_is_wrong_with_a_scenario() {
 
 #[test]
 fn enter_leads_through_a_lesson_to_the_next_one() {
-    let mut d = open("lessons/06-hash-slots");
-    let mut moved = ask(&mut d, json!({"do": "teach"}));
+    let mut session = open("lessons/06-hash-slots");
+    let mut moved = ask(&mut session, json!({"do": "teach"}));
     let mut t = 0;
     for _ in 0..200 {
         if moved["isFinished"] == true {
             break;
         }
         if moved["hasMoved"] == true {
-            t = follow(&mut d, &moved);
+            t = follow(&mut session, &moved);
         }
-        let card = see(&mut d, t)["card"].take();
+        let card = see(&mut session, t)["card"].take();
         for block in items(&card["blocks"]) {
             if block["is_number"] == true {
-                ask(&mut d, json!({"do": "press", "t": t, "input": {"type": "1"}}));
+                ask(&mut session, json!({"do": "press", "t": t, "input": {"type": "1"}}));
             }
             if block["kind"] == "code" && card["has_console"] == true {
                 for line in items(&block["lines"]) {
-                    let reply = ask(&mut d, json!({"do": "line", "t": t, "line": line["text"]}));
+                    let reply =
+                        ask(&mut session, json!({"do": "line", "t": t, "line": line["text"]}));
                     t = reply["done"].as_u64().or(reply["go"].as_u64()).expect("a time");
                 }
             }
         }
-        moved = ask(&mut d, json!({"do": "press", "t": t, "input": "enter"}));
+        moved = ask(&mut session, json!({"do": "press", "t": t, "input": "enter"}));
     }
     assert_eq!(moved["isFinished"], true);
     assert_eq!(moved["hasPassed"], true);
@@ -236,32 +243,32 @@ fn a_blind_exercise_has_no_details_and_no_buttons() {
     let text = include_str!("../../scenarios/lessons/18-automatic-failover.toml");
     let text = text.replace("[lesson.exercise]\n", "[lesson.exercise]\nblind = true\n");
     let source = source(&json!({"name": "exam", "text": text})).expect("a scenario");
-    let mut d = Session::open(source, None, Lang::En).expect("a scenario");
-    let moved = ask(&mut d, json!({"do": "teach", "exercise": true}));
+    let mut session = Session::open(source, None, Lang::En).expect("a scenario");
+    let moved = ask(&mut session, json!({"do": "teach", "exercise": true}));
     assert_eq!(moved["info"]["blind"], true);
-    let t = follow(&mut d, &moved);
-    let frame = ask(&mut d, json!({"do": "see", "t": t, "node": 1, "as": 0}));
-    assert_eq!(frame["stage"], see(&mut d, t)["stage"]);
-    let chart = ask(&mut d, json!({"do": "chart"}));
+    let t = follow(&mut session, &moved);
+    let frame = ask(&mut session, json!({"do": "see", "t": t, "node": 1, "as": 0}));
+    assert_eq!(frame["stage"], see(&mut session, t)["stage"]);
+    let chart = ask(&mut session, json!({"do": "chart"}));
     for hidden in [&frame["actions"], &frame["guide"], &chart["events"], &chart["lanes"]] {
         assert_eq!(*hidden, json!([]));
     }
     for request in ["panel", "beliefs", "totals"] {
-        assert_eq!(ask(&mut d, json!({"do": request, "t": t, "panel": "Health"})), json!([]));
+        assert_eq!(ask(&mut session, json!({"do": request, "t": t, "panel": "Health"})), json!([]));
     }
 }
 
 #[test]
 fn a_recording_has_the_vote_in_slow_motion_and_stays_small() {
-    let mut d = open("cluster/chapter-cluster");
-    finish(&mut d);
-    let text = recording::frames(&mut d, usize::MAX).expect("no limit");
+    let mut session = open("cluster/chapter-cluster");
+    finish(&mut session);
+    let text = recording::frames(&mut session, usize::MAX).expect("no limit");
     assert!(text.len() < 2_000_000, "{} bytes", text.len());
     let frames: Value = serde_json::from_str(&text).expect("JSON");
     let is_slow = |frame: &&Value| frame["speed"][1].as_u64() >= Some(100);
     assert!(items(&frames).iter().filter(is_slow).count() >= 10);
     assert!(items(&frames).iter().all(|frame| frame["actions"] == json!([])));
-    assert_eq!(recording::frames(&mut d, 1000), None);
+    assert_eq!(recording::frames(&mut session, 1000), None);
 }
 
 #[test]

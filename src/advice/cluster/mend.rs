@@ -122,13 +122,13 @@ fn assign_slots(operator: &mut Operator<'_>, members: &[HostId]) {
             doubted.insert(master);
         }
     }
-    let mut gifts: BTreeMap<HostId, SlotSet> = BTreeMap::new();
+    let mut assignments: BTreeMap<HostId, SlotSet> = BTreeMap::new();
     for slot in free.iter() {
         if let Some(master) = heir_of_slot(w, members, slot) {
-            gifts.entry(master).or_default().insert(slot);
+            assignments.entry(master).or_default().insert(slot);
         }
     }
-    for (master, slots) in gifts {
+    for (master, slots) in assignments {
         let w = operator.world();
         let is_owned = |bus: &Bus| slots.iter().any(|slot| bus.owners.get(slot).is_some());
         let is_contested = views(w, members).any(|(_, bus)| is_owned(bus));
@@ -150,7 +150,7 @@ fn assign_slots(operator: &mut Operator<'_>, members: &[HostId]) {
 fn heir_of_slot(w: &World, members: &[HostId], slot: u16) -> Option<HostId> {
     let masters =
         || views(w, members).filter(|(_, bus)| bus.me().is_master()).map(|(node, _)| node);
-    let has_keys = |node: &HostId| w.server(*node).is_some_and(|s| s.db.holds_slot(slot));
+    let has_keys = |node: &HostId| w.server(*node).is_some_and(|server| server.db.holds_slot(slot));
     let mut believed =
         views(w, members).filter_map(|(_, bus)| w.names.owner(bus.owners.get(slot)?));
     let distance = |node: &HostId| {
@@ -187,11 +187,14 @@ fn attach_replicas(operator: &mut Operator<'_>, diagnosis: &Diagnosis) -> Option
     for node in nodes {
         let w = operator.world();
         let counts = replica_counts(w, &diagnosis.members);
-        let barest = counts.iter().min_by_key(|(_, count)| **count).map(|(master, _)| *master);
+        let fewest_replicas =
+            counts.iter().min_by_key(|(_, count)| **count).map(|(master, _)| *master);
         let own = master_of(w, node);
         let above = own.and_then(|master| master_of(w, master));
-        let master = [own, above, barest].into_iter().flatten().find(|&m| has_slots(w, m))?;
-        let is_master_with_keys = w.server(node).is_some_and(|s| s.is_master() && s.db.has_keys());
+        let master =
+            [own, above, fewest_replicas].into_iter().flatten().find(|&m| has_slots(w, m))?;
+        let is_master_with_keys =
+            w.server(node).is_some_and(|server| server.is_master() && server.db.has_keys());
         if is_master_with_keys {
             continue;
         }

@@ -83,7 +83,10 @@ fn check_links(w: &World, diagnosis: &mut Diagnosis) {
             }
         }
         for host in active(w, &family.sentinels) {
-            match w.sentinel(host).and_then(|s| Some((s, s.group(&family.group)?))) {
+            match w
+                .sentinel(host)
+                .and_then(|sentinel| Some((sentinel, sentinel.group(&family.group)?)))
+            {
                 Some((sentinel, group)) => {
                     for (kind, node) in troubles_of(w, &family, host, sentinel, group) {
                         add(kind, node);

@@ -30,35 +30,38 @@ const RULE: [Localized; 4] = [
     ),
 ];
 
-pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {
-    let h = &m.view.health;
-    let ink = Ink::from(h.level);
+pub(super) fn lines(cx: &Moment<'_>) -> Vec<Line> {
+    let health = &cx.view.health;
+    let ink = Ink::from(health.level);
     let numbers = localized(
         "slots assigned {0}, pfail {1}, fail {2}; epoch {3}",
         "已分配槽 {0}，pfail {1}，fail {2}；纪元 {3}",
     )
-    .with(m.lang, &[&h.slots_assigned, &h.slots_pfail, &h.slots_fail, &h.current_epoch]);
-    let level = m.say(crate::player::words::health(h.level));
+    .with(
+        cx.lang,
+        &[&health.slots_assigned, &health.slots_pfail, &health.slots_fail, &health.current_epoch],
+    );
+    let level = cx.say(crate::player::words::health(health.level));
     let mut out = vec![vec![(format!(" {level} "), ink), (numbers, Ink::Text)]];
-    out.extend(h.issues.iter().map(|issue| vec![(format!("   {issue}"), ink)]));
+    out.extend(health.issues.iter().map(|issue| vec![(format!("   {issue}"), ink)]));
     let what =
         localized("what a monitor reports if it asks this node", "监控询问这个节点时会得到什么");
-    out.push(m.heading(&m.say(localized("node", "节点")), &m.say(what)));
-    for (i, verdict) in m.details.health.iter().enumerate() {
+    out.push(cx.heading(&cx.say(localized("node", "节点")), &cx.say(what)));
+    for (i, verdict) in cx.details.health.iter().enumerate() {
         let (text, ink) = match verdict {
-            None => (m.say(localized("does not answer", "没有响应")), Ink::Faint),
-            Some(v) if v.hides_a_failure => (v.text(m.lang), Ink::Bad),
+            None => (cx.say(localized("does not answer", "没有响应")), Ink::Faint),
+            Some(v) if v.hides_a_failure => (v.text(cx.lang), Ink::Bad),
             Some(v) => match v.overall {
-                Overall::Healthy => (v.text(m.lang), Ink::Good),
-                Overall::Degraded => (v.text(m.lang), Ink::Warn),
-                Overall::Unhealthy => (v.text(m.lang), Ink::Bad),
+                Overall::Healthy => (v.text(cx.lang), Ink::Good),
+                Overall::Degraded => (v.text(cx.lang), Ink::Warn),
+                Overall::Unhealthy => (v.text(cx.lang), Ink::Bad),
             },
         };
         out.push(vec![
-            (format!("   {}", padded(m.name(HostId::new(i)), 9)), Ink::Text),
+            (format!("   {}", padded(cx.name(HostId::new(i)), 9)), Ink::Text),
             (text, ink),
         ]);
     }
-    out.extend(RULE.map(|rule| vec![(format!(" · {}", rule.get(m.lang)), Ink::Faint)]));
+    out.extend(RULE.map(|rule| vec![(format!(" · {}", rule.get(cx.lang)), Ink::Faint)]));
     out
 }

@@ -7,21 +7,22 @@ use crate::player::text::padded;
 /// Width of the name column.
 const NAME: usize = 24;
 
-pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {
+pub(super) fn lines(cx: &Moment<'_>) -> Vec<Line> {
     let mut out = Vec::new();
-    if let Some(node) = m.view.nodes.get(m.node) {
-        out.push(
-            m.heading(&node.name, &m.say(localized("↑ ↓ select another node", "↑ ↓ 选择其他节点"))),
-        );
+    if let Some(node) = cx.view.nodes.get(cx.node) {
+        out.push(cx.heading(
+            &node.name,
+            &cx.say(localized("↑ ↓ select another node", "↑ ↓ 选择其他节点")),
+        ));
     }
-    for e in &m.details.node {
-        if e.value.is_empty() {
-            out.push(m.heading(&e.name, ""));
+    for entry in &cx.details.node {
+        if entry.value.is_empty() {
+            out.push(cx.heading(&entry.name, ""));
             continue;
         }
         out.push(vec![
-            (format!("   {} ", padded(&e.name, NAME)), Ink::Faint),
-            (e.value.clone(), e.level.map_or(Ink::Text, Ink::from)),
+            (format!("   {} ", padded(&entry.name, NAME)), Ink::Faint),
+            (entry.value.clone(), entry.level.map_or(Ink::Text, Ink::from)),
         ]);
     }
     out

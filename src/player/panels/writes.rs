@@ -13,25 +13,25 @@ const REFUSED: Localized = localized("refused", "被拒绝");
 /// Width of the bars.
 const BAR: usize = 16;
 
-pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {
-    if m.accounts.clients() == 0 {
+pub(super) fn lines(cx: &Moment<'_>) -> Vec<Line> {
+    if cx.accounts.clients() == 0 {
         let none = localized("This deployment has no clients that write.", "这里没有客户端写入。");
-        return vec![m.heading(&m.say(none), "")];
+        return vec![cx.heading(&cx.say(none), "")];
     }
-    let Some(l) = m.accounts.at(m.now()) else {
+    let Some(ledger) = cx.accounts.at(cx.now()) else {
         let none = localized("no writes yet, or not counted yet", "还没有，或还没有统计完");
-        return vec![m.heading(&m.say(localized("Writes", "写入")), &m.say(none))];
+        return vec![cx.heading(&cx.say(localized("Writes", "写入")), &cx.say(none))];
     };
-    let is_behind = m.accounts.counted_to() < m.now();
+    let is_behind = cx.accounts.counted_to() < cx.now();
     let behind = if is_behind {
-        m.say(localized("   counting…", "   正在统计…"))
+        cx.say(localized("   counting…", "   正在统计…"))
     } else {
         String::new()
     };
-    let sent =
-        localized(" {0} writes sent so far", " 到现在共发出 {0} 次写入").with(m.lang, &[&l.sent]);
+    let sent = localized(" {0} writes sent so far", " 到现在共发出 {0} 次写入")
+        .with(cx.lang, &[&ledger.sent]);
     let mut out = vec![vec![(sent, Ink::Strong), (behind, Ink::Warn)]];
-    out.extend(clients(m));
+    out.extend(clients(cx));
     let unserved =
         localized("acknowledged, but its master is down", "已确认，但它的主节点现在不可用");
     let unknown =
@@ -39,49 +39,57 @@ pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {
     let refused =
         localized("rejected, or no connection: not written", "被拒绝或连接失败：没有写入");
     let rows = [
-        (KEPT, l.kept, Ink::Good, localized("acknowledged, and still there", "已确认，数据还在")),
-        (LOST, l.lost, Ink::Bad, localized("acknowledged, but gone", "已确认，数据没了")),
-        (localized("unavailable", "无法访问"), l.unserved, Ink::Warn, unserved),
-        (UNKNOWN, l.unknown, Ink::Warn, unknown),
-        (REFUSED, l.refused, Ink::Paused, refused),
+        (
+            KEPT,
+            ledger.kept,
+            Ink::Good,
+            localized("acknowledged, and still there", "已确认，数据还在"),
+        ),
+        (LOST, ledger.lost, Ink::Bad, localized("acknowledged, but gone", "已确认，数据没了")),
+        (localized("unavailable", "无法访问"), ledger.unserved, Ink::Warn, unserved),
+        (UNKNOWN, ledger.unknown, Ink::Warn, unknown),
+        (REFUSED, ledger.refused, Ink::Paused, refused),
     ];
     for (name, n, ink, what) in rows {
         let ink = if n == 0 { Ink::Faint } else { ink };
-        let mut line = vec![(format!("   {}{n:>8} ", padded(&m.say(name), 11)), ink)];
-        let full = (n * BAR as u64).div_ceil(l.sent.max(1)).min(BAR as u64) as usize;
+        let mut line = vec![(format!("   {}{n:>8} ", padded(&cx.say(name), 11)), ink)];
+        let full = (n * BAR as u64).div_ceil(ledger.sent.max(1)).min(BAR as u64) as usize;
         line.extend([("█".repeat(full), ink), ("░".repeat(BAR - full), Ink::Faint)]);
-        line.push((format!(" {}", m.say(what)), Ink::Faint));
+        line.push((format!(" {}", cx.say(what)), Ink::Faint));
         out.push(line);
     }
-    if l.reads > 0 {
-        let ink = if l.stale_reads > 0 { Ink::Warn } else { Ink::Text };
+    if ledger.reads > 0 {
+        let ink = if ledger.stale_reads > 0 { Ink::Warn } else { Ink::Text };
         let text = localized(
             "   reads      {0}, {1} of them stale",
             "   读取       {0}，其中 {1} 次是旧数据",
         );
-        out.push(vec![(text.with(m.lang, &[&format!("{:>8}", l.reads), &l.stale_reads]), ink)]);
+        out.push(vec![(
+            text.with(cx.lang, &[&format!("{:>8}", ledger.reads), &ledger.stale_reads]),
+            ink,
+        )]);
     }
-    for (cause, n) in &l.lost_by_cause {
+    for (cause, n) in &ledger.lost_by_cause {
         let lost = localized(" lost {0}: {1}", " 丢失 {0}：{1}")
-            .with(m.lang, &[n, &cause.text().get(m.lang)]);
+            .with(cx.lang, &[n, &cause.text().get(cx.lang)]);
         out.push(vec![(lost, Ink::Bad)]);
-        let advice = m.accounts.prevention(*cause).get(m.lang);
+        let advice = cx.accounts.prevention(*cause).get(cx.lang);
         if !advice.is_empty() {
             let text =
-                localized("How to prevent this: {0}.", "怎样避免：{0}。").with(m.lang, &[&advice]);
+                localized("How to prevent this: {0}.", "怎样避免：{0}。").with(cx.lang, &[&advice]);
             out.push(vec![(format!("     {text}"), Ink::Text)]);
         }
     }
     let loss =
-        |(at, n)| localized("{0} at {1} s", "{1} s 丢失 {0}").with(m.lang, &[&n, &m.time(at)]);
-    let losses: Vec<String> = m.accounts.losses().map(loss).collect();
+        |(at, n)| localized("{0} at {1} s", "{1} s 丢失 {0}").with(cx.lang, &[&n, &cx.time(at)]);
+    let losses: Vec<String> = cx.accounts.losses().map(loss).collect();
     if losses.is_empty() {
         let none =
             localized(" no acknowledged write lost so far", " 到目前为止没有丢失已确认的写入");
-        out.push(vec![(m.say(none), Ink::Good)]);
+        out.push(vec![(cx.say(none), Ink::Good)]);
     } else {
         let next = localized("press u to jump to the next one", "按 u 跳到下一次");
-        out.push(m.heading(&m.say(localized("losses", "丢失")), &m.say(next)));
+        out.push(cx.heading(&cx.say(localized("losses", "丢失")), &cx.say(next)));
         out.push(vec![(format!("   {}", losses.join(", ")), Ink::Text)]);
     }
     out
@@ -89,21 +97,21 @@ pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {
 
 /// Returns a row with the write counts of each client. Empty if there is only one client, or if
 /// there are too many.
-fn clients(m: &Moment<'_>) -> Vec<Line> {
-    let plan = &m.timeline.world().plan;
+fn clients(cx: &Moment<'_>) -> Vec<Line> {
+    let plan = &cx.timeline.world().plan;
     let wide = plan.clients.iter().map(|c| c.name.len()).max().unwrap_or(0);
-    let row = |(client, l): (&ClientPlan, &Ledger)| {
+    let row = |(client, ledger): (&ClientPlan, &Ledger)| {
         let counts = [
-            (KEPT, l.kept, Ink::Good),
-            (LOST, l.lost, Ink::Bad),
-            (UNKNOWN, l.unknown, Ink::Warn),
-            (REFUSED, l.refused, Ink::Paused),
+            (KEPT, ledger.kept, Ink::Good),
+            (LOST, ledger.lost, Ink::Bad),
+            (UNKNOWN, ledger.unknown, Ink::Warn),
+            (REFUSED, ledger.refused, Ink::Paused),
         ];
         let mut line = vec![(format!("   {:<wide$}", client.name), Ink::Strong)];
         line.extend(counts.map(|(name, n, ink)| {
-            (padded(&format!("  {} {n}", m.say(name)), 16), if n == 0 { Ink::Faint } else { ink })
+            (padded(&format!("  {} {n}", cx.say(name)), 16), if n == 0 { Ink::Faint } else { ink })
         }));
         line
     };
-    plan.clients.iter().zip(m.accounts.by_client(m.now()).unwrap_or_default()).map(row).collect()
+    plan.clients.iter().zip(cx.accounts.by_client(cx.now()).unwrap_or_default()).map(row).collect()
 }

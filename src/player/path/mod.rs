@@ -143,9 +143,13 @@ fn stops(lesson: &Lesson, staging: &Staging) -> Vec<(Stop, Option<Dur>)> {
     for (i, say) in lesson.says.iter().enumerate() {
         timed.push((say.at, 1, Stop::Say(i)));
     }
-    for (i, p) in lesson.predictions.iter().enumerate() {
-        timed.push((p.at, 3, Stop::Ask(i)));
-        timed.push((p.until, if p.until == p.at { 3 } else { 0 }, Stop::Answer(i)));
+    for (i, prediction) in lesson.predictions.iter().enumerate() {
+        timed.push((prediction.at, 3, Stop::Ask(i)));
+        timed.push((
+            prediction.until,
+            if prediction.until == prediction.at { 3 } else { 0 },
+            Stop::Answer(i),
+        ));
     }
     if let Some(keys) = &staging.keys {
         let last = timed.iter().map(|(at, ..)| *at).max().unwrap_or_default();
@@ -173,14 +177,15 @@ fn stops(lesson: &Lesson, staging: &Staging) -> Vec<(Stop, Option<Dur>)> {
 impl Path {
     /// Starts a lesson. Returns `None` if the scenario is not a lesson. See [`Staging::of`] for
     /// `source`.
-    pub fn new(s: &Scenario, source: Option<&Source>, seed: u64) -> Option<Path> {
-        let lesson = s.lesson.clone()?;
-        let staging = Staging::of(s, source)?;
-        let is_built_in = library::find(&s.name).is_some_and(|p| p.starts_with("@/lessons/"));
+    pub fn new(scenario: &Scenario, source: Option<&Source>, seed: u64) -> Option<Path> {
+        let lesson = scenario.lesson.clone()?;
+        let staging = Staging::of(scenario, source)?;
+        let is_built_in =
+            library::find(&scenario.name).is_some_and(|p| p.starts_with("@/lessons/"));
         Some(Path {
-            plan: s.plan.clone(),
+            plan: scenario.plan.clone(),
             seed,
-            end: s.script.end,
+            end: scenario.script.end,
             has_next: is_built_in && (lesson.order as usize) < library::count(),
             stops: stops(&lesson, &staging),
             index: 0,

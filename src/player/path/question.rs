@@ -23,36 +23,36 @@ const UNDECIDED: Truth = Truth::Choice(usize::MAX);
 
 impl Path {
     pub(super) fn give_answer(&mut self, i: usize) {
-        let p = &self.lesson.predictions[i];
-        self.replies[i].given = match p.answer {
-            Answer::Choice(_) => Some(Truth::Choice(p.order(self.seed)[self.highlighted])),
+        let prediction = &self.lesson.predictions[i];
+        self.replies[i].given = match prediction.answer {
+            Answer::Choice(_) => Some(Truth::Choice(prediction.order(self.seed)[self.highlighted])),
             Answer::Number { .. } => self.typed.parse().ok().map(Truth::Number),
         };
         self.forward();
     }
 
     pub(super) fn reveal(&mut self, i: usize) {
-        let p = &self.lesson.predictions[i];
+        let prediction = &self.lesson.predictions[i];
         let reply = &mut self.replies[i];
         if reply.truth.is_none() {
-            let (w, book) = replay(&self.plan, self.seed, &[], p.until);
-            let truth = p.truth(&w, &book).unwrap_or(UNDECIDED);
+            let (w, book) = replay(&self.plan, self.seed, &[], prediction.until);
+            let truth = prediction.truth(&w, &book).unwrap_or(UNDECIDED);
             reply.truth = Some(truth);
-            reply.right = reply.given.is_some_and(|given| p.is_right(given, truth));
+            reply.right = reply.given.is_some_and(|given| prediction.is_right(given, truth));
         }
     }
 
     pub(super) fn question_card(&self, card: &mut Card, i: usize, lang: Lang) {
-        let p = &self.lesson.predictions[i];
+        let prediction = &self.lesson.predictions[i];
         card.heading = words::PREDICT.get(lang).into();
         card.cue.pointers.clone_from(&self.staging.questions[i].asked);
-        card.text(p.question.get(lang), Ink::Strong);
+        card.text(prediction.question.get(lang), Ink::Strong);
         let mut enter = words::ANSWER;
-        match &p.answer {
+        match &prediction.answer {
             Answer::Choice(all) => {
                 let choice =
                     |i: usize| Choice { pieces: pieces(all[i].text.get(lang)), has_failed: false };
-                let choices = p.order(self.seed).into_iter().map(choice).collect();
+                let choices = prediction.order(self.seed).into_iter().map(choice).collect();
                 card.blocks.push(Block::Choices { choices, highlighted: self.highlighted });
             }
             Answer::Number { measure, near } => {
@@ -80,16 +80,16 @@ impl Path {
     }
 
     pub(super) fn answer_card(&self, card: &mut Card, i: usize, lang: Lang) {
-        let p = &self.lesson.predictions[i];
+        let prediction = &self.lesson.predictions[i];
         let reply = self.replies[i];
         card.heading = words::RESULT.get(lang).into();
         card.cue.pointers.clone_from(&self.staging.questions[i].answered);
-        card.aside(p.question.get(lang));
+        card.aside(prediction.question.get(lang));
         let Some(truth) = self.sentence(words::THE_ANSWER, i, reply.truth, lang) else {
             card.text(words::UNDECIDED.get(lang), Ink::Warn);
             return;
         };
-        let is_close = reply.given.zip(reply.truth).is_some_and(|(a, b)| p.is_close(a, b));
+        let is_close = reply.given.zip(reply.truth).is_some_and(|(a, b)| prediction.is_close(a, b));
         let form = match (reply.right, is_close) {
             (true, _) if reply.given == reply.truth => words::RIGHT,
             (true, _) => words::CLOSE_ENOUGH,
@@ -101,7 +101,7 @@ impl Path {
             Some(said) if reply.given == reply.truth => card.verdict(true, &said),
             Some(said) => card.verdict(reply.right, &words::BOTH.with(lang, &[&said, &truth])),
         }
-        card.text(p.because.get(lang), Ink::Voice);
+        card.text(prediction.because.get(lang), Ink::Voice);
     }
 
     /// Puts an answer to question `i` into a sentence. Choices are quoted.

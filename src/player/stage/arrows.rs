@@ -246,10 +246,10 @@ impl Scene<'_> {
             let least = if is_vote { Dur::ZERO } else { self.on_screen };
             let later = record[index + 1..].iter().take_while(|e| e.at <= sent.at + LONGEST_FLIGHT);
             for read in later.filter(|read| self.is_receipt(sent, read)) {
-                let takes = read.at.since(sent.at).max(least);
+                let flight_time = read.at.since(sent.at).max(least);
                 let passed = self.now().since(sent.at);
-                if passed < takes {
-                    let way = Some((passed.0 * u64::from(WHOLE) / takes.0) as u32);
+                if passed < flight_time {
+                    let way = Some((passed.0 * u64::from(WHOLE) / flight_time.0) as u32);
                     let arrow = message(sent.host.index(), read.host.index(), &label, ink);
                     arrows.push(Arrow { way, ..arrow });
                 }

@@ -61,10 +61,10 @@ impl Scene<'_> {
         let groups: Vec<&GroupView> = running.filter_map(main_group).collect();
         // A sentinel remembers what the others said about the old master for a few seconds.
         let agreeing = |group: &GroupView| if group.master.s_down { group.agreeing } else { 0 };
-        let keenest = groups.iter().max_by_key(|group| (agreeing(group), group.voters))?;
-        let voters = keenest.voters;
-        let quorum = keenest.quorum as usize;
-        let agreeing = Tally { count: agreeing(keenest), needed: quorum, voters };
+        let furthest = groups.iter().max_by_key(|group| (agreeing(group), group.voters))?;
+        let voters = furthest.voters;
+        let quorum = furthest.quorum as usize;
+        let agreeing = Tally { count: agreeing(furthest), needed: quorum, voters };
         let text = localized(
             "sentinels that find {2} down: {0} ({1} needed)",
             "{0} 个认为 {2} 下线，需要 {1} 个",
@@ -73,7 +73,7 @@ impl Scene<'_> {
             localized("quorum", "quorum 法定人数"),
             agreeing,
             text,
-            &keenest.master.name,
+            &furthest.master.name,
         );
 
         let epoch = groups.iter().map(|group| group.leader_epoch).max()?;

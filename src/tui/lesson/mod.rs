@@ -130,28 +130,29 @@ impl LessonPlayer {
     /// A [`Scenario`] has no pointers, dial or bugs. A built-in lesson gets them here, and any
     /// other lesson from [`super::library::Library::screen`].
     pub fn new(
-        s: &Scenario,
+        scenario: &Scenario,
         seed: u64,
         of: usize,
         lang: Lang,
         theme: Theme,
         size: (u16, u16),
     ) -> Option<LessonPlayer> {
-        let mut player = LessonPlayer::from_source(s, None, seed, lang, theme)?;
+        let mut player = LessonPlayer::from_source(scenario, None, seed, lang, theme)?;
         player.of = of;
         player.update(Msg::Term(TermEvent::Resize(size.0, size.1)));
         Some(player)
     }
 
     pub(super) fn from_source(
-        s: &Scenario,
+        scenario: &Scenario,
         source: Option<&Source>,
         seed: u64,
         lang: Lang,
         theme: Theme,
     ) -> Option<LessonPlayer> {
-        let lesson = s.lesson.clone()?;
-        let mut model = lesson_model(s.plan.clone(), s.script.end, seed, theme, SMALLEST);
+        let lesson = scenario.lesson.clone()?;
+        let mut model =
+            lesson_model(scenario.plan.clone(), scenario.script.end, seed, theme, SMALLEST);
         model.lang = lang;
         model.lesson = Some(lesson.clone());
         let mut player = LessonPlayer {
@@ -170,8 +171,8 @@ impl LessonPlayer {
             changes: Vec::new(),
             keeper: None,
             unkept: None,
-            name: s.name.clone(),
-            path: Path::new(s, source, seed)?,
+            name: scenario.name.clone(),
+            path: Path::new(scenario, source, seed)?,
             card: Card::default(),
             layout: Layout::default(),
             run: Run::Lesson,

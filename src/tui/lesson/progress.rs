@@ -87,9 +87,9 @@ impl Progress {
     }
 
     fn text(&self) -> String {
-        let line = |(name, m): (&String, &Mark)| {
-            let passed = if m.passed { "passed" } else { "begun" };
-            format!("{name} {passed} {} {}\n", m.right, m.questions)
+        let line = |(name, mark): (&String, &Mark)| {
+            let passed = if mark.passed { "passed" } else { "begun" };
+            format!("{name} {passed} {} {}\n", mark.right, mark.questions)
         };
         self.0.iter().map(line).collect()
     }
@@ -97,14 +97,14 @@ impl Progress {
     /// Records a result for a lesson, keeping the best so far. The number of questions is always
     /// updated.
     pub fn note(&mut self, name: &str, now: Mark) {
-        let m = self.0.entry(name.replace('\n', " ")).or_default();
-        m.right = m.right.max(now.right);
-        m.questions = now.questions;
-        m.passed |= now.passed;
+        let mark = self.0.entry(name.replace('\n', " ")).or_default();
+        mark.right = mark.right.max(now.right);
+        mark.questions = now.questions;
+        mark.passed |= now.passed;
     }
 
     pub fn passed(&self) -> usize {
-        self.0.values().filter(|m| m.passed).count()
+        self.0.values().filter(|mark| mark.passed).count()
     }
 }
 

@@ -257,7 +257,7 @@ impl Walker<'_> {
 
     fn detours(&mut self) {
         let staging = self.player().path.staging().clone();
-        let s = self.tour.scenario;
+        let scenario = self.tour.scenario;
         if let Some(dial) = &staging.dial {
             self.skip_to(Stop::Dial);
             for notch in (0..dial.notches.len()).filter(|notch| *notch != dial.start) {
@@ -268,12 +268,12 @@ impl Walker<'_> {
         for (i, bug) in staging.bugs.iter().enumerate() {
             self.skip_to(Stop::Bug(i));
             self.choose(Input::Enter);
-            for (position, version) in bug.order(s.seed).into_iter().enumerate() {
+            for (position, version) in bug.order(scenario.seed).into_iter().enumerate() {
                 let has_choices = |block: &Block| matches!(block, Block::Choices { .. });
                 if !self.player().card.blocks.iter().any(has_choices) {
                     self.choose(Input::Enter);
                 }
-                if !are_met(&bug.run(version, &s.plan, s.seed)) {
+                if !are_met(&bug.run(version, &scenario.plan, scenario.seed)) {
                     self.choose(Input::Choose(position));
                     self.look(&tr!(", fix {version} of the file", "，文件的第 {version} 种修复"));
                 }

@@ -73,10 +73,10 @@ impl Model {
     pub(super) fn background(&mut self, events: u64) {
         let now = self.now();
         if self.compared().is_some()
-            && let Some(t) = self.other.and_then(|i| self.futures[i].timeline.as_mut())
-            && t.now() != now
+            && let Some(timeline) = self.other.and_then(|i| self.futures[i].timeline.as_mut())
+            && timeline.now() != now
         {
-            t.approach(now, events);
+            timeline.approach(now, events);
         } else if self.panel == Panel::Packets && !self.has_packets() {
             self.look_for_packets(events);
         } else if let Some(branch) = self.branch_to_count() {

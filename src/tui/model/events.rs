@@ -69,40 +69,41 @@ impl Model {
 
     /// Returns whether an event is visible to the observer. A node sees only its own events.
     /// Narration is always visible.
-    fn is_noticed(&self, e: &Event) -> bool {
+    fn is_noticed(&self, event: &Event) -> bool {
         match self.observer {
             Observer::Truth => true,
-            Observer::Node(h) => e.host == h || matches!(e.fact, Fact::Say { .. }),
+            Observer::Node(h) => event.host == h || matches!(event.fact, Fact::Say { .. }),
         }
     }
 
     /// Returns whether the filter's level of detail includes an event. The headlines leave out the
     /// formation of the deployment and writes that simply succeed.
-    pub(crate) fn has_listed_level(&self, e: &Event) -> bool {
-        let is_early = self.timeline.formed_at().is_some_and(|formed| e.at < formed);
-        let is_noise = is_early || matches!(e.fact, Fact::WriteAccepted { .. });
-        let level = if is_noise { e.fact.level().max(Level::Notice) } else { e.fact.level() };
+    pub(crate) fn has_listed_level(&self, event: &Event) -> bool {
+        let is_early = self.timeline.formed_at().is_some_and(|formed| event.at < formed);
+        let is_noise = is_early || matches!(event.fact, Fact::WriteAccepted { .. });
+        let level =
+            if is_noise { event.fact.level().max(Level::Notice) } else { event.fact.level() };
         level <= self.filter.level
     }
 
-    pub(super) fn is_listed(&self, e: &Event) -> bool {
-        let f = &self.filter;
-        let is_muted = self.muted && matches!(e.fact, Fact::Say { .. });
-        if is_muted || !self.has_listed_level(e) || !self.is_noticed(e) {
+    pub(super) fn is_listed(&self, event: &Event) -> bool {
+        let filter = &self.filter;
+        let is_muted = self.muted && matches!(event.fact, Fact::Say { .. });
+        if is_muted || !self.has_listed_level(event) || !self.is_noticed(event) {
             return false;
         }
-        if let Some(node) = f.node
-            && e.host != HostId::new(node)
-            && !names(&text::words(self.timeline.names(), e), self.node_name(node))
+        if let Some(node) = filter.node
+            && event.host != HostId::new(node)
+            && !names(&text::words(self.timeline.names(), event), self.node_name(node))
         {
             return false;
         }
-        if f.search.is_empty() {
+        if filter.search.is_empty() {
             return true;
         }
-        let wanted = f.search.to_lowercase();
-        self.words(e).to_lowercase().contains(&wanted)
-            || self.host_name(e.host).to_lowercase() == wanted
+        let wanted = filter.search.to_lowercase();
+        self.words(event).to_lowercase().contains(&wanted)
+            || self.host_name(event.host).to_lowercase() == wanted
     }
 }
 

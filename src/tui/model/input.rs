@@ -380,12 +380,12 @@ impl Model {
 
     /// Scrolls the panel or the list of events by a page.
     fn page(&mut self, by: i64) {
-        let a = areas(self);
+        let areas = areas(self);
         if self.panel == Panel::Events {
-            self.move_cursor(by * (i64::from(a.log_rows.height.max(2)) - 1));
+            self.move_cursor(by * (i64::from(areas.log_rows.height.max(2)) - 1));
             return;
         }
-        self.scroll_panel(by * (i64::from(a.panel().height.max(2)) - 1));
+        self.scroll_panel(by * (i64::from(areas.panel().height.max(2)) - 1));
     }
 
     fn scroll_panel(&mut self, by: i64) {
@@ -403,24 +403,26 @@ impl Model {
     // ---- mouse ----------------------------------------------------------------------------------
 
     pub(super) fn mouse(&mut self, mouse: MouseEvent) {
-        let a = areas(self);
+        let areas = areas(self);
         let at = Position { x: mouse.column, y: mouse.row };
         self.derived.invalidate();
         match mouse.kind {
-            MouseEventKind::Down(MouseButton::Left) => self.click(&a, at),
+            MouseEventKind::Down(MouseButton::Left) => self.click(&areas, at),
             _ if self.has_picture() => {}
-            MouseEventKind::Drag(MouseButton::Left) if a.chart.contains(at) => self.scrub(&a, at),
-            MouseEventKind::ScrollUp if a.chart.contains(at) => self.window.zoom_in(),
-            MouseEventKind::ScrollDown if a.chart.contains(at) => self.window.zoom_out(),
-            MouseEventKind::ScrollUp if a.is_log(self, at) => self.move_cursor(-1),
-            MouseEventKind::ScrollDown if a.is_log(self, at) => self.move_cursor(1),
-            MouseEventKind::ScrollUp if a.panel().contains(at) => self.scroll_panel(-2),
-            MouseEventKind::ScrollDown if a.panel().contains(at) => self.scroll_panel(2),
+            MouseEventKind::Drag(MouseButton::Left) if areas.chart.contains(at) => {
+                self.scrub(&areas, at)
+            }
+            MouseEventKind::ScrollUp if areas.chart.contains(at) => self.window.zoom_in(),
+            MouseEventKind::ScrollDown if areas.chart.contains(at) => self.window.zoom_out(),
+            MouseEventKind::ScrollUp if areas.is_log(self, at) => self.move_cursor(-1),
+            MouseEventKind::ScrollDown if areas.is_log(self, at) => self.move_cursor(1),
+            MouseEventKind::ScrollUp if areas.panel().contains(at) => self.scroll_panel(-2),
+            MouseEventKind::ScrollDown if areas.panel().contains(at) => self.scroll_panel(2),
             _ => {}
         }
     }
 
-    fn click(&mut self, a: &Areas, at: Position) {
+    fn click(&mut self, areas: &Areas, at: Position) {
         if is_help(&self.overlay)
             || matches!(self.overlay, Overlay::Panels | Overlay::Acts | Overlay::Steps)
         {
@@ -431,44 +433,44 @@ impl Model {
             self.select(stage::node_at(self, at).unwrap_or(self.node));
             return;
         }
-        if let Some(panel) = a.tabs.iter().find(|(_, r)| r.contains(at)).map(|(p, _)| *p) {
+        if let Some(panel) = areas.tabs.iter().find(|(_, r)| r.contains(at)).map(|(p, _)| *p) {
             self.show_panel(panel);
             return;
         }
-        if a.slots.contains(at) {
-            self.click_slot(a, at);
+        if areas.slots.contains(at) {
+            self.click_slot(areas, at);
             return;
         }
-        if a.node_rows.contains(at) || (a.chart.contains(at) && at.y >= a.node_rows.y) {
-            let i = a.first_node + usize::from(at.y - a.node_rows.y);
-            if i < self.nodes() && at.y < a.node_rows.bottom() {
+        if areas.node_rows.contains(at) || (areas.chart.contains(at) && at.y >= areas.node_rows.y) {
+            let i = areas.first_node + usize::from(at.y - areas.node_rows.y);
+            if i < self.nodes() && at.y < areas.node_rows.bottom() {
                 self.select(i);
             }
         }
-        if a.chart.contains(at) {
-            self.scrub(a, at);
+        if areas.chart.contains(at) {
+            self.scrub(areas, at);
         }
-        if a.is_log(self, at) {
-            let row = a.first_event + usize::from(at.y - a.log_rows.y);
+        if areas.is_log(self, at) {
+            let row = areas.first_event + usize::from(at.y - areas.log_rows.y);
             if let Some(&i) = self.listed.get(row) {
                 self.show(i);
             }
         }
     }
 
-    fn click_slot(&mut self, a: &Areas, at: Position) {
-        let width = u32::from(a.slots.width.saturating_sub(2));
-        let x = u32::from(at.x.saturating_sub(a.slots.x + 1)).min(width.saturating_sub(1));
-        let cell = u32::from(at.y - a.slots.y) * width + x;
-        let cells = (width * u32::from(a.slots.height)).max(1);
+    fn click_slot(&mut self, areas: &Areas, at: Position) {
+        let width = u32::from(areas.slots.width.saturating_sub(2));
+        let x = u32::from(at.x.saturating_sub(areas.slots.x + 1)).min(width.saturating_sub(1));
+        let cell = u32::from(at.y - areas.slots.y) * width + x;
+        let cells = (width * u32::from(areas.slots.height)).max(1);
         self.slot = (cell * u32::from(crate::slot::SLOTS) / cells) as u16;
         self.show_panel(Panel::Slot);
     }
 
-    fn scrub(&mut self, a: &Areas, at: Position) {
+    fn scrub(&mut self, areas: &Areas, at: Position) {
         let (from, to) = self.window();
-        let x = u64::from(at.x - a.chart.x);
-        let t = from + Dur(to.since(from).0 * x / u64::from(a.chart.width.max(1)));
+        let x = u64::from(at.x - areas.chart.x);
+        let t = from + Dur(to.since(from).0 * x / u64::from(areas.chart.width.max(1)));
         self.seek(t);
     }
 }

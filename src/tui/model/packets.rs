@@ -61,7 +61,7 @@ impl Model {
         } else {
             &[]
         };
-        let before = all.partition_point(|f| f.begins() <= self.now());
+        let before = all.partition_point(|flight| flight.begins() <= self.now());
         let first = before.saturating_sub((rows * 2 / 3).max(1));
         all[first..].iter().take(rows).copied().collect()
     }
@@ -91,10 +91,11 @@ impl Model {
             let found = match what {
                 Untraced::Packet => {
                     let mut all: Vec<Flight> = flights(&self.timeline, from, to);
-                    all.retain(|f| f.read.is_some_and(|t| t > from && t <= to));
-                    all.sort_by_key(|f| f.read);
-                    let f = if forward { all.first() } else { all.last() };
-                    f.map(|f| (f.read.unwrap_or_default(), self.flight_words(f)))
+                    all.retain(|flight| flight.read.is_some_and(|t| t > from && t <= to));
+                    all.sort_by_key(|flight| flight.read);
+                    let flight = if forward { all.first() } else { all.last() };
+                    flight
+                        .map(|flight| (flight.read.unwrap_or_default(), self.flight_words(flight)))
                 }
                 Untraced::Cron => {
                     let all = ticks(&self.timeline, from, to);
@@ -121,15 +122,15 @@ impl Model {
     }
 
     /// Returns a one-line description of a packet.
-    pub fn flight_words(&self, f: &Flight) -> String {
-        let to = f.to.map_or("?", |h| self.host_name(h));
-        let kind = crate::trace::text::packet_kind(f.kind);
-        let took = match (f.sent, f.read) {
+    pub fn flight_words(&self, flight: &Flight) -> String {
+        let to = flight.to.map_or("?", |h| self.host_name(h));
+        let kind = crate::trace::text::packet_kind(flight.kind);
+        let took = match (flight.sent, flight.read) {
             (Some(a), Some(b)) => localized(", {0} after it was sent", "，发出后 {0}")
                 .with(self.lang, &[&about(b.since(a))]),
             _ => String::new(),
         };
         localized("{0} reads {1} from {2}{3}", "{0} 读到 {2} 的 {1}{3}")
-            .with(self.lang, &[&to, &kind, &self.host_name(f.from), &took])
+            .with(self.lang, &[&to, &kind, &self.host_name(flight.from), &took])
     }
 }

@@ -225,13 +225,13 @@ impl Model {
     /// most one second.
     fn wait_for_processes(&mut self) {
         const MAX_START: Dur = Dur::secs(1);
-        let starts = |w: &World, h: HostId| {
-            w.plan.nodes[h.index()].start.is_by_itself()
-                && matches!(w.process(h), Process::Starting | Process::Stopped)
+        let starts = |w: &World, host: HostId| {
+            w.plan.nodes[host.index()].start.is_by_itself()
+                && matches!(w.process(host), Process::Starting | Process::Stopped)
         };
         let formed = self.now();
         while self.now() < formed + MAX_START
-            && self.timeline.world().node_hosts().any(|h| starts(self.timeline.world(), h))
+            && self.timeline.world().node_hosts().any(|host| starts(self.timeline.world(), host))
         {
             self.timeline.seek(self.now() + Dur::ms(10));
         }
@@ -259,12 +259,12 @@ impl Model {
     }
 
     fn is_kind(&self, i: usize, what: Kind) -> bool {
-        let e = &self.record()[i];
+        let event = &self.record()[i];
         match what {
-            Kind::Listed => self.is_listed(e),
-            Kind::Landmark => is_landmark(&e.fact),
-            Kind::Failure => is_failure(&e.fact),
-            Kind::Election => is_election(&e.fact),
+            Kind::Listed => self.is_listed(event),
+            Kind::Landmark => is_landmark(&event.fact),
+            Kind::Failure => is_failure(&event.fact),
+            Kind::Election => is_election(&event.fact),
             Kind::Disagreement => self.lanes.disagreements.binary_search(&FactId::new(i)).is_ok(),
             Kind::Loss => false,
         }
@@ -386,11 +386,13 @@ impl Model {
     fn opinions(&self, believer: usize, about: usize) -> Vec<(SimTime, Opinion, usize)> {
         let mut out = vec![(SimTime::ZERO, Opinion::Fine, 0)];
         let names = &self.timeline.world().names;
-        for (i, e) in self.past().iter().enumerate().filter(|(_, e)| e.host.index() == believer) {
-            if let Some((node, opinion)) = changed_opinion(e)
+        for (i, event) in
+            self.past().iter().enumerate().filter(|(_, event)| event.host.index() == believer)
+        {
+            if let Some((node, opinion)) = changed_opinion(event)
                 && names.owner(node) == Some(HostId::new(about))
             {
-                out.push((e.at, opinion, i));
+                out.push((event.at, opinion, i));
             }
         }
         out
@@ -446,8 +448,8 @@ impl Model {
     /// Jumps to the last time the observing node changed its opinion of the selected node. With
     /// [`Observer::Truth`], a change by any node counts.
     pub(super) fn believed(&mut self) {
-        if let Observer::Node(h) = self.observer {
-            self.when(h.index(), self.node, None);
+        if let Observer::Node(host) = self.observer {
+            self.when(host.index(), self.node, None);
             return;
         }
         let names = &self.timeline.world().names;
@@ -455,8 +457,10 @@ impl Model {
         let before = self
             .events
             .cursor
-            .unwrap_or_else(|| self.record().partition_point(|e| e.at < self.now()));
-        let is = |e: &Event| changed_opinion(e).is_some_and(|(node, _)| names.owner(node) == about);
+            .unwrap_or_else(|| self.record().partition_point(|event| event.at < self.now()));
+        let is = |event: &Event| {
+            changed_opinion(event).is_some_and(|(node, _)| names.owner(node) == about)
+        };
         match (0..before).rev().find(|&i| is(&self.record()[i])) {
             Some(i) => self.show(i),
             None => {
@@ -482,8 +486,8 @@ impl Model {
 }
 
 /// If the event changes its host's opinion of a node, returns that node and the new opinion.
-fn changed_opinion(e: &Event) -> Option<(crate::trace::NodeId, Opinion)> {
-    match e.fact {
+fn changed_opinion(event: &Event) -> Option<(crate::trace::NodeId, Opinion)> {
+    match event.fact {
         Fact::Pfail { node } => Some((node, Opinion::Suspected)),
         Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => {
             Some((node, Opinion::Failed))

@@ -105,12 +105,12 @@ impl Model {
         if self.lesson.is_some() { MAX_WAIT_IN_LESSON } else { MAX_WAIT }
     }
 
-    fn end_wait(&mut self, said: Localized) {
+    fn end_wait(&mut self, note: Localized) {
         let Some(awaited) = self.playback.awaited.take() else { return };
         self.playback.goal = Goal::Nothing;
         // No message is needed if the command finished before playback started.
         if std::mem::take(&mut self.playing) {
-            self.notify(said, &[&about(self.now().since(awaited.at))]);
+            self.notify(note, &[&about(self.now().since(awaited.at))]);
         }
     }
 

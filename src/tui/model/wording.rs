@@ -9,13 +9,13 @@ use crate::world::{probe::view::Observer, timeline::Timeline};
 
 impl Model {
     /// Returns the text in the user's language.
-    pub fn say(&self, said: Localized) -> &'static str {
-        said.get(self.lang)
+    pub fn say(&self, text: Localized) -> &'static str {
+        text.get(self.lang)
     }
 
     /// Shows a transient note in the user's language.
-    pub(super) fn notify(&mut self, said: Localized, parts: &[&dyn std::fmt::Display]) {
-        self.note = Some(said.with(self.lang, parts));
+    pub(super) fn notify(&mut self, text: Localized, parts: &[&dyn std::fmt::Display]) {
+        self.note = Some(text.with(self.lang, parts));
         self.playback.restart_note();
     }
 

@@ -15,52 +15,53 @@ use crate::world::probe::beliefs::{Belief, SlotBelief};
 use crate::world::probe::view::{Observer, Opinion, Role};
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
-    let n = m.nodes();
-    let name = (0..n).map(|i| m.node_name(i).len()).max().unwrap_or(2).clamp(2, 8) as u16;
+    let count = m.nodes();
+    let name = (0..count).map(|i| m.node_name(i).len()).max().unwrap_or(2).clamp(2, 8) as u16;
     // Choose the widest cells that fit: 9 columns for words, 4 for a symbol with a number, 2 or 1
     // for a symbol.
-    let room = area.width.saturating_sub(name + 14) / n.max(1) as u16;
+    let room = area.width.saturating_sub(name + 14) / count.max(1) as u16;
     let cell = match room {
         9.. => 9,
         4..9 => 4,
         2..4 => 2,
         _ => 1,
     };
-    let columns = usize::from(area.width.saturating_sub(name + 14) / cell).min(n);
-    let first_column = (m.node + 1).saturating_sub(columns).min(n - columns);
+    let columns = usize::from(area.width.saturating_sub(name + 14) / cell).min(count);
+    let first_column = (m.node + 1).saturating_sub(columns).min(count - columns);
     // Narrow columns show only the last digit of a name, so add a ruler above them that marks the
     // tens.
     let ruled = cell == 1;
     let top = if ruled { 3 } else { 2 };
     let key = wrap(&key(m, cell), usize::from(area.width).saturating_sub(2));
-    let rows = usize::from(area.height.saturating_sub(top)).saturating_sub(key.len()).clamp(1, n);
-    let first_row = (m.node + 1).saturating_sub(rows).min(n - rows);
-    let t = m.theme;
+    let rows =
+        usize::from(area.height.saturating_sub(top)).saturating_sub(key.len()).clamp(1, count);
+    let first_row = (m.node + 1).saturating_sub(rows).min(count - rows);
+    let theme = m.theme;
 
-    let differ: Vec<usize> = (0..n).filter(|&i| differ_about(m, i)).collect();
+    let differ: Vec<usize> = (0..count).filter(|&i| differ_about(m, i)).collect();
     let title = localized(" How each row's node sees the others  ", " 每行是一个节点的视图  ");
     let (verdict, ink) = verdict(m, &differ);
-    put_line(frame, area, 0, vec![t.span(m.say(title), Ink::Accent), t.span(verdict, ink)]);
+    put_line(frame, area, 0, vec![theme.span(m.say(title), Ink::Accent), theme.span(verdict, ink)]);
 
     if ruled {
         let names = (first_column..first_column + columns).map(|i| m.node_name(i));
         let line = " ".repeat(usize::from(name) + 2) + &tens(names);
-        put_line(frame, area, 1, t.line(line, Ink::Faint));
+        put_line(frame, area, 1, theme.line(line, Ink::Faint));
     }
     let mut heads = vec![Span::raw(" ".repeat(usize::from(name) + 2))];
     for i in first_column..first_column + columns {
-        let mut style = t.style(if differ.contains(&i) { Ink::Warn } else { Ink::Text });
+        let mut style = theme.style(if differ.contains(&i) { Ink::Warn } else { Ink::Text });
         if i == m.node {
             style = style.add_modifier(Modifier::UNDERLINED | Modifier::BOLD);
         }
         heads.push(Span::styled(fit(m.node_name(i), cell), style));
     }
-    heads.push(t.span(m.say(localized("  state epoch", "  状态  纪元")), Ink::Faint));
+    heads.push(theme.span(m.say(localized("  state epoch", "  状态  纪元")), Ink::Faint));
     put_line(frame, area, top - 1, Line::from(heads));
     for (row, i) in (first_row..first_row + rows).enumerate() {
         let mut spans = vec![
-            t.span(if i == m.node { "▌" } else { " " }, Ink::Accent),
-            t.span(
+            theme.span(if i == m.node { "▌" } else { " " }, Ink::Accent),
+            theme.span(
                 fit(m.node_name(i), name + 1),
                 if m.observer == Observer::Node(HostId::new(i)) { Ink::Accent } else { Ink::Text },
             ),
@@ -68,19 +69,19 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         let runs = m.details.beliefs.rows.get(i).is_some_and(Option::is_some);
         for j in first_column..first_column + columns {
             let (text, ink) = content(m.details.beliefs.get(i, j), runs, cell);
-            spans.push(t.span(fit(&text, cell), ink));
+            spans.push(theme.span(fit(&text, cell), ink));
         }
         if let Some(me) = m.details.beliefs.get(i, i) {
             let ok = is_ok(m, i) == Some(true);
             let (word, ink) = if ok { ("ok   ", Ink::Good) } else { ("fail ", Ink::Bad) };
-            spans.push(t.span(format!("  {word}"), ink));
-            spans.push(t.span(format!(" {}", me.epoch), Ink::Text));
+            spans.push(theme.span(format!("  {word}"), ink));
+            spans.push(theme.span(format!(" {}", me.epoch), Ink::Text));
         }
         put_line(frame, area, row as u16 + top, Line::from(spans));
     }
     let mut used = rows as u16 + top;
     for line in key {
-        put_line(frame, area, used, t.line(format!(" {line}"), Ink::Faint));
+        put_line(frame, area, used, theme.line(format!(" {line}"), Ink::Faint));
         used += 1;
     }
     if used + 2 <= area.height {
@@ -100,7 +101,9 @@ fn differ_about(m: &Model, node: usize) -> bool {
     let mut epochs = BTreeSet::new();
     for row in beliefs.rows.iter().flatten() {
         // `None` stands for not knowing the node.
-        epochs.insert(row[node].map(|b| if b.role == Role::Master { b.epoch } else { 0 }));
+        epochs.insert(
+            row[node].map(|belief| if belief.role == Role::Master { belief.epoch } else { 0 }),
+        );
     }
     epochs.len() > 1 || beliefs.differ_about(node)
 }
@@ -172,22 +175,23 @@ fn fit(text: &str, cell: u16) -> String {
     format!("{shown:<cell$}")
 }
 
-fn content(b: Option<Belief>, runs: bool, cell: u16) -> (String, Ink) {
+fn content(belief: Option<Belief>, runs: bool, cell: u16) -> (String, Ink) {
     if !runs {
         return (if cell > 2 { "·".into() } else { " ".into() }, Ink::Faint);
     }
-    let Some(b) = b else { return ("-".into(), Ink::Faint) };
-    if b.is_self {
+    let Some(belief) = belief else { return ("-".into(), Ink::Faint) };
+    if belief.is_self {
         return ("◉".into(), Ink::Faint);
     }
-    let number =
-        |sign: &str| if b.reports > 0 { format!("{sign}{}", b.reports) } else { sign.into() };
-    let role = match b.role {
-        Role::Master => format!("M{}", b.epoch),
+    let number = |sign: &str| {
+        if belief.reports > 0 { format!("{sign}{}", belief.reports) } else { sign.into() }
+    };
+    let role = match belief.role {
+        Role::Master => format!("M{}", belief.epoch),
         Role::Replica => "r".into(),
         Role::Sentinel | Role::Unknown => "-".into(),
     };
-    match (b.opinion, cell) {
+    match (belief.opinion, cell) {
         (Opinion::Failed, 9..) => (number("FAIL "), Ink::Bad),
         (Opinion::Failed, 4..) => (number("F"), Ink::Bad),
         (Opinion::Failed, _) => ("█".into(), Ink::Bad),
@@ -209,12 +213,12 @@ fn agree(beliefs: &[SlotBelief]) -> bool {
 
 /// Draws which node owns each slot range, according to each node.
 fn owners(m: &Model, frame: &mut Frame<'_>, area: Rect) {
-    let t = m.theme;
+    let theme = m.theme;
     let more = m.say(localized("each range and its owner", "每段槽及其负责节点"));
     put_line(frame, area, 0, head(m, m.say(words::SLOTS), more));
     let ranges = m.details.owners.iter().zip(&m.shot.slots).take(usize::from(area.height) - 1);
     for (row, ((first, beliefs), range)) in (1..).zip(ranges) {
-        let mut spans = vec![t.span(format!(" {first:>5}-{:<5} ", range.last), Ink::Faint)];
+        let mut spans = vec![theme.span(format!(" {first:>5}-{:<5} ", range.last), Ink::Faint)];
         let mut believers: BTreeMap<Option<HostId>, Vec<&str>> = BTreeMap::new();
         for belief in beliefs {
             believers.entry(belief.owner).or_default().push(m.host_name(belief.believer));
@@ -222,12 +226,14 @@ fn owners(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         for (owner, names) in &believers {
             let name = owner.map_or(m.say(words::NOBODY), |host| m.host_name(host));
             if believers.len() == 1 {
-                spans.push(t.span(name, owner.map_or(Ink::Warn, |host| Ink::Node(host.index()))));
+                spans.push(
+                    theme.span(name, owner.map_or(Ink::Warn, |host| Ink::Node(host.index()))),
+                );
                 continue;
             }
             let by = localized(" (according to {0})  ", "（{0} 认为）  ");
-            spans.push(t.span(name, Ink::Warn));
-            spans.push(t.span(by.with(m.lang, &[&names.join(", ")]), Ink::Faint));
+            spans.push(theme.span(name, Ink::Warn));
+            spans.push(theme.span(by.with(m.lang, &[&names.join(", ")]), Ink::Faint));
         }
         put_line(frame, area, row, Line::from(spans));
     }

@@ -55,7 +55,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
 /// Draws a row for each branch that fits, with its outage, writes and failovers up to now. Returns
 /// the number of rows.
 fn totals_table(m: &Model, frame: &mut Frame<'_>, area: Rect) -> u16 {
-    let t = m.theme;
+    let theme = m.theme;
     // The original run, the current branch and the compared one are always shown.
     let room = usize::from(area.height / 2).max(4) - 1;
     let mut shown: Vec<usize> = (0..m.futures.len()).collect();
@@ -80,12 +80,12 @@ fn totals_table(m: &Model, frame: &mut Frame<'_>, area: Rect) -> u16 {
     if elects {
         head.push_str(&format!("   {}", m.say(localized("failovers", "接管"))));
     }
-    put(frame, area, 0, &head, t.style(Ink::Faint));
+    put(frame, area, 0, &head, theme.style(Ink::Faint));
     for (row, &i) in shown.iter().enumerate() {
         let totals = m.totals(i);
         let (mark, ink) = if i == m.future { ('▸', Ink::Accent) } else { (' ', Ink::Text) };
         let name = padded(&shorten(m.future_name(i), names), names);
-        let mut spans = vec![t.span(format!(" {mark} {name}"), ink)];
+        let mut spans = vec![theme.span(format!(" {mark} {name}"), ink)];
         let counts = totals.writes.map(|w| [w.lost, w.refused, w.unknown, w.unserved]);
         for (column, (_, wide, _)) in columns().enumerate() {
             let (text, ink) = match (column.checked_sub(1), counts) {
@@ -95,7 +95,7 @@ fn totals_table(m: &Model, frame: &mut Frame<'_>, area: Rect) -> u16 {
                 (Some(0), Some(counts)) => (counts[0].to_string(), Ink::Bad),
                 (Some(i), Some(counts)) => (counts[i].to_string(), Ink::Warn),
             };
-            spans.push(t.span(format!("{text:>wide$}"), ink));
+            spans.push(theme.span(format!("{text:>wide$}"), ink));
         }
         let describe =
             |o: &Takeover| format!("{} → {} {}", o.from, o.by, seconds(m.relative(o.at), 1));
@@ -108,7 +108,7 @@ fn totals_table(m: &Model, frame: &mut Frame<'_>, area: Rect) -> u16 {
         };
         let used: usize = spans.iter().map(Span::width).sum();
         let took = shorten(&took, usize::from(area.width).saturating_sub(used + 4));
-        spans.push(t.span(format!("   {took}"), ink));
+        spans.push(theme.span(format!("   {took}"), ink));
         put_line(frame, area, row as u16 + 1, Line::from(spans));
     }
     (shown.len() as u16 + 1).min(area.height)
@@ -126,7 +126,7 @@ fn outage(m: &Model, longest: Option<Dur>) -> (String, Ink) {
 
 /// Draws the current branch and another one, aligned by time. The first difference is highlighted.
 fn side_by_side(m: &Model, frame: &mut Frame<'_>, area: Rect, other: &Timeline) {
-    let t = m.theme;
+    let theme = m.theme;
     let half = (area.width - 1) / 2;
     let left = Rect { width: half, ..area };
     let right = Rect { x: area.x + half + 1, width: area.width - half - 1, ..area };
@@ -137,15 +137,15 @@ fn side_by_side(m: &Model, frame: &mut Frame<'_>, area: Rect, other: &Timeline) 
     for y in area.y..area.bottom() {
         let rule =
             Rect { x: area.x + half, y, width: 1, height: u16::from(y != area.y + HEAD - 1) };
-        put(frame, rule, 0, "│", t.style(Ink::Faint));
+        put(frame, rule, 0, "│", theme.style(Ink::Faint));
     }
-    let a = other.record();
-    let b = m.record();
-    let rows = merged(a, b, |e| m.has_listed_level(e));
+    let their_events = other.record();
+    let our_events = m.record();
+    let rows = merged(their_events, our_events, |e| m.has_listed_level(e));
     let first = rows.iter().position(|r| !matches!(r, Row::Both(..)));
     let at = |r: &Row| match *r {
-        Row::Both(i, _) | Row::Left(i) => a[i].at,
-        Row::Right(j) => b[j].at,
+        Row::Both(i, _) | Row::Left(i) => their_events[i].at,
+        Row::Right(j) => our_events[j].at,
     };
     let shown = usize::from(area.height.saturating_sub(HEAD));
     let now = rows.partition_point(|r| at(r) <= m.now());
@@ -153,21 +153,21 @@ fn side_by_side(m: &Model, frame: &mut Frame<'_>, area: Rect, other: &Timeline) 
     for (row, (i, r)) in rows.iter().enumerate().skip(begin).take(shown).enumerate() {
         let y = row as u16 + HEAD;
         let here = Some(i) == first;
-        let (x, z) = match *r {
-            Row::Both(i, j) => (Some(&a[i]), Some(&b[j])),
-            Row::Left(i) => (Some(&a[i]), None),
-            Row::Right(j) => (None, Some(&b[j])),
+        let (their_event, our_event) = match *r {
+            Row::Both(i, j) => (Some(&their_events[i]), Some(&our_events[j])),
+            Row::Left(i) => (Some(&their_events[i]), None),
+            Row::Right(j) => (None, Some(&our_events[j])),
         };
         let usual = if matches!(r, Row::Both(..)) { SAME } else { '▸' };
         let mark = if here { FIRST } else { usual };
-        put_line(frame, left, y, event(m, x, other, mark, left.width));
-        put_line(frame, right, y, event(m, z, m.timeline(), mark, right.width));
+        put_line(frame, left, y, event(m, their_event, other, mark, left.width));
+        put_line(frame, right, y, event(m, our_event, m.timeline(), mark, right.width));
     }
     let line = match first.map(|i| rows[i]) {
         Some(r) => {
             let (e, future) = match r {
-                Row::Both(i, _) | Row::Left(i) => (&a[i], other),
-                Row::Right(j) => (&b[j], m.timeline()),
+                Row::Both(i, _) | Row::Left(i) => (&their_events[i], other),
+                Row::Right(j) => (&our_events[j], m.timeline()),
             };
             let host = future.names().host_name(e.host);
             let parts: [&dyn std::fmt::Display; 3] =
@@ -177,7 +177,7 @@ fn side_by_side(m: &Model, frame: &mut Frame<'_>, area: Rect, other: &Timeline) 
         }
         None => m.say(localized(" no difference so far", " 到目前为止没有区别")).into(),
     };
-    put(frame, area, HEAD - 1, &line, t.style(Ink::Accent));
+    put(frame, area, HEAD - 1, &line, theme.style(Ink::Accent));
 }
 
 /// Draws a three-line summary of a branch: its name and health, its nodes, and the actions that the
@@ -187,14 +187,14 @@ fn summary(
     frame: &mut Frame<'_>,
     area: Rect,
     ids: [usize; 2],
-    t: &Timeline,
+    timeline: &Timeline,
     view: &ClusterView,
 ) {
     let [future, other] = ids;
     let theme = m.theme;
     let name = m.future_name(future);
     let (ink, dot) = health_ink(view.health.level);
-    let world = t.world();
+    let world = timeline.world();
     let name = shorten(name, usize::from(area.width).saturating_sub(24));
     let mut title = vec![
         Span::styled(format!(" {name} "), theme.style(Ink::Accent).reversed()),
@@ -207,15 +207,15 @@ fn summary(
     }
     put_line(frame, area, 0, title);
     let mut spans = vec![Span::raw(" ")];
-    for (i, n) in view.nodes.iter().enumerate() {
-        let (sign, ink) = match n.slots {
-            _ if n.host.is_some_and(|h| !world.process(h).runs()) => ('†', Ink::Bad),
-            0 if n.role == Role::Master => ('●', Ink::Text),
-            0 if n.role == Role::Sentinel => ('◇', Ink::Faint),
+    for (i, node) in view.nodes.iter().enumerate() {
+        let (sign, ink) = match node.slots {
+            _ if node.host.is_some_and(|h| !world.process(h).runs()) => ('†', Ink::Bad),
+            0 if node.role == Role::Master => ('●', Ink::Text),
+            0 if node.role == Role::Sentinel => ('◇', Ink::Faint),
             0 => ('↳', Ink::Faint),
             _ => (theme.owner_glyph(i), Ink::Node(i)),
         };
-        spans.push(theme.span(format!("{sign} {} ", n.name), ink));
+        spans.push(theme.span(format!("{sign} {} ", node.name), ink));
     }
     if let Observer::Node(_) = m.observer {
         spans.push(theme.span(m.observer_text(), Ink::Faint));
@@ -238,16 +238,18 @@ fn summary(
 /// Returns one side of a row. `e` is `None` if only the other branch has the event.
 fn event(
     m: &Model,
-    e: Option<&Event>,
+    event: Option<&Event>,
     branch: &Timeline,
     mark: char,
     width: u16,
 ) -> Vec<Span<'static>> {
     let sign = m.theme.span(format!(" {mark}"), Ink::Accent);
-    let Some(e) = e else { return if mark == FIRST { vec![sign] } else { Vec::new() } };
-    let ink = if mark == SAME || e.at > m.now() { Ink::Faint } else { events::ink_of(&e.fact) };
-    let host = shorten(branch.names().host_name(e.host), 6);
-    let text = format!("{:>11} {host:<6} {}", seconds(m.relative(e.at), 4), m.words_of(branch, e));
+    let Some(event) = event else { return if mark == FIRST { vec![sign] } else { Vec::new() } };
+    let ink =
+        if mark == SAME || event.at > m.now() { Ink::Faint } else { events::ink_of(&event.fact) };
+    let host = shorten(branch.names().host_name(event.host), 6);
+    let text =
+        format!("{:>11} {host:<6} {}", seconds(m.relative(event.at), 4), m.words_of(branch, event));
     let style = if mark == FIRST { m.theme.style(ink).bold() } else { m.theme.style(ink) };
     vec![sign, Span::styled(shorten(&text, usize::from(width).saturating_sub(3)), style)]
 }

@@ -39,22 +39,22 @@ impl Scale {
     }
 }
 
-pub fn draw(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
-    if a.chart.width < 8 {
+pub fn draw(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
+    if areas.chart.width < 8 {
         return;
     }
     let (from, to) = m.window();
-    let scale = Scale { from, to, width: a.chart.width };
-    axis(m, frame, a, &scale);
-    let rows = a.chart.height.saturating_sub(1);
+    let scale = Scale { from, to, width: areas.chart.width };
+    axis(m, frame, areas, &scale);
+    let rows = areas.chart.height.saturating_sub(1);
     for row in 0..rows {
-        let node = a.first_node + usize::from(row);
+        let node = areas.first_node + usize::from(row);
         if node < m.nodes() {
-            lane(m, frame, a.chart, row + 1, node, &scale);
+            lane(m, frame, areas.chart, row + 1, node, &scale);
         }
     }
-    playhead(m, frame, a, &scale, rows);
-    failovers(m, frame, a, &scale);
+    playhead(m, frame, areas, &scale, rows);
+    failovers(m, frame, areas, &scale);
 }
 
 /// Returns the tick spacing in microseconds: 1, 2 or 5 times a power of ten, wide enough to fit the
@@ -65,7 +65,7 @@ fn tick(span: u64, width: u16) -> u64 {
     steps.find(|step| *step >= least).expect("the steps have no end")
 }
 
-fn axis(m: &Model, frame: &mut Frame<'_>, a: &Areas, scale: &Scale) {
+fn axis(m: &Model, frame: &mut Frame<'_>, areas: &Areas, scale: &Scale) {
     let style = m.theme.style(Ink::Faint);
     let step = tick(scale.to.since(scale.from).0, scale.width) as i64;
     let decimals = match step {
@@ -80,7 +80,7 @@ fn axis(m: &Model, frame: &mut Frame<'_>, a: &Areas, scale: &Scale) {
         let t = SimTime((at - zero) as u64);
         let Some(x) = scale.column(t) else { break };
         let label = if at == 0 { "0".to_string() } else { seconds(at, decimals) };
-        let area = Rect { x: a.chart.x + x, width: a.chart.width - x, ..a.chart };
+        let area = Rect { x: areas.chart.x + x, width: areas.chart.width - x, ..areas.chart };
         if label.len() as u16 + 1 < area.width {
             put(frame, area, 0, &format!("╷{label}"), style);
         }
@@ -89,43 +89,43 @@ fn axis(m: &Model, frame: &mut Frame<'_>, a: &Areas, scale: &Scale) {
 }
 
 /// Returns how severe a state is. If a column covers several states, it shows the most severe one.
-fn severity(s: &LaneState) -> u8 {
-    match s.process {
-        _ if s.failed_by > 0 => 6,
-        _ if s.suspected_by > 0 => 5,
+fn severity(state: &LaneState) -> u8 {
+    match state.process {
+        _ if state.failed_by > 0 => 6,
+        _ if state.suspected_by > 0 => 5,
         Process::Off | Process::Stopped => 4,
         Process::Paused | Process::Busy => 3,
         Process::Starting => 2,
-        _ if s.syncing => 2,
-        _ if !s.state_ok => 1,
+        _ if state.syncing => 2,
+        _ if !state.state_ok => 1,
         _ => 0,
     }
 }
 
-fn lane_style(m: &Model, node: usize, s: &LaneState) -> (char, Style) {
-    let t = m.theme;
+fn lane_style(m: &Model, node: usize, state: &LaneState) -> (char, Style) {
+    let theme = m.theme;
     let others = m.nodes().saturating_sub(1).max(1);
-    if s.failed_by > 0 {
-        return ('█', t.style(Ink::Bad));
+    if state.failed_by > 0 {
+        return ('█', theme.style(Ink::Bad));
     }
-    if s.suspected_by > 0 && !m.seen.is_empty() {
-        return ('▄', t.style(Ink::Warn));
+    if state.suspected_by > 0 && !m.seen.is_empty() {
+        return ('▄', theme.style(Ink::Warn));
     }
-    if s.suspected_by > 0 {
+    if state.suspected_by > 0 {
         let steps = ['▁', '▂', '▃', '▄', '▅', '▆'];
-        let i = (usize::from(s.suspected_by) * (steps.len() - 1)).div_ceil(others);
-        return (steps[i.min(steps.len() - 1)], t.style(Ink::Warn));
+        let i = (usize::from(state.suspected_by) * (steps.len() - 1)).div_ceil(others);
+        return (steps[i.min(steps.len() - 1)], theme.style(Ink::Warn));
     }
-    match (s.process, s.role) {
-        (Process::Off | Process::Stopped, _) => ('·', t.style(Ink::Faint)),
-        (Process::Starting, _) => ('∘', t.style(Ink::Warn)),
-        (Process::Paused, _) => ('╌', t.style(Ink::Paused)),
-        (Process::Busy, _) => ('≈', t.style(Ink::Warn)),
-        (Process::Up, _) if s.syncing => ('↓', t.style(Ink::Accent)),
-        (Process::Up, _) if !s.state_ok => ('×', t.style(Ink::Bad)),
-        (Process::Up, Role::Master) => ('━', t.style(Ink::Node(node))),
-        (Process::Up, Role::Sentinel) => ('┄', t.style(Ink::Faint)),
-        (Process::Up, _) => ('─', t.style(Ink::Faint)),
+    match (state.process, state.role) {
+        (Process::Off | Process::Stopped, _) => ('·', theme.style(Ink::Faint)),
+        (Process::Starting, _) => ('∘', theme.style(Ink::Warn)),
+        (Process::Paused, _) => ('╌', theme.style(Ink::Paused)),
+        (Process::Busy, _) => ('≈', theme.style(Ink::Warn)),
+        (Process::Up, _) if state.syncing => ('↓', theme.style(Ink::Accent)),
+        (Process::Up, _) if !state.state_ok => ('×', theme.style(Ink::Bad)),
+        (Process::Up, Role::Master) => ('━', theme.style(Ink::Node(node))),
+        (Process::Up, Role::Sentinel) => ('┄', theme.style(Ink::Faint)),
+        (Process::Up, _) => ('─', theme.style(Ink::Faint)),
     }
 }
 
@@ -191,13 +191,13 @@ pub const MARKS: [(MarkKind, Localized); 9] = [
     (MarkKind::Command, localized("a command", "一条命令")),
 ];
 
-fn playhead(m: &Model, frame: &mut Frame<'_>, a: &Areas, scale: &Scale, rows: u16) {
+fn playhead(m: &Model, frame: &mut Frame<'_>, areas: &Areas, scale: &Scale, rows: u16) {
     let Some(x) = scale.column(m.now()) else { return };
-    let x = a.chart.x + x;
+    let x = areas.chart.x + x;
     let style = m.theme.style(Ink::Strong);
-    put(frame, Rect { x, width: 1, ..a.chart }, 0, "▼", style);
+    put(frame, Rect { x, width: 1, ..areas.chart }, 0, "▼", style);
     for row in 1..=rows {
-        let cell = &mut frame.buffer_mut()[(x, a.chart.y + row)];
+        let cell = &mut frame.buffer_mut()[(x, areas.chart.y + row)];
         if cell.symbol() == " " {
             cell.set_char('│');
         }
@@ -207,26 +207,29 @@ fn playhead(m: &Model, frame: &mut Frame<'_>, a: &Areas, scale: &Scale, rows: u1
 }
 
 /// Draws a row for each failover: nodes and duration on the left, phases below the lanes.
-fn failovers(m: &Model, frame: &mut Frame<'_>, a: &Areas, scale: &Scale) {
+fn failovers(m: &Model, frame: &mut Frame<'_>, areas: &Areas, scale: &Scale) {
     let all: Vec<&FailoverPhases> = m.lanes.shown_failovers().collect();
-    let rows = usize::from(a.phases.height);
+    let rows = usize::from(areas.phases.height);
     // Show the most recently started failovers, and upcoming ones if there is room.
-    let begun = all.iter().filter(|f| f.extent().is_some_and(|(from, _)| from <= m.now())).count();
+    let begun = all
+        .iter()
+        .filter(|failover| failover.extent().is_some_and(|(from, _)| from <= m.now()))
+        .count();
     let first = begun.saturating_sub(rows).min(all.len().saturating_sub(rows));
-    for (row, f) in all[first..].iter().copied().take(rows).enumerate() {
-        let area = Rect { y: a.phases.y + row as u16, height: 1, ..a.phases };
-        let left = Rect { x: area.x + 1, width: a.chart.x.saturating_sub(2), ..area };
-        put(frame, left, 0, &summary(m, f), m.theme.style(Ink::Text));
-        let bar = Rect { x: a.chart.x, width: a.chart.width, ..area };
-        bars(m, frame, bar, f, scale);
+    for (row, failover) in all[first..].iter().copied().take(rows).enumerate() {
+        let area = Rect { y: areas.phases.y + row as u16, height: 1, ..areas.phases };
+        let left = Rect { x: area.x + 1, width: areas.chart.x.saturating_sub(2), ..area };
+        put(frame, left, 0, &summary(m, failover), m.theme.style(Ink::Text));
+        let bar = Rect { x: areas.chart.x, width: areas.chart.width, ..area };
+        bars(m, frame, bar, failover, scale);
     }
 }
 
-fn summary(m: &Model, f: &FailoverPhases) -> String {
-    let victim = m.host_name(f.victim);
-    let Some(winner) = f.winner else { return format!("{victim} → ?") };
+fn summary(m: &Model, failover: &FailoverPhases) -> String {
+    let victim = m.host_name(failover.victim);
+    let Some(winner) = failover.winner else { return format!("{victim} → ?") };
     let pair = format!("{victim} → {}", m.host_name(winner));
-    let times = m.lanes.milestones(f);
+    let times = m.lanes.milestones(failover);
     let (text, end) = match times.outage_end() {
         Some(end) if times.is_planned() => (localized("took {0}", "用时 {0}"), Some(end)),
         Some(end) => (localized("outage {0}", "不可用 {0}"), Some(end)),
@@ -238,8 +241,8 @@ fn summary(m: &Model, f: &FailoverPhases) -> String {
     }
 }
 
-fn bars(m: &Model, frame: &mut Frame<'_>, area: Rect, f: &FailoverPhases, scale: &Scale) {
-    let phases = drawn_phases(&m.lanes.milestones(f));
+fn bars(m: &Model, frame: &mut Frame<'_>, area: Rect, failover: &FailoverPhases, scale: &Scale) {
+    let phases = drawn_phases(&m.lanes.milestones(failover));
     let by_sentinels = m.timeline().world().plan.has_sentinels();
     let mut beside = Vec::new();
     for &PhaseTime { phase, from, to } in &phases {
@@ -269,7 +272,7 @@ fn bars(m: &Model, frame: &mut Frame<'_>, area: Rect, f: &FailoverPhases, scale:
         );
     }
     let Some((first, last)) = phases.first().zip(phases.last()) else { return };
-    if f.won.is_some()
+    if failover.won.is_some()
         && let Some(x) = scale.column(last.to)
     {
         put(frame, Rect { x: area.x + x, width: 1, ..area }, 0, "┫", m.theme.style(Ink::Good));

@@ -51,7 +51,7 @@ pub fn overflow(output: &[String], area: Rect) -> u16 {
 }
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
-    let t = m.theme;
+    let theme = m.theme;
     let mut lines: Vec<Line<'_>> = Vec::new();
     for (at, mine, text) in m.transcript() {
         let (mut head, ink) = if mine {
@@ -60,14 +60,14 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
             (" ".repeat(MARGIN), Ink::Text)
         };
         for part in fold(&text, usize::from(area.width).saturating_sub(MARGIN)) {
-            let spans = vec![t.span(head, Ink::Faint), t.span(part, ink)];
+            let spans = vec![theme.span(head, Ink::Faint), theme.span(part, ink)];
             lines.push(Line::from(spans));
             head = " ".repeat(MARGIN);
         }
     }
     let room = usize::from(area.width).saturating_sub(2);
     for line in advice::lines(m, room, usize::from(area.height)) {
-        lines.push(t.line(format!(" {}", line.text), line.ink));
+        lines.push(theme.line(format!(" {}", line.text), line.ink));
     }
     if lines.is_empty() {
         let about = wrap(m.say(ABOUT), room).into_iter().map(|l| format!(" {l}"));
@@ -77,13 +77,13 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
             |(form, what): &(String, Localized)| format!("   {form:<width$}  {}", m.say(*what));
         let forms = examples.iter().flat_map(|each| fold(&form(each), room));
         let all = about.chain([String::new()]).chain(forms);
-        lines.extend(all.map(|text| t.line(text, Ink::Text)));
+        lines.extend(all.map(|text| theme.line(text, Ink::Text)));
     }
     let mut rest = completions(m, area.width);
     // The hint replaces the last row, so that the first one stays in place.
     let mut scroll = usize::from(m.scroll);
     if rest.is_none() && scroll > 0 && lines.len() > usize::from(area.height) {
-        rest = Some(t.line(format!("{:MARGIN$}{}", "", m.say(MORE)), Ink::Faint));
+        rest = Some(theme.line(format!("{:MARGIN$}{}", "", m.say(MORE)), Ink::Faint));
         scroll += 1;
     }
     let rows = usize::from(area.height).saturating_sub(usize::from(rest.is_some()));
@@ -103,13 +103,13 @@ fn completions(m: &Model, width: u16) -> Option<Line<'static>> {
     }
     let all = console::completions(line, &m.timeline().world().plan);
     let mut text = String::new();
-    for c in all {
-        if text.len() + c.len() + 5 > usize::from(width) {
+    for completion in all {
+        if text.len() + completion.len() + 5 > usize::from(width) {
             text.push_str(" …");
             break;
         }
         text.push_str("  ");
-        text.push_str(c.trim_end());
+        text.push_str(completion.trim_end());
     }
     (!text.is_empty()).then(|| m.theme.line(text, Ink::Faint))
 }

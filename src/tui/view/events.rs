@@ -36,19 +36,19 @@ pub fn count(m: &Model) -> Span<'static> {
     m.theme.span(format!("{what}{at}/{}", m.listed.len()), Ink::Faint)
 }
 
-pub fn list(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
+pub fn list(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
     let current = m.current();
-    let rows = usize::from(a.log_rows.height);
-    for (row, &i) in m.listed.iter().skip(a.first_event).take(rows).enumerate() {
-        let area = Rect { y: a.log_rows.y + row as u16, height: 1, ..a.log_rows };
+    let rows = usize::from(areas.log_rows.height);
+    for (row, &i) in m.listed.iter().skip(areas.first_event).take(rows).enumerate() {
+        let area = Rect { y: areas.log_rows.y + row as u16, height: 1, ..areas.log_rows };
         event(m, frame, area, i, current == Some(i));
     }
 }
 
 fn event(m: &Model, frame: &mut Frame<'_>, area: Rect, i: usize, selected: bool) {
-    let e = &m.record()[i];
-    let is_future = e.at > m.now();
-    let mut line = Line::from(spans(m, e, usize::from(area.width)));
+    let event = &m.record()[i];
+    let is_future = event.at > m.now();
+    let mut line = Line::from(spans(m, event, usize::from(area.width)));
     if is_future {
         for span in &mut line.spans {
             span.style = m.theme.style(Ink::Faint);
@@ -64,18 +64,18 @@ fn event(m: &Model, frame: &mut Frame<'_>, area: Rect, i: usize, selected: bool)
 }
 
 /// Returns an event's time, symbol, host and text as styled spans.
-fn spans(m: &Model, e: &Event, width: usize) -> Vec<Span<'static>> {
-    let t = m.theme;
-    let ink = ink_of(&e.fact);
-    let time = format!(" {:>12} ", seconds(m.relative(e.at), 6));
-    let name = padded(&shorten(m.who(e), 9), 9);
+fn spans(m: &Model, event: &Event, width: usize) -> Vec<Span<'static>> {
+    let theme = m.theme;
+    let ink = ink_of(&event.fact);
+    let time = format!(" {:>12} ", seconds(m.relative(event.at), 6));
+    let name = padded(&shorten(m.who(event), 9), 9);
     let room = width.saturating_sub(time.len() + 13);
     vec![
-        t.span(time, Ink::Faint),
-        t.span(format!("{} ", Topic::of(&e.fact).mark()), Ink::Faint),
-        t.span(name, Ink::Text),
-        t.span(" ", Ink::Text),
-        t.span(shorten(&m.words(e), room), ink),
+        theme.span(time, Ink::Faint),
+        theme.span(format!("{} ", Topic::of(&event.fact).mark()), Ink::Faint),
+        theme.span(name, Ink::Text),
+        theme.span(" ", Ink::Text),
+        theme.span(shorten(&m.words(event), room), ink),
     ]
 }
 
@@ -105,35 +105,35 @@ pub fn ink_of(fact: &Fact) -> Ink {
 
 /// Draws the selected event and its causes in one or two lines.
 pub fn inspector(m: &Model, frame: &mut Frame<'_>, area: Rect, current: Option<usize>) {
-    let t = m.theme;
+    let theme = m.theme;
     let Some(i) = current else { return };
-    let e = &m.record()[i];
+    let event = &m.record()[i];
     let width = usize::from(area.width).saturating_sub(2);
     let causes = because(m, i);
     let why =
         if causes.is_empty() { String::new() } else { format!("  ⟵ {}", causes.join("  ⟵ ")) };
-    let what = format!("{} {}", m.who(e), m.words(e));
+    let what = format!("{} {}", m.who(event), m.words(event));
     if area.height == 1 {
-        let line = t.line(format!(" {}", shorten(&format!("{what}{why}"), width)), Ink::Text);
+        let line = theme.line(format!(" {}", shorten(&format!("{what}{why}"), width)), Ink::Text);
         put_line(frame, area, 0, line);
         return;
     }
     let first = vec![
-        t.span(format!(" {} ", seconds(m.relative(e.at), 6)), Ink::Accent),
-        t.span(shorten(&what, width.saturating_sub(14)), Ink::Strong),
+        theme.span(format!(" {} ", seconds(m.relative(event.at), 6)), Ink::Accent),
+        theme.span(shorten(&what, width.saturating_sub(14)), Ink::Strong),
     ];
     put_line(frame, area, 0, Line::from(first));
-    let text = if why.is_empty() { format!("  {}", origin(m, e)) } else { why };
-    put_line(frame, area, 1, t.line(shorten(&text, width), Ink::Faint));
+    let text = if why.is_empty() { format!("  {}", origin(m, event)) } else { why };
+    put_line(frame, area, 1, theme.line(shorten(&text, width), Ink::Faint));
 }
 
 /// Returns a label that attributes the event to the user or the scenario, if either acted at that
 /// time, or else an empty string.
-pub fn origin(m: &Model, e: &Event) -> &'static str {
+pub fn origin(m: &Model, event: &Event) -> &'static str {
     let timeline = m.timeline();
-    if timeline.actions().iter().any(|(at, _)| *at == e.at) {
+    if timeline.actions().iter().any(|(at, _)| *at == event.at) {
         m.say(words::BY_USER)
-    } else if timeline.world().step_times().any(|(at, _)| at == e.at) {
+    } else if timeline.world().step_times().any(|(at, _)| at == event.at) {
         m.say(words::BY_SCENARIO)
     } else {
         ""
@@ -144,9 +144,9 @@ pub fn origin(m: &Model, e: &Event) -> &'static str {
 fn because(m: &Model, i: usize) -> Vec<String> {
     let at = m.record()[i].at;
     let describe = |c: usize| {
-        let e = &m.record()[c];
-        let what = format!("{} {}", m.who(e), m.words(e));
-        match at.since(e.at) {
+        let event = &m.record()[c];
+        let what = format!("{} {}", m.who(event), m.words(event));
+        match at.since(event.at) {
             Dur::ZERO => what,
             before => localized("{0} ({1} earlier)", "{0}（早 {1}）")
                 .with(m.lang, &[&what, &about(before)]),

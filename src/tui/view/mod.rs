@@ -68,11 +68,11 @@ fn screen(m: &Model, frame: &mut Frame<'_>) {
         too_small(m, frame, all, words::SMALL_NEEDS, SMALLEST);
         return;
     }
-    let a = areas(m);
+    let areas = areas(m);
     if m.has_picture() {
         stage::draw(m, frame.buffer_mut());
     } else {
-        details(m, frame, &a);
+        details(m, frame, &areas);
     }
     let last_row = Rect { y: all.bottom() - 1, height: 1, ..all };
     let has_prompt = matches!(m.overlay, Overlay::Asking(..));
@@ -82,7 +82,7 @@ fn screen(m: &Model, frame: &mut Frame<'_>) {
     }
     match &m.overlay {
         Overlay::Help(skip) => overlay::help(m, frame, all, *skip),
-        Overlay::Why => overlay::why(m, frame, &a),
+        Overlay::Why => overlay::why(m, frame, &areas),
         Overlay::Panels => overlay::panels(m, frame, all),
         Overlay::Acts => overlay::acts(m, frame, all),
         Overlay::Steps => overlay::steps(m, frame, all),
@@ -92,33 +92,33 @@ fn screen(m: &Model, frame: &mut Frame<'_>) {
 }
 
 /// Draws the slots, the nodes, the chart and a panel.
-fn details(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
-    header(m, frame, a.header);
+fn details(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
+    header(m, frame, areas.header);
     if let Some(said) = m.narration() {
-        voice(m, frame, a.voice, said);
+        voice(m, frame, areas.voice, said);
     }
-    if a.slots_title.height > 0 {
-        slots::draw(m, frame, a);
+    if areas.slots_title.height > 0 {
+        slots::draw(m, frame, areas);
     }
-    if a.nodes_title.height > 0 {
-        nodes::draw(m, frame, a);
-        chart::draw(m, frame, a);
+    if areas.nodes_title.height > 0 {
+        nodes::draw(m, frame, areas);
+        chart::draw(m, frame, areas);
     }
-    lower(m, frame, a);
+    lower(m, frame, areas);
 }
 
 /// Draws the current panel, with the list of events beside it if the screen is wide enough.
-fn lower(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
-    let panel = a.panel();
+fn lower(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
+    let panel = areas.panel();
     if m.panel == Panel::Events {
-        tabs(m, frame, a, a.log_title, vec![events::count(m)]);
-        events::list(m, frame, a);
-    } else if let Some((title_row, _)) = a.panel_rows {
+        tabs(m, frame, areas, areas.log_title, vec![events::count(m)]);
+        events::list(m, frame, areas);
+    } else if let Some((title_row, _)) = areas.panel_rows {
         let name = m.say(Panel::Events.title());
         let filter = events::filter_text(m);
-        title(m, frame, a.log_title, name, &filter, vec![events::count(m)]);
-        events::list(m, frame, a);
-        tabs(m, frame, a, title_row, view_of(m));
+        title(m, frame, areas.log_title, name, &filter, vec![events::count(m)]);
+        events::list(m, frame, areas);
+        tabs(m, frame, areas, title_row, view_of(m));
         for y in panel.y..panel.bottom() {
             put(
                 frame,
@@ -129,9 +129,9 @@ fn lower(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
             );
         }
     } else {
-        tabs(m, frame, a, a.log_title, view_of(m));
+        tabs(m, frame, areas, areas.log_title, view_of(m));
     }
-    events::inspector(m, frame, a.inspector, m.current());
+    events::inspector(m, frame, areas.inspector, m.current());
     if panel.width < 8 {
         return;
     }
@@ -158,22 +158,33 @@ fn view_of(m: &Model) -> Vec<Span<'static>> {
 }
 
 /// Draws the names of the panels and highlights the current one.
-fn tabs(m: &Model, frame: &mut Frame<'_>, a: &Areas, area: Rect, right: Vec<Span<'_>>) {
-    let t = m.theme;
+fn tabs(m: &Model, frame: &mut Frame<'_>, areas: &Areas, area: Rect, right: Vec<Span<'_>>) {
+    let theme = m.theme;
     title(m, frame, area, "", "", right);
-    if a.tabs.first().is_some_and(|(p, _)| *p != Panel::Events) {
-        put(frame, area, 0, "‹", t.style(Ink::Accent));
+    if areas.tabs.first().is_some_and(|(panel, _)| *p != Panel::Events) {
+        put(frame, area, 0, "‹", theme.style(Ink::Accent));
     }
-    for (p, r) in &a.tabs {
-        let style =
-            if *p == m.panel { t.style(Ink::Accent).reversed() } else { t.style(Ink::Text) };
-        put(frame, *r, 0, &format!(" {} ", m.say(p.title())), style);
+    for (panel, tab) in &areas.tabs {
+        let style = if *panel == m.panel {
+            theme.style(Ink::Accent).reversed()
+        } else {
+            theme.style(Ink::Text)
+        };
+        put(frame, *tab, 0, &format!(" {} ", m.say(panel.title())), style);
     }
-    if let Some((_, r)) = a.tabs.last().filter(|(p, _)| Panel::of(m).last() != Some(p)) {
-        put(frame, Rect { x: r.right(), width: 1, ..area }, 0, "›", t.style(Ink::Accent));
+    if let Some((_, tab)) =
+        areas.tabs.last().filter(|(panel, _)| Panel::of(m).last() != Some(panel))
+    {
+        put(frame, Rect { x: tab.right(), width: 1, ..area }, 0, "›", theme.style(Ink::Accent));
     }
-    if m.panel == Panel::Events && a.tabs.is_empty() {
-        put(frame, area, 0, &format!(" {} ", m.say(Panel::Events.title())), t.style(Ink::Accent));
+    if m.panel == Panel::Events && areas.tabs.is_empty() {
+        put(
+            frame,
+            area,
+            0,
+            &format!(" {} ", m.say(Panel::Events.title())),
+            theme.style(Ink::Accent),
+        );
     }
 }
 
@@ -295,7 +306,7 @@ fn health_ink(level: HealthLevel) -> (Ink, char) {
 }
 
 fn header(m: &Model, frame: &mut Frame<'_>, area: Rect) {
-    let t = m.theme;
+    let theme = m.theme;
     let sign = match (m.is_forming(), m.playing) {
         (true, _) => "… ",
         (_, true) => "▶ ",
@@ -309,9 +320,9 @@ fn header(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     } else {
         (health_ink(h.level), words::health(h.level))
     };
-    let mut right = vec![t.span(format!("{dot} {}", m.say(health)), ink)];
+    let mut right = vec![theme.span(format!("{dot} {}", m.say(health)), ink)];
     if m.is_cluster() {
-        right.push(t.span(format!("  {} {}", m.say(words::EPOCH), h.current_epoch), Ink::Text));
+        right.push(theme.span(format!("  {} {}", m.say(words::EPOCH), h.current_epoch), Ink::Text));
     }
     if area.width >= 110 && !m.shot.slots.is_empty() {
         let state = if h.state_ok { "ok" } else { "fail" };
@@ -329,26 +340,26 @@ fn header(m: &Model, frame: &mut Frame<'_>, area: Rect) {
             }
         };
         let state = said.with(m.lang, &[&state, &h.slots_assigned]);
-        right.insert(1, t.span(state, Ink::Text));
+        right.insert(1, theme.span(state, Ink::Text));
     }
     right.push(Span::raw(" "));
     let right = Line::from(right);
     let width = right.width() as u16;
     let clock = format!("{} s", seconds(m.relative(m.now()), if area.width < 100 { 3 } else { 6 }));
     let mut middle = vec![
-        t.span(format!("  {clock}"), Ink::Strong),
-        t.span(format!("  {}", m.speed_text()), Ink::Accent),
+        theme.span(format!("  {clock}"), Ink::Strong),
+        theme.span(format!("  {}", m.speed_text()), Ink::Accent),
     ];
     let branch = (m.futures.len() > 1 && area.width >= 100).then(|| m.future_name(m.future));
     if branch.is_none() {
         // The name of a branch is more important than the seed, which all branches share.
         let seed = words::SEED.with(m.lang, &[&m.seed]);
-        middle.push(t.span(format!("  {seed}"), Ink::Faint));
+        middle.push(theme.span(format!("  {seed}"), Ink::Faint));
     }
     if m.is_forming() {
-        middle.push(t.span(format!("  {}", m.say(words::FORMING)), Ink::Warn));
+        middle.push(theme.span(format!("  {}", m.say(words::FORMING)), Ink::Warn));
     } else if m.is_working() && !m.playing {
-        middle.push(t.span(format!("  {}", m.say(words::RUNNING)), Ink::Warn));
+        middle.push(theme.span(format!("  {}", m.say(words::RUNNING)), Ink::Warn));
     }
     let middle_width: u16 = middle.iter().map(|s| s.width() as u16).sum();
     let mut room = usize::from(area.width.saturating_sub(width + middle_width + 6)).max(8);
@@ -356,10 +367,10 @@ fn header(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         // The branch name takes priority over the title.
         let name = format!("  ⑂ {}", shorten(name, room.saturating_sub(16).max(8)));
         room = room.saturating_sub(Span::raw(name.as_str()).width()).max(8);
-        middle.insert(2, t.span(name, Ink::Paused));
+        middle.insert(2, theme.span(name, Ink::Paused));
     }
     let name = shorten(m.title(), room);
-    let mut left = vec![t.span(format!(" {sign}"), Ink::Accent), t.span(name, Ink::Strong)];
+    let mut left = vec![theme.span(format!(" {sign}"), Ink::Accent), theme.span(name, Ink::Strong)];
     left.extend(middle);
     put_line(frame, area, 0, Line::from(left));
     put_line(frame, Rect { x: area.right().saturating_sub(width), width, ..area }, 0, right);
@@ -377,7 +388,7 @@ fn voice(m: &Model, frame: &mut Frame<'_>, area: Rect, said: &str) {
 }
 
 fn footer(m: &Model, frame: &mut Frame<'_>, area: Rect) {
-    let t = m.theme;
+    let theme = m.theme;
     if let Overlay::Asking(ask, line) = &m.overlay {
         let question = match ask {
             // The line already names a node, so leave it out of the prompt.
@@ -401,9 +412,9 @@ fn footer(m: &Model, frame: &mut Frame<'_>, area: Rect) {
             .find(|help| width(help) <= left)
             .unwrap_or("");
         let spans = vec![
-            t.span(question, Ink::Accent),
-            t.span(format!("{shown}▏"), Ink::Strong),
-            t.span(help, Ink::Faint),
+            theme.span(question, Ink::Accent),
+            theme.span(format!("{shown}▏"), Ink::Strong),
+            theme.span(help, Ink::Faint),
         ];
         put_line(frame, area, 0, Line::from(spans));
         note(m, frame, Rect { height: area.y, y: 0, ..area });
@@ -430,24 +441,25 @@ fn note(m: &Model, frame: &mut Frame<'_>, area: Rect) {
 
 /// Returns as many of the footer's keyboard shortcuts as fit in `room` cells, most important first.
 fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
-    let t = m.theme;
+    let theme = m.theme;
     let has_picture = m.has_picture();
-    let rank = |b: &Binding| {
+    let rank = |binding: &Binding| {
         if has_picture {
-            PICTURE_KEYS.iter().position(|action| *action == b.action).map(|i| i as u8)
+            PICTURE_KEYS.iter().position(|action| *action == binding.action).map(|i| i as u8)
         } else {
-            b.footer.map(|(rank, _)| rank)
+            binding.footer.map(|(rank, _)| rank)
         }
     };
-    let works = KEYMAP.iter().filter(|b| !m.only_looked_at || b.group.looks());
-    let works = works.filter(|b| b.action != Action::Picture || m.has_stage());
-    let mut wanted: Vec<_> = works.filter_map(|b| Some((rank(b)?, b.footer?.1, b))).collect();
+    let works = KEYMAP.iter().filter(|binding| !m.only_looked_at || binding.group.looks());
+    let works = works.filter(|binding| binding.action != Action::Picture || m.has_stage());
+    let mut wanted: Vec<_> =
+        works.filter_map(|binding| Some((rank(binding)?, binding.footer?.1, binding))).collect();
     wanted.sort_by_key(|(rank, ..)| *rank);
     let is_down = m.shot.nodes.get(m.node).is_some_and(|n| n.process.is_down());
     let mut spans = vec![Span::raw(" ")];
     let mut used = 1;
-    for (_, name, b) in wanted {
-        let name = match b.action {
+    for (_, name, binding) in wanted {
+        let name = match binding.action {
             Action::PlayPause if m.playing => m.say(words::PAUSE).to_string(),
             Action::KillOrStart if is_down => m.say(localized("start", "启动")).to_string(),
             Action::Picture if has_picture => m.say(localized("details", "详情")).to_string(),
@@ -462,24 +474,27 @@ fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
             }
             _ => m.say(name).to_string(),
         };
-        let key =
-            if b.action == Action::NodeDown { "↑ ↓".into() } else { b.keys[0].name(m.lang) };
+        let key = if binding.action == Action::NodeDown {
+            "↑ ↓".into()
+        } else {
+            binding.keys[0].name(m.lang)
+        };
         let w = width(&key) + width(&name) + 3;
         if used + w > room {
             break;
         }
         used += w;
-        spans.push(t.span(key, Ink::Accent));
-        spans.push(t.span(format!(" {name}  "), Ink::Text));
+        spans.push(theme.span(key, Ink::Accent));
+        spans.push(theme.span(format!(" {name}  "), Ink::Text));
     }
     spans
 }
 
 /// Clears an area for a popup, including any wide characters that straddle its left edge.
-pub(super) fn clear(frame: &mut Frame<'_>, r: Rect) {
-    frame.render_widget(Clear, r);
-    let Some(left) = r.x.checked_sub(1) else { return };
-    for y in r.y..r.bottom() {
+pub(super) fn clear(frame: &mut Frame<'_>, area: Rect) {
+    frame.render_widget(Clear, area);
+    let Some(left) = area.x.checked_sub(1) else { return };
+    for y in area.y..area.bottom() {
         let cell = &mut frame.buffer_mut()[(left, y)];
         if Span::raw(cell.symbol()).width() > 1 {
             cell.set_char(' ');
@@ -488,14 +503,14 @@ pub(super) fn clear(frame: &mut Frame<'_>, r: Rect) {
 }
 
 /// Draws an empty popup in the middle of an area and returns its content area.
-fn popup(t: Theme, frame: &mut Frame<'_>, area: Rect, size: (u16, u16), name: &str) -> Rect {
+fn popup(theme: Theme, frame: &mut Frame<'_>, area: Rect, size: (u16, u16), name: &str) -> Rect {
     let w = size.0.min(area.width);
     let h = size.1.min(area.height);
     let r = Rect::new(area.x + (area.width - w) / 2, area.y + (area.height - h) / 2, w, h);
     clear(frame, r);
     let block = ratatui::widgets::Block::bordered()
-        .border_style(t.style(Ink::Faint))
-        .title(t.line(format!(" {name} "), Ink::Accent));
+        .border_style(theme.style(Ink::Faint))
+        .title(theme.line(format!(" {name} "), Ink::Accent));
     let inside = block.inner(r);
     frame.render_widget(block, r);
     inside

@@ -9,8 +9,8 @@ use crate::tui::words::{self, localized};
 use crate::tui::{model::Model, text::about, theme::Ink};
 use crate::world::probe::view::{NodeView, Observer, Opinion, Process, Role};
 
-pub fn draw(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
-    let hidden = m.shot.nodes.len().saturating_sub(usize::from(a.node_rows.height));
+pub fn draw(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
+    let hidden = m.shot.nodes.len().saturating_sub(usize::from(areas.node_rows.height));
     let mut right = Vec::new();
     if !m.shot.observer_runs {
         right.push(m.theme.span(m.say(words::NOT_RUNNING), Ink::Warn));
@@ -21,29 +21,29 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
     } else if hidden > 0 {
         right.push(m.theme.span(words::MORE_NODES.with(m.lang, &[&hidden]), Ink::Faint));
     }
-    title(m, frame, a.nodes_title, m.say(words::NODES), &m.observer_text(), right);
+    title(m, frame, areas.nodes_title, m.say(words::NODES), &m.observer_text(), right);
     let faint = m.theme.style(Ink::Faint);
-    let mut x = a.table_head.x + 1;
-    for &(column, width) in &a.columns {
-        cell(frame, a.table_head, x, width, m.say(column.title()), column.is_number(), faint);
+    let mut x = areas.table_head.x + 1;
+    for &(column, width) in &areas.columns {
+        cell(frame, areas.table_head, x, width, m.say(column.title()), column.is_number(), faint);
         x += width + 1;
     }
-    let rows = usize::from(a.node_rows.height);
-    for (row, i) in (a.first_node..m.shot.nodes.len()).take(rows).enumerate() {
-        let area = Rect { y: a.node_rows.y + row as u16, height: 1, ..a.node_rows };
-        node(m, frame, a, area, i);
+    let rows = usize::from(areas.node_rows.height);
+    for (row, i) in (areas.first_node..m.shot.nodes.len()).take(rows).enumerate() {
+        let area = Rect { y: areas.node_rows.y + row as u16, height: 1, ..areas.node_rows };
+        node(m, frame, areas, area, i);
     }
 }
 
-fn node(m: &Model, frame: &mut Frame<'_>, a: &Areas, area: Rect, i: usize) {
-    let n = &m.shot.nodes[i];
+fn node(m: &Model, frame: &mut Frame<'_>, areas: &Areas, area: Rect, i: usize) {
+    let node = &m.shot.nodes[i];
     let selected = i == m.node;
     if selected {
         put(frame, area, 0, "▌", m.theme.style(Ink::Accent));
     }
     let mut x = area.x + 1;
-    for &(column, width) in &a.columns {
-        let (text, ink) = content(m, n, column, i);
+    for &(column, width) in &areas.columns {
+        let (text, ink) = content(m, node, column, i);
         let mut style = m.theme.style(ink);
         if selected && column == Column::Name {
             style = style.add_modifier(Modifier::BOLD | Modifier::UNDERLINED);
@@ -75,33 +75,35 @@ fn verdicts(m: &Model) -> (&'static str, &'static str) {
     if m.is_cluster() { ("PFAIL", "FAIL") } else { ("SDOWN", "ODOWN") }
 }
 
-fn content(m: &Model, n: &NodeView, column: Column, i: usize) -> (String, Ink) {
-    let known = n.opinion != Opinion::Unknown || m.observer == Observer::Truth;
+fn content(m: &Model, node: &NodeView, column: Column, i: usize) -> (String, Ink) {
+    let known = node.opinion != Opinion::Unknown || m.observer == Observer::Truth;
     let (suspected, failed) = verdicts(m);
     let dash = || ("-".to_string(), Ink::Faint);
     match column {
         Column::Name => {
-            let eye = if n.is_observer { "◉" } else { "" };
-            (format!("{}{eye}", n.name), if n.slots > 0 { Ink::Node(i) } else { Ink::Text })
+            let eye = if node.is_observer { "◉" } else { "" };
+            (format!("{}{eye}", node.name), if node.slots > 0 { Ink::Node(i) } else { Ink::Text })
         }
-        Column::Says => status(m, n),
+        Column::Says => status(m, node),
         _ if !known => (String::new(), Ink::Faint),
-        Column::Role => match (n.role, &n.master) {
+        Column::Role => match (node.role, &node.master) {
             (Role::Master, _) => (m.say(words::MASTER).to_string(), Ink::Text),
             (Role::Replica, Some(of)) => (format!("↳ {of}"), Ink::Text),
             (Role::Replica, None) => (m.say(words::REPLICA).to_string(), Ink::Text),
             (Role::Sentinel, _) => (m.say(words::SENTINEL).to_string(), Ink::Paused),
             (Role::Unknown, _) => dash(),
         },
-        Column::Slots => (n.slots.to_string(), if n.slots > 0 { Ink::Text } else { Ink::Faint }),
-        Column::Epoch => (n.epoch.to_string(), Ink::Text),
-        Column::Pong => n.pong_age.map_or_else(dash, |d| (about(d), Ink::Text)),
-        Column::Held => match n.opinion {
-            Opinion::Failed => (format!("{failed} {}", n.doubts), Ink::Bad),
-            Opinion::Suspected => (format!("{suspected} {}", n.doubts), Ink::Warn),
+        Column::Slots => {
+            (node.slots.to_string(), if node.slots > 0 { Ink::Text } else { Ink::Faint })
+        }
+        Column::Epoch => (node.epoch.to_string(), Ink::Text),
+        Column::Pong => node.pong_age.map_or_else(dash, |d| (about(d), Ink::Text)),
+        Column::Held => match node.opinion {
+            Opinion::Failed => (format!("{failed} {}", node.doubts), Ink::Bad),
+            Opinion::Suspected => (format!("{suspected} {}", node.doubts), Ink::Warn),
             _ => dash(),
         },
-        Column::Link => match n.link {
+        Column::Link => match node.link {
             Some(true) if m.is_cut_from_master(i) => {
                 (m.say(localized("cut", "切断")).to_string(), Ink::Bad)
             }
@@ -109,24 +111,25 @@ fn content(m: &Model, n: &NodeView, column: Column, i: usize) -> (String, Ink) {
             Some(false) => (m.say(localized("down", "断开")).to_string(), Ink::Warn),
             None => dash(),
         },
-        Column::Offset => (n.offset.to_string(), Ink::Text),
-        Column::Lag => match n.lag {
+        Column::Offset => (node.offset.to_string(), Ink::Text),
+        Column::Lag => match node.lag {
             Some(0) => ("0".to_string(), Ink::Faint),
             Some(bytes) => (bytes.to_string(), Ink::Warn),
             None => dash(),
         },
-        Column::Flags => (n.flags.clone(), Ink::Faint),
+        Column::Flags => (node.flags.clone(), Ink::Faint),
     }
 }
 
 /// Returns a node's status as the observer sees it, or its actual status when the true state is
 /// shown.
-fn status(m: &Model, n: &NodeView) -> (String, Ink) {
-    let by =
-        |word: &str| if n.doubts > 0 { format!("{word} {}", n.doubts) } else { word.to_string() };
+fn status(m: &Model, node: &NodeView) -> (String, Ink) {
+    let by = |word: &str| {
+        if node.doubts > 0 { format!("{word} {}", node.doubts) } else { word.to_string() }
+    };
     if m.observer == Observer::Truth {
-        let ink = match n.process {
-            Process::Up if n.state_ok == Some(false) => {
+        let ink = match node.process {
+            Process::Up if node.state_ok == Some(false) => {
                 return (m.say(words::UP_FAIL).to_string(), Ink::Bad);
             }
             Process::Up => Ink::Good,
@@ -134,15 +137,15 @@ fn status(m: &Model, n: &NodeView) -> (String, Ink) {
             Process::Paused => Ink::Paused,
             Process::Stopped | Process::Off => Ink::Bad,
         };
-        return (m.say(words::process(n.process)).to_string(), ink);
+        return (m.say(words::process(node.process)).to_string(), ink);
     }
     let (suspected, failed) = verdicts(m);
-    match n.opinion {
+    match node.opinion {
         Opinion::Failed => (by(failed), Ink::Bad),
         Opinion::Suspected => (by(suspected), Ink::Warn),
         Opinion::Stranger => ("handshake".to_string(), Ink::Paused),
         Opinion::Unknown => (m.say(words::UNKNOWN).to_string(), Ink::Faint),
-        Opinion::Fine if n.is_observer => match n.state_ok {
+        Opinion::Fine if node.is_observer => match node.state_ok {
             Some(false) => (m.say(words::ME_FAIL).to_string(), Ink::Bad),
             _ => (m.say(words::ME_OK).to_string(), Ink::Good),
         },

@@ -38,7 +38,7 @@ pub fn glossary(m: &Model, frame: &mut Frame<'_>, all: Rect, skip: u16) {
 /// Returns the glossary's lines: first the terms used in the current lesson, then all others in
 /// lesson order.
 fn glossary_lines(m: &Model) -> Vec<Line<'static>> {
-    let t = m.theme;
+    let theme = m.theme;
     let room = glossary_width(m);
     let is_here = |term: &&Term| m.lesson.as_ref().is_some_and(|lesson| lesson.uses(term));
     let (first, rest): (Vec<&Term>, Vec<&Term>) = GLOSSARY.iter().partition(is_here);
@@ -48,12 +48,12 @@ fn glossary_lines(m: &Model) -> Vec<Line<'static>> {
         (localized("In other lessons", "其他课的术语"), rest),
     ] {
         if m.lesson.is_some() {
-            lines.push(t.line(format!(" {}", m.say(name)), Ink::Accent));
+            lines.push(theme.line(format!(" {}", m.say(name)), Ink::Accent));
         }
         for term in terms {
-            lines.push(t.line(format!(" {}", m.say(term.word)), Ink::Strong));
+            lines.push(theme.line(format!(" {}", m.say(term.word)), Ink::Strong));
             let meaning = wrap(m.say(term.meaning), room.saturating_sub(3));
-            lines.extend(meaning.into_iter().map(|l| t.line(format!("   {l}"), Ink::Text)));
+            lines.extend(meaning.into_iter().map(|l| theme.line(format!("   {l}"), Ink::Text)));
         }
     }
     lines
@@ -239,12 +239,12 @@ fn pair(m: &Model, key: &str, means: &str, width: usize) -> Vec<Line<'static>> {
 pub fn panels(m: &Model, frame: &mut Frame<'_>, all: Rect) {
     let list = Panel::of(m);
     let inside = popup(m.theme, frame, all, (72, list.len() as u16 + 2), m.say(words::PANELS));
-    for (row, p) in list.iter().enumerate() {
-        let here = if *p == m.panel { "▶" } else { " " };
+    for (row, panel) in list.iter().enumerate() {
+        let here = if *panel == m.panel { "▶" } else { " " };
         let line = Line::from(vec![
-            m.theme.span(format!("{here}{} ", p.letter()), Ink::Accent),
-            m.theme.span(padded(m.say(p.title()), 11), Ink::Strong),
-            m.theme.span(m.say(p.what()), Ink::Text),
+            m.theme.span(format!("{here}{} ", panel.letter()), Ink::Accent),
+            m.theme.span(padded(m.say(panel.title()), 11), Ink::Strong),
+            m.theme.span(m.say(panel.what()), Ink::Text),
         ]);
         put_line(frame, inside, row as u16, line);
     }
@@ -288,34 +288,40 @@ pub fn steps(m: &Model, frame: &mut Frame<'_>, all: Rect) {
 }
 
 /// Draws the current event's causal chain, with the root cause at the top.
-pub fn why(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
-    let t = m.theme;
+pub fn why(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
+    let theme = m.theme;
     let Some(i) = m.current() else { return };
     let mut chain = causes(m, i);
     chain.reverse();
     chain.push(i);
-    let top = a.voice.bottom();
-    let area = Rect { y: top, height: a.inspector.y.saturating_sub(top), ..a.header };
+    let top = areas.voice.bottom();
+    let area = Rect { y: top, height: areas.inspector.y.saturating_sub(top), ..areas.header };
     let width = area.width.saturating_sub(4).min(110);
     let room = usize::from(width).saturating_sub(4);
     let mut lines: Vec<Line<'static>> = Vec::new();
     let mut before = None;
     for (n, &c) in chain.iter().enumerate() {
-        let e = &m.record()[c];
+        let event = &m.record()[c];
         let last = n + 1 == chain.len();
         let later = before.map_or(String::new(), |b| {
-            localized("  {0} later", "  {0} 之后").with(m.lang, &[&about(e.at.since(b))])
+            localized("  {0} later", "  {0} 之后").with(m.lang, &[&about(event.at.since(b))])
         });
-        before = Some(e.at);
-        let head = format!(" {} {}", seconds(m.relative(e.at), 6), m.who(e));
-        let arrow = t.span(if n == 0 { "   " } else { " └▶" }, Ink::Faint);
-        lines.push(Line::from(vec![arrow, t.span(head, Ink::Accent), t.span(later, Ink::Faint)]));
-        for text in wrap(&m.words(e), room.saturating_sub(4)) {
-            lines.push(t.line(format!("     {text}"), if last { Ink::Strong } else { Ink::Text }));
+        before = Some(event.at);
+        let head = format!(" {} {}", seconds(m.relative(event.at), 6), m.who(event));
+        let arrow = theme.span(if n == 0 { "   " } else { " └▶" }, Ink::Faint);
+        lines.push(Line::from(vec![
+            arrow,
+            theme.span(head, Ink::Accent),
+            theme.span(later, Ink::Faint),
+        ]));
+        for text in wrap(&m.words(event), room.saturating_sub(4)) {
+            lines.push(
+                theme.line(format!("     {text}"), if last { Ink::Strong } else { Ink::Text }),
+            );
         }
     }
     if chain.len() == 1 {
-        lines.push(t.line(format!("     {}", origin(m, &m.record()[i])), Ink::Faint));
+        lines.push(theme.line(format!("     {}", origin(m, &m.record()[i])), Ink::Faint));
     }
     let area = Rect { height: area.height.min(lines.len() as u16 + 2), ..area };
     let inside = popup(m.theme, frame, area, (width, area.height), m.say(words::WHY));

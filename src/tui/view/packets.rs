@@ -16,7 +16,7 @@ const TIME: u16 = 13;
 const TOOK: u16 = 9;
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
-    let t = m.theme;
+    let theme = m.theme;
     let all = &m.details.flights;
     let nodes = columns(m, all, area);
     if nodes.is_empty() || area.height < 3 {
@@ -25,31 +25,31 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         } else {
             localized(" looking for packets…", " 正在寻找报文…")
         };
-        put(frame, area, 0, m.say(none), t.style(Ink::Faint));
+        put(frame, area, 0, m.say(none), theme.style(Ink::Faint));
         return;
     }
     let step = (area.width.saturating_sub(TIME + TOOK) / nodes.len() as u16).clamp(4, 22);
-    let x_of = |h: HostId| -> Option<u16> {
-        let i = nodes.iter().position(|n| *n == h)?;
+    let x_of = |host: HostId| -> Option<u16> {
+        let i = nodes.iter().position(|n| *n == host)?;
         Some(area.x + TIME + i as u16 * step + 2)
     };
-    for (i, &h) in nodes.iter().enumerate() {
+    for (i, &host) in nodes.iter().enumerate() {
         let at = Rect { x: area.x + TIME + i as u16 * step, width: step, ..area };
-        let mut style = t.style(Ink::Node(h.index()));
-        if h.index() == m.node {
+        let mut style = theme.style(Ink::Node(host.index()));
+        if host.index() == m.node {
             style = style.add_modifier(Modifier::UNDERLINED | Modifier::BOLD);
         }
         put(
             frame,
             at,
             0,
-            &m.host_name(h).chars().take(usize::from(step) - 1).collect::<String>(),
+            &m.host_name(host).chars().take(usize::from(step) - 1).collect::<String>(),
             style,
         );
     }
-    let now_row = all.partition_point(|f| f.begins() <= m.now());
+    let now_row = all.partition_point(|flight| flight.begins() <= m.now());
     let mut y = 1;
-    for (i, f) in all.iter().enumerate() {
+    for (i, flight) in all.iter().enumerate() {
         if y >= area.height {
             break;
         }
@@ -59,7 +59,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         }
         if y < area.height {
             lifelines(m, frame, area, y, &nodes, step);
-            flight(m, frame, area, y, f, x_of(f.from).zip(f.to.and_then(x_of)));
+            draw_flight(m, frame, area, y, flight, x_of(flight.from).zip(flight.to.and_then(x_of)));
         }
         y += 1;
     }
@@ -76,10 +76,10 @@ fn columns(m: &Model, all: &[Flight], area: Rect) -> Vec<HostId> {
         return (0..m.nodes()).map(HostId::new).collect();
     }
     let mut out = vec![HostId::new(m.node)];
-    let near = all.iter().flat_map(|f| [Some(f.from), f.to]).flatten();
-    for h in near {
-        if out.len() < most && !out.contains(&h) {
-            out.push(h);
+    let near = all.iter().flat_map(|flight| [Some(flight.from), flight.to]).flatten();
+    for host in near {
+        if out.len() < most && !out.contains(&host) {
+            out.push(host);
         }
     }
     out.sort();
@@ -114,29 +114,29 @@ fn ink_of(kind: u16) -> Ink {
 }
 
 /// Draws a packet. `ends` are the columns of its sender and its receiver, if both are shown.
-fn flight(
+fn draw_flight(
     m: &Model,
     frame: &mut Frame<'_>,
     area: Rect,
     y: u16,
-    f: &Flight,
+    flight: &Flight,
     ends: Option<(u16, u16)>,
 ) {
-    let t = m.theme;
-    let is_future = f.begins() > m.now();
-    let style = t.style(if is_future { Ink::Faint } else { ink_of(f.kind) });
+    let theme = m.theme;
+    let is_future = flight.begins() > m.now();
+    let style = theme.style(if is_future { Ink::Faint } else { ink_of(flight.kind) });
     put(
         frame,
         area,
         y,
-        &format!("{:>12}", seconds(m.relative(f.begins()), 6)),
-        t.style(Ink::Faint),
+        &format!("{:>12}", seconds(m.relative(flight.begins()), 6)),
+        theme.style(Ink::Faint),
     );
-    let name = packet_kind(f.kind).to_string();
+    let name = packet_kind(flight.kind).to_string();
     let Some((from, to)) = ends else {
         let at = Rect { x: area.x + TIME + 3, width: area.width.saturating_sub(TIME + 3), ..area };
-        let to = f.to.map_or("?", |h| m.host_name(h));
-        put(frame, at, y, &format!("{} {name} → {to}", m.host_name(f.from)), style);
+        let to = flight.to.map_or("?", |host| m.host_name(host));
+        put(frame, at, y, &format!("{} {name} → {to}", m.host_name(flight.from)), style);
         return;
     };
     let left = from.min(to);
@@ -150,15 +150,15 @@ fn flight(
         "─".repeat(inner)
     };
     put(frame, Rect { x: left + 1, width: inner as u16, ..area }, y, &body, style);
-    let tail = if f.sent.is_some() { "●" } else { "◌" };
-    let tip = match f.read {
+    let tail = if flight.sent.is_some() { "●" } else { "◌" };
+    let tip = match flight.read {
         None => "…",
         Some(_) if to > from => "▶",
         Some(_) => "◀",
     };
     put(frame, Rect { x: from, width: 1, ..area }, y, tail, style);
     put(frame, Rect { x: to, width: 1, ..area }, y, tip, style);
-    let took = match (f.sent, f.read) {
+    let took = match (flight.sent, flight.read) {
         (Some(a), Some(b)) => about(b.since(a)),
         (Some(_), None) => m.say(localized("on its way", "传输中")).into(),
         _ => String::new(),
@@ -171,7 +171,7 @@ fn flight(
             Rect { x: at, width: area.right() - at, ..area },
             y,
             &label,
-            t.style(Ink::Faint),
+            theme.style(Ink::Faint),
         );
     }
 }

@@ -10,44 +10,48 @@ use crate::tui::{lesson::wrap::width, palette::Palette, words::localized};
 /// Width of the shortcut column, in cells.
 const KEY: usize = 10;
 
-pub fn draw(f: &Palette, t: Theme, frame: &mut Frame<'_>) {
+pub fn draw(palette: &Palette, theme: Theme, frame: &mut Frame<'_>) {
     let all = frame.area();
     let size = (all.width.saturating_sub(4).min(110), all.height.saturating_sub(2).min(30));
-    let name = localized("Commands: type a few letters", "命令：输入几个字母或汉字").get(f.lang);
-    let inside = popup(t, frame, all, size, name);
+    let name =
+        localized("Commands: type a few letters", "命令：输入几个字母或汉字").get(palette.lang);
+    let inside = popup(theme, frame, all, size, name);
     if inside.height < 4 {
         return;
     }
-    let typed = vec![t.span(" › ", Ink::Accent), t.span(format!("{}▏", f.query), Ink::Strong)];
+    let typed = vec![
+        theme.span(" › ", Ink::Accent),
+        theme.span(format!("{}▏", palette.query), Ink::Strong),
+    ];
     put_line(frame, inside, 0, Line::from(typed));
     let rows = usize::from(inside.height) - 3;
-    let skip = (f.chosen + 1).saturating_sub(rows);
+    let skip = (palette.chosen + 1).saturating_sub(rows);
     let room = usize::from(inside.width);
-    for (row, (i, item)) in f.shown().enumerate().skip(skip).take(rows).enumerate() {
-        let chosen = i == f.chosen;
+    for (row, (i, item)) in palette.shown().enumerate().skip(skip).take(rows).enumerate() {
+        let chosen = i == palette.chosen;
         let key = format!("{}{}", item.key, " ".repeat(KEY.saturating_sub(width(&item.key))));
         // The description gets whatever space is left after the name.
         let name = shorten(&item.name, room.saturating_sub(KEY + 4));
         let left = room.saturating_sub(KEY + 6 + width(&name));
         let what = if left > 8 { shorten(&item.what, left) } else { String::new() };
         let line = Line::from(vec![
-            t.span(if chosen { " ▶ " } else { "   " }, Ink::Accent),
-            t.span(key, Ink::Accent),
-            t.span(name, if chosen { Ink::Strong } else { Ink::Text }),
-            t.span(format!("  {what}"), Ink::Faint),
+            theme.span(if chosen { " ▶ " } else { "   " }, Ink::Accent),
+            theme.span(key, Ink::Accent),
+            theme.span(name, if chosen { Ink::Strong } else { Ink::Text }),
+            theme.span(format!("  {what}"), Ink::Faint),
         ]);
         put_line(frame, Rect { y: inside.y + 1, ..inside }, row as u16, line);
     }
-    let count =
-        localized("   {0} of {1}", "   {1} 项中的 {0} 项").with(f.lang, &[&f.found.len(), &f.of()]);
+    let count = localized("   {0} of {1}", "   {1} 项中的 {0} 项")
+        .with(palette.lang, &[&palette.found.len(), &palette.of()]);
     let foot = Line::from(vec![
-        t.span(" enter", Ink::Accent),
-        t.span(localized(" run  ", " 执行  ").get(f.lang), Ink::Text),
-        t.span("↑ ↓", Ink::Accent),
-        t.span(localized(" select  ", " 选择  ").get(f.lang), Ink::Text),
-        t.span("esc", Ink::Accent),
-        t.span(localized(" back", " 返回").get(f.lang), Ink::Text),
-        t.span(count, Ink::Faint),
+        theme.span(" enter", Ink::Accent),
+        theme.span(localized(" run  ", " 执行  ").get(palette.lang), Ink::Text),
+        theme.span("↑ ↓", Ink::Accent),
+        theme.span(localized(" select  ", " 选择  ").get(palette.lang), Ink::Text),
+        theme.span("esc", Ink::Accent),
+        theme.span(localized(" back", " 返回").get(palette.lang), Ink::Text),
+        theme.span(count, Ink::Faint),
     ]);
     put_line(frame, inside, inside.height - 1, foot);
     sanitize(frame.buffer_mut());

@@ -10,7 +10,7 @@ use crate::tui::words::{self, localized};
 use crate::tui::{model::Model, theme::Ink};
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
-    let t = m.theme;
+    let theme = m.theme;
     let mut out = Vec::new();
     let run = m.shot.slots.iter().find(|r| (r.first..=r.last).contains(&m.slot));
     let owner = run.and_then(|r| r.owner).map_or(m.say(words::NOBODY), |i| &m.shot.nodes[i].name);
@@ -18,9 +18,10 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         localized(", part of {0}-{1}", "，属于 {0}-{1}").with(m.lang, &[&r.first, &r.last])
     });
     out.push(Line::from(vec![
-        t.span(localized(" Slot {0} ", " 槽 {0} ").with(m.lang, &[&m.slot]), Ink::Accent),
-        t.span(format!(" {}: {owner}{range}", m.observer_text()), Ink::Strong),
-        t.span(m.say(localized("   s: select a slot or key", "   s：换一个槽或键")), Ink::Faint),
+        theme.span(localized(" Slot {0} ", " 槽 {0} ").with(m.lang, &[&m.slot]), Ink::Accent),
+        theme.span(format!(" {}: {owner}{range}", m.observer_text()), Ink::Strong),
+        theme
+            .span(m.say(localized("   s: select a slot or key", "   s：换一个槽或键")), Ink::Faint),
     ]));
     out.push(zoom(m, area.width));
     let columns = localized(
@@ -28,28 +29,29 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         "它认为由谁负责、配置纪元、键的数量、迁移",
     );
     out.push(head(m, m.say(localized("node", "节点")), m.say(columns)));
-    let first = m.details.slot.first().and_then(|b| b.owner);
-    for b in &m.details.slot {
-        let who = m.host_name(b.believer);
-        let owner = b.owner.map_or(m.say(words::NOBODY), |h| m.host_name(h));
-        let ink = match b.owner {
-            Some(h) if b.owner == first => Ink::Node(h.index()),
+    let first = m.details.slot.first().and_then(|belief| belief.owner);
+    for belief in &m.details.slot {
+        let who = m.host_name(belief.believer);
+        let owner = belief.owner.map_or(m.say(words::NOBODY), |h| m.host_name(h));
+        let ink = match belief.owner {
+            Some(h) if belief.owner == first => Ink::Node(h.index()),
             _ => Ink::Warn,
         };
         let mut spans = vec![
-            t.span(format!("   {who:<9}"), Ink::Text),
-            t.span(padded(owner, 9), ink),
-            t.span(format!("{} {:<4}", m.say(words::EPOCH), b.epoch), Ink::Faint),
-            t.span(
-                localized("{0} keys", "{0} 个键").with(m.lang, &[&format!("{:>5}", b.keys)]),
+            theme.span(format!("   {who:<9}"), Ink::Text),
+            theme.span(padded(owner, 9), ink),
+            theme.span(format!("{} {:<4}", m.say(words::EPOCH), belief.epoch), Ink::Faint),
+            theme.span(
+                localized("{0} keys", "{0} 个键").with(m.lang, &[&format!("{:>5}", belief.keys)]),
                 Ink::Text,
             ),
         ];
         let migrating = localized("  migrating to {0}", "  正在迁往 {0}");
         let importing = localized("  importing from {0}", "  正从 {0} 导入");
-        for (other, what) in [(b.migrating_to, migrating), (b.importing_from, importing)] {
+        for (other, what) in [(belief.migrating_to, migrating), (belief.importing_from, importing)]
+        {
             if let Some(host) = other {
-                spans.push(t.span(what.with(m.lang, &[&m.host_name(host)]), Ink::Warn));
+                spans.push(theme.span(what.with(m.lang, &[&m.host_name(host)]), Ink::Warn));
             }
         }
         out.push(Line::from(spans));
@@ -58,7 +60,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         out.push(head(m, m.say(localized("keys", "键")), ""));
         let width = usize::from(area.width).saturating_sub(4);
         for line in super::wrap(&m.details.slot_keys.join("  "), width) {
-            out.push(t.line(format!("   {line}"), Ink::Text));
+            out.push(theme.line(format!("   {line}"), Ink::Text));
         }
     }
     lines(m, frame, area, out);

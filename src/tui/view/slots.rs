@@ -8,14 +8,14 @@ use crate::slot::SLOTS;
 use crate::tui::{layout::Areas, model::Model, theme::Ink, words};
 use crate::world::probe::view::{SlotRun, SlotState};
 
-pub fn draw(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
+pub fn draw(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
     let right = match m.shot.health.issues.first() {
         Some(issue) => vec![m.theme.span(issue.clone(), m.shot.health.level.into())],
-        None => legend(m, usize::from(a.slots_title.width).saturating_sub(30)),
+        None => legend(m, usize::from(areas.slots_title.width).saturating_sub(30)),
     };
-    title(m, frame, a.slots_title, m.say(words::SLOTS), &m.observer_text(), right);
-    let width = a.slots.width.saturating_sub(2);
-    let cells = u32::from(width) * u32::from(a.slots.height);
+    title(m, frame, areas.slots_title, m.say(words::SLOTS), &m.observer_text(), right);
+    let width = areas.slots.width.saturating_sub(2);
+    let cells = u32::from(width) * u32::from(areas.slots.height);
     if cells == 0 {
         return;
     }
@@ -29,13 +29,13 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
             run += 1;
         }
         let r = widest(&m.shot.slots[run..], first, last);
-        let x = a.slots.x + 1 + (i % u32::from(width)) as u16;
-        let y = a.slots.y + (i / u32::from(width)) as u16;
+        let x = areas.slots.x + 1 + (i % u32::from(width)) as u16;
+        let y = areas.slots.y + (i / u32::from(width)) as u16;
         let (glyph, style) = run_style(m, &r);
         let style = style.add_modifier(key_density(m, i as usize, total));
         frame.buffer_mut()[(x, y)].set_char(glyph).set_style(style);
     }
-    labels(m, frame, a, cells, u32::from(width));
+    labels(m, frame, areas, cells, u32::from(width));
 }
 
 /// Returns the style for a cell's key density: dim if it has no keys, bold if it has more than
@@ -58,17 +58,17 @@ fn widest(runs: &[SlotRun], first: u16, last: u16) -> SlotRun {
 }
 
 pub fn run_style(m: &Model, run: &SlotRun) -> (char, ratatui::style::Style) {
-    let t = m.theme;
+    let theme = m.theme;
     match (run.state, run.owner) {
-        (SlotState::Failed, _) => ('×', t.style(Ink::Bad)),
-        (SlotState::Suspected, _) => ('?', t.style(Ink::Warn)),
-        (SlotState::Unassigned, _) | (_, None) => ('·', t.style(Ink::Faint)),
-        (SlotState::Served, Some(i)) => (t.owner_glyph(i), t.style(Ink::Node(i))),
+        (SlotState::Failed, _) => ('×', theme.style(Ink::Bad)),
+        (SlotState::Suspected, _) => ('?', theme.style(Ink::Warn)),
+        (SlotState::Unassigned, _) | (_, None) => ('·', theme.style(Ink::Faint)),
+        (SlotState::Served, Some(i)) => (theme.owner_glyph(i), theme.style(Ink::Node(i))),
     }
 }
 
 /// Labels the start of each slot range with its owner's name, if there is room.
-fn labels(m: &Model, frame: &mut Frame<'_>, a: &Areas, cells: u32, width: u32) {
+fn labels(m: &Model, frame: &mut Frame<'_>, areas: &Areas, cells: u32, width: u32) {
     for run in &m.shot.slots {
         let Some(owner) = run.owner else { continue };
         let cell = |slot: u16| (u32::from(slot) * cells).div_ceil(u32::from(SLOTS));
@@ -81,8 +81,8 @@ fn labels(m: &Model, frame: &mut Frame<'_>, a: &Areas, cells: u32, width: u32) {
             continue;
         }
         let (_, style) = run_style(m, run);
-        let px = a.slots.x + 1 + (x + 1) as u16;
-        let py = a.slots.y + (from / width) as u16;
+        let px = areas.slots.x + 1 + (x + 1) as u16;
+        let py = areas.slots.y + (from / width) as u16;
         frame.buffer_mut().set_string(px, py, name, style.bold());
     }
 }
@@ -91,8 +91,8 @@ fn labels(m: &Model, frame: &mut Frame<'_>, a: &Areas, cells: u32, width: u32) {
 fn legend(m: &Model, room: usize) -> Vec<Span<'static>> {
     let mut spans = Vec::new();
     let mut used = 0;
-    for (i, n) in m.shot.nodes.iter().enumerate().filter(|(_, n)| n.slots > 0) {
-        let text = format!("{} {} {}", m.theme.owner_glyph(i), n.name, n.slots);
+    for (i, node) in m.shot.nodes.iter().enumerate().filter(|(_, node)| node.slots > 0) {
+        let text = format!("{} {} {}", m.theme.owner_glyph(i), node.name, node.slots);
         used += text.chars().count() + 2;
         if used > room {
             break;

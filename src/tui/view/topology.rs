@@ -15,10 +15,10 @@ const CUT: Localized = localized("cut", "切断");
 const SLOW: Localized = localized("slow", "变慢");
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
-    let n = m.nodes();
+    let count = m.nodes();
     // Width of the link matrix: one cell per node, plus the names on the left.
-    let matrix = (cell(m) * n as u16 + 10).max(28);
-    let beside = n <= 32 && area.width >= matrix + 58;
+    let matrix = (cell(m) * count as u16 + 10).max(28);
+    let beside = count <= 32 && area.width >= matrix + 58;
     let shards = shards(m);
     if beside {
         let left = Rect { width: area.width - matrix - 2, ..area };
@@ -31,7 +31,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     } else {
         let mut all = shards;
         all.push(Line::default());
-        if n <= 32 && area.width >= matrix {
+        if count <= 32 && area.width >= matrix {
             all.extend(links(m));
         } else {
             all.extend(broken_links(m));
@@ -45,12 +45,13 @@ fn shards(m: &Model) -> Vec<Line<'static>> {
     let mut out = Vec::new();
     let mut shown = vec![false; nodes.len()];
     // A stopped master's role is unknown, but its replicas still list it as their master.
-    let leads = |n: &NodeView| {
-        n.role == Role::Master
-            || (n.role == Role::Unknown && nodes.iter().any(|r| r.master.as_ref() == Some(&n.name)))
+    let leads = |node: &NodeView| {
+        node.role == Role::Master
+            || (node.role == Role::Unknown
+                && nodes.iter().any(|r| r.master.as_ref() == Some(&node.name)))
     };
     for (i, master) in
-        nodes.iter().enumerate().filter(|(i, n)| leads(n) && replaced(m, *i).is_none())
+        nodes.iter().enumerate().filter(|(i, node)| leads(node) && replaced(m, *i).is_none())
     {
         shown[i] = true;
         out.push(row(m, i, master, "┏ "));
@@ -89,10 +90,10 @@ fn replaced(m: &Model, i: usize) -> Option<usize> {
     m.shot.nodes[i].process.is_down().then_some(successor)
 }
 
-fn row(m: &Model, i: usize, n: &NodeView, tree: &str) -> Line<'static> {
-    let t = m.theme;
+fn row(m: &Model, i: usize, node: &NodeView, tree: &str) -> Line<'static> {
+    let theme = m.theme;
     let selected = i == m.node;
-    let (sign, ink) = match (n.process, n.opinion) {
+    let (sign, ink) = match (node.process, node.opinion) {
         (Process::Stopped | Process::Off, _) => ("†", Ink::Bad),
         (Process::Paused, _) => ("‖", Ink::Paused),
         (Process::Busy | Process::Starting, _) => ("≈", Ink::Warn),
@@ -100,50 +101,50 @@ fn row(m: &Model, i: usize, n: &NodeView, tree: &str) -> Line<'static> {
         (_, Opinion::Suspected) => ("?", Ink::Warn),
         _ => ("●", Ink::Good),
     };
-    let name_ink = if n.slots > 0 { Ink::Node(i) } else { Ink::Text };
-    let glyph = if n.slots > 0 { t.owner_glyph(i) } else { ' ' };
+    let name_ink = if node.slots > 0 { Ink::Node(i) } else { Ink::Text };
+    let glyph = if node.slots > 0 { theme.owner_glyph(i) } else { ' ' };
     let mut spans = vec![
-        t.span(if selected { "▌" } else { " " }, Ink::Accent),
-        t.span(tree.to_string(), Ink::Faint),
-        t.span(format!("{sign} "), ink),
-        t.span(format!("{glyph} {:<8}", n.name), name_ink),
+        theme.span(if selected { "▌" } else { " " }, Ink::Accent),
+        theme.span(tree.to_string(), Ink::Faint),
+        theme.span(format!("{sign} "), ink),
+        theme.span(format!("{glyph} {:<8}", node.name), name_ink),
     ];
     if let Some(by) = replaced(m, i) {
         let text = localized("down, replaced by {0}", "已宕机，由 {0} 接替")
             .with(m.lang, &[&m.node_name(by)]);
-        spans.push(t.span(text, Ink::Faint));
+        spans.push(theme.span(text, Ink::Faint));
         return Line::from(spans);
     }
-    match n.role {
-        Role::Unknown if !n.process.runs() && !m.is_cluster() => {
-            spans.push(t.span(m.say(localized("not running", "没有运行")), Ink::Faint));
+    match node.role {
+        Role::Unknown if !node.process.runs() && !m.is_cluster() => {
+            spans.push(theme.span(m.say(localized("not running", "没有运行")), Ink::Faint));
         }
-        Role::Unknown if !n.process.runs() => {
+        Role::Unknown if !node.process.runs() => {
             let slots = format!("{:>5}", owned(m, i));
             let ranges = format!("{:<13}", ranges(m, i));
             let text = localized("{0} slots {1} not running", "{0} 个槽 {1} 没有运行")
                 .with(m.lang, &[&slots, &ranges]);
-            spans.push(t.span(text, Ink::Faint));
+            spans.push(theme.span(text, Ink::Faint));
         }
-        Role::Sentinel => spans.push(t.span(m.say(words::SENTINEL), Ink::Paused)),
+        Role::Sentinel => spans.push(theme.span(m.say(words::SENTINEL), Ink::Paused)),
         Role::Master if m.shot.slots.is_empty() => {
             let text =
-                localized("master  offset {0}", "主节点  偏移量 {0}").with(m.lang, &[&n.offset]);
-            spans.push(t.span(text, Ink::Text));
+                localized("master  offset {0}", "主节点  偏移量 {0}").with(m.lang, &[&node.offset]);
+            spans.push(theme.span(text, Ink::Text));
         }
         Role::Master => {
             let ranges = ranges(m, i);
             let slots =
-                localized("{0} slots ", "{0} 个槽 ").with(m.lang, &[&format!("{:>5}", n.slots)]);
-            spans.push(t.span(slots, Ink::Text));
-            let epoch = format!("{ranges:<13} {} {:<3}", m.say(words::EPOCH), n.epoch);
-            spans.push(t.span(epoch, Ink::Text));
-            let offset = localized(" offset {0}", " 偏移量 {0}").with(m.lang, &[&n.offset]);
-            spans.push(t.span(offset, Ink::Faint));
+                localized("{0} slots ", "{0} 个槽 ").with(m.lang, &[&format!("{:>5}", node.slots)]);
+            spans.push(theme.span(slots, Ink::Text));
+            let epoch = format!("{ranges:<13} {} {:<3}", m.say(words::EPOCH), node.epoch);
+            spans.push(theme.span(epoch, Ink::Text));
+            let offset = localized(" offset {0}", " 偏移量 {0}").with(m.lang, &[&node.offset]);
+            spans.push(theme.span(offset, Ink::Faint));
         }
         _ => {
-            let lag = n.lag.map_or("-".into(), |l| l.to_string());
-            let (link, ink) = match n.link {
+            let lag = node.lag.map_or("-".into(), |l| l.to_string());
+            let (link, ink) = match node.link {
                 Some(true) if m.is_cut_from_master(i) => {
                     (m.say(localized("link cut", "链路切断")), Ink::Bad)
                 }
@@ -151,23 +152,23 @@ fn row(m: &Model, i: usize, n: &NodeView, tree: &str) -> Line<'static> {
                 Some(false) => (m.say(localized("link down", "链路断开")), Ink::Bad),
                 None => ("", Ink::Faint),
             };
-            let offset =
-                localized("offset {0}", "偏移量 {0}").with(m.lang, &[&format!("{:<9}", n.offset)]);
-            spans.push(t.span(offset, Ink::Faint));
-            let lag_ink = if n.lag.is_some_and(|l| l > 0) { Ink::Warn } else { Ink::Text };
+            let offset = localized("offset {0}", "偏移量 {0}")
+                .with(m.lang, &[&format!("{:<9}", node.offset)]);
+            spans.push(theme.span(offset, Ink::Faint));
+            let lag_ink = if node.lag.is_some_and(|l| l > 0) { Ink::Warn } else { Ink::Text };
             let lag = localized(" lag {0} ", " 落后 {0} ").with(m.lang, &[&format!("{lag:<6}")]);
-            spans.push(t.span(lag, lag_ink));
-            spans.push(t.span(link, ink));
+            spans.push(theme.span(lag, lag_ink));
+            spans.push(theme.span(link, ink));
         }
     }
-    if let Some(place) = n.host.map(|h| &m.timeline().world().hosts[h].place) {
+    if let Some(place) = node.host.map(|h| &m.timeline().world().hosts[h].place) {
         let parts: Vec<&str> = [&place.zone, &place.rack, &place.host]
             .into_iter()
             .flatten()
             .map(String::as_str)
             .collect();
         if !parts.is_empty() {
-            spans.push(t.span(format!("  {}", parts.join("/")), Ink::Faint));
+            spans.push(theme.span(format!("  {}", parts.join("/")), Ink::Faint));
         }
     }
     Line::from(spans)
@@ -206,8 +207,8 @@ fn cell(m: &Model) -> u16 {
 
 /// Returns a matrix of the links between all nodes, showing any faults.
 fn links(m: &Model) -> Vec<Line<'static>> {
-    let t = m.theme;
-    let n = m.nodes();
+    let theme = m.theme;
+    let count = m.nodes();
     let mut out = vec![head(m, m.say(LINKS), "")];
     let width = usize::from(cell(m));
     let short = |i: usize| -> String {
@@ -217,14 +218,14 @@ fn links(m: &Model) -> Vec<Line<'static>> {
         format!("{tail:>width$}")
     };
     let mut heads = vec![Span::raw("        ")];
-    heads.extend((0..n).map(|i| t.span(short(i), Ink::Faint)));
+    heads.extend((0..count).map(|i| theme.span(short(i), Ink::Faint)));
     out.push(Line::from(heads));
-    for a in 0..n {
+    for a in 0..count {
         let name: String = m.node_name(a).chars().take(6).collect();
-        let mut spans = vec![t.span(format!(" {name:<7}"), Ink::Faint)];
-        for b in 0..n {
+        let mut spans = vec![theme.span(format!(" {name:<7}"), Ink::Faint)];
+        for b in 0..count {
             let (glyph, ink) = link(m, a, b);
-            spans.push(t.span(format!("{glyph:>width$}"), ink));
+            spans.push(theme.span(format!("{glyph:>width$}"), ink));
         }
         out.push(Line::from(spans));
     }
@@ -235,7 +236,7 @@ fn links(m: &Model) -> Vec<Line<'static>> {
         ("~", SLOW),
         ("·", localized("none", "无")),
     ] {
-        out.push(t.line(format!(" {sign:<4}{}", m.say(what)), Ink::Faint));
+        out.push(theme.line(format!(" {sign:<4}{}", m.say(what)), Ink::Faint));
     }
     out
 }
@@ -245,19 +246,20 @@ fn link(m: &Model, a: usize, b: usize) -> (char, Ink) {
     if a == b {
         return (' ', Ink::Faint);
     }
-    let at = |l: &LinkView| (l.a.index(), l.b.index());
+    let at = |link: &LinkView| (link.a.index(), link.b.index());
     let low = a.min(b);
     let high = a.max(b);
-    let Ok(i) = all.binary_search_by(|l| at(l).cmp(&(low, high))) else {
+    let Ok(i) = all.binary_search_by(|link| at(link).cmp(&(low, high))) else {
         return ('·', Ink::Faint);
     };
-    let l = &all[i];
+    let link = &all[i];
     let flip = usize::from(a > b);
-    match (l.cut[flip] || l.cut[1 - flip], l.moving[flip], l.moving[1 - flip], l.bus) {
+    match (link.cut[flip] || link.cut[1 - flip], link.moving[flip], link.moving[1 - flip], link.bus)
+    {
         (true, ..) => ('╳', Ink::Bad),
         (_, true, _, _) => ('»', Ink::Accent),
         (_, _, true, _) => ('«', Ink::Accent),
-        _ if l.slow.0 > 0 => ('~', Ink::Warn),
+        _ if link.slow.0 > 0 => ('~', Ink::Warn),
         (.., 2..) => ('═', Ink::Good),
         // Without cluster mode there is no bus, so having fewer than two bus connections is normal.
         (.., 0 | 1) if m.shot.slots.is_empty() => ('─', Ink::Good),
@@ -269,8 +271,8 @@ fn link(m: &Model, a: usize, b: usize) -> (char, Ink) {
 /// Lists up to 40 cut or slow links. Used when there is no room for the matrix.
 fn broken_links(m: &Model) -> Vec<Line<'static>> {
     let all = &m.details.links;
-    let whole = all.iter().filter(|l| l.bus >= 2).count();
-    let moving = all.iter().filter(|l| l.moving[0] || l.moving[1]).count();
+    let whole = all.iter().filter(|link| link.bus >= 2).count();
+    let moving = all.iter().filter(|link| link.moving[0] || link.moving[1]).count();
     let counts = localized(
         "{0} of {1} pairs have both connections, {2} are transferring data",
         "{1} 对节点中有 {0} 对两条连接都在，{2} 对正在传数据",
@@ -281,10 +283,10 @@ fn broken_links(m: &Model) -> Vec<Line<'static>> {
         summary = counts.with(m.lang, &[&whole, &all.len(), &moving]);
     }
     let mut out = vec![head(m, m.say(LINKS), &summary)];
-    for l in all.iter().filter(|l| l.cut[0] || l.cut[1] || l.slow.0 > 0).take(40) {
-        let what = m.say(if l.cut[0] || l.cut[1] { CUT } else { SLOW });
+    for link in all.iter().filter(|link| link.cut[0] || link.cut[1] || link.slow.0 > 0).take(40) {
+        let what = m.say(if link.cut[0] || link.cut[1] { CUT } else { SLOW });
         let text = localized("   {0} and {1}: {2}", "   {0} 与 {1}：{2}")
-            .with(m.lang, &[&m.host_name(l.a), &m.host_name(l.b), &what]);
+            .with(m.lang, &[&m.host_name(link.a), &m.host_name(link.b), &what]);
         out.push(m.theme.line(text, Ink::Bad));
     }
     out
