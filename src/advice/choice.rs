@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use super::diagnosis::{Diagnosis, Kind, Standing};
+use super::diagnosis::{Diagnosis, ProblemKind, Standing};
 use super::operator::{Intent, approaches, propose};
 use super::rehearsal::{MANY_NODES, Outcome, patience, rehearse};
 use super::remedy::{Remedy, Step};
@@ -14,7 +14,7 @@ use crate::trace::HostId;
 /// The number of seeds with which a remedy is rehearsed before it is printed.
 const SEEDS: u64 = 4;
 /// Times to recover that differ by less than this count as equal, so the milder remedy wins.
-const WORTH_HURRYING: Dur = Dur::secs(60);
+const SIGNIFICANT_DELAY: Dur = Dur::secs(60);
 /// The index of the remedy without steps.
 const IDLE: usize = 0;
 
@@ -181,7 +181,8 @@ impl<'a> Trials<'a> {
     fn improves(&self, remedy: usize) -> bool {
         let mut outcomes = self.diagnoses.iter().zip(&self.candidates[remedy].outcomes);
         outcomes.any(|(now, outcome)| {
-            let is_solved = |kind: Kind| outcome.problems.iter().all(|left| left.kind != kind);
+            let is_solved =
+                |kind: ProblemKind| outcome.problems.iter().all(|left| left.kind != kind);
             let solves_one = now.problems.iter().any(|problem| is_solved(problem.kind));
             outcome.standing.is_writable() && (outcome.standing > now.standing() || solves_one)
         })
@@ -332,7 +333,7 @@ fn obvious_steps(intent: Intent, remedy: &Remedy, case: &Case, diagnosis: &Diagn
         steps.retain(Step::is_promotion);
         return steps;
     }
-    let mut masters = diagnosis.nodes(Kind::LostMaster);
+    let mut masters = diagnosis.nodes(ProblemKind::LostMaster);
     masters.retain(|&master| !case.world.hosts[master].is_up());
     if !masters.is_empty() {
         return masters.into_iter().map(Step::Start).collect();
@@ -350,7 +351,7 @@ fn rank(outcome: &Outcome) -> impl Ord + use<> {
     let works = outcome.is_finished && outcome.standing.is_writable();
     let harm = (outcome.lost, keys(true));
     let rest = (Reverse(outcome.standing), outcome.problems.len());
-    let waits = outcome.writable_after.map(|time| time.0 / WORTH_HURRYING.0);
-    let repair_waits = outcome.healthy_after.map(|time| time.0 / WORTH_HURRYING.0);
+    let waits = outcome.writable_after.map(|time| time.0 / SIGNIFICANT_DELAY.0);
+    let repair_waits = outcome.healthy_after.map(|time| time.0 / SIGNIFICANT_DELAY.0);
     (!works, !outcome.is_finished, harm, rest, keys(false), outcome.resets, waits, repair_waits)
 }

@@ -42,7 +42,7 @@ impl Standing {
 
 /// The kinds of problems, most severe first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Kind {
+pub(crate) enum ProblemKind {
     TwoMasters,
     /// The nodes are masters that do not serve, and that nobody has replaced.
     LostMaster,
@@ -83,7 +83,7 @@ pub(crate) enum Kind {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Problem {
-    pub kind: Kind,
+    pub kind: ProblemKind,
     pub nodes: Vec<HostId>,
     /// Empty unless the problem is about slots.
     pub slots: SlotSet,
@@ -146,20 +146,20 @@ impl Diagnosis {
     }
 
     /// Returns the nodes that have a problem of this kind.
-    pub fn nodes(&self, kind: Kind) -> Vec<HostId> {
+    pub fn nodes(&self, kind: ProblemKind) -> Vec<HostId> {
         let found = self.problems.iter().filter(|problem| problem.kind == kind);
         found.flat_map(|problem| problem.nodes.clone()).collect()
     }
 
     /// Adds a problem, unless `nodes` is empty.
-    pub(super) fn add(&mut self, kind: Kind, nodes: impl IntoIterator<Item = HostId>) {
+    pub(super) fn add(&mut self, kind: ProblemKind, nodes: impl IntoIterator<Item = HostId>) {
         let nodes: BTreeSet<HostId> = nodes.into_iter().collect();
         if !nodes.is_empty() {
             self.add_slots(kind, nodes, SlotSet::default());
         }
     }
 
-    pub(super) fn add_slots(&mut self, kind: Kind, nodes: BTreeSet<HostId>, slots: SlotSet) {
+    pub(super) fn add_slots(&mut self, kind: ProblemKind, nodes: BTreeSet<HostId>, slots: SlotSet) {
         self.problems.push(Problem { kind, nodes: Vec::from_iter(nodes), slots });
     }
 
@@ -172,7 +172,7 @@ impl Diagnosis {
             if w.is_cluster() { cluster::stall(w, self) } else { replication::stall(w, self) };
         gate.or_else(|| {
             self.problems.iter().find_map(|problem| {
-                let Kind::Refusing(error) = problem.kind else { return None };
+                let ProblemKind::Refusing(error) = problem.kind else { return None };
                 let line = first_sentence(error).to_string();
                 Some(Stall { gate: Gate::Clients, witness: problem.nodes[0], line })
             })
@@ -204,11 +204,11 @@ impl Diagnosis {
     }
 }
 
-impl Kind {
+impl ProblemKind {
     fn standing(self) -> Standing {
-        if self == Kind::TwoMasters {
+        if self == ProblemKind::TwoMasters {
             Standing::Split
-        } else if self <= Kind::OutOfReach {
+        } else if self <= ProblemKind::OutOfReach {
             Standing::Outage
         } else {
             Standing::Degraded
@@ -217,7 +217,13 @@ impl Kind {
 
     /// Returns whether the problem lasts until somebody repairs a machine or the network.
     pub fn needs_repair(self) -> bool {
-        matches!(self, Kind::Stopped | Kind::Frozen | Kind::CutOff | Kind::DiskFull)
+        matches!(
+            self,
+            ProblemKind::Stopped
+                | ProblemKind::Frozen
+                | ProblemKind::CutOff
+                | ProblemKind::DiskFull
+        )
     }
 }
 
@@ -225,87 +231,89 @@ impl Problem {
     /// Describes the problem in a sentence without a full stop.
     pub fn describe(&self, directory: &Directory) -> String {
         let (one, several, chinese) = match self.kind {
-            Kind::TwoMasters => ("", "{0} are masters at the same time", "{0} 同时是主节点"),
-            Kind::LostMaster => (
+            ProblemKind::TwoMasters => ("", "{0} are masters at the same time", "{0} 同时是主节点"),
+            ProblemKind::LostMaster => (
                 "the master {0} does not serve, and has not been replaced",
                 "the masters {0} do not serve, and have not been replaced",
                 "主节点 {0} 不提供服务，也没有被接替",
             ),
-            Kind::Unassigned => return unassigned(&self.slots),
-            Kind::NoMaster => (
+            ProblemKind::Unassigned => return unassigned(&self.slots),
+            ProblemKind::NoMaster => (
                 "there is no master: {0} is a replica",
                 "there is no master: {0} are all replicas",
                 "没有主节点：{0} 都是从节点",
             ),
-            Kind::Refusing(_) => {
+            ProblemKind::Refusing(_) => {
                 ("{0} rejects writes with {1}", "{0} reject writes with {1}", "{0} 以 {1} 拒绝写入")
             }
-            Kind::OutOfReach => (
+            ProblemKind::OutOfReach => (
                 "clients cannot reach the master {0}",
                 "clients cannot reach the masters {0}",
                 "客户端连不上主节点 {0}",
             ),
-            Kind::Stopped => ("{0} is down", "{0} are down", "{0} 没有运行"),
-            Kind::Frozen => ("{0} is frozen", "{0} are frozen", "{0} 卡住了"),
-            Kind::CutOff => ("", "links of {0} are down", "{0} 有链路不通"),
-            Kind::DiskFull => {
+            ProblemKind::Stopped => ("{0} is down", "{0} are down", "{0} 没有运行"),
+            ProblemKind::Frozen => ("{0} is frozen", "{0} are frozen", "{0} 卡住了"),
+            ProblemKind::CutOff => ("", "links of {0} are down", "{0} 有链路不通"),
+            ProblemKind::DiskFull => {
                 ("the disk of {0} is full", "the disks of {0} are full", "{0} 的磁盘已满")
             }
-            Kind::Moved => {
+            ProblemKind::Moved => {
                 ("{0} runs at a new address", "{0} run at new addresses", "{0} 在新的地址上运行")
             }
-            Kind::Stray => (
+            ProblemKind::Stray => (
                 "{0} is a second master, which no sentinel names",
                 "{0} are masters too, but no sentinel names them",
                 "{0} 也是主节点，但没有哨兵指向它",
             ),
-            Kind::Denying(_) => (
+            ProblemKind::Denying(_) => (
                 "{0} does not allow the sentinels to use {1}",
                 "{0} do not allow the sentinels to use {1}",
                 "{0} 不允许哨兵使用 {1}",
             ),
-            Kind::OutOfSync => (
+            ProblemKind::OutOfSync => (
                 "{0} is not in sync with the master",
                 "{0} are not in sync with a master",
                 "{0} 没有与主节点保持同步",
             ),
-            Kind::Idle => (
+            ProblemKind::Idle => (
                 "{0} is a master without slots, while a shard has no replica",
                 "{0} are masters without slots, while a shard has no replica",
                 "{0} 是没有槽的主节点，而有的分片没有从节点",
             ),
-            Kind::Strangers => (
+            ProblemKind::Strangers => (
                 "not all nodes know {0}, or its address",
                 "not all nodes know {0}, or their addresses",
                 "有的节点不认识 {0}，或不知道其地址",
             ),
-            Kind::Outdated => {
+            ProblemKind::Outdated => {
                 ("{0} has an outdated view", "{0} have an outdated view", "{0} 的视图已经过时")
             }
-            Kind::OpenSlots => (
+            ProblemKind::OpenSlots => (
                 "{0} has an open migration of slot {1}",
                 "{0} have open migrations of slot {1}",
                 "{0} 上槽 {1} 的迁移还没有结束",
             ),
-            Kind::Ghosts => (
+            ProblemKind::Ghosts => (
                 "{0} has a new id, and its old one is still listed",
                 "{0} have new ids, and their old ones are still listed",
                 "{0} 换了新的 ID，而旧的 ID 还在节点表中",
             ),
-            Kind::Tilt => ("{0} is in TILT", "{0} are in TILT", "{0} 处于 TILT 模式"),
-            Kind::Unwatched(Some(_)) => (
+            ProblemKind::Tilt => ("{0} is in TILT", "{0} are in TILT", "{0} 处于 TILT 模式"),
+            ProblemKind::Unwatched(Some(_)) => (
                 "{0} runs, but replies {1} to the sentinels",
                 "{0} run, but reply {1} to the sentinels",
                 "{0} 在运行，但对哨兵回复 {1}",
             ),
-            Kind::Unwatched(None) => (
+            ProblemKind::Unwatched(None) => (
                 "{0} runs, but not all sentinels are connected to it",
                 "{0} run, but not all sentinels are connected to them",
                 "{0} 在运行，但有的哨兵没有连上",
             ),
         };
         let detail = match self.kind {
-            Kind::Refusing(error) | Kind::Denying(error) | Kind::Unwatched(Some(error)) => {
+            ProblemKind::Refusing(error)
+            | ProblemKind::Denying(error)
+            | ProblemKind::Unwatched(Some(error)) => {
                 error.split(' ').next().unwrap_or(error).to_string()
             }
             _ => first_ranges(&self.slots),
@@ -365,10 +373,10 @@ pub(super) fn check_machines(w: &World, diagnosis: &mut Diagnosis) {
     let with = |test: fn(&crate::world::host::Host) -> bool| {
         members.iter().copied().filter(move |&member| test(&w.hosts[member]))
     };
-    diagnosis.add(Kind::Stopped, with(|host| !host.is_up()));
-    diagnosis.add(Kind::Frozen, with(|host| host.paused));
-    diagnosis.add(Kind::CutOff, cut_off(w));
-    diagnosis.add(Kind::DiskFull, with(|host| host.disk_full));
+    diagnosis.add(ProblemKind::Stopped, with(|host| !host.is_up()));
+    diagnosis.add(ProblemKind::Frozen, with(|host| host.paused));
+    diagnosis.add(ProblemKind::CutOff, cut_off(w));
+    diagnosis.add(ProblemKind::DiskFull, with(|host| host.disk_full));
 }
 
 /// Returns the links that are cut, or so slow that a round trip takes half of the timeout.

@@ -12,11 +12,11 @@ pub(crate) const PASSWORD: &str = "REDISCLI_AUTH";
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Directory {
     /// One for each node of the plan.
-    pub entries: Vec<Entry>,
+    pub entries: Vec<Contact>,
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Entry {
+pub(crate) struct Contact {
     pub name: String,
     /// The host and the port. `None` if the evidence does not show them.
     pub address: Option<(String, u16)>,
@@ -41,7 +41,7 @@ impl Directory {
             }
             let number = passwords.iter().position(|known| *known == own).filter(|&i| i > 0);
             let at = w.plan.nodes[node.index()].addr();
-            entries.push(Entry {
+            entries.push(Contact {
                 name: w.names.host_name(node).into(),
                 address: Some((address::shown(at.ip), at.port)),
                 is_tls: false,
@@ -53,7 +53,7 @@ impl Directory {
         Directory { entries }
     }
 
-    pub fn entry(&self, node: HostId) -> &Entry {
+    pub fn entry(&self, node: HostId) -> &Contact {
         &self.entries[node.index()]
     }
 
@@ -63,7 +63,7 @@ impl Directory {
             let entry = self.entry(node);
             let Some((host, _)) = &entry.address else { return &entry.name };
             let is_there =
-                |other: &&Entry| other.address.as_ref().is_some_and(|(at, _)| at == host);
+                |other: &&Contact| other.address.as_ref().is_some_and(|(at, _)| at == host);
             let is_alone = || self.entries.iter().filter(is_there).count() == 1;
             if entry.name.contains(':') && is_alone() { host } else { &entry.name }
         };

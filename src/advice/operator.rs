@@ -1,8 +1,8 @@
 //! An operator who sees everything, tries an approach, and writes down each step.
 
-use super::diagnosis::{Diagnosis, Kind};
+use super::diagnosis::{Diagnosis, ProblemKind};
 use super::rehearsal::{Rehearsal, calm, patience};
-use super::remedy::{Remedy, Sign, Step, Word, is_cut, password};
+use super::remedy::{Condition, Remedy, Step, Word, is_cut, password};
 use super::{Case, cluster, replication};
 use crate::base::Dur;
 use crate::trace::HostId;
@@ -89,21 +89,23 @@ impl Operator<'_> {
     }
 
     /// Waits for as long as the deployment may need.
-    pub fn wait(&mut self, sign: Sign) -> Option<()> {
-        self.wait_within(sign, patience(self.world()))
+    pub fn wait(&mut self, condition: Condition) -> Option<()> {
+        self.wait_within(condition, patience(self.world()))
     }
 
     /// Waits for the direct effect of a command.
-    pub fn expect(&mut self, sign: Sign) -> Option<()> {
-        self.wait_within(sign, calm(self.world()))
+    pub fn expect(&mut self, condition: Condition) -> Option<()> {
+        self.wait_within(condition, calm(self.world()))
     }
 
-    fn wait_within(&mut self, sign: Sign, limit: Dur) -> Option<()> {
-        if matches!(sign, Sign::Knows { .. }) && self.brisk.contains(&Step::Wait(sign.clone())) {
+    fn wait_within(&mut self, condition: Condition, limit: Dur) -> Option<()> {
+        if matches!(condition, Condition::Knows { .. })
+            && self.brisk.contains(&Step::Wait(condition.clone()))
+        {
             return Some(());
         }
-        let is_over = self.rehearsal.wait(&sign, limit);
-        self.write_down(Step::Wait(sign));
+        let is_over = self.rehearsal.wait(&condition, limit);
+        self.write_down(Step::Wait(condition));
         is_over.then_some(())
     }
 
@@ -143,7 +145,7 @@ impl Operator<'_> {
             self.take(step);
         }
         for node in absent {
-            self.wait(Sign::Replies(node))?;
+            self.wait(Condition::Replies(node))?;
         }
         Some(())
     }
@@ -171,7 +173,7 @@ impl Operator<'_> {
     /// Repairs the network and the disks, and resumes frozen nodes. Starts nothing.
     pub fn repair_running_nodes(&mut self) -> Option<()> {
         let diagnosis = self.diagnosis();
-        for node in diagnosis.nodes(Kind::DiskFull) {
+        for node in diagnosis.nodes(ProblemKind::DiskFull) {
             self.take(Step::FreeDisk(node));
             // After a failed dump, a server rejects writes until it has written one.
             if self.world().server(node).is_some_and(|server| !server.persist.bgsave_ok) {
@@ -183,14 +185,14 @@ impl Operator<'_> {
         for &node in &isolated {
             self.take(self.revival(node));
         }
-        let cut_off = self.diagnosis().nodes(Kind::CutOff);
+        let cut_off = self.diagnosis().nodes(ProblemKind::CutOff);
         if !cut_off.is_empty() {
             self.take(Step::RepairNetwork(cut_off));
         }
         for node in isolated {
-            self.wait(Sign::Replies(node))?;
+            self.wait(Condition::Replies(node))?;
         }
-        self.bring_back(&diagnosis.nodes(Kind::Frozen))
+        self.bring_back(&diagnosis.nodes(ProblemKind::Frozen))
     }
 
     /// Gives a replica the password of its master, unless it has it.
@@ -204,7 +206,7 @@ impl Operator<'_> {
 
     /// Lets the masters that lack replicas accept writes without them.
     pub fn waive_replicas(&mut self) {
-        let refusing = Kind::Refusing(crate::redis::server::dispatch::NOREPLICAS);
+        let refusing = ProblemKind::Refusing(crate::redis::server::dispatch::NOREPLICAS);
         for master in self.diagnosis().nodes(refusing) {
             self.command(master, "CONFIG SET min-replicas-to-write", [Word::of(0)]);
         }

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Case;
-use super::diagnosis::{Diagnosis, Kind, Problem, Standing};
+use super::diagnosis::{Diagnosis, Problem, ProblemKind, Standing};
 use super::loss::{self, Discard};
-use super::remedy::{Remedy, Sign, Step};
+use super::remedy::{Condition, Remedy, Step};
 use crate::base::{Dur, SimTime};
 use crate::check::{Book, ledger};
 use crate::explain::gate::Gate;
@@ -15,15 +15,15 @@ use crate::world::host::Power;
 use crate::world::plan::Action;
 
 /// The time that a shell needs for one command.
-const COMMAND: Dur = Dur::ms(10);
+const COMMAND_TIME: Dur = Dur::ms(10);
 /// The time between two looks at the deployment.
-const LOOK: Dur = Dur::ms(500);
+const CHECK_INTERVAL: Dur = Dur::ms(500);
 /// The time between two attempts of a wait, as in the script.
 pub(crate) const RETRY: Dur = Dur::secs(1);
 /// For how long a deployment has to stay healthy.
-const STEADY: Dur = Dur::secs(5);
+const MIN_HEALTHY_TIME: Dur = Dur::secs(5);
 /// A manual failover has either happened within this time, or been given up.
-const BRIEF: Dur = Dur::secs(7);
+const MANUAL_FAILOVER_TIME: Dur = Dur::secs(7);
 /// From this number of nodes on, a rehearsal takes about a second, so they are shorter and fewer.
 pub(super) const MANY_NODES: usize = 50;
 /// The longest timer that does not depend on the configuration: the ban after CLUSTER FORGET.
@@ -138,7 +138,7 @@ impl Rehearsal {
     /// Carries out one step. Returns false if it is a wait that does not end.
     pub fn take(&mut self, step: &Step) -> bool {
         for action in step.actions(&self.world) {
-            self.pass(COMMAND);
+            self.pass(COMMAND_TIME);
             self.world.act(&action);
             self.actions.push((self.world.now(), action));
         }
@@ -147,9 +147,9 @@ impl Rehearsal {
         }
         let limit = patience(&self.world);
         match step {
-            Step::Wait(sign) => return self.wait(sign, limit),
+            Step::Wait(condition) => return self.wait(condition, limit),
             Step::Tool { .. } => return self.wait_until(limit, |w| w.tools().all(|t| t.is_done())),
-            Step::Insist(command, heirs) => return self.insist(command, heirs),
+            Step::Retry(command, heirs) => return self.insist(command, heirs),
             Step::Sleep(time) => self.pass(*time),
             _ => {}
         }
@@ -158,7 +158,7 @@ impl Rehearsal {
 
     fn insist(&mut self, command: &Step, heirs: &[HostId]) -> bool {
         let end = self.world.now() + calm(&self.world);
-        let is_promoted = Sign::IsMaster(heirs.to_vec());
+        let is_promoted = Condition::IsMaster(heirs.to_vec());
         while !is_promoted.shows(&self.world) && self.world.now() < end {
             self.take(command);
             self.pass(RETRY);
@@ -166,19 +166,21 @@ impl Rehearsal {
         is_promoted.shows(&self.world)
     }
 
-    pub fn wait(&mut self, sign: &Sign, limit: Dur) -> bool {
-        self.pass(COMMAND);
+    pub fn wait(&mut self, condition: &Condition, limit: Dur) -> bool {
+        self.pass(COMMAND_TIME);
         let is_absent = |node: &HostId| {
             let host = &self.world.hosts[*node];
             host.paused || matches!(host.power, Power::Off | Power::Stopped)
         };
         // Nothing is gained by simulating a long wait that cannot end.
-        let is_brief = match sign {
-            Sign::Replies(node) => is_absent(node),
-            Sign::IsMaster(_) => self.is_promoting,
+        let is_brief = match condition {
+            Condition::Replies(node) => is_absent(node),
+            Condition::IsMaster(_) => self.is_promoting,
             _ => false,
         };
-        self.wait_until(if is_brief { limit.min(BRIEF) } else { limit }, |w| sign.shows(w))
+        self.wait_until(if is_brief { limit.min(MANUAL_FAILOVER_TIME) } else { limit }, |w| {
+            condition.shows(w)
+        })
     }
 
     pub fn wait_until(&mut self, limit: Dur, is_over: impl Fn(&World) -> bool) -> bool {
@@ -198,12 +200,13 @@ impl Rehearsal {
         let from = self.world.now();
         let calm = calm(&self.world);
         while self.world.now() < from + limit {
-            self.pass(LOOK);
+            self.pass(CHECK_INTERVAL);
             let lasts = |since: Option<SimTime>, time: Dur| {
                 since.is_some_and(|since| self.world.now() >= since.max(from) + time)
             };
             let needs_repair = self.seen.problems.iter().any(|p| p.kind.needs_repair());
-            if lasts(self.healthy_since, STEADY) || needs_repair && lasts(self.writable_since, calm)
+            if lasts(self.healthy_since, MIN_HEALTHY_TIME)
+                || needs_repair && lasts(self.writable_since, calm)
             {
                 break;
             }
@@ -232,7 +235,7 @@ impl Rehearsal {
 
     fn look(&mut self) {
         let now = self.world.now();
-        self.next_look = now + LOOK;
+        self.next_look = now + CHECK_INTERVAL;
         self.seen = Diagnosis::brief(&self.world);
         let standing = self.seen.standing();
         let since = |holds: bool, since: Option<SimTime>| holds.then(|| since.unwrap_or(now));
@@ -247,7 +250,7 @@ impl Rehearsal {
         let has_clients = !case.world.plan.clients.is_empty();
         let books = if has_clients { case.book.as_ref().zip(self.book.as_ref()) } else { None };
         let was_down = |master: &HostId| !case.world.hosts[*master].is_up();
-        let rivals = Diagnosis::brief(&case.world).nodes(Kind::TwoMasters).into_iter();
+        let rivals = Diagnosis::brief(&case.world).nodes(ProblemKind::TwoMasters).into_iter();
         Outcome {
             demoted: rivals.filter(|master| !diagnosis.writers.contains(master)).collect(),
             standing: diagnosis.standing(),

@@ -47,9 +47,9 @@ pub(crate) enum Step {
         name: &'static str,
         arguments: Vec<Word>,
     },
-    Wait(Sign),
+    Wait(Condition),
     /// Sends a command once per second until one of these nodes is a master.
-    Insist(Box<Step>, Vec<HostId>),
+    Retry(Box<Step>, Vec<HostId>),
     Sleep(Dur),
 }
 
@@ -72,7 +72,7 @@ pub(crate) enum Word {
 
 /// Something that a read-only command shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Sign {
+pub(crate) enum Condition {
     Replies(HostId),
     /// One of the nodes is a master.
     IsMaster(Vec<HostId>),
@@ -201,7 +201,7 @@ impl Step {
                 let words = words(vec!["--cluster", name], arguments);
                 vec![Action::RedisCli { words, answers: Vec::new() }]
             }
-            Step::Wait(_) | Step::Insist(..) | Step::Sleep(_) => Vec::new(),
+            Step::Wait(_) | Step::Retry(..) | Step::Sleep(_) => Vec::new(),
         }
     }
 
@@ -216,7 +216,7 @@ impl Step {
 
     /// Returns the step without its repetitions.
     pub fn plain(&self) -> &Step {
-        if let Step::Insist(command, _) = self { command } else { self }
+        if let Step::Retry(command, _) = self { command } else { self }
     }
 
     pub fn is_promotion(&self) -> bool {
@@ -238,7 +238,7 @@ pub(super) fn is_cut(w: &World, node: HostId) -> bool {
     w.net.cuts.keys().any(|&(from, to)| from == node || to == node)
 }
 
-impl Sign {
+impl Condition {
     pub fn shows(&self, w: &World) -> bool {
         let server = |node: HostId| if is_responsive(w, node) { w.server(node) } else { None };
         let bus = |node: HostId| server(node)?.bus.as_ref();
@@ -254,45 +254,47 @@ impl Sign {
             Some((sentinel, &sentinel.groups[sentinel.group(group)?]))
         };
         match self {
-            Sign::Replies(node) => {
+            Condition::Replies(node) => {
                 let rejects = w.server(*node).is_some_and(|server| {
                     server.loading || server.is_cut_off() || server.disk_error().is_some()
                 });
                 is_responsive(w, *node) && !rejects
             }
-            Sign::IsMaster(nodes) => nodes
+            Condition::IsMaster(nodes) => nodes
                 .iter()
                 .filter_map(|&node| server(node))
                 .any(|server| !server.repl.is_replica()),
-            Sign::IsReplica(node) => server(*node).is_some_and(|server| server.repl.is_replica()),
-            Sign::InSync(node) => {
+            Condition::IsReplica(node) => {
+                server(*node).is_some_and(|server| server.repl.is_replica())
+            }
+            Condition::InSync(node) => {
                 server(*node).is_some_and(|server| server.repl.state == LinkState::Connected)
             }
-            Sign::ClusterOk(node) => bus(*node).is_some_and(|bus| bus.state_ok),
-            Sign::Knows { node, other } => {
+            Condition::ClusterOk(node) => bus(*node).is_some_and(|bus| bus.state_ok),
+            Condition::Knows { node, other } => {
                 bus(*node).zip(w.node_id(*other)).is_some_and(|(bus, id)| bus.find(id).is_some())
             }
-            Sign::Finds { node, other } => {
+            Condition::Finds { node, other } => {
                 bus(*node).is_some_and(|bus| cluster::knows(w, bus, *other))
             }
-            Sign::KnowsMaster { node, master } => {
+            Condition::KnowsMaster { node, master } => {
                 row(*node, *master).is_some_and(|(_, row)| row.is_master())
             }
-            Sign::KnowsReplica { node, master, replica } => row(*node, *replica)
+            Condition::KnowsReplica { node, master, replica } => row(*node, *replica)
                 .is_some_and(|(bus, row)| Some(bus.master_of(row)) == w.node_id(*master)),
-            Sign::Lists { sentinel, group, replica } => {
+            Condition::Lists { sentinel, group, replica } => {
                 let Some((sentinel, group)) = watcher(*sentinel, group) else { return false };
                 group
                     .replicas
                     .iter()
                     .any(|&i| w.host_at(sentinel.instances[i].addr) == Some(*replica))
             }
-            Sign::Counts { sentinel, group, count } => {
+            Condition::Counts { sentinel, group, count } => {
                 let Some((sentinel, group)) = watcher(*sentinel, group) else { return false };
                 let others = group.sentinels.iter().filter(|&&i| !sentinel.instances[i].is(S_DOWN));
                 others.count() + 1 == *count
             }
-            Sign::Monitors { sentinel, group, master } => {
+            Condition::Monitors { sentinel, group, master } => {
                 let Some(state) = w.sentinel(*sentinel) else { return false };
                 let Some(group) = state.group(group) else { return false };
                 let named = state.master(group);

@@ -1,6 +1,6 @@
 //! The words for a diagnosis and for advice.
 
-use super::diagnosis::{Diagnosis, Kind, Problem, Standing};
+use super::diagnosis::{Diagnosis, Problem, ProblemKind, Standing};
 use super::directory::Directory;
 
 use super::rehearsal::Outcome;
@@ -14,14 +14,14 @@ use crate::trace::HostId;
 use crate::world::World;
 
 /// The number of problems that a report lists without `-v`.
-const MOST_PROBLEMS: usize = 3;
+const MAX_PROBLEMS: usize = 3;
 /// The number of clauses in the summary of a plan.
-const MOST_CLAUSES: usize = 4;
+const MAX_CLAUSES: usize = 4;
 
 impl Diagnosis {
     /// Describes the problems that do not follow from more severe ones.
     pub fn findings(&self, directory: &Directory, all: bool) -> Vec<String> {
-        let most = if all { usize::MAX } else { MOST_PROBLEMS };
+        let most = if all { usize::MAX } else { MAX_PROBLEMS };
         causes(&self.problems).into_iter().take(most).map(|p| p.describe(directory)).collect()
     }
 
@@ -34,18 +34,20 @@ impl Diagnosis {
 
 /// Leaves out the problems that are to be expected with the others.
 fn causes(problems: &[Problem]) -> Vec<&Problem> {
-    let any = |test: fn(Kind) -> bool| problems.iter().any(|problem| test(problem.kind));
+    let any = |test: fn(ProblemKind) -> bool| problems.iter().any(|problem| test(problem.kind));
     let is_lost = |node: &HostId| {
-        problems.iter().any(|p| p.kind == Kind::LostMaster && p.nodes.contains(node))
+        problems.iter().any(|p| p.kind == ProblemKind::LostMaster && p.nodes.contains(node))
     };
     let follows = |problem: &Problem| match problem.kind {
-        Kind::OutOfSync | Kind::Outdated | Kind::Unwatched(None) => {
-            any(|kind| kind.needs_repair() || kind <= Kind::NoMaster || kind == Kind::Moved)
+        ProblemKind::OutOfSync | ProblemKind::Outdated | ProblemKind::Unwatched(None) => {
+            any(|kind| {
+                kind.needs_repair() || kind <= ProblemKind::NoMaster || kind == ProblemKind::Moved
+            })
         }
-        Kind::Refusing(error) if error.starts_with("CLUSTERDOWN") => {
-            any(|kind| kind == Kind::LostMaster)
+        ProblemKind::Refusing(error) if error.starts_with("CLUSTERDOWN") => {
+            any(|kind| kind == ProblemKind::LostMaster)
         }
-        Kind::Stopped => problem.nodes.iter().all(is_lost),
+        ProblemKind::Stopped => problem.nodes.iter().all(is_lost),
         _ => false,
     };
     problems.iter().filter(|problem| !follows(problem)).collect()
@@ -162,8 +164,8 @@ impl Plan {
         if clauses.is_empty() {
             return tr!("wait", "等待");
         }
-        if clauses.len() > MOST_CLAUSES {
-            clauses.truncate(MOST_CLAUSES - 1);
+        if clauses.len() > MAX_CLAUSES {
+            clauses.truncate(MAX_CLAUSES - 1);
             clauses.push(tr!("tidy up", "收尾"));
         }
         clauses.join(&tr!(", then ", "，然后"))

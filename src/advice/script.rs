@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::directory::{Directory, PASSWORD};
-use super::remedy::{Remedy, Sign, Step, Word};
+use super::remedy::{Condition, Remedy, Step, Word};
 use crate::base::{Id as _, tr};
 use crate::files::shell_quote;
 use crate::trace::HostId;
@@ -85,7 +85,7 @@ pub(crate) fn clauses(remedy: &Remedy, directory: &Directory) -> Vec<String> {
     // A wait for a master that no step has promoted is a wait for the deployment's own failover.
     let is_own = !steps.iter().any(Step::is_promotion);
     steps.retain(|step| {
-        step.is_essential() || is_own && matches!(step, Step::Wait(Sign::IsMaster(_)))
+        step.is_essential() || is_own && matches!(step, Step::Wait(Condition::IsMaster(_)))
     });
     for clause in steps.chunk_by(is_alike).filter_map(|steps| clause(steps, directory)) {
         if !clauses.contains(&clause) {
@@ -115,7 +115,7 @@ pub(super) fn clause(steps: &[Step], directory: &Directory) -> Option<String> {
             | Step::Reconnect(node)
             | Step::FreeDisk(node)
             | Step::Command { node, .. } => nodes.extend([node]),
-            Step::Tool { .. } | Step::Wait(_) | Step::Insist(..) | Step::Sleep(_) => {}
+            Step::Tool { .. } | Step::Wait(_) | Step::Retry(..) | Step::Sleep(_) => {}
         }
     }
     let names = directory.names(&Vec::from_iter(nodes));
@@ -131,8 +131,8 @@ pub(super) fn clause(steps: &[Step], directory: &Directory) -> Option<String> {
         Step::Tool { name, .. } => {
             tr!("run `redis-cli --cluster {name}`", "执行 `redis-cli --cluster {name}`")
         }
-        Step::Wait(Sign::IsMaster(_)) => tr!("wait for the failover", "等待故障转移完成"),
-        Step::Wait(_) | Step::Insist(..) | Step::Sleep(_) => return None,
+        Step::Wait(Condition::IsMaster(_)) => tr!("wait for the failover", "等待故障转移完成"),
+        Step::Wait(_) | Step::Retry(..) | Step::Sleep(_) => return None,
     })
 }
 
@@ -156,11 +156,11 @@ impl Script<'_> {
                 let tls = if has_tls { " --tls" } else { "" };
                 vec![format!("redis-cli{tls} --cluster {}", self.words(name, arguments))]
             }
-            Step::Wait(Sign::IsMaster(heirs)) if heirs.len() > 1 => {
+            Step::Wait(Condition::IsMaster(heirs)) if heirs.len() > 1 => {
                 vec![self.until_promoted(heirs), "do sleep 1; done".into()]
             }
-            Step::Wait(sign) => vec![self.wait(sign)],
-            Step::Insist(command, heirs) => {
+            Step::Wait(condition) => vec![self.wait(condition)],
+            Step::Retry(command, heirs) => {
                 let command = self.lines(command).join("; ");
                 vec![self.until_promoted(heirs), format!("do {command}; sleep 1; done")]
             }
@@ -247,39 +247,39 @@ impl Script<'_> {
         format!("\"${{{part}{number}:?}}\"")
     }
 
-    fn wait(&mut self, sign: &Sign) -> String {
-        let (text, node, question) = match sign {
-            Sign::IsMaster(nodes) => ("role:master".into(), nodes[0], "info"),
-            Sign::Replies(node) => ("PONG".into(), *node, "ping"),
-            Sign::IsReplica(node) => ("role:slave".into(), *node, "info"),
-            Sign::InSync(node) => ("link_status:up".into(), *node, "info"),
-            Sign::ClusterOk(node) => ("state:ok".into(), *node, "cluster info"),
-            Sign::Knows { node, other } => {
+    fn wait(&mut self, condition: &Condition) -> String {
+        let (text, node, question) = match condition {
+            Condition::IsMaster(nodes) => ("role:master".into(), nodes[0], "info"),
+            Condition::Replies(node) => ("PONG".into(), *node, "ping"),
+            Condition::IsReplica(node) => ("role:slave".into(), *node, "info"),
+            Condition::InSync(node) => ("link_status:up".into(), *node, "info"),
+            Condition::ClusterOk(node) => ("state:ok".into(), *node, "cluster info"),
+            Condition::Knows { node, other } => {
                 let id = self.directory.entry(*other).id.as_deref().and_then(|id| id.get(..8));
                 let id = id.map_or(Word::Id(*other), Word::of);
                 (self.word(&id), *node, "cluster nodes")
             }
-            Sign::Finds { node, other } => {
+            Condition::Finds { node, other } => {
                 let [id, address] =
                     [Word::Id(*other), Word::Address(*other)].map(|w| self.word(&w));
                 (format!("{id}' '{address}@"), *node, "cluster nodes")
             }
-            Sign::KnowsMaster { node, master } => {
+            Condition::KnowsMaster { node, master } => {
                 (self.word(&Word::Id(*master)) + "'.* master'", *node, "cluster nodes")
             }
-            Sign::KnowsReplica { node, master, replica } => {
+            Condition::KnowsReplica { node, master, replica } => {
                 let text = if node == replica { Word::of("myself") } else { Word::Id(*replica) };
                 return self.wait_for(&text, *node, "cluster replicas", Word::Id(*master));
             }
-            Sign::Lists { sentinel, group, replica } => {
+            Condition::Lists { sentinel, group, replica } => {
                 let text = Word::Address(*replica);
                 return self.wait_for(&text, *sentinel, "sentinel replicas", Word::of(group));
             }
-            Sign::Counts { sentinel, group, count } => {
+            Condition::Counts { sentinel, group, count } => {
                 let text = Word::of(format!("{count} usable"));
                 return self.wait_for(&text, *sentinel, "sentinel ckquorum", Word::of(group));
             }
-            Sign::Monitors { sentinel, group, master } => {
+            Condition::Monitors { sentinel, group, master } => {
                 let mut text = format!("={},status=ok,", shell_quote(group));
                 if let Some(master) = master {
                     text += &format!("address={},", self.word(&Word::Address(*master)));

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::advice::diagnosis::{Diagnosis, Kind, Standing};
+use crate::advice::diagnosis::{Diagnosis, ProblemKind, Standing};
 use crate::advice::directory::Directory;
 use crate::base::tr;
 use crate::explain::summary::{Lost, Summary, some_names};
@@ -32,8 +32,8 @@ impl<'a> Ending<'a> {
     pub fn summary(&self) -> Summary {
         let mut summary = Summary::of(self.world);
         let Some(diagnosis) = &self.diagnosis else { return summary };
-        let has = |kind: Kind| !diagnosis.nodes(kind).is_empty();
-        let has_only_moved = has(Kind::Moved) && !has(Kind::LostMaster);
+        let has = |kind: ProblemKind| !diagnosis.nodes(kind).is_empty();
+        let has_only_moved = has(ProblemKind::Moved) && !has(ProblemKind::LostMaster);
         if diagnosis.standing() != Standing::Outage || has_only_moved {
             summary.lost.clear();
         }
@@ -52,7 +52,7 @@ impl<'a> Ending<'a> {
     /// Returns whether more is wrong than that nodes are down.
     pub fn needs_plan(&self) -> bool {
         let Some(diagnosis) = &self.diagnosis else { return false };
-        let about_stopped_nodes = usize::from(!diagnosis.nodes(Kind::Stopped).is_empty());
+        let about_stopped_nodes = usize::from(!diagnosis.nodes(ProblemKind::Stopped).is_empty());
         self.is_alarming() || diagnosis.findings(&self.directory, true).len() > about_stopped_nodes
     }
 
@@ -106,7 +106,7 @@ impl<'a> Ending<'a> {
         };
         let mut findings = diagnosis.findings(&self.directory, true);
         for problem in &diagnosis.problems {
-            if problem.kind == Kind::LostMaster && problem.nodes.iter().all(is_named) {
+            if problem.kind == ProblemKind::LostMaster && problem.nodes.iter().all(is_named) {
                 let repeated = problem.describe(&self.directory);
                 findings.retain(|finding| *finding != repeated);
             }

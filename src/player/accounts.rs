@@ -13,13 +13,13 @@ use crate::trace::{Event, Fact, Level, sentinel::Kind};
 use crate::world::{World, plan::Plan, timeline::Timeline};
 
 /// Interval between write count snapshots. An event such as a failover or an accepted write
-/// triggers the next snapshot early, but no sooner than [`APART`] after the previous one.
+/// triggers the next snapshot early, but no sooner than [`MIN_INTERVAL`] after the previous one.
 const PERIOD: Dur = Dur::ms(500);
 /// Minimum interval between write count snapshots. Without it, resharding would add thousands of
 /// entries.
-const APART: Dur = Dur::ms(20);
+const MIN_INTERVAL: Dur = Dur::ms(20);
 /// Maximum number of clients for which per-client write counts are kept.
-const SEPARATE: usize = 8;
+const MAX_SEPARATE_CLIENTS: usize = 8;
 
 /// The replacement of a master by one of its replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,7 +43,7 @@ pub struct Accounts {
     actions: usize,
     /// Timestamped snapshots of the write counts. Each is valid until the next one.
     pages: Vec<(SimTime, Ledger)>,
-    /// Like `pages`, but separately for each client. Recorded only if there are 2 to [`SEPARATE`]
+    /// Like `pages`, but separately for each client. Recorded only if there are 2 to [`MAX_SEPARATE_CLIENTS`]
     /// clients.
     by_client: Vec<(SimTime, Vec<Ledger>)>,
     /// The lost writes, recorded whenever their number changes.
@@ -158,7 +158,7 @@ impl Accounts {
             world.step();
             book.watch(&world);
             if world.trace.events[before..].iter().any(may_change_counts) {
-                self.next = self.next.min(self.last + APART);
+                self.next = self.next.min(self.last + MIN_INTERVAL);
             }
             if world.formed_at.is_some() && world.now() >= self.next {
                 self.last = world.now();
@@ -176,7 +176,7 @@ impl Accounts {
             self.lost.push((world.now(), book.lost_writes(world)));
         }
         put(&mut self.pages, world.now(), counts);
-        if (2..=SEPARATE).contains(&self.clients()) {
+        if (2..=MAX_SEPARATE_CLIENTS).contains(&self.clients()) {
             let each = self.plan.clients.iter().map(|c| ledger(world, book, Some(&c.name)));
             put(&mut self.by_client, world.now(), each.collect());
         }

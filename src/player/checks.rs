@@ -64,20 +64,20 @@ pub(crate) fn faults(world: &World, actions: Vec<Action>, lang: Lang) -> Result<
         let name = action.node().unwrap_or_default();
         match obstacle(world, &action) {
             None => checked.actions.push(action),
-            Some(Obstacle::Needless(why)) => checked.needless.push(why.with(lang, &[&name])),
-            Some(Obstacle::Impossible(why)) => return Err(why.with(lang, &[&name])),
+            Some(NoEffect::Needless(why)) => checked.needless.push(why.with(lang, &[&name])),
+            Some(NoEffect::Impossible(why)) => return Err(why.with(lang, &[&name])),
         }
     }
     Ok(checked)
 }
 
 /// Why a fault would do nothing. `{0}` in the text is the node.
-enum Obstacle {
+enum NoEffect {
     Needless(Localized),
     Impossible(Localized),
 }
 
-fn obstacle(world: &World, action: &Action) -> Option<Obstacle> {
+fn obstacle(world: &World, action: &Action) -> Option<NoEffect> {
     let hosts = |names: &[String]| -> Vec<HostId> {
         names.iter().filter_map(|name| world.host(name)).collect()
     };
@@ -88,14 +88,14 @@ fn obstacle(world: &World, action: &Action) -> Option<Obstacle> {
                 "There is no link between these hosts.",
                 "这些主机之间没有可切断的网络。",
             );
-            (!is_link).then_some(Obstacle::Impossible(why))
+            (!is_link).then_some(NoEffect::Impossible(why))
         }
         Action::Heal { from, .. } => {
             let named = hosts(from);
             let is_meant = |host| named.is_empty() || named.contains(host);
             let is_cut = world.net.cuts.keys().any(|(a, b)| is_meant(a) || is_meant(b));
             let why = localized("There is no cut to heal.", "没有需要恢复的网络。");
-            (!is_cut).then_some(Obstacle::Needless(why))
+            (!is_cut).then_some(NoEffect::Needless(why))
         }
         _ => obstacle_at(world, world.host(action.node()?)?, action),
     }
@@ -107,8 +107,8 @@ pub(crate) const NOT_RUNNING: Localized = localized("{0} is not running.", "{0} 
 pub(crate) const PAUSED: Localized =
     localized("{0} is paused. Resume it first.", "{0} 已暂停，请先用 resume 让它继续。");
 
-fn obstacle_at(world: &World, host: HostId, action: &Action) -> Option<Obstacle> {
-    use Obstacle::{Impossible, Needless};
+fn obstacle_at(world: &World, host: HostId, action: &Action) -> Option<NoEffect> {
+    use NoEffect::{Impossible, Needless};
 
     let process = world.process(host);
     let is_down = matches!(process, Process::Stopped | Process::Off);

@@ -12,14 +12,14 @@ use crate::world::probe::lanes::Lanes;
 use crate::world::timeline::Timeline;
 
 /// Each analysis reads the whole record. With more nodes, that would stall the screen.
-const MOST_NODES: usize = 200;
+const MAX_NODES: usize = 200;
 
 /// Feeds the new events of a run into its lanes.
 pub(crate) fn read(lanes: &mut Lanes, timeline: &Timeline) {
     let record = timeline.record();
     let news = record.get(lanes.done()..).unwrap_or_default();
     lanes.read(record, timeline.names());
-    if lanes.lanes.len() > MOST_NODES || !news.iter().any(|event| ends_a_phase(lanes, event)) {
+    if lanes.lanes.len() > MAX_NODES || !news.iter().any(|event| ends_a_phase(lanes, event)) {
         return;
     }
     let mut trace = Trace::new(Level::Debug);

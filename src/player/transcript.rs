@@ -15,7 +15,7 @@ use crate::world::{World, files, plan::Action, timeline::Timeline};
 const NO_ANSWER: Localized = localized("(no answer yet)", "（还没有响应）");
 const STILL_RUNS: Localized = localized("(still running)", "（还在运行）");
 const WAITS: Localized = localized("(waiting for {0})", "（正在等待 {0}）");
-const WAITS_IN_VAIN: Localized =
+const WAITS_FOR_SILENT_NODE: Localized =
     localized("(waiting for {0}, which does not respond)", "（正在等待 {0}，它没有响应）");
 const UNREACHABLE: Localized =
     localized("(no answer: {0} is unreachable)", "（没有响应：连不上 {0}）");
@@ -193,7 +193,7 @@ impl<'a> Reader<'a> {
         } else if self.world.awaits_reply(command) {
             exchange.outcome = Outcome::Pending;
             exchange.notes.push(match Blocker::at(self.world, host) {
-                Blocker::Silent(_) => WAITS_IN_VAIN.with(self.lang, &[&node]),
+                Blocker::Silent(_) => WAITS_FOR_SILENT_NODE.with(self.lang, &[&node]),
                 Blocker::Working(_) => NO_ANSWER.get(self.lang).into(),
             });
         } else {
@@ -221,7 +221,9 @@ impl<'a> Reader<'a> {
         };
         if exchange.outcome == Outcome::Pending {
             exchange.notes.push(match blocker(self.world, tool) {
-                Some(Blocker::Silent(at)) => WAITS_IN_VAIN.with(self.lang, &[&self.name_of(at)]),
+                Some(Blocker::Silent(at)) => {
+                    WAITS_FOR_SILENT_NODE.with(self.lang, &[&self.name_of(at)])
+                }
                 Some(Blocker::Working(at)) => WAITS.with(self.lang, &[&self.name_of(at)]),
                 None => STILL_RUNS.get(self.lang).into(),
             });

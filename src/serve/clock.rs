@@ -7,7 +7,7 @@ use crate::base::{Dur, SimTime};
 
 /// If simulated time falls further behind real time than this, the machine was probably suspended,
 /// and the gap is skipped.
-const SUSPENDED: Dur = Dur::secs(5);
+const MAX_LAG: Dur = Dur::secs(5);
 
 /// Speed of simulated time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,7 +92,7 @@ impl Clock {
         let passed = self.real.elapsed().as_micros() as u64;
         let due = self.simulated
             + Dur((u128::from(passed) * u128::from(self.pace.thousandths()) / 1000) as u64);
-        let suspended = Dur(SUSPENDED.0 * self.pace.thousandths().max(1000) / 1000);
+        let suspended = Dur(MAX_LAG.0 * self.pace.thousandths().max(1000) / 1000);
         if due.since(now) > suspended {
             self.set(None, now);
             return now;

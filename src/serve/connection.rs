@@ -21,7 +21,7 @@ pub const READ_SIZE: usize = 16 << 10;
 /// The kind of an unanswered request. HELLO and RESET are tracked because their replies change the
 /// protocol version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Request {
+enum RequestKind {
     Plain,
     Hello,
     Reset,
@@ -46,7 +46,7 @@ pub struct Connection {
     reader: RequestReader,
     protocol: Protocol,
     /// The kind and the size in bytes of each unanswered request.
-    unanswered: VecDeque<(Request, usize)>,
+    unanswered: VecDeque<(RequestKind, usize)>,
     unanswered_bytes: usize,
     pub deferred: Option<Deferred>,
     /// Whether a `step` command of this client is in progress.
@@ -193,7 +193,7 @@ impl Connection {
     }
 
     /// Returns which kind of reply to expect for the request, if any.
-    fn expected_reply(&mut self, words: &[Vec<u8>]) -> Option<Request> {
+    fn expected_reply(&mut self, words: &[Vec<u8>]) -> Option<RequestKind> {
         let is = |i: usize, word: &[u8]| words.get(i).is_some_and(|w| w.eq_ignore_ascii_case(word));
         let name = words[0].to_ascii_lowercase();
         match name.as_slice() {
@@ -204,16 +204,16 @@ impl Connection {
             b"client" if is(1, b"reply") && is(2, b"skip") => self.skips = !self.silent,
             b"client" if is(1, b"reply") && is(2, b"on") => {
                 self.silent = false;
-                return Some(Request::Plain);
+                return Some(RequestKind::Plain);
             }
             _ if self.silent || std::mem::take(&mut self.skips) => {}
             b"monitor" => {
                 self.monitors = true;
-                return Some(Request::Plain);
+                return Some(RequestKind::Plain);
             }
-            b"hello" => return Some(Request::Hello),
-            b"reset" => return Some(Request::Reset),
-            _ => return Some(Request::Plain),
+            b"hello" => return Some(RequestKind::Hello),
+            b"reset" => return Some(RequestKind::Reset),
+            _ => return Some(RequestKind::Plain),
         }
         None
     }
@@ -235,15 +235,16 @@ impl Connection {
                 self.send(value);
             }
             Message::Reply(value) => {
-                let (request, bytes) = self.unanswered.pop_front().unwrap_or((Request::Plain, 0));
+                let (request, bytes) =
+                    self.unanswered.pop_front().unwrap_or((RequestKind::Plain, 0));
                 self.unanswered_bytes -= bytes;
                 match (request, &value) {
-                    (Request::Hello, Value::Map(fields)) => {
+                    (RequestKind::Hello, Value::Map(fields)) => {
                         let version = fields.iter().find(|(name, _)| *name == Value::bulk("proto"));
                         let new = version.is_some_and(|(_, version)| *version == Value::Int(3));
                         self.protocol = if new { Protocol::Resp3 } else { Protocol::Resp2 };
                     }
-                    (Request::Reset, Value::Status(_)) => {
+                    (RequestKind::Reset, Value::Status(_)) => {
                         self.protocol = Protocol::Resp2;
                         self.has_channels = false;
                         self.has_shard_channels = false;

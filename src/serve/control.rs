@@ -14,18 +14,18 @@ use crate::tui::text::parse_time;
 use crate::world::{World, plan::Action, probe::view::Process};
 
 /// How long a control command waits for a node to start or to reply, in simulated time.
-const PATIENCE: Dur = Dur::secs(1);
+const MAX_WAIT: Dur = Dur::secs(1);
 
 /// A `step` command that is still in progress.
 #[derive(Clone, Copy, Debug)]
-pub struct Step {
+pub struct PendingStep {
     pub connection: u32,
     pub until: SimTime,
 }
 
 /// Commands specific to `slotscope serve`, as (name, arguments, description). All other commands
 /// are shared with the player's console.
-const OWN: [(&str, &str, &str); 8] = [
+const SERVE_COMMANDS: [(&str, &str, &str); 8] = [
     (
         "nodes",
         "[table]",
@@ -92,7 +92,7 @@ impl Server {
             ("time", []) => Ok(text(&seconds(self.world.now().since(self.formed)))),
             ("step", [time]) => match duration(time) {
                 Ok(time) => {
-                    self.steps.push(Step { connection, until: self.world.now() + time });
+                    self.steps.push(PendingStep { connection, until: self.world.now() + time });
                     self.connections.get_mut(&connection)?.stepping = true;
                     return None;
                 }
@@ -117,7 +117,7 @@ impl Server {
                     .save(&self.source, self.seed, end, Path::new(file))
                     .map(|()| Value::ok())
             }
-            _ => match OWN.iter().find(|(own, ..)| *own == verb) {
+            _ => match SERVE_COMMANDS.iter().find(|(own, ..)| *own == verb) {
                 Some((_, form, _)) => Err(format!("usage: {verb} {form}")),
                 None if self.programs.is_some()
                     && ["start", "start-empty", "restart"].contains(&verb.as_str()) =>
@@ -183,7 +183,8 @@ impl Server {
         }
         let line = line.join(" ");
         let faults = VERBS.iter().filter(|verb| verb.is_fault()).map(|verb| verb.word);
-        let verbs: Vec<&str> = OWN.iter().map(|(word, ..)| *word).chain(faults).collect();
+        let verbs: Vec<&str> =
+            SERVE_COMMANDS.iter().map(|(word, ..)| *word).chain(faults).collect();
         match console::read_among(&line, &verbs, &self.world.plan, node, Lang::En)? {
             Request::Do(actions) => self.carry_out(actions),
             _ => Err(format!(
@@ -249,10 +250,10 @@ impl Server {
         }
     }
 
-    /// Runs the simulation until `is_done` returns true, but no longer than [`PATIENCE`].
+    /// Runs the simulation until `is_done` returns true, but no longer than [`MAX_WAIT`].
     fn run_briefly(&mut self, is_done: impl Fn(&World) -> bool) {
         let begin = self.world.now();
-        while !is_done(&self.world) && self.world.now().since(begin) < PATIENCE {
+        while !is_done(&self.world) && self.world.now().since(begin) < MAX_WAIT {
             self.world.run_for(Dur::us(100));
         }
         if self.world.now() > begin {
@@ -286,9 +287,10 @@ impl Server {
     }
 
     fn help(&self) -> Value {
-        let own = OWN.iter().map(|(word, form, what)| format!("{word} {form}: {what}"));
-        let verbs =
-            VERBS.iter().filter(|v| !OWN.iter().any(|(own, ..)| *own == v.word) && v.is_fault());
+        let own = SERVE_COMMANDS.iter().map(|(word, form, what)| format!("{word} {form}: {what}"));
+        let verbs = VERBS
+            .iter()
+            .filter(|v| !SERVE_COMMANDS.iter().any(|(own, ..)| *own == v.word) && v.is_fault());
         let faults = verbs.map(|v| format!("{} {}: {}", v.word, v.form, v.what.get(Lang::En)));
         Value::Array(own.chain(faults).map(|line| text(&line.replace(" :", ":"))).collect())
     }

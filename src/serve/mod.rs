@@ -37,7 +37,7 @@ pub(crate) use self::output::MAX_UNSENT;
 use self::output::Overflow;
 use self::record::{OUTSIDE, Record};
 pub use self::{client::send_command, clock::Pace, record::MAX_RECORD};
-use self::{clock::Clock, control::Step, programs::Programs};
+use self::{clock::Clock, control::PendingStep, programs::Programs};
 use crate::base::{Dur, Id as _, Lang, SimTime, address, tr};
 #[doc(hidden)]
 pub use crate::deprecated::serve::*;
@@ -53,22 +53,22 @@ use crate::world::plan::{ClientPlan, Place, Plan};
 use crate::world::{World, host::Power, probe::view::Process};
 
 /// How far simulated time may run ahead of real time, so that replies are not held up by the clock.
-const AHEAD: Dur = Dur::ms(1);
+const MAX_LEAD: Dur = Dur::ms(1);
 /// Maximum real time spent simulating between socket polls.
 const SLICE: Duration = Duration::from_millis(5);
 /// Minimum poll timeout when no client is waiting for a reply.
 const IDLE: Duration = Duration::from_millis(20);
 /// How often to check for signals and stopped processes.
-const CHECK: Duration = Duration::from_millis(50);
+const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 /// In `leap` mode, simulated time skips ahead once clients waiting for replies have all been silent
 /// for this long.
 const QUIET: Duration = Duration::from_millis(2);
 /// Maximum number of open connections. Any beyond this are closed immediately.
 pub const MAX_CONNECTIONS: usize = 10_000;
 /// Once the trace exceeds this many events, only [`Level::Headline`] events are recorded.
-const MANY_FACTS: usize = 500_000;
+const MAX_DETAILED_EVENTS: usize = 500_000;
 /// Maximum number of distinct unknown commands to count.
-const MOST_NAMES: usize = 1000;
+const MAX_UNKNOWN_COMMANDS: usize = 1000;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Options {
@@ -109,7 +109,7 @@ pub struct Server {
     /// Input from the connections that has not been passed to the simulation yet.
     inputs: Vec<(u32, ClientAction)>,
     /// `step` commands that are still in progress.
-    steps: Vec<Step>,
+    steps: Vec<PendingStep>,
     /// Time of the last input.
     active: Instant,
     /// Length of the trace when the listeners were last updated. Reset it to 0 to force an update.
@@ -289,8 +289,13 @@ impl Server {
         if self.may_leap() {
             return QUIET.saturating_sub(self.active.elapsed());
         }
-        let next = self.world.next_time().and_then(|next| self.clock.left(next)).unwrap_or(CHECK);
-        if self.waiting.is_empty() { next.clamp(IDLE, CHECK) } else { next.min(CHECK) }
+        let next =
+            self.world.next_time().and_then(|next| self.clock.left(next)).unwrap_or(CHECK_INTERVAL);
+        if self.waiting.is_empty() {
+            next.clamp(IDLE, CHECK_INTERVAL)
+        } else {
+            next.min(CHECK_INTERVAL)
+        }
     }
 
     /// Returns whether the clock leaps once the clients are quiet. It does not while a client is
@@ -386,7 +391,7 @@ impl Server {
     /// write call, so a client that writes to a master and then reads from a replica cannot
     /// overtake it. Slow links keep their delay.
     fn await_loopback(&mut self) {
-        let limit = self.clock.due(self.world.now()) + AHEAD;
+        let limit = self.clock.due(self.world.now()) + MAX_LEAD;
         let links = self.world.net.conns.iter().filter(|conn| !conn.is_bus() && !conn.is_real());
         let last = links.flat_map(|conn| conn.last_arrival).filter(|&at| at <= limit).max();
         if let Some(last) = last
@@ -411,7 +416,7 @@ impl Server {
         let asked = inputs.iter().filter(|(_, what)| matches!(what, ClientAction::Send(_))).count();
         self.world.schedule_input(self.outside, at, inputs);
         if asked > 0 {
-            self.world.run_until_output(self.outside, asked, at + AHEAD);
+            self.world.run_until_output(self.outside, asked, at + MAX_LEAD);
             if self.clock.pace() == Pace::Thousandths(0) && self.world.net.model.wakes {
                 self.finish_transfers();
             }
@@ -548,7 +553,7 @@ impl Server {
                     "the soft client-output-buffer-limit for {class}",
                     "client-output-buffer-limit 对 {class} 的软限制"
                 ),
-                Overflow::Own => {
+                Overflow::Simulator => {
                     tr!("the simulator's limit of {}", "{} 的模拟器上限", size(MAX_UNSENT))
                 }
             };
@@ -607,7 +612,7 @@ impl Server {
             return;
         }
         self.seen = self.world.trace.events.len();
-        if self.seen > MANY_FACTS {
+        if self.seen > MAX_DETAILED_EVENTS {
             self.world.trace.level = Level::Headline;
         }
         for (i, listener) in self.listeners.iter_mut().enumerate().take(self.world.plan.nodes.len())
@@ -715,7 +720,7 @@ fn bind_error(who: &str, at: SocketAddr, why: &io::Error) -> String {
 
 fn count(names: &mut BTreeMap<String, u64>, name: &[u8]) {
     let name = String::from_utf8_lossy(&name[..name.len().min(64)]).to_uppercase();
-    if names.len() < MOST_NAMES || names.contains_key(&name) {
+    if names.len() < MAX_UNKNOWN_COMMANDS || names.contains_key(&name) {
         *names.entry(name).or_default() += 1;
     }
 }

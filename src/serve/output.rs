@@ -18,7 +18,7 @@ pub enum Overflow {
     Hard,
     Soft,
     /// [`MAX_UNSENT`].
-    Own,
+    Simulator,
 }
 
 /// Encoded replies. They are kept in chunks, so that memory is released as the client reads.
@@ -87,7 +87,7 @@ impl Output {
             return Some(Overflow::Hard);
         }
         if limit.hard_bytes == 0 && used >= MAX_UNSENT {
-            return Some(Overflow::Own);
+            return Some(Overflow::Simulator);
         }
         if limit.soft_bytes == 0 || used < limit.soft_bytes {
             self.soft_since = None;
@@ -109,7 +109,7 @@ mod tests {
         let mut output = Output { unsent: MAX_UNSENT as usize, ..Output::default() };
         assert_eq!(output.overflow(NO_LIMIT, 0), None);
         output.unsent += CHUNK;
-        assert_eq!(output.overflow(NO_LIMIT, 0), Some(Overflow::Own));
+        assert_eq!(output.overflow(NO_LIMIT, 0), Some(Overflow::Simulator));
         let larger = OutputLimit { hard_bytes: 2 * MAX_UNSENT, ..NO_LIMIT };
         assert_eq!(output.overflow(larger, 0), None);
     }

@@ -15,7 +15,7 @@ use std::{fs, net::Ipv4Addr, sync::Arc};
 use mio::Token;
 
 use super::universe::{Address, Claim};
-use super::{CHECK, Options, Server, check_sockets, disk::Folder, listener::Listener};
+use super::{CHECK_INTERVAL, Options, Server, check_sockets, disk::Folder, listener::Listener};
 use crate::base::{Id as _, Quantiles};
 use crate::params::{ConfFile, Config, Setting, parse_conf, parse_sentinel_conf};
 use crate::redis::rules::{Rules, Version};
@@ -232,7 +232,7 @@ impl Server {
     /// nodes' files and logs, and tells the processes of dead nodes to exit.
     pub(super) fn sync_programs(&mut self) {
         let Some(mut programs) = self.programs.take() else { return };
-        if programs.checked.elapsed() >= CHECK {
+        if programs.checked.elapsed() >= CHECK_INTERVAL {
             programs.checked = Instant::now();
             for program in programs.running.values_mut() {
                 let stopped = is_stopped(program.pid);

@@ -15,7 +15,7 @@ pub const OUTSIDE: &str = "outside";
 /// Maximum size of a recorded session in bytes. Larger sessions cannot be saved.
 pub const MAX_RECORD: u64 = 64 << 20;
 /// Per-entry memory overhead in bytes, excluding the command's arguments.
-const ENTRY: u64 = 48;
+const ENTRY_OVERHEAD: u64 = 48;
 
 /// All requests, faults and commands since the deployment was formed.
 #[derive(Debug)]
@@ -37,7 +37,7 @@ impl Record {
             return;
         }
         let size = |what: &ClientAction| {
-            ENTRY + if let ClientAction::Send(words) = what { words.wire_len() } else { 0 }
+            ENTRY_OVERHEAD + if let ClientAction::Send(words) = what { words.wire_len() } else { 0 }
         };
         self.bytes += inputs.iter().map(|(_, what)| size(what)).sum::<u64>();
         if self.is_full() {

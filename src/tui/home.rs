@@ -6,9 +6,9 @@ use super::picker::Entry;
 use crate::player::stage::Situation;
 
 /// Name of the lesson about automatic failover.
-const EXPLAINS: &str = "lessons/18-automatic-failover";
+const FAILOVER_LESSON: &str = "lessons/18-automatic-failover";
 /// Name of the lesson about a failover by sentinels.
-const EXPLAINS_SENTINEL: &str = "lessons/13-sentinel";
+const SENTINEL_LESSON: &str = "lessons/13-sentinel";
 
 /// A suggested lesson, which the user can open with Enter.
 #[derive(Clone, Debug)]
@@ -42,8 +42,8 @@ impl Offers {
         Offers {
             finished: (lessons().filter(|e| !e.is_open()).count(), lessons().count()),
             next: offer(&Entry::is_open),
-            explains: offer(&|e| e.name == EXPLAINS),
-            explains_sentinel: offer(&|e| e.name == EXPLAINS_SENTINEL),
+            explains: offer(&|e| e.name == FAILOVER_LESSON),
+            explains_sentinel: offer(&|e| e.name == SENTINEL_LESSON),
             begun: entries.iter().any(|e| e.mark.is_some()),
         }
     }

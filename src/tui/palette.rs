@@ -43,7 +43,7 @@ impl Item {
 
 /// The result of handling a key press in the palette.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Outcome {
+pub(super) enum KeyResult {
     Stay,
     Close,
     Do(Command),
@@ -62,7 +62,7 @@ pub(super) struct Palette {
 }
 
 /// In deployments with more nodes than this, actions are listed only for the selected node.
-const MANY: usize = 12;
+const MAX_NODES_WITH_ACTIONS: usize = 12;
 
 // Labels shown in the shortcut column for items that have no shortcut.
 const PANEL: Localized = localized("panel", "面板");
@@ -138,14 +138,14 @@ impl Palette {
         }
     }
 
-    pub fn key(&mut self, key: KeyEvent) -> Outcome {
+    pub fn key(&mut self, key: KeyEvent) -> KeyResult {
         let control = key.modifiers.contains(KeyModifiers::CONTROL);
         let last = self.found.len().saturating_sub(1);
         match key.code {
-            KeyCode::Esc => return Outcome::Close,
-            KeyCode::Char('p') if control => return Outcome::Close,
+            KeyCode::Esc => return KeyResult::Close,
+            KeyCode::Char('p') if control => return KeyResult::Close,
             KeyCode::Enter if let Some(item) = self.shown().nth(self.chosen) => {
-                return Outcome::Do(item.does.clone());
+                return KeyResult::Do(item.does.clone());
             }
             KeyCode::Up => self.chosen = self.chosen.saturating_sub(1),
             KeyCode::Down | KeyCode::Tab => self.chosen = (self.chosen + 1).min(last),
@@ -165,7 +165,7 @@ impl Palette {
             }
             _ => {}
         }
-        Outcome::Stay
+        KeyResult::Stay
     }
 }
 
@@ -205,7 +205,7 @@ fn nodes(m: &Model, lang: Lang, items: &mut Vec<Item>) {
         let what = localized("select this node", "选择这个节点").get(lang);
         items.push(Item::new(NODE.get(lang), m.node_name(i), what, "", Command::Select(i)));
     }
-    for i in (0..m.nodes()).filter(|&i| m.nodes() <= MANY || i == m.node) {
+    for i in (0..m.nodes()).filter(|&i| m.nodes() <= MAX_NODES_WITH_ACTIONS || i == m.node) {
         for (_, what, line) in acts(m.is_cluster()).filter(|(_, _, line)| line.contains("{}")) {
             let line = line.replace("{}", m.node_name(i));
             let command = Command::Line(line.clone());
@@ -234,14 +234,18 @@ fn verbs(lang: Lang, items: &mut Vec<Item>) {
 }
 
 /// The rank at which fuzzy (subsequence) matches start. Lower ranks are better.
-const LOOSE: usize = 40;
+const FUZZY_RANK: usize = 40;
 
 /// Sorts (rank, index) pairs and returns the indices. Drops fuzzy matches if there is a substring
 /// match.
 pub(super) fn best_first(mut found: Vec<(usize, usize)>) -> Vec<usize> {
     found.sort();
-    let exact = found.first().is_some_and(|(rank, _)| *rank < LOOSE);
-    found.into_iter().filter(|(rank, _)| !exact || *rank < LOOSE).map(|(_, place)| place).collect()
+    let exact = found.first().is_some_and(|(rank, _)| *rank < FUZZY_RANK);
+    found
+        .into_iter()
+        .filter(|(rank, _)| !exact || *rank < FUZZY_RANK)
+        .map(|(_, place)| place)
+        .collect()
 }
 
 /// Ranks an item against a query (lower is better), or returns `None` if it does not match. Each
@@ -258,7 +262,7 @@ pub(super) fn rank(query: &str, name: &str, what: &str) -> Option<usize> {
         };
         inside(&name)
             .or_else(|| Some(6 + inside(&what)?))
-            .or_else(|| Some(LOOSE + scattered(word, &name)?))
+            .or_else(|| Some(FUZZY_RANK + scattered(word, &name)?))
     };
     query.to_lowercase().split_whitespace().map(one).sum()
 }

@@ -68,7 +68,7 @@ pub fn group(folder: &str) -> Option<Localized> {
 
 /// A row of the list. Folders are identified by their first entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Row {
+pub(super) enum ListRow {
     /// The heading of the folder that is always open.
     Head(usize),
     /// A folder that the user can open and close.
@@ -85,7 +85,7 @@ pub struct List {
     /// The folder that the user has expanded, identified by its first entry. The top folder is
     /// always expanded as well.
     open: Option<usize>,
-    pub(super) rows: Vec<Row>,
+    pub(super) rows: Vec<ListRow>,
     /// The selected row, as an index into `rows`.
     pub(super) chosen: usize,
     /// The search query, while a search is active.
@@ -146,7 +146,7 @@ impl List {
         self.open = self.entries.iter().position(|e| e.folder() == folder);
         self.query = None;
         self.update_rows();
-        self.chosen = self.rows.iter().position(|r| *r == Row::Entry(entry)).unwrap_or(0);
+        self.chosen = self.rows.iter().position(|r| *r == ListRow::Entry(entry)).unwrap_or(0);
     }
 
     /// Replaces the entries when the list becomes visible again, because the learner's progress may
@@ -162,7 +162,7 @@ impl List {
         if let Some(query) = &self.query {
             let all = self.entries.iter().enumerate();
             let found = all.filter_map(|(i, e)| Some((rank(query, &e.search_text(), "")?, i)));
-            self.rows.extend(best_first(found.collect()).into_iter().map(Row::Entry));
+            self.rows.extend(best_first(found.collect()).into_iter().map(ListRow::Entry));
         } else {
             let mut seen = BTreeSet::new();
             let folders =
@@ -171,15 +171,15 @@ impl List {
                 let all =
                     || (0..self.entries.len()).filter(|&i| self.entries[i].folder() == folder);
                 let first = all().next().unwrap_or(0);
-                self.rows.push(if n == 0 { Row::Head(first) } else { Row::Folder(first) });
+                self.rows.push(if n == 0 { ListRow::Head(first) } else { ListRow::Folder(first) });
                 if n == 0 || self.open == Some(first) {
-                    self.rows.extend(all().map(Row::Entry));
+                    self.rows.extend(all().map(ListRow::Entry));
                 }
             }
         }
         let last = self.rows.len().saturating_sub(1);
         self.chosen = self.chosen.min(last);
-        if matches!(self.rows.get(self.chosen), Some(Row::Head(_))) {
+        if matches!(self.rows.get(self.chosen), Some(ListRow::Head(_))) {
             self.chosen = last.min(1);
         }
     }
@@ -194,7 +194,7 @@ impl List {
     /// Returns the selected entry.
     pub(super) fn entry(&self) -> Option<&Entry> {
         match self.rows.get(self.chosen)? {
-            Row::Entry(i) => self.entries.get(*i),
+            ListRow::Entry(i) => self.entries.get(*i),
             _ => None,
         }
     }
@@ -236,14 +236,14 @@ impl List {
         let last = self.rows.len().saturating_sub(1) as i64;
         let to = (self.chosen as i64 + by).clamp(0, last) as usize;
         // Headings can't be selected.
-        self.chosen = if matches!(self.rows.get(to), Some(Row::Head(_))) { to + 1 } else { to };
+        self.chosen = if matches!(self.rows.get(to), Some(ListRow::Head(_))) { to + 1 } else { to };
         self.chosen = self.chosen.min(last as usize);
     }
 
     fn enter(&mut self) {
         match self.rows.get(self.chosen) {
-            Some(Row::Entry(i)) => self.request = Some(Request::Open(*i)),
-            Some(Row::Folder(first)) => self.unfold(*first),
+            Some(ListRow::Entry(i)) => self.request = Some(Request::Open(*i)),
+            Some(ListRow::Folder(first)) => self.unfold(*first),
             _ => {}
         }
     }
@@ -252,7 +252,7 @@ impl List {
     fn unfold(&mut self, first: usize) {
         self.open = if self.open == Some(first) { None } else { Some(first) };
         self.update_rows();
-        self.chosen = self.rows.iter().position(|r| *r == Row::Folder(first)).unwrap_or(0);
+        self.chosen = self.rows.iter().position(|r| *r == ListRow::Folder(first)).unwrap_or(0);
     }
 
     /// Selects a lesson by number. Appends the digit to the number typed so far if such a lesson
@@ -279,7 +279,7 @@ impl List {
                     let chosen = self.rows.get(self.chosen).copied();
                     self.query = None;
                     match chosen {
-                        Some(Row::Entry(i)) => self.choose(i),
+                        Some(ListRow::Entry(i)) => self.choose(i),
                         _ => self.update_rows(),
                     }
                     return;
@@ -326,10 +326,10 @@ impl List {
             (KeyCode::PageDown, _) => self.go(10),
             (KeyCode::Home, _) => self.go(i64::from(i32::MIN)),
             (KeyCode::End, _) => self.go(i64::from(i32::MAX)),
-            (KeyCode::Right, Some(&Row::Folder(first))) if self.open != Some(first) => {
+            (KeyCode::Right, Some(&ListRow::Folder(first))) if self.open != Some(first) => {
                 self.unfold(first)
             }
-            (KeyCode::Left, Some(&Row::Folder(first))) if self.open == Some(first) => {
+            (KeyCode::Left, Some(&ListRow::Folder(first))) if self.open == Some(first) => {
                 self.unfold(first)
             }
             _ => {}
@@ -347,10 +347,10 @@ impl List {
                 let Some(row) = usize::from(mouse.row).checked_sub(2) else { return };
                 let i = self.first_visible(height) + row;
                 if row < self.visible_rows(height)
-                    && matches!(self.rows.get(i), Some(Row::Entry(_) | Row::Folder(_)))
+                    && matches!(self.rows.get(i), Some(ListRow::Entry(_) | ListRow::Folder(_)))
                 {
                     let before = std::mem::replace(&mut self.chosen, i);
-                    if before == i || matches!(self.rows[i], Row::Folder(_)) {
+                    if before == i || matches!(self.rows[i], ListRow::Folder(_)) {
                         self.enter();
                     }
                 }

@@ -15,7 +15,7 @@ use ratatui::crossterm::event::{
 use super::home::{Home, Offers};
 use super::keys::{self, Action};
 use super::model::{Model, Msg, update};
-use super::palette::{Command, Outcome, Palette};
+use super::palette::{Command, KeyResult, Palette};
 use super::picker::{Entry, List};
 use super::view::{palette, view};
 use super::{lesson::LessonPlayer, live::Live, theme::Theme};
@@ -343,9 +343,9 @@ impl Session {
     fn palette_key(&mut self, key: KeyEvent) {
         let Some(palette) = &mut self.palette else { return };
         match palette.key(key) {
-            Outcome::Stay => return,
-            Outcome::Close => self.palette = None,
-            Outcome::Do(command) => {
+            KeyResult::Stay => return,
+            KeyResult::Close => self.palette = None,
+            KeyResult::Do(command) => {
                 self.palette = None;
                 self.run_command(command);
             }

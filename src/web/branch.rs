@@ -213,7 +213,7 @@ impl Branch {
             details.failovers = panels::votes::failovers(timeline, lang);
         }
         let view = timeline.world().view_in(Observer::Truth, lang);
-        let moment = panels::Moment {
+        let moment = panels::PanelContext {
             timeline,
             accounts: &self.accounts,
             view: &view,

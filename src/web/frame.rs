@@ -17,7 +17,7 @@ const MAX_OBSERVERS: usize = 12;
 
 /// How the reader looks at a moment.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Look {
+pub(super) struct ViewOptions {
     pub selected: Option<usize>,
     /// The node whose view of the others is added to the stage.
     pub observer: Option<usize>,
@@ -26,28 +26,28 @@ pub(super) struct Look {
 }
 
 impl Session {
-    pub(super) fn frame(&mut self, t: SimTime, look: Look) -> Value {
+    pub(super) fn frame(&mut self, t: SimTime, options: ViewOptions) -> Value {
         let lang = self.lang;
         self.branch_mut().prepare(t);
         self.follow_advice();
         let card = self.card(t);
         let mut cue = card.as_ref().map(|card| card.cue.clone()).unwrap_or_default();
-        if let Some(node) = look.observer
+        if let Some(node) = options.observer
             && !cue.blind
         {
             cue.pointers.push(Pointer::View(self.plan.nodes[node].name.clone()));
         }
         let branch = self.branch();
         let scene_at = |speed: Speed| Scene::new(branch.moment(lang, on_screen(speed)));
-        let mut scene = scene_at(look.speed.unwrap_or(Speed::REAL_TIME));
+        let mut scene = scene_at(options.speed.unwrap_or(Speed::REAL_TIME));
         let speed = if cue.blind { None } else { scene.speed() };
         if let Some(speed) = speed
             && speed.is_slow_motion()
-            && look.speed.is_none()
+            && options.speed.is_none()
         {
             scene = scene_at(speed);
         }
-        let actions = match look.selected {
+        let actions = match options.selected {
             Some(node) if !cue.blind => actions(branch.present().world(), node, lang),
             _ => Vec::new(),
         };

@@ -28,7 +28,7 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use self::{branch::Branch, frame::Look};
+use self::{branch::Branch, frame::ViewOptions};
 use crate::advice::OneByOne;
 use crate::base::{Dur, Lang, SimTime, localized};
 use crate::player::adviser::{self, Consultation, Question};
@@ -124,8 +124,8 @@ impl Session {
             node => Ok(node.map(|node| node as usize)),
         };
         let speed = request["speed"][0].as_u64().zip(request["speed"][1].as_u64()).map(Speed::from);
-        let look = Look { selected: node("node")?, observer: node("as")?, speed };
-        let selected = look.selected.unwrap_or(0);
+        let options = ViewOptions { selected: node("node")?, observer: node("as")?, speed };
+        let selected = options.selected.unwrap_or(0);
         match request["do"].as_str().unwrap_or_default() {
             "info" => Ok(self.info()),
             "work" => self.work(number("events").unwrap_or(10_000)),
@@ -136,7 +136,7 @@ impl Session {
                     Some(since) => self.branch_mut().play(since, t),
                     None => t,
                 };
-                Ok(self.frame(t, look))
+                Ok(self.frame(t, options))
             }
             "panel" | "beliefs" | "totals" if self.is_blind() => Ok(json!([])),
             "panel" => {

@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value, json};
 
-use super::{Session, frame::Look};
+use super::{Session, frame::ViewOptions};
 use crate::base::{Dur, SimTime};
 use crate::player::speed::Speed;
 use crate::trace::Level;
@@ -30,7 +30,7 @@ pub(super) fn frames(session: &mut Session, most: usize) -> Option<String> {
     let mut stage = Map::new();
     let mut busy_frames = 0;
     loop {
-        let mut frame = session.frame(t, Look::default());
+        let mut frame = session.frame(t, ViewOptions::default());
         frame["stage"] = changes(&mut stage, frame["stage"].take());
         text.push_str(&frame.to_string());
         if text.len() > most {

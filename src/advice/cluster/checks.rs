@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{bearer, has_slots, master_of, views};
 use crate::advice::diagnosis::{
-    Check, Diagnosis, Kind, check_machines, has_run, is_out_of_reach, is_responsive, write_error,
+    Check, Diagnosis, ProblemKind, check_machines, has_run, is_out_of_reach, is_responsive,
+    write_error,
 };
 use crate::explain::last_owners;
 use crate::redis::Addr;
@@ -66,7 +67,7 @@ fn check_service(w: &World, diagnosis: &mut Diagnosis) {
     }
     if !contested.is_empty() {
         let rivals = diagnosis.writers.iter().copied().filter(|&n| claims_any(w, n, &contested));
-        diagnosis.add_slots(Kind::TwoMasters, rivals.collect(), contested);
+        diagnosis.add_slots(ProblemKind::TwoMasters, rivals.collect(), contested);
     }
     diagnosis.unserved = unserved;
 }
@@ -80,27 +81,27 @@ fn explain_outage(w: &World, diagnosis: &mut Diagnosis) {
         return;
     }
     let (owners, free) = last_owners(w);
-    let mut found: BTreeMap<Kind, Vec<HostId>> = BTreeMap::new();
+    let mut found: BTreeMap<ProblemKind, Vec<HostId>> = BTreeMap::new();
     for (node, id) in owners {
         let kind = if w.node_id(node) != Some(id) || !is_responsive(w, node) {
-            Kind::LostMaster
+            ProblemKind::LostMaster
         } else if !claims_any(w, node, &diagnosis.unserved) {
             continue;
         } else {
-            write_error(w, node).map_or(Kind::OutOfReach, Kind::Refusing)
+            write_error(w, node).map_or(ProblemKind::OutOfReach, ProblemKind::Refusing)
         };
         found.entry(kind).or_default().push(node);
     }
     if diagnosis.members.iter().all(|&node| w.bus(node).is_none()) {
-        found.insert(Kind::LostMaster, saved_masters(w, &diagnosis.members));
+        found.insert(ProblemKind::LostMaster, saved_masters(w, &diagnosis.members));
     } else if !free.is_empty() {
-        diagnosis.add_slots(Kind::Unassigned, BTreeSet::new(), free);
+        diagnosis.add_slots(ProblemKind::Unassigned, BTreeSet::new(), free);
     }
     for (kind, nodes) in found {
         diagnosis.add(kind, nodes);
     }
     if diagnosis.problems.is_empty() {
-        diagnosis.add_slots(Kind::Unassigned, BTreeSet::new(), diagnosis.unserved.clone());
+        diagnosis.add_slots(ProblemKind::Unassigned, BTreeSet::new(), diagnosis.unserved.clone());
     }
 }
 
@@ -122,10 +123,10 @@ fn check_replicas(w: &World, diagnosis: &mut Diagnosis) {
             idle.push(node);
         }
     }
-    diagnosis.add(Kind::OutOfSync, out_of_sync);
+    diagnosis.add(ProblemKind::OutOfSync, out_of_sync);
     let counts = replica_counts(w, &diagnosis.members);
     if counts.values().any(|&count| count == 0) && counts.values().any(|&count| count > 0) {
-        diagnosis.add(Kind::Idle, idle);
+        diagnosis.add(ProblemKind::Idle, idle);
     }
 }
 
@@ -171,13 +172,13 @@ fn check_views(w: &World, diagnosis: &mut Diagnosis) {
     let loners: Vec<HostId> =
         views(w, &members).filter(|(_, bus)| bus.nodes.len() == 1).map(|(node, _)| node).collect();
     let has_loners = !strangers.is_empty() && !loners.is_empty();
-    diagnosis.add(Kind::Strangers, if has_loners { loners } else { strangers });
-    diagnosis.add(Kind::Outdated, outdated);
+    diagnosis.add(ProblemKind::Strangers, if has_loners { loners } else { strangers });
+    diagnosis.add(ProblemKind::Outdated, outdated);
     if !open.is_empty() {
-        diagnosis.add_slots(Kind::OpenSlots, migrating, open);
+        diagnosis.add_slots(ProblemKind::OpenSlots, migrating, open);
     }
     let ghosts = views(w, &members).flat_map(|(_, bus)| ghosts(w, bus));
-    diagnosis.add(Kind::Ghosts, ghosts.filter_map(|id| w.names.owner(id)));
+    diagnosis.add(ProblemKind::Ghosts, ghosts.filter_map(|id| w.names.owner(id)));
 }
 
 /// Returns whether a table has a node under its current id and address.

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::checks::{ghosts, knows, replica_counts};
 use super::{has_slots, master_of, views};
 use crate::advice::SMALLEST_CLUSTER;
-use crate::advice::diagnosis::{Diagnosis, Kind};
+use crate::advice::diagnosis::{Diagnosis, ProblemKind};
 use crate::advice::operator::Operator;
-use crate::advice::remedy::{Sign, Step, Word};
+use crate::advice::remedy::{Condition, Step, Word};
 use crate::base::Dur;
 use crate::redis::bus::Bus;
 use crate::redis::rules::Version;
@@ -25,7 +25,7 @@ pub(super) fn mend(operator: &mut Operator<'_>) -> Option<()> {
     if views(w, members).all(|(_, bus)| bus.owners.unowned() == SLOTS) {
         return create(operator, members);
     }
-    if !diagnosis.nodes(Kind::Strangers).is_empty() {
+    if !diagnosis.nodes(ProblemKind::Strangers).is_empty() {
         // What the nodes then tell each other may mend the rest.
         return introduce(operator, members);
     }
@@ -80,7 +80,7 @@ fn introduce(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
     meetings.retain(|&(node, other)| node != hub || !all.contains(&(other, hub)));
 
     let mut strangers = meetings.clone();
-    strangers.retain(|&(node, other)| !Sign::Knows { node, other }.shows(w));
+    strangers.retain(|&(node, other)| !Condition::Knows { node, other }.shows(w));
     if longest_ban > 0 {
         operator.take(Step::Sleep(Dur::secs(longest_ban.div_ceil(1000) + 2)));
     }
@@ -88,10 +88,10 @@ fn introduce(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
         operator.command(node, "CLUSTER MEET", meet_arguments(operator.world(), other));
     }
     for (node, other) in strangers {
-        operator.wait(Sign::Knows { node, other })?;
+        operator.wait(Condition::Knows { node, other })?;
     }
     for (replica, master) in orphans {
-        operator.wait(Sign::Finds { node: replica, other: master })?;
+        operator.wait(Condition::Finds { node: replica, other: master })?;
         operator.command(replica, "CLUSTER REPLICATE", [Word::Id(master)]);
     }
     Some(())
@@ -182,7 +182,8 @@ fn change_slots(
 
 /// Points each replica that is out of sync, and each idle master, to a master with slots.
 fn attach_replicas(operator: &mut Operator<'_>, diagnosis: &Diagnosis) -> Option<()> {
-    let mut nodes = [diagnosis.nodes(Kind::OutOfSync), diagnosis.nodes(Kind::Idle)].concat();
+    let mut nodes =
+        [diagnosis.nodes(ProblemKind::OutOfSync), diagnosis.nodes(ProblemKind::Idle)].concat();
     nodes.retain(|&node| !has_slots(operator.world(), node));
     for node in nodes {
         let w = operator.world();
@@ -200,10 +201,10 @@ fn attach_replicas(operator: &mut Operator<'_>, diagnosis: &Diagnosis) -> Option
         }
         operator.share_password(node, master);
         if own.is_none() {
-            operator.wait(Sign::Knows { node, other: master })?;
+            operator.wait(Condition::Knows { node, other: master })?;
         }
         operator.command(node, "CLUSTER REPLICATE", [Word::Id(master)]);
-        operator.wait(Sign::InSync(node))?;
+        operator.wait(Condition::InSync(node))?;
     }
     Some(())
 }
@@ -238,7 +239,7 @@ fn close_slots(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
         !owns && w.server(node).is_some_and(|server| server.db.holds_slot(slot))
     };
     if let Some(&(_, node)) = open.iter().find(has_stray_keys) {
-        operator.wait(Sign::ClusterOk(node))?;
+        operator.wait(Condition::ClusterOk(node))?;
         return operator.take(Step::Tool { name: "fix", arguments: vec![Word::Address(node)] });
     }
     for (slot, node) in open {

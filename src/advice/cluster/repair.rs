@@ -3,9 +3,9 @@
 use super::checks::saved_masters;
 use super::mend::mend;
 use super::views;
-use crate::advice::diagnosis::Kind;
+use crate::advice::diagnosis::ProblemKind;
 use crate::advice::operator::{Approach, Intent, Operator, sides};
-use crate::advice::remedy::Sign;
+use crate::advice::remedy::Condition;
 use crate::explain::copies::{cluster_holders, has_all_of};
 use crate::explain::last_owners;
 use crate::trace::{HostId, NodeId};
@@ -51,18 +51,18 @@ impl Shard {
 
 fn wait_for_failovers(operator: &mut Operator<'_>) -> Option<()> {
     let w = operator.world();
-    let lost = operator.diagnosis().nodes(Kind::LostMaster);
+    let lost = operator.diagnosis().nodes(ProblemKind::LostMaster);
     let mut shards = Shard::all(w);
     shards.retain(|shard| lost.contains(&shard.master));
     let mut heirs: Vec<Vec<HostId>> = shards.iter().map(|shard| shard.heirs(w)).collect();
     for nodes in &mut heirs {
-        nodes.retain(|&node| Sign::IsReplica(node).shows(w));
+        nodes.retain(|&node| Condition::IsReplica(node).shows(w));
     }
     if heirs.is_empty() || heirs.iter().any(Vec::is_empty) {
         return None;
     }
     for nodes in heirs {
-        operator.wait(Sign::IsMaster(nodes))?;
+        operator.wait(Condition::IsMaster(nodes))?;
     }
     restore(operator)
 }
@@ -81,7 +81,7 @@ fn restore_the_masters(operator: &mut Operator<'_>) -> Option<()> {
 fn restore(operator: &mut Operator<'_>) -> Option<()> {
     operator.repair_running_nodes()?;
     let diagnosis = operator.diagnosis();
-    operator.bring_back(&diagnosis.nodes(Kind::LostMaster))?;
+    operator.bring_back(&diagnosis.nodes(ProblemKind::LostMaster))?;
     operator.bring_back(&saved_masters(operator.world(), &diagnosis.members))?;
     operator.bring_back(&diagnosis.members)?;
     operator.tidy(mend);
@@ -127,7 +127,7 @@ fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Option<()> {
     }
     if !heirs.is_empty() {
         promote(operator, &heirs, TAKEOVER)?;
-        operator.expect(Sign::ClusterOk(heirs[0]))?;
+        operator.expect(Condition::ClusterOk(heirs[0]))?;
     }
     operator.waive_replicas();
     Some(())
@@ -153,13 +153,13 @@ fn promote(operator: &mut Operator<'_>, heirs: &[HostId], command: &'static str)
     operator.bring_back(heirs)?;
     // A former master first has to learn that it was replaced.
     for &heir in heirs {
-        if !Sign::IsReplica(heir).shows(operator.world()) {
-            operator.expect(Sign::IsReplica(heir))?;
+        if !Condition::IsReplica(heir).shows(operator.world()) {
+            operator.expect(Condition::IsReplica(heir))?;
         }
     }
     for &heir in heirs {
         operator.command(heir, command, []);
-        operator.expect(Sign::IsMaster(vec![heir]))?;
+        operator.expect(Condition::IsMaster(vec![heir]))?;
     }
     Some(())
 }

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use super::views;
-use crate::advice::diagnosis::{Diagnosis, Kind, Stall};
+use crate::advice::diagnosis::{Diagnosis, ProblemKind, Stall};
 use crate::explain::gate::Gate;
 use crate::explain::last_owners;
 use crate::redis::bus::Bus;
@@ -13,7 +13,7 @@ use crate::trace::{HostId, NodeId};
 use crate::world::World;
 
 pub(in crate::advice) fn stall(w: &World, diagnosis: &Diagnosis) -> Option<Stall> {
-    let lost = diagnosis.nodes(Kind::LostMaster);
+    let lost = diagnosis.nodes(ProblemKind::LostMaster);
     let is_suspected = |id: NodeId| {
         views(w, &diagnosis.members).any(|(_, bus)| row(bus, id).is_some_and(is_flagged))
     };

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::family::{Family, active, master_of, node_at};
+use super::family::{ReplicationSet, active, master_of, node_at};
 use crate::advice::diagnosis::{
-    Check, Diagnosis, Kind, check_machines, has_run, is_out_of_reach, is_responsive, write_error,
+    Check, Diagnosis, ProblemKind, check_machines, has_run, is_out_of_reach, is_responsive,
+    write_error,
 };
 use crate::advice::remedy::{is_cut, password};
 use crate::redis::access::NOAUTH;
@@ -22,14 +23,14 @@ pub(super) const HELLO: &str = "__sentinel__:hello";
 
 /// What sentinels have to do on a server, each with an example of the command and with the ACL
 /// rules that allow it.
-pub(super) const NEEDS: [(&str, &[&str], &[&str]); 2] = [
+pub(super) const SENTINEL_PERMISSIONS: [(&str, &[&str], &[&str]); 2] = [
     ("SLAVEOF", &["slaveof", "no", "one"], &["+slaveof", "+replicaof"]),
     (HELLO, &["subscribe", HELLO], &["+subscribe", "+publish", "&__sentinel__:hello"]),
 ];
 
 fn check_service(w: &World, diagnosis: &mut Diagnosis) {
     diagnosis.members = w.node_hosts().filter(|&node| has_run(w, node)).collect();
-    for family in Family::all(w) {
+    for family in ReplicationSet::all(w) {
         let head = family.head(w);
         let masters: Vec<HostId> = family.masters(w).filter(|&m| is_responsive(w, m)).collect();
         let mut writers = masters.clone();
@@ -46,17 +47,17 @@ fn check_service(w: &World, diagnosis: &mut Diagnosis) {
         let mut in_use = writers.clone();
         in_use.retain(|&master| is_known(master) || is_cut(w, master));
         if in_use.len() > 1 {
-            diagnosis.add(Kind::TwoMasters, in_use.clone());
+            diagnosis.add(ProblemKind::TwoMasters, in_use.clone());
         } else if !in_use.iter().any(serves) {
             let (kind, nodes) = if !is_responsive(w, head) {
-                (Kind::LostMaster, vec![head])
+                (ProblemKind::LostMaster, vec![head])
             } else if masters.is_empty() {
-                (Kind::NoMaster, family.replicas(w))
+                (ProblemKind::NoMaster, family.replicas(w))
             } else if writers.is_empty() {
                 let error = masters.iter().find_map(|&master| write_error(w, master));
-                (Kind::Refusing(error.unwrap_or_default()), masters)
+                (ProblemKind::Refusing(error.unwrap_or_default()), masters)
             } else {
-                (Kind::OutOfReach, writers)
+                (ProblemKind::OutOfReach, writers)
             };
             diagnosis.add(kind, nodes);
         }
@@ -65,21 +66,21 @@ fn check_service(w: &World, diagnosis: &mut Diagnosis) {
 }
 
 fn check_links(w: &World, diagnosis: &mut Diagnosis) {
-    let mut found: BTreeMap<Kind, Vec<HostId>> = BTreeMap::new();
-    for family in Family::all(w) {
+    let mut found: BTreeMap<ProblemKind, Vec<HostId>> = BTreeMap::new();
+    for family in ReplicationSet::all(w) {
         let head = family.head(w);
-        let mut add = |kind: Kind, node: HostId| found.entry(kind).or_default().push(node);
+        let mut add = |kind: ProblemKind, node: HostId| found.entry(kind).or_default().push(node);
         for master in family.masters(w).filter(|&master| master != head) {
             if !diagnosis.writers.contains(&master) && !family.group.is_empty() {
-                add(Kind::Stray, master);
+                add(ProblemKind::Stray, master);
             }
         }
         for replica in family.replicas(w) {
             if !is_in_sync(w, replica, family.servers.len()) {
-                add(Kind::OutOfSync, replica);
+                add(ProblemKind::OutOfSync, replica);
             }
             if let Some(moved) = master_of(w, replica).and_then(|at| moved_from(w, at)) {
-                add(Kind::Moved, moved);
+                add(ProblemKind::Moved, moved);
             }
         }
         for host in active(w, &family.sentinels) {
@@ -92,7 +93,7 @@ fn check_links(w: &World, diagnosis: &mut Diagnosis) {
                         add(kind, node);
                     }
                 }
-                None => add(Kind::Outdated, host),
+                None => add(ProblemKind::Outdated, host),
             }
         }
     }
@@ -122,20 +123,20 @@ pub(super) fn is_in_sync(w: &World, replica: HostId, hops: usize) -> bool {
 /// Returns what is wrong with one sentinel's view, and the node that each problem is about.
 fn troubles_of(
     w: &World,
-    family: &Family,
+    family: &ReplicationSet,
     host: HostId,
     sentinel: &Sentinel,
     id: GroupId,
-) -> Vec<(Kind, HostId)> {
+) -> Vec<(ProblemKind, HostId)> {
     let group = &sentinel.groups[id];
     let head = family.head(w);
     let mut troubles = Vec::new();
     if sentinel.tilt {
-        troubles.push((Kind::Tilt, host));
+        troubles.push((ProblemKind::Tilt, host));
     }
     let names_replica = master_of(w, head).is_some() && family.masters(w).next().is_some();
     if w.host_at(sentinel.master(id).addr) != Some(head) || names_replica {
-        troubles.push((Kind::Outdated, host));
+        troubles.push((ProblemKind::Outdated, host));
     }
     let known = || [&group.me].into_iter().chain(&group.replicas).chain(&group.sentinels);
     for node in active(w, &family.servers).chain(active(w, &family.sentinels)) {
@@ -147,18 +148,18 @@ fn troubles_of(
         // Sentinels only find the replicas that follow the master directly.
         let is_chained = master_of(w, node).is_some_and(|at| node_at(w, at) != Some(head));
         if instance.is_none() && known().any(|old| moved_from(w, address(&old)) == Some(node)) {
-            troubles.push((Kind::Moved, node));
+            troubles.push((ProblemKind::Moved, node));
         } else if !is_connected && node != host && !is_chained {
-            troubles.push((Kind::Unwatched(rejection(w, family, host, node)), node));
+            troubles.push((ProblemKind::Unwatched(rejection(w, family, host, node)), node));
         }
-        for (need, example, _) in NEEDS {
+        for (need, example, _) in SENTINEL_PERMISSIONS {
             if denies(w, node, group.auth_user.as_deref(), example) {
-                troubles.push((Kind::Denying(need), node));
+                troubles.push((ProblemKind::Denying(need), node));
             }
         }
         for command in ["CONFIG", "SLAVEOF"] {
             if is_renamed(w, node, command, &group.renamed) {
-                troubles.push((Kind::Denying(command), node));
+                troubles.push((ProblemKind::Denying(command), node));
             }
         }
     }
@@ -166,7 +167,12 @@ fn troubles_of(
 }
 
 /// Returns the error with which a process answers the PING of a sentinel.
-fn rejection(w: &World, family: &Family, sentinel: HostId, node: HostId) -> Option<&'static str> {
+fn rejection(
+    w: &World,
+    family: &ReplicationSet,
+    sentinel: HostId,
+    node: HostId,
+) -> Option<&'static str> {
     let settings = w.sentinel(sentinel)?.saved();
     let sent = match w.server(node) {
         Some(_) => family.settings(w, sentinel)?.auth_pass,

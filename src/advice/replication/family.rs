@@ -12,15 +12,15 @@ use crate::trace::HostId;
 use crate::world::World;
 
 /// Servers that are or were linked by replication. They should have exactly one master.
-pub(super) struct Family {
+pub(super) struct ReplicationSet {
     pub servers: Vec<HostId>,
     /// The sentinels' name for the master. Empty if no sentinel monitors it.
     pub group: String,
     pub sentinels: Vec<HostId>,
 }
 
-impl Family {
-    pub fn all(w: &World) -> Vec<Family> {
+impl ReplicationSet {
+    pub fn all(w: &World) -> Vec<ReplicationSet> {
         let is_sentinel = |node: &HostId| w.plan.nodes[node.index()].sentinel.is_some();
         let (sentinels, servers): (Vec<HostId>, Vec<HostId>) =
             w.node_hosts().filter(|&node| has_run(w, node)).partition(is_sentinel);
@@ -41,7 +41,7 @@ impl Family {
         for mut members in joined(links) {
             members.retain(|member| servers.contains(member));
             let group = groups.iter().find(|(_, (masters, _))| !masters.is_disjoint(&members));
-            families.push(Family {
+            families.push(ReplicationSet {
                 group: group.map(|(name, _)| name.clone()).unwrap_or_default(),
                 sentinels: group.iter().flat_map(|(_, (_, all))| all.iter().copied()).collect(),
                 servers: Vec::from_iter(members),

@@ -1,10 +1,10 @@
 //! The approaches to masters with replicas, and to their sentinels.
 
-use super::checks::{NEEDS, denies, is_in_sync};
-use super::family::{Family, active, master_of};
-use crate::advice::diagnosis::{Kind, Standing};
+use super::checks::{SENTINEL_PERMISSIONS, denies, is_in_sync};
+use super::family::{ReplicationSet, active, master_of};
+use crate::advice::diagnosis::{ProblemKind, Standing};
 use crate::advice::operator::{Approach, Intent, Operator, sides};
-use crate::advice::remedy::{Sign, Step, Word, password};
+use crate::advice::remedy::{Condition, Step, Word, password};
 
 use crate::explain::copies::{has_all_of, holders};
 use crate::params::MonitorConf;
@@ -24,10 +24,10 @@ pub(in crate::advice) const APPROACHES: &[Approach] = &[
 ];
 
 /// Returns the families whose master is lost, or has become a replica.
-fn headless(operator: &Operator<'_>) -> Vec<Family> {
+fn headless(operator: &Operator<'_>) -> Vec<ReplicationSet> {
     let w = operator.world();
-    let mut families = Family::all(w);
-    families.retain(|family| !Sign::IsMaster(vec![family.head(w)]).shows(w));
+    let mut families = ReplicationSet::all(w);
+    families.retain(|family| !Condition::IsMaster(vec![family.head(w)]).shows(w));
     families
 }
 
@@ -42,20 +42,24 @@ fn wait_for_failovers(operator: &mut Operator<'_>) -> Option<()> {
         if heirs.is_empty() {
             return None;
         }
-        operator.wait(Sign::IsMaster(heirs))?;
+        operator.wait(Condition::IsMaster(heirs))?;
         wait_for_the_switch(operator, &family)?;
     }
     restore(operator)
 }
 
 /// Until the sentinels name the new master, they would send clients to the old one if it came back.
-fn wait_for_the_switch(operator: &mut Operator<'_>, family: &Family) -> Option<()> {
+fn wait_for_the_switch(operator: &mut Operator<'_>, family: &ReplicationSet) -> Option<()> {
     let w = operator.world();
     let master = family.masters(w).next()?;
     let watchers = family.watchers(w).map(|(sentinel, ..)| sentinel);
     for sentinel in Vec::from_iter(watchers.filter(|&sentinel| !w.is_cut_between(sentinel, master)))
     {
-        operator.expect(Sign::Monitors { sentinel, group: family.group.clone(), master: None })?;
+        operator.expect(Condition::Monitors {
+            sentinel,
+            group: family.group.clone(),
+            master: None,
+        })?;
     }
     Some(())
 }
@@ -72,14 +76,15 @@ fn restore_the_masters(operator: &mut Operator<'_>) -> Option<()> {
 fn restore(operator: &mut Operator<'_>) -> Option<()> {
     operator.repair_running_nodes()?;
     let is_promoted =
-        |step: &Step| matches!(step, Step::Wait(Sign::IsMaster(_)) | Step::Insist(..));
+        |step: &Step| matches!(step, Step::Wait(Condition::IsMaster(_)) | Step::Retry(..));
     if !operator.steps().iter().any(is_promoted) {
         let w = operator.world();
-        let heads: Vec<HostId> = Family::all(w).iter().map(|family| family.head(w)).collect();
+        let heads: Vec<HostId> =
+            ReplicationSet::all(w).iter().map(|family| family.head(w)).collect();
         operator.bring_back(&heads)?;
     }
     operator.bring_back(&operator.diagnosis().members)?;
-    for family in Family::all(operator.world()) {
+    for family in ReplicationSet::all(operator.world()) {
         admit_sentinels(operator, &family);
     }
     operator.tidy(mend);
@@ -117,7 +122,7 @@ fn order_failovers(operator: &mut Operator<'_>) -> Option<()> {
         // A sentinel refuses while its last INFO from the replicas is more than 5 s old.
         let arguments = vec![Word::of(&family.group)];
         let command = Step::Command { node: sentinel, name: "SENTINEL FAILOVER", arguments };
-        operator.take(Step::Insist(Box::new(command), heirs))?;
+        operator.take(Step::Retry(Box::new(command), heirs))?;
         wait_for_the_switch(operator, &family)?;
     }
     Some(())
@@ -126,10 +131,10 @@ fn order_failovers(operator: &mut Operator<'_>) -> Option<()> {
 /// Makes the server that `choose` returns the master, without the help of sentinels.
 fn promote_by_hand(
     operator: &mut Operator<'_>,
-    choose: fn(&World, &Family, &[HostId]) -> Option<HostId>,
+    choose: fn(&World, &ReplicationSet, &[HostId]) -> Option<HostId>,
 ) -> Option<()> {
     let mut promoted = Vec::new();
-    for family in Family::all(operator.world()) {
+    for family in ReplicationSet::all(operator.world()) {
         let w = operator.world();
         let Some(heir) = choose(w, &family, &family.servers) else { continue };
         if heir == family.head(w) && family.masters(w).eq([heir]) {
@@ -180,14 +185,14 @@ fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Option<()> {
 fn mend(operator: &mut Operator<'_>) -> Option<()> {
     // No step may name a master that the sentinels were free to choose.
     let is_choice = |step: &Step| match step {
-        Step::Wait(Sign::IsMaster(heirs)) | Step::Insist(_, heirs) => heirs.len() > 1,
+        Step::Wait(Condition::IsMaster(heirs)) | Step::Retry(_, heirs) => heirs.len() > 1,
         _ => false,
     };
     if operator.steps().iter().any(is_choice) {
         return Some(());
     }
-    let outdated = operator.diagnosis().nodes(Kind::Outdated);
-    for family in Family::all(operator.world()) {
+    let outdated = operator.diagnosis().nodes(ProblemKind::Outdated);
+    for family in ReplicationSet::all(operator.world()) {
         let w = operator.world();
         let head = family.head(w);
         let masters: Vec<HostId> = family.masters(w).collect();
@@ -220,7 +225,7 @@ fn follows(w: &World, replica: HostId, master: HostId, hops: usize) -> bool {
 }
 
 /// Returns the candidate with the most data. A stopped master is not one.
-fn richest(w: &World, family: &Family, candidates: &[HostId]) -> Option<HostId> {
+fn richest(w: &World, family: &ReplicationSet, candidates: &[HostId]) -> Option<HostId> {
     let head = family.head(w);
     let others = holders(w, head).into_iter().map(|holder| holder.host);
     let best = others
@@ -234,7 +239,7 @@ fn richest(w: &World, family: &Family, candidates: &[HostId]) -> Option<HostId> 
 }
 
 /// Returns a second master, other than the [`richest`] server.
-fn rival(w: &World, family: &Family, candidates: &[HostId]) -> Option<HostId> {
+fn rival(w: &World, family: &ReplicationSet, candidates: &[HostId]) -> Option<HostId> {
     let mut masters: Vec<HostId> = family.masters(w).collect();
     if masters.len() <= 1 {
         return None;
@@ -244,7 +249,7 @@ fn rival(w: &World, family: &Family, candidates: &[HostId]) -> Option<HostId> {
 }
 
 /// Gives the sentinels the password and the permissions that they need on the servers.
-fn admit_sentinels(operator: &mut Operator<'_>, family: &Family) {
+fn admit_sentinels(operator: &mut Operator<'_>, family: &ReplicationSet) {
     let head = family.head(operator.world());
     let mut user = None;
     for sentinel in Vec::from_iter(family.watchers(operator.world()).map(|(host, ..)| host)) {
@@ -259,7 +264,7 @@ fn admit_sentinels(operator: &mut Operator<'_>, family: &Family) {
     }
     let Some(user) = user else { return };
     for &server in &family.servers {
-        for (_, example, rules) in NEEDS {
+        for (_, example, rules) in SENTINEL_PERMISSIONS {
             if denies(operator.world(), server, Some(&user), example) {
                 let words = [user.as_str()].into_iter().chain(rules.iter().copied()).map(Word::of);
                 operator.command(server, "ACL SETUSER", Vec::from_iter(words));
@@ -271,7 +276,7 @@ fn admit_sentinels(operator: &mut Operator<'_>, family: &Family) {
 /// Makes sentinels forget the master. Returns the settings that each of them forgets with it.
 fn dismiss_sentinels(
     operator: &mut Operator<'_>,
-    family: &Family,
+    family: &ReplicationSet,
     sentinels: &[HostId],
 ) -> Vec<(HostId, MonitorConf)> {
     let w = operator.world();
@@ -305,7 +310,7 @@ fn monitor(
         }
     }
     match settings.last() {
-        Some((sentinel, old)) => operator.expect(Sign::Monitors {
+        Some((sentinel, old)) => operator.expect(Condition::Monitors {
             sentinel: *sentinel,
             group: old.name.clone(),
             master: Some(master),
@@ -347,7 +352,7 @@ fn lead(operator: &mut Operator<'_>, server: HostId) -> Option<()> {
     }
     operator.command(server, "REPLICAOF NO ONE", []);
     operator.command(server, "CONFIG REWRITE", []);
-    operator.expect(Sign::IsMaster(vec![server]))
+    operator.expect(Condition::IsMaster(vec![server]))
 }
 
 /// Points the running servers to a master, unless they follow it already.

@@ -1,7 +1,7 @@
 //! Finds the gate at which a failover by sentinels is stuck.
 
-use super::family::Family;
-use crate::advice::diagnosis::{Diagnosis, Kind, Stall};
+use super::family::ReplicationSet;
+use crate::advice::diagnosis::{Diagnosis, ProblemKind, Stall};
 use crate::base::address;
 use crate::explain::gate::Gate;
 use crate::redis::sentinel::state::State;
@@ -11,14 +11,14 @@ use crate::trace::sentinel::Kind as Event;
 use crate::world::World;
 
 pub(in crate::advice) fn stall(w: &World, diagnosis: &Diagnosis) -> Option<Stall> {
-    let has = |family: &Family, kind: Kind| {
+    let has = |family: &ReplicationSet, kind: ProblemKind| {
         diagnosis.nodes(kind).iter().any(|node| family.servers.contains(node))
     };
-    for family in Family::all(w) {
-        if has(&family, Kind::LostMaster) || has(&family, Kind::NoMaster) {
+    for family in ReplicationSet::all(w) {
+        if has(&family, ProblemKind::LostMaster) || has(&family, ProblemKind::NoMaster) {
             return last_abort(w, &family).or_else(|| opinion(w, &family));
         }
-        if has(&family, Kind::OutOfReach) {
+        if has(&family, ProblemKind::OutOfReach) {
             let (witness, sentinel, group) = family.watchers(w).next()?;
             let at = sentinel.current_address(group);
             let line = format!("address={}:{}", address::shown(at.ip), at.port);
@@ -29,7 +29,7 @@ pub(in crate::advice) fn stall(w: &World, diagnosis: &Diagnosis) -> Option<Stall
 }
 
 /// Returns why the latest attempt failed, if there has been one since the master went down.
-fn last_abort(w: &World, family: &Family) -> Option<Stall> {
+fn last_abort(w: &World, family: &ReplicationSet) -> Option<Stall> {
     let mut stall: Option<Stall> = None;
     for e in w.trace.events.iter().rev() {
         let Fact::Sentinel(event) = &e.fact else { continue };
@@ -51,7 +51,7 @@ fn last_abort(w: &World, family: &Family) -> Option<Stall> {
     stall
 }
 
-fn opinion(w: &World, family: &Family) -> Option<Stall> {
+fn opinion(w: &World, family: &ReplicationSet) -> Option<Stall> {
     let stalls = family.watchers(w).map(|(witness, sentinel, group)| {
         let master = sentinel.master(group);
         let state = sentinel.groups[group].state;

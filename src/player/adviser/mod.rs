@@ -9,7 +9,7 @@ mod task;
 
 use std::sync::Arc;
 
-pub(crate) use sheet::{Entry, Part};
+pub(crate) use sheet::{Part, SheetEntry};
 
 use self::task::Task;
 use super::{accounts::counting_world, steps};
@@ -34,7 +34,7 @@ const MAX_NODES_UNASKED: usize = 12;
 /// The time for an election, on top of two timeouts, after which an outage is overdue.
 const ELECTION: Dur = Dur::secs(5);
 /// The time between two checks of whether the deployment has changed by itself.
-const LOOK: Dur = Dur::ms(500);
+const CHECK_INTERVAL: Dur = Dur::ms(500);
 
 /// Returns whether a console line asks for advice.
 pub(crate) fn is_request(line: &str) -> bool {
@@ -116,7 +116,7 @@ impl Question {
             done_at: self.at,
             seen_at: self.at,
             seen_actions: self.actions,
-            next_look: self.at + LOOK,
+            next_look: self.at + CHECK_INTERVAL,
         })
     }
 
@@ -185,7 +185,7 @@ impl Consultation {
         if world.now() < self.next_look {
             return true;
         }
-        self.next_look = world.now() + LOOK;
+        self.next_look = world.now() + CHECK_INTERVAL;
         self.still_applies(world)
     }
 

@@ -9,7 +9,7 @@ use crate::base::{Lang, tr};
 use crate::player::{panels::Ink, stage::clock};
 
 #[derive(Clone, Debug, Serialize)]
-pub(crate) struct Entry {
+pub(crate) struct SheetEntry {
     pub part: Part,
     pub text: String,
     pub ink: Ink,
@@ -29,20 +29,20 @@ pub(crate) enum Part {
     Later,
 }
 
-impl Entry {
-    fn new(part: Part, text: String, ink: Ink) -> Entry {
-        Entry { part, text, ink, line: None }
+impl SheetEntry {
+    fn new(part: Part, text: String, ink: Ink) -> SheetEntry {
+        SheetEntry { part, text, ink, line: None }
     }
 
-    pub fn sentence(text: String, ink: Ink) -> Entry {
-        Entry::new(Part::Sentence, text, ink)
+    pub fn sentence(text: String, ink: Ink) -> SheetEntry {
+        SheetEntry::new(Part::Sentence, text, ink)
     }
 }
 
 impl Consultation {
     /// Returns the verdict, the forecast, the plan and the warnings. Once the user has begun with
     /// the plan, returns only the plan.
-    pub fn sheet(&self, lang: Lang) -> Vec<Entry> {
+    pub fn sheet(&self, lang: Lang) -> Vec<SheetEntry> {
         lang.scope(|| {
             let mut sheet = if self.has_begun() { Vec::new() } else { self.verdict() };
             if let Some(advice) = &self.advice {
@@ -56,34 +56,36 @@ impl Consultation {
         clock(self.at.0 as i64)
     }
 
-    fn verdict(&self) -> Vec<Entry> {
+    fn verdict(&self) -> Vec<SheetEntry> {
         let ink = match self.diagnosis.standing() {
             Standing::Healthy => Ink::Good,
             Standing::Degraded => Ink::Warn,
             Standing::Outage | Standing::Split => Ink::Bad,
         };
         let verdict = tr!("At {}: {}", "{} 时：{}", self.time(), self.diagnosis.verdict());
-        let mut sheet = vec![Entry::sentence(verdict, ink)];
+        let mut sheet = vec![SheetEntry::sentence(verdict, ink)];
         let mut findings = self.diagnosis.findings(&self.directory, false);
         if let Some(stall) = &self.stall {
             findings.push(stall.gate.cite(&self.directory.entry(stall.witness).name, &stall.line));
         }
-        sheet.extend(findings.into_iter().map(|text| Entry::new(Part::Finding, text, Ink::Text)));
+        sheet.extend(
+            findings.into_iter().map(|text| SheetEntry::new(Part::Finding, text, Ink::Text)),
+        );
         let Some(advice) = &self.advice else { return sheet };
         if self.has_later_steps {
             let text = tr!(
                 "The rehearsals include the later steps of the scenario.",
                 "演练包含了场景中后面的步骤。"
             );
-            sheet.push(Entry::sentence(text, Ink::Text));
+            sheet.push(SheetEntry::sentence(text, Ink::Text));
         }
-        sheet.extend(advice.forecast().map(|text| Entry::sentence(text, Ink::Text)));
+        sheet.extend(advice.forecast().map(|text| SheetEntry::sentence(text, Ink::Text)));
         sheet
     }
 
-    fn plan(&self, advice: &Advice) -> Vec<Entry> {
+    fn plan(&self, advice: &Advice) -> Vec<SheetEntry> {
         let Some(plan) = advice.plans().first() else {
-            return vec![Entry::sentence(crate::advice::no_remedy(), Ink::Strong)];
+            return vec![SheetEntry::sentence(crate::advice::no_remedy(), Ink::Strong)];
         };
         let headline = if self.has_begun() {
             tr!("The plan that was rehearsed at {}:", "{} 时演练的方案：", self.time())
@@ -92,23 +94,23 @@ impl Consultation {
         } else {
             tr!("Plan:", "方案：")
         };
-        let mut sheet = vec![Entry::sentence(headline, Ink::Strong)];
+        let mut sheet = vec![SheetEntry::sentence(headline, Ink::Strong)];
         for (index, task) in self.tasks.iter().enumerate() {
             let text = task.describe(&self.directory);
             let ink = if task.line().is_some() { Ink::Accent } else { Ink::Text };
             sheet.push(if index < self.done {
-                Entry::new(Part::Done, text, Ink::Faint)
+                SheetEntry::new(Part::Done, text, Ink::Faint)
             } else if index == self.done {
                 let line = task.complete_line().map(String::from);
-                Entry { part: Part::Next, text, ink, line }
+                SheetEntry { part: Part::Next, text, ink, line }
             } else {
-                Entry::new(Part::Later, text, ink)
+                SheetEntry::new(Part::Later, text, ink)
             });
         }
-        sheet.push(Entry::sentence(plan.effect(&self.directory), Ink::Text));
+        sheet.push(SheetEntry::sentence(plan.effect(&self.directory), Ink::Text));
         if !self.has_begun() {
             let warnings = advice.warnings.iter().filter_map(|w| w.text(&self.directory));
-            sheet.extend(warnings.map(|text| Entry::sentence(text, Ink::Warn)));
+            sheet.extend(warnings.map(|text| SheetEntry::sentence(text, Ink::Warn)));
         }
         sheet
     }

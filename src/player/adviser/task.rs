@@ -2,7 +2,7 @@
 
 use crate::advice::directory::Directory;
 use crate::advice::rehearsal::RETRY;
-use crate::advice::remedy::{Remedy, Sign, Step, Word};
+use crate::advice::remedy::{Condition, Remedy, Step, Word};
 use crate::base::{Dur, SimTime, tr};
 use crate::player::steps;
 use crate::resp::Value;
@@ -19,9 +19,9 @@ pub(super) enum Task {
         action: Action,
         shown: String,
     },
-    Wait(Sign),
+    Wait(Condition),
     /// A wait during which the line before it has to be repeated.
-    Repeat(Sign),
+    Repeat(Condition),
     Sleep(Dur),
 }
 
@@ -30,11 +30,11 @@ pub(super) fn all(remedy: &Remedy, world: &World) -> Vec<Task> {
     let mut tasks = Vec::new();
     for step in &remedy.steps {
         match step {
-            Step::Wait(sign) => tasks.push(Task::Wait(sign.clone())),
+            Step::Wait(condition) => tasks.push(Task::Wait(condition.clone())),
             Step::Sleep(time) => tasks.push(Task::Sleep(*time)),
-            Step::Insist(command, heirs) => {
+            Step::Retry(command, heirs) => {
                 tasks.extend(all(&Remedy { steps: vec![Step::clone(command)] }, world));
-                tasks.push(Task::Repeat(Sign::IsMaster(heirs.clone())));
+                tasks.push(Task::Repeat(Condition::IsMaster(heirs.clone())));
             }
             _ => {
                 let public = actions(&without_passwords(step), world);
@@ -114,7 +114,7 @@ impl Task {
     pub fn is_over(&self, world: &World, since: SimTime) -> bool {
         match self {
             Task::Type { .. } => false,
-            Task::Wait(sign) | Task::Repeat(sign) => sign.shows(world),
+            Task::Wait(condition) | Task::Repeat(condition) => condition.shows(world),
             Task::Sleep(time) => world.now() >= since + *time,
         }
     }
@@ -131,9 +131,9 @@ impl Task {
     pub fn describe(&self, directory: &Directory) -> String {
         match self {
             Task::Type { shown, .. } => shown.clone(),
-            Task::Wait(sign) => wait_for(sign, directory),
-            Task::Repeat(sign) => {
-                let wait = wait_for(sign, directory);
+            Task::Wait(condition) => wait_for(condition, directory),
+            Task::Repeat(condition) => {
+                let wait = wait_for(condition, directory);
                 tr!("repeat that if it is refused, and {wait}", "如果被拒绝就再试，并{wait}")
             }
             Task::Sleep(time) => tr!("wait for {}", "等待 {}", time.rounded()),
@@ -141,43 +141,43 @@ impl Task {
     }
 }
 
-fn wait_for(sign: &Sign, directory: &Directory) -> String {
+fn wait_for(condition: &Condition, directory: &Directory) -> String {
     let name = |node: &HostId| &directory.entry(*node).name;
-    match sign {
-        Sign::Replies(node) => tr!("wait until {} replies", "等到 {} 有响应", name(node)),
-        Sign::IsMaster(nodes) if nodes.len() == 1 => {
+    match condition {
+        Condition::Replies(node) => tr!("wait until {} replies", "等到 {} 有响应", name(node)),
+        Condition::IsMaster(nodes) if nodes.len() == 1 => {
             tr!("wait until {} is a master", "等到 {} 成为主节点", name(&nodes[0]))
         }
-        Sign::IsMaster(nodes) => {
+        Condition::IsMaster(nodes) => {
             let names = directory.names(nodes);
             tr!("wait until one of {names} is a master", "等到 {names} 之一成为主节点")
         }
-        Sign::IsReplica(node) => {
+        Condition::IsReplica(node) => {
             tr!("wait until {} is a replica", "等到 {} 成为从节点", name(node))
         }
-        Sign::InSync(node) => tr!("wait until {} is in sync", "等到 {} 完成同步", name(node)),
-        Sign::ClusterOk(node) => {
+        Condition::InSync(node) => tr!("wait until {} is in sync", "等到 {} 完成同步", name(node)),
+        Condition::ClusterOk(node) => {
             tr!("wait until {} says cluster_state:ok", "等到 {} 报告 cluster_state:ok", name(node))
         }
-        Sign::Knows { node, other }
-        | Sign::Finds { node, other }
-        | Sign::KnowsMaster { node, master: other }
-        | Sign::KnowsReplica { node, replica: other, .. }
-        | Sign::Lists { sentinel: node, replica: other, .. } => {
+        Condition::Knows { node, other }
+        | Condition::Finds { node, other }
+        | Condition::KnowsMaster { node, master: other }
+        | Condition::KnowsReplica { node, replica: other, .. }
+        | Condition::Lists { sentinel: node, replica: other, .. } => {
             tr!("wait until {} knows {}", "等到 {} 认识 {}", name(node), name(other))
         }
-        Sign::Counts { sentinel, count, .. } => tr!(
+        Condition::Counts { sentinel, count, .. } => tr!(
             "wait until {} counts {count} usable sentinels",
             "等到 {} 看到 {count} 个可用的哨兵",
             name(sentinel)
         ),
-        Sign::Monitors { sentinel, master: Some(master), .. } => tr!(
+        Condition::Monitors { sentinel, master: Some(master), .. } => tr!(
             "wait until {} names {} as the master",
             "等到 {} 把 {} 当作主节点",
             name(sentinel),
             name(master)
         ),
-        Sign::Monitors { sentinel, master: None, .. } => {
+        Condition::Monitors { sentinel, master: None, .. } => {
             tr!("wait until {} sees a working master", "等到 {} 看到正常的主节点", name(sentinel))
         }
     }

@@ -53,7 +53,7 @@ impl From<HealthLevel> for Ink {
 pub(crate) type Line = Vec<(String, Ink)>;
 
 /// Returns the function that builds a panel's lines, or `None` if the panel is graphical.
-pub(crate) fn content(panel: Panel) -> Option<fn(&Moment<'_>) -> Vec<Line>> {
+pub(crate) fn content(panel: Panel) -> Option<fn(&PanelContext<'_>) -> Vec<Line>> {
     match panel {
         Panel::Inspector => Some(inspector::lines),
         Panel::Writes => Some(writes::lines),
@@ -72,7 +72,7 @@ pub(crate) fn content(panel: Panel) -> Option<fn(&Moment<'_>) -> Vec<Line>> {
 
 /// The context for rendering a panel: a run at its current time, the selected node and the
 /// language.
-pub(crate) struct Moment<'a> {
+pub(crate) struct PanelContext<'a> {
     pub timeline: &'a Timeline,
     pub accounts: &'a Accounts,
     pub view: &'a ClusterView,
@@ -82,7 +82,7 @@ pub(crate) struct Moment<'a> {
     pub lang: Lang,
 }
 
-impl<'a> Moment<'a> {
+impl<'a> PanelContext<'a> {
     fn now(&self) -> SimTime {
         self.timeline.now()
     }

@@ -1,6 +1,6 @@
 //! Each failover with its phases and votes, and why the other candidates lost.
 
-use super::{Ink, Line, Moment};
+use super::{Ink, Line, PanelContext};
 use crate::base::{Lang, localized};
 use crate::explain::{self, Ballot, Failover, Loser, LoserWhy};
 use crate::player::{text::about, words};
@@ -15,7 +15,7 @@ pub(crate) fn failovers(timeline: &Timeline, lang: Lang) -> Vec<Failover> {
     lang.scope(|| explain::failovers(&trace, timeline.names(), &timeline.world().plan))
 }
 
-pub(super) fn lines(cx: &Moment<'_>) -> Vec<Line> {
+pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<Line> {
     let mut out = Vec::new();
     let mut all: Vec<&Failover> = cx.details.failovers.iter().collect();
     all.sort_by_key(|failover| failover.injected_at);
@@ -33,7 +33,7 @@ pub(super) fn lines(cx: &Moment<'_>) -> Vec<Line> {
     out
 }
 
-fn push_failover(cx: &Moment<'_>, failover: &Failover, out: &mut Vec<Line>) {
+fn push_failover(cx: &PanelContext<'_>, failover: &Failover, out: &mut Vec<Line>) {
     let kind = match failover.kind {
         FailoverKind::Automatic => localized("failover", "故障转移"),
         FailoverKind::Manual => localized("manual failover", "手动故障转移"),
@@ -74,7 +74,7 @@ fn push_failover(cx: &Moment<'_>, failover: &Failover, out: &mut Vec<Line>) {
 }
 
 /// Describes why a replica did not win or, while nobody has won, what it is going to do.
-fn describe_loser(cx: &Moment<'_>, loser: &Loser, is_open: bool) -> String {
+fn describe_loser(cx: &PanelContext<'_>, loser: &Loser, is_open: bool) -> String {
     let name = cx.name(loser.host);
     match (&loser.why, loser.plan) {
         (LoserWhy::Unfinished, Some(p)) if is_open && p.due > cx.now() => localized(
@@ -101,7 +101,7 @@ fn describe_loser(cx: &Moment<'_>, loser: &Loser, is_open: bool) -> String {
     }
 }
 
-fn push_ballot(cx: &Moment<'_>, ballot: &Ballot, is_open: bool, out: &mut Vec<Line>) {
+fn push_ballot(cx: &PanelContext<'_>, ballot: &Ballot, is_open: bool, out: &mut Vec<Line>) {
     let (mark, ink) = if ballot.won { ("★", Ink::Good) } else { ("◇", Ink::Warn) };
     let asks = localized("{0} asks for votes in epoch {1} at {2}", "{0} 在纪元 {1} 请求投票，{2}")
         .with(cx.lang, &[&cx.name(ballot.candidate), &ballot.epoch, &cx.time(ballot.started)]);

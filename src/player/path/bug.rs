@@ -9,8 +9,8 @@ use crate::scenario::lesson::goal::{GoalResult, are_met};
 use crate::scenario::lesson::staging::{Bug, Variant};
 
 #[derive(Default)]
-pub(super) struct Hunt {
-    step: Step,
+pub(super) struct BugState {
+    step: BugStep,
     /// The versions that have failed. Version 0 is the script with its mistake.
     failed: Vec<usize>,
     /// The goals after the last run.
@@ -18,7 +18,7 @@ pub(super) struct Hunt {
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-enum Step {
+enum BugStep {
     #[default]
     Read,
     /// This version runs or has run.
@@ -30,44 +30,44 @@ enum Step {
 
 impl Path {
     pub(super) fn begin_hunt(&mut self, i: usize) {
-        self.hunt = Hunt::default();
+        self.hunt = BugState::default();
         self.clock = Clock::at(Run::Script(i, 0), self.staging.bugs[i].at);
     }
 
     /// Returns whether the card of a bug shows the script, rather than its output.
     pub fn shows_script(&self) -> bool {
-        !matches!(self.hunt.step, Step::Ran(_))
+        !matches!(self.hunt.step, BugStep::Ran(_))
     }
 
     pub(super) fn fixes_on_offer(&self, i: usize) -> usize {
-        if self.hunt.step == Step::Pick { self.staging.bugs[i].variants.len() - 1 } else { 0 }
+        if self.hunt.step == BugStep::Pick { self.staging.bugs[i].variants.len() - 1 } else { 0 }
     }
 
     pub(super) fn continue_hunt(&mut self, i: usize) {
         let order = self.staging.bugs[i].order(self.seed);
         match self.hunt.step {
-            Step::Read => self.run_script(i, 0),
-            Step::Pick => self.run_script(i, order[self.highlighted]),
-            Step::Ran(version) if version > 0 && are_met(&self.hunt.results) => {
-                self.hunt.step = Step::Fixed(version);
+            BugStep::Read => self.run_script(i, 0),
+            BugStep::Pick => self.run_script(i, order[self.highlighted]),
+            BugStep::Ran(version) if version > 0 && are_met(&self.hunt.results) => {
+                self.hunt.step = BugStep::Fixed(version);
             }
-            Step::Ran(version) => {
+            BugStep::Ran(version) => {
                 self.hunt.failed.push(version);
-                self.hunt.step = Step::Pick;
+                self.hunt.step = BugStep::Pick;
                 match order.iter().position(|version| !self.hunt.failed.contains(version)) {
                     Some(untried) => self.highlighted = untried,
                     // With another seed, no fix may pass.
                     None => self.forward(),
                 }
             }
-            Step::Fixed(_) => self.forward(),
+            BugStep::Fixed(_) => self.forward(),
         }
     }
 
     fn run_script(&mut self, i: usize, version: usize) {
         let bug = &self.staging.bugs[i];
         self.hunt.results = bug.run(version, &self.plan, self.seed);
-        self.hunt.step = Step::Ran(version);
+        self.hunt.step = BugStep::Ran(version);
         self.clock = Clock { run: Run::Script(i, version), from: bug.at, to: bug.end };
     }
 
@@ -75,14 +75,14 @@ impl Path {
         let bug = &self.staging.bugs[i];
         card.heading = with_section(words::BUG.get(lang), &bug.section, lang);
         match self.hunt.step {
-            Step::Read => {
+            BugStep::Read => {
                 card.text(bug.text.get(lang), Ink::Voice);
                 card.blocks.push(listing(bug, &bug.variants[0], Ink::Text));
                 card.button(Input::Enter, words::RUN.get(lang));
             }
-            Step::Ran(_) if self.clock.is_playing() => card.aside(words::RUNNING.get(lang)),
-            Step::Ran(version) => self.outcome_card(card, bug, version, lang),
-            Step::Pick => {
+            BugStep::Ran(_) if self.clock.is_playing() => card.aside(words::RUNNING.get(lang)),
+            BugStep::Ran(version) => self.outcome_card(card, bug, version, lang),
+            BugStep::Pick => {
                 card.blocks.push(listing(bug, &bug.variants[0], Ink::Bad));
                 card.text(words::PICK.get(lang), Ink::Strong);
                 let choice = |version: usize| Choice {
@@ -93,7 +93,7 @@ impl Path {
                 card.blocks.push(Block::Choices { choices, highlighted: self.highlighted });
                 card.button(Input::Enter, words::RUN.get(lang));
             }
-            Step::Fixed(version) => {
+            BugStep::Fixed(version) => {
                 card.blocks.push(listing(bug, &bug.variants[version], Ink::Good));
                 card.text(bug.because.get(lang), Ink::Voice);
             }

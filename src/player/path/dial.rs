@@ -6,13 +6,13 @@ use std::sync::Arc;
 use super::card::{Block, Card, Input};
 use super::{Clock, Path, Run, words};
 use crate::base::Lang;
-use crate::player::stage::{Figure, Gauge, Row, Segment, Span, Texture, WHOLE};
+use crate::player::stage::{FULL_LENGTH, Figure, FigureRow, Gauge, Segment, Span, Texture};
 use crate::player::{answers::PAIR, panels::Ink};
 use crate::scenario::lesson::staging::{Dial, NotchRun};
 use crate::world::plan::Plan;
 
 #[derive(Default)]
-pub(super) struct Turns {
+pub(super) struct DialState {
     notch: usize,
     /// Whether the learner has turned the dial since coming to it.
     has_turned: bool,
@@ -94,12 +94,13 @@ fn comparison(dial: &Dial, runs: &[(usize, &NotchRun)], lang: Lang) -> Figure {
             let number = reading.text(run.numbers[i], lang);
             let text = PAIR.with(lang, &[&reading.label.get(lang), &number]);
             let Some(n) = run.numbers[i] else {
-                rows.push(Row { label, gauge: None, text: vec![Span::new(text, Ink::Warn)] });
+                rows.push(FigureRow { label, gauge: None, text: vec![Span::new(text, Ink::Warn)] });
                 continue;
             };
-            let length = (u128::from(n) * u128::from(WHOLE)).div_ceil(largest.max(1).into()) as u32;
+            let length =
+                (u128::from(n) * u128::from(FULL_LENGTH)).div_ceil(largest.max(1).into()) as u32;
             let gauge = Some(Gauge::Bar(vec![Segment { length, texture: Texture::Solid, ink }]));
-            rows.push(Row { label, gauge, text: vec![Span::new(text, ink)] });
+            rows.push(FigureRow { label, gauge, text: vec![Span::new(text, ink)] });
         }
     }
     Figure { rows, lit: true }

@@ -22,7 +22,7 @@ pub(crate) struct Attempt<'a> {
 }
 
 #[derive(Default)]
-pub(super) struct Work {
+pub(super) struct ExerciseState {
     starts: usize,
     /// The number of hints that have been given.
     hints: usize,
@@ -31,10 +31,10 @@ pub(super) struct Work {
     /// The actions of the last check.
     checked: Option<Vec<(SimTime, Action)>>,
     /// The result of the last check, while it is shown.
-    outcome: Option<Outcome>,
+    outcome: Option<CheckResult>,
 }
 
-struct Outcome {
+struct CheckResult {
     results: Vec<GoalResult>,
     /// The goals without the learner's actions, if the learner has met them.
     without: Vec<GoalResult>,
@@ -176,7 +176,7 @@ impl Path {
         };
         let results = run(attempt.actions);
         let earlier = self.work.checked.as_ref().map_or(0, Vec::len);
-        let mut outcome = Outcome {
+        let mut outcome = CheckResult {
             results,
             without: Vec::new(),
             mistake: None,

@@ -22,10 +22,10 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use self::bug::Hunt;
+use self::bug::BugState;
 pub(crate) use self::card::{Block, Card, Choice, Input, Piece};
-use self::dial::Turns;
-use self::exercise::Work;
+use self::dial::DialState;
+use self::exercise::ExerciseState;
 pub(crate) use self::exercise::{Attempt, solution_lines};
 pub use self::question::Reply;
 use super::answers::command;
@@ -39,7 +39,7 @@ use crate::scenario::{Lesson, Scenario, Source, library};
 use crate::world::plan::Plan;
 
 /// The wall-clock time that the way to the next stop should take, apart from slow motion.
-const WAY: Dur = Dur::secs(4);
+const TIME_BETWEEN_STOPS: Dur = Dur::secs(4);
 /// The maximum length of a typed key and of a typed number, in characters.
 const MAX_KEY: usize = 40;
 const MAX_DIGITS: usize = 9;
@@ -93,7 +93,7 @@ impl Clock {
     /// Returns the lowest speed at which to play, as a multiple of real time, unless the stage asks
     /// for slow motion.
     pub fn least_speed(self) -> u64 {
-        (self.to.0 - self.from.0).div_ceil(WAY.0).max(1)
+        (self.to.0 - self.from.0).div_ceil(TIME_BETWEEN_STOPS.0).max(1)
     }
 }
 
@@ -115,9 +115,9 @@ pub(crate) struct Path {
     /// The position of the highlighted choice.
     highlighted: usize,
     replies: Vec<Reply>,
-    turns: Turns,
-    hunt: Hunt,
-    work: Work,
+    turns: DialState,
+    hunt: BugState,
+    work: ExerciseState,
     is_finished: bool,
 }
 
@@ -193,9 +193,9 @@ impl Path {
             typed: String::new(),
             highlighted: 0,
             replies: vec![Reply::default(); lesson.predictions.len()],
-            turns: Turns::default(),
-            hunt: Hunt::default(),
-            work: Work::default(),
+            turns: DialState::default(),
+            hunt: BugState::default(),
+            work: ExerciseState::default(),
             is_finished: false,
             lesson,
             staging,

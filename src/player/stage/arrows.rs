@@ -1,6 +1,6 @@
 //! Links and messages between hosts.
 
-use super::{Arrow, ArrowKind, Cue, Scene, WHOLE, actors::main_group, pace::LONGEST_FLIGHT};
+use super::{Arrow, ArrowKind, Cue, FULL_LENGTH, Scene, actors::main_group, pace::LONGEST_FLIGHT};
 use crate::base::{Dur, Id, SimTime, localized};
 use crate::player::panels::Ink;
 use crate::scenario::lesson::pointer::Pointer;
@@ -11,10 +11,10 @@ const COMMAND_SHOWN: Dur = Dur::secs(2);
 /// How long a PING must go unanswered before it is shown.
 const SILENCE: Dur = Dur::ms(200);
 /// How long a dot takes from one end of a link to the other.
-const FLOW: Dur = Dur::ms(600);
+const DOT_TRAVEL_TIME: Dur = Dur::ms(600);
 
 /// A request that a node has sent on to another.
-pub(super) struct Bounce {
+pub(super) struct Redirection {
     pub client: usize,
     pub from: usize,
     pub to: usize,
@@ -72,7 +72,7 @@ impl Scene<'_> {
 
     /// Returns the position of a dot that keeps flowing along a link.
     fn flow(&self) -> u32 {
-        (self.now().0 % FLOW.0 * u64::from(WHOLE) / FLOW.0) as u32
+        (self.now().0 % DOT_TRAVEL_TIME.0 * u64::from(FULL_LENGTH) / DOT_TRAVEL_TIME.0) as u32
     }
 
     fn link(&self, from: usize, to: usize, kind: ArrowKind, works: bool, ink: Ink) -> Arrow {
@@ -152,15 +152,15 @@ impl Scene<'_> {
     }
 
     /// Returns the latest redirection of the operator and of each client, if it is recent.
-    pub(super) fn bounces(&self) -> Vec<Bounce> {
-        let mut bounces: Vec<Bounce> = self.operators_bounce().into_iter().collect();
+    pub(super) fn bounces(&self) -> Vec<Redirection> {
+        let mut bounces: Vec<Redirection> = self.operators_bounce().into_iter().collect();
         for client in self.client_hosts() {
             bounces.extend(self.clients_bounce(client));
         }
         bounces
     }
 
-    fn operators_bounce(&self) -> Option<Bounce> {
+    fn operators_bounce(&self) -> Option<Redirection> {
         let mut commands =
             self.recent_commands().filter(|(_, text, ..)| !text.eq_ignore_ascii_case("ASKING"));
         let last = commands.next()?;
@@ -171,12 +171,19 @@ impl Scene<'_> {
             let word = ["MOVED", "ASK"].into_iter().find(|word| *word == first)?;
             let address = words.next_back()?;
             let to = self.world.plan.nodes.iter().position(|n| n.addr().to_string() == address)?;
-            Some(Bounce { client: self.operator(), from, to, word, at, is_retried: to == last.0 })
+            Some(Redirection {
+                client: self.operator(),
+                from,
+                to,
+                word,
+                at,
+                is_retried: to == last.0,
+            })
         };
         bounce(last).or_else(|| bounce(before?))
     }
 
-    fn clients_bounce(&self, client: usize) -> Option<Bounce> {
+    fn clients_bounce(&self, client: usize) -> Option<Redirection> {
         let app = self.world.client(HostId::new(client))?.app()?;
         let redirect = app.last_redirect?;
         let passed =
@@ -184,7 +191,7 @@ impl Scene<'_> {
         if passed > COMMAND_SHOWN {
             return None;
         }
-        Some(Bounce {
+        Some(Redirection {
             client,
             from: self.host_in_map(app, redirect.from)?,
             to: self.host_in_map(app, redirect.to)?,
@@ -201,11 +208,12 @@ impl Scene<'_> {
         for bounce in &bounces {
             let mut first = message(bounce.client, bounce.from, bounce.word, Ink::Warn);
             let mut second = message(bounce.client, bounce.to, "2", Ink::Good);
-            let way = (self.now().since(bounce.at).0 * u64::from(WHOLE) / FLOW.0) as u32;
-            match way / WHOLE {
+            let way =
+                (self.now().since(bounce.at).0 * u64::from(FULL_LENGTH) / DOT_TRAVEL_TIME.0) as u32;
+            match way / FULL_LENGTH {
                 0 => first.way = Some(way),
-                1 => first.way = Some(2 * WHOLE - way),
-                2 => second.way = Some(way - 2 * WHOLE),
+                1 => first.way = Some(2 * FULL_LENGTH - way),
+                2 => second.way = Some(way - 2 * FULL_LENGTH),
                 _ => {}
             }
             if bounce.is_retried {
@@ -249,7 +257,7 @@ impl Scene<'_> {
                 let flight_time = read.at.since(sent.at).max(least);
                 let passed = self.now().since(sent.at);
                 if passed < flight_time {
-                    let way = Some((passed.0 * u64::from(WHOLE) / flight_time.0) as u32);
+                    let way = Some((passed.0 * u64::from(FULL_LENGTH) / flight_time.0) as u32);
                     let arrow = message(sent.host.index(), read.host.index(), &label, ink);
                     arrows.push(Arrow { way, ..arrow });
                 }

@@ -10,7 +10,7 @@ use crate::world::plan::Action;
 /// The axis grows in steps of this length, so that its marks do not move with every frame.
 const STRIDE: i64 = 10_000_000;
 /// The axis of an open failover is at least this long, so that its first phase is seen to grow.
-const SHORTEST: Dur = Dur::secs(5);
+const MIN_FAILOVER_AXIS: Dur = Dur::secs(5);
 
 impl Scene<'_> {
     pub(super) fn axis(&self, cue: &Cue) -> Axis {
@@ -52,9 +52,9 @@ impl Scene<'_> {
         let mut end = failover.reached();
         if let Some(phase) = failover.current {
             phases.push(span(phase, self.now().since(end), false));
-            end = self
-                .now()
-                .max(failover.began + if failover.is_manual { Dur::ZERO } else { SHORTEST });
+            end = self.now().max(
+                failover.began + if failover.is_manual { Dur::ZERO } else { MIN_FAILOVER_AXIS },
+            );
         }
         if phases.is_empty() {
             // TAKEOVER takes no time at all.

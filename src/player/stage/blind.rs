@@ -11,7 +11,7 @@ use crate::slot::SLOTS;
 use crate::text::{NodeFlags, NodeLine, parse_nodes};
 
 /// The latest reply to CLUSTER NODES.
-struct Report {
+struct NodesReply {
     by: usize,
     at: SimTime,
     lines: Vec<NodeLine>,
@@ -53,13 +53,13 @@ impl Scene<'_> {
         })
     }
 
-    fn report(&self, exchange: &Exchange) -> Option<Report> {
+    fn report(&self, exchange: &Exchange) -> Option<NodesReply> {
         if !exchange.command.to_uppercase().ends_with("CLUSTER NODES") {
             return None;
         }
         let lines = parse_nodes(exchange.reply.join("\n")).ok()?.nodes;
         let by = self.addressee(exchange)?;
-        (!lines.is_empty()).then_some(Report { by, at: exchange.at, lines })
+        (!lines.is_empty()).then_some(NodesReply { by, at: exchange.at, lines })
     }
 
     fn reported_node(&self, line: &NodeLine) -> Option<usize> {
@@ -71,7 +71,7 @@ impl Scene<'_> {
         &self,
         node: usize,
         asked: &[Exchange],
-        report: Option<&Report>,
+        report: Option<&NodesReply>,
         cue: &Cue,
     ) -> Actor {
         let mut actor = Actor { ink: Ink::Faint, ..self.bare_actor(node, '?', cue) };
@@ -115,7 +115,7 @@ impl Scene<'_> {
     }
 
     /// Adds what the report says about a node. Bad news goes before anything else.
-    fn describe(&self, actor: &mut Actor, line: &NodeLine, report: &Report) {
+    fn describe(&self, actor: &mut Actor, line: &NodeLine, report: &NodesReply) {
         let is_master = line.flags.has(NodeFlags::MASTER);
         let role = if is_master {
             localized("master", "主节点")
@@ -148,7 +148,7 @@ impl Scene<'_> {
         }
     }
 
-    fn reported_map(&self, report: Option<&Report>, cue: &Cue) -> SlotMap {
+    fn reported_map(&self, report: Option<&NodesReply>, cue: &Cue) -> SlotMap {
         let marks = self.pointed_slots(cue);
         let lit = cue.has(&Pointer::Slots);
         let Some(report) = report else {

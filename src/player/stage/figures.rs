@@ -1,6 +1,8 @@
 //! The small pictures of single ideas, which a lesson brings on stage by pointing at them.
 
-use super::{AtRisk, Cue, Figure, Gauge, Row, Scene, Segment, Span, Texture, WHOLE, bytes};
+use super::{
+    AtRisk, Cue, FULL_LENGTH, Figure, FigureRow, Gauge, Scene, Segment, Span, Texture, bytes,
+};
 use crate::base::{Id, Localized, localized};
 use crate::player::panels::Ink;
 use crate::redis::data::keyspace::Databases;
@@ -17,18 +19,18 @@ const LONG_QUEUE: u64 = 1000;
 
 const NO_REPLY: Localized = localized("does not reply", "没有响应");
 
-fn row(label: impl Into<String>, text: Vec<Span>) -> Row {
-    Row { label: label.into(), gauge: None, text }
+fn row(label: impl Into<String>, text: Vec<Span>) -> FigureRow {
+    FigureRow { label: label.into(), gauge: None, text }
 }
 
 /// Returns a segment of `part / whole` that is visible, however small it is.
 fn segment(part: u64, whole: u64, texture: Texture, ink: Ink) -> Segment {
-    let length = (part * u64::from(WHOLE)).div_ceil(whole.max(part).max(1)) as u32;
+    let length = (part * u64::from(FULL_LENGTH)).div_ceil(whole.max(part).max(1)) as u32;
     Segment { length, texture, ink }
 }
 
-fn bar(label: impl Into<String>, segments: Vec<Segment>, text: Span) -> Row {
-    Row { label: label.into(), gauge: Some(Gauge::Bar(segments)), text: vec![text] }
+fn bar(label: impl Into<String>, segments: Vec<Segment>, text: Span) -> FigureRow {
+    FigureRow { label: label.into(), gauge: Some(Gauge::Bar(segments)), text: vec![text] }
 }
 
 impl Scene<'_> {
@@ -65,7 +67,7 @@ impl Scene<'_> {
         figures
     }
 
-    fn rows_for(&self, pointer: &Pointer) -> Option<Vec<Row>> {
+    fn rows_for(&self, pointer: &Pointer) -> Option<Vec<FigureRow>> {
         match pointer {
             Pointer::Key(key) if self.is_cluster() => Some(self.hashing(key)),
             Pointer::Keys => self.keys_per_master(),
@@ -81,7 +83,7 @@ impl Scene<'_> {
     }
 
     /// Shows how a key leads to its slot.
-    fn hashing(&self, key: &str) -> Vec<Row> {
+    fn hashing(&self, key: &str) -> Vec<FigureRow> {
         let tag = String::from_utf8_lossy(hash_tag(key.as_bytes()));
         let has_tag = tag.len() < key.len();
         let parts = if has_tag { key.split_once(&format!("{{{tag}}}")) } else { None };
@@ -131,7 +133,7 @@ impl Scene<'_> {
         ]
     }
 
-    fn keys_per_master(&self) -> Option<Vec<Row>> {
+    fn keys_per_master(&self) -> Option<Vec<FigureRow>> {
         let keys = |node: usize| self.world.dataset(HostId::new(node)).keys();
         let masters = (0..self.node_count()).filter(|&node| self.is_master(node));
         let masters: Vec<usize> = masters.collect();
@@ -145,13 +147,14 @@ impl Scene<'_> {
     }
 
     /// Shows the replication stream of a master, and how much of it a replica has.
-    fn lag(&self, replica: usize) -> Option<Vec<Row>> {
+    fn lag(&self, replica: usize) -> Option<Vec<FigureRow>> {
         let master = self.master_of(replica)?;
         let gap = self.node(replica).lag? as u64;
         let written = self.node(master).offset.max(0) as u64;
         let ink = self.colour(master);
         let missing = segment(gap, written, Texture::Hatched, Ink::Warn);
-        let received = Segment { length: WHOLE - missing.length, texture: Texture::Solid, ink };
+        let received =
+            Segment { length: FULL_LENGTH - missing.length, texture: Texture::Solid, ink };
         let behind = match gap {
             0 => self.span(localized("has all of it", "已全部收到"), &[], Ink::Good),
             _ => self.span(localized("is {0} behind", "落后 {0}"), &[&bytes(gap)], Ink::Warn),
@@ -165,7 +168,7 @@ impl Scene<'_> {
     }
 
     /// Lists the nodes as one of them sees them.
-    fn view_of(&self, observer: usize) -> Vec<Row> {
+    fn view_of(&self, observer: usize) -> Vec<FigureRow> {
         let name = self.name(observer);
         let view = self.world.view_in(Observer::Node(HostId::new(observer)), self.lang);
         if !view.observer_runs {
@@ -222,7 +225,7 @@ impl Scene<'_> {
     }
 
     /// Groups the other nodes, or the sentinels, by what they think of one node.
-    fn opinions_of(&self, node: usize) -> Option<Vec<Row>> {
+    fn opinions_of(&self, node: usize) -> Option<Vec<FigureRow>> {
         let mut holders = std::collections::BTreeMap::<Opinion, Vec<usize>>::new();
         for other in (0..self.node_count()).filter(|&other| other != node && self.answers(other)) {
             if self.is_cluster() || self.is_sentinel(other) {
@@ -240,7 +243,7 @@ impl Scene<'_> {
         (!rows.is_empty()).then_some(rows)
     }
 
-    fn health(&self, node: usize) -> Vec<Row> {
+    fn health(&self, node: usize) -> Vec<FigureRow> {
         let report = match self.world.health_in(HostId::new(node), self.lang) {
             None => self.span(NO_REPLY, &[], Ink::Bad),
             Some(health) => {
@@ -256,7 +259,7 @@ impl Scene<'_> {
         vec![row(label, vec![report])]
     }
 
-    fn memory(&self, node: usize) -> Vec<Row> {
+    fn memory(&self, node: usize) -> Vec<FigureRow> {
         let label = self.say(localized("memory of {0}", "{0} 的内存"), &[&self.name(node)]);
         let Some(server) = self.world.server(HostId::new(node)) else {
             let gone = self.span(localized("gone with the process", "随进程消失"), &[], Ink::Bad);
@@ -276,7 +279,7 @@ impl Scene<'_> {
         vec![bar(label, vec![segment(used, limit, Texture::Solid, ink)], text)]
     }
 
-    fn queue(&self, node: usize) -> Vec<Row> {
+    fn queue(&self, node: usize) -> Vec<FigureRow> {
         let waiting = self.client_hosts().map(|client| self.waiting(client, node) as u64).sum();
         let (text, ink) = match waiting {
             0 => (localized("empty", "空"), Ink::Faint),
@@ -289,7 +292,7 @@ impl Scene<'_> {
     }
 
     /// Shows the keys in a node's memory and in its files, and which file it would load.
-    fn disk(&self, node: usize) -> Vec<Row> {
+    fn disk(&self, node: usize) -> Vec<FigureRow> {
         let host = HostId::new(node);
         let disk = &self.world.hosts[host].disk;
         let none = || self.span(localized("no file", "没有文件"), &[], Ink::Faint);

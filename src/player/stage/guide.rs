@@ -1,7 +1,7 @@
 //! Explains the situation in words, where no lesson or scenario does.
 
 use super::failover::USUAL_PHASES;
-use super::{Figure, Row, Scene, Situation, Span, clock};
+use super::{Figure, FigureRow, Scene, Situation, Span, clock};
 use crate::advice::diagnosis::write_error;
 use crate::base::{Dur, Id, Localized, localized};
 use crate::player::{panels::Ink, text::about};
@@ -290,7 +290,7 @@ impl Scene<'_> {
                 Some(at) => (format!("✓ {:>7}", clock(self.relative(at))), Ink::Text),
                 None => (format!("· {:>7}", ""), Ink::Faint),
             };
-            Row { label, gauge: None, text: vec![self.span(text, &[&victim], ink)] }
+            FigureRow { label, gauge: None, text: vec![self.span(text, &[&victim], ink)] }
         };
         let fault = localized("{0} stops answering", "{0} 不再响应");
         let mut rows = vec![step(Some(failover.began), fault)];

@@ -2,7 +2,7 @@
 //! must vote for one candidate.
 
 use super::actors::main_group;
-use super::{Cue, Figure, Gauge, Row, Scene};
+use super::{Cue, Figure, FigureRow, Gauge, Scene};
 use crate::base::{Id, Localized, localized};
 use crate::player::panels::Ink;
 use crate::scenario::lesson::pointer::Pointer;
@@ -40,7 +40,7 @@ impl Scene<'_> {
     }
 
     /// Returns a meter. In `text`, `{0}` is the count, `{1}` what is needed, and `{2}` the name.
-    fn meter(&self, label: Localized, tally: Tally, text: Localized, name: &str) -> Row {
+    fn meter(&self, label: Localized, tally: Tally, text: Localized, name: &str) -> FigureRow {
         let Tally { count, needed, voters } = tally;
         let ink = match count {
             0 => Ink::Faint,
@@ -52,7 +52,7 @@ impl Scene<'_> {
             text.text.push_str(" ✓");
         }
         let gauge = Some(Gauge::Meter { count, needed, voters, ink });
-        Row { label: self.say(label, &[]), gauge, text: vec![text] }
+        FigureRow { label: self.say(label, &[]), gauge, text: vec![text] }
     }
 
     fn sentinel_meters(&self, cue: &Cue) -> Option<Vec<Figure>> {
@@ -92,7 +92,7 @@ impl Scene<'_> {
         ])
     }
 
-    fn cluster_meters(&self) -> Vec<Row> {
+    fn cluster_meters(&self) -> Vec<FigureRow> {
         let electorate = self.electorate();
         let voters = electorate.len();
         let needed = voters / 2 + 1;

@@ -9,7 +9,7 @@ use serde::{Serialize, Serializer};
 use crate::player::panels::Ink;
 
 /// Positions along a bar or an arrow are fractions of this number.
-pub(crate) const WHOLE: u32 = 1000;
+pub(crate) const FULL_LENGTH: u32 = 1000;
 
 /// One moment of a run, ready to be drawn. The fields are in the order of the screen.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -142,12 +142,12 @@ pub(crate) enum ArrowKind {
 /// of its rows are aligned in three columns.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Figure {
-    pub rows: Vec<Row>,
+    pub rows: Vec<FigureRow>,
     pub lit: bool,
 }
 
 #[derive(Clone, Debug, Serialize)]
-pub(crate) struct Row {
+pub(crate) struct FigureRow {
     pub label: String,
     pub gauge: Option<Gauge>,
     /// May wrap.
@@ -157,7 +157,7 @@ pub(crate) struct Row {
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Gauge {
-    /// Segments from left to right. What they leave of [`WHOLE`] is empty.
+    /// Segments from left to right. What they leave of [`FULL_LENGTH`] is empty.
     Bar(Vec<Segment>),
     /// One dot for each voter, with a line after the number that is needed.
     Meter { count: usize, needed: usize, voters: usize, ink: Ink },

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Cue, Figure, Gauge, Row, Scene, Segment, Span, Texture, WHOLE};
+use super::{Cue, FULL_LENGTH, Figure, FigureRow, Gauge, Scene, Segment, Span, Texture};
 use crate::base::{Dur, Id, Localized, NodeTime, SimTime, localized};
 use crate::check::ledger::{WriteSet, unreplicated};
 use crate::player::panels::Ink;
@@ -239,7 +239,7 @@ impl Scene<'_> {
         if self.world.plan.clients.iter().all(|client| only_reads(&client.spec)) {
             return None;
         }
-        let rows: Vec<Row> = strips.into_iter().map(|strip| self.strip_row(strip)).collect();
+        let rows: Vec<FigureRow> = strips.into_iter().map(|strip| self.strip_row(strip)).collect();
         (!rows.is_empty()).then_some(Figure { rows, lit })
     }
 
@@ -263,7 +263,7 @@ impl Scene<'_> {
         self.client_hosts().take(MAX_STRIPS).map(|client| strip(text, client, Ink::Good)).collect()
     }
 
-    fn strip_row(&self, strip: Strip) -> Row {
+    fn strip_row(&self, strip: Strip) -> FigureRow {
         let ink = |texture| match texture {
             Texture::Solid => strip.ink,
             Texture::Hatched => Ink::Warn,
@@ -272,7 +272,7 @@ impl Scene<'_> {
         };
         let mut segments = Vec::new();
         for run in strip.cells.chunk_by(|a, b| a == b) {
-            let length = run.len() as u32 * WHOLE / CELLS as u32;
+            let length = run.len() as u32 * FULL_LENGTH / CELLS as u32;
             segments.push(Segment { length, texture: run[0], ink: ink(run[0]) });
         }
         let names = [
@@ -291,6 +291,6 @@ impl Scene<'_> {
         if text.is_empty() && !strip.counts.is_empty() {
             text.push(self.span(localized("no errors", "没有错误"), &[], Ink::Faint));
         }
-        Row { label: strip.label, gauge: Some(Gauge::Bar(segments)), text }
+        FigureRow { label: strip.label, gauge: Some(Gauge::Bar(segments)), text }
     }
 }

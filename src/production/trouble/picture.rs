@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use crate::advice::SMALLEST_CLUSTER;
-use crate::advice::directory::{Directory, Entry};
+use crate::advice::directory::{Contact, Directory};
 use crate::base::{Dur, Id as _, tr};
 use crate::params::{Config, Source};
 use crate::production::evidence::{Address, Fields, Silence, Witness};
@@ -63,7 +63,7 @@ pub(super) struct Opinion {
 
 #[derive(Clone)]
 pub(super) struct Node {
-    pub entry: Entry,
+    pub entry: Contact,
     pub spec: NodeSpec,
     pub presence: Presence,
     /// Whether its own view of the others is known.
@@ -136,10 +136,10 @@ impl Node {
             rules: Arc::new(Rules::of(version)),
             ..NodeSpec::new(format!("n{}", number + 1), conf)
         };
-        let entry = Entry {
+        let entry = Contact {
             name: address.map(Address::to_string).unwrap_or_default(),
             address: address.map(|address| (address.host.clone(), address.port)),
-            ..Entry::default()
+            ..Contact::default()
         };
         Node {
             entry,

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::picture::Node;
 use super::{Question, Trouble};
-use crate::advice::diagnosis::{Diagnosis, Kind, Standing};
+use crate::advice::diagnosis::{Diagnosis, ProblemKind, Standing};
 use crate::advice::remedy::Step;
 use crate::advice::script::sentence;
 use crate::advice::{Advice, Answer};
@@ -86,8 +86,8 @@ impl Trouble {
         }
         let directory = self.picture.directory();
         for problem in self.diagnoses().next().iter().flat_map(|first| &first.problems) {
-            let is_news = matches!(problem.kind, Kind::TwoMasters | Kind::NoMaster)
-                || matches!(problem.kind, Kind::Refusing(error) if !error.starts_with("CLUSTERDOWN"));
+            let is_news = matches!(problem.kind, ProblemKind::TwoMasters | ProblemKind::NoMaster)
+                || matches!(problem.kind, ProblemKind::Refusing(error) if !error.starts_with("CLUSTERDOWN"));
             if is_news && self.diagnoses().all(|diagnosis| diagnosis.problems.contains(problem)) {
                 facts.push(problem.describe(&directory));
             }

@@ -25,7 +25,7 @@ const WIDEST: usize = 110;
 const MAX_KEYS: usize = 5;
 
 #[derive(Clone, Default)]
-pub(super) struct Row {
+pub(super) struct CardRow {
     spans: Vec<(String, Ink)>,
     /// The position of the choice that the row belongs to.
     choice: Option<usize>,
@@ -35,7 +35,7 @@ pub(super) struct Row {
 pub(super) struct Layout {
     pub height: u16,
     /// More than one if the card does not fit.
-    pub pages: Vec<Vec<Row>>,
+    pub pages: Vec<Vec<CardRow>>,
     /// Whether a line of a script was too long for the screen.
     pub has_folded_code: bool,
 }
@@ -55,7 +55,7 @@ impl Layout {
         let blocks = &player.card.blocks;
         let all = groups(blocks.iter(), room);
         let needed = groups(blocks.iter().filter(|b| !matches!(b, Block::Aside { .. })), room);
-        let length = |blocks: &[Vec<Row>]| blocks.iter().map(Vec::len).sum::<usize>();
+        let length = |blocks: &[Vec<CardRow>]| blocks.iter().map(Vec::len).sum::<usize>();
         let blocks = if length(&all) <= steady { all } else { needed };
         let with_gaps = length(&blocks) + blocks.len().saturating_sub(1);
         let may_grow = height >= TALL && length(&blocks) > steady;
@@ -76,7 +76,7 @@ impl Layout {
         }
     }
 
-    fn page(&self, number: u16) -> &[Row] {
+    fn page(&self, number: u16) -> &[CardRow] {
         self.pages.get(usize::from(number)).or(self.pages.last()).map_or(&[], Vec::as_slice)
     }
 
@@ -87,7 +87,7 @@ impl Layout {
 }
 
 /// Returns the rows of each block. Consecutive verdicts count as one block.
-fn groups<'a>(blocks: impl Iterator<Item = &'a Block>, room: usize) -> Vec<Vec<Row>> {
+fn groups<'a>(blocks: impl Iterator<Item = &'a Block>, room: usize) -> Vec<Vec<CardRow>> {
     let blocks: Vec<&Block> = blocks.collect();
     let is_verdict = |block: &Block| matches!(block, Block::Verdict { .. });
     let groups = blocks.chunk_by(|a, b| is_verdict(a) && is_verdict(b));
@@ -95,13 +95,13 @@ fn groups<'a>(blocks: impl Iterator<Item = &'a Block>, room: usize) -> Vec<Vec<R
 }
 
 /// Distributes blocks over pages of at most `most` rows. Splits only a block that is longer.
-fn paged(blocks: Vec<Vec<Row>>, has_gaps: bool, most: usize) -> Vec<Vec<Row>> {
-    let mut pages: Vec<Vec<Row>> = Vec::new();
+fn paged(blocks: Vec<Vec<CardRow>>, has_gaps: bool, most: usize) -> Vec<Vec<CardRow>> {
+    let mut pages: Vec<Vec<CardRow>> = Vec::new();
     for part in blocks.iter().flat_map(|block| block.chunks(most)) {
         match pages.last_mut() {
             Some(page) if page.len() + usize::from(has_gaps) + part.len() <= most => {
                 if has_gaps {
-                    page.push(Row::default());
+                    page.push(CardRow::default());
                 }
                 page.extend_from_slice(part);
             }
@@ -111,8 +111,8 @@ fn paged(blocks: Vec<Vec<Row>>, has_gaps: bool, most: usize) -> Vec<Vec<Row>> {
     pages
 }
 
-fn rows(block: &Block, room: usize) -> Vec<Row> {
-    let row = |spans| Row { spans, choice: None };
+fn rows(block: &Block, room: usize) -> Vec<CardRow> {
+    let row = |spans| CardRow { spans, choice: None };
     match block {
         Block::Text { pieces, ink } => paragraph(("", *ink), pieces, *ink, room),
         Block::Aside { pieces } => paragraph(("", Ink::Faint), pieces, Ink::Faint, room),
@@ -148,7 +148,7 @@ fn rows(block: &Block, room: usize) -> Vec<Row> {
                     if i == *chosen { ('●', Ink::Accent) } else { ('○', Ink::Text) };
                 spans.push((format!("{sign} {value}"), ink));
             }
-            let mut all = vec![Row::default()];
+            let mut all = vec![CardRow::default()];
             for span in spans {
                 let last = all.len() - 1;
                 if all[last].spans.iter().chain([&span]).map(|s| width(&s.0)).sum::<usize>() > room
@@ -163,7 +163,12 @@ fn rows(block: &Block, room: usize) -> Vec<Row> {
     }
 }
 
-fn choice_rows(choice: &Choice, position: usize, is_highlighted: bool, room: usize) -> Vec<Row> {
+fn choice_rows(
+    choice: &Choice,
+    position: usize,
+    is_highlighted: bool,
+    room: usize,
+) -> Vec<CardRow> {
     let (sign, ink) = match (is_highlighted, choice.has_failed) {
         (true, _) => ('▶', Ink::Strong),
         (false, true) => ('✗', Ink::Faint),
@@ -185,7 +190,7 @@ fn choice_rows(choice: &Choice, position: usize, is_highlighted: bool, room: usi
 }
 
 /// Wraps a paragraph after a label, and highlights its code.
-fn paragraph(label: (&str, Ink), pieces: &[Piece], ink: Ink, room: usize) -> Vec<Row> {
+fn paragraph(label: (&str, Ink), pieces: &[Piece], ink: Ink, room: usize) -> Vec<CardRow> {
     let text: String = pieces.iter().map(|piece| piece.text.as_str()).collect();
     let code = if ink == Ink::Faint { ink } else { Ink::Accent };
     // Wrapping changes only the blanks, so the other characters keep their order.
@@ -208,12 +213,12 @@ fn paragraph(label: (&str, Ink), pieces: &[Piece], ink: Ink, room: usize) -> Vec
 }
 
 /// Puts a label before the first line, and indents the others by its width.
-fn hanging(label: (&str, Ink), lines: impl Iterator<Item = Vec<(String, Ink)>>) -> Vec<Row> {
+fn hanging(label: (&str, Ink), lines: impl Iterator<Item = Vec<(String, Ink)>>) -> Vec<CardRow> {
     let mut rows = Vec::new();
     for mut spans in lines {
         let start = if rows.is_empty() { label.0.into() } else { " ".repeat(width(label.0)) };
         spans.insert(0, (start, label.1));
-        rows.push(Row { spans, choice: None });
+        rows.push(CardRow { spans, choice: None });
     }
     rows
 }

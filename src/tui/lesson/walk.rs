@@ -23,7 +23,7 @@ use crate::world::plan::Step;
 const MAX_PRESSES: usize = 1000;
 
 /// A screen of the walk.
-pub(crate) struct Shot {
+pub(crate) struct Screenshot {
     /// What the screen shows, such as "question 2".
     pub name: String,
     /// The screen in the first language and size.
@@ -33,7 +33,7 @@ pub(crate) struct Shot {
 }
 
 pub(crate) struct Walk {
-    pub shots: Vec<Shot>,
+    pub shots: Vec<Screenshot>,
     /// Why a learner cannot get through.
     pub obstacles: Vec<String>,
 }
@@ -90,7 +90,7 @@ impl Tour<'_> {
     }
 
     /// Returns the stage at the moment of the lesson's picture, without a card.
-    pub fn key_moment(self) -> Option<Shot> {
+    pub fn key_moment(self) -> Option<Screenshot> {
         let mut session = self.session();
         let player = session.lesson()?;
         let picture = player.lesson.picture.clone()?;
@@ -126,7 +126,7 @@ impl Tour<'_> {
         let mut area = buffer.area;
         area.height = lines(&buffer).iter().rposition(|line| !line.is_empty())? as u16 + 1;
         buffer.resize(area);
-        Some(Shot { name: tr!("the key moment", "关键时刻"), buffer, flaws })
+        Some(Screenshot { name: tr!("the key moment", "关键时刻"), buffer, flaws })
     }
 }
 
@@ -333,6 +333,6 @@ impl Walker<'_> {
             Stop::Notes => tr!("the notes", "附注"),
             Stop::Commands => tr!("the commands", "命令"),
         };
-        self.walk.shots.push(Shot { name: name + detail, buffer, flaws });
+        self.walk.shots.push(Screenshot { name: name + detail, buffer, flaws });
     }
 }

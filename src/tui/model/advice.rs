@@ -8,14 +8,14 @@ use std::time::Duration;
 use super::Model;
 use crate::advice::Workers;
 use crate::base::SimTime;
-use crate::player::adviser::{self, Consultation, Entry, Question};
+use crate::player::adviser::{self, Consultation, Question, SheetEntry};
 use crate::tui::{panel::Panel, theme::Ink};
 
 /// How long one unit of work waits for the other thread.
 const POLL: Duration = Duration::from_millis(1);
 
 #[derive(Default)]
-pub(super) struct Advice {
+pub(super) struct AdviceState {
     job: Option<Job>,
     pub(super) consultation: Option<Consultation>,
     /// The last time at which advice was due without a request. Each such time counts only once.
@@ -138,9 +138,9 @@ impl Model {
     }
 
     /// Returns the advice to show, which may be empty.
-    pub(crate) fn advice_sheet(&self) -> Vec<Entry> {
+    pub(crate) fn advice_sheet(&self) -> Vec<SheetEntry> {
         if self.is_rehearsing() {
-            return vec![Entry::sentence(self.say(adviser::REHEARSING).into(), Ink::Voice)];
+            return vec![SheetEntry::sentence(self.say(adviser::REHEARSING).into(), Ink::Voice)];
         }
         self.consultation().map_or(Vec::new(), |known| known.sheet(self.lang))
     }

@@ -3,7 +3,7 @@
 
 use super::Model;
 use super::packets::Packets;
-use super::time::{Goal, Kind};
+use super::time::{Goal, JumpTarget};
 use crate::base::{Dur, Id};
 use crate::player::{self, panels::votes::failovers};
 use crate::tui::{layout::areas, panel::Panel};
@@ -60,7 +60,7 @@ impl Model {
         // While the run plays, the stage does not need new counts for every frame.
         let is_due = !self.playing || self.accounts.counted_to() + RECOUNT < self.now();
         self.panel == Panel::Writes
-            || matches!(self.playback.goal, Goal::Find { what: Kind::Loss, .. })
+            || matches!(self.playback.goal, Goal::Find { what: JumpTarget::Loss, .. })
             || self.has_picture() && is_due
     }
 

@@ -6,7 +6,7 @@ use ratatui::crossterm::event::{
 use ratatui::layout::Position;
 
 use super::packets::Untraced;
-use super::time::Kind;
+use super::time::JumpTarget;
 use super::{Ask, Model, Overlay, REAL_TIME, SPEEDS};
 use crate::base::{Dur, Id};
 use crate::player::adviser::Consultation;
@@ -216,19 +216,19 @@ impl Model {
             Action::Faster => self.speed = (self.speed + 1).min(SPEEDS.len() - 1),
             Action::Slower => self.speed = self.speed.saturating_sub(1),
             Action::RealTime => self.speed = REAL_TIME,
-            Action::NextEvent => self.next(Kind::Listed),
-            Action::PrevEvent => self.prev(Kind::Listed),
+            Action::NextEvent => self.next(JumpTarget::Listed),
+            Action::PrevEvent => self.prev(JumpTarget::Listed),
             Action::Skip(ms) => self.skip(ms),
-            Action::NextLandmark => self.next(Kind::Landmark),
-            Action::PrevLandmark => self.prev(Kind::Landmark),
-            Action::NextFailure => self.next(Kind::Failure),
-            Action::PrevFailure => self.prev(Kind::Failure),
-            Action::NextElection => self.next(Kind::Election),
-            Action::PrevElection => self.prev(Kind::Election),
-            Action::NextDisagreement => self.next(Kind::Disagreement),
-            Action::PrevDisagreement => self.prev(Kind::Disagreement),
-            Action::NextLoss => self.next(Kind::Loss),
-            Action::PrevLoss => self.prev(Kind::Loss),
+            Action::NextLandmark => self.next(JumpTarget::Landmark),
+            Action::PrevLandmark => self.prev(JumpTarget::Landmark),
+            Action::NextFailure => self.next(JumpTarget::Failure),
+            Action::PrevFailure => self.prev(JumpTarget::Failure),
+            Action::NextElection => self.next(JumpTarget::Election),
+            Action::PrevElection => self.prev(JumpTarget::Election),
+            Action::NextDisagreement => self.next(JumpTarget::Disagreement),
+            Action::PrevDisagreement => self.prev(JumpTarget::Disagreement),
+            Action::NextLoss => self.next(JumpTarget::Loss),
+            Action::PrevLoss => self.prev(JumpTarget::Loss),
             Action::NextPacket => self.jump_to_untraced(Untraced::Packet, true),
             Action::PrevPacket => self.jump_to_untraced(Untraced::Packet, false),
             Action::NextCron => self.jump_to_untraced(Untraced::Cron, true),

@@ -45,7 +45,7 @@ pub use time::is_landmark;
 pub use totals::Totals;
 pub use update::{Msg, press, update};
 
-use advice::Advice;
+use advice::AdviceState;
 use derived::Derived;
 use events::EventList;
 use history::History;
@@ -139,7 +139,7 @@ pub struct Model {
     events: EventList,
     history: History,
     derived: Derived,
-    advice: Advice,
+    advice: AdviceState,
     /// `None` if this player has only the details, and no stage.
     picture: Option<Picture>,
 }
@@ -204,7 +204,7 @@ impl Model {
             events: EventList::new(),
             history: History::default(),
             derived: Derived::default(),
-            advice: Advice::default(),
+            advice: AdviceState::default(),
             picture: None,
             narration: Narration::default(),
             navigation: Navigation::default(),

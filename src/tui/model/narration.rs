@@ -7,7 +7,7 @@ use crate::trace::Fact;
 
 /// Minimum simulated time for which narration stays visible. Also the wall-clock playback time
 /// after which a note disappears.
-pub(super) const READING: Dur = Dur::secs(5);
+pub(super) const MIN_READING_TIME: Dur = Dur::secs(5);
 
 #[derive(Default)]
 pub(super) struct Narration {
@@ -39,7 +39,7 @@ impl Model {
         })?;
         let at = past[i].at;
         let is_old = || past[i..].iter().any(|e| e.at > at && is_landmark(&e.fact));
-        if self.now() >= at + READING && is_old() {
+        if self.now() >= at + MIN_READING_TIME && is_old() {
             return None;
         }
         Some(self.marked(at, self.translated(text).to_string()))

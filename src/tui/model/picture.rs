@@ -11,7 +11,7 @@ use crate::tui::{panel::Panel, theme::Ink};
 use crate::world::{plan::Action, probe::view::Observer};
 
 /// The speed while nothing happens.
-const BRISK: Speed = Speed::times(5);
+const IDLE_SPEED: Speed = Speed::times(5);
 
 /// The state of a player that has a stage.
 pub(super) struct Picture {
@@ -127,7 +127,7 @@ impl Model {
         }
         let scene = self.scene();
         let situation = scene.situation;
-        let ordinary = if self.is_quiet() { BRISK } else { Speed::REAL_TIME };
+        let ordinary = if self.is_quiet() { IDLE_SPEED } else { Speed::REAL_TIME };
         // The speed would give away what a blind stage hides.
         let mut speed =
             if self.cue.blind { Speed::REAL_TIME } else { scene.speed().unwrap_or(ordinary) };

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use ratatui::crossterm::event::KeyEvent;
 
-use super::{Model, time::Goal, wait::Awaited};
+use super::{Model, time::Goal, wait::AwaitedCommand};
 use crate::base::Dur;
 use crate::player::speed::Speed;
 
@@ -12,7 +12,7 @@ use crate::player::speed::Speed;
 pub(super) struct Playback {
     pub(super) goal: Goal,
     /// The command whose result the user is waiting for.
-    pub(super) awaited: Option<Awaited>,
+    pub(super) awaited: Option<AwaitedCommand>,
     /// The multiple of real time at which a lesson plays to its next stop, apart from slow motion.
     pub(super) lesson_speed: Option<u64>,
     /// Whether playback resumes when the popup closes.

@@ -1,7 +1,7 @@
 //! Navigation through a run: playback, seeking, and jumping to the next or previous event of a
 //! given kind.
 
-use super::{Model, narration::READING};
+use super::{Model, narration::MIN_READING_TIME};
 use crate::base::{Dur, Id, SimTime};
 use crate::player::stage::{first_vote, look_ahead};
 use crate::trace::sentinel::Kind as Sentinel;
@@ -23,7 +23,7 @@ pub(super) enum Goal {
     At(SimTime),
     /// Find the next event of kind `what`.
     Find {
-        what: Kind,
+        what: JumpTarget,
         /// Trace index at which to start searching.
         from: usize,
         /// The simulation time at which the search started. The player returns here if nothing is
@@ -37,7 +37,7 @@ pub(super) enum Goal {
 
 /// Kinds of events to jump to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(super) enum JumpTarget {
     /// Any event in the list.
     Listed,
     Landmark,
@@ -48,15 +48,15 @@ pub(super) enum Kind {
     Loss,
 }
 
-impl Kind {
+impl JumpTarget {
     fn name(self) -> Localized {
         match self {
-            Kind::Listed => localized("event in the list", "列表中的事件"),
-            Kind::Landmark => localized("headline", "要点"),
-            Kind::Failure => localized("failure", "故障"),
-            Kind::Election => localized("election", "选举"),
-            Kind::Disagreement => localized("disagreement", "分歧"),
-            Kind::Loss => localized("lost write", "丢失的写入"),
+            JumpTarget::Listed => localized("event in the list", "列表中的事件"),
+            JumpTarget::Landmark => localized("headline", "要点"),
+            JumpTarget::Failure => localized("failure", "故障"),
+            JumpTarget::Election => localized("election", "选举"),
+            JumpTarget::Disagreement => localized("disagreement", "分歧"),
+            JumpTarget::Loss => localized("lost write", "丢失的写入"),
         }
     }
 }
@@ -145,7 +145,7 @@ impl Model {
     fn expire_note(&mut self, passed: Dur) {
         if self.note.is_none() || !self.playing || self.playback.awaited.is_some() {
             self.playback.restart_note();
-        } else if self.playback.show_note_for(passed) > READING {
+        } else if self.playback.show_note_for(passed) > MIN_READING_TIME {
             self.note = None;
         }
     }
@@ -185,9 +185,11 @@ impl Model {
                     self.end_story();
                 }
             }
-            Goal::Find { what: Kind::Loss, .. } if !self.accounts.are_ready(&self.timeline) => {
+            Goal::Find { what: JumpTarget::Loss, .. }
+                if !self.accounts.are_ready(&self.timeline) =>
+            {
                 self.accounts.go_on(&self.timeline, events);
-                self.look(Kind::Loss, 0, false);
+                self.look(JumpTarget::Loss, 0, false);
             }
             Goal::Find { what, from, until, .. } => {
                 // Search in small steps, so that the simulation doesn't run far past the event.
@@ -258,22 +260,24 @@ impl Model {
         self.events.cursor = Some(i);
     }
 
-    fn is_kind(&self, i: usize, what: Kind) -> bool {
+    fn is_kind(&self, i: usize, what: JumpTarget) -> bool {
         let event = &self.record()[i];
         match what {
-            Kind::Listed => self.is_listed(event),
-            Kind::Landmark => is_landmark(&event.fact),
-            Kind::Failure => is_failure(&event.fact),
-            Kind::Election => is_election(&event.fact),
-            Kind::Disagreement => self.lanes.disagreements.binary_search(&FactId::new(i)).is_ok(),
-            Kind::Loss => false,
+            JumpTarget::Listed => self.is_listed(event),
+            JumpTarget::Landmark => is_landmark(&event.fact),
+            JumpTarget::Failure => is_failure(&event.fact),
+            JumpTarget::Election => is_election(&event.fact),
+            JumpTarget::Disagreement => {
+                self.lanes.disagreements.binary_search(&FactId::new(i)).is_ok()
+            }
+            JumpTarget::Loss => false,
         }
     }
 
-    pub(super) fn next(&mut self, what: Kind) {
+    pub(super) fn next(&mut self, what: JumpTarget) {
         let from = self.events.cursor.map_or(self.past().len(), |i| i + 1);
         let until = self.timeline.known_to().max(self.now()) + SEARCH_LIMIT;
-        if what == Kind::Loss && self.accounts.clients() == 0 {
+        if what == JumpTarget::Loss && self.accounts.clients() == 0 {
             let none = localized(
                 "No client writes here, so no write can be lost.",
                 "这里没有客户端写入，所以不会丢失。",
@@ -291,8 +295,8 @@ impl Model {
 
     /// Jumps to the next event of kind `what` among those already simulated. If there is none and
     /// `not_found` is set, ends the search.
-    fn look(&mut self, what: Kind, from: usize, not_found: bool) {
-        if what == Kind::Loss {
+    fn look(&mut self, what: JumpTarget, from: usize, not_found: bool) {
+        if what == JumpTarget::Loss {
             let ready = self.accounts.are_ready(&self.timeline);
             let after = match self.playback.goal {
                 Goal::Find { after, .. } => after,
@@ -315,7 +319,7 @@ impl Model {
     }
 
     /// Ends an unsuccessful search, returns to where it started, and notifies the user.
-    fn not_found(&mut self, what: Kind) {
+    fn not_found(&mut self, what: JumpTarget) {
         if let Goal::Find { after, plays, .. } = self.playback.goal {
             self.playback.goal = Goal::At(after);
             self.playing = plays;
@@ -324,8 +328,8 @@ impl Model {
         self.notify(none, &[&self.say(what.name())]);
     }
 
-    pub(super) fn prev(&mut self, what: Kind) {
-        if what == Kind::Loss {
+    pub(super) fn prev(&mut self, what: JumpTarget) {
+        if what == JumpTarget::Loss {
             let none = localized(
                 "No lost write was found before this moment.",
                 "在这之前没有发现丢失的写入。",

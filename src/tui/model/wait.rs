@@ -13,7 +13,7 @@ use crate::tui::words::{Localized, localized};
 
 /// If a command finishes within this simulated time, its result is shown immediately. Otherwise,
 /// the run plays until it has finished.
-const MOMENT: Dur = Dur::ms(100);
+const QUICK_COMMAND: Dur = Dur::ms(100);
 /// How often to check whether the command has finished.
 const STEP: Dur = Dur::ms(1);
 /// How long (wall-clock) playback runs at normal speed. After that, the speed doubles every second,
@@ -32,7 +32,7 @@ const NOT_DONE: Localized =
 /// A command whose result the user is waiting for. Time keeps running until it finishes, even if
 /// playback is paused.
 #[derive(Clone, Debug)]
-pub(super) struct Awaited {
+pub(super) struct AwaitedCommand {
     at: SimTime,
     /// Wall-clock time that the user has spent waiting for the command.
     watched: Dur,
@@ -45,8 +45,8 @@ impl Model {
         // If the run was only paused by a menu, it resumes by itself.
         let runs = self.playing || self.playback.held && !self.overlay.pauses_run();
         if at == self.now() && !runs && self.needs_time() {
-            self.playback.awaited = Some(Awaited { at, watched: Dur::ZERO });
-            self.playback.goal = Goal::At(at + MOMENT);
+            self.playback.awaited = Some(AwaitedCommand { at, watched: Dur::ZERO });
+            self.playback.goal = Goal::At(at + QUICK_COMMAND);
         }
     }
 
@@ -60,7 +60,8 @@ impl Model {
             if !self.timeline.approach(next, events) {
                 return;
             }
-            let is_quick = self.playback.awaited.as_ref().is_some_and(|a| next <= a.at + MOMENT);
+            let is_quick =
+                self.playback.awaited.as_ref().is_some_and(|a| next <= a.at + QUICK_COMMAND);
             // Only check if something has happened, because a check reads all events since the
             // command.
             let progress = self.progress();
@@ -88,7 +89,7 @@ impl Model {
         (world.trace.events.len(), world.replies.len())
     }
 
-    /// Starts playback once the command has taken longer than [`MOMENT`].
+    /// Starts playback once the command has taken longer than [`QUICK_COMMAND`].
     fn show_waiting(&mut self) {
         let Some(awaited) = &self.playback.awaited else { return };
         if self.now() >= awaited.at + self.max_wait() || self.hold == Some(self.now()) {
@@ -114,7 +115,7 @@ impl Model {
         }
     }
 
-    /// Returns whether a command is within its first [`MOMENT`], which no key may cut short.
+    /// Returns whether a command is within its first [`QUICK_COMMAND`], which no key may cut short.
     pub(super) fn is_finishing_command(&self) -> bool {
         self.playback.awaited.is_some() && !self.playing && self.is_waiting()
     }

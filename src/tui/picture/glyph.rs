@@ -1,6 +1,6 @@
 //! Blocks and box-drawing characters as shapes, because fonts leave gaps between them.
 
-use super::{BACKGROUND, H, Look, W};
+use super::{BACKGROUND, CellStyle, H, W};
 
 /// For each weight of line, the characters with arms in every combination of directions: up is 1,
 /// right 2, down 4 and left 8. A blank means that there is no such character.
@@ -26,14 +26,19 @@ pub(super) fn is_shape(symbol: &str) -> bool {
 }
 
 /// Returns the element for `count` equal characters side by side, unless they are text.
-pub(super) fn shape(symbol: &str, count: u32, (x, y): (u32, u32), look: &Look) -> Option<String> {
+pub(super) fn shape(
+    symbol: &str,
+    count: u32,
+    (x, y): (u32, u32),
+    look: &CellStyle,
+) -> Option<String> {
     let cells = (0..count).map(|index| x + index * W);
     if let Some((arms, stroke)) = line(symbol) {
         let path: String = match arms {
             HORIZONTAL => format!("M{x} {}h{}", y + H / 2, count * W),
             _ => cells.map(|x| arms_path(arms, x, y)).collect(),
         };
-        let Look { fg, .. } = look;
+        let CellStyle { fg, .. } = look;
         let opacity = look.opacity();
         return Some(format!(
             "<path d=\"{path}\" stroke=\"{fg}\" fill=\"none\"{stroke}{opacity}/>\n"

@@ -58,7 +58,7 @@ struct Elements {
 }
 
 #[derive(Clone, PartialEq)]
-struct Look {
+struct CellStyle {
     fg: String,
     bg: Option<String>,
     bold: bool,
@@ -67,14 +67,14 @@ struct Look {
 }
 
 /// A cell, or two if it holds a wide character.
-struct Sign<'a> {
+struct Glyph<'a> {
     symbol: &'a str,
     columns: u32,
-    look: Look,
+    look: CellStyle,
 }
 
-impl Look {
-    fn of(cell: &Cell) -> Look {
+impl CellStyle {
+    fn of(cell: &Cell) -> CellStyle {
         let has = |modifier| cell.modifier.contains(modifier);
         let mut fg = color(cell.fg).unwrap_or_else(|| FOREGROUND.into());
         let mut bg = color(cell.bg);
@@ -82,7 +82,7 @@ impl Look {
             fg = bg.replace(fg).unwrap_or_else(|| BACKGROUND.into());
         }
         let underlined = has(Modifier::UNDERLINED);
-        Look { fg, bg, bold: has(Modifier::BOLD), dim: has(Modifier::DIM), underlined }
+        CellStyle { fg, bg, bold: has(Modifier::BOLD), dim: has(Modifier::DIM), underlined }
     }
 
     fn opacity(&self) -> &'static str {
@@ -111,10 +111,10 @@ impl Elements {
             while x < buffer.area.width {
                 let cell = &buffer[(x, y)];
                 let columns = width(cell.symbol()).max(1) as u16;
-                signs.push(Sign {
+                signs.push(Glyph {
                     symbol: cell.symbol(),
                     columns: columns.into(),
-                    look: Look::of(cell),
+                    look: CellStyle::of(cell),
                 });
                 x += columns;
             }
@@ -123,8 +123,8 @@ impl Elements {
         elements
     }
 
-    fn add_row(&mut self, signs: &[Sign<'_>], top: u32) {
-        let joins = |a: &Sign<'_>, b: &Sign<'_>| {
+    fn add_row(&mut self, signs: &[Glyph<'_>], top: u32) {
+        let joins = |a: &Glyph<'_>, b: &Glyph<'_>| {
             let are_text = !glyph::is_shape(a.symbol) && !glyph::is_shape(b.symbol);
             a.look == b.look && (a.symbol == b.symbol || are_text && a.columns == b.columns)
         };
@@ -146,7 +146,7 @@ impl Elements {
     }
 
     /// Begins a new element after several spaces, which SVG would show as one.
-    fn add_text(&mut self, run: &[Sign<'_>], mut left: u32, top: u32) {
+    fn add_text(&mut self, run: &[Glyph<'_>], mut left: u32, top: u32) {
         for words in run.chunk_by(|a, b| a.symbol != " " || b.symbol != " ") {
             self.in_front.extend(text(words, left, top));
             left += words.len() as u32 * words[0].columns * W;
@@ -155,10 +155,10 @@ impl Elements {
 }
 
 /// Returns the element for a run of text, unless it is blank.
-fn text(run: &[Sign<'_>], left: u32, top: u32) -> Option<String> {
+fn text(run: &[Glyph<'_>], left: u32, top: u32) -> Option<String> {
     let first = run.iter().position(|sign| sign.symbol != " ")?;
     let last = run.iter().rposition(|sign| sign.symbol != " ")?;
-    let Sign { look, columns, .. } = &run[0];
+    let Glyph { look, columns, .. } = &run[0];
     let shown: String = run[first..=last].iter().map(|sign| sign.symbol).collect();
     let escaped = shown.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
     let x = left + first as u32 * columns * W;

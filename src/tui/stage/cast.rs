@@ -21,7 +21,7 @@ const INDENT: u16 = 3;
 
 /// The heights of the rows of the cast.
 #[derive(Clone, Copy)]
-struct Size {
+struct RowHeights {
     client: u16,
     top: u16,
     below: u16,
@@ -29,12 +29,12 @@ struct Size {
     lane: u16,
 }
 
-const fn size(client: u16, top: u16, below: u16, lane: u16) -> Size {
-    Size { client, top, below, lane }
+const fn size(client: u16, top: u16, below: u16, lane: u16) -> RowHeights {
+    RowHeights { client, top, below, lane }
 }
 
 /// From the smallest to the largest.
-const SIZES: [Size; 11] = [
+const SIZES: [RowHeights; 11] = [
     size(1, 1, 1, 0),
     size(1, 1, 1, 1),
     size(1, 2, 1, 1),
@@ -48,17 +48,17 @@ const SIZES: [Size; 11] = [
     size(3, 4, 4, 3),
 ];
 /// The cast takes the rows for the sizes up to this one even from figures that could use them.
-const MODEST: usize = 3;
+const GUARANTEED_SIZE: usize = 3;
 
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Place {
+pub(super) struct Placement {
     pub host: usize,
     pub area: Rect,
 }
 
 pub(super) struct Cast {
     pub area: Rect,
-    pub places: Vec<Place>,
+    pub places: Vec<Placement>,
     /// Whether there is room for arrows between the hosts.
     has_lanes: bool,
     /// The number of hosts for which there is no room.
@@ -69,7 +69,7 @@ impl Cast {
     /// Places the hosts at the top of `room`, in no more than `wanted` rows if that is enough.
     pub fn place(stage: &Stage, room: Rect, wanted: u16) -> Cast {
         for (index, size) in SIZES.iter().enumerate().rev() {
-            let most = if index <= MODEST { room.height } else { wanted.min(room.height) };
+            let most = if index <= GUARANTEED_SIZE { room.height } else { wanted.min(room.height) };
             if let Some(cast) = Cast::boxes(stage, room, *size).filter(|c| c.area.height <= most) {
                 return cast;
             }
@@ -82,10 +82,10 @@ impl Cast {
     }
 
     /// Returns `None` if the boxes would be too narrow.
-    fn boxes(stage: &Stage, room: Rect, size: Size) -> Option<Cast> {
+    fn boxes(stage: &Stage, room: Rect, size: RowHeights) -> Option<Cast> {
         let mut places = Vec::new();
         let has_boxes = stage.clients.iter().any(|client| !client.lines.is_empty());
-        let size = Size { client: if has_boxes { size.client } else { 1 }, ..size };
+        let size = RowHeights { client: if has_boxes { size.client } else { 1 }, ..size };
         let client_rows = if stage.clients.is_empty() { 0 } else { size.client + size.lane };
         let top = Rect { y: room.y + client_rows, height: size.top, ..room };
         match &stage.shards[..] {
@@ -103,7 +103,7 @@ impl Cast {
                 }
             }
         }
-        let heads: Vec<Place> = places.iter().copied().filter(|p| p.area.y == top.y).collect();
+        let heads: Vec<Placement> = places.iter().copied().filter(|p| p.area.y == top.y).collect();
         let mut bottom = places.iter().map(|place| place.area.bottom()).max().unwrap_or(top.y);
         if !stage.sentinels.is_empty() {
             let height = if size.top == 1 { 1 } else { size.top.max(3) };
@@ -140,7 +140,7 @@ impl Cast {
         for (index, actor) in groups.into_iter().flatten().take(capacity).enumerate() {
             let x = room.x + (index % per_row) as u16 * wide;
             let area = Rect::new(x, room.y + (index / per_row) as u16, wide.min(room.width), 1);
-            places.push(Place { host: actor.host, area });
+            places.push(Placement { host: actor.host, area });
         }
         let left_out = count - places.len();
         let rows = if left_out > 0 { room.height } else { count.div_ceil(per_row) as u16 };
@@ -215,20 +215,20 @@ fn centred(cell: Rect, width: u16) -> Rect {
 }
 
 /// Returns a box for an actor in the middle of a cell, unless the cell is too narrow.
-fn boxed(actor: &Actor, cell: Rect) -> Option<Place> {
+fn boxed(actor: &Actor, cell: Rect) -> Option<Placement> {
     let fits = cell.width >= NARROWEST_BOX.max(columns(&actor.name) + 6);
     let width = WIDEST_BOX.max(columns(&actor.name) + 6);
-    fits.then(|| Place { host: actor.host, area: centred(cell, width) })
+    fits.then(|| Placement { host: actor.host, area: centred(cell, width) })
 }
 
-fn in_a_row(actors: &[&Actor], row: Rect, gutter: u16) -> Option<Vec<Place>> {
+fn in_a_row(actors: &[&Actor], row: Rect, gutter: u16) -> Option<Vec<Placement>> {
     let narrowed = |cell: Rect| centred(cell, cell.width.saturating_sub(gutter - GUTTER));
     let cells = cells(row, actors.len()).into_iter().map(narrowed);
     actors.iter().zip(cells).map(|(actor, cell)| boxed(actor, cell)).collect()
 }
 
 /// Places the first node of a shard in `cell`, and the others below it.
-fn column(nodes: &[Actor], cell: Rect, size: Size) -> Option<Vec<Place>> {
+fn column(nodes: &[Actor], cell: Rect, size: RowHeights) -> Option<Vec<Placement>> {
     let (first, others) = nodes.split_first()?;
     let head = boxed(first, cell)?;
     let mut places = vec![head];
@@ -248,7 +248,7 @@ fn column(nodes: &[Actor], cell: Rect, size: Size) -> Option<Vec<Place>> {
 }
 
 /// Places each client above the node that it writes to, and on its own side of any wall.
-fn clients(stage: &Stage, heads: &[Place], row: Rect) -> Vec<Place> {
+fn clients(stage: &Stage, heads: &[Placement], row: Rect) -> Vec<Placement> {
     let side = |host: usize| {
         let wall = stage.wall.as_ref()?;
         wall.sides.iter().position(|side| side.contains(&host))
@@ -279,7 +279,7 @@ fn clients(stage: &Stage, heads: &[Place], row: Rect) -> Vec<Place> {
             // A client with nothing to say needs no box.
             let height = if client.lines.is_empty() { 1 } else { cell.height };
             let cell = Rect { y: cell.y + (cell.height - height) / 2, height, ..cell };
-            places.push(Place {
+            places.push(Placement {
                 host: client.host,
                 area: centred(cell, actor::client_width(client, cell)),
             });
@@ -289,7 +289,7 @@ fn clients(stage: &Stage, heads: &[Place], row: Rect) -> Vec<Place> {
 }
 
 /// Returns the index of the head above the only shard that a client writes to.
-fn home(stage: &Stage, heads: &[Place], client: &Actor) -> Option<usize> {
+fn home(stage: &Stage, heads: &[Placement], client: &Actor) -> Option<usize> {
     let is_traffic = |kind| kind == ArrowKind::Traffic;
     let mut arrows = stage.arrows.iter().filter(|a| a.from == client.host && is_traffic(a.kind));
     let target = arrows.next()?.to;

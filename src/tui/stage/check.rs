@@ -16,7 +16,7 @@ pub(crate) fn missing(m: &Model, screen: &Buffer) -> Vec<String> {
     let stage = m.stage();
     let layout = Layout::new(m, &stage, screen.area);
     let mut missing = Vec::new();
-    let rows = |from: u16, to: u16| Text::of(screen, from, to);
+    let rows = |from: u16, to: u16| ScreenText::of(screen, from, to);
     let is_cluster = m.timeline().world().is_cluster();
     let map = rows(layout.maps.y, layout.maps.bottom());
     if is_cluster && !stage.maps.first().is_some_and(|actual| map.has_map(actual)) {
@@ -53,7 +53,7 @@ fn lit_parts(
     stage: &Stage,
     layout: &Layout,
     screen: &Buffer,
-    text: &Text,
+    text: &ScreenText,
 ) -> Vec<bool> {
     let mut parts = Vec::new();
     for map in &alone.maps {
@@ -61,14 +61,14 @@ fn lit_parts(
             parts.push(text.has_map(map));
         }
         let marks = map.marks.iter().filter(|mark| mark.lit);
-        let scale = Text::of(screen, layout.maps.y, layout.maps.y + 1);
+        let scale = ScreenText::of(screen, layout.maps.y, layout.maps.y + 1);
         parts.extend(marks.map(|mark| scale.has_phrase(&mark.label) && scale.has("▼")));
     }
     for actor in alone.actors().filter(|actor| actor.lit) {
         let actor = stage.actors().find(|same| same.host == actor.host).unwrap_or(actor);
         parts.push(has_actor(actor, layout, screen));
     }
-    let cast = Text::of(screen, layout.cast.area.y, layout.cast.area.bottom());
+    let cast = ScreenText::of(screen, layout.cast.area.y, layout.cast.area.bottom());
     if alone.wall.as_ref().is_some_and(|wall| wall.lit) {
         parts.push(cast.has("┃") || cast.has("━"));
     }
@@ -96,26 +96,26 @@ fn lit_parts(
 /// Whether the actor's place shows its name and what it is doing.
 fn has_actor(actor: &Actor, layout: &Layout, screen: &Buffer) -> bool {
     let Some(area) = layout.cast.area_of(actor.host) else { return false };
-    let text = Text::within(screen, area);
+    let text = ScreenText::within(screen, area);
     let needed = if actor.sign == '◇' { 2 } else { 1 };
     text.has(&actor.name) && actor.lines.iter().take(needed).all(|line| text.has_phrase(line))
 }
 
 /// A part of the screen without blanks and margin marks, so that wrapped lines join up.
-struct Text(String);
+struct ScreenText(String);
 
 fn squeezed(text: &str) -> String {
     text.chars().filter(|c| !c.is_whitespace() && *c != '▌').collect()
 }
 
-impl Text {
-    fn of(screen: &Buffer, from: u16, to: u16) -> Text {
+impl ScreenText {
+    fn of(screen: &Buffer, from: u16, to: u16) -> ScreenText {
         let rows =
             ratatui::layout::Rect { y: from, height: to.saturating_sub(from), ..screen.area };
-        Text::within(screen, rows)
+        ScreenText::within(screen, rows)
     }
 
-    fn within(screen: &Buffer, area: ratatui::layout::Rect) -> Text {
+    fn within(screen: &Buffer, area: ratatui::layout::Rect) -> ScreenText {
         let mut text = String::new();
         let mut covered = 0;
         for at in area.intersection(screen.area).positions() {
@@ -126,7 +126,7 @@ impl Text {
             text.push_str(screen[at].symbol());
             covered = width(screen[at].symbol()).saturating_sub(1);
         }
-        Text(squeezed(&text))
+        ScreenText(squeezed(&text))
     }
 
     fn has(&self, text: &str) -> bool {

@@ -1,7 +1,7 @@
 //! Turns figures into lines: labels, gauges and texts in three columns.
 
 use super::{Line, columns};
-use crate::player::stage::{Figure, Gauge, Row, Segment, Span, WHOLE};
+use crate::player::stage::{FULL_LENGTH, Figure, FigureRow, Gauge, Segment, Span};
 use crate::player::text::padded;
 use crate::tui::{lesson::wrap::wrap, theme::Ink};
 
@@ -28,7 +28,7 @@ pub(super) fn lines<'a>(
         }
         let rows = || group.iter().flat_map(|figure| &figure.rows);
         let labels = rows().map(|row| columns(&row.label)).max().unwrap_or(0) + 2;
-        let text = |row: &Row| row.text.iter().map(|span| columns(&span.text)).sum::<u16>();
+        let text = |row: &FigureRow| row.text.iter().map(|span| columns(&span.text)).sum::<u16>();
         let texts = rows().map(text).max().unwrap_or(0).max(TEXT_BESIDE_BAR);
         let bar = width.saturating_sub(labels + texts + 2).clamp(SHORTEST_BAR, LONGEST_BAR);
         for figure in group {
@@ -41,7 +41,7 @@ pub(super) fn lines<'a>(
     lines
 }
 
-fn row_lines(row: &Row, labels: u16, bar: u16, width: u16) -> Vec<Vec<Span>> {
+fn row_lines(row: &FigureRow, labels: u16, bar: u16, width: u16) -> Vec<Vec<Span>> {
     let mut line = vec![Span::new(padded(&row.label, usize::from(labels)), Ink::Strong)];
     if let Some(gauge) = &row.gauge {
         line.extend(gauge_spans(gauge, bar));
@@ -96,9 +96,9 @@ fn bar_spans(segments: &[Segment], cells: u16) -> Vec<Span> {
     let mut shown: Vec<Option<Segment>> = vec![None; cells as usize];
     let mut start = 0;
     for segment in segments.iter().filter(|segment| segment.length > 0) {
-        let first = (start * cells / WHOLE).min(cells - 1);
+        let first = (start * cells / FULL_LENGTH).min(cells - 1);
         start += segment.length;
-        let end = (start * cells).div_ceil(WHOLE).min(cells);
+        let end = (start * cells).div_ceil(FULL_LENGTH).min(cells);
         for cell in &mut shown[first as usize..end as usize] {
             if cell.is_none_or(|other| other.texture < segment.texture) {
                 *cell = Some(*segment);

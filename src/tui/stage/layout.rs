@@ -124,7 +124,7 @@ fn note_lines(m: &Model, stage: &Stage, area: Rect, is_tight: bool) -> Vec<Line>
         lines.push(Line::default());
     }
     let left = rows.saturating_sub(lines.len());
-    let view = transcript::View {
+    let view = transcript::Viewport {
         width: area.width,
         rows: left,
         is_tight,

@@ -8,8 +8,8 @@ use std::collections::BinaryHeap;
 
 use ratatui::layout::{Position, Rect};
 
-use super::{Canvas, cast::Place, columns};
-use crate::player::stage::{Arrow, ArrowKind, WHOLE};
+use super::{Canvas, cast::Placement, columns};
+use crate::player::stage::{Arrow, ArrowKind, FULL_LENGTH};
 use crate::tui::theme::Ink;
 
 /// The costs of a way.
@@ -63,7 +63,7 @@ pub(super) fn junction(arms: u8, signs: &str) -> char {
 }
 
 #[derive(Clone, Default)]
-struct Cell {
+struct BoardCell {
     is_box: bool,
     is_wall: bool,
     /// The arrows that pass, each with the directions of its line.
@@ -72,7 +72,7 @@ struct Cell {
 }
 
 /// The cells of an arrow, from its source to its target.
-struct Way {
+struct Route {
     arrow: usize,
     cells: Vec<Position>,
     head: Heading,
@@ -81,8 +81,8 @@ struct Way {
 /// The area of the cast, with everything that is on it.
 pub(super) struct Board {
     area: Rect,
-    cells: Vec<Cell>,
-    ways: Vec<Way>,
+    cells: Vec<BoardCell>,
+    ways: Vec<Route>,
 }
 
 /// Whether two arrows may share their cells: the links of one host, or the same message from or to
@@ -97,8 +97,8 @@ fn ink(arrow: &Arrow) -> Ink {
 }
 
 impl Board {
-    pub fn new(area: Rect, places: &[Place]) -> Board {
-        let cells = vec![Cell::default(); area.area() as usize];
+    pub fn new(area: Rect, places: &[Placement]) -> Board {
+        let cells = vec![BoardCell::default(); area.area() as usize];
         let mut board = Board { area, cells, ways: Vec::new() };
         for at in places.iter().flat_map(|place| place.area.intersection(area).positions()) {
             board.cell_mut(at).is_box = true;
@@ -111,11 +111,11 @@ impl Board {
             + usize::from(at.x - self.area.x)
     }
 
-    fn cell(&self, at: Position) -> &Cell {
+    fn cell(&self, at: Position) -> &BoardCell {
         &self.cells[self.index(at)]
     }
 
-    fn cell_mut(&mut self, at: Position) -> &mut Cell {
+    fn cell_mut(&mut self, at: Position) -> &mut BoardCell {
         let index = self.index(at);
         &mut self.cells[index]
     }
@@ -280,13 +280,13 @@ impl Board {
             leaving = entering;
         }
         let cells = steps.iter().rev().map(|(at, _)| *at).collect();
-        self.ways.push(Way { arrow, cells, head });
+        self.ways.push(Route { arrow, cells, head });
     }
 
     // ---- drawing --------------------------------------------------------------------------------
 
     pub fn draw(&self, arrows: &[Arrow], canvas: &mut Canvas<'_>) {
-        let mut ways: Vec<&Way> = self.ways.iter().collect();
+        let mut ways: Vec<&Route> = self.ways.iter().collect();
         ways.sort_by_key(|way| {
             let arrow = &arrows[way.arrow];
             (arrow.lit, arrow.kind, &arrow.label, arrow.from, !arrow.broken)
@@ -303,10 +303,10 @@ impl Board {
                 canvas.sign(end.x, end.y, head, ink(arrow));
             }
         }
-        let mut labels: Vec<(Rect, &Way)> = Vec::new();
+        let mut labels: Vec<(Rect, &Route)> = Vec::new();
         for way in ways.iter().rev() {
             let arrow = &arrows[way.arrow];
-            let is_joined = |other: &Way| {
+            let is_joined = |other: &Route| {
                 are_kin(arrow, &arrows[other.arrow])
                     && other.cells.iter().any(|at| way.cells.contains(at))
             };
@@ -324,9 +324,9 @@ impl Board {
     }
 
     /// Draws the line of an arrow, and the dot that travels along it.
-    fn draw_line(&self, arrows: &[Arrow], way: &Way, canvas: &mut Canvas<'_>) {
+    fn draw_line(&self, arrows: &[Arrow], way: &Route, canvas: &mut Canvas<'_>) {
         let arrow = &arrows[way.arrow];
-        let dot = arrow.way.map(|done| done as usize * way.cells.len() / WHOLE as usize);
+        let dot = arrow.way.map(|done| done as usize * way.cells.len() / FULL_LENGTH as usize);
         for (index, &at) in way.cells.iter().enumerate() {
             let passing = self.cell(at).arrows.iter();
             let kin = passing.filter(|(other, _)| are_kin(arrow, &arrows[*other]));
@@ -344,7 +344,12 @@ impl Board {
     }
 
     /// Returns places for a label: on the way if it has a long enough straight, or else beside it.
-    fn label_places(&self, arrows: &[Arrow], way: &Way, width: u16) -> impl Iterator<Item = Rect> {
+    fn label_places(
+        &self,
+        arrows: &[Arrow],
+        way: &Route,
+        width: u16,
+    ) -> impl Iterator<Item = Rect> {
         let mut places = Vec::new();
         let mut straights: Vec<&[Position]> = way.cells.chunk_by(|a, b| a.y == b.y).collect();
         straights.sort_by_key(|straight| Reverse(straight.len()));

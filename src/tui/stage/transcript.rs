@@ -6,7 +6,7 @@ use crate::player::stage::{Exchange, ReplyLine, Span};
 use crate::tui::{lesson::wrap::fold, theme::Ink};
 
 /// The room for the transcript. If it is tight, a short reply stands beside its command.
-pub(super) struct View {
+pub(super) struct Viewport {
     pub width: u16,
     pub rows: usize,
     pub is_tight: bool,
@@ -17,17 +17,17 @@ pub(super) struct View {
 /// Returns the rows that the part which the lesson points at needs.
 pub(super) fn least_rows(exchanges: &[Exchange], width: u16, is_tight: bool) -> usize {
     let Some(lit) = exchanges.last().filter(|exchange| exchange.lit) else { return 0 };
-    let view = View { width, rows: 0, is_tight, can_scroll: false, lang: Lang::En };
+    let view = Viewport { width, rows: 0, is_tight, can_scroll: false, lang: Lang::En };
     view.whole(lit).len().min(view.lit_part(lit).len())
 }
 
 /// Returns the rows that the latest command needs with its whole reply.
 pub(super) fn latest_rows(exchanges: &[Exchange], width: u16, is_tight: bool) -> usize {
-    let view = View { width, rows: 0, is_tight, can_scroll: false, lang: Lang::En };
+    let view = Viewport { width, rows: 0, is_tight, can_scroll: false, lang: Lang::En };
     exchanges.last().map_or(0, |exchange| view.whole(exchange).len())
 }
 
-impl View {
+impl Viewport {
     /// Returns the latest exchanges that fit, or the lines that are `scroll` rows further back.
     pub fn lines(&self, exchanges: &[Exchange], scroll: usize) -> Vec<Line> {
         let Some((latest, earlier)) = exchanges.split_last() else { return Vec::new() };

@@ -1,7 +1,7 @@
 //! Lays out rehearsed advice, for the guide and for the console.
 
 use crate::base::{Localized, localized};
-use crate::player::adviser::{Entry, Part};
+use crate::player::adviser::{Part, SheetEntry};
 use crate::player::stage::Span;
 use crate::tui::lesson::wrap::wrap;
 use crate::tui::model::{Ask, Model, Overlay};
@@ -14,8 +14,8 @@ const FEWEST_STEPS: usize = 3;
 /// the last steps, and then the findings.
 pub(in crate::tui) fn lines(m: &Model, width: usize, rows: usize) -> Vec<Span> {
     let mut sheet = m.advice_sheet();
-    sheet.extend(hint(m).map(|text| Entry::sentence(m.say(text).into(), Ink::Voice)));
-    let fits = |sheet: &[Entry], steps| layout(m, sheet, steps, width).len() <= rows;
+    sheet.extend(hint(m).map(|text| SheetEntry::sentence(m.say(text).into(), Ink::Voice)));
+    let fits = |sheet: &[SheetEntry], steps| layout(m, sheet, steps, width).len() <= rows;
     for (part, steps) in [(Part::Done, usize::MAX), (Part::Finding, FEWEST_STEPS)] {
         while !fits(&sheet, steps)
             && let Some(first) = sheet.iter().position(|entry| entry.part == part)
@@ -30,8 +30,8 @@ pub(in crate::tui) fn lines(m: &Model, width: usize, rows: usize) -> Vec<Span> {
 }
 
 /// Wraps the entries. Of the steps that are not done, only the first `steps` are listed.
-fn layout(m: &Model, sheet: &[Entry], steps: usize, width: usize) -> Vec<Span> {
-    let is_open = |entry: &Entry| matches!(entry.part, Part::Next | Part::Later);
+fn layout(m: &Model, sheet: &[SheetEntry], steps: usize, width: usize) -> Vec<Span> {
+    let is_open = |entry: &SheetEntry| matches!(entry.part, Part::Next | Part::Later);
     let open = sheet.iter().filter(|entry| is_open(entry)).count();
     // A line that counts a single step could as well show it.
     let hidden = if open.saturating_sub(steps) > 1 { open - steps } else { 0 };

@@ -6,7 +6,7 @@ use ratatui::{Frame, layout::Rect};
 use super::{padded, popup, put, put_line, sanitize, shorten};
 use crate::tui::lesson::banner;
 use crate::tui::lesson::wrap::{width, wrap};
-use crate::tui::picker::{Entry, List, Row, group};
+use crate::tui::picker::{Entry, List, ListRow, group};
 use crate::tui::theme::Ink;
 use crate::tui::words::{self, Localized, localized};
 
@@ -101,7 +101,7 @@ pub fn draw(list: &List, frame: &mut Frame<'_>) {
     sanitize(frame.buffer_mut());
 }
 
-fn spans(list: &List, row: Row, chosen: bool, room: usize) -> Vec<Span<'static>> {
+fn spans(list: &List, row: ListRow, chosen: bool, room: usize) -> Vec<Span<'static>> {
     let theme = list.theme;
     let sign = theme.span(if chosen { " ▶ " } else { "   " }, Ink::Accent);
     let ink = if chosen { Ink::Strong } else { Ink::Text };
@@ -110,8 +110,8 @@ fn spans(list: &List, row: Row, chosen: bool, room: usize) -> Vec<Span<'static>>
         group(folder).map_or(folder.to_string(), |s| s.get(list.lang).to_string())
     };
     match row {
-        Row::Head(first) => vec![theme.span(format!(" {}", name_of(first)), Ink::Accent)],
-        Row::Folder(first) => {
+        ListRow::Head(first) => vec![theme.span(format!(" {}", name_of(first)), Ink::Accent)],
+        ListRow::Folder(first) => {
             let open = if list.is_unfolded(first) { "▾ " } else { "▸ " };
             vec![
                 sign,
@@ -120,7 +120,7 @@ fn spans(list: &List, row: Row, chosen: bool, room: usize) -> Vec<Span<'static>>
                 theme.span(format!("  {}", list.count(first)), Ink::Faint),
             ]
         }
-        Row::Entry(i) => {
+        ListRow::Entry(i) => {
             let entry = &list.entries[i];
             let (mark, ink_of_mark, score) = match entry.mark {
                 Some(m) if m.passed => ("✓", Ink::Good, format!("{}/{}", m.right, m.questions)),

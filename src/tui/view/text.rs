@@ -4,7 +4,7 @@ use ratatui::text::Line;
 use ratatui::{Frame, layout::Rect};
 
 use super::lines;
-use crate::player::panels::{self, Moment};
+use crate::player::panels::{self, PanelContext};
 use crate::tui::{lesson::wrap::fold, model::Model, panel::Panel};
 
 /// Minimum width of an inspector column. The inspector's lines are short, so a wide screen fits up
@@ -15,7 +15,8 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let timeline = m.timeline();
     let accounts = &m.accounts;
     let details = &m.details;
-    let moment = Moment { timeline, accounts, view: &m.shot, details, node: m.node, lang: m.lang };
+    let moment =
+        PanelContext { timeline, accounts, view: &m.shot, details, node: m.node, lang: m.lang };
     let columns =
         if m.panel == Panel::Inspector { (area.width / INSPECTOR).clamp(1, 4) } else { 1 };
     let width = area.width / columns;

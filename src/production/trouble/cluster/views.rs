@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::roster::{Roster, View};
 use super::shards::{Shards, slots_of};
-use crate::advice::diagnosis::{Kind, Problem};
+use crate::advice::diagnosis::{Problem, ProblemKind};
 use crate::base::tr;
 use crate::production::trouble::picture::{Node, Picture, hosts};
 use crate::slot::{SLOTS, SlotSet, key_slot};
@@ -35,11 +35,11 @@ pub(super) fn add(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
     let is_bare: Vec<bool> =
         picture.masters().iter().map(|&m| picture.replicas(m).is_empty()).collect();
     if is_bare.contains(&true) && is_bare.contains(&false) {
-        add_problem(picture, Kind::Idle, &idle, SlotSet::default());
+        add_problem(picture, ProblemKind::Idle, &idle, SlotSet::default());
     }
 }
 
-fn add_problem(picture: &mut Picture, kind: Kind, nodes: &[usize], slots: SlotSet) {
+fn add_problem(picture: &mut Picture, kind: ProblemKind, nodes: &[usize], slots: SlotSet) {
     if !nodes.is_empty() || !slots.is_empty() {
         let problem = Problem { kind, nodes: hosts(nodes), slots };
         picture.facts.push(problem.describe(&picture.directory()));
@@ -99,7 +99,7 @@ fn add_slot_views(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
             "各节点对槽的归属看法不一致"
         ));
     }
-    add_problem(picture, Kind::Unassigned, &[], free);
+    add_problem(picture, ProblemKind::Unassigned, &[], free);
 }
 
 fn add_open_slots(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
@@ -137,7 +137,7 @@ fn add_open_slots(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
             }
         }
     }
-    add_problem(picture, Kind::OpenSlots, &nodes, slots);
+    add_problem(picture, ProblemKind::OpenSlots, &nodes, slots);
 }
 
 /// Names the replicas whose line has `-` for the master, unless other trouble may explain that.
@@ -186,5 +186,5 @@ fn add_strangers(picture: &mut Picture, roster: &Roster<'_>) {
             }
         }
     }
-    add_problem(picture, Kind::Strangers, &Vec::from_iter(strangers), SlotSet::default());
+    add_problem(picture, ProblemKind::Strangers, &Vec::from_iter(strangers), SlotSet::default());
 }

@@ -9,8 +9,8 @@ use super::super::survey::Observer;
 use super::super::trial::{self, SMALL};
 use super::order::{extract, ordered, orphans, running_replicas};
 use super::{Procedure, Rehearsed, entry, is_remote, new_entry};
-use crate::advice::directory::Entry;
-use crate::advice::remedy::{Sign, Step, Word};
+use crate::advice::directory::Contact;
+use crate::advice::remedy::{Condition, Step, Word};
 use crate::base::{Dur, Id as _, tr};
 use crate::params::Config;
 use crate::trace::HostId;
@@ -99,9 +99,12 @@ fn write(layout: &Layout, tasks: &[Task], node_timeout_ms: u64) -> Procedure {
 /// Returns a procedure without steps, for the cluster and the nodes that will join it.
 fn stage(layout: &Layout, tasks: &[Task], node_timeout_ms: u64) -> Procedure {
     let has_remote = layout.members.iter().any(|m| is_remote(&m.addr));
-    let known =
-        |m: &Member| Entry { id: Some(m.id.clone()), is_tls: m.tls, ..entry(&m.addr, has_remote) };
-    let mut entries: Vec<Entry> = layout.members.iter().map(known).collect();
+    let known = |m: &Member| Contact {
+        id: Some(m.id.clone()),
+        is_tls: m.tls,
+        ..entry(&m.addr, has_remote)
+    };
+    let mut entries: Vec<Contact> = layout.members.iter().map(known).collect();
     let old = entries.len();
     let is_tls = layout.members.iter().any(|m| m.tls);
     let mut all = layout.clone();
@@ -110,7 +113,7 @@ fn stage(layout: &Layout, tasks: &[Task], node_timeout_ms: u64) -> Procedure {
             task.apply(&mut all);
             let number = all.members.len() - old;
             let name = tr!("new node {number}", "新节点 {number}");
-            entries.push(Entry { is_tls, ..new_entry(&name, host) });
+            entries.push(Contact { is_tls, ..new_entry(&name, host) });
         }
     }
     let mut plan = trial::plan(&all, node_timeout_ms);
@@ -183,7 +186,7 @@ impl Writer {
         self.procedure.start(HostId::new(node));
         let arguments = [node, self.contact].map(|k| Word::Address(HostId::new(k))).into();
         self.procedure.steps.push(Step::Tool { name: "add-node", arguments });
-        self.procedure.wait(Sign::ClusterOk(HostId::new(node)));
+        self.procedure.wait(Condition::ClusterOk(HostId::new(node)));
         self.new_masters.insert(node);
     }
 
@@ -193,7 +196,7 @@ impl Writer {
         self.procedure.command(HostId::new(node), "CLUSTER RESET", []);
         let address = [Word::Host(contact), Word::Port(contact)];
         self.procedure.command(HostId::new(node), "CLUSTER MEET", address);
-        self.procedure.wait(Sign::ClusterOk(HostId::new(node)));
+        self.procedure.wait(Condition::ClusterOk(HostId::new(node)));
         self.new_masters.insert(node);
     }
 
@@ -212,13 +215,13 @@ impl Writer {
     fn introduce(&mut self, node: usize, master: usize) {
         if self.new_masters.contains(&node) || self.new_masters.contains(&master) {
             let [node, master] = [node, master].map(HostId::new);
-            self.procedure.wait(Sign::KnowsMaster { node, master });
+            self.procedure.wait(Condition::KnowsMaster { node, master });
         }
     }
 
     fn wait_until_known(&mut self, node: usize, master: usize, replica: usize) {
         let [node, master, replica] = [node, master, replica].map(HostId::new);
-        self.procedure.wait(Sign::KnowsReplica { node, master, replica });
+        self.procedure.wait(Condition::KnowsReplica { node, master, replica });
     }
 
     fn replicate(&mut self, node: usize, master: usize) {
@@ -234,7 +237,7 @@ impl Writer {
         self.procedure.command(HostId::new(node), "CLUSTER REPLICATE", [id]);
         // Until the node has changed its master, the link that is up is the old one.
         self.wait_until_known(node, master, node);
-        self.procedure.wait(Sign::InSync(HostId::new(node)));
+        self.procedure.wait(Condition::InSync(HostId::new(node)));
         self.reassigned.insert(node);
         self.departures.push((node, former));
     }
@@ -249,10 +252,10 @@ impl Writer {
                 self.wait_until_known(witness, master, node);
             }
         }
-        self.procedure.wait(Sign::InSync(HostId::new(node)));
+        self.procedure.wait(Condition::InSync(HostId::new(node)));
         self.procedure.command(HostId::new(node), "CLUSTER FAILOVER", []);
-        self.procedure.wait(Sign::IsMaster(vec![HostId::new(node)]));
-        self.procedure.wait(Sign::InSync(HostId::new(master)));
+        self.procedure.wait(Condition::IsMaster(vec![HostId::new(node)]));
+        self.procedure.wait(Condition::InSync(HostId::new(master)));
         self.new_masters.insert(node);
         self.reassigned.extend(self.layout.replicas(master).chain([master]));
     }
@@ -306,7 +309,7 @@ impl Writer {
         procedure.goal.masters = self.layout.voters().map(HostId::new).collect();
         for (k, member) in self.layout.members.iter().enumerate().filter(|(_, m)| !m.failing) {
             let node = HostId::new(k);
-            procedure.goal.signs.push(Sign::ClusterOk(node));
+            procedure.goal.signs.push(Condition::ClusterOk(node));
             procedure.goal.replicas.extend(member.master.map(|m| (node, HostId::new(m))));
         }
         if !self.exposed.is_empty() {

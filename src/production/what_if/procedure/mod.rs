@@ -14,9 +14,9 @@ use serde_json::{Value, json};
 use super::is_loopback;
 use super::rearrange::host_name;
 use super::survey::Observer;
-use crate::advice::directory::{Directory, Entry};
+use crate::advice::directory::{Contact, Directory};
 use crate::advice::rehearsal::Rehearsal;
-use crate::advice::remedy::{Remedy, Sign, Step, Word};
+use crate::advice::remedy::{Condition, Remedy, Step, Word};
 use crate::advice::{Case, script};
 use crate::base::{Dur, Id as _, Lang, Localized, localized, tr};
 use crate::files::printable;
@@ -57,7 +57,7 @@ struct Goal {
     masters: Vec<HostId>,
     /// Each running replica, with its master.
     replicas: Vec<(HostId, HostId)>,
-    signs: Vec<Sign>,
+    signs: Vec<Condition>,
     /// Each running sentinel, with its quorum and the most sentinels that it may know.
     sentinels: Vec<(HostId, usize, usize)>,
 }
@@ -87,7 +87,7 @@ impl Rehearsed {
 }
 
 impl Procedure {
-    fn new(mut plan: Plan, entries: Vec<Entry>) -> Procedure {
+    fn new(mut plan: Plan, entries: Vec<Contact>) -> Procedure {
         let title = localized("A rehearsal of the changes", "改动演练");
         plan.title = title.en.into();
         plan.translations = vec![both(title), both(CAPTION)];
@@ -108,7 +108,7 @@ impl Procedure {
     }
 
     /// Adds a wait, unless it has been waited for since the last change.
-    fn wait(&mut self, sign: Sign) {
+    fn wait(&mut self, sign: Condition) {
         let wait = Step::Wait(sign);
         if !self.steps.iter().rev().take_while(|step| is_wait(step)).any(|step| *step == wait) {
             self.steps.push(wait);
@@ -117,7 +117,7 @@ impl Procedure {
 
     fn start(&mut self, node: HostId) {
         self.steps.push(Step::Start(node));
-        self.wait(Sign::Replies(node));
+        self.wait(Condition::Replies(node));
         let remark = tr!(
             "Start each new process empty, with the settings and passwords of the others.",
             "启动新进程时不要带数据，配置和密码要与其他进程一致。"
@@ -273,9 +273,13 @@ impl Goal {
 
 /// Returns the entry of an existing process. Among remote processes, a loopback address says
 /// nothing about where it runs.
-fn entry(address: &str, has_remote: bool) -> Entry {
+fn entry(address: &str, has_remote: bool) -> Contact {
     let known = Address::parse(address).filter(|at| !(has_remote && at.is_loopback()));
-    Entry { name: address.into(), address: known.map(|at| (at.host, at.port)), ..Entry::default() }
+    Contact {
+        name: address.into(),
+        address: known.map(|at| (at.host, at.port)),
+        ..Contact::default()
+    }
 }
 
 fn is_remote(address: &str) -> bool {
@@ -283,7 +287,7 @@ fn is_remote(address: &str) -> bool {
 }
 
 /// Returns the entry of a process that the operator starts on a host.
-fn new_entry(name: &str, host: &str) -> Entry {
+fn new_entry(name: &str, host: &str) -> Contact {
     let host = host_name(host).replace('\n', " ");
-    Entry { name: tr!("{name} on {}", "{name}（{}）", printable(&host)), ..Entry::default() }
+    Contact { name: tr!("{name} on {}", "{name}（{}）", printable(&host)), ..Contact::default() }
 }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use super::super::rearrange::{Change, FIRST_PRIORITY, USUAL_PRIORITY};
 use super::super::sentinels::{ASKED, Part, Process, Watch};
 use super::{Procedure, entry, is_remote, new_entry};
-use crate::advice::directory::Entry;
-use crate::advice::remedy::{Sign, Step, Word};
+use crate::advice::directory::Contact;
+use crate::advice::remedy::{Condition, Step, Word};
 use crate::base::{Dur, Id as _, tr};
 use crate::params::Config;
 use crate::production::evidence::Address;
@@ -85,9 +85,9 @@ fn stage(all: &Watch, asked: Option<&Address>) -> Procedure {
                 new_entry(&tr!("new server {number}", "新节点 {number}"), &p.host)
             }
             (ASKED, Some(address)) => entry(&address.to_string(), has_remote),
-            (ASKED, None) => Entry {
+            (ASKED, None) => Contact {
                 name: tr!("the sentinel that was asked", "被询问的哨兵"),
-                ..Entry::default()
+                ..Contact::default()
             },
             (address, _) => entry(address, has_remote),
         });
@@ -173,8 +173,11 @@ impl Writer {
             }
             Change::Start(i) => {
                 self.procedure.steps.push(Step::BringBack(self.nodes[i]));
-                let sign =
-                    if before[i].part == Part::Master { Sign::Replies } else { Sign::InSync };
+                let sign = if before[i].part == Part::Master {
+                    Condition::Replies
+                } else {
+                    Condition::InSync
+                };
                 self.procedure.wait(sign(self.nodes[i]));
             }
             Change::Quorum(quorum) => {
@@ -232,9 +235,9 @@ impl Writer {
         }
         self.procedure.command(node, "REPLICAOF", [Word::Host(master), Word::Port(master)]);
         self.procedure.command(node, "CONFIG REWRITE", []);
-        self.procedure.wait(Sign::InSync(node));
+        self.procedure.wait(Condition::InSync(node));
         for sentinel in sentinels {
-            self.procedure.wait(Sign::Lists { sentinel, group: self.group(), replica: node });
+            self.procedure.wait(Condition::Lists { sentinel, group: self.group(), replica: node });
         }
     }
 
@@ -244,7 +247,7 @@ impl Writer {
         for &sentinel in &sentinels {
             self.procedure.command(sentinel, "SENTINEL RESET", [Word::of(self.group())]);
             let count = sentinels.len();
-            self.procedure.wait(Sign::Counts { sentinel, group: self.group(), count });
+            self.procedure.wait(Condition::Counts { sentinel, group: self.group(), count });
             self.wait_for_replicas(sentinel);
         }
     }
@@ -253,14 +256,14 @@ impl Writer {
     fn wait_for_sentinels(&mut self, sentinels: &[HostId]) {
         let count = sentinels.len();
         for &sentinel in sentinels {
-            self.procedure.wait(Sign::Counts { sentinel, group: self.group(), count });
+            self.procedure.wait(Condition::Counts { sentinel, group: self.group(), count });
         }
     }
 
     /// A sentinel finds all replicas at once, in the master's INFO.
     fn wait_for_replicas(&mut self, sentinel: HostId) {
         if let Some(&replica) = self.running(Part::Replica).first() {
-            self.procedure.wait(Sign::Lists { sentinel, group: self.group(), replica });
+            self.procedure.wait(Condition::Lists { sentinel, group: self.group(), replica });
         }
     }
 
@@ -271,15 +274,15 @@ impl Writer {
     fn fail_over(&mut self, heir: HostId, former_master: HostId) {
         let sentinels = self.running(Part::Sentinel);
         let Some(&leader) = sentinels.first() else { return };
-        self.procedure.wait(Sign::InSync(heir));
+        self.procedure.wait(Condition::InSync(heir));
         self.set_priority(heir, FIRST_PRIORITY);
         self.procedure.steps.push(Step::Sleep(REFRESH));
         self.procedure.command(leader, "SENTINEL FAILOVER", [Word::of(self.group())]);
         for sentinel in sentinels {
             let master = Some(heir);
-            self.procedure.wait(Sign::Monitors { sentinel, group: self.group(), master });
+            self.procedure.wait(Condition::Monitors { sentinel, group: self.group(), master });
         }
-        self.procedure.wait(Sign::InSync(former_master));
+        self.procedure.wait(Condition::InSync(former_master));
         self.procedure.remarks.push(tr!(
             "No client wrote in the rehearsal, so stop yours during SENTINEL FAILOVER.",
             "演练中没有客户端写入，因此执行 SENTINEL FAILOVER 期间请暂停写入。"
@@ -297,10 +300,10 @@ impl Writer {
         for &sentinel in &sentinels {
             let group = || self.watch.name.clone();
             goal.sentinels.push((sentinel, self.watch.quorum.max(1), known));
-            goal.signs.push(Sign::Monitors { sentinel, group: group(), master: Some(master) });
-            goal.signs.push(Sign::Counts { sentinel, group: group(), count: sentinels.len() });
+            goal.signs.push(Condition::Monitors { sentinel, group: group(), master: Some(master) });
+            goal.signs.push(Condition::Counts { sentinel, group: group(), count: sentinels.len() });
             for &replica in &replicas {
-                goal.signs.push(Sign::Lists { sentinel, group: group(), replica });
+                goal.signs.push(Condition::Lists { sentinel, group: group(), replica });
             }
         }
         self.procedure
