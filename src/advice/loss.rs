@@ -60,10 +60,8 @@ fn missing_keys(data: &Databases, kept: &[Dataset<'_>]) -> u64 {
     for (number, keys) in data.each() {
         for (key, value) in keys.iter().filter(|(key, _)| keys.expire_at(key).is_none()) {
             let holders = by_slot.entry(key_slot(key)).or_insert_with_key(|&slot| {
-                kept.iter()
-                    .filter_map(|data| data.data)
-                    .filter(|data| data.holds_slot(slot))
-                    .collect()
+                let all = kept.iter().filter_map(|dataset| dataset.data);
+                all.filter(|data| data.holds_slot(slot)).collect()
             });
             let mut values = holders.iter().filter_map(|data| data.database(number)?.get(key));
             if !values.any(|kept| includes(kept, value)) {

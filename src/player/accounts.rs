@@ -43,8 +43,8 @@ pub struct Accounts {
     actions: usize,
     /// Timestamped snapshots of the write counts. Each is valid until the next one.
     pages: Vec<(SimTime, Ledger)>,
-    /// Like `pages`, but separately for each client. Recorded only if there are 2 to [`MAX_SEPARATE_CLIENTS`]
-    /// clients.
+    /// Like `pages`, but separately for each client. Recorded only if there are 2 to
+    /// [`MAX_SEPARATE_CLIENTS`] clients.
     by_client: Vec<(SimTime, Vec<Ledger>)>,
     /// The lost writes, recorded whenever their number changes.
     lost: Vec<(SimTime, WriteSet)>,

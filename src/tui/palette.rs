@@ -113,7 +113,8 @@ impl Palette {
     fn search(&mut self) {
         self.chosen = 0;
         // Remove the item that would run the previous query as a console line.
-        self.items.retain(|t| !matches!(&t.does, Command::Type(line) if !line.ends_with(' ')));
+        self.items
+            .retain(|item| !matches!(&item.does, Command::Type(line) if !line.ends_with(' ')));
 
         let mut found = Vec::new();
         for (i, item) in self.items.iter().enumerate() {

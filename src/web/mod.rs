@@ -278,11 +278,11 @@ impl Session {
             }
             Request::Save(file) => Ok(json!({"save": file})),
             Request::Steps => {
-                let b = self.branch();
+                let branch = self.branch();
                 let toml = |(at, action): &(SimTime, Action)| {
-                    steps::toml(&self.plan, at.since(b.formed()), action)
+                    steps::toml(&self.plan, at.since(branch.formed()), action)
                 };
-                Ok(json!({"print": b.actions().iter().map(toml).collect::<String>().trim()}))
+                Ok(json!({"print": branch.actions().iter().map(toml).collect::<String>().trim()}))
             }
             Request::Help => {
                 let help = console::help(self.branch().is_cluster(), lang);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::family::{ReplicationSet, active, master_of, node_at};
+use super::set::{ReplicationSet, active, master_of, node_at};
 use crate::advice::diagnosis::{
     Check, Diagnosis, ProblemKind, check_machines, has_run, is_out_of_reach, is_responsive,
     write_error,
@@ -30,15 +30,15 @@ pub(super) const SENTINEL_PERMISSIONS: [(&str, &[&str], &[&str]); 2] = [
 
 fn check_service(w: &World, diagnosis: &mut Diagnosis) {
     diagnosis.members = w.node_hosts().filter(|&node| has_run(w, node)).collect();
-    for family in ReplicationSet::all(w) {
-        let head = family.head(w);
-        let masters: Vec<HostId> = family.masters(w).filter(|&m| is_responsive(w, m)).collect();
+    for set in ReplicationSet::all(w) {
+        let head = set.head(w);
+        let masters: Vec<HostId> = set.masters(w).filter(|&m| is_responsive(w, m)).collect();
         let mut writers = masters.clone();
         writers.retain(|&master| write_error(w, master).is_none());
         // Clients only know of a master that a sentinel names, or has named before a partition.
-        let is_watched = family.watchers(w).next().is_some();
+        let is_watched = set.watchers(w).next().is_some();
         let is_named = |master: HostId| {
-            family.watchers(w).any(|(_, sentinel, group)| {
+            set.watchers(w).any(|(_, sentinel, group)| {
                 w.host_at(sentinel.current_address(group)) == Some(master)
             })
         };
@@ -52,7 +52,7 @@ fn check_service(w: &World, diagnosis: &mut Diagnosis) {
             let (kind, nodes) = if !is_responsive(w, head) {
                 (ProblemKind::LostMaster, vec![head])
             } else if masters.is_empty() {
-                (ProblemKind::NoMaster, family.replicas(w))
+                (ProblemKind::NoMaster, set.replicas(w))
             } else if writers.is_empty() {
                 let error = masters.iter().find_map(|&master| write_error(w, master));
                 (ProblemKind::Refusing(error.unwrap_or_default()), masters)
@@ -67,33 +67,31 @@ fn check_service(w: &World, diagnosis: &mut Diagnosis) {
 
 fn check_links(w: &World, diagnosis: &mut Diagnosis) {
     let mut found: BTreeMap<ProblemKind, Vec<HostId>> = BTreeMap::new();
-    for family in ReplicationSet::all(w) {
-        let head = family.head(w);
+    for set in ReplicationSet::all(w) {
+        let head = set.head(w);
         let mut add = |kind: ProblemKind, node: HostId| found.entry(kind).or_default().push(node);
-        for master in family.masters(w).filter(|&master| master != head) {
-            if !diagnosis.writers.contains(&master) && !family.group.is_empty() {
+        for master in set.masters(w).filter(|&master| master != head) {
+            if !diagnosis.writers.contains(&master) && !set.group.is_empty() {
                 add(ProblemKind::Stray, master);
             }
         }
-        for replica in family.replicas(w) {
-            if !is_in_sync(w, replica, family.servers.len()) {
+        for replica in set.replicas(w) {
+            if !is_in_sync(w, replica, set.servers.len()) {
                 add(ProblemKind::OutOfSync, replica);
             }
             if let Some(moved) = master_of(w, replica).and_then(|at| moved_from(w, at)) {
                 add(ProblemKind::Moved, moved);
             }
         }
-        for host in active(w, &family.sentinels) {
-            match w
-                .sentinel(host)
-                .and_then(|sentinel| Some((sentinel, sentinel.group(&family.group)?)))
+        for host in active(w, &set.sentinels) {
+            if let Some(sentinel) = w.sentinel(host)
+                && let Some(group) = sentinel.group(&set.group)
             {
-                Some((sentinel, group)) => {
-                    for (kind, node) in troubles_of(w, &family, host, sentinel, group) {
-                        add(kind, node);
-                    }
+                for (kind, node) in troubles_of(w, &set, host, sentinel, group) {
+                    add(kind, node);
                 }
-                None => add(ProblemKind::Outdated, host),
+            } else {
+                add(ProblemKind::Outdated, host);
             }
         }
     }
@@ -123,23 +121,23 @@ pub(super) fn is_in_sync(w: &World, replica: HostId, hops: usize) -> bool {
 /// Returns what is wrong with one sentinel's view, and the node that each problem is about.
 fn troubles_of(
     w: &World,
-    family: &ReplicationSet,
+    set: &ReplicationSet,
     host: HostId,
     sentinel: &Sentinel,
     id: GroupId,
 ) -> Vec<(ProblemKind, HostId)> {
     let group = &sentinel.groups[id];
-    let head = family.head(w);
+    let head = set.head(w);
     let mut troubles = Vec::new();
     if sentinel.tilt {
         troubles.push((ProblemKind::Tilt, host));
     }
-    let names_replica = master_of(w, head).is_some() && family.masters(w).next().is_some();
+    let names_replica = master_of(w, head).is_some() && set.masters(w).next().is_some();
     if w.host_at(sentinel.master(id).addr) != Some(head) || names_replica {
         troubles.push((ProblemKind::Outdated, host));
     }
     let known = || [&group.me].into_iter().chain(&group.replicas).chain(&group.sentinels);
-    for node in active(w, &family.servers).chain(active(w, &family.sentinels)) {
+    for node in active(w, &set.servers).chain(active(w, &set.sentinels)) {
         let address = |instance: &&_| sentinel.instances[**instance].addr;
         let instance = known().find(|instance| w.host_at(address(instance)) == Some(node));
         let is_connected = instance.is_some_and(|&instance| {
@@ -150,7 +148,7 @@ fn troubles_of(
         if instance.is_none() && known().any(|old| moved_from(w, address(&old)) == Some(node)) {
             troubles.push((ProblemKind::Moved, node));
         } else if !is_connected && node != host && !is_chained {
-            troubles.push((ProblemKind::Unwatched(rejection(w, family, host, node)), node));
+            troubles.push((ProblemKind::Unwatched(rejection(w, set, host, node)), node));
         }
         for (need, example, _) in SENTINEL_PERMISSIONS {
             if denies(w, node, group.auth_user.as_deref(), example) {
@@ -169,13 +167,13 @@ fn troubles_of(
 /// Returns the error with which a process answers the PING of a sentinel.
 fn rejection(
     w: &World,
-    family: &ReplicationSet,
+    set: &ReplicationSet,
     sentinel: HostId,
     node: HostId,
 ) -> Option<&'static str> {
     let settings = w.sentinel(sentinel)?.saved();
     let sent = match w.server(node) {
-        Some(_) => family.settings(w, sentinel)?.auth_pass,
+        Some(_) => set.settings(w, sentinel)?.auth_pass,
         None => settings.sentinel_pass.or(Some(password(w, sentinel).into())),
     };
     let wanted = password(w, node);

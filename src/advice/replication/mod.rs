@@ -2,8 +2,8 @@
 //! repair.
 
 mod checks;
-mod family;
 mod repair;
+mod set;
 mod stall;
 
 pub(super) use checks::CHECKS;

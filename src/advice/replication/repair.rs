@@ -1,7 +1,7 @@
 //! The approaches to masters with replicas, and to their sentinels.
 
 use super::checks::{SENTINEL_PERMISSIONS, denies, is_in_sync};
-use super::family::{ReplicationSet, active, master_of};
+use super::set::{ReplicationSet, active, master_of};
 use crate::advice::diagnosis::{ProblemKind, Standing};
 use crate::advice::operator::{Approach, Intent, Operator, sides};
 use crate::advice::remedy::{Condition, Step, Word, password};
@@ -23,41 +23,41 @@ pub(in crate::advice) const APPROACHES: &[Approach] = &[
     (Intent::Fallback, |operator| serve_on_one_side(operator, 1)),
 ];
 
-/// Returns the families whose master is lost, or has become a replica.
+/// Returns the replication sets whose master is lost, or has become a replica.
 fn headless(operator: &Operator<'_>) -> Vec<ReplicationSet> {
     let w = operator.world();
-    let mut families = ReplicationSet::all(w);
-    families.retain(|family| !Condition::IsMaster(vec![family.head(w)]).shows(w));
-    families
+    let mut sets = ReplicationSet::all(w);
+    sets.retain(|set| !Condition::IsMaster(vec![set.head(w)]).shows(w));
+    sets
 }
 
 fn wait_for_failovers(operator: &mut Operator<'_>) -> Option<()> {
-    let families = headless(operator);
-    if families.is_empty() {
+    let sets = headless(operator);
+    if sets.is_empty() {
         return None;
     }
-    for family in families {
-        family.watchers(operator.world()).next()?;
-        let heirs = family.replicas(operator.world());
+    for set in sets {
+        set.watchers(operator.world()).next()?;
+        let heirs = set.replicas(operator.world());
         if heirs.is_empty() {
             return None;
         }
         operator.wait(Condition::IsMaster(heirs))?;
-        wait_for_the_switch(operator, &family)?;
+        wait_for_the_switch(operator, &set)?;
     }
     restore(operator)
 }
 
 /// Until the sentinels name the new master, they would send clients to the old one if it came back.
-fn wait_for_the_switch(operator: &mut Operator<'_>, family: &ReplicationSet) -> Option<()> {
+fn wait_for_the_switch(operator: &mut Operator<'_>, set: &ReplicationSet) -> Option<()> {
     let w = operator.world();
-    let master = family.masters(w).next()?;
-    let watchers = family.watchers(w).map(|(sentinel, ..)| sentinel);
+    let master = set.masters(w).next()?;
+    let watchers = set.watchers(w).map(|(sentinel, ..)| sentinel);
     for sentinel in Vec::from_iter(watchers.filter(|&sentinel| !w.is_cut_between(sentinel, master)))
     {
         operator.expect(Condition::Monitors {
             sentinel,
-            group: family.group.clone(),
+            group: set.group.clone(),
             master: None,
         })?;
     }
@@ -79,13 +79,12 @@ fn restore(operator: &mut Operator<'_>) -> Option<()> {
         |step: &Step| matches!(step, Step::Wait(Condition::IsMaster(_)) | Step::Retry(..));
     if !operator.steps().iter().any(is_promoted) {
         let w = operator.world();
-        let heads: Vec<HostId> =
-            ReplicationSet::all(w).iter().map(|family| family.head(w)).collect();
+        let heads: Vec<HostId> = ReplicationSet::all(w).iter().map(|set| set.head(w)).collect();
         operator.bring_back(&heads)?;
     }
     operator.bring_back(&operator.diagnosis().members)?;
-    for family in ReplicationSet::all(operator.world()) {
-        admit_sentinels(operator, &family);
+    for set in ReplicationSet::all(operator.world()) {
+        admit_sentinels(operator, &set);
     }
     operator.tidy(mend);
     Some(())
@@ -103,27 +102,27 @@ fn fail_over_without_repairs(operator: &mut Operator<'_>) -> Option<()> {
 }
 
 fn order_failovers(operator: &mut Operator<'_>) -> Option<()> {
-    let families = headless(operator);
-    if families.is_empty() {
+    let sets = headless(operator);
+    if sets.is_empty() {
         return None;
     }
-    for family in families {
-        admit_sentinels(operator, &family);
+    for set in sets {
+        admit_sentinels(operator, &set);
         let w = operator.world();
-        let heirs = family.replicas(w);
+        let heirs = set.replicas(w);
         if heirs.is_empty() {
             return None;
         }
         let reached = |sentinel: HostId| {
             heirs.iter().filter(|&&heir| !w.is_cut_between(sentinel, heir)).count()
         };
-        let watchers = family.watchers(w).map(|(sentinel, ..)| sentinel);
+        let watchers = set.watchers(w).map(|(sentinel, ..)| sentinel);
         let sentinel = watchers.min_by_key(|&sentinel| std::cmp::Reverse(reached(sentinel)))?;
         // A sentinel refuses while its last INFO from the replicas is more than 5 s old.
-        let arguments = vec![Word::of(&family.group)];
+        let arguments = vec![Word::of(&set.group)];
         let command = Step::Command { node: sentinel, name: "SENTINEL FAILOVER", arguments };
         operator.take(Step::Retry(Box::new(command), heirs))?;
-        wait_for_the_switch(operator, &family)?;
+        wait_for_the_switch(operator, &set)?;
     }
     Some(())
 }
@@ -134,45 +133,45 @@ fn promote_by_hand(
     choose: fn(&World, &ReplicationSet, &[HostId]) -> Option<HostId>,
 ) -> Option<()> {
     let mut promoted = Vec::new();
-    for family in ReplicationSet::all(operator.world()) {
+    for set in ReplicationSet::all(operator.world()) {
         let w = operator.world();
-        let Some(heir) = choose(w, &family, &family.servers) else { continue };
-        if heir == family.head(w) && family.masters(w).eq([heir]) {
+        let Some(heir) = choose(w, &set, &set.servers) else { continue };
+        if heir == set.head(w) && set.masters(w).eq([heir]) {
             continue;
         }
         // A sentinel that comes back later would undo the promotion.
-        operator.bring_back(&family.sentinels)?;
-        admit_sentinels(operator, &family);
-        let settings = dismiss_sentinels(operator, &family, &family.sentinels);
+        operator.bring_back(&set.sentinels)?;
+        admit_sentinels(operator, &set);
+        let settings = dismiss_sentinels(operator, &set, &set.sentinels);
         operator.bring_back(&[heir])?;
         lead(operator, heir)?;
-        repoint(operator, &family.servers, heir);
-        promoted.push((family, heir, settings));
+        repoint(operator, &set.servers, heir);
+        promoted.push((set, heir, settings));
     }
     if promoted.is_empty() {
         return None;
     }
     operator.repair_running_nodes()?;
-    for (family, heir, settings) in promoted {
-        repoint(operator, &family.servers, heir);
+    for (set, heir, settings) in promoted {
+        repoint(operator, &set.servers, heir);
         monitor(operator, heir, &settings)?;
-        operator.bring_back(&family.servers)?;
-        repoint(operator, &family.servers, heir);
+        operator.bring_back(&set.servers)?;
+        repoint(operator, &set.servers, heir);
     }
     restore(operator)
 }
 
-/// Gives every family a master among the nodes that reach each other.
+/// Gives every replication set a master among the nodes that reach each other.
 fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Option<()> {
     let side = sides(operator.world(), &operator.diagnosis().members).into_iter().nth(number)?;
     let here = |nodes: &[HostId]| -> Vec<HostId> {
         nodes.iter().copied().filter(|node| side.contains(node)).collect()
     };
-    for family in headless(operator) {
-        let servers = here(&family.servers);
-        let heir = richest(operator.world(), &family, &servers)?;
-        admit_sentinels(operator, &family);
-        let settings = dismiss_sentinels(operator, &family, &here(&family.sentinels));
+    for set in headless(operator) {
+        let servers = here(&set.servers);
+        let heir = richest(operator.world(), &set, &servers)?;
+        admit_sentinels(operator, &set);
+        let settings = dismiss_sentinels(operator, &set, &here(&set.sentinels));
         lead(operator, heir)?;
         repoint(operator, &servers, heir);
         monitor(operator, heir, &settings)?;
@@ -192,22 +191,22 @@ fn mend(operator: &mut Operator<'_>) -> Option<()> {
         return Some(());
     }
     let outdated = operator.diagnosis().nodes(ProblemKind::Outdated);
-    for family in ReplicationSet::all(operator.world()) {
+    for set in ReplicationSet::all(operator.world()) {
         let w = operator.world();
-        let head = family.head(w);
-        let masters: Vec<HostId> = family.masters(w).collect();
+        let head = set.head(w);
+        let masters: Vec<HostId> = set.masters(w).collect();
         let master = if masters.contains(&head) {
             head
         } else {
-            richest(w, &family, if masters.is_empty() { &family.servers } else { &masters })?
+            richest(w, &set, if masters.is_empty() { &set.servers } else { &masters })?
         };
         let mut settings = Vec::new();
-        if master != head || family.sentinels.iter().any(|sentinel| outdated.contains(sentinel)) {
-            settings = dismiss_sentinels(operator, &family, &family.sentinels);
+        if master != head || set.sentinels.iter().any(|sentinel| outdated.contains(sentinel)) {
+            settings = dismiss_sentinels(operator, &set, &set.sentinels);
         }
         lead(operator, master)?;
-        let mut servers = family.servers.clone();
-        servers.retain(|&server| !follows(operator.world(), server, master, family.servers.len()));
+        let mut servers = set.servers.clone();
+        servers.retain(|&server| !follows(operator.world(), server, master, set.servers.len()));
         for &server in servers.iter().filter(|&&server| server != master) {
             operator.share_password(server, master);
         }
@@ -225,11 +224,11 @@ fn follows(w: &World, replica: HostId, master: HostId, hops: usize) -> bool {
 }
 
 /// Returns the candidate with the most data. A stopped master is not one.
-fn richest(w: &World, family: &ReplicationSet, candidates: &[HostId]) -> Option<HostId> {
-    let head = family.head(w);
+fn richest(w: &World, set: &ReplicationSet, candidates: &[HostId]) -> Option<HostId> {
+    let head = set.head(w);
     let others = holders(w, head).into_iter().map(|holder| holder.host);
     let best = others
-        .chain(family.servers.clone())
+        .chain(set.servers.clone())
         .find(|server| *server != head && candidates.contains(server));
     let may_lead = w.hosts[head].is_up() && candidates.contains(&head);
     if may_lead && best.is_none_or(|best| has_all_of(w, head, best)) {
@@ -239,31 +238,31 @@ fn richest(w: &World, family: &ReplicationSet, candidates: &[HostId]) -> Option<
 }
 
 /// Returns a second master, other than the [`richest`] server.
-fn rival(w: &World, family: &ReplicationSet, candidates: &[HostId]) -> Option<HostId> {
-    let mut masters: Vec<HostId> = family.masters(w).collect();
+fn rival(w: &World, set: &ReplicationSet, candidates: &[HostId]) -> Option<HostId> {
+    let mut masters: Vec<HostId> = set.masters(w).collect();
     if masters.len() <= 1 {
         return None;
     }
-    masters.retain(|&master| Some(master) != richest(w, family, candidates));
+    masters.retain(|&master| Some(master) != richest(w, set, candidates));
     masters.first().copied()
 }
 
 /// Gives the sentinels the password and the permissions that they need on the servers.
-fn admit_sentinels(operator: &mut Operator<'_>, family: &ReplicationSet) {
-    let head = family.head(operator.world());
+fn admit_sentinels(operator: &mut Operator<'_>, set: &ReplicationSet) {
+    let head = set.head(operator.world());
     let mut user = None;
-    for sentinel in Vec::from_iter(family.watchers(operator.world()).map(|(host, ..)| host)) {
-        let Some(settings) = family.settings(operator.world(), sentinel) else { continue };
+    for sentinel in Vec::from_iter(set.watchers(operator.world()).map(|(host, ..)| host)) {
+        let Some(settings) = set.settings(operator.world(), sentinel) else { continue };
         let wanted = password(operator.world(), head);
         let is_wrong = !wanted.is_empty() && settings.auth_pass.as_deref() != Some(wanted);
         if is_wrong && settings.auth_user.is_none() {
-            let words = [Word::of(&family.group), Word::of("auth-pass"), Word::Password(head)];
+            let words = [Word::of(&set.group), Word::of("auth-pass"), Word::Password(head)];
             operator.command(sentinel, "SENTINEL SET", words);
         }
         user = Some(settings.auth_user.unwrap_or_else(|| DEFAULT.into()));
     }
     let Some(user) = user else { return };
-    for &server in &family.servers {
+    for &server in &set.servers {
         for (_, example, rules) in SENTINEL_PERMISSIONS {
             if denies(operator.world(), server, Some(&user), example) {
                 let words = [user.as_str()].into_iter().chain(rules.iter().copied()).map(Word::of);
@@ -276,14 +275,14 @@ fn admit_sentinels(operator: &mut Operator<'_>, family: &ReplicationSet) {
 /// Makes sentinels forget the master. Returns the settings that each of them forgets with it.
 fn dismiss_sentinels(
     operator: &mut Operator<'_>,
-    family: &ReplicationSet,
+    set: &ReplicationSet,
     sentinels: &[HostId],
 ) -> Vec<(HostId, MonitorConf)> {
     let w = operator.world();
-    let with_settings = |sentinel: HostId| Some((sentinel, family.settings(w, sentinel)?));
+    let with_settings = |sentinel: HostId| Some((sentinel, set.settings(w, sentinel)?));
     let settings: Vec<_> = active(w, sentinels).filter_map(with_settings).collect();
     for (sentinel, _) in &settings {
-        operator.command(*sentinel, "SENTINEL REMOVE", [Word::of(&family.group)]);
+        operator.command(*sentinel, "SENTINEL REMOVE", [Word::of(&set.group)]);
     }
     settings
 }

@@ -1,6 +1,6 @@
 //! Finds the gate at which a failover by sentinels is stuck.
 
-use super::family::ReplicationSet;
+use super::set::ReplicationSet;
 use crate::advice::diagnosis::{Diagnosis, ProblemKind, Stall};
 use crate::base::address;
 use crate::explain::gate::Gate;
@@ -11,15 +11,15 @@ use crate::trace::sentinel::Kind as Event;
 use crate::world::World;
 
 pub(in crate::advice) fn stall(w: &World, diagnosis: &Diagnosis) -> Option<Stall> {
-    let has = |family: &ReplicationSet, kind: ProblemKind| {
-        diagnosis.nodes(kind).iter().any(|node| family.servers.contains(node))
+    let has = |set: &ReplicationSet, kind: ProblemKind| {
+        diagnosis.nodes(kind).iter().any(|node| set.servers.contains(node))
     };
-    for family in ReplicationSet::all(w) {
-        if has(&family, ProblemKind::LostMaster) || has(&family, ProblemKind::NoMaster) {
-            return last_abort(w, &family).or_else(|| opinion(w, &family));
+    for set in ReplicationSet::all(w) {
+        if has(&set, ProblemKind::LostMaster) || has(&set, ProblemKind::NoMaster) {
+            return last_abort(w, &set).or_else(|| opinion(w, &set));
         }
-        if has(&family, ProblemKind::OutOfReach) {
-            let (witness, sentinel, group) = family.watchers(w).next()?;
+        if has(&set, ProblemKind::OutOfReach) {
+            let (witness, sentinel, group) = set.watchers(w).next()?;
             let at = sentinel.current_address(group);
             let line = format!("address={}:{}", address::shown(at.ip), at.port);
             return Some(Stall { gate: Gate::Clients, witness, line });
@@ -29,11 +29,11 @@ pub(in crate::advice) fn stall(w: &World, diagnosis: &Diagnosis) -> Option<Stall
 }
 
 /// Returns why the latest attempt failed, if there has been one since the master went down.
-fn last_abort(w: &World, family: &ReplicationSet) -> Option<Stall> {
+fn last_abort(w: &World, set: &ReplicationSet) -> Option<Stall> {
     let mut stall: Option<Stall> = None;
     for e in w.trace.events.iter().rev() {
         let Fact::Sentinel(event) = &e.fact else { continue };
-        if event.group() != Some(&family.group) {
+        if event.group() != Some(&set.group) {
             continue;
         }
         let gate = match event.event {
@@ -51,8 +51,8 @@ fn last_abort(w: &World, family: &ReplicationSet) -> Option<Stall> {
     stall
 }
 
-fn opinion(w: &World, family: &ReplicationSet) -> Option<Stall> {
-    let stalls = family.watchers(w).map(|(witness, sentinel, group)| {
+fn opinion(w: &World, set: &ReplicationSet) -> Option<Stall> {
+    let stalls = set.watchers(w).map(|(witness, sentinel, group)| {
         let master = sentinel.master(group);
         let state = sentinel.groups[group].state;
         let gate = if state >= State::SendSlaveofNoOne {

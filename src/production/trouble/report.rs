@@ -86,8 +86,11 @@ impl Trouble {
         }
         let directory = self.picture.directory();
         for problem in self.diagnoses().next().iter().flat_map(|first| &first.problems) {
-            let is_news = matches!(problem.kind, ProblemKind::TwoMasters | ProblemKind::NoMaster)
-                || matches!(problem.kind, ProblemKind::Refusing(error) if !error.starts_with("CLUSTERDOWN"));
+            let is_news = match problem.kind {
+                ProblemKind::TwoMasters | ProblemKind::NoMaster => true,
+                ProblemKind::Refusing(error) => !error.starts_with("CLUSTERDOWN"),
+                _ => false,
+            };
             if is_news && self.diagnoses().all(|diagnosis| diagnosis.problems.contains(problem)) {
                 facts.push(problem.describe(&directory));
             }

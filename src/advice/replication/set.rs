@@ -37,19 +37,19 @@ impl ReplicationSet {
             }
         }
         links.extend(groups.values().map(|(masters, _)| masters.clone()));
-        let mut families = Vec::new();
+        let mut sets = Vec::new();
         for mut members in joined(links) {
             members.retain(|member| servers.contains(member));
             let group = groups.iter().find(|(_, (masters, _))| !masters.is_disjoint(&members));
-            families.push(ReplicationSet {
+            sets.push(ReplicationSet {
                 group: group.map(|(name, _)| name.clone()).unwrap_or_default(),
                 sentinels: group.iter().flat_map(|(_, (_, all))| all.iter().copied()).collect(),
                 servers: Vec::from_iter(members),
             });
         }
-        families.retain(|family| !family.servers.is_empty());
-        families.sort_by_key(|family| family.servers[0]);
-        families
+        sets.retain(|set| !set.servers.is_empty());
+        sets.sort_by_key(|set| set.servers[0]);
+        sets
     }
 
     /// Returns the running sentinels that monitor the master, each with its record of it.
