@@ -43,7 +43,7 @@ pub struct Accounts {
     actions: usize,
     /// Timestamped snapshots of the write counts. Each is valid until the next one.
     pages: Vec<(SimTime, Ledger)>,
-    /// Like `pages`, but separately for each client. Recorded only if there are 2 to
+    /// Like `snapshots`, but separately for each client. Recorded only if there are 2 to
     /// [`MAX_SEPARATE_CLIENTS`] clients.
     by_client: Vec<(SimTime, Vec<Ledger>)>,
     /// The lost writes, recorded whenever their number changes.
@@ -53,7 +53,7 @@ pub struct Accounts {
     takeovers: Vec<Takeover>,
     /// The length of the trace when it was last searched for takeovers.
     explained: usize,
-    /// When the last write count snapshot was taken. `next` is when the next one is due.
+    /// When the last write count snapshot was taken, and when the next one is due.
     last: SimTime,
     next: SimTime,
 }

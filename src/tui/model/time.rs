@@ -4,6 +4,7 @@
 use super::{Model, narration::MIN_READING_TIME};
 use crate::base::{Dur, Id, SimTime};
 use crate::player::stage::{first_vote, look_ahead};
+use crate::player::text::parse_time;
 use crate::trace::sentinel::Kind as Sentinel;
 use crate::trace::{Event, Fact, FactId, HostId};
 use crate::tui::console;
@@ -479,7 +480,7 @@ impl Model {
     }
 
     pub(super) fn go_to(&mut self, line: &str) {
-        match super::text::parse_time(line) {
+        match parse_time(line) {
             Ok(us) => {
                 let zero = self.timeline.formed_at().unwrap_or_default();
                 self.seek(SimTime(zero.0.saturating_add_signed(us)));

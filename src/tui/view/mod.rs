@@ -161,7 +161,7 @@ fn view_of(m: &Model) -> Vec<Span<'static>> {
 fn tabs(m: &Model, frame: &mut Frame<'_>, areas: &Areas, area: Rect, right: Vec<Span<'_>>) {
     let theme = m.theme;
     title(m, frame, area, "", "", right);
-    if areas.tabs.first().is_some_and(|(panel, _)| *p != Panel::Events) {
+    if areas.tabs.first().is_some_and(|(panel, _)| *panel != Panel::Events) {
         put(frame, area, 0, "‹", theme.style(Ink::Accent));
     }
     for (panel, tab) in &areas.tabs {
