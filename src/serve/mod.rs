@@ -2,8 +2,8 @@
 //! accepts commands that inject faults and set the clock.
 //!
 //! Socket input is injected at a simulation time when no other event is scheduled, and is recorded
-//! so that a session can be saved as a scenario. Everything runs on one thread, in the
-//! `Server::round` event loop.
+//! so that a session can be saved as a scenario. Everything runs on one thread, in one
+//! event loop.
 //!
 //! With `programs`, each node is a process on this machine, and nodes can join and leave.
 //! `universe` lets these processes find the deployment, and `disk` maps their folders to simulated

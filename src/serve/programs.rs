@@ -28,7 +28,7 @@ use crate::world::plan::{Action, NodeSpec, Plan};
 
 /// Maximum number of running `redis-server` and `redis-sentinel` programs.
 pub const MOST_PROGRAMS: usize = 250;
-/// With `while_used`, the deployment shuts down after this long without a running program.
+/// A deployment that stops when it is unused does so after this long without a running program.
 const LINGER: Duration = Duration::from_secs(3);
 /// Exit code that a program receives if its node was killed or crashed.
 pub const KILLED: i64 = -9;

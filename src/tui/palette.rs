@@ -115,7 +115,6 @@ impl Palette {
         // Remove the item that would run the previous query as a console line.
         self.items
             .retain(|item| !matches!(&item.does, Command::Type(line) if !line.ends_with(' ')));
-
         let mut found = Vec::new();
         for (i, item) in self.items.iter().enumerate() {
             let by_name = rank(&self.query, &item.name, &item.what);

@@ -29,7 +29,7 @@ pub(super) struct Derived {
 }
 
 impl Derived {
-    /// Has the data updated before the next frame.
+    /// Requests an update before the next frame.
     pub(super) fn invalidate(&mut self) {
         self.is_current = false;
     }

@@ -1,4 +1,4 @@
-//! The player's state. [`update`](update()) handles all input. Each submodule adds one group of
+//! The player's state. [`update`] handles all input. Each submodule adds one group of
 //! methods to [`Model`], and owns the private state that they need.
 
 mod actions;
@@ -8,6 +8,7 @@ mod events;
 mod history;
 mod input;
 mod live;
+mod messages;
 mod narration;
 mod overlay;
 mod packets;
@@ -16,7 +17,6 @@ mod playback;
 mod queries;
 mod time;
 mod totals;
-mod update;
 mod wait;
 mod window;
 mod wording;
@@ -40,10 +40,10 @@ pub use crate::player::panels::Details;
 pub use crate::scenario::lesson::shown::SPEEDS;
 pub use actions::{Future, Row, merged};
 pub use events::Filter;
+pub use messages::{Msg, press, update};
 pub use overlay::{Ask, Overlay};
 pub use time::is_landmark;
 pub use totals::Totals;
-pub use update::{Msg, press, update};
 
 use advice::AdviceState;
 use derived::Derived;

@@ -5,7 +5,6 @@ use crate::base::{Dur, Id, SimTime};
 use crate::player::path;
 use crate::player::speed::Speed;
 use crate::player::stage::{self, Exchange, Moment, ReplyLine, Scene, Situation, Stage};
-
 use crate::trace::HostId;
 use crate::tui::{panel::Panel, theme::Ink};
 use crate::world::{plan::Action, probe::view::Observer};

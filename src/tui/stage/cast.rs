@@ -51,14 +51,14 @@ const SIZES: [RowHeights; 11] = [
 const GUARANTEED_SIZE: usize = 3;
 
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Placement {
+pub(super) struct HostArea {
     pub host: usize,
     pub area: Rect,
 }
 
 pub(super) struct Cast {
     pub area: Rect,
-    pub places: Vec<Placement>,
+    pub places: Vec<HostArea>,
     /// Whether there is room for arrows between the hosts.
     has_lanes: bool,
     /// The number of hosts for which there is no room.
@@ -103,7 +103,7 @@ impl Cast {
                 }
             }
         }
-        let heads: Vec<Placement> = places.iter().copied().filter(|p| p.area.y == top.y).collect();
+        let heads: Vec<HostArea> = places.iter().copied().filter(|p| p.area.y == top.y).collect();
         let mut bottom = places.iter().map(|place| place.area.bottom()).max().unwrap_or(top.y);
         if !stage.sentinels.is_empty() {
             let height = if size.top == 1 { 1 } else { size.top.max(3) };
@@ -140,7 +140,7 @@ impl Cast {
         for (index, actor) in groups.into_iter().flatten().take(capacity).enumerate() {
             let x = room.x + (index % per_row) as u16 * wide;
             let area = Rect::new(x, room.y + (index / per_row) as u16, wide.min(room.width), 1);
-            places.push(Placement { host: actor.host, area });
+            places.push(HostArea { host: actor.host, area });
         }
         let left_out = count - places.len();
         let rows = if left_out > 0 { room.height } else { count.div_ceil(per_row) as u16 };
@@ -215,20 +215,20 @@ fn centred(cell: Rect, width: u16) -> Rect {
 }
 
 /// Returns a box for an actor in the middle of a cell, unless the cell is too narrow.
-fn boxed(actor: &Actor, cell: Rect) -> Option<Placement> {
+fn boxed(actor: &Actor, cell: Rect) -> Option<HostArea> {
     let fits = cell.width >= NARROWEST_BOX.max(columns(&actor.name) + 6);
     let width = WIDEST_BOX.max(columns(&actor.name) + 6);
-    fits.then(|| Placement { host: actor.host, area: centred(cell, width) })
+    fits.then(|| HostArea { host: actor.host, area: centred(cell, width) })
 }
 
-fn in_a_row(actors: &[&Actor], row: Rect, gutter: u16) -> Option<Vec<Placement>> {
+fn in_a_row(actors: &[&Actor], row: Rect, gutter: u16) -> Option<Vec<HostArea>> {
     let narrowed = |cell: Rect| centred(cell, cell.width.saturating_sub(gutter - GUTTER));
     let cells = cells(row, actors.len()).into_iter().map(narrowed);
     actors.iter().zip(cells).map(|(actor, cell)| boxed(actor, cell)).collect()
 }
 
 /// Places the first node of a shard in `cell`, and the others below it.
-fn column(nodes: &[Actor], cell: Rect, size: RowHeights) -> Option<Vec<Placement>> {
+fn column(nodes: &[Actor], cell: Rect, size: RowHeights) -> Option<Vec<HostArea>> {
     let (first, others) = nodes.split_first()?;
     let head = boxed(first, cell)?;
     let mut places = vec![head];
@@ -248,7 +248,7 @@ fn column(nodes: &[Actor], cell: Rect, size: RowHeights) -> Option<Vec<Placement
 }
 
 /// Places each client above the node that it writes to, and on its own side of any wall.
-fn clients(stage: &Stage, heads: &[Placement], row: Rect) -> Vec<Placement> {
+fn clients(stage: &Stage, heads: &[HostArea], row: Rect) -> Vec<HostArea> {
     let side = |host: usize| {
         let wall = stage.wall.as_ref()?;
         wall.sides.iter().position(|side| side.contains(&host))
@@ -279,7 +279,7 @@ fn clients(stage: &Stage, heads: &[Placement], row: Rect) -> Vec<Placement> {
             // A client with nothing to say needs no box.
             let height = if client.lines.is_empty() { 1 } else { cell.height };
             let cell = Rect { y: cell.y + (cell.height - height) / 2, height, ..cell };
-            places.push(Placement {
+            places.push(HostArea {
                 host: client.host,
                 area: centred(cell, actor::client_width(client, cell)),
             });
@@ -289,7 +289,7 @@ fn clients(stage: &Stage, heads: &[Placement], row: Rect) -> Vec<Placement> {
 }
 
 /// Returns the index of the head above the only shard that a client writes to.
-fn home(stage: &Stage, heads: &[Placement], client: &Actor) -> Option<usize> {
+fn home(stage: &Stage, heads: &[HostArea], client: &Actor) -> Option<usize> {
     let is_traffic = |kind| kind == ArrowKind::Traffic;
     let mut arrows = stage.arrows.iter().filter(|a| a.from == client.host && is_traffic(a.kind));
     let target = arrows.next()?.to;

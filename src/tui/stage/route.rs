@@ -8,7 +8,7 @@ use std::collections::BinaryHeap;
 
 use ratatui::layout::{Position, Rect};
 
-use super::{Canvas, cast::Placement, columns};
+use super::{Canvas, cast::HostArea, columns};
 use crate::player::stage::{Arrow, ArrowKind, FULL_LENGTH};
 use crate::tui::theme::Ink;
 
@@ -97,7 +97,7 @@ fn ink(arrow: &Arrow) -> Ink {
 }
 
 impl Board {
-    pub fn new(area: Rect, places: &[Placement]) -> Board {
+    pub fn new(area: Rect, places: &[HostArea]) -> Board {
         let cells = vec![BoardCell::default(); area.area() as usize];
         let mut board = Board { area, cells, ways: Vec::new() };
         for at in places.iter().flat_map(|place| place.area.intersection(area).positions()) {

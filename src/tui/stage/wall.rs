@@ -3,7 +3,7 @@
 use ratatui::layout::{Position, Rect};
 
 use super::Canvas;
-use super::cast::{Cast, Placement};
+use super::cast::{Cast, HostArea};
 use super::route::{Board, Heading, junction};
 use crate::player::stage::Wall;
 use crate::tui::theme::Ink;
@@ -12,7 +12,7 @@ use crate::tui::theme::Ink;
 pub(super) fn cells(wall: &Wall, cast: &Cast) -> Vec<Position> {
     let mut cells = Vec::new();
     for side in &wall.sides {
-        let (inside, outside): (Vec<&Placement>, Vec<&Placement>) =
+        let (inside, outside): (Vec<&HostArea>, Vec<&HostArea>) =
             cast.places.iter().partition(|place| side.contains(&place.host));
         let is_clear = |area: Rect| !outside.iter().any(|place| place.area.intersects(area));
         let mut areas: Vec<Rect> = inside.iter().map(|place| place.area).collect();
