@@ -4,7 +4,7 @@ use super::cluster;
 use super::diagnosis::{broken_links, is_responsive};
 use crate::base::{Dur, Id as _, address};
 use crate::redis::repl::LinkState;
-use crate::redis::sentinel::state::flag::S_DOWN;
+use crate::redis::sentinel::state::InstanceFlags;
 use crate::trace::HostId;
 use crate::world::World;
 use crate::world::plan::Action;
@@ -291,7 +291,7 @@ impl Condition {
             }
             Condition::Counts { sentinel, group, count } => {
                 let Some((sentinel, group)) = watcher(*sentinel, group) else { return false };
-                let others = group.sentinels.iter().filter(|&&i| !sentinel.instances[i].is(S_DOWN));
+                let others = group.sentinels.iter().filter(|&&i| !sentinel.instances[i].is(InstanceFlags::S_DOWN));
                 others.count() + 1 == *count
             }
             Condition::Monitors { sentinel, group, master } => {
@@ -299,7 +299,7 @@ impl Condition {
                 let Some(group) = state.group(group) else { return false };
                 let named = state.master(group);
                 is_responsive(w, *sentinel)
-                    && !named.is(S_DOWN)
+                    && !named.is(InstanceFlags::S_DOWN)
                     && master.is_none_or(|master| w.host_at(named.addr) == Some(master))
             }
         }

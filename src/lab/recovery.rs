@@ -13,7 +13,7 @@ use crate::explain::is_trouble;
 use crate::redis::ClusterShape as _;
 use crate::redis::bus::{Bus, node::RowIdx};
 use crate::redis::sentinel::Sentinel;
-use crate::redis::sentinel::state::{GroupId, State, flag::S_DOWN};
+use crate::redis::sentinel::state::{GroupId, InstanceFlags, State};
 use crate::redis::server::Server;
 use crate::redis::tools::clients::{ClientSpec, Discovery, sentinel::Preset};
 use crate::slot::{SlotSet, key_slot};
@@ -304,7 +304,10 @@ fn monitored_master(w: &World, watchers: &[Watcher<'_>]) -> Recovery {
         let seen = x.sentinel.master(x.group);
         let ping_sent = x.sentinel.link(theirs.me).act_ping;
         let is_late = is_held_up(w, x.host, ping_sent as u64, seen.down_after as u64);
-        seen.addr == address && theirs.state == State::None && !seen.is(S_DOWN) && !is_late
+        seen.addr == address
+            && theirs.state == State::None
+            && !seen.is(InstanceFlags::S_DOWN)
+            && !is_late
     };
     let is_master =
         |host| w.hosts[host].is_active() && w.server(host).is_some_and(|s| !s.repl.is_replica());

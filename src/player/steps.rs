@@ -3,7 +3,7 @@
 use super::text::seconds;
 use crate::base::{Dur, Lang, localized};
 use crate::redis::request::request;
-use crate::redis::server::command::{self, prop};
+use crate::redis::server::command::{self, CommandFlags};
 use crate::scenario;
 use crate::world::plan::{Action, Plan};
 
@@ -117,7 +117,8 @@ pub fn branch_name(first: &Action, at: i64, lang: Lang) -> String {
 pub fn changes(action: &Action) -> bool {
     let Action::Command { words, .. } = action else { return true };
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
-    command::find(&request(&words)).is_none_or(|c| c.spec.is(prop::WRITE | prop::ADMIN))
+    command::find(&request(&words))
+        .is_none_or(|c| c.spec.is(CommandFlags::WRITE | CommandFlags::ADMIN))
 }
 
 /// Formats an action as a TOML scenario step, preceded by a blank line.

@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 
 use super::renamed::Renamed;
 use super::request::request;
-use super::server::command::{find, prop};
+use super::server::command::{CommandFlags, find};
 use super::users::{DEFAULT, Users};
 use crate::base::{Bytes, Release, address};
 use crate::params::{Config, Setting};
@@ -110,7 +110,7 @@ impl Access {
         }
         let is_complete = found.takes(words.len(), Release::default());
         let keys = if is_complete { found.spec.key_flags(&words) } else { Vec::new() };
-        found.spec.is(prop::NO_AUTH)
+        found.spec.is(CommandFlags::NO_AUTH)
             || self.users.denial(user, &found.full_name(), &words, &keys).is_none()
     }
 

@@ -6,7 +6,7 @@ mod syntax;
 
 use self::syntax::arguments;
 use super::server::command::keys::{Begin, FLAGS, Find, KeySpec, key_positions};
-use super::server::command::{Reply, arity_ok, prop};
+use super::server::command::{CommandFlags, Reply, arity_ok};
 use super::server::commands::refuse;
 use crate::base::{Bytes, Release};
 use crate::resp::{Value, glob_match};
@@ -23,7 +23,7 @@ pub struct Entry {
     /// The full name, such as `get`, or `cluster|nodes` for a subcommand.
     pub name: String,
     pub arity: i32,
-    pub props: u32,
+    pub props: CommandFlags,
     pub keys: &'static [KeySpec],
     pub summary: String,
     pub metadata: Metadata,
@@ -120,7 +120,7 @@ impl Catalog {
             return refuse("Invalid number of arguments specified for command");
         }
         let keys = key_positions(entry.keys, words);
-        if keys.is_empty() && entry.props & prop::NO_MANDATORY_KEYS == 0 {
+        if keys.is_empty() && !entry.props.contains(CommandFlags::NO_MANDATORY_KEYS) {
             return refuse("Invalid arguments specified for command");
         }
         let mut replies = Vec::new();
@@ -164,13 +164,13 @@ impl Entry {
         CATEGORIES.split(' ').filter(move |&category| {
             let marked = |sign| metadata.marks().any(|m| m.strip_prefix(sign) == Some(category));
             let implied = match category {
-                "write" => props & prop::WRITE != 0,
-                "read" => props & prop::READONLY != 0 && metadata.group != "scripting",
-                "admin" | "dangerous" => props & prop::ADMIN != 0,
-                "fast" => props & prop::FAST != 0,
-                "slow" => props & prop::FAST == 0,
-                "pubsub" => props & prop::PUBSUB != 0,
-                "blocking" => props & prop::BLOCKING != 0,
+                "write" => props.contains(CommandFlags::WRITE),
+                "read" => props.contains(CommandFlags::READONLY) && metadata.group != "scripting",
+                "admin" | "dangerous" => props.contains(CommandFlags::ADMIN),
+                "fast" => props.contains(CommandFlags::FAST),
+                "slow" => !props.contains(CommandFlags::FAST),
+                "pubsub" => props.contains(CommandFlags::PUBSUB),
+                "blocking" => props.contains(CommandFlags::BLOCKING),
                 "keyspace" => metadata.group == "generic",
                 "sortedset" => metadata.group == "sorted-set",
                 "transaction" => metadata.group == "transactions",
@@ -183,10 +183,10 @@ impl Entry {
     /// redis: addReplyCommandInfo @7.0.15
     /// deviates: key specifications have no notes.
     fn info(&self, release: Release) -> Value {
-        let movable = self.keys.iter().any(KeySpec::is_movable);
-        let has = |&(bit, name): &(u32, &str)| {
-            self.props & bit != 0 || (name == "movablekeys" && movable)
-        };
+        let mut flags = self.props;
+        if self.keys.iter().any(KeySpec::is_movable) {
+            flags.insert(CommandFlags::MOVABLEKEYS);
+        }
         let tip = |mark: &str| match mark.split_at(1) {
             ("~", what) => Some(format!("nondeterministic_{what}")),
             (">", policy) => Some(format!("request_policy:{policy}")),
@@ -194,8 +194,7 @@ impl Entry {
             _ => None,
         };
         let (first, last, step) = key_range(self.keys);
-        let mut flags =
-            prop::NAMES.iter().filter(|n| has(n)).map(|(_, name)| name.to_string()).collect();
+        let mut flags = flags.names();
         changes::apply(&self.name, release, &mut flags, |word| {
             !word.starts_with('@') && !is_tip(word)
         });

@@ -11,8 +11,7 @@ use crate::advice::remedy::{is_cut, password};
 use crate::redis::access::NOAUTH;
 use crate::redis::repl::LinkState;
 use crate::redis::sentinel::Sentinel;
-use crate::redis::sentinel::state::GroupId;
-use crate::redis::sentinel::state::flag::S_DOWN;
+use crate::redis::sentinel::state::{GroupId, InstanceFlags};
 use crate::redis::users::DEFAULT;
 use crate::trace::HostId;
 use crate::world::World;
@@ -141,7 +140,8 @@ fn troubles_of(
         let address = |instance: &&_| sentinel.instances[**instance].addr;
         let instance = known().find(|instance| w.host_at(address(instance)) == Some(node));
         let is_connected = instance.is_some_and(|&instance| {
-            !sentinel.instances[instance].is(S_DOWN) && !sentinel.link(instance).disconnected
+            !sentinel.instances[instance].is(InstanceFlags::S_DOWN)
+                && !sentinel.link(instance).disconnected
         });
         // Sentinels only find the replicas that follow the master directly.
         let is_chained = master_of(w, node).is_some_and(|at| node_at(w, at) != Some(head));

@@ -4,8 +4,7 @@ use super::set::ReplicationSet;
 use crate::advice::diagnosis::{Diagnosis, ProblemKind, Stall};
 use crate::base::address;
 use crate::explain::gate::Gate;
-use crate::redis::sentinel::state::State;
-use crate::redis::sentinel::state::flag::{O_DOWN, S_DOWN};
+use crate::redis::sentinel::state::{InstanceFlags, State};
 use crate::trace::Fact;
 use crate::trace::sentinel::Kind as Event;
 use crate::world::World;
@@ -59,9 +58,9 @@ fn opinion(w: &World, set: &ReplicationSet) -> Option<Stall> {
             Gate::Promotion
         } else if state == State::SelectSlave {
             Gate::Candidate
-        } else if master.is(O_DOWN) {
+        } else if master.is(InstanceFlags::O_DOWN) {
             Gate::Votes
-        } else if master.is(S_DOWN) {
+        } else if master.is(InstanceFlags::S_DOWN) {
             Gate::Agreement
         } else {
             Gate::Suspicion

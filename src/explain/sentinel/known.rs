@@ -6,7 +6,7 @@ use crate::explain::summary::{Lost, stopped_at};
 use crate::explain::watch::{KnownReplica, MonitoredMaster, Peer, Sentinel, UnresolvedName};
 use crate::params::{MonitorConf, SentinelConf};
 use crate::redis::Addr;
-use crate::redis::sentinel::state::flag::{FORCE_FAILOVER, S_DOWN};
+use crate::redis::sentinel::state::InstanceFlags;
 use crate::trace::{HostId, sentinel::Kind, sentinel::SentinelEvent, thought::Unfit};
 use crate::world::World;
 
@@ -119,7 +119,7 @@ fn sentinel(
     };
     // Late in a failover, `m` already names the promoted replica, while the flags are still those
     // of the old master.
-    let has_flag = |flag: u16| {
+    let has_flag = |flag: InstanceFlags| {
         let at = Addr { ip: address::host(&monitor.host), port: monitor.port };
         running.is_some_and(|(s, g)| s.master(g).is(flag) && s.announced(s.groups[g].me) == at)
     };
@@ -131,8 +131,8 @@ fn sentinel(
         quorum: usize::try_from(monitor.quorum).unwrap_or(usize::MAX),
         others: monitor.sentinels.iter().map(other).collect(),
         replicas: monitor.replicas.iter().map(heir).collect(),
-        sees_down: has_flag(S_DOWN),
-        is_forcing: has_flag(FORCE_FAILOVER),
+        sees_down: has_flag(InstanceFlags::S_DOWN),
+        is_forcing: has_flag(InstanceFlags::FORCE_FAILOVER),
         tilt: when == Horizon::Now && running.is_some_and(|(s, _)| s.tilt),
         reset_at: reset.map(|e| w.since_formed(e.at)),
     }

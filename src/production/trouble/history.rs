@@ -11,7 +11,7 @@ use super::picture::{Node, Opinion, Picture, Presence, hosts, ip};
 use crate::advice::Case;
 use crate::base::{Dur, Id as _, Lang, localized};
 use crate::check::Script;
-use crate::redis::sentinel::state::flag::O_DOWN;
+use crate::redis::sentinel::state::InstanceFlags;
 use crate::scenario::{EPOCH_US, Scenario};
 use crate::trace::{HostId, Level};
 use crate::world::files::AOF_DIR;
@@ -112,7 +112,7 @@ fn is_agreed(w: &World, opinion: &Opinion) -> Option<bool> {
     if let Some(sentinel) = w.sentinel(witness) {
         let group = *sentinel.order.first()?;
         let is_named = w.last_host_at(sentinel.current_address(group)) == Some(master);
-        return is_named.then(|| sentinel.master(group).is(O_DOWN));
+        return is_named.then(|| sentinel.master(group).is(InstanceFlags::O_DOWN));
     }
     let rows = w.bus(witness)?.in_order();
     let mut owning = rows.filter(|row| row.may_vote() && w.names.owner(row.id) == Some(master));

@@ -2,8 +2,8 @@
 //! master is SDOWN, the other sentinels are asked about it.
 
 use super::{
-    Cx, Detail, GroupId, InstanceId, Kind, Ms, Pending, Role, Sentinel, SentinelNote, State, Value,
-    address, flag, place, state::Instance,
+    Cx, Detail, GroupId, InstanceFlags, InstanceId, Kind, Ms, Pending, Role, Sentinel,
+    SentinelNote, State, Value, address, place, state::Instance,
 };
 use crate::trace::thought::{DownWhy, Opinion, SentinelThought};
 
@@ -49,10 +49,10 @@ impl Sentinel {
         };
         let rebooted = || {
             let long = self.group_of(x).reboot_down_after;
-            instance.is(flag::MASTER_REBOOT) && now - instance.reboot_since > long
+            instance.is(InstanceFlags::MASTER_REBOOT) && now - instance.reboot_since > long
         };
         let down = elapsed > down_after || demoted() || rebooted();
-        if down == instance.is(flag::S_DOWN) {
+        if down == instance.is(InstanceFlags::S_DOWN) {
             return;
         }
         if down {
@@ -79,12 +79,12 @@ impl Sentinel {
             let fact = self.event_because(cx, Kind::Sdown, Some(x), Detail::None, cause);
             let instance = &mut self.instances[x];
             instance.s_down_since = now;
-            instance.flags |= flag::S_DOWN;
+            instance.flags.insert(InstanceFlags::S_DOWN);
             instance.because = fact;
         } else {
             self.event(cx, Kind::SdownCleared, Some(x), Detail::None);
             let instance = &mut self.instances[x];
-            instance.flags &= !(flag::S_DOWN | flag::SCRIPT_KILL_SENT);
+            instance.flags.remove(InstanceFlags::S_DOWN | InstanceFlags::SCRIPT_KILL_SENT);
             instance.because = crate::trace::FactId::NONE;
         }
     }
@@ -98,10 +98,14 @@ impl Sentinel {
         let me = group.me;
         let quorum = group.quorum;
         let master = &self.instances[me];
-        let was = master.is(flag::O_DOWN);
-        let agreeing =
-            group.sentinels.iter().map(|&s| &self.instances[s]).filter(|s| s.is(flag::MASTER_DOWN));
-        let count = if master.is(flag::S_DOWN) { 1 + agreeing.clone().count() as u32 } else { 0 };
+        let was = master.is(InstanceFlags::O_DOWN);
+        let agreeing = group
+            .sentinels
+            .iter()
+            .map(|&s| &self.instances[s])
+            .filter(|s| s.is(InstanceFlags::MASTER_DOWN));
+        let count =
+            if master.is(InstanceFlags::S_DOWN) { 1 + agreeing.clone().count() as u32 } else { 0 };
         let down = count > 0 && i64::from(count) >= quorum;
         if down == was {
             return;
@@ -115,12 +119,12 @@ impl Sentinel {
             let detail = Detail::Agree { count, quorum };
             let fact = self.event_because(cx, Kind::Odown, Some(me), detail, cause);
             let master = &mut self.instances[me];
-            master.flags |= flag::O_DOWN;
+            master.flags.insert(InstanceFlags::O_DOWN);
             master.o_down_since = now;
             self.groups[g].because = fact;
         } else {
             self.event(cx, Kind::OdownCleared, Some(me), Detail::None);
-            self.instances[me].flags &= !flag::O_DOWN;
+            self.instances[me].flags.remove(InstanceFlags::O_DOWN);
         }
     }
 
@@ -135,7 +139,7 @@ impl Sentinel {
                 age_ms: now - s.peer.last_down_reply,
                 about: s.peer.answered_about.unwrap_or(place(self.master(g).addr)),
             };
-            let yes = sentinels.filter(|s| s.is(flag::MASTER_DOWN)).map(opinion).collect();
+            let yes = sentinels.filter(|s| s.is(InstanceFlags::MASTER_DOWN)).map(opinion).collect();
             SentinelThought::Opinions { group: group.name.clone(), yes }
         });
     }
@@ -148,7 +152,7 @@ impl Sentinel {
     pub(super) fn ask_others(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms, forced: bool) {
         let group = &self.groups[g];
         let master = &self.instances[group.me];
-        let down = master.is(flag::S_DOWN);
+        let down = master.is(InstanceFlags::S_DOWN);
         let addr = master.addr;
         let because = master.because;
         let announced = self.announced(group.me);
@@ -161,7 +165,7 @@ impl Sentinel {
             let peer = &mut self.instances[s];
             let age = now - peer.peer.last_down_reply;
             if age > self.periods.ask * 5 {
-                peer.flags &= !flag::MASTER_DOWN;
+                peer.flags.remove(InstanceFlags::MASTER_DOWN);
                 peer.peer.leader = None;
             }
             if !down || self.links[peer.link].disconnected || (!forced && age < self.periods.ask) {
@@ -198,10 +202,7 @@ impl Sentinel {
         let epoch = *epoch as u64;
         let peer = &mut self.instances[s];
         peer.peer.last_down_reply = now;
-        match down {
-            true => peer.flags |= flag::MASTER_DOWN,
-            false => peer.flags &= !flag::MASTER_DOWN,
-        }
+        peer.flags.set(InstanceFlags::MASTER_DOWN, down);
         peer.peer.down_reply = cx.cause;
         peer.peer.answered_about = peer.peer.asked_about;
         if leader == b"*" {
@@ -237,7 +238,7 @@ impl Sentinel {
             .iter()
             .copied()
             .find(|&g| addr.is_some_and(|addr| self.master(g).is_at(addr)));
-        let down = !self.tilt && found.is_some_and(|g| self.master(g).is(flag::S_DOWN));
+        let down = !self.tilt && found.is_some_and(|g| self.master(g).is(InstanceFlags::S_DOWN));
         let mut leader = None;
         let mut leader_epoch = 0;
         if let Some(g) = found.filter(|_| candidate != "*") {

@@ -1,8 +1,8 @@
 //! The failover state machine, which advances one step per timer tick.
 
 use super::{
-    Addr, Cx, Detail, GroupId, InstanceId, Kind, MAX_DESYNC, Ms, Pending, Sentinel, SentinelNote,
-    State, address, flag, place,
+    Addr, Cx, Detail, GroupId, InstanceFlags, InstanceId, Kind, MAX_DESYNC, Ms, Pending, Sentinel,
+    SentinelNote, State, address, place,
 };
 use crate::trace::thought::SentinelThought;
 
@@ -33,7 +33,7 @@ impl Sentinel {
         group.state = State::WaitStart;
         group.failover_epoch = epoch;
         let me = group.me;
-        self.instances[me].flags |= flag::FAILOVER_IN_PROGRESS;
+        self.instances[me].flags.insert(InstanceFlags::FAILOVER_IN_PROGRESS);
         self.step_event(cx, g, Kind::NewEpoch, me, Detail::Epoch(epoch));
         self.step_event(cx, g, Kind::TryFailover, me, Detail::None);
         let group = &mut self.groups[g];
@@ -58,7 +58,7 @@ impl Sentinel {
         now: Ms,
     ) -> bool {
         let master = self.master(g);
-        if !master.is(flag::O_DOWN) || master.is(flag::FAILOVER_IN_PROGRESS) {
+        if !master.is(InstanceFlags::O_DOWN) || master.is(InstanceFlags::FAILOVER_IN_PROGRESS) {
             return false;
         }
         let group = &mut self.groups[g];
@@ -78,7 +78,7 @@ impl Sentinel {
 
     /// redis: sentinelFailoverStateMachine @7.0.15
     pub(super) fn failover_step(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
-        if !self.master(g).is(flag::FAILOVER_IN_PROGRESS) {
+        if !self.master(g).is(InstanceFlags::FAILOVER_IN_PROGRESS) {
             return;
         }
         match self.groups[g].state {
@@ -107,7 +107,7 @@ impl Sentinel {
         let leads = self.leader(cx, g, epoch).is_some_and(|leader| *leader == *self.myid);
         cx.cause = cause;
         let me = self.groups[g].me;
-        if !leads && !self.master(g).is(flag::FORCE_FAILOVER) {
+        if !leads && !self.master(g).is(InstanceFlags::FORCE_FAILOVER) {
             let group = &self.groups[g];
             let timeout = self.periods.election_timeout.min(group.failover_timeout);
             if now - group.failover_start > timeout {
@@ -130,7 +130,7 @@ impl Sentinel {
             return self.abort(cx, g, Kind::AbortNoGoodSlave, now);
         };
         self.step_event(cx, g, Kind::Selected, r, Detail::None);
-        self.instances[r].flags |= flag::PROMOTED;
+        self.instances[r].flags.insert(InstanceFlags::PROMOTED);
         self.groups[g].promoted = Some(r);
         self.go_to(g, State::SendSlaveofNoOne, now);
         self.step_event(cx, g, Kind::SendSlaveofNoOne, r, Detail::None);
@@ -139,7 +139,7 @@ impl Sentinel {
     /// Promotes the selected replica. redis: sentinelFailoverSendSlaveOfNoOne @7.0.15
     fn promote(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
         let Some(r) = self.groups[g].promoted else { return };
-        if self.master(g).is(flag::COORDINATED) {
+        if self.master(g).is(InstanceFlags::COORDINATED) {
             return self.start_coordinated(cx, g, r, now);
         }
         if self.link(r).disconnected {
@@ -204,7 +204,7 @@ impl Sentinel {
     /// Reconfigures the other replicas, `parallel-syncs` at a time. redis:
     /// sentinelFailoverReconfNextSlave @7.0.15
     fn reconf_next(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
-        let busy = flag::RECONF_SENT | flag::RECONF_INPROG;
+        let busy = InstanceFlags::RECONF_SENT | InstanceFlags::RECONF_INPROG;
         let replicas = self.groups[g].replicas.clone();
         let mut in_progress =
             replicas.iter().filter(|&&r| self.instances[r].is(busy)).count() as i64;
@@ -213,15 +213,16 @@ impl Sentinel {
                 break;
             }
             let replica = &self.instances[r];
-            if replica.is(flag::PROMOTED | flag::RECONF_DONE) {
+            if replica.is(InstanceFlags::PROMOTED | InstanceFlags::RECONF_DONE) {
                 continue;
             }
-            if replica.is(flag::RECONF_SENT)
+            if replica.is(InstanceFlags::RECONF_SENT)
                 && now - replica.slave.reconf_sent > self.periods.slave_reconf_timeout
             {
                 self.step_event(cx, g, Kind::ReconfTimeout, r, Detail::None);
                 let flags = &mut self.instances[r].flags;
-                *flags = *flags & !flag::RECONF_SENT | flag::RECONF_DONE;
+                flags.remove(InstanceFlags::RECONF_SENT);
+                flags.insert(InstanceFlags::RECONF_DONE);
             }
             if self.instances[r].is(busy) || self.link(r).disconnected {
                 continue;
@@ -229,7 +230,7 @@ impl Sentinel {
             let Some(to) = self.groups[g].promoted.map(|p| self.announced(p)) else { break };
             self.send_slaveof(cx, r, Some(to));
             let replica = &mut self.instances[r];
-            replica.flags |= flag::RECONF_SENT;
+            replica.flags.insert(InstanceFlags::RECONF_SENT);
             replica.slave.reconf_sent = now;
             self.step_event(cx, g, Kind::ReconfSent, r, Detail::None);
             in_progress += 1;
@@ -244,10 +245,12 @@ impl Sentinel {
         let me = group.me;
         let elapsed = now - group.state_change;
         let limit = group.failover_timeout;
-        let Some(promoted) = group.promoted.filter(|&p| !self.instances[p].is(flag::S_DOWN)) else {
+        let Some(promoted) =
+            group.promoted.filter(|&p| !self.instances[p].is(InstanceFlags::S_DOWN))
+        else {
             return;
         };
-        let settled = flag::PROMOTED | flag::RECONF_DONE | flag::S_DOWN;
+        let settled = InstanceFlags::PROMOTED | InstanceFlags::RECONF_DONE | InstanceFlags::S_DOWN;
         let late = elapsed > limit;
         if late {
             self.step_event(cx, g, Kind::EndForTimeout, me, Detail::None);
@@ -261,13 +264,14 @@ impl Sentinel {
         }
         let to = self.announced(promoted);
         for r in self.groups[g].replicas.clone() {
-            let told = flag::PROMOTED | flag::RECONF_DONE | flag::RECONF_SENT;
+            let told =
+                InstanceFlags::PROMOTED | InstanceFlags::RECONF_DONE | InstanceFlags::RECONF_SENT;
             if self.instances[r].is(told) || self.link(r).disconnected {
                 continue;
             }
             self.send_slaveof(cx, r, Some(to));
             self.step_event(cx, g, Kind::ReconfSentBestEffort, r, Detail::None);
-            self.instances[r].flags |= flag::RECONF_SENT;
+            self.instances[r].flags.insert(InstanceFlags::RECONF_SENT);
         }
     }
 
@@ -298,10 +302,13 @@ impl Sentinel {
         group.state = State::None;
         group.state_change = now;
         if let Some(p) = group.promoted.take() {
-            self.instances[p].flags &= !flag::PROMOTED;
+            self.instances[p].flags.remove(InstanceFlags::PROMOTED);
         }
-        self.instances[me].flags &=
-            !(flag::FAILOVER_IN_PROGRESS | flag::FORCE_FAILOVER | flag::COORDINATED);
+        self.instances[me].flags.remove(
+            InstanceFlags::FAILOVER_IN_PROGRESS
+                | InstanceFlags::FORCE_FAILOVER
+                | InstanceFlags::COORDINATED,
+        );
     }
 
     /// Makes a server a replica of `to`, or a master if `to` is `None`, and disconnects its clients

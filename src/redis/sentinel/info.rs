@@ -4,7 +4,9 @@ use std::sync::{Arc, LazyLock};
 
 use memchr::memmem::Finder;
 
-use super::{Cx, Detail, GroupId, InstanceId, Kind, Ms, Role, Sentinel, State, Watched, flag};
+use super::{
+    Cx, Detail, GroupId, InstanceFlags, InstanceId, Kind, Ms, Role, Sentinel, State, Watched,
+};
 use crate::params::sentinel::{atoi, strtoull};
 
 impl Sentinel {
@@ -93,7 +95,7 @@ impl Sentinel {
                 cx.rules.sentinel.reboot_down_after && self.group_of(x).reboot_down_after != 0;
             let instance = &mut self.instances[x];
             if instance.is_master() && watched {
-                instance.flags |= flag::MASTER_REBOOT;
+                instance.flags.insert(InstanceFlags::MASTER_REBOOT);
                 instance.reboot_since = now;
             }
         }
@@ -120,7 +122,7 @@ impl Sentinel {
     fn master_looks_sane(&self, g: GroupId, now: Ms) -> bool {
         let master = self.master(g);
         master.role == Role::Master
-            && !master.is(flag::S_DOWN | flag::O_DOWN)
+            && !master.is(InstanceFlags::S_DOWN | InstanceFlags::O_DOWN)
             && now - master.info_refresh < self.periods.info * 2
     }
 
@@ -129,9 +131,9 @@ impl Sentinel {
     ///
     /// redis: sentinelRefreshInstanceInfo @7.0.15
     fn replica_says_master(&mut self, cx: &mut Cx<'_>, g: GroupId, x: InstanceId, now: Ms) {
-        let promoted = self.instances[x].is(flag::PROMOTED);
+        let promoted = self.instances[x].is(InstanceFlags::PROMOTED);
         let waiting = self.groups[g].state == State::WaitPromotion
-            && self.master(g).is(flag::FAILOVER_IN_PROGRESS);
+            && self.master(g).is(InstanceFlags::FAILOVER_IN_PROGRESS);
         if promoted && waiting {
             return self.become_promoted(cx, g, x, now);
         }
@@ -162,7 +164,7 @@ impl Sentinel {
         if self.crash_after_promotion {
             return self.crash(cx);
         }
-        if self.instances[me].is(flag::COORDINATED) {
+        if self.instances[me].is(InstanceFlags::COORDINATED) {
             self.end_pause(cx, me);
             self.end_pause(cx, x);
         }
@@ -200,20 +202,24 @@ impl Sentinel {
     /// Updates the progress of a replica that was told to follow the new master. redis:
     /// sentinelRefreshInstanceInfo @7.0.15
     fn reconf_progress(&mut self, cx: &mut Cx<'_>, g: GroupId, x: InstanceId, role: Role) {
-        if role != Role::Slave || !self.instances[x].is(flag::RECONF_SENT | flag::RECONF_INPROG) {
+        if role != Role::Slave
+            || !self.instances[x].is(InstanceFlags::RECONF_SENT | InstanceFlags::RECONF_INPROG)
+        {
             return;
         }
         let promoted = self.groups[g].promoted;
-        if self.instances[x].is(flag::RECONF_SENT)
+        if self.instances[x].is(InstanceFlags::RECONF_SENT)
             && promoted.is_some_and(|p| self.follows(cx, x, p))
         {
             let flags = &mut self.instances[x].flags;
-            *flags = *flags & !flag::RECONF_SENT | flag::RECONF_INPROG;
+            flags.remove(InstanceFlags::RECONF_SENT);
+            flags.insert(InstanceFlags::RECONF_INPROG);
             self.event(cx, Kind::ReconfInprog, Some(x), Detail::None);
         }
-        if self.instances[x].is(flag::RECONF_INPROG) && self.instances[x].slave.link_up {
+        if self.instances[x].is(InstanceFlags::RECONF_INPROG) && self.instances[x].slave.link_up {
             let flags = &mut self.instances[x].flags;
-            *flags = *flags & !flag::RECONF_INPROG | flag::RECONF_DONE;
+            flags.remove(InstanceFlags::RECONF_INPROG);
+            flags.insert(InstanceFlags::RECONF_DONE);
             self.event(cx, Kind::ReconfDone, Some(x), Detail::None);
         }
     }

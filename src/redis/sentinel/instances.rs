@@ -2,7 +2,7 @@
 
 use std::{net::Ipv4Addr, sync::Arc};
 
-use super::state::{Group, Instance, Link, PeerInfo, SlaveInfo};
+use super::state::{Group, Instance, InstanceFlags, Link, PeerInfo, SlaveInfo};
 use super::{
     Addr, Cx, Detail, GroupId, InstanceId, Kind, Ms, Role, Sentinel, State, Watched, address,
 };
@@ -85,7 +85,7 @@ impl Sentinel {
         self.instances.insert(Instance {
             kind,
             group,
-            flags: 0,
+            flags: InstanceFlags::empty(),
             name,
             runid: None,
             addr,
@@ -246,15 +246,11 @@ impl Sentinel {
 
     /// Returns the group's master, or the promoted replica once its promotion is confirmed.
     pub(super) fn current_master(&self, g: GroupId) -> InstanceId {
-        use super::state::flag::FAILOVER_IN_PROGRESS;
         let group = &self.groups[g];
+        let is_confirmed = self.master(g).is(InstanceFlags::FAILOVER_IN_PROGRESS)
+            && group.state >= State::ReconfSlaves;
         match group.promoted {
-            Some(r)
-                if self.master(g).is(FAILOVER_IN_PROGRESS)
-                    && group.state >= State::ReconfSlaves =>
-            {
-                r
-            }
+            Some(promoted) if is_confirmed => promoted,
             _ => group.me,
         }
     }
@@ -284,7 +280,7 @@ impl Sentinel {
         let link = self.instances[me].link;
         self.close_link(cx, link);
         let master = &mut self.instances[me];
-        master.flags = 0;
+        master.flags = InstanceFlags::empty();
         master.runid = None;
         master.failover_since = None;
         master.slave.master_host = None;

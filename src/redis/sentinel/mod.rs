@@ -31,7 +31,8 @@ use std::{collections::BTreeMap, sync::Arc};
 // The submodules import many of these names from here.
 use self::clients::Client;
 use self::state::{
-    Group, GroupId, Instance, InstanceId, Link, LinkId, Ms, Pending, Role, Slab, State, flag, place,
+    Group, GroupId, Instance, InstanceFlags, InstanceId, Link, LinkId, Ms, Pending, Role, Slab,
+    State, place,
 };
 use super::access::Access;
 use super::{Addr, Cx, Disk, Effect, Input, Message, Timer, pubsub::PubSub};

@@ -1,6 +1,8 @@
 //! Periodic commands (INFO, PING and hello messages), and the handling of PING replies.
 
-use super::{Command, Cx, InstanceId, Ms, Pending, Sentinel, State, Value, Watched, flag, request};
+use super::{
+    Command, Cx, InstanceFlags, InstanceId, Ms, Pending, Sentinel, State, Value, Watched, request,
+};
 
 /// Maximum number of unanswered commands on a link, per monitored master that shares the link.
 ///
@@ -27,7 +29,9 @@ impl Sentinel {
         let wants_info = kind != Watched::Sentinel && {
             let urgent = kind == Watched::Slave
                 && (instance.slave.master_link_down != 0
-                    || self.master(instance.group).is(flag::O_DOWN | flag::FAILOVER_IN_PROGRESS));
+                    || self
+                        .master(instance.group)
+                        .is(InstanceFlags::O_DOWN | InstanceFlags::FAILOVER_IN_PROGRESS));
             let period = if urgent { FAST_INFO } else { self.periods.info };
             instance.info_refresh == 0 || now - instance.info_refresh > period
         };
@@ -53,8 +57,8 @@ impl Sentinel {
     /// PUBLISH, and with it all later commands on the connection.
     fn is_failing_over(&self, x: InstanceId) -> bool {
         let instance = &self.instances[x];
-        let takes_part =
-            instance.is(flag::COORDINATED) && self.group_of(x).state <= State::WaitPromotion;
+        let takes_part = instance.is(InstanceFlags::COORDINATED)
+            && self.group_of(x).state <= State::WaitPromotion;
         takes_part || instance.failover_since.is_some()
     }
 
@@ -84,13 +88,13 @@ impl Sentinel {
             link.last_avail = now;
             link.act_ping = 0;
             if text.starts_with("PONG") {
-                self.instances[x].flags &= !flag::MASTER_REBOOT;
+                self.instances[x].flags.remove(InstanceFlags::MASTER_REBOOT);
             }
         } else if text.starts_with("BUSY") {
             let instance = &self.instances[x];
-            if instance.is(flag::S_DOWN) && !instance.is(flag::SCRIPT_KILL_SENT) {
+            if instance.is(InstanceFlags::S_DOWN) && !instance.is(InstanceFlags::SCRIPT_KILL_SENT) {
                 self.send(cx, x, Pending::Discard, &["SCRIPT", "KILL"]);
-                self.instances[x].flags |= flag::SCRIPT_KILL_SENT;
+                self.instances[x].flags.insert(InstanceFlags::SCRIPT_KILL_SENT);
             }
         }
         self.link_mut(x).last_pong = now;

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use super::{Cx, GroupId, InstanceId, Ms, Sentinel, flag, place, state::Instance};
+use super::{Cx, GroupId, InstanceFlags, InstanceId, Ms, Sentinel, place, state::Instance};
 use crate::trace::thought::{Eligible, SentinelThought, Unfit};
 
 impl Sentinel {
@@ -12,14 +12,14 @@ impl Sentinel {
         let master = self.master(g);
         let mut max_link_down = master.down_after * 10;
         let mut info_validity = self.periods.info * 3;
-        if master.is(flag::S_DOWN) {
+        if master.is(InstanceFlags::S_DOWN) {
             max_link_down += now - master.s_down_since;
             info_validity = self.periods.ping * 5;
         }
         let replica = &self.instances[r];
         let link = self.link(r);
         let reasons = [
-            (replica.is(flag::S_DOWN | flag::O_DOWN), Unfit::Down),
+            (replica.is(InstanceFlags::S_DOWN | InstanceFlags::O_DOWN), Unfit::Down),
             (link.disconnected, Unfit::Disconnected),
             (now - link.last_avail > self.periods.ping * 5, Unfit::Silent),
             (replica.slave.priority == 0, Unfit::PriorityZero),

@@ -30,23 +30,26 @@ id_type! {
     LinkId, "link"
 }
 
-/// Flags of an instance. redis: sentinel.c SRI_* @7.0.15
-pub mod flag {
-    pub const S_DOWN: u16 = 1;
-    pub const O_DOWN: u16 = 1 << 1;
-    /// Set on sentinels that consider the master down.
-    pub const MASTER_DOWN: u16 = 1 << 2;
-    pub const FAILOVER_IN_PROGRESS: u16 = 1 << 3;
-    pub const PROMOTED: u16 = 1 << 4;
-    pub const RECONF_SENT: u16 = 1 << 5;
-    pub const RECONF_INPROG: u16 = 1 << 6;
-    pub const RECONF_DONE: u16 = 1 << 7;
-    pub const FORCE_FAILOVER: u16 = 1 << 8;
-    pub const SCRIPT_KILL_SENT: u16 = 1 << 9;
-    pub const MASTER_REBOOT: u16 = 1 << 10;
-    /// The failover was requested with COORDINATED, so the master hands over using the FAILOVER
-    /// command.
-    pub const COORDINATED: u16 = 1 << 11;
+bitflags::bitflags! {
+    /// Flags of an instance. redis: sentinel.c SRI_* @7.0.15
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub struct InstanceFlags: u16 {
+        const S_DOWN = 1;
+        const O_DOWN = 1 << 1;
+        /// Set on sentinels that consider the master down.
+        const MASTER_DOWN = 1 << 2;
+        const FAILOVER_IN_PROGRESS = 1 << 3;
+        const PROMOTED = 1 << 4;
+        const RECONF_SENT = 1 << 5;
+        const RECONF_INPROG = 1 << 6;
+        const RECONF_DONE = 1 << 7;
+        const FORCE_FAILOVER = 1 << 8;
+        const SCRIPT_KILL_SENT = 1 << 9;
+        const MASTER_REBOOT = 1 << 10;
+        /// The failover was requested with COORDINATED, so the master hands over using the
+        /// FAILOVER command.
+        const COORDINATED = 1 << 11;
+    }
 }
 
 /// The role that an instance reported in INFO.
@@ -62,7 +65,7 @@ pub enum Role {
 pub struct Instance {
     pub kind: Watched,
     pub group: GroupId,
-    pub flags: u16,
+    pub flags: InstanceFlags,
     /// A master's configured name; a replica's `ip:port`; a sentinel's id.
     pub name: Arc<str>,
     pub runid: Option<Arc<str>>,
@@ -258,8 +261,9 @@ impl Link {
 }
 
 impl Instance {
-    pub fn is(&self, flags: u16) -> bool {
-        self.flags & flags != 0
+    /// Returns whether any of these flags is set.
+    pub fn is(&self, flags: InstanceFlags) -> bool {
+        self.flags.intersects(flags)
     }
     pub fn is_master(&self) -> bool {
         self.kind == Watched::Master

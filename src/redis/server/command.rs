@@ -12,59 +12,70 @@ use crate::redis::{catalog::Metadata, rules::Version};
 
 pub use table::COMMANDS;
 
-/// Flags of a command. redis: CMD_* @7.0.15
-pub mod prop {
-    /// Declares the command flags. Flags shown by COMMAND INFO also have a display name. redis:
-    /// addReplyFlagsForCommand @7.0.15
-    macro_rules! props {
-        ($($(#[$doc:meta])* $name:ident $(= $text:literal)?;)*) => {
-            #[allow(non_camel_case_types, clippy::upper_case_acronyms)]
-            enum Bit { $($name,)* }
-            $($(#[$doc])* pub const $name: u32 = 1 << Bit::$name as u32;)*
-            /// The flags that COMMAND INFO shows, with their names, in the order of its output.
-            pub const NAMES: &[(u32, &str)] = &[$($(($name, $text),)?)*];
-        };
-    }
-
-    props! {
-        WRITE = "write";
-        READONLY = "readonly";
+bitflags::bitflags! {
+    /// Flags of a command, in the order in which COMMAND INFO shows them. redis: CMD_* @7.0.15
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+    pub struct CommandFlags: u32 {
+        const WRITE = 1;
+        const READONLY = 1 << 1;
         /// Redis rejects the command when it is out of memory. The simulator never does.
-        DENYOOM = "denyoom";
-        ADMIN = "admin";
-        PUBSUB = "pubsub";
+        const DENYOOM = 1 << 2;
+        const ADMIN = 1 << 3;
+        const PUBSUB = 1 << 4;
         /// Not allowed in scripts.
-        NOSCRIPT = "noscript";
-        BLOCKING = "blocking";
+        const NOSCRIPT = 1 << 5;
+        const BLOCKING = 1 << 6;
         /// Allowed while the dataset is loading.
-        LOADING = "loading";
+        const LOADING = 1 << 7;
         /// Allowed on a replica that has lost its master, even with `replica-serve-stale-data no`.
-        STALE = "stale";
-        SKIP_MONITOR = "skip_monitor";
-        SKIP_SLOWLOG = "skip_slowlog";
+        const STALE = 1 << 8;
+        const SKIP_MONITOR = 1 << 9;
+        const SKIP_SLOWLOG = 1 << 10;
         /// Runs as if ASKING had been sent before it.
-        ASKING = "asking";
-        FAST = "fast";
-        NO_AUTH = "no_auth";
-        NO_MANDATORY_KEYS = "no_mandatory_keys";
-        NO_ASYNC_LOADING = "no_async_loading";
+        const ASKING = 1 << 11;
+        const FAST = 1 << 12;
+        const NO_AUTH = 1 << 13;
+        const NO_MANDATORY_KEYS = 1 << 14;
+        const NO_ASYNC_LOADING = 1 << 15;
         /// Refused between MULTI and EXEC.
-        NO_MULTI = "no_multi";
+        const NO_MULTI = 1 << 16;
         /// Never set in the command table. COMMAND INFO derives this flag from the key
         /// specifications.
-        MOVABLE_KEYS = "movablekeys";
-        ALLOW_BUSY = "allow_busy";
+        const MOVABLEKEYS = 1 << 17;
+        const ALLOW_BUSY = 1 << 18;
         /// Refused unless `enable-debug-command` allows it.
-        PROTECTED;
+        const PROTECTED = 1 << 19;
         /// Refused unless cluster support is enabled.
-        CLUSTER;
+        const CLUSTER = 1 << 20;
         /// May delete expired keys in any slot, so the deletions are not propagated as one
         /// transaction.
-        ARBITRARY;
+        const ARBITRARY = 1 << 21;
         /// May be replicated, like PUBLISH, although the command itself changes no data.
-        MAY_REPLICATE;
+        const MAY_REPLICATE = 1 << 22;
         /// Runs a script, whose shebang flags can override the command's own.
-        SCRIPT;
+        const SCRIPT = 1 << 23;
+    }
+}
+
+/// Combines [`CommandFlags`] in a constant, where the operator `|` is not available.
+macro_rules! flags {
+    ($($name:ident)|*) => {
+        $crate::redis::server::command::CommandFlags::empty()
+            $(.union($crate::redis::server::command::CommandFlags::$name))*
+    };
+}
+pub(crate) use flags;
+
+impl CommandFlags {
+    /// Allowed both on a stale replica and while loading.
+    pub const ANYTIME: CommandFlags = flags!(STALE | LOADING);
+    /// The flags that COMMAND INFO does not show.
+    const HIDDEN: CommandFlags = flags!(PROTECTED | CLUSTER | ARBITRARY | MAY_REPLICATE | SCRIPT);
+
+    /// Returns the names that COMMAND INFO shows. redis: addReplyFlagsForCommand @7.0.15
+    pub fn names(self) -> Vec<String> {
+        let shown = self.difference(CommandFlags::HIDDEN);
+        shown.iter_names().map(|(name, _)| name.to_ascii_lowercase()).collect()
     }
 }
 
@@ -93,7 +104,7 @@ pub struct Spec {
     pub name: &'static str,
     /// Number of arguments, including the command name. A negative value `-n` means at least `n`.
     pub arity: i32,
-    pub props: u32,
+    pub flags: CommandFlags,
     /// The position of the key if every request has exactly one key, otherwise 0.
     only_key: u32,
     pub keys: &'static [KeySpec],
@@ -111,7 +122,7 @@ pub struct Spec {
 const fn cmd(
     name: &'static str,
     arity: i32,
-    props: u32,
+    flags: CommandFlags,
     run: Run,
     summary: &'static str,
     metadata: &'static str,
@@ -121,7 +132,7 @@ const fn cmd(
     Spec {
         name,
         arity,
-        props,
+        flags,
         only_key: 0,
         keys,
         find_keys: None,
@@ -137,13 +148,13 @@ const fn cmd(
 pub(crate) const fn sub(
     name: &'static str,
     arity: i32,
-    props: u32,
+    flags: CommandFlags,
     run: Run,
     usage: &'static str,
     summary: &'static str,
     metadata: &'static str,
 ) -> Spec {
-    Spec { usage, ..cmd(name, arity, props, run, summary, metadata) }
+    Spec { usage, ..cmd(name, arity, flags, run, summary, metadata) }
 }
 
 impl Spec {
@@ -173,8 +184,9 @@ impl Spec {
     pub(super) fn is_exec(&self) -> bool {
         self.name == "exec"
     }
-    pub fn is(&self, props: u32) -> bool {
-        self.props & props != 0
+    /// Returns whether any of these flags is set.
+    pub fn is(&self, flags: CommandFlags) -> bool {
+        self.flags.intersects(flags)
     }
     pub(super) fn subs_in(&'static self, version: Version) -> impl Iterator<Item = &'static Spec> {
         self.subs.iter().filter(move |spec| Found { container: Some(self), spec }.is_in(version))

@@ -1,7 +1,7 @@
 //! Command dispatch: lookup, checks, redirection, queueing in transactions, execution and
 //! propagation.
 
-use super::command::{Caller, Found, Reply, Spec, clip, find, lookup, prop};
+use super::command::{Caller, CommandFlags, Found, Reply, Spec, clip, find, lookup};
 use super::commands::observe::shown_words;
 use super::commands::{absent::absent, error, refuse};
 use super::sessions::Transaction;
@@ -53,7 +53,7 @@ impl Server {
     pub(super) fn work_of_command(&self, machine: &Machine, spec: Option<&Spec>) -> u64 {
         match spec {
             Some(spec) if spec.name == "info" => machine.info_ns,
-            Some(spec) if spec.is(prop::WRITE) => {
+            Some(spec) if spec.is(CommandFlags::WRITE) => {
                 machine.request_ns + machine.feed_ns * self.repl.replicas.len() as u64
             }
             _ => machine.request_ns,
@@ -187,7 +187,7 @@ impl Server {
         let spec = found.spec;
         let refusal = if !found.takes(args.len(), cx.release()) {
             Some(wrong_arity(cx, &found, args))
-        } else if spec.is(prop::PROTECTED) && !self.allows_debug(conn) {
+        } else if spec.is(CommandFlags::PROTECTED) && !self.allows_debug(conn) {
             Some(Value::error(
                 "ERR DEBUG command not allowed. If the enable-debug-command option is set to \
                  \"local\", you can run it from a local connection, otherwise you need to set \
@@ -201,7 +201,7 @@ impl Server {
             && let Some(error) = self.sessions.forced_errors.get(spec.name)
         {
             Some(Value::error(error.as_str()))
-        } else if in_multi && spec.is(prop::NO_MULTI) {
+        } else if in_multi && spec.is(CommandFlags::NO_MULTI) {
             Some(Value::error("ERR Command not allowed inside a transaction"))
         } else {
             None
@@ -211,18 +211,21 @@ impl Server {
         }
         let transaction =
             if spec.is_exec() { self.client(conn).and_then(|c| c.multi.as_deref()) } else { None };
-        let own =
-            if spec.is(prop::SCRIPT) { self.scripts.props_of(spec, args) } else { spec.props };
+        let own = if spec.is(CommandFlags::SCRIPT) {
+            self.scripts.props_of(spec, args)
+        } else {
+            spec.flags
+        };
         let is_told =
             self.loading && cx.rules.texts.answers_while_loading.contains(&&*found.full_name());
-        let own = if is_told { own | prop::LOADING } else { own };
-        let props = Props::own(own).with(transaction);
+        let own = if is_told { own | CommandFlags::LOADING } else { own };
+        let flags = CombinedFlags::own(own).with(transaction);
         if (!spec.keys.is_empty() || transaction.is_some()) && !self.serves(spec, args) {
             let alone = transaction.is_none().then_some((spec, &**args));
             let queue = transaction.map_or(&[][..], |t| &t.queue);
             let commands = queue.iter().map(|(found, args)| (found.spec, &**args)).chain(alone);
-            if let Some(redirect) = self.redirect(cx, spec, commands, props, asking, readonly) {
-                if spec.is(prop::WRITE) {
+            if let Some(redirect) = self.redirect(cx, spec, commands, flags, asking, readonly) {
+                if spec.is(CommandFlags::WRITE) {
                     self.note_write(cx, &redirect, || first_slot(spec, args));
                 }
                 self.stats.calls(spec).rejected += 1;
@@ -234,15 +237,15 @@ impl Server {
                 return Outcome::Answer(redirect);
             }
         }
-        if self.conf.maxmemory != 0 && self.lacks_memory_for(cx.now.ms(), spec, props, in_multi) {
+        if self.conf.maxmemory != 0 && self.lacks_memory_for(cx.now.ms(), spec, flags, in_multi) {
             return self.reject(conn, Some(spec), Value::error(super::memory::OOM));
         }
-        if (props.has(prop::WRITE) || spec.name == "ping")
+        if (flags.has(CommandFlags::WRITE) || spec.name == "ping")
             && let Some(error) = self.disk_error()
         {
             return self.reject(conn, Some(spec), Value::error(error));
         }
-        if let Some(refusal) = self.refusal(&cx.rules.texts, conn, props) {
+        if let Some(refusal) = self.refusal(&cx.rules.texts, conn, flags) {
             return self.reject(conn, Some(spec), Value::error(refusal));
         }
         if self.is_resp2_subscriber(conn)
@@ -250,7 +253,7 @@ impl Server {
         {
             return self.reject(conn, Some(spec), refusal);
         }
-        if self.is_paused(cx.now.ms()) && self.has_to_wait(cx.now.ms(), conn, props) {
+        if self.is_paused(cx.now.ms()) && self.has_to_wait(cx.now.ms(), conn, flags) {
             self.postpone(conn, sent);
             return Outcome::Postponed;
         }
@@ -262,9 +265,9 @@ impl Server {
         }
         let reply = self.call(cx, Caller { conn, master: false }, spec, args);
         if self.migration.is_none() {
-            self.propagate_pending(!spec.is(prop::ARBITRARY));
+            self.propagate_pending(!spec.is(CommandFlags::ARBITRARY));
         }
-        if let (true, Some(r)) = (spec.is(prop::WRITE), &reply) {
+        if let (true, Some(r)) = (spec.is(CommandFlags::WRITE), &reply) {
             self.note_write(cx, r, || first_slot(spec, args));
         }
         Outcome::Ran(reply)
@@ -282,7 +285,7 @@ impl Server {
         text: fn(Denial, &str, &str, Release) -> String,
     ) -> Option<String> {
         let users = &self.sessions.access.users;
-        if !users.limited || found.spec.is(prop::NO_AUTH) {
+        if !users.limited || found.spec.is(CommandFlags::NO_AUTH) {
             return None;
         }
         let user = self.client(conn)?.user.as_deref().unwrap_or(DEFAULT);
@@ -305,13 +308,17 @@ impl Server {
     /// redis: processCommand @7.0.15
     /// deviates: PUBLISH is delayed by CLIENT PAUSE, but not by a failover or a shutdown.
     #[cold]
-    fn has_to_wait(&self, now_ms: u64, conn: ConnId, props: Props) -> bool {
+    fn has_to_wait(&self, now_ms: u64, conn: ConnId, flags: CombinedFlags) -> bool {
         let asked = now_ms < self.sessions.client_pause.until_ms;
-        let held = if asked { prop::WRITE | prop::MAY_REPLICATE } else { prop::WRITE };
+        let held = if asked {
+            CommandFlags::WRITE | CommandFlags::MAY_REPLICATE
+        } else {
+            CommandFlags::WRITE
+        };
         // Scripts that may write must wait too, or their writes during a failover would be lost
         // with the old master.
-        let script = props.has(prop::SCRIPT) && props.has(prop::MAY_REPLICATE);
-        let waits = (asked && self.sessions.client_pause.all) || props.has(held) || script;
+        let script = flags.has(CommandFlags::SCRIPT) && flags.has(CommandFlags::MAY_REPLICATE);
+        let waits = (asked && self.sessions.client_pause.all) || flags.has(held) || script;
         waits && !self.repl.replicas.iter().any(|r| r.conn == conn)
     }
 
@@ -321,9 +328,9 @@ impl Server {
         &self,
         texts: &Texts,
         conn: ConnId,
-        props: Props,
+        flags: CombinedFlags,
     ) -> Option<&'static str> {
-        let write = props.has(prop::WRITE);
+        let write = flags.has(CommandFlags::WRITE);
         let replica = self.repl.is_replica();
         if write && !replica && self.lacks_good_replicas() {
             return Some(NOREPLICAS);
@@ -331,15 +338,15 @@ impl Server {
         if write && replica && self.conf.replica_read_only {
             return Some("READONLY You can't write against a read only replica.");
         }
-        if self.is_cut_off() && props.lacks(prop::STALE) {
+        if self.is_cut_off() && flags.lacks(CommandFlags::STALE) {
             return Some(
                 "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.",
             );
         }
-        if self.loading && props.lacks(prop::LOADING) {
+        if self.loading && flags.lacks(CommandFlags::LOADING) {
             return Some(texts.loading_error);
         }
-        let keyspace = props.has(prop::WRITE | prop::READONLY);
+        let keyspace = flags.has(CommandFlags::WRITE | CommandFlags::READONLY);
         let is_replica = || {
             self.repl.replicas.iter().any(|r| r.conn == conn)
                 || self.sessions.monitors.contains(&conn)
@@ -403,7 +410,7 @@ impl Server {
         spec: &'static Spec,
         args: &Command,
     ) -> Reply {
-        let is_refused = !self.cluster_enabled && spec.is(prop::CLUSTER);
+        let is_refused = !self.cluster_enabled && spec.is(CommandFlags::CLUSTER);
         if is_refused
             && !(cx.rules.texts.readonly_anywhere && ["readonly", "readwrite"].contains(&spec.name))
         {
@@ -430,7 +437,7 @@ impl Server {
         let wanted = !caller.master || self.persist.aof.on;
         // Commands inside a transaction or script are propagated individually, so EXEC and EVAL
         // themselves are not.
-        let alone = !spec.is_exec() && !spec.is(prop::SCRIPT);
+        let alone = !spec.is_exec() && !spec.is(CommandFlags::SCRIPT);
         if wanted && (self.dirty > before || self.force_propagation) && alone {
             let command = self.rewritten.take().unwrap_or_else(|| args.clone());
             self.propagate(command);
@@ -486,8 +493,11 @@ impl Server {
     /// Executes a command from the replication stream.
     pub(crate) fn apply_replicated(&mut self, cx: &mut Cx<'_>, args: &Command) {
         let Some(spec) = args.first().and_then(|n| lookup(n)) else { return };
-        if spec.is(prop::WRITE | prop::MAY_REPLICATE) {
-            if spec.is(prop::WRITE) && self.disk_error().is_some() && self.replica_disk_error(cx) {
+        if spec.is(CommandFlags::WRITE | CommandFlags::MAY_REPLICATE) {
+            if spec.is(CommandFlags::WRITE)
+                && self.disk_error().is_some()
+                && self.replica_disk_error(cx)
+            {
                 return;
             }
             self.db.select(self.repl.master_db);
@@ -558,27 +568,29 @@ fn first_slot(spec: &Spec, args: &Command) -> u16 {
 /// The combined flags of a command and, for EXEC, its queued commands. `any` is their union and
 /// `all` their intersection.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Props {
-    any: u32,
-    all: u32,
+pub(crate) struct CombinedFlags {
+    any: CommandFlags,
+    all: CommandFlags,
 }
 
-impl Props {
+impl CombinedFlags {
     /// Returns the flags of a single command, without queued commands.
-    pub(crate) fn own(props: u32) -> Props {
-        Props { any: props, all: props }
+    pub(crate) fn own(flags: CommandFlags) -> CombinedFlags {
+        CombinedFlags { any: flags, all: flags }
     }
-    fn with(self, transaction: Option<&Transaction>) -> Props {
-        transaction
-            .map_or(self, |t| Props { any: self.any | t.any_props, all: self.all & t.all_props })
+    fn with(self, transaction: Option<&Transaction>) -> CombinedFlags {
+        transaction.map_or(self, |t| CombinedFlags {
+            any: self.any | t.any_flags,
+            all: self.all & t.all_flags,
+        })
     }
-    /// Returns whether any of the commands has any of the flags in `props`.
-    pub(super) fn has(self, props: u32) -> bool {
-        self.any & props != 0
+    /// Returns whether any of the commands has any of the flags in `flags`.
+    pub(super) fn has(self, flags: CommandFlags) -> bool {
+        self.any.intersects(flags)
     }
-    /// Returns whether at least one of the commands lacks the flag `prop`.
-    pub(super) fn lacks(self, prop: u32) -> bool {
-        self.all & prop == 0
+    /// Returns whether at least one of the commands lacks `flag`.
+    pub(super) fn lacks(self, flag: CommandFlags) -> bool {
+        !self.all.contains(flag)
     }
 }
 

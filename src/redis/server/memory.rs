@@ -1,8 +1,8 @@
 //! `maxmemory`: refuses commands that need memory once the limit is exceeded.
 
 use super::Server;
-use super::command::{Spec, prop};
-use super::dispatch::Props;
+use super::command::{CommandFlags, Spec};
+use super::dispatch::CombinedFlags;
 use crate::params::MaxmemoryPolicy;
 
 pub(crate) const OOM: &str = "OOM command not allowed when used memory > 'maxmemory'.";
@@ -38,11 +38,11 @@ impl Server {
         &mut self,
         now_ms: u64,
         spec: &Spec,
-        props: Props,
+        flags: CombinedFlags,
         in_multi: bool,
     ) -> bool {
         self.began_out_of_memory = self.is_out_of_memory() && !self.is_paused(now_ms);
         let is_queued = in_multi && !matches!(spec.name, "exec" | "discard" | "quit" | "reset");
-        self.began_out_of_memory && (is_queued || props.has(prop::DENYOOM))
+        self.began_out_of_memory && (is_queued || flags.has(CommandFlags::DENYOOM))
     }
 }

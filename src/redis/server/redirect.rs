@@ -1,7 +1,7 @@
 //! Redirection of clients: MOVED, ASK, CROSSSLOT, TRYAGAIN and CLUSTERDOWN.
 
-use super::command::{Spec, prop};
-use super::{Bytes, Cx, Server, Value, address, dispatch::Props, key_slot};
+use super::command::{CommandFlags, Spec};
+use super::{Bytes, Cx, Server, Value, address, dispatch::CombinedFlags, key_slot};
 use crate::params::EndpointType;
 use crate::redis::bus::node::{NO_ROW, flag};
 use crate::redis::data::keyspace::Keyspace;
@@ -34,7 +34,7 @@ impl Server {
         cx: &Cx<'_>,
         spec: &Spec,
         commands: impl Iterator<Item = (&'a Spec, &'a [Bytes])>,
-        props: Props,
+        flags: CombinedFlags,
         asking: bool,
         readonly: bool,
     ) -> Option<Value> {
@@ -86,7 +86,7 @@ impl Server {
                 present |= here;
             }
         }
-        let write = props.has(prop::WRITE);
+        let write = flags.has(CommandFlags::WRITE);
         if !bus.state_ok {
             let served = match channel {
                 true => self.conf.cluster_allow_pubsubshard_when_down,
@@ -111,7 +111,7 @@ impl Server {
                 Some(self.redirection(cx, "ASK", slot, target))
             };
         }
-        if importing && (asking || spec.is(prop::ASKING)) {
+        if importing && (asking || spec.is(CommandFlags::ASKING)) {
             return if several && missing { error(TRY_AGAIN) } else { None };
         }
         let master = bus.me().slaveof;

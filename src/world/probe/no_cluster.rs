@@ -5,8 +5,7 @@ use super::view::{
     ClusterView, Health, HealthLevel, NodeView, Observer, Opinion, Process, Role, fill_lags,
 };
 use crate::base::{Id, Lang, address, localized};
-use crate::redis::sentinel::state::flag::{O_DOWN, S_DOWN};
-use crate::redis::sentinel::state::{Instance, InstanceId, Role as ReportedRole};
+use crate::redis::sentinel::state::{Instance, InstanceFlags, InstanceId, Role as ReportedRole};
 use crate::redis::{Addr, repl::LinkState, sentinel::Sentinel, server::Server};
 use crate::trace::HostId;
 use crate::world::{World, plan::NodeSpec};
@@ -206,9 +205,9 @@ pub(super) fn instances(sentinel: &Sentinel) -> impl Iterator<Item = InstanceId>
 /// Maps S_DOWN (the opinion of one sentinel) to PFAIL, and O_DOWN (the opinion of a quorum) to
 /// FAIL.
 fn opinion(instance: &Instance) -> Opinion {
-    if instance.is(O_DOWN) {
+    if instance.is(InstanceFlags::O_DOWN) {
         Opinion::Failed
-    } else if instance.is(S_DOWN) {
+    } else if instance.is(InstanceFlags::S_DOWN) {
         Opinion::Suspected
     } else {
         Opinion::Fine

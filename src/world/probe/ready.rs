@@ -7,8 +7,7 @@
 use std::sync::Arc;
 
 use crate::base::Id;
-use crate::redis::sentinel::state::flag::{O_DOWN, S_DOWN};
-use crate::redis::sentinel::state::{GroupId, InstanceId};
+use crate::redis::sentinel::state::{GroupId, InstanceFlags, InstanceId};
 use crate::redis::{Addr, sentinel::Sentinel};
 use crate::trace::HostId;
 use crate::world::{World, host::Power};
@@ -78,7 +77,7 @@ impl World {
         let replicas =
             || group.replicas.iter().copied().filter(|&instance| self.exists(sentinel, instance));
         for instance in [group.me].into_iter().chain(replicas()).chain(sentinels) {
-            if sentinel.instances[instance].is(S_DOWN | O_DOWN)
+            if sentinel.instances[instance].is(InstanceFlags::S_DOWN | InstanceFlags::O_DOWN)
                 || sentinel.link(instance).disconnected
             {
                 out.push(Shortfall::Connection {

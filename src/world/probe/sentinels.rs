@@ -3,8 +3,7 @@
 use super::view::Process;
 use crate::base::Dur;
 use crate::redis::sentinel::Sentinel;
-use crate::redis::sentinel::state::flag::{MASTER_DOWN, O_DOWN, S_DOWN};
-use crate::redis::sentinel::state::{Group, InstanceId, State};
+use crate::redis::sentinel::state::{Group, InstanceFlags, InstanceId, State};
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -114,9 +113,9 @@ impl World {
         };
         WatchedView {
             name: self.name_of(instance.addr),
-            s_down: instance.is(S_DOWN),
-            o_down: instance.is(O_DOWN),
-            agrees: instance.is(MASTER_DOWN),
+            s_down: instance.is(InstanceFlags::S_DOWN),
+            o_down: instance.is(InstanceFlags::O_DOWN),
+            agrees: instance.is(InstanceFlags::MASTER_DOWN),
             voted_for: instance.peer.leader.as_deref().map(|id| self.sentinel_name(id)),
             silent: Dur::ms(silent.max(0) as u64),
             offset: instance.slave.repl_offset,

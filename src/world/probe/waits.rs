@@ -1,7 +1,7 @@
 //! The time remaining until a node or sentinel suspects a silent peer.
 
 use crate::base::{Dur, Id};
-use crate::redis::sentinel::state::flag::S_DOWN;
+use crate::redis::sentinel::state::InstanceFlags;
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -40,7 +40,7 @@ impl World {
                     let instance = &sentinel.instances[id];
                     let silent = sentinel.silent_for(id, now as _);
                     if silent > 0
-                        && !instance.is(S_DOWN)
+                        && !instance.is(InstanceFlags::S_DOWN)
                         && let Some(of) = self.host_at(instance.addr)
                     {
                         out.push(Wait {

@@ -6,27 +6,27 @@ use crate::redis::Cx;
 use crate::redis::data::keyspace::rdb::{seal, verify};
 use crate::redis::request::Command;
 use crate::redis::server::Server;
-use crate::redis::server::command::{Caller, Reply, Spec, prop, sub};
+use crate::redis::server::command::{Caller, Reply, Spec, flags, sub};
 use crate::redis::server::commands::{help_sub, refuse, shown, too_many_words};
 use crate::resp::Value;
 
 /// The subcommands of FUNCTION. DELETE, KILL, LOAD and STATS are not supported.
 #[rustfmt::skip]
 pub const SUBS: &[Spec] = &[
-    sub("dump", 2, prop::NOSCRIPT, dump, "DUMP",
+    sub("dump", 2, flags!(NOSCRIPT), dump, "DUMP",
         "Returns all libraries as a payload for FUNCTION RESTORE.",
         "scripting 7.0.0 O(N)"),
-    sub("flush", -2, prop::WRITE | prop::NOSCRIPT, flush, "FLUSH [ASYNC|SYNC]",
+    sub("flush", -2, flags!(WRITE | NOSCRIPT), flush, "FLUSH [ASYNC|SYNC]",
         "Deletes all libraries.",
         "scripting 7.0.0 O(N) >all_shards <all_succeeded | [async(ASYNC|SYNC)]"),
-    sub("list", -2, prop::NOSCRIPT, list, "LIST [LIBRARYNAME <pattern>] [WITHCODE]",
+    sub("list", -2, flags!(NOSCRIPT), list, "LIST [LIBRARYNAME <pattern>] [WITHCODE]",
         "Lists the libraries with their functions, and optionally their code.",
         "scripting 7.0.0 O(N) ~output_order | [LIBRARYNAME library-name-pattern] [WITHCODE]"),
-    sub("restore", -3, prop::WRITE | prop::DENYOOM | prop::NOSCRIPT, restore,
+    sub("restore", -3, flags!(WRITE | DENYOOM | NOSCRIPT), restore,
         "RESTORE <payload> [FLUSH|APPEND|REPLACE]",
         "Loads the libraries of a payload.",
         "scripting 7.0.0 O(N) >all_shards <all_succeeded | serialized-value [policy(FLUSH|APPEND|REPLACE)]"),
-    help_sub(prop::LOADING | prop::STALE, "scripting 7.0.0 O(1)"),
+    help_sub(flags!(LOADING | STALE), "scripting 7.0.0 O(1)"),
 ];
 
 /// redis: functionDumpCommand @7.0.15

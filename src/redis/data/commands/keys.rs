@@ -7,8 +7,8 @@ use crate::redis::Cx;
 use crate::redis::data::keyspace::{Object, StringEncoding};
 use crate::redis::request::Command;
 use crate::redis::server::Server;
+use crate::redis::server::command::flags;
 use crate::redis::server::command::keys::key;
-use crate::redis::server::command::prop::*;
 use crate::redis::server::command::{Caller, Reply, Spec, sub};
 use crate::redis::server::commands::{granted, help_sub, int, refuse, shown};
 use crate::resp::{Value, glob_match};
@@ -16,25 +16,25 @@ use crate::resp::{Value, glob_match};
 /// The subcommands, in the order of OBJECT HELP. redis: objectCommand @7.0.15
 #[rustfmt::skip]
 pub const OBJECT: &[Spec] = &[
-    sub("encoding", 3, READONLY, encoding, "ENCODING <key>",
+    sub("encoding", 3, flags!(READONLY), encoding, "ENCODING <key>",
         "Return the kind of internal representation used in order to store the value\nassociated with a <key>.",
         "generic 2.2.3 O(1) ~output | key").keys(&[key(2, "r")]),
-    sub("freq", 3, READONLY,
+    sub("freq", 3, flags!(READONLY),
         |server, cx, caller, args| last_use(server, cx, caller, args, true),
         "FREQ <key>",
         "Return the access frequency index of the <key>. The returned integer is\n\
          proportional to the logarithm of the recent access frequency of the key.",
         "generic 4.0.0 O(1) ~output | key").keys(&[key(2, "r")]),
-    sub("idletime", 3, READONLY,
+    sub("idletime", 3, flags!(READONLY),
         |server, cx, caller, args| last_use(server, cx, caller, args, false),
         "IDLETIME <key>",
         "Return the idle time of the <key>, that is the approximated number of\n\
          seconds elapsed since the last access to the key.",
         "generic 2.2.3 O(1) ~output | key").keys(&[key(2, "r")]),
-    sub("refcount", 3, READONLY, refcount, "REFCOUNT <key>",
+    sub("refcount", 3, flags!(READONLY), refcount, "REFCOUNT <key>",
         "Return the number of references of the value associated with the specified\n<key>.",
         "generic 2.2.3 O(1) ~output | key").keys(&[key(2, "r")]),
-    help_sub(STALE | LOADING, "generic 6.2.0 O(1)"),
+    help_sub(flags!(STALE | LOADING), "generic 6.2.0 O(1)"),
 ];
 
 /// OBJECT ENCODING key. redis: objectCommand @7.0.15

@@ -6,8 +6,8 @@ use crate::redis::data::keyspace::{Object, StringEncoding};
 use crate::redis::repl::stream::usable;
 use crate::redis::request::Command;
 use crate::redis::server::Server;
+use crate::redis::server::command::flags;
 use crate::redis::server::command::keys::key;
-use crate::redis::server::command::prop::*;
 use crate::redis::server::command::{Caller, Reply, Spec, sub};
 use crate::redis::server::commands::{SYNTAX, granted, help_sub, int, refuse};
 use crate::resp::Value;
@@ -15,24 +15,24 @@ use crate::resp::Value;
 /// The subcommands, in the order of MEMORY HELP. redis: memoryCommand @7.0.15
 #[rustfmt::skip]
 pub const SUBS: &[Spec] = &[
-    sub("doctor", 2, 0, doctor, "DOCTOR",
+    sub("doctor", 2, flags!(), doctor, "DOCTOR",
         "Return memory problems reports.",
         "server 4.0.0 O(1) ~output >all_shards <special"),
     // This is what a server built without jemalloc replies.
-    sub("malloc-stats", 2, 0, |_, _, _, _| Some(Value::bulk("Stats not supported for the current allocator")), "MALLOC-STATS",
+    sub("malloc-stats", 2, flags!(), |_, _, _, _| Some(Value::bulk("Stats not supported for the current allocator")), "MALLOC-STATS",
         "Return internal statistics report from the memory allocator.",
         "server 4.0.0 ~output >all_shards <special"),
-    sub("purge", 2, 0, |_, _, _, _| Some(Value::ok()), "PURGE",
+    sub("purge", 2, flags!(), |_, _, _, _| Some(Value::ok()), "PURGE",
         "Attempt to purge dirty pages for reclamation by the allocator.",
         "server 4.0.0 >all_shards <all_succeeded"),
-    sub("stats", 2, 0, stats, "STATS",
+    sub("stats", 2, flags!(), stats, "STATS",
         "Return information about the memory usage of the server.",
         "server 4.0.0 O(1) ~output >all_shards <special"),
-    sub("usage", -3, READONLY, usage, "USAGE <key> [SAMPLES <count>]",
+    sub("usage", -3, flags!(READONLY), usage, "USAGE <key> [SAMPLES <count>]",
         "Return memory in bytes used by <key> and its value. Nested values are\n\
          sampled up to <count> times (default: 5, 0 means sample all).",
         "server 4.0.0 O(N) | key [SAMPLES count#]").keys(&[key(2, "r")]),
-    help_sub(STALE | LOADING, "server 4.0.0 O(1)"),
+    help_sub(flags!(STALE | LOADING), "server 4.0.0 O(1)"),
 ];
 
 /// MEMORY DOCTOR only examines servers with at least this much data, in bytes.

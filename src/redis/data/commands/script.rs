@@ -6,7 +6,7 @@ use crate::redis::Cx;
 use crate::redis::data::script::{Request, parse_sha1, sha1};
 use crate::redis::request::Command;
 use crate::redis::server::Server;
-use crate::redis::server::command::{Caller, Reply, Spec, prop, sub};
+use crate::redis::server::command::{Caller, Reply, Spec, flags, sub};
 use crate::redis::server::commands::{error, granted, help_sub, int, refuse};
 use crate::resp::Value;
 
@@ -15,27 +15,27 @@ const NOSCRIPT: &str = "NOSCRIPT No matching script. Please use EVAL.";
 /// The subcommands, in the order of SCRIPT HELP. redis: scriptCommand @7.0.15
 #[rustfmt::skip]
 pub const SUBS: &[Spec] = &[
-    sub("debug", 3, prop::NOSCRIPT, debug, "DEBUG (YES|SYNC|NO)",
+    sub("debug", 3, flags!(NOSCRIPT), debug, "DEBUG (YES|SYNC|NO)",
         "Set the debug mode for subsequent scripts executed.",
         "scripting 3.2.0 O(1) | mode(YES|SYNC|NO)"),
-    sub("exists", -3, prop::NOSCRIPT, exists, "EXISTS <sha1> [<sha1> ...]",
+    sub("exists", -3, flags!(NOSCRIPT), exists, "EXISTS <sha1> [<sha1> ...]",
         "Return information about the existence of the scripts in the script cache.",
         "scripting 2.6.0 O(N) >all_shards <agg_logical_and | sha1..."),
-    sub("flush", -2, prop::NOSCRIPT, flush, "FLUSH [ASYNC|SYNC]",
+    sub("flush", -2, flags!(NOSCRIPT), flush, "FLUSH [ASYNC|SYNC]",
         "Flush the Lua scripts cache. Very dangerous on replicas.\n\
          When called without the optional mode argument, the behavior is determined by the\n\
          lazyfree-lazy-user-flush configuration directive. Valid modes are:\n\
          * ASYNC: Asynchronously flush the scripts cache.\n\
          * SYNC: Synchronously flush the scripts cache.",
         "scripting 2.6.0 O(N) >all_nodes <all_succeeded | [async(ASYNC|SYNC)^6.2.0]"),
-    sub("kill", 2, prop::NOSCRIPT | prop::ALLOW_BUSY, |_, _, _, _| Some(Value::error("NOTBUSY No scripts in execution right now.")),
+    sub("kill", 2, flags!(NOSCRIPT | ALLOW_BUSY), |_, _, _, _| Some(Value::error("NOTBUSY No scripts in execution right now.")),
         "KILL",
         "Kill the currently executing Lua script.",
         "scripting 2.6.0 O(1) >all_shards <one_succeeded"),
-    sub("load", 3, prop::STALE | prop::NOSCRIPT, load, "LOAD <script>",
+    sub("load", 3, flags!(STALE | NOSCRIPT), load, "LOAD <script>",
         "Load a script into the scripts cache without executing it.",
         "scripting 2.6.0 O(N) >all_nodes <all_succeeded | script"),
-    help_sub(prop::LOADING | prop::STALE, "scripting 5.0.0 O(1)"),
+    help_sub(flags!(LOADING | STALE), "scripting 5.0.0 O(1)"),
 ];
 
 variants! {

@@ -7,8 +7,10 @@ use super::errors::{error_table, redis_error};
 use super::replies::{format_number, from_reply};
 use super::state::{spend, with};
 use crate::base::Bytes;
-use crate::redis::server::command::{Caller, Found, Spec, find, prop};
-use crate::redis::server::{Server, commands::absent::absent, dispatch::Props, memory::OOM};
+use crate::redis::server::command::{Caller, CommandFlags, Found, Spec, find};
+use crate::redis::server::{
+    Server, commands::absent::absent, dispatch::CombinedFlags, memory::OOM,
+};
 use crate::redis::{Cx, request::Command, users::Denial};
 use crate::resp::{self, Protocol};
 use crate::slot::key_slot;
@@ -67,24 +69,24 @@ impl RunCtx<'_, '_> {
         let spec = found.spec;
         let verdict = if !found.takes(words.len(), release) {
             refuse(&format!("Wrong number of args calling{whose} command from script"))
-        } else if spec.is(prop::NOSCRIPT) {
+        } else if spec.is(CommandFlags::NOSCRIPT) {
             refuse("This Redis command is not allowed from script")
         } else if spec.name == "migrate" {
             refuse("In this simulator MIGRATE is not allowed from script")
-        } else if self.server.is_cut_off() && !spec.is(prop::STALE) {
+        } else if self.server.is_cut_off() && !spec.is(CommandFlags::STALE) {
             refuse("Can not execute the command on a stale replica")
         } else if let Some(why) = self.denial(&found, &words) {
             refuse(&why)
-        } else if self.read_only && spec.is(prop::WRITE | prop::MAY_REPLICATE) {
+        } else if self.read_only && spec.is(CommandFlags::WRITE | CommandFlags::MAY_REPLICATE) {
             refuse("Write commands are not allowed from read-only scripts.")
-        } else if spec.is(prop::WRITE) && !self.has_written {
+        } else if spec.is(CommandFlags::WRITE) && !self.has_written {
             self.check_write()
         } else {
             Ok(())
         };
         let verdict = verdict.and_then(|()| {
             self.check_memory(spec)?;
-            self.has_written |= spec.is(prop::WRITE);
+            self.has_written |= spec.is(CommandFlags::WRITE);
             self.check_slots(spec, &words)
         });
         if let Err(why) = verdict {
@@ -104,7 +106,8 @@ impl RunCtx<'_, '_> {
     /// redis: scriptVerifyWriteCommandAllow @7.0.15
     fn check_write(&self) -> std::result::Result<(), String> {
         let server = &self.server;
-        let props = Props::own(prop::WRITE | prop::STALE | prop::LOADING);
+        let props =
+            CombinedFlags::own(CommandFlags::WRITE | CommandFlags::STALE | CommandFlags::LOADING);
         let state = server.refusal(&self.cx.rules.texts, self.caller.conn, props);
         let why = if server.repl.is_replica() {
             state.or(server.disk_error())
@@ -117,7 +120,7 @@ impl RunCtx<'_, '_> {
     /// redis: scriptVerifyOOM @7.0.15
     fn check_memory(&self, spec: &Spec) -> std::result::Result<(), String> {
         let is_full = self.server.conf.maxmemory != 0 && self.server.began_out_of_memory;
-        if is_full && spec.is(prop::DENYOOM) && !self.allows_oom && !self.has_written {
+        if is_full && spec.is(CommandFlags::DENYOOM) && !self.allows_oom && !self.has_written {
             return Err(OOM.to_string());
         }
         Ok(())
@@ -134,8 +137,14 @@ impl RunCtx<'_, '_> {
         let client = self.server.client(self.caller.conn);
         let (asking, readonly) = client.map_or((false, false), |c| (c.asking, c.readonly));
         let one = std::iter::once((spec, &**words));
-        let redirect =
-            self.server.redirect(self.cx, spec, one, Props::own(spec.props), asking, readonly);
+        let redirect = self.server.redirect(
+            self.cx,
+            spec,
+            one,
+            CombinedFlags::own(spec.flags),
+            asking,
+            readonly,
+        );
         if let Some(resp::Value::Error(why)) = redirect {
             return Err(match why.strip_prefix("CLUSTERDOWN The cluster is down") {
                 Some("") => "ERR Script attempted to execute a command while the cluster is down",

@@ -44,7 +44,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 pub use self::shebang::ScriptFlags;
 use crate::base::Bytes;
-use crate::redis::server::command::Spec;
+use crate::redis::server::command::{CommandFlags, Spec};
 
 pub type Sha1 = [u8; 20];
 
@@ -122,14 +122,14 @@ impl Scripts {
     /// that the script declares.
     ///
     /// redis: evalGetCommandFlags @7.0.15
-    pub fn props_of(&self, spec: &Spec, args: &[Bytes]) -> u32 {
+    pub fn props_of(&self, spec: &Spec, args: &[Bytes]) -> CommandFlags {
         let cached = |sha1: Sha1| self.cache.get(&sha1).map(|script| script.flags);
         let flags = match args.get(1) {
             Some(sha1) if spec.name.starts_with("evalsha") => parse_sha1(sha1).and_then(cached),
             Some(source) => shebang::parse(source).ok().map(|(flags, _)| flags),
             None => None,
         };
-        flags.unwrap_or(ScriptFlags::NO_SHEBANG).props(spec.props)
+        flags.unwrap_or(ScriptFlags::NO_SHEBANG).props(spec.flags)
     }
 
     /// Compiles a script and caches it. On failure, returns the error message for the client.

@@ -1,6 +1,6 @@
 //! Parses a script's shebang line, such as `#!lua flags=no-writes,allow-stale`.
 
-use crate::redis::server::command::prop;
+use crate::redis::server::command::CommandFlags;
 use crate::resp::split_args;
 
 bitflags::bitflags! {
@@ -31,19 +31,23 @@ impl ScriptFlags {
     /// holds the flags from the command table.
     ///
     /// redis: scriptFlagsToCmdFlags @7.0.15
-    pub fn props(self, own: u32) -> u32 {
+    pub fn props(self, own: CommandFlags) -> CommandFlags {
         if self.contains(ScriptFlags::NO_SHEBANG) {
             return own;
         }
-        let mut props = own & !(prop::STALE | prop::DENYOOM | prop::WRITE | prop::MAY_REPLICATE);
+        let mut props = own
+            & !(CommandFlags::STALE
+                | CommandFlags::DENYOOM
+                | CommandFlags::WRITE
+                | CommandFlags::MAY_REPLICATE);
         if !self.intersects(ScriptFlags::ALLOW_OOM | ScriptFlags::NO_WRITES) {
-            props |= prop::DENYOOM;
+            props |= CommandFlags::DENYOOM;
         }
         if !self.contains(ScriptFlags::NO_WRITES) {
-            props |= prop::WRITE;
+            props |= CommandFlags::WRITE;
         }
         if self.contains(ScriptFlags::ALLOW_STALE) {
-            props |= prop::STALE;
+            props |= CommandFlags::STALE;
         }
         props
     }
@@ -99,9 +103,12 @@ fn parses_flags() {
     ] {
         assert_eq!(parse(text), Err(why.to_string()));
     }
-    let props = |flags: ScriptFlags| flags.props(prop::STALE | prop::MAY_REPLICATE);
-    assert_eq!(props(ScriptFlags::NO_SHEBANG), prop::STALE | prop::MAY_REPLICATE);
-    assert_eq!(props(ScriptFlags::empty()), prop::WRITE | prop::DENYOOM);
+    let props = |flags: ScriptFlags| flags.props(CommandFlags::STALE | CommandFlags::MAY_REPLICATE);
+    assert_eq!(props(ScriptFlags::NO_SHEBANG), CommandFlags::STALE | CommandFlags::MAY_REPLICATE);
+    assert_eq!(props(ScriptFlags::empty()), CommandFlags::WRITE | CommandFlags::DENYOOM);
     assert_eq!(props(ScriptFlags::NO_WRITES), 0);
-    assert_eq!(props(ScriptFlags::ALLOW_STALE), prop::WRITE | prop::DENYOOM | prop::STALE);
+    assert_eq!(
+        props(ScriptFlags::ALLOW_STALE),
+        CommandFlags::WRITE | CommandFlags::DENYOOM | CommandFlags::STALE
+    );
 }

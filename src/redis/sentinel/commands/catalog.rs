@@ -6,7 +6,7 @@ use super::{
 };
 use crate::base::Release;
 use crate::redis::catalog::{Catalog, Entry, Metadata};
-use crate::redis::server::command::prop::{ADMIN, LOADING, NOSCRIPT, STALE};
+use crate::redis::server::command::{CommandFlags, flags};
 use crate::redis::server::commands::{catalog, help_of};
 use crate::redis::{sentinel::clients::Client, users::DEFAULT};
 
@@ -79,7 +79,7 @@ fn entry(container: Option<&Spec>, spec: &Spec) -> Entry {
     match catalog::CATALOG.named(name.as_bytes(), Release::default()) {
         Some(same) => Entry { arity: spec.arity, subs, ..same },
         None => {
-            let props = props(&name);
+            let props = command_flags(&name);
             let summary = summary(&name);
             let metadata = Metadata::parse(spec.metadata);
             Entry { name, arity: spec.arity, props, keys: &[], summary, metadata, subs }
@@ -88,13 +88,13 @@ fn entry(container: Option<&Spec>, spec: &Spec) -> Entry {
 }
 
 /// Returns the flags of a sentinel command that is not in the server's command table.
-fn props(name: &str) -> u32 {
+fn command_flags(name: &str) -> CommandFlags {
     match name.split_once('|') {
-        None if name == "acl" => 0,
-        Some((_, "help")) => LOADING | STALE,
-        Some(("acl", "cat" | "genpass")) => NOSCRIPT | LOADING | STALE,
-        Some(("acl", _)) => ADMIN | NOSCRIPT | LOADING | STALE,
-        _ => ADMIN,
+        None if name == "acl" => flags!(),
+        Some((_, "help")) => flags!(ANYTIME),
+        Some(("acl", "cat" | "genpass")) => flags!(NOSCRIPT | ANYTIME),
+        Some(("acl", _)) => flags!(ADMIN | NOSCRIPT | ANYTIME),
+        _ => flags!(ADMIN),
     }
 }
 

@@ -1,7 +1,7 @@
 //! INFO and ROLE for sentinels.
 
 use super::{ConnId, Cx, Reply, Sentinel, Value, Words, text};
-use crate::redis::sentinel::state::{Ms, flag};
+use crate::redis::sentinel::state::{InstanceFlags, Ms};
 use crate::redis::server::commands::info::server::{Held, Process, write_clients};
 use crate::redis::{pubsub::Table, sentinel::HZ, server::commands::info::Fields};
 
@@ -86,8 +86,8 @@ fn sentinel(s: &Sentinel, cx: &Cx<'_>, out: &mut Fields) {
         let group = &s.groups[g];
         let master = s.master(g);
         let status = match () {
-            () if master.is(flag::O_DOWN) => "odown",
-            () if master.is(flag::S_DOWN) => "sdown",
+            () if master.is(InstanceFlags::O_DOWN) => "odown",
+            () if master.is(InstanceFlags::S_DOWN) => "sdown",
             () => "ok",
         };
         let name = &group.name;

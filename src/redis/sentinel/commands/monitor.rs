@@ -3,7 +3,7 @@
 use super::{
     ConnId, Cx, Reply, Sentinel, Value, Words, granted, instances::named, integer, refuse, text,
 };
-use crate::redis::sentinel::state::{GroupId, Ms, flag};
+use crate::redis::sentinel::state::{GroupId, InstanceFlags, Ms};
 use crate::resp::glob_match;
 use crate::trace::sentinel::{Detail, Kind, SentinelNote};
 
@@ -13,8 +13,10 @@ impl Sentinel {
     /// sentinelIsQuorumReachable @7.0.15
     pub fn quorum_reachable(&self, g: GroupId) -> (usize, bool, bool) {
         let group = &self.groups[g];
-        let up =
-            group.sentinels.iter().filter(|&&s| !self.instances[s].is(flag::S_DOWN | flag::O_DOWN));
+        let up = group
+            .sentinels
+            .iter()
+            .filter(|&&s| !self.instances[s].is(InstanceFlags::S_DOWN | InstanceFlags::O_DOWN));
         let usable = 1 + up.count();
         (usable, usable as i64 >= group.quorum, usable > group.voters() / 2)
     }
@@ -48,7 +50,7 @@ pub fn failover(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> 
         return refuse("Unknown failover option specified");
     }
     let me = s.groups[g].me;
-    if s.instances[me].is(flag::FAILOVER_IN_PROGRESS) {
+    if s.instances[me].is(InstanceFlags::FAILOVER_IN_PROGRESS) {
         return Some(Value::error("INPROG Failover already in progress"));
     }
     let now = cx.now.ms() as Ms;
@@ -60,11 +62,12 @@ pub fn failover(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> 
     s.groups[g].because = cx.cause;
     // Mark the master SDOWN, because votes are only requested for a master that is down.
     if coordinated || cx.rules.sentinel.marks_sdown {
-        s.instances[me].flags |= flag::S_DOWN;
+        s.instances[me].flags.insert(InstanceFlags::S_DOWN);
         s.instances[me].s_down_since = now;
     }
     s.start_failover(cx, g);
-    s.instances[me].flags |= if coordinated { flag::COORDINATED } else { flag::FORCE_FAILOVER };
+    let mode = if coordinated { InstanceFlags::COORDINATED } else { InstanceFlags::FORCE_FAILOVER };
+    s.instances[me].flags.insert(mode);
     if coordinated {
         s.ask_others(cx, g, now, true);
     }

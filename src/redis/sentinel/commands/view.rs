@@ -2,7 +2,7 @@
 
 use super::{Sentinel, Value};
 use crate::base::address;
-use crate::redis::sentinel::state::{InstanceId, Ms, Role, flag};
+use crate::redis::sentinel::state::{InstanceFlags, InstanceId, Ms, Role};
 use crate::trace::sentinel::Watched;
 
 /// An ordered list of field-value pairs, with all values as strings.
@@ -26,19 +26,19 @@ impl Sentinel {
         let instance = &self.instances[x];
         let set = |flag| instance.is(flag);
         let words = [
-            (set(flag::S_DOWN), "s_down"),
-            (set(flag::O_DOWN), "o_down"),
+            (set(InstanceFlags::S_DOWN), "s_down"),
+            (set(InstanceFlags::O_DOWN), "o_down"),
             (true, instance.kind.name()),
             (self.link(x).disconnected, "disconnected"),
-            (set(flag::MASTER_DOWN), "master_down"),
-            (set(flag::FAILOVER_IN_PROGRESS), "failover_in_progress"),
-            (set(flag::PROMOTED), "promoted"),
-            (set(flag::RECONF_SENT), "reconf_sent"),
-            (set(flag::RECONF_INPROG), "reconf_inprog"),
-            (set(flag::RECONF_DONE), "reconf_done"),
-            (set(flag::FORCE_FAILOVER), "force_failover"),
-            (set(flag::COORDINATED), "coordinated_failover"),
-            (set(flag::SCRIPT_KILL_SENT), "script_kill_sent"),
+            (set(InstanceFlags::MASTER_DOWN), "master_down"),
+            (set(InstanceFlags::FAILOVER_IN_PROGRESS), "failover_in_progress"),
+            (set(InstanceFlags::PROMOTED), "promoted"),
+            (set(InstanceFlags::RECONF_SENT), "reconf_sent"),
+            (set(InstanceFlags::RECONF_INPROG), "reconf_inprog"),
+            (set(InstanceFlags::RECONF_DONE), "reconf_done"),
+            (set(InstanceFlags::FORCE_FAILOVER), "force_failover"),
+            (set(InstanceFlags::COORDINATED), "coordinated_failover"),
+            (set(InstanceFlags::SCRIPT_KILL_SENT), "script_kill_sent"),
         ];
         let on: Vec<&str> = words.into_iter().filter(|(on, _)| *on).map(|(_, word)| word).collect();
         on.join(",")
@@ -59,13 +59,19 @@ impl Sentinel {
         f.put("link-refcount", link.users);
         f.put_some(
             "failover-state",
-            instance.is(flag::FAILOVER_IN_PROGRESS).then(|| group.state.name()),
+            instance.is(InstanceFlags::FAILOVER_IN_PROGRESS).then(|| group.state.name()),
         );
         f.put("last-ping-sent", if link.act_ping == 0 { 0 } else { now - link.act_ping });
         f.put("last-ok-ping-reply", now - link.last_avail);
         f.put("last-ping-reply", now - link.last_pong);
-        f.put_some("s-down-time", instance.is(flag::S_DOWN).then(|| now - instance.s_down_since));
-        f.put_some("o-down-time", instance.is(flag::O_DOWN).then(|| now - instance.o_down_since));
+        f.put_some(
+            "s-down-time",
+            instance.is(InstanceFlags::S_DOWN).then(|| now - instance.s_down_since),
+        );
+        f.put_some(
+            "o-down-time",
+            instance.is(InstanceFlags::O_DOWN).then(|| now - instance.o_down_since),
+        );
         f.put("down-after-milliseconds", instance.down_after);
         if instance.kind != Watched::Sentinel {
             f.put(

@@ -1,6 +1,6 @@
 //! ACL: users, their passwords and permissions.
 
-use super::super::command::{find, prop::*};
+use super::super::command::{CommandFlags, find, flags};
 use super::client::control::part_with;
 use super::{
     Caller, Command, Cx, Reply, Server, Spec, Value, granted, help_sub, refuse, shown, sub,
@@ -8,33 +8,31 @@ use super::{
 };
 use crate::redis::users::{DEFAULT, Denial};
 
-const ANY: u32 = STALE | LOADING;
-
 /// The subcommands, in the order of ACL HELP.
 ///
 /// redis: acl.c aclCommand @7.0.15
 #[rustfmt::skip]
 pub const SUBS: &[Spec] = &[
-    sub("deluser", -3, ADMIN | ANY | NOSCRIPT, deluser, "DELUSER <username> [<username> ...]",
+    sub("deluser", -3, flags!(ADMIN | ANYTIME | NOSCRIPT), deluser, "DELUSER <username> [<username> ...]",
         "Delete a list of users.",
         "server 6.0.0 O(1) | username..."),
-    sub("dryrun", -4, ADMIN | ANY | NOSCRIPT, dryrun, "DRYRUN <username> <command> [<arg> ...]",
+    sub("dryrun", -4, flags!(ADMIN | ANYTIME | NOSCRIPT), dryrun, "DRYRUN <username> <command> [<arg> ...]",
         "Returns whether the user can execute the given command without executing the command.",
         "server 7.0.0 O(1) | username command [arg...]"),
-    sub("getuser", 3, ADMIN | ANY | NOSCRIPT, |s, cx, _, args| Some(s.sessions.access.users.describe(&shown(&args[2]), &s.conf, cx.release())),
+    sub("getuser", 3, flags!(ADMIN | ANYTIME | NOSCRIPT), |s, cx, _, args| Some(s.sessions.access.users.describe(&shown(&args[2]), &s.conf, cx.release())),
         "GETUSER <username>",
         "Get the user's details.",
         "server 6.0.0 O(N) | username"),
-    sub("setuser", -3, ADMIN | ANY | NOSCRIPT, setuser, "SETUSER <username> <attribute> [<attribute> ...]",
+    sub("setuser", -3, flags!(ADMIN | ANYTIME | NOSCRIPT), setuser, "SETUSER <username> <attribute> [<attribute> ...]",
         "Create or modify a user with the specified attributes.",
         "server 6.0.0 O(N) | username [rule...]"),
-    sub("users", 2, ADMIN | ANY | NOSCRIPT, |s, _, _, _| Some(Value::bulks(s.sessions.access.users.names())), "USERS",
+    sub("users", 2, flags!(ADMIN | ANYTIME | NOSCRIPT), |s, _, _, _| Some(Value::bulks(s.sessions.access.users.names())), "USERS",
         "List all the registered usernames.",
         "server 6.0.0 O(N)"),
-    sub("whoami", 2, ANY | NOSCRIPT, |s, _, caller, _| Some(Value::bulk(s.client(caller.conn)?.user.as_deref().unwrap_or(DEFAULT))), "WHOAMI",
+    sub("whoami", 2, flags!(ANYTIME | NOSCRIPT), |s, _, caller, _| Some(Value::bulk(s.client(caller.conn)?.user.as_deref().unwrap_or(DEFAULT))), "WHOAMI",
         "Return the current connection username.",
         "server 6.0.0 O(1)"),
-    help_sub(ANY, "server 6.0.0 O(1)"),
+    help_sub(flags!(ANYTIME), "server 6.0.0 O(1)"),
 ];
 
 /// ACL SETUSER name \[rule...\] Also disconnects subscribers that lose a channel.
@@ -72,7 +70,7 @@ fn dryrun(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
         return wrong_arity(&command);
     }
     let denial = users.denial(&user, &command, words, &found.spec.key_flags(words));
-    let what = match denial.filter(|_| !found.spec.is(NO_AUTH)) {
+    let what = match denial.filter(|_| !found.spec.is(CommandFlags::NO_AUTH)) {
         None => return Some(Value::ok()),
         Some(Denial::Command) => format!("run the '{command}' command"),
         Some(Denial::Key(at)) => format!("access the '{}' key", shown(&words[at])),

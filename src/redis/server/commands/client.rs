@@ -3,7 +3,7 @@
 pub mod control;
 pub mod tracking;
 
-use super::super::command::prop::*;
+use super::super::command::flags;
 use super::{
     super::Client, Bytes, Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Spec, Value, granted,
     help_sub, integer, refuse, shown, sub,
@@ -12,27 +12,25 @@ use crate::redis::Addr;
 use crate::redis::{access::HELLO_NOAUTH, users::DEFAULT};
 use crate::resp::Protocol;
 
-const ANY: u32 = STALE | LOADING;
-
 /// The subcommands, in the order of CLIENT HELP. redis: clientCommand @7.0.15
 #[rustfmt::skip]
 pub const SUBS: &[Spec] = &[
-    sub("caching", 3, ANY | NOSCRIPT, tracking::caching, "CACHING (YES|NO)",
+    sub("caching", 3, flags!(ANYTIME | NOSCRIPT), tracking::caching, "CACHING (YES|NO)",
         "Enable/disable tracking of the keys for next command in OPTIN/OPTOUT modes.",
         "connection 6.0.0 O(1) | mode(YES|NO)"),
-    sub("getredir", 2, ANY | NOSCRIPT, tracking::getredir, "GETREDIR",
+    sub("getredir", 2, flags!(ANYTIME | NOSCRIPT), tracking::getredir, "GETREDIR",
         "Return the client ID we are redirecting to when tracking is enabled.",
         "connection 6.0.0 O(1)"),
-    sub("getname", 2, ANY | NOSCRIPT, getname, "GETNAME",
+    sub("getname", 2, flags!(ANYTIME | NOSCRIPT), getname, "GETNAME",
         "Return the name of the current connection.",
         "connection 2.6.9 O(1)"),
-    sub("id", 2, ANY | NOSCRIPT, |s, _, caller, _| Some(Value::Int(s.client(caller.conn)?.id as i64)), "ID",
+    sub("id", 2, flags!(ANYTIME | NOSCRIPT), |s, _, caller, _| Some(Value::Int(s.client(caller.conn)?.id as i64)), "ID",
         "Return the ID of the current connection.",
         "connection 5.0.0 O(1)"),
-    sub("info", 2, ANY | NOSCRIPT, info, "INFO",
+    sub("info", 2, flags!(ANYTIME | NOSCRIPT), info, "INFO",
         "Return information about the current client connection.",
         "connection 6.2.0 O(1) ~output"),
-    sub("kill", -3, ADMIN | ANY | NOSCRIPT, control::kill,
+    sub("kill", -3, flags!(ADMIN | ANYTIME | NOSCRIPT), control::kill,
         "KILL <ip:port>\n    Kill connection made from <ip:port>.\nKILL <option> <value> [<option> <value> [...]]",
         "Kill connections. Options are:\n\
          * ADDR (<ip:port>|<unixsocket>:0)\n  Kill connections made from the specified address\n\
@@ -41,43 +39,43 @@ pub const SUBS: &[Spec] = &[
          * USER <username>\n  Kill connections authenticated by <username>.\n\
          * SKIPME (YES|NO)\n  Skip killing current connection (default: yes).",
         "connection 2.4.0 O(N) | filter(ip:port|new-format([ID client-id#^2.8.12]|[TYPE normal_master_slave_pubsub(NORMAL|MASTER^3.2.0|SLAVE|REPLICA^5.0.0|PUBSUB)^2.8.12]|[USER username]|[ADDR ip:port]|[LADDR ip:port^6.2.0]|[SKIPME yes/no])...)"),
-    sub("list", -2, ADMIN | ANY | NOSCRIPT, list, "LIST [options ...]",
+    sub("list", -2, flags!(ADMIN | ANYTIME | NOSCRIPT), list, "LIST [options ...]",
         "Return information about client connections. Options:\n\
          * TYPE (NORMAL|MASTER|REPLICA|PUBSUB)\n  Return clients of specified type.",
         "connection 2.4.0 O(N) ~output | [TYPE (NORMAL|MASTER|REPLICA|PUBSUB)^5.0.0] [ID id{client-id#...}^6.2.0]"),
-    sub("unpause", 2, ADMIN | ANY | NOSCRIPT, control::unpause, "UNPAUSE",
+    sub("unpause", 2, flags!(ADMIN | ANYTIME | NOSCRIPT), control::unpause, "UNPAUSE",
         "Stop the current client pause, resuming traffic.",
         "connection 6.2.0 O(N)"),
-    sub("pause", -3, ADMIN | ANY | NOSCRIPT, control::pause, "PAUSE <timeout> [WRITE|ALL]",
+    sub("pause", -3, flags!(ADMIN | ANYTIME | NOSCRIPT), control::pause, "PAUSE <timeout> [WRITE|ALL]",
         "Suspend all, or just write, clients for <timeout> milliseconds.",
         "connection 2.9.50 O(1) | timeout# [mode(WRITE|ALL)^6.2.0]"),
-    sub("reply", 3, ANY | NOSCRIPT, control::reply, "REPLY (ON|OFF|SKIP)",
+    sub("reply", 3, flags!(ANYTIME | NOSCRIPT), control::reply, "REPLY (ON|OFF|SKIP)",
         "Control the replies sent to the current connection.",
         "connection 3.2.0 O(1) | (ON|OFF|SKIP)"),
-    sub("setinfo", 4, ANY | NOSCRIPT, setinfo, "SETINFO <option> <value>",
+    sub("setinfo", 4, flags!(ANYTIME | NOSCRIPT), setinfo, "SETINFO <option> <value>",
         "Set client meta attr. Options are:\n\
          * LIB-NAME: the client lib name.\n* LIB-VER: the client lib version.",
         "connection 7.2.0 O(1) | attr([LIB-NAME libname]|[LIB-VER libver])"),
-    sub("setname", 3, ANY | NOSCRIPT, setname, "SETNAME <name>",
+    sub("setname", 3, flags!(ANYTIME | NOSCRIPT), setname, "SETNAME <name>",
         "Assign the name <name> to the current connection.",
         "connection 2.6.9 O(1) | connection-name"),
-    sub("unblock", -3, ADMIN | ANY | NOSCRIPT, control::unblock, "UNBLOCK <clientid> [TIMEOUT|ERROR]",
+    sub("unblock", -3, flags!(ADMIN | ANYTIME | NOSCRIPT), control::unblock, "UNBLOCK <clientid> [TIMEOUT|ERROR]",
         "Unblock the specified blocked client.",
         "connection 5.0.0 O(logN) | client-id# [(TIMEOUT|ERROR)]"),
-    sub("tracking", -3, ANY | NOSCRIPT, tracking::tracking,
+    sub("tracking", -3, flags!(ANYTIME | NOSCRIPT), tracking::tracking,
         "TRACKING (ON|OFF) [REDIRECT <id>] [BCAST] [PREFIX <prefix> [...]]\n         [OPTIN] [OPTOUT] [NOLOOP]",
         "Control server assisted client side caching.",
         "connection 6.0.0 O(1) | status(ON|OFF) [REDIRECT client-id#] [PREFIX prefix...+] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]"),
-    sub("trackinginfo", 2, ANY | NOSCRIPT, tracking::trackinginfo, "TRACKINGINFO",
+    sub("trackinginfo", 2, flags!(ANYTIME | NOSCRIPT), tracking::trackinginfo, "TRACKINGINFO",
         "Report tracking status for the current connection.",
         "connection 6.2.0 O(1)"),
-    sub("no-evict", 3, ADMIN | ANY | NOSCRIPT, no_evict, "NO-EVICT (ON|OFF)",
+    sub("no-evict", 3, flags!(ADMIN | ANYTIME | NOSCRIPT), no_evict, "NO-EVICT (ON|OFF)",
         "Protect current client connection from eviction.",
         "connection 7.0.0 O(1) | enabled(ON|OFF)"),
-    sub("no-touch", 3, ANY | NOSCRIPT, no_touch, "NO-TOUCH (ON|OFF)",
+    sub("no-touch", 3, flags!(ANYTIME | NOSCRIPT), no_touch, "NO-TOUCH (ON|OFF)",
         "Will not touch LRU/LFU stats when this mode is on.",
         "connection 7.2.0 O(1) | enabled(ON|OFF)"),
-    help_sub(ANY, "connection 5.0.0 O(1)"),
+    help_sub(flags!(ANYTIME), "connection 5.0.0 O(1)"),
 ];
 
 pub fn getname(s: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {

@@ -2,31 +2,29 @@
 
 use std::sync::Arc;
 
-use super::super::command::prop::*;
+use super::super::command::flags;
 use super::super::stats::Stats;
 use super::{Caller, Command, Cx, Fact, Reply, Server, Spec, Value, help_sub, sub};
 use crate::base::{Dur, address};
 use crate::params::{ReplicaOf, SetContext};
 use crate::redis::DiskWrite;
 
-const ANY: u32 = ADMIN | STALE | LOADING;
-
 /// The subcommands, in the order of CONFIG HELP. redis: configHelpCommand @7.0.15
 #[rustfmt::skip]
 pub const SUBS: &[Spec] = &[
-    sub("get", -3, ANY | NOSCRIPT, get, "GET <pattern>",
+    sub("get", -3, flags!(ADMIN | ANYTIME | NOSCRIPT), get, "GET <pattern>",
         "Return parameters matching the glob-like <pattern> and their values.",
         "server 2.0.0 O(N) | {parameter}..."),
-    sub("set", -4, ANY | NOSCRIPT, set, "SET <directive> <value>",
+    sub("set", -4, flags!(ADMIN | ANYTIME | NOSCRIPT), set, "SET <directive> <value>",
         "Set the configuration <directive> to <value>.",
         "server 2.0.0 O(N) >all_nodes <all_succeeded | {parameter value}..."),
-    sub("resetstat", 2, ANY | NOSCRIPT, resetstat, "RESETSTAT",
+    sub("resetstat", 2, flags!(ADMIN | ANYTIME | NOSCRIPT), resetstat, "RESETSTAT",
         "Reset statistics reported by the INFO command.",
         "server 2.0.0 O(1)"),
-    sub("rewrite", 2, ANY | NOSCRIPT, rewrite, "REWRITE",
+    sub("rewrite", 2, flags!(ADMIN | ANYTIME | NOSCRIPT), rewrite, "REWRITE",
         "Rewrite the configuration file.",
         "server 2.8.0 O(1)"),
-    help_sub(STALE | LOADING, "server 5.0.0 O(1)"),
+    help_sub(flags!(STALE | LOADING), "server 5.0.0 O(1)"),
 ];
 
 /// CONFIG GET pattern...

@@ -20,7 +20,7 @@ pub mod wait;
 
 // The submodules import most of these names from here.
 use super::Server;
-use super::command::{Caller, Reply, Spec, clip, lookup, sub};
+use super::command::{Caller, CommandFlags, Reply, Spec, clip, lookup, sub};
 use crate::base::Bytes;
 use crate::redis::{Cx, request::Command, rules::Version};
 use crate::resp::Value;
@@ -102,8 +102,8 @@ pub fn help(_: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply
 }
 
 /// Creates the command table entry for the HELP subcommand of a container command.
-pub(crate) const fn help_sub(props: u32, metadata: &'static str) -> Spec {
-    sub("help", 2, props, help, "HELP", "Prints this help.", metadata)
+pub(crate) const fn help_sub(flags: CommandFlags, metadata: &'static str) -> Spec {
+    sub("help", 2, flags, help, "HELP", "Prints this help.", metadata)
 }
 
 /// Returns the reply to the HELP subcommand of a container command such as CLIENT, for servers and

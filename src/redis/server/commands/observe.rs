@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::super::command::{full_name, prop, prop::*};
+use super::super::command::{CommandFlags, flags, full_name};
 use super::{
     Bytes, Caller, Command, ConnId, Cx, Reply, Server, Spec, Value, help_sub, integer, refuse,
     shown, sub, too_many_words,
@@ -11,46 +11,44 @@ use crate::params::directive;
 use crate::redis::{Effect, Message};
 use crate::resp::quote;
 
-const ANY: u32 = STALE | LOADING;
-
 /// The subcommands, in the order of SLOWLOG HELP. redis: slowlogCommand @7.0.15
 #[rustfmt::skip]
 pub const SLOWLOG: &[Spec] = &[
-    sub("get", -2, ADMIN | ANY, slowlog_get, "GET [<count>]",
+    sub("get", -2, flags!(ADMIN | ANYTIME), slowlog_get, "GET [<count>]",
         "Return top <count> entries from the slowlog (default: 10, -1 mean all).\n\
          Entries are made of:\n\
          id, timestamp, time in microseconds, arguments array, client IP and port,\nclient name",
         "server 2.2.12 O(N) >all_nodes ~output | [count#]"),
-    sub("len", 2, ADMIN | ANY, |s, _, _, _| Some(Value::Int(s.sessions.slow_log.entries.len() as i64)), "LEN",
+    sub("len", 2, flags!(ADMIN | ANYTIME), |s, _, _, _| Some(Value::Int(s.sessions.slow_log.entries.len() as i64)), "LEN",
         "Return the length of the slowlog.",
         "server 2.2.12 O(1) >all_nodes <agg_sum ~output"),
-    sub("reset", 2, ADMIN | ANY, |s, _, _, _| {
+    sub("reset", 2, flags!(ADMIN | ANYTIME), |s, _, _, _| {
             s.sessions.slow_log.entries.clear();
             Some(Value::ok())
         }, "RESET",
         "Reset the slowlog.",
         "server 2.2.12 O(N) >all_nodes <all_succeeded"),
-    help_sub(ANY, "server 6.2.0 O(1)"),
+    help_sub(flags!(ANYTIME), "server 6.2.0 O(1)"),
 ];
 
 /// The subcommands, in the order of LATENCY HELP. DOCTOR and GRAPH are not supported. redis:
 /// latencyCommand @7.0.15
 #[rustfmt::skip]
 pub const LATENCY: &[Spec] = &[
-    sub("history", 3, ADMIN | ANY | NOSCRIPT, latency_history, "HISTORY <event>",
+    sub("history", 3, flags!(ADMIN | ANYTIME | NOSCRIPT), latency_history, "HISTORY <event>",
         "Return time-latency samples for the <event> class.",
         "server 2.8.13 O(1) ~output >all_nodes <special | event"),
-    sub("latest", 2, ADMIN | ANY | NOSCRIPT, latency_latest, "LATEST",
+    sub("latest", 2, flags!(ADMIN | ANYTIME | NOSCRIPT), latency_latest, "LATEST",
         "Return the latest latency samples for all events.",
         "server 2.8.13 O(1) ~output >all_nodes <special"),
-    sub("reset", -2, ADMIN | ANY | NOSCRIPT, latency_reset, "RESET [<event> ...]",
+    sub("reset", -2, flags!(ADMIN | ANYTIME | NOSCRIPT), latency_reset, "RESET [<event> ...]",
         "Reset latency data of one or more <event> classes.\n(default: reset all data for all event classes)",
         "server 2.8.13 O(1) >all_nodes <all_succeeded | [event...]"),
-    sub("histogram", -2, ADMIN | ANY | NOSCRIPT, latency_histogram, "HISTOGRAM [COMMAND ...]",
+    sub("histogram", -2, flags!(ADMIN | ANYTIME | NOSCRIPT), latency_histogram, "HISTOGRAM [COMMAND ...]",
         "Return a cumulative distribution of latencies in the format of a histogram for the specified command names.\n\
          If no commands are specified then all histograms are replied.",
         "server 7.0.0 O(N) ~output >all_nodes <special | [command...]"),
-    help_sub(ANY, "server 2.8.13 O(1)"),
+    help_sub(flags!(ANYTIME), "server 2.8.13 O(1)"),
 ];
 
 /// redis: server.h slowlog @7.0.15
@@ -117,7 +115,7 @@ impl Server {
         let ms = us / 1000;
         let threshold = self.conf.latency_monitor_threshold;
         if threshold > 0 && ms >= threshold {
-            let event = if spec.is(prop::FAST) { "fast-command" } else { "command" };
+            let event = if spec.is(CommandFlags::FAST) { "fast-command" } else { "command" };
             let (samples, most) = self.sessions.latency.entry(event).or_default();
             *most = ms.max(*most);
             match samples.back_mut().filter(|(then, _)| *then == unix) {
@@ -129,10 +127,13 @@ impl Server {
             }
         }
         let limit = self.conf.slowlog_log_slower_than;
-        if limit >= 0 && us as i64 >= limit && !spec.is(prop::SKIP_SLOWLOG) {
+        if limit >= 0 && us as i64 >= limit && !spec.is(CommandFlags::SKIP_SLOWLOG) {
             self.log_slow(caller, args, unix, us);
         }
-        if !self.sessions.monitors.is_empty() && !self.loading && !spec.is(ADMIN | SKIP_MONITOR) {
+        if !self.sessions.monitors.is_empty()
+            && !self.loading
+            && !spec.is(CommandFlags::ADMIN | CommandFlags::SKIP_MONITOR)
+        {
             self.show_monitors(cx, caller.conn, args);
         }
         self.sessions.tracking.remember(caller.conn, spec, args);

@@ -1,34 +1,32 @@
 //! SUBSCRIBE, PUBLISH, PUBSUB and their variants for patterns and shard channels.
 
-use super::super::command::prop::*;
+use super::super::command::flags;
 use super::{
     Bytes, Caller, Command, Cx, Reply, Server, Spec, Value, help_sub, sub, too_many_words,
 };
 use crate::redis::pubsub::Table;
 
-const ANY: u32 = STALE | LOADING;
-
 /// The subcommands, in the order of PUBSUB HELP. redis: pubsubCommand @7.0.15
 #[rustfmt::skip]
 pub const SUBS: &[Spec] = &[
-    sub("channels", -2, ANY | PUBSUB, |s, _, _, args| names(s, Table::Channels, args), "CHANNELS [<pattern>]",
+    sub("channels", -2, flags!(ANYTIME | PUBSUB), |s, _, _, args| names(s, Table::Channels, args), "CHANNELS [<pattern>]",
         "Return the currently active channels matching a <pattern> (default: '*').",
         "pubsub 2.8.0 O(N) | [pattern]"),
-    sub("numpat", 2, ANY | PUBSUB, |s, _, _, _| Some(Value::Int(s.sessions.pubsub.total(Table::Patterns) as i64)), "NUMPAT",
+    sub("numpat", 2, flags!(ANYTIME | PUBSUB), |s, _, _, _| Some(Value::Int(s.sessions.pubsub.total(Table::Patterns) as i64)), "NUMPAT",
         "Return number of subscriptions to patterns.",
         "pubsub 2.8.0 O(1)"),
-    sub("numsub", -2, ANY | PUBSUB, |s, _, _, args| audiences(s, Table::Channels, args), "NUMSUB [<channel> ...]",
+    sub("numsub", -2, flags!(ANYTIME | PUBSUB), |s, _, _, args| audiences(s, Table::Channels, args), "NUMSUB [<channel> ...]",
         "Return the number of subscribers for the specified channels, excluding\n\
          pattern subscriptions(default: no channels).",
         "pubsub 2.8.0 O(N) | [channel...]"),
-    sub("shardchannels", -2, ANY | PUBSUB, |s, _, _, args| names(s, Table::Shards, args), "SHARDCHANNELS [<pattern>]",
+    sub("shardchannels", -2, flags!(ANYTIME | PUBSUB), |s, _, _, args| names(s, Table::Shards, args), "SHARDCHANNELS [<pattern>]",
         "Return the currently active shard level channels matching a <pattern> (default: '*').",
         "pubsub 7.0.0 O(N) | [pattern]"),
-    sub("shardnumsub", -2, ANY | PUBSUB, |s, _, _, args| audiences(s, Table::Shards, args),
+    sub("shardnumsub", -2, flags!(ANYTIME | PUBSUB), |s, _, _, args| audiences(s, Table::Shards, args),
         "SHARDNUMSUB [<shardchannel> ...]",
         "Return the number of subscribers for the specified shard level channel(s)",
         "pubsub 7.0.0 O(N) | [shardchannel...]"),
-    help_sub(ANY, "pubsub 6.2.0 O(1)"),
+    help_sub(flags!(ANYTIME), "pubsub 6.2.0 O(1)"),
 ];
 
 /// SUBSCRIBE channel..., PSUBSCRIBE pattern..., SSUBSCRIBE shardchannel...

@@ -4,7 +4,7 @@ use super::{Bytes, Caller, Command, ConnId, Cx, Server, Value};
 use std::collections::VecDeque;
 
 use crate::redis::data::keyspace::{Databases, Keyspace};
-use crate::redis::server::command::{Found, Reply};
+use crate::redis::server::command::{CommandFlags, Found, Reply};
 
 /// The commands queued since MULTI. redis: multiState @7.0.15
 #[derive(Clone, Debug)]
@@ -14,14 +14,19 @@ pub struct Transaction {
     /// CLIENT_DIRTY_EXEC @7.0.15
     pub spoiled: bool,
     /// The union of the queued commands' flags.
-    pub any_props: u32,
+    pub any_flags: CommandFlags,
     /// The intersection of the queued commands' flags.
-    pub all_props: u32,
+    pub all_flags: CommandFlags,
 }
 
 impl Default for Transaction {
     fn default() -> Self {
-        Transaction { queue: Vec::new(), spoiled: false, any_props: 0, all_props: u32::MAX }
+        Transaction {
+            queue: Vec::new(),
+            spoiled: false,
+            any_flags: CommandFlags::empty(),
+            all_flags: CommandFlags::all(),
+        }
     }
 }
 
@@ -60,12 +65,18 @@ impl Server {
     }
 
     /// Queues a command, unless EXEC will fail anyway. redis: queueMultiCommand @7.0.15
-    pub(crate) fn queue(&mut self, conn: ConnId, found: Found, args: &Command, props: u32) {
+    pub(crate) fn queue(
+        &mut self,
+        conn: ConnId,
+        found: Found,
+        args: &Command,
+        flags: CommandFlags,
+    ) {
         let Some(client) = self.client_mut(conn) else { return };
         if let Some(t) = client.multi.as_mut().filter(|t| !t.spoiled && !client.touched) {
             t.queue.push((found, args.clone()));
-            t.any_props |= props;
-            t.all_props &= props;
+            t.any_flags |= flags;
+            t.all_flags &= flags;
         }
     }
 

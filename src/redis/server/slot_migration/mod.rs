@@ -46,7 +46,7 @@ use redis::Task;
 use valkey::Job;
 
 use super::Server;
-use super::command::{Caller, Reply, lookup, prop};
+use super::command::{Caller, CommandFlags, Reply, lookup};
 use crate::base::Bytes;
 use crate::redis::bus::{node::ME, todo};
 use crate::redis::{
@@ -154,7 +154,7 @@ impl Server {
         let mut work = 0;
         for (db, command) in commands {
             let Some(spec) =
-                command.first().and_then(|name| lookup(name)).filter(|s| s.is(prop::WRITE))
+                command.first().and_then(|name| lookup(name)).filter(|s| s.is(CommandFlags::WRITE))
             else {
                 continue;
             };

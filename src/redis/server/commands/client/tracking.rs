@@ -1,6 +1,6 @@
 //! CLIENT TRACKING: invalidation messages for clients that cache keys.
 
-use super::super::super::command::prop;
+use super::super::super::command::CommandFlags;
 use super::super::{
     Bytes, Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Spec, Value, error, granted, int,
     refuse, shown,
@@ -98,7 +98,7 @@ impl Tracking {
             Choice::OptIn => t.caching,
             Choice::OptOut => !t.caching,
         };
-        if !spec.is(prop::READONLY) || !self.of(conn).is_some_and(counts) {
+        if !spec.is(CommandFlags::READONLY) || !self.of(conn).is_some_and(counts) {
             return;
         }
         for key in spec.keys_of(args) {
