@@ -302,7 +302,7 @@ fn monitored_master(w: &World, watchers: &[Watcher<'_>]) -> Recovery {
     let is_calm = |x: &Watcher<'_>| {
         let theirs = &x.sentinel.groups[x.group];
         let seen = x.sentinel.master(x.group);
-        let ping_sent = x.sentinel.link(theirs.me).act_ping;
+        let ping_sent = x.sentinel.link(theirs.me).act_ping.unwrap_or(0);
         let is_late = is_held_up(w, x.host, ping_sent as u64, seen.down_after as u64);
         seen.addr == address
             && theirs.state == State::None

@@ -141,7 +141,7 @@ fn pauses_writes_during_a_manual_failover_and_redirects_them() {
         c.run(Dur::us(100));
         if c.world
             .server(HostId(0))
-            .is_some_and(|s| s.is_paused(u64::MAX - 1) || s.sessions.paused_until > 0)
+            .is_some_and(|s| s.is_paused(u64::MAX - 1) || s.sessions.paused_until.is_some())
         {
             waited = c.world.ask(HostId(0), &["SET", "bar", "2"]).is_none();
             break;

@@ -128,7 +128,7 @@ fn troubles_of(
     let group = &sentinel.groups[id];
     let head = set.head(w);
     let mut troubles = Vec::new();
-    if sentinel.tilt {
+    if sentinel.is_in_tilt() {
         troubles.push((ProblemKind::Tilt, host));
     }
     let names_replica = master_of(w, head).is_some() && set.masters(w).next().is_some();

@@ -133,7 +133,7 @@ fn sentinel(
         replicas: monitor.replicas.iter().map(heir).collect(),
         sees_down: has_flag(InstanceFlags::S_DOWN),
         is_forcing: has_flag(InstanceFlags::FORCE_FAILOVER),
-        tilt: when == Horizon::Now && running.is_some_and(|(s, _)| s.tilt),
+        tilt: when == Horizon::Now && running.is_some_and(|(s, _)| s.is_in_tilt()),
         reset_at: reset.map(|e| w.since_formed(e.at)),
     }
 }

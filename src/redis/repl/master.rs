@@ -89,14 +89,15 @@ impl Repl {
         let second = replid_text(&self.replid2);
         let asked = String::from_utf8_lossy(id);
         let is = |other: &str| asked.eq_ignore_ascii_case(other);
-        if !(is(&mine) || is(&second) && from <= self.second_offset) {
+        let second_offset = self.second_offset.unwrap_or(-1);
+        let shares_history = is(&mine) || (is(&second) && from <= second_offset);
+        if !shares_history {
             return Some(if asked.starts_with('?') {
                 format!("Full resync requested by replica {addr}")
             } else if is(&second) {
                 format!(
                     "Partial resynchronization not accepted: Requested offset for second ID was \
-                     {from}, but I can reply up to {}",
-                    self.second_offset
+                     {from}, but I can reply up to {second_offset}"
                 )
             } else {
                 format!(
@@ -173,7 +174,7 @@ impl Repl {
     fn new_history(&mut self) {
         self.replid = random_replid(&mut self.rng);
         self.replid2 = [0; 20];
-        self.second_offset = -1;
+        self.second_offset = None;
     }
 
     /// Returns whether the waiting replicas should be synchronised with a diskless transfer.

@@ -72,8 +72,8 @@ pub enum Channel {
 pub struct Failover {
     /// The replica to promote, or `None` for the first one to catch up.
     pub to: Option<Addr>,
-    /// The deadline as a Unix time in ms, or 0 for none.
-    pub deadline_ms: u64,
+    /// The deadline as a Unix time in ms.
+    pub deadline_ms: Option<u64>,
     /// Whether the replica takes over at the deadline even if it has not caught up.
     pub force: bool,
     /// Whether this server has already become a replica of the target and asked it to take over.
@@ -196,7 +196,8 @@ pub struct Repl {
     pub last_io: u64,
     /// Like `last_io`, but during a handshake or transfer.
     pub transfer_last_io: u64,
-    pub down_since: u64,
+    /// When the link to the master was lost. `None` while it is up, or if it never was.
+    pub down_since: Option<u64>,
     /// The latest REPLCONF ACK command and its offset, cached for reuse while the offset is
     /// unchanged.
     ack: Option<(i64, Command)>,
@@ -232,7 +233,8 @@ pub struct Repl {
     // ---- history and stream ----
     pub replid: ReplId,
     pub replid2: ReplId,
-    pub second_offset: i64,
+    /// The greatest offset from which PSYNC can continue under `replid2`.
+    pub second_offset: Option<i64>,
     pub backlog: Option<Backlog>,
     /// The database selected in the outgoing replication stream. `None` forces a SELECT before the
     /// next command.
@@ -269,7 +271,7 @@ impl Repl {
         Repl {
             replid,
             replid2: [0; 20],
-            second_offset: -1,
+            second_offset: None,
             offset: 0,
             backlog: None,
             selected_db: None,
@@ -290,7 +292,7 @@ impl Repl {
             ack: None,
             last_io: 0,
             transfer_last_io: 0,
-            down_since: 0,
+            down_since: None,
             expected: None,
             transfer: Transfer::default(),
             main: None,
@@ -332,9 +334,9 @@ impl Repl {
     }
 
     /// Returns when the data was last up to date, in Unix seconds. The failover logic derives the
-    /// data age from it.
+    /// data age from it. As in Redis, this is 0 if the link has never been up.
     pub fn last_io_for_failover(&self) -> u64 {
-        if self.state == LinkState::Connected { self.last_io } else { self.down_since }
+        if self.state == LinkState::Connected { self.last_io } else { self.down_since.unwrap_or(0) }
     }
 
     /// Appends a command to the replication stream, after a SELECT if needed. Does nothing if there

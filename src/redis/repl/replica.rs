@@ -91,13 +91,14 @@ impl Repl {
         self.state = LinkState::None;
         let old = self.replid;
         self.replid2 = old;
-        self.second_offset = self.offset + 1;
+        let offset = self.offset + 1;
+        self.second_offset = Some(offset);
         self.replid = random_replid(&mut self.rng);
-        cx.emit(Fact::SecondaryReplid { old, offset: self.second_offset, new: self.replid });
+        cx.emit(Fact::SecondaryReplid { old, offset, new: self.replid });
         self.disconnect_replicas(cx);
         self.selected_db = None;
         self.no_replicas_since = cx.now.unix();
-        self.down_since = 0;
+        self.down_since = None;
     }
 
     /// Closes the connection to the master. If this replica was in sync, keeps its replication id
@@ -112,7 +113,7 @@ impl Repl {
                 cx.emit(Fact::MasterLinkLost);
                 cx.emit(Fact::MasterCached);
                 self.cached = Some(History { replid: self.replid, offset: self.reploff });
-                self.down_since = cx.now.unix();
+                self.down_since = Some(cx.now.unix());
             }
         }
         self.forget_transfer(cx);
@@ -278,7 +279,7 @@ impl Repl {
         cx.emit(Fact::MasterCached);
         self.cached = Some(History { replid: self.replid, offset: self.reploff });
         self.conn = ConnId::NONE;
-        self.down_since = cx.now.unix();
+        self.down_since = Some(cx.now.unix());
         self.state = LinkState::Connect;
         if let Some(addr) = self.masterhost {
             cx.emit(Fact::ConnectingToMaster { ip: addr.ip, port: addr.port, again: true });
@@ -522,7 +523,7 @@ impl Repl {
                 cx.emit(Fact::PartialResync { new_replid: changed });
                 if let Some(new) = changed {
                     self.replid2 = cached.replid;
-                    self.second_offset = self.offset + 1;
+                    self.second_offset = Some(self.offset + 1);
                     self.replid = new;
                     self.disconnect_replicas(cx);
                 } else {
@@ -583,7 +584,7 @@ impl Repl {
         let Some(h) = self.expected.take() else { return };
         self.replid = h.replid;
         self.replid2 = [0; 20];
-        self.second_offset = -1;
+        self.second_offset = None;
         self.reploff = h.offset;
         self.offset = h.offset;
         self.backlog = Some(Backlog::new(h.offset));
@@ -606,6 +607,6 @@ impl Repl {
         self.state = LinkState::Connected;
         self.last_error = None;
         self.last_io = cx.now.unix();
-        self.down_since = 0;
+        self.down_since = None;
     }
 }

@@ -3,7 +3,7 @@
 
 use super::{
     Cx, Detail, GroupId, InstanceFlags, InstanceId, Kind, Ms, Pending, Role, Sentinel,
-    SentinelNote, State, Value, address, place, state::Instance,
+    SentinelNote, State, Value, address, place, state::Instance, time_since,
 };
 use crate::trace::thought::{DownWhy, Opinion, SentinelThought};
 
@@ -13,9 +13,9 @@ impl Sentinel {
     pub fn silent_for(&self, x: InstanceId, now: Ms) -> Ms {
         let link = self.link(x);
         match link.act_ping {
-            0 if link.disconnected => now - link.last_avail,
-            0 => 0,
-            since => now - since,
+            Some(sent) => now - sent,
+            None if link.disconnected => now - link.last_avail,
+            None => 0,
         }
     }
 
@@ -29,8 +29,7 @@ impl Sentinel {
         // Replace a connection that is open but gets no replies.
         if link.cc.is_some()
             && now - link.cc_conn_time > self.periods.min_link_reconnect
-            && link.act_ping != 0
-            && now - link.act_ping > down_after / 2
+            && link.act_ping.is_some_and(|sent| now - sent > down_after / 2)
             && now - link.last_pong > down_after / 2
         {
             self.close_commands(cx, id);
@@ -38,7 +37,7 @@ impl Sentinel {
         let link = &self.links[id];
         if link.pc.is_some()
             && now - link.pc_conn_time > self.periods.min_link_reconnect
-            && now - link.pc_last_activity > self.periods.publish * 3
+            && time_since(link.pc_last_activity, now) > self.periods.publish * 3
         {
             self.close_pubsub(cx, id);
         }
@@ -49,7 +48,8 @@ impl Sentinel {
         };
         let rebooted = || {
             let long = self.group_of(x).reboot_down_after;
-            instance.is(InstanceFlags::MASTER_REBOOT) && now - instance.reboot_since > long
+            instance.is(InstanceFlags::MASTER_REBOOT)
+                && time_since(instance.reboot_since, now) > long
         };
         let down = elapsed > down_after || demoted() || rebooted();
         if down == instance.is(InstanceFlags::S_DOWN) {
@@ -65,7 +65,7 @@ impl Sentinel {
                 ),
                 () => (
                     DownWhy::Rebooted,
-                    now - instance.reboot_since,
+                    time_since(instance.reboot_since, now),
                     self.group_of(x).reboot_down_after,
                 ),
             };
@@ -78,7 +78,7 @@ impl Sentinel {
             let cause = self.instances[x].because;
             let fact = self.event_because(cx, Kind::Sdown, Some(x), Detail::None, cause);
             let instance = &mut self.instances[x];
-            instance.s_down_since = now;
+            instance.s_down_since = Some(now);
             instance.flags.insert(InstanceFlags::S_DOWN);
             instance.because = fact;
         } else {
@@ -120,7 +120,7 @@ impl Sentinel {
             let fact = self.event_because(cx, Kind::Odown, Some(me), detail, cause);
             let master = &mut self.instances[me];
             master.flags.insert(InstanceFlags::O_DOWN);
-            master.o_down_since = now;
+            master.o_down_since = Some(now);
             self.groups[g].because = fact;
         } else {
             self.event(cx, Kind::OdownCleared, Some(me), Detail::None);
@@ -238,7 +238,8 @@ impl Sentinel {
             .iter()
             .copied()
             .find(|&g| addr.is_some_and(|addr| self.master(g).is_at(addr)));
-        let down = !self.tilt && found.is_some_and(|g| self.master(g).is(InstanceFlags::S_DOWN));
+        let down =
+            !self.is_in_tilt() && found.is_some_and(|g| self.master(g).is(InstanceFlags::S_DOWN));
         let mut leader = None;
         let mut leader_epoch = 0;
         if let Some(g) = found.filter(|_| candidate != "*") {

@@ -2,7 +2,7 @@
 
 use super::{
     Addr, Cx, Detail, GroupId, InstanceFlags, InstanceId, Kind, MAX_DESYNC, Ms, Pending, Sentinel,
-    SentinelNote, State, address, place,
+    SentinelNote, State, address, place, time_since,
 };
 use crate::trace::thought::SentinelThought;
 
@@ -37,15 +37,16 @@ impl Sentinel {
         self.step_event(cx, g, Kind::NewEpoch, me, Detail::Epoch(epoch));
         self.step_event(cx, g, Kind::TryFailover, me, Detail::None);
         let group = &mut self.groups[g];
-        group.failover_start = now + Ms::from(self.random.below(MAX_DESYNC));
-        group.state_change = now;
+        let start_in_ms = Ms::from(self.random.below(MAX_DESYNC));
+        group.failover_start = Some(now + start_in_ms);
+        group.state_change = Some(now);
         let group = &self.groups[g];
         self.think(cx, || SentinelThought::Candidate {
             group: group.name.clone(),
             epoch,
             voters: group.voters() as u32,
             needed: (group.voters() as i64 / 2 + 1).max(group.quorum) as u32,
-            start_in_ms: group.failover_start - now,
+            start_in_ms,
             election_ms: self.periods.election_timeout.min(group.failover_timeout),
         });
     }
@@ -63,10 +64,11 @@ impl Sentinel {
         }
         let group = &mut self.groups[g];
         let wait = group.failover_timeout * 2;
-        if now - group.failover_start < wait {
+        let waited = time_since(group.failover_start, now);
+        if waited < wait {
             if group.delay_logged != group.failover_start {
                 group.delay_logged = group.failover_start;
-                let until = ((group.failover_start + wait) / 1000) as u64;
+                let until = ((now - waited + wait) / 1000) as u64;
                 let note = SentinelNote::Delay { group: group.name.clone(), until };
                 self.note(cx, note);
             }
@@ -97,7 +99,7 @@ impl Sentinel {
         let group = &mut self.groups[g];
         debug_assert!(state > group.state, "the states of a failover only advance");
         group.state = state;
-        group.state_change = now;
+        group.state_change = Some(now);
     }
 
     /// redis: sentinelFailoverWaitStart @7.0.15
@@ -110,7 +112,7 @@ impl Sentinel {
         if !leads && !self.master(g).is(InstanceFlags::FORCE_FAILOVER) {
             let group = &self.groups[g];
             let timeout = self.periods.election_timeout.min(group.failover_timeout);
-            if now - group.failover_start > timeout {
+            if time_since(group.failover_start, now) > timeout {
                 self.abort(cx, g, Kind::AbortNotElected, now);
             }
             return;
@@ -157,7 +159,7 @@ impl Sentinel {
     fn start_coordinated(&mut self, cx: &mut Cx<'_>, g: GroupId, r: InstanceId, now: Ms) {
         let group = &self.groups[g];
         let me = group.me;
-        let left = group.failover_timeout - (now - group.state_change);
+        let left = group.failover_timeout - time_since(group.state_change, now);
         if left < MIN_COORDINATED {
             return self.abort(cx, g, Kind::AbortMasterTimeout, now);
         }
@@ -196,7 +198,7 @@ impl Sentinel {
 
     fn abort_if_late(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
         let group = &self.groups[g];
-        if now - group.state_change > group.failover_timeout {
+        if time_since(group.state_change, now) > group.failover_timeout {
             self.abort(cx, g, Kind::AbortSlaveTimeout, now);
         }
     }
@@ -243,7 +245,7 @@ impl Sentinel {
     fn detect_end(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
         let group = &self.groups[g];
         let me = group.me;
-        let elapsed = now - group.state_change;
+        let elapsed = time_since(group.state_change, now);
         let limit = group.failover_timeout;
         let Some(promoted) =
             group.promoted.filter(|&p| !self.instances[p].is(InstanceFlags::S_DOWN))
@@ -300,7 +302,7 @@ impl Sentinel {
             "a failover cannot be aborted after the promotion"
         );
         group.state = State::None;
-        group.state_change = now;
+        group.state_change = Some(now);
         if let Some(p) = group.promoted.take() {
             self.instances[p].flags.remove(InstanceFlags::PROMOTED);
         }

@@ -6,6 +6,7 @@ use memchr::memmem::Finder;
 
 use super::{
     Cx, Detail, GroupId, InstanceFlags, InstanceId, Kind, Ms, Role, Sentinel, State, Watched,
+    time_since,
 };
 use crate::params::sentinel::{atoi, strtoull};
 
@@ -18,7 +19,7 @@ impl Sentinel {
             let since = &mut self.instances[x].failover_since;
             *since = is_failing_over(text).then(|| since.unwrap_or(now));
         }
-        self.instances[x].info_refresh = now;
+        self.instances[x].info_refresh = Some(now);
         let instance = &mut self.instances[x];
         if role != instance.role {
             instance.role = role;
@@ -30,7 +31,7 @@ impl Sentinel {
             let kind = if expected { Kind::RoleAsExpected } else { Kind::RoleUnexpected };
             self.event(cx, kind, Some(x), Detail::Role { master: role == Role::Master });
         }
-        if self.tilt || self.instances[x].kind != Watched::Slave {
+        if self.is_in_tilt() || self.instances[x].kind != Watched::Slave {
             return;
         }
         let g = self.instances[x].group;
@@ -96,7 +97,7 @@ impl Sentinel {
             let instance = &mut self.instances[x];
             if instance.is_master() && watched {
                 instance.flags.insert(InstanceFlags::MASTER_REBOOT);
-                instance.reboot_since = now;
+                instance.reboot_since = Some(now);
             }
         }
     }
@@ -123,7 +124,7 @@ impl Sentinel {
         let master = self.master(g);
         master.role == Role::Master
             && !master.is(InstanceFlags::S_DOWN | InstanceFlags::O_DOWN)
-            && now - master.info_refresh < self.periods.info * 2
+            && time_since(master.info_refresh, now) < self.periods.info * 2
     }
 
     /// Handles a replica that reports itself as a master. Either this sentinel promoted it, or it
@@ -155,7 +156,7 @@ impl Sentinel {
         let group = &mut self.groups[g];
         group.config_epoch = group.failover_epoch;
         group.state = State::ReconfSlaves;
-        group.state_change = now;
+        group.state_change = Some(now);
         let me = group.me;
         let cause = group.because;
         self.flush(cx);

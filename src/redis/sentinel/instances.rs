@@ -93,9 +93,9 @@ impl Sentinel {
             link,
             last_pub: now,
             down_after,
-            s_down_since: 0,
-            o_down_since: 0,
-            info_refresh: 0,
+            s_down_since: None,
+            o_down_since: None,
+            info_refresh: None,
             info: None,
             role: match kind {
                 Watched::Master => Role::Master,
@@ -103,7 +103,7 @@ impl Sentinel {
                 Watched::Sentinel => Role::Unknown,
             },
             role_since: now,
-            reboot_since: 0,
+            reboot_since: None,
             failover_since: None,
             slave,
             peer,
@@ -273,8 +273,8 @@ impl Sentinel {
         let me = group.me;
         group.leader = None;
         group.state = State::None;
-        group.state_change = 0;
-        group.failover_start = 0;
+        group.state_change = None;
+        group.failover_start = None;
         group.promoted = None;
         group.because = FactId::NONE;
         let link = self.instances[me].link;
@@ -288,8 +288,8 @@ impl Sentinel {
         master.role_since = now;
         master.because = FactId::NONE;
         let link = &mut self.links[link];
-        link.act_ping = now;
-        link.last_ping = 0;
+        link.act_ping = Some(now);
+        link.last_ping = None;
         link.last_avail = now;
         link.last_pong = now;
         if by_command {
@@ -309,8 +309,8 @@ impl Sentinel {
         let master = &mut self.instances[me];
         master.addr = to;
         master.host = host;
-        master.o_down_since = 0;
-        master.s_down_since = 0;
+        master.o_down_since = None;
+        master.s_down_since = None;
         for (host, port) in others {
             if let Ok(r) = self.add_replica(cx, g, &address::shown(host), i64::from(port)) {
                 self.event(cx, Kind::Slave, Some(r), Detail::None);
@@ -335,6 +335,6 @@ impl Sentinel {
     pub(super) fn no_down_for(&self, x: InstanceId, time: Ms, now: Ms) -> bool {
         let x = &self.instances[x];
         let latest = x.s_down_since.max(x.o_down_since);
-        latest == 0 || now - latest > time
+        latest.is_none_or(|since| now - since > time)
     }
 }

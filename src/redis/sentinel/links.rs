@@ -4,6 +4,7 @@
 use super::state::LinkId;
 use super::{
     ConnId, Cx, HELLO_CHANNEL, InstanceId, Message, Ms, Pending, Sentinel, Value, Watched, address,
+    time_since,
 };
 use crate::redis::request::{Command, request};
 
@@ -33,11 +34,11 @@ impl Sentinel {
         let link = &mut self.links[id];
         if !link.disconnected
             || instance.addr.port == 0
-            || now - link.last_reconn < self.periods.ping
+            || time_since(link.last_reconn, now) < self.periods.ping
         {
             return;
         }
-        link.last_reconn = now;
+        link.last_reconn = Some(now);
         let is_closed = link.cc.is_none();
         let host = instance.host;
         let port = i64::from(instance.addr.port);
@@ -168,7 +169,7 @@ impl Sentinel {
             l.pending -= 1;
             return;
         }
-        l.pc_last_activity = cx.now.ms() as Ms;
+        l.pc_last_activity = Some(cx.now.ms() as Ms);
         match input.map(|message| &**message) {
             Ok([kind, _, hello]) if kind == b"message" => self.receive_hello(cx, hello),
             // SUBSCRIBE failed. hiredis closes a connection after an unexpected error.

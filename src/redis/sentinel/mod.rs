@@ -32,7 +32,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use self::clients::Client;
 use self::state::{
     Group, GroupId, Instance, InstanceFlags, InstanceId, Link, LinkId, Ms, Pending, Role, Slab,
-    State, place,
+    State, place, time_since,
 };
 use super::access::Access;
 use super::{Addr, Cx, Disk, Effect, Input, Message, Timer, pubsub::PubSub};
@@ -102,8 +102,8 @@ pub struct Sentinel {
     pub groups: Slab<GroupId, Group>,
     pub instances: Slab<InstanceId, Instance>,
     links: Slab<LinkId, Link>,
-    pub tilt: bool,
-    pub tilt_start: Ms,
+    /// When TILT mode was last triggered. `None` outside TILT mode.
+    pub tilt_start: Option<Ms>,
     previous_time: Ms,
     pub periods: Periods,
     /// The sentinel's global settings. Its id, epoch and masters are kept in separate fields.
@@ -157,8 +157,7 @@ impl Sentinel {
             groups: Slab::default(),
             instances: Slab::default(),
             links: Slab::default(),
-            tilt: false,
-            tilt_start: 0,
+            tilt_start: None,
             previous_time: now,
             periods: Periods::default(),
             settings: SentinelConf { masters: Vec::new(), ..given.clone() },
@@ -302,8 +301,7 @@ impl Sentinel {
     fn check_tilt(&mut self, cx: &mut Cx<'_>, now: Ms) {
         let delta = now - self.previous_time;
         if delta < 0 || delta > self.periods.tilt_trigger {
-            self.tilt = true;
-            self.tilt_start = now;
+            self.tilt_start = Some(now);
             self.event(cx, Kind::Tilt, None, Detail::Words("#tilt mode entered".into()));
         }
         self.previous_time = now;
@@ -313,11 +311,11 @@ impl Sentinel {
     fn handle_instance(&mut self, cx: &mut Cx<'_>, x: InstanceId, now: Ms) {
         self.reconnect(cx, x, now);
         self.send_periodic(cx, x, now);
-        if self.tilt {
-            if now - self.tilt_start < self.periods.tilt {
+        if let Some(start) = self.tilt_start {
+            if now - start < self.periods.tilt {
                 return;
             }
-            self.tilt = false;
+            self.tilt_start = None;
             self.event(cx, Kind::TiltOver, None, Detail::Words("#tilt mode exited".into()));
         }
         self.check_subjectively_down(cx, x, now);
@@ -333,6 +331,10 @@ impl Sentinel {
     }
 
     // ---- access ---------------------------------------------------------------------------------
+
+    pub fn is_in_tilt(&self) -> bool {
+        self.tilt_start.is_some()
+    }
 
     /// Returns the group of the master with this name.
     pub fn group(&self, name: &str) -> Option<GroupId> {

@@ -2,6 +2,7 @@
 
 use super::{
     Command, Cx, InstanceFlags, InstanceId, Ms, Pending, Sentinel, State, Value, Watched, request,
+    time_since,
 };
 
 /// Maximum number of unanswered commands on a link, per monitored master that shares the link.
@@ -25,7 +26,7 @@ impl Sentinel {
         let last_pub = instance.last_pub;
         let ping_period = instance.down_after.min(self.periods.ping);
         let wants_ping =
-            now - link.last_pong > ping_period && now - link.last_ping > ping_period / 2;
+            now - link.last_pong > ping_period && time_since(link.last_ping, now) > ping_period / 2;
         let wants_info = kind != Watched::Sentinel && {
             let urgent = kind == Watched::Slave
                 && (instance.slave.master_link_down != 0
@@ -33,7 +34,7 @@ impl Sentinel {
                         .master(instance.group)
                         .is(InstanceFlags::O_DOWN | InstanceFlags::FAILOVER_IN_PROGRESS));
             let period = if urgent { FAST_INFO } else { self.periods.info };
-            instance.info_refresh == 0 || now - instance.info_refresh > period
+            instance.info_refresh.is_none_or(|at| now - at > period)
         };
         if wants_info {
             self.send_words(cx, x, Pending::Info(x), self.renamed_or(x, "INFO", &self.info));
@@ -67,9 +68,9 @@ impl Sentinel {
     pub(super) fn send_ping(&mut self, cx: &mut Cx<'_>, x: InstanceId, now: Ms) {
         self.send_words(cx, x, Pending::Ping(x), self.renamed_or(x, "PING", &self.ping));
         let link = self.link_mut(x);
-        link.last_ping = now;
-        if link.act_ping == 0 {
-            link.act_ping = now;
+        link.last_ping = Some(now);
+        if link.act_ping.is_none() {
+            link.act_ping = Some(now);
         }
     }
 
@@ -86,7 +87,7 @@ impl Sentinel {
         if ["PONG", "LOADING", "MASTERDOWN"].iter().any(|good| text.starts_with(good)) {
             let link = self.link_mut(x);
             link.last_avail = now;
-            link.act_ping = 0;
+            link.act_ping = None;
             if text.starts_with("PONG") {
                 self.instances[x].flags.remove(InstanceFlags::MASTER_REBOOT);
             }

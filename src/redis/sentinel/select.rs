@@ -2,7 +2,9 @@
 
 use std::cmp::Reverse;
 
-use super::{Cx, GroupId, InstanceFlags, InstanceId, Ms, Sentinel, place, state::Instance};
+use super::{
+    Cx, GroupId, InstanceFlags, InstanceId, Ms, Sentinel, place, state::Instance, time_since,
+};
 use crate::trace::thought::{Eligible, SentinelThought, Unfit};
 
 impl Sentinel {
@@ -13,7 +15,7 @@ impl Sentinel {
         let mut max_link_down = master.down_after * 10;
         let mut info_validity = self.periods.info * 3;
         if master.is(InstanceFlags::S_DOWN) {
-            max_link_down += now - master.s_down_since;
+            max_link_down += time_since(master.s_down_since, now);
             info_validity = self.periods.ping * 5;
         }
         let replica = &self.instances[r];
@@ -23,7 +25,7 @@ impl Sentinel {
             (link.disconnected, Unfit::Disconnected),
             (now - link.last_avail > self.periods.ping * 5, Unfit::Silent),
             (replica.slave.priority == 0, Unfit::PriorityZero),
-            (now - replica.info_refresh > info_validity, Unfit::OldInfo),
+            (time_since(replica.info_refresh, now) > info_validity, Unfit::OldInfo),
             (replica.slave.master_link_down > max_link_down, Unfit::LinkDownTooLong),
         ];
         reasons.into_iter().find_map(|(applies, reason)| applies.then_some(reason))

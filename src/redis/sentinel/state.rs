@@ -17,6 +17,11 @@ use crate::trace::sentinel::Place;
 /// A time in ms on the host's clock. Signed, because the clock may be set back.
 pub type Ms = i64;
 
+/// Returns the ms since `time`. As in Redis, "never" counts as the Unix epoch, which is long ago.
+pub fn time_since(time: Option<Ms>, now: Ms) -> Ms {
+    now - time.unwrap_or(0)
+}
+
 id_type! {
     /// A master, replica or sentinel, as a member of one group.
     InstanceId, "instance"
@@ -76,14 +81,14 @@ pub struct Instance {
     /// When the instance last accepted a hello message that this sentinel published.
     pub last_pub: Ms,
     pub down_after: Ms,
-    pub s_down_since: Ms,
-    pub o_down_since: Ms,
-    /// When the last INFO reply arrived from this instance, or 0 if none has.
-    pub info_refresh: Ms,
+    pub s_down_since: Option<Ms>,
+    pub o_down_since: Option<Ms>,
+    /// When the last INFO reply arrived from this instance.
+    pub info_refresh: Option<Ms>,
     pub info: Option<Arc<str>>,
     pub role: Role,
     pub role_since: Ms,
-    pub reboot_since: Ms,
+    pub reboot_since: Option<Ms>,
     /// When INFO first showed this instance's current FAILOVER. Always `None` in versions that
     /// don't abort a stuck FAILOVER.
     pub failover_since: Option<Ms>,
@@ -172,9 +177,9 @@ pub struct Group {
     pub leader_epoch: u64,
     pub state: State,
     pub failover_epoch: u64,
-    pub failover_start: Ms,
-    pub state_change: Ms,
-    pub delay_logged: Ms,
+    pub failover_start: Option<Ms>,
+    pub state_change: Option<Ms>,
+    pub delay_logged: Option<Ms>,
     pub promoted: Option<InstanceId>,
     pub notification_script: Option<String>,
     pub client_reconfig_script: Option<String>,
@@ -237,13 +242,13 @@ pub struct Link {
     pub pc_replies: u8,
     pub cc_conn_time: Ms,
     pub pc_conn_time: Ms,
-    pub pc_last_activity: Ms,
+    pub pc_last_activity: Option<Ms>,
     pub last_avail: Ms,
-    /// When the oldest unanswered PING was sent, 0 if there is none.
-    pub act_ping: Ms,
-    pub last_ping: Ms,
+    /// When the oldest unanswered PING was sent.
+    pub act_ping: Option<Ms>,
+    pub last_ping: Option<Ms>,
     pub last_pong: Ms,
-    pub last_reconn: Ms,
+    pub last_reconn: Option<Ms>,
 }
 
 impl Link {
@@ -253,7 +258,7 @@ impl Link {
             users: 1,
             disconnected: true,
             last_avail: now,
-            act_ping: now,
+            act_ping: Some(now),
             last_pong: now,
             ..Link::default()
         }

@@ -39,7 +39,7 @@ impl Sentinel {
             if !leader.eq_ignore_ascii_case(&self.myid) {
                 // After voting for another sentinel, hold off on starting a failover of our own.
                 let wait = Ms::from(self.random.below(MAX_DESYNC));
-                self.groups[g].failover_start = now + wait;
+                self.groups[g].failover_start = Some(now + wait);
                 let group = &self.groups[g];
                 self.think(cx, || SentinelThought::HoldsBack {
                     group: group.name.clone(),

@@ -105,8 +105,8 @@ pub struct Spec {
     /// Number of arguments, including the command name. A negative value `-n` means at least `n`.
     pub arity: i32,
     pub flags: CommandFlags,
-    /// The position of the key if every request has exactly one key, otherwise 0.
-    only_key: u32,
+    /// The position of the key if every request has exactly one key.
+    pub(super) only_key: Option<usize>,
     pub keys: &'static [KeySpec],
     pub find_keys: Option<FindKeys>,
     pub run: Run,
@@ -133,7 +133,7 @@ const fn cmd(
         name,
         arity,
         flags,
-        only_key: 0,
+        only_key: None,
         keys,
         find_keys: None,
         run,
@@ -161,9 +161,9 @@ impl Spec {
     pub(crate) const fn keys(self, keys: &'static [KeySpec]) -> Spec {
         let only_key = match keys {
             [KeySpec { begin: Begin::Index(at), find: Find::Range { last: 0, .. }, .. }] => {
-                *at as u32
+                Some(*at as usize)
             }
-            _ => 0,
+            _ => None,
         };
         Spec { keys, only_key, ..self }
     }
@@ -176,11 +176,7 @@ impl Spec {
     pub fn metadata(&self) -> Metadata {
         Metadata::parse(self.metadata)
     }
-    /// Returns the position of the command's key, or `None` if the command does not always have
-    /// exactly one key.
-    pub(super) fn only_key(&self) -> Option<usize> {
-        (self.only_key > 0).then_some(self.only_key as usize)
-    }
+
     pub(super) fn is_exec(&self) -> bool {
         self.name == "exec"
     }

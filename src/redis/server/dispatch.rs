@@ -309,7 +309,7 @@ impl Server {
     /// deviates: PUBLISH is delayed by CLIENT PAUSE, but not by a failover or a shutdown.
     #[cold]
     fn has_to_wait(&self, now_ms: u64, conn: ConnId, flags: CombinedFlags) -> bool {
-        let asked = now_ms < self.sessions.client_pause.until_ms;
+        let asked = self.sessions.client_pause.until_ms.is_some_and(|until| now_ms < until);
         let held = if asked {
             CommandFlags::WRITE | CommandFlags::MAY_REPLICATE
         } else {

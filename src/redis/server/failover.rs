@@ -24,14 +24,14 @@ impl Server {
     pub(super) fn begin_failover(&mut self, cx: &mut Cx<'_>, failover: Failover) {
         cx.emit(Fact::FailoverRequested { to: shown(failover.to) });
         self.repl.failover = Some(failover);
-        self.sessions.paused_until = u64::MAX;
+        self.sessions.paused_until = Some(u64::MAX);
     }
 
     /// Starts the handover once a replica has caught up. After the timeout, aborts the failover or,
     /// with FORCE, hands over anyway. redis: updateFailoverStatus @7.0.15
     pub(super) fn update_failover(&mut self, cx: &mut Cx<'_>) {
         let Some(f) = self.repl.failover.as_mut().filter(|f| !f.in_progress) else { return };
-        let late = f.deadline_ms != 0 && f.deadline_ms <= self.mstime;
+        let late = f.deadline_ms.is_some_and(|deadline| deadline <= self.mstime);
         let to = match (late, f.to) {
             (true, Some(to)) if f.force => {
                 f.in_progress = true;

@@ -202,7 +202,7 @@ impl Server {
                 self.with_bus(cx, |b, cx, _| b.update_state(cx));
             }
             Order::PauseWrites { ms } => {
-                self.sessions.paused_until = self.sessions.paused_until.max(cx.now.ms() + ms)
+                self.sessions.paused_until = self.sessions.paused_until.max(Some(cx.now.ms() + ms))
             }
             Order::Unpause if !cx.rules.cluster.unpauses => {}
             Order::Unpause => self.unpause(),
@@ -245,9 +245,12 @@ impl Server {
     }
 
     pub fn is_paused(&self, now_ms: u64) -> bool {
-        now_ms < self.sessions.paused_until
-            || now_ms < self.sessions.client_pause.until_ms
-            || now_ms < self.slot_migrations.paused_until
+        let until = self
+            .sessions
+            .paused_until
+            .max(self.sessions.client_pause.until_ms)
+            .max(self.slot_migrations.paused_until);
+        until.is_some_and(|until| now_ms < until)
     }
 
     /// Describes the pause that ends last: its reason, the commands it delays (`all` or `write`),
@@ -261,7 +264,7 @@ impl Server {
         let handing_over = (self.sessions.paused_until, "failover_in_progress", "write");
         let moving = (self.slot_migrations.paused_until, "slot_migration_in_progress", "write");
         let (until, why, what) = asked.max(handing_over).max(moving);
-        Some((why, what, until.checked_sub(now_ms).filter(|&left| left > 0)?))
+        Some((why, what, until?.checked_sub(now_ms).filter(|&left| left > 0)?))
     }
 
     // ---- inputs ---------------------------------------------------------------------------------
@@ -453,10 +456,10 @@ impl Server {
         }
         self.active_expire_cycle(cx);
         self.persist_cron(cx);
-        if self.sessions.paused_until != 0 && now >= self.sessions.paused_until {
+        if self.sessions.paused_until.is_some_and(|until| now >= until) {
             self.unpause();
         }
-        if self.sessions.client_pause.until_ms != 0 && now >= self.sessions.client_pause.until_ms {
+        if self.sessions.client_pause.until_ms.is_some_and(|until| now >= until) {
             self.sessions.client_pause = Pause::default();
             self.resume_postponed();
         }
@@ -467,7 +470,7 @@ impl Server {
             let apply = self.repl.replica_cron(cx, &conf);
             self.obey_master(cx, apply);
             let manual = self.bus.as_ref().is_some_and(|b| b.manual.end != 0)
-                || self.repl.failover.as_ref().is_some_and(|f| f.deadline_ms != 0);
+                || self.repl.failover.as_ref().is_some_and(|f| f.deadline_ms.is_some());
             let paused = manual && self.is_paused(now);
             let job = self.persist.job();
             let stalled = self.transfer_stalls(self.unixtime);

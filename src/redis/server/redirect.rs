@@ -15,7 +15,7 @@ impl Server {
     /// off, or if the cluster state is ok, no slots are migrating or importing, and the request has
     /// a single key that this node owns. Otherwise [`Server::redirect`] decides.
     pub(super) fn serves(&self, spec: &Spec, args: &[Bytes]) -> bool {
-        let key = spec.only_key().and_then(|at| args.get(at));
+        let key = spec.only_key.and_then(|at| args.get(at));
         self.bus.is_none() || key.is_some_and(|key| self.serves_slot(key_slot(key)))
     }
 

@@ -50,7 +50,7 @@ impl Server {
         let deadline_ms = cx.now.ms() + timeout;
         self.shutdown = Some(Shutdown { deadline_ms, how, waiting: client.into_iter().collect() });
         if waits && !self.repl.is_replica() && !self.replicas_in_sync() {
-            self.sessions.paused_until = u64::MAX;
+            self.sessions.paused_until = Some(u64::MAX);
             cx.emit(Fact::ShutdownWaiting);
             self.repl.feed_without_db(get_ack());
             return;

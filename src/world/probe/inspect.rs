@@ -184,8 +184,10 @@ impl World {
         if server.loading {
             out.add(localized("loading", "正在加载"), localized("yes", "是").get(lang));
         }
-        if server.sessions.paused_until > now_ms {
-            let left = format!("{} ms", server.sessions.paused_until - now_ms);
+        if let Some(until) = server.sessions.paused_until
+            && until > now_ms
+        {
+            let left = format!("{} ms", until - now_ms);
             out.add(localized("writes are paused for", "写入还要暂停"), left);
         }
         out.heading(localized("replication", "复制"));

@@ -84,7 +84,7 @@ impl World {
                     group: name(),
                     to: sentinel.instances[instance].addr,
                 });
-            } else if sentinel.instances[instance].info_refresh == 0
+            } else if sentinel.instances[instance].info_refresh.is_none()
                 && !group.sentinels.contains(&instance)
             {
                 out.push(Shortfall::Info(sentinel.instances[instance].addr));

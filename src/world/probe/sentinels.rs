@@ -87,7 +87,7 @@ impl World {
                 name: self.hosts[host].name.clone(),
                 process: self.process(host),
                 current_epoch: sentinel.map_or(0, |sentinel| sentinel.current_epoch),
-                tilt: sentinel.is_some_and(|sentinel| sentinel.tilt),
+                tilt: sentinel.is_some_and(|sentinel| sentinel.is_in_tilt()),
                 groups: sentinel.map_or(Vec::new(), groups),
             }
         };
@@ -103,14 +103,9 @@ impl World {
 
     fn watched(&self, sentinel: &Sentinel, id: InstanceId, now: i64) -> WatchedView {
         let instance = &sentinel.instances[id];
-        let link = sentinel.link(id);
         // How long the instance has been silent, which sentinels compare with
         // down-after-milliseconds.
-        let silent = match link.act_ping {
-            0 if link.disconnected => now - link.last_avail,
-            0 => 0,
-            ping => now - ping,
-        };
+        let silent = sentinel.silent_for(id, now);
         WatchedView {
             name: self.name_of(instance.addr),
             s_down: instance.is(InstanceFlags::S_DOWN),
@@ -144,16 +139,20 @@ impl World {
         }
         if group.state == State::WaitStart {
             let timeout = sentinel.periods.election_timeout.min(group.failover_timeout);
-            waits.push(wait("election", group.failover_start, timeout));
+            waits.push(wait("election", group.failover_start.unwrap_or(0), timeout));
         } else if group.state != State::None {
-            waits.push(wait("failover-timeout", group.state_change, group.failover_timeout));
-        } else if group.failover_start > 0
-            && now < group.failover_start + 2 * group.failover_timeout
+            waits.push(wait(
+                "failover-timeout",
+                group.state_change.unwrap_or(0),
+                group.failover_timeout,
+            ));
+        } else if let Some(start) = group.failover_start
+            && now < start + 2 * group.failover_timeout
         {
-            waits.push(wait("no new try", group.failover_start, 2 * group.failover_timeout));
+            waits.push(wait("no new try", start, 2 * group.failover_timeout));
         }
-        if sentinel.tilt {
-            waits.push(wait("tilt", sentinel.tilt_start, sentinel.periods.tilt));
+        if let Some(start) = sentinel.tilt_start {
+            waits.push(wait("tilt", start, sentinel.periods.tilt));
         }
         GroupView {
             name: group.name.to_string(),

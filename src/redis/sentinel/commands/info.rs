@@ -74,10 +74,10 @@ fn section(s: &Sentinel, cx: &Cx<'_>, name: &str, out: &mut Fields) {
 }
 
 fn sentinel(s: &Sentinel, cx: &Cx<'_>, out: &mut Fields) {
-    let since = if s.tilt { (cx.now.ms() as Ms - s.tilt_start) / 1000 } else { -1 };
+    let since = s.tilt_start.map_or(-1, |start| (cx.now.ms() as Ms - start) / 1000);
     let failures = u8::from(s.crash_after_election) + 2 * u8::from(s.crash_after_promotion);
     out.put("sentinel_masters", s.order.len());
-    out.put("sentinel_tilt", u8::from(s.tilt));
+    out.put("sentinel_tilt", u8::from(s.is_in_tilt()));
     out.put("sentinel_tilt_since_seconds", since);
     out.put("sentinel_running_scripts", 0);
     out.put("sentinel_scripts_queue_length", 0);

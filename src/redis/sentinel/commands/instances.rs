@@ -2,7 +2,7 @@
 
 use super::{ConnId, Cx, Reply, Sentinel, Value, Words, granted, integer, refuse, text};
 use crate::base::address;
-use crate::redis::sentinel::state::{GroupId, InstanceId, Ms};
+use crate::redis::sentinel::state::{GroupId, InstanceId, Ms, time_since};
 use crate::redis::server::commands::{NOT_AN_INTEGER, error};
 
 pub const NO_SUCH_MASTER: &str = "No such master with that name";
@@ -66,10 +66,10 @@ pub fn info_cache(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -
         let group = &s.groups[g];
         out.push(Value::bulk(&*group.name));
         // As in Redis, all ages are 0 until the master's first INFO reply has arrived.
-        let known = s.master(g).info_refresh != 0;
+        let known = s.master(g).info_refresh.is_some();
         let entry = |x: InstanceId| {
             let x = &s.instances[x];
-            let age = if known { now - x.info_refresh } else { 0 };
+            let age = if known { time_since(x.info_refresh, now) } else { 0 };
             Value::Array(vec![
                 Value::Int(age),
                 x.info.as_ref().map_or(Value::Nil, |i| Value::bulk(&**i)),

@@ -63,7 +63,7 @@ pub fn failover(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> 
     // Mark the master SDOWN, because votes are only requested for a master that is down.
     if coordinated || cx.rules.sentinel.marks_sdown {
         s.instances[me].flags.insert(InstanceFlags::S_DOWN);
-        s.instances[me].s_down_since = now;
+        s.instances[me].s_down_since = Some(now);
     }
     s.start_failover(cx, g);
     let mode = if coordinated { InstanceFlags::COORDINATED } else { InstanceFlags::FORCE_FAILOVER };

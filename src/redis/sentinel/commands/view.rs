@@ -2,7 +2,7 @@
 
 use super::{Sentinel, Value};
 use crate::base::address;
-use crate::redis::sentinel::state::{InstanceFlags, InstanceId, Ms, Role};
+use crate::redis::sentinel::state::{InstanceFlags, InstanceId, Ms, Role, time_since};
 use crate::trace::sentinel::Watched;
 
 /// An ordered list of field-value pairs, with all values as strings.
@@ -61,23 +61,20 @@ impl Sentinel {
             "failover-state",
             instance.is(InstanceFlags::FAILOVER_IN_PROGRESS).then(|| group.state.name()),
         );
-        f.put("last-ping-sent", if link.act_ping == 0 { 0 } else { now - link.act_ping });
+        f.put("last-ping-sent", link.act_ping.map_or(0, |sent| now - sent));
         f.put("last-ok-ping-reply", now - link.last_avail);
         f.put("last-ping-reply", now - link.last_pong);
         f.put_some(
             "s-down-time",
-            instance.is(InstanceFlags::S_DOWN).then(|| now - instance.s_down_since),
+            instance.is(InstanceFlags::S_DOWN).then(|| time_since(instance.s_down_since, now)),
         );
         f.put_some(
             "o-down-time",
-            instance.is(InstanceFlags::O_DOWN).then(|| now - instance.o_down_since),
+            instance.is(InstanceFlags::O_DOWN).then(|| time_since(instance.o_down_since, now)),
         );
         f.put("down-after-milliseconds", instance.down_after);
         if instance.kind != Watched::Sentinel {
-            f.put(
-                "info-refresh",
-                if instance.info_refresh == 0 { 0 } else { now - instance.info_refresh },
-            );
+            f.put("info-refresh", instance.info_refresh.map_or(0, |at| now - at));
             f.put("role-reported", if instance.role == Role::Master { "master" } else { "slave" });
             f.put("role-reported-time", now - instance.role_since);
         }

@@ -235,7 +235,7 @@ fn line(s: &Server, cx: &Cx<'_>, conn: ConnId, c: &Client) -> String {
         if texts.counts_watchers { format!(" watch={}", c.watched.len()) } else { String::new() };
     let cmd = c.last_command.map_or("NULL".into(), |f| f.full_name());
     let user = c.user.as_deref().unwrap_or(DEFAULT);
-    let redir = tracked.map_or(-1, |t| t.redirect as i64);
+    let redir = tracked.map_or(-1, |t| t.redirect_id());
     let [lib, ver] = &c.library;
     let library =
         if texts.tells_library { format!(" lib-name={lib} lib-ver={ver}") } else { String::new() };

@@ -151,18 +151,19 @@ pub fn failover(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> R
         s.abort_failover(cx, "Failover manually aborted");
         return Some(Value::ok());
     }
-    let mut timeout = 0;
+    let mut timeout = None;
     let mut force = false;
     let mut to = None;
     let mut rest = &args[1..];
     while let Some(option) = rest.split_off_first() {
         match (option.to_ascii_lowercase().as_slice(), rest) {
-            (b"timeout", [ms, more @ ..]) if timeout == 0 => {
-                timeout = granted!(int(ms));
-                rest = more;
-                if timeout <= 0 {
+            (b"timeout", [ms, more @ ..]) if timeout.is_none() => {
+                let ms = granted!(int(ms));
+                if ms <= 0 {
                     return refuse("FAILOVER timeout must be greater than 0");
                 }
+                timeout = Some(ms as u64);
+                rest = more;
             }
             (b"to", [host, port, more @ ..]) if to.is_none() => {
                 to = Some((shown(host), granted!(int(port))));
@@ -181,7 +182,7 @@ pub fn failover(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> R
     if s.repl.replicas.is_empty() {
         return refuse("FAILOVER requires connected replicas.");
     }
-    if force && (timeout == 0 || to.is_none()) {
+    if force && (timeout.is_none() || to.is_none()) {
         return refuse(
             "FAILOVER with force option requires both a timeout and target HOST and IP.",
         );
@@ -192,7 +193,7 @@ pub fn failover(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> R
         Some(r) if !r.state.is_online() => return refuse("FAILOVER target replica is not online."),
         found => found.map(ReplicaLink::addr),
     };
-    let deadline_ms = if timeout > 0 { cx.now.ms().saturating_add(timeout as u64) } else { 0 };
+    let deadline_ms = timeout.map(|ms| cx.now.ms().saturating_add(ms));
     s.begin_failover(cx, Failover { to: target, deadline_ms, force, in_progress: false });
     Some(Value::ok())
 }

@@ -5,15 +5,15 @@ use super::{
     Caller, Command, Cx, NOT_AN_INTEGER, Reply, Server, Value, error, granted, integer, refuse,
 };
 
-/// Converts a timeout argument in ms to a deadline. 0 means no timeout. redis:
+/// Converts a timeout argument in ms to a deadline. A timeout of 0 means none. redis:
 /// getTimeoutFromObjectOrReply @7.0.15
-pub(super) fn deadline(cx: &Cx<'_>, word: &[u8]) -> Result<u64, Value> {
+pub(super) fn deadline(cx: &Cx<'_>, word: &[u8]) -> Result<Option<u64>, Value> {
     let now = cx.now.ms();
     match integer(word) {
         None => Err(error("timeout is not an integer or out of range")),
         Some(..0) => Err(error("timeout is negative")),
-        Some(0) => Ok(0),
-        Some(ms) if ms.checked_add_unsigned(now).is_some() => Ok(now + ms as u64),
+        Some(0) => Ok(None),
+        Some(ms) if ms.checked_add_unsigned(now).is_some() => Ok(Some(now + ms as u64)),
         Some(_) => Err(error("timeout is out of range")),
     }
 }

@@ -74,7 +74,7 @@ pub struct Aof {
     pub syncing: Option<(Held, u64)>,
     /// Time of the last fsync, in Unix seconds.
     last_fsync: u64,
-    postponed_since: u64,
+    postponed_since: Option<u64>,
     pub delayed: u64,
     pub write_ok: bool,
     pub rewrite_scheduled: bool,
@@ -83,7 +83,7 @@ pub struct Aof {
     pub failures: u64,
     pub last_rewrite_s: Option<u64>,
     pub cow: u64,
-    next_try: u64,
+    next_try: Option<u64>,
     pause_minutes: u64,
     /// The file size at startup or after the last rewrite, used as the baseline for growth. redis:
     /// aof_rewrite_base_size @7.0.15
@@ -266,17 +266,14 @@ impl Server {
         let everysec = policy == AppendFsync::EverySec;
         if aof.buffer > 0 {
             if everysec && !forced && aof.syncing.is_some() {
-                if aof.postponed_since == 0 {
-                    aof.postponed_since = now;
-                    return;
-                }
-                if now.saturating_sub(aof.postponed_since) < LONGEST_POSTPONEMENT {
+                let since = *aof.postponed_since.get_or_insert(now);
+                if now.saturating_sub(since) < LONGEST_POSTPONEMENT {
                     return;
                 }
                 aof.delayed += 1;
                 cx.emit(Fact::AofFsyncSlow);
             }
-            aof.postponed_since = 0;
+            aof.postponed_since = None;
             if cx.disk_full {
                 if aof.write_ok {
                     cx.emit(Fact::AofWriteFailed { always: policy == AppendFsync::Always });
@@ -350,7 +347,7 @@ impl Server {
         }
         let base = aof.base_size.max(1);
         let growth = (aof.bytes * 100 / base).saturating_sub(100);
-        let limited = aof.failures >= FAILURES && now < aof.next_try;
+        let limited = aof.failures >= FAILURES && aof.next_try.is_some_and(|at| now < at);
         (growth >= percent && !limited).then_some(growth)
     }
 
@@ -377,7 +374,7 @@ impl Server {
             aof.failures += 1;
             if aof.failures >= FAILURES {
                 aof.pause_minutes = (aof.pause_minutes * 2).clamp(1, LONGEST_PAUSE_MINUTES);
-                aof.next_try = now + aof.pause_minutes * 60;
+                aof.next_try = Some(now + aof.pause_minutes * 60);
             }
             return;
         }

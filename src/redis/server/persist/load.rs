@@ -84,7 +84,7 @@ impl Server {
                 self.repl.master_db = db;
             } else {
                 self.repl.replid2 = id;
-                self.repl.second_offset = offset + 1;
+                self.repl.second_offset = Some(offset + 1);
                 self.repl.backlog = Some(Backlog::new(offset));
             }
         }

@@ -56,7 +56,7 @@ pub struct Persist {
     /// Whether the last save succeeded.
     pub bgsave_ok: bool,
     /// Time of the last attempt to save, in Unix seconds.
-    pub last_try: u64,
+    pub last_try: Option<u64>,
     pub last_bgsave_s: Option<u64>,
     pub forks: u64,
     pub last_fork: Dur,
@@ -64,7 +64,7 @@ pub struct Persist {
     pub aof: Aof,
     pub loading: Option<Loading>,
     /// When this replica last logged a disk write error, in Unix seconds.
-    pub disk_error_logged: u64,
+    pub disk_error_logged: Option<u64>,
 }
 
 impl Persist {
@@ -248,7 +248,7 @@ impl Server {
             self.repl.begin_full_sync(cx);
             self.fork(cx, Job::Sockets);
         } else {
-            self.persist.last_try = cx.now.unix();
+            self.persist.last_try = Some(cx.now.unix());
             self.fork(cx, Job::Disk);
             self.repl.begin_full_sync(cx);
         }
@@ -312,8 +312,9 @@ impl Server {
             return true;
         }
         let now = cx.now.unix();
-        if now.saturating_sub(self.persist.disk_error_logged) > DISK_ERROR_LOG_INTERVAL {
-            self.persist.disk_error_logged = now;
+        let logged = self.persist.disk_error_logged;
+        if logged.is_none_or(|at| now.saturating_sub(at) > DISK_ERROR_LOG_INTERVAL) {
+            self.persist.disk_error_logged = Some(now);
             cx.emit(Fact::ReplicaCannotWrite { fatal: false });
         }
         false

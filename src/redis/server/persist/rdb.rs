@@ -23,14 +23,14 @@ impl Server {
             .save
             .iter()
             .find(|p| self.dirty >= u64::from(p.changes) && age > p.seconds)?;
-        let again = self.persist.bgsave_ok
-            || self.unixtime.saturating_sub(self.persist.last_try) > RETRY_DELAY;
+        let is_long_ago = |at| self.unixtime.saturating_sub(at) > RETRY_DELAY;
+        let again = self.persist.bgsave_ok || self.persist.last_try.is_none_or(is_long_ago);
         again.then_some((u64::from(due.changes), due.seconds))
     }
 
     /// redis: rdbSaveBackground @7.0.15
     pub(crate) fn bgsave(&mut self, cx: &mut Cx<'_>) {
-        self.persist.last_try = cx.now.unix();
+        self.persist.last_try = Some(cx.now.unix());
         self.stats.rdb_saves += 1;
         self.fork(cx, Job::Disk);
     }

@@ -10,8 +10,7 @@ use crate::slot::key_slot;
 #[derive(Clone, Debug)]
 pub struct ReplicaWait {
     pub conn: ConnId,
-    /// The deadline in ms, or 0 if there is no timeout.
-    pub deadline_ms: u64,
+    pub deadline_ms: Option<u64>,
     pub replicas: i64,
     pub offset: i64,
     /// The CLUSTER SETSLOT to execute once the replicas have acknowledged it. `None` for WAIT.
@@ -22,7 +21,13 @@ impl Server {
     // ---- BLPOP and similar commands -------------------------------------------------------------
 
     /// Blocks a client until one of `keys` has an element to pop.
-    pub(crate) fn wait_for(&mut self, conn: ConnId, keys: &[Bytes], deadline_ms: u64, want: Pop) {
+    pub(crate) fn wait_for(
+        &mut self,
+        conn: ConnId,
+        keys: &[Bytes],
+        deadline_ms: Option<u64>,
+        want: Pop,
+    ) {
         if let Some(client) = self.sessions.clients.get_mut(&conn) {
             client.blocked = true;
             let wait = KeyWait { db: client.db, keys: keys.to_vec(), deadline_ms, want };
@@ -112,7 +117,7 @@ impl Server {
     ///
     /// redis: unpauseClients, unblockPostponedClients @7.0.15
     pub(crate) fn unpause(&mut self) {
-        self.sessions.paused_until = 0;
+        self.sessions.paused_until = None;
         self.resume_postponed();
     }
 
@@ -156,7 +161,7 @@ impl Server {
             .sessions
             .replica_waits
             .iter()
-            .filter(|b| b.deadline_ms != 0 && b.deadline_ms < now);
+            .filter(|b| b.deadline_ms.is_some_and(|deadline| deadline < now));
         for conn in late.map(|b| b.conn).collect::<Vec<_>>() {
             self.unblock_early(cx, conn, false);
         }

@@ -11,8 +11,7 @@ use crate::trace::ConnId;
 pub struct KeyWait {
     pub db: u32,
     pub keys: Vec<Bytes>,
-    /// The deadline in ms, or 0 if there is no timeout.
-    pub deadline_ms: u64,
+    pub deadline_ms: Option<u64>,
     pub want: Pop,
 }
 
@@ -78,8 +77,8 @@ impl KeyWaits {
             }
         }
         waiter.keys = named;
-        if waiter.deadline_ms != 0 {
-            let when = (waiter.deadline_ms, conn);
+        if let Some(deadline) = waiter.deadline_ms {
+            let when = (deadline, conn);
             let at = self.deadlines.partition_point(|other| *other < when);
             self.deadlines.insert(at, when);
         }
@@ -100,7 +99,9 @@ impl KeyWaits {
                 }
             }
         }
-        if let Ok(at) = self.deadlines.binary_search(&(waiter.deadline_ms, conn)) {
+        if let Some(deadline) = waiter.deadline_ms
+            && let Ok(at) = self.deadlines.binary_search(&(deadline, conn))
+        {
             self.deadlines.remove(at);
         }
         Some(waiter)

@@ -28,8 +28,8 @@ use crate::trace::ConnId;
 #[derive(Clone, Debug, Default)]
 #[repr(C)]
 pub struct Sessions {
-    /// When the write pause for a failover or shutdown ends, in ms, or 0 if there is none.
-    pub paused_until: u64,
+    /// When the write pause for a failover or shutdown ends, in ms.
+    pub paused_until: Option<u64>,
     pub(crate) client_pause: Pause,
     /// Clients blocked until replicas acknowledge a write, most recent first.
     pub(crate) replica_waits: Vec<ReplicaWait>,
@@ -75,12 +75,11 @@ impl Sessions {
     /// paused. Returns 0 if any client is blocked or using CLIENT TRACKING.
     #[inline]
     pub(super) fn due(&self) -> u64 {
-        let end = |until: u64| if until == 0 { u64::MAX } else { until };
-        if self.is_quiet() {
-            end(self.paused_until).min(end(self.client_pause.until_ms))
-        } else {
-            0
+        if !self.is_quiet() {
+            return 0;
         }
+        let ends = [self.paused_until, self.client_pause.until_ms];
+        ends.into_iter().flatten().min().unwrap_or(u64::MAX)
     }
 }
 

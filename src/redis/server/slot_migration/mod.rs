@@ -63,8 +63,8 @@ const OWN_BUFFER: u64 = 16 << 10;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct SlotMigrations {
-    /// When the write pause for a migration ends, in ms, or 0 if there is none.
-    pub paused_until: u64,
+    /// When the write pause for a migration ends, in ms.
+    pub paused_until: Option<u64>,
     /// Whether any migration or its cleanup is unfinished.
     pub under_way: bool,
     copy: Option<SlotCopy>,

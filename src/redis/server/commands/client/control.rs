@@ -124,8 +124,8 @@ pub fn kill(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
 /// A pause set by CLIENT PAUSE.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Pause {
-    /// When the pause ends, or 0 if there is no pause.
-    pub until_ms: u64,
+    /// When the pause ends, or `None` if there is no pause.
+    pub until_ms: Option<u64>,
     /// True if the pause delays all commands, false if it only delays writes.
     pub all: bool,
 }
@@ -142,8 +142,8 @@ pub fn pause(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Repl
     let until_ms = match integer(&args[2]) {
         None => return refuse("timeout is not an integer or out of range"),
         Some(..0) => return refuse("timeout is negative"),
-        Some(0) => 0,
-        Some(ms) => cx.now.ms() + ms as u64,
+        Some(0) => None,
+        Some(ms) => Some(cx.now.ms() + ms as u64),
     };
     let old = s.sessions.client_pause;
     s.sessions.client_pause = Pause { until_ms: until_ms.max(old.until_ms), all: all || old.all };

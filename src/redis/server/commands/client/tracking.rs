@@ -31,9 +31,8 @@ pub struct Tracking {
 /// The tracking options of a client.
 #[derive(Clone, Debug, Default)]
 pub struct Tracker {
-    /// The ID of the client to which invalidation messages are redirected, or 0 if they are not
-    /// redirected.
-    pub redirect: u64,
+    /// The ID of the client to which invalidation messages are redirected.
+    pub redirect: Option<u64>,
     /// Whether the client with the ID in `redirect` has disconnected.
     pub redirect_broken: bool,
     /// In BCAST mode, the prefixes of the tracked keys. Empty otherwise.
@@ -57,6 +56,11 @@ enum Choice {
 }
 
 impl Tracker {
+    /// Returns `redirect` as replies show it: 0 if messages are not redirected.
+    pub fn redirect_id(&self) -> i64 {
+        self.redirect.map_or(0, |id| id as i64)
+    }
+
     pub fn is_broadcast(&self) -> bool {
         !self.prefixes.is_empty()
     }
@@ -177,7 +181,7 @@ impl Server {
             |s: &Server, conn| s.client(conn).is_some_and(|c| c.protocol == Protocol::Resp3);
         let Some(redirect) = self.sessions.tracking.of(conn).map(|t| t.redirect) else { return };
         let mut to = conn;
-        if redirect != 0 {
+        if let Some(redirect) = redirect {
             let Some(other) = self.client_with_id(redirect) else {
                 if let Some(tracker) = self.sessions.tracking.clients.get_mut(&conn) {
                     tracker.redirect_broken = true;
@@ -216,11 +220,12 @@ pub fn tracking(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) 
         match (option.to_ascii_lowercase().as_slice(), rest.split_first()) {
             (b"redirect", Some((id, more))) => {
                 rest = more;
-                if new.redirect != 0 {
+                if new.redirect.is_some() {
                     return refuse("A client can only redirect to a single other client");
                 }
-                new.redirect = granted!(int(id)) as u64;
-                if s.client_with_id(new.redirect).is_none() {
+                let id = granted!(int(id)) as u64;
+                new.redirect = Some(id);
+                if s.client_with_id(id).is_none() {
                     return refuse("The client ID you want redirect to does not exist");
                 }
             }
@@ -334,7 +339,7 @@ impl Tracking {
 }
 
 pub fn getredir(s: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
-    Some(Value::Int(s.sessions.tracking.of(caller.conn).map_or(-1, |t| t.redirect as i64)))
+    Some(Value::Int(s.sessions.tracking.of(caller.conn).map_or(-1, |t| t.redirect_id())))
 }
 
 /// redis: clientCommand @7.0.15
@@ -357,7 +362,7 @@ pub fn trackinginfo(s: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command)
         flags.into_iter().filter(|(on, _)| *on).map(|(_, flag)| Value::bulk(flag)).collect();
     Some(Value::fields([
         ("flags", Value::Set(flags)),
-        ("redirect", Value::Int(tracker.map_or(-1, |t| t.redirect as i64))),
+        ("redirect", Value::Int(tracker.map_or(-1, |t| t.redirect_id()))),
         ("prefixes", Value::bulks(&t.prefixes)),
     ]))
 }

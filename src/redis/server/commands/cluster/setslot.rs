@@ -38,8 +38,7 @@ pub fn finish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -
     set_state(s, cx, slot, state)
 }
 
-/// Parses the slot, its requested state, and the deadline in ms for replicas to acknowledge (0 if
-/// there is none).
+/// Parses the slot, its requested state, and the deadline in ms for replicas to acknowledge.
 ///
 /// valkey: clusterParseSetSlotCommand @8.0.0
 fn parse(
@@ -47,7 +46,7 @@ fn parse(
     cx: &Cx<'_>,
     caller: Caller,
     args: &Command,
-) -> Result<(u16, SlotState, u64), Value> {
+) -> Result<(u16, SlotState, Option<u64>), Value> {
     let bus = s.bus.as_ref().expect("CLUSTER commands need cluster mode");
     if bus.me().is(flag::SLAVE) && !caller.master {
         return Err(error("Please use SETSLOT only with masters."));
@@ -93,7 +92,7 @@ fn parse(
     let state = state.ok_or_else(|| {
         error("Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP")
     })?;
-    let mut deadline_ms = cx.now.ms() + TIMEOUT;
+    let mut deadline_ms = Some(cx.now.ms() + TIMEOUT);
     for i in (words..args.len()).filter(|&i| args[i].eq_ignore_ascii_case(b"timeout")) {
         deadline_ms = deadline(cx, args.get(i + 1).ok_or_else(|| error("Missing timeout value"))?)?;
     }
@@ -108,7 +107,7 @@ fn replicate_first(
     cx: &mut Cx<'_>,
     caller: Caller,
     args: &Command,
-    deadline_ms: u64,
+    deadline_ms: Option<u64>,
 ) -> bool {
     let leads = s
         .bus

@@ -51,7 +51,7 @@ pub fn replication(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
     out.put("master_replid", Hex(&r.replid));
     out.put("master_replid2", Hex(&r.replid2));
     out.put("master_repl_offset", r.offset);
-    out.put("second_repl_offset", r.second_offset);
+    out.put("second_repl_offset", r.second_offset.unwrap_or(-1));
     out.put("repl_backlog_active", u8::from(r.backlog.is_some()));
     out.put("repl_backlog_size", s.conf.repl_backlog_size);
     out.put("repl_backlog_first_byte_offset", first);
@@ -88,10 +88,9 @@ fn of_replica(s: &Server, cx: &Cx<'_>, master: Addr, out: &mut Fields) {
         out.put("master_sync_perc", share);
         out.put("master_sync_last_io_seconds_ago", seconds(r.transfer_last_io));
     }
-    match (up, r.down_since) {
-        (true, _) => {}
-        (false, 0) => out.put("master_link_down_since_seconds", -1),
-        (false, since) => out.put("master_link_down_since_seconds", seconds(since)),
+    if !up {
+        let down_for = r.down_since.map_or(-1, |since| seconds(since) as i64);
+        out.put("master_link_down_since_seconds", down_for);
     }
     out.put("slave_priority", s.conf.replica_priority);
     out.put("slave_read_only", u8::from(s.conf.replica_read_only));

@@ -250,8 +250,10 @@ fn sync(
         }
     };
     let now = ms(cx);
-    let new =
-        || Task { started: now, ..Task::new(id.clone(), false, ranges.clone(), (me, dest), now) };
+    let new = || Task {
+        started: Some(now),
+        ..Task::new(id.clone(), false, ranges.clone(), (me, dest), now)
+    };
     let task = Task {
         main: conn,
         state: State::WaitRdbchannel,

@@ -36,7 +36,7 @@ impl Server {
         let Some(task) = &mut self.slot_migrations.task else { return };
         task.source = source;
         task.state = State::Connecting;
-        task.started = ms(cx);
+        task.started = Some(ms(cx));
         task.heard = cx.now.unix();
         log!(cx, false, "Import task {id} started for slots: {slots}");
         self.set_task_hidden(true);

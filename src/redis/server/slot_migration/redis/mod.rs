@@ -68,16 +68,15 @@ pub(super) struct Task {
     /// Total size in bytes of the writes that the source has queued for the destination.
     sent: u64,
     retries: i64,
-    /// When the task was created. This and the following times are in ms. -1 or 0 means that the
-    /// event has not happened yet.
+    /// When the task was created. This and the following times are in ms.
     created: i64,
-    started: i64,
-    ended: i64,
-    paused: i64,
+    started: Option<i64>,
+    ended: Option<i64>,
+    paused: Option<i64>,
     /// When the snapshot began.
-    copied_since: i64,
+    copied_since: Option<i64>,
     /// When the destination finished applying the writes that it buffered during the snapshot.
-    caught_up: i64,
+    caught_up: Option<i64>,
     /// Time of the last message, in Unix seconds.
     heard: u64,
     error: Arc<str>,
@@ -100,8 +99,6 @@ impl Task {
             main: ConnId::NONE,
             keys: ConnId::NONE,
             created: now,
-            started: -1,
-            ended: -1,
             ..Task::default()
         }
     }
@@ -165,6 +162,10 @@ impl Task {
         let text = |text: &str| Value::bulk(text);
         let node = |node: NodeId| Value::bulk(cx.names.node_name(node).to_string());
         let was_paused = !self.imports && self.state == State::Completed;
+        let pause_ms = match (self.paused, self.ended) {
+            (Some(paused), Some(ended)) if was_paused => ended - paused,
+            _ => 0,
+        };
         Value::fields([
             ("id", text(&self.id)),
             ("slots", text(&self.ranges.text)),
@@ -175,9 +176,9 @@ impl Task {
             ("last_error", text(&self.error)),
             ("retries", Value::Int(self.retries)),
             ("create_time", Value::Int(self.created)),
-            ("start_time", Value::Int(self.started)),
-            ("end_time", Value::Int(self.ended)),
-            ("write_pause_ms", Value::Int(if was_paused { self.ended - self.paused } else { 0 })),
+            ("start_time", Value::Int(self.started.unwrap_or(-1))),
+            ("end_time", Value::Int(self.ended.unwrap_or(-1))),
+            ("write_pause_ms", Value::Int(pause_ms)),
         ])
     }
 }
@@ -232,7 +233,7 @@ impl Server {
     fn archive_task(&mut self, cx: &mut Cx<'_>, state: State) {
         let Some(mut task) = self.slot_migrations.task.take() else { return };
         task.state = state;
-        task.ended = ms(cx);
+        task.ended = Some(ms(cx));
         self.slot_migrations.archive.insert(0, *task);
     }
 
@@ -245,7 +246,7 @@ impl Server {
         let imports = task.imports;
         let ranges = task.ranges.clone();
         let to = task.dest;
-        let paused = ms(cx) - task.paused;
+        let paused = task.paused.map_or(0, |since| ms(cx) - since);
         let keys: u64 = ranges.slots.iter().map(|slot| self.db.total_in_slot(slot)).sum();
         let (kind, did) = if imports { ("Import", "imported") } else { ("Migrate", "migrated") };
         log!(
@@ -264,7 +265,7 @@ impl Server {
     }
 
     fn unpause_after_task(&mut self) {
-        if std::mem::take(&mut self.slot_migrations.paused_until) != 0 {
+        if self.slot_migrations.paused_until.take().is_some() {
             self.resume_postponed();
         }
     }

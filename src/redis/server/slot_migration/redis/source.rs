@@ -16,7 +16,7 @@ impl Server {
         task.state = State::SendBulkAndStream;
         task.keys_state = State::RdbchannelTransfer;
         task.dest_state = State::AccumulateBuf;
-        task.copied_since = ms(cx);
+        task.copied_since = Some(ms(cx));
         let conn = task.keys;
         let slots = task.ranges.slots.clone();
         let to = task.dest;
@@ -58,15 +58,15 @@ impl Server {
         };
         (task.dest_state, task.applied, task.heard) =
             (State::WaitStreamEof, task.applied.max(applied), cx.now.unix());
-        if task.caught_up == 0 {
-            task.caught_up = ms(cx);
+        if task.caught_up.is_none() {
+            task.caught_up = Some(ms(cx));
         }
         let lag = task.sent.saturating_sub(task.applied);
         if !matches!(task.state, State::SendBulkAndStream | State::SendStream) || lag > most {
             return;
         }
         task.state = State::Handoff;
-        task.paused = ms(cx);
+        task.paused = Some(ms(cx));
         let id = task.id.clone();
         let slots = task.ranges.text.clone();
         let to = task.dest;
@@ -78,7 +78,7 @@ impl Server {
         );
         log!(cx, false, "Migrate task {id} preparing to handoff for slots: {slots}");
         cx.emit(Fact::SlotMovePauses { to });
-        self.slot_migrations.paused_until = u64::MAX;
+        self.slot_migrations.paused_until = Some(u64::MAX);
     }
 
     pub(super) fn source_turn_ends(&mut self, cx: &mut Cx<'_>) {
@@ -114,17 +114,19 @@ impl Server {
         let drain = self.conf.number_of(DRAIN_TIMEOUT);
         let pause = self.conf.number_of(PAUSE_TIMEOUT);
         let Some(task) = &self.slot_migrations.task else { return };
-        let copy_time = (task.caught_up - task.copied_since) * 2;
+        let is_drain_late = task.caught_up.is_some_and(|caught_up| {
+            let copy_time = caught_up - task.copied_since.unwrap_or(0);
+            now - caught_up > drain.max(2 * copy_time)
+        });
+        let is_pause_over = task.paused.is_some_and(|since| now - since >= pause);
         match task.state {
             State::SendStream if is_silent => {
                 self.fail_task(cx, "Main channel - Connection timeout")
             }
-            State::SendStream
-                if task.caught_up != 0 && now - task.caught_up > drain.max(copy_time) =>
-            {
+            State::SendStream if is_drain_late => {
                 self.fail_task(cx, "Sync buffer drain timeout");
             }
-            State::Handoff | State::StreamEof if now - task.paused >= pause => {
+            State::Handoff | State::StreamEof if is_pause_over => {
                 let why = format!(
                     "Write pause timeout during slot handoff: destination did not take ownership \
                      within {pause} ms."

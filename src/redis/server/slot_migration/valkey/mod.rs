@@ -81,9 +81,9 @@ pub(super) struct Job {
     then: State,
     message: Option<Arc<str>>,
     pub(super) conn: ConnId,
-    /// When this job's write pause ends, in ms, or 0 if it is not pausing writes.
-    paused_until: u64,
-    paused_since: u64,
+    /// When this job's write pause ends, in ms.
+    paused_until: Option<u64>,
+    paused_since: Option<u64>,
     pub(super) waiting: PendingWrites,
     /// Whether a CLUSTER SYNCSLOTS message was sent in this turn.
     wrote: bool,
@@ -198,7 +198,7 @@ impl Server {
         let loads = self.loading;
         let job = &mut self.slot_migrations.jobs[i];
         job.message = message.map(Into::into);
-        job.paused_until = 0;
+        job.paused_until = None;
         let is_dirty = !job.exports && is_master && job.state != State::CleaningUp && !loads;
         if is_dirty && state != State::Success {
             job.then = state;

@@ -97,11 +97,11 @@ impl Server {
                 self.slot_migrations.jobs[i].set(cx, State::Snapshotting);
             }
             State::WaitingToPause => self.try_to_pause(cx, i),
-            State::Paused if job.paused_until < now => {
+            State::Paused if job.has_pause_ended(now) => {
                 log!(cx, true, "Slot migration {about} timed out during slot failover.");
                 self.fail_job(cx, i, "Timed out before streaming completed");
             }
-            State::ExportGranted if job.paused_until < now => {
+            State::ExportGranted if job.has_pause_ended(now) => {
                 log!(
                     cx,
                     true,
@@ -154,11 +154,11 @@ impl Server {
                 let why = "but the client was not streaming incremental updates.";
                 self.reject_message(cx, i, "REQUEST-PAUSE", why);
             }
-            (b"REQUEST-FAILOVER", State::Paused) if job.paused_until < now => {
+            (b"REQUEST-FAILOVER", State::Paused) if job.has_pause_ended(now) => {
                 self.fail_job(cx, i, "Unpaused before failover completed");
             }
             (b"REQUEST-FAILOVER", State::Paused) => {
-                job.paused_until = job.paused_until.max(now + GRANT_TIMEOUT);
+                job.paused_until = job.paused_until.max(Some(now + GRANT_TIMEOUT));
                 let until = job.paused_until;
                 job.send(cx, "FAILOVER-GRANTED");
                 job.set(cx, State::ExportGranted);
@@ -189,8 +189,8 @@ impl Server {
         }
         let why = format!("to allow slot migration {} to finalize failover", job.about);
         log!(cx, false, "Pausing writes (remaining_repl_size is {left}) {why}.");
-        job.paused_since = now;
-        job.paused_until = now + PAUSE_MULT * u64::from(timeout);
+        job.paused_since = Some(now);
+        job.paused_until = Some(now + PAUSE_MULT * u64::from(timeout));
         let to = job.target;
         let until = job.paused_until;
         job.send(cx, "PAUSED");
@@ -202,9 +202,11 @@ impl Server {
     /// Resumes writes, unless another job still needs them paused. valkey:
     /// slotExportTryUnpause @9.1
     pub(super) fn unpause_after_exports(&mut self) {
-        let pauses = |job: &Job| job.paused_until != 0;
-        if self.slot_migrations.paused_until != 0 && !self.slot_migrations.jobs.iter().any(pauses) {
-            self.slot_migrations.paused_until = 0;
+        let pauses = |job: &Job| job.paused_until.is_some();
+        if self.slot_migrations.paused_until.is_some()
+            && !self.slot_migrations.jobs.iter().any(pauses)
+        {
+            self.slot_migrations.paused_until = None;
             self.resume_postponed();
         }
     }
@@ -245,7 +247,11 @@ impl Server {
         let to = job.target;
         let keys = job.deleted;
         if job.state == State::Success {
-            cx.emit(Fact::SlotMoveDone { to, ms: now.saturating_sub(job.paused_since), keys });
+            cx.emit(Fact::SlotMoveDone {
+                to,
+                ms: now.saturating_sub(job.paused_since.unwrap_or(0)),
+                keys,
+            });
         } else {
             let why = job.message.clone().unwrap_or_else(|| "cancelled".into());
             cx.emit(Fact::SlotMoveFailed { slots, why });
@@ -254,6 +260,10 @@ impl Server {
 }
 
 impl Job {
+    fn has_pause_ended(&self, now_ms: u64) -> bool {
+        self.paused_until.is_none_or(|until| until < now_ms)
+    }
+
     /// valkey: generateSyncSlotsEstablishCommand @9.1
     fn establish(&mut self, cx: &mut Cx<'_>) {
         self.set(cx, State::SendEstablish);
