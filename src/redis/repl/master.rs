@@ -181,7 +181,7 @@ impl Repl {
     pub fn wants_sockets(&self, conf: &Config) -> bool {
         let mut waiting = self.replicas.iter().filter(|r| r.state == ReplicaState::WaitBgsaveStart);
         waiting.clone().any(ReplicaLink::is_rdb_channel)
-            || conf.repl_diskless_sync && waiting.all(|r| r.eof_capable)
+            || (conf.repl_diskless_sync && waiting.all(|r| r.eof_capable))
     }
 
     /// Returns the replicas listed in INFO. An RDB channel is included only if its main connection
@@ -296,7 +296,7 @@ impl Repl {
         for r in self.replicas.iter_mut().filter(|r| r.state == ReplicaState::SendBulk) {
             let Some(file) = &r.file else { continue };
             let (_, total) = file.data.total();
-            if r.sent == total && total > 0 || r.sent > total {
+            if (r.sent == total && total > 0) || r.sent > total {
                 // The file is complete, so the stream can start.
                 r.state = ReplicaState::Online { streaming: true };
                 r.ack_time = now;
@@ -395,12 +395,9 @@ impl Repl {
             cx.close(r.conn);
         }
         let ttl = conf.repl_backlog_ttl;
-        if !self.is_replica()
-            && self.replicas.is_empty()
-            && ttl > 0
-            && self.backlog.is_some()
-            && now.saturating_sub(self.no_replicas_since) > ttl
-        {
+        let is_unused = !self.is_replica() && self.replicas.is_empty();
+        let has_expired = ttl > 0 && now.saturating_sub(self.no_replicas_since) > ttl;
+        if self.backlog.is_some() && is_unused && has_expired {
             self.new_history();
             self.backlog = None;
             cx.emit(Fact::BacklogFreed { secs: ttl });
@@ -412,14 +409,13 @@ impl Repl {
     /// Returns how many upcoming runs of [`Repl::master_cron`] will be idle unless data arrives,
     /// and the earliest time (in Unix seconds) at which a replica could be considered lagging or
     /// timed out.
-    #[inline]
     pub fn idle_runs(&self, rules: &Rules, conf: &Config) -> (u64, u64) {
         let is_steady = |r: &ReplicaLink| r.state == ReplicaState::Online { streaming: true };
         let has_duties = self.is_replica() || rules.replication.ping_only_when_idle;
         if has_duties || self.replicas.is_empty() || !self.replicas.iter().all(is_steady) {
             return (0, 0);
         }
-        let heard = self.replicas.iter().fold(u64::MAX, |heard, r| heard.min(r.ack_time));
+        let heard = self.replicas.iter().map(|r| r.ack_time).min().unwrap_or(u64::MAX);
         let period = u64::from(conf.repl_ping_replica_period.max(1));
         let patience = u64::from(conf.repl_timeout.min(conf.min_replicas_max_lag));
         (self.cron_loops.next_multiple_of(period) - self.cron_loops, heard + patience + 1)
@@ -463,7 +459,6 @@ impl Repl {
 
     /// Sends each replica the part of the stream that it does not have yet. redis:
     /// handleClientsWithPendingWrites @7.0.15
-    #[inline]
     pub fn flush(&mut self, mut send: impl FnMut(ConnId, Message)) {
         let offset = self.offset;
         for r in &mut self.replicas {

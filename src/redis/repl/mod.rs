@@ -184,7 +184,6 @@ pub struct History {
 
 /// The replication state of a server. Times are in unix seconds.
 #[derive(Clone, Debug)]
-#[repr(C)]
 pub struct Repl {
     // ---- state as a replica ----
     pub masterhost: Option<Addr>,
@@ -322,7 +321,6 @@ impl Repl {
 
     /// The offset that the cluster bus announces. redis: replicationGetSlaveOffset,
     /// master_repl_offset @7.0.15
-    #[inline]
     pub fn announced_offset(&self) -> i64 {
         if !self.is_replica() {
             return self.offset;

@@ -216,7 +216,7 @@ impl Repl {
         self.conn = ConnId::NONE;
         self.state = LinkState::Connect;
         self.forget_transfer(cx);
-        if let (true, Some(addr)) = (again, self.masterhost) {
+        if again && let Some(addr) = self.masterhost {
             cx.emit(Fact::ReconnectingToMaster { ip: addr.ip, port: addr.port });
             self.connect(cx);
         }
@@ -226,7 +226,8 @@ impl Repl {
     pub fn connected(&mut self, cx: &mut Cx<'_>, conf: &Config) {
         self.transfer_last_io = cx.now.unix();
         if self.main.is_some() {
-            return self.introduce(cx, conf);
+            self.introduce(cx, conf);
+            return;
         }
         cx.emit(Fact::SyncConnected);
         self.state = LinkState::ReceivePing;
@@ -338,7 +339,9 @@ impl Repl {
         }
         self.transfer.read += u64::from(part.len);
         let parsed = self.transfer.to_parser;
-        if let Some((main, _)) = self.main.take_if(|_| part.file.is_some()) {
+        if part.file.is_some()
+            && let Some((main, _)) = self.main.take()
+        {
             cx.close(std::mem::replace(&mut self.conn, main));
         }
         match &part.file {
@@ -493,7 +496,8 @@ impl Repl {
                 let replid = words.next().and_then(|w| replid_from(w.as_bytes()));
                 let offset = words.next().and_then(|w| w.parse().ok());
                 let (Some(replid), Some(offset)) = (replid, offset) else {
-                    return self.abort_handshake(cx, false);
+                    self.abort_handshake(cx, false);
+                    return;
                 };
                 cx.emit(Fact::FullResync { replid, offset });
                 self.expected = Some(History { replid, offset });
@@ -508,16 +512,18 @@ impl Repl {
                 let (Some(addr), Some(id)) =
                     (self.masterhost, words.next().and_then(|w| w.parse().ok()))
                 else {
-                    return self.abort_handshake(cx, false);
+                    self.abort_handshake(cx, false);
+                    return;
                 };
-                self.main =
-                    Some((std::mem::replace(&mut self.conn, cx.connect(addr, MASTER_TAG)), id));
+                self.main = Some((self.conn, id));
+                self.conn = cx.connect(addr, MASTER_TAG);
                 self.state = LinkState::Connecting;
             }
             (false, Some("CONTINUE")) => {
                 let new = words.next().and_then(|w| replid_from(w.as_bytes()));
                 let Some(cached) = self.cached.take() else {
-                    return self.abort_handshake(cx, false);
+                    self.abort_handshake(cx, false);
+                    return;
                 };
                 let changed = new.filter(|n| *n != cached.replid);
                 cx.emit(Fact::PartialResync { new_replid: changed });

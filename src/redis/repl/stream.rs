@@ -71,7 +71,6 @@ impl Backlog {
     }
 
     /// Allocates blocks for `left` bytes.
-    #[cold]
     fn grow(&mut self, mut left: u64, size: u64) {
         while left > 0 {
             let most = (size / 16).max(BLOCK);

@@ -42,33 +42,23 @@ impl Sentinel {
             self.close_pubsub(cx, id);
         }
         let instance = &self.instances[x];
-        let demoted = || {
-            let long = down_after + self.periods.info * 2;
-            instance.is_master() && instance.role == Role::Slave && now - instance.role_since > long
+        let role_for = now - instance.role_since;
+        let role_limit = down_after + self.periods.info * 2;
+        let reboot_for = time_since(instance.reboot_since, now);
+        let reboot_limit = self.group_of(x).reboot_down_after;
+        let reason = if elapsed > down_after {
+            Some((DownWhy::Silent, elapsed, down_after))
+        } else if instance.is_master() && instance.role == Role::Slave && role_for > role_limit {
+            Some((DownWhy::SaysReplica, role_for, role_limit))
+        } else if instance.is(InstanceFlags::MASTER_REBOOT) && reboot_for > reboot_limit {
+            Some((DownWhy::Rebooted, reboot_for, reboot_limit))
+        } else {
+            None
         };
-        let rebooted = || {
-            let long = self.group_of(x).reboot_down_after;
-            instance.is(InstanceFlags::MASTER_REBOOT)
-                && time_since(instance.reboot_since, now) > long
-        };
-        let down = elapsed > down_after || demoted() || rebooted();
-        if down == instance.is(InstanceFlags::S_DOWN) {
+        if reason.is_some() == instance.is(InstanceFlags::S_DOWN) {
             return;
         }
-        if down {
-            let (why, for_ms, limit_ms) = match () {
-                () if elapsed > down_after => (DownWhy::Silent, elapsed, down_after),
-                () if demoted() => (
-                    DownWhy::SaysReplica,
-                    now - instance.role_since,
-                    down_after + self.periods.info * 2,
-                ),
-                () => (
-                    DownWhy::Rebooted,
-                    time_since(instance.reboot_since, now),
-                    self.group_of(x).reboot_down_after,
-                ),
-            };
+        if let Some((why, for_ms, limit_ms)) = reason {
             self.think(cx, || SentinelThought::Down {
                 about: self.subject(x),
                 for_ms,
@@ -103,7 +93,7 @@ impl Sentinel {
             .sentinels
             .iter()
             .map(|&s| &self.instances[s])
-            .filter(|s| s.is(InstanceFlags::MASTER_DOWN));
+            .filter(|peer| peer.is(InstanceFlags::MASTER_DOWN));
         let count =
             if master.is(InstanceFlags::S_DOWN) { 1 + agreeing.clone().count() as u32 } else { 0 };
         let down = count > 0 && i64::from(count) >= quorum;
@@ -112,7 +102,7 @@ impl Sentinel {
         }
         if down {
             let cause = agreeing
-                .map(|s| s.peer.down_reply)
+                .map(|other| other.peer.down_reply)
                 .rfind(|reply| reply.is_some())
                 .unwrap_or(master.because);
             self.note_opinions(cx, g, now);
@@ -134,12 +124,13 @@ impl Sentinel {
         self.think(cx, || {
             let group = &self.groups[g];
             let sentinels = group.sentinels.iter().map(|&s| &self.instances[s]);
-            let opinion = |s: &Instance| Opinion {
-                of: s.name.clone(),
-                age_ms: now - s.peer.last_down_reply,
-                about: s.peer.answered_about.unwrap_or(place(self.master(g).addr)),
+            let opinion = |other: &Instance| Opinion {
+                of: other.name.clone(),
+                age_ms: now - other.peer.last_down_reply,
+                about: other.peer.answered_about.unwrap_or(place(self.master(g).addr)),
             };
-            let yes = sentinels.filter(|s| s.is(InstanceFlags::MASTER_DOWN)).map(opinion).collect();
+            let yes =
+                sentinels.filter(|peer| peer.is(InstanceFlags::MASTER_DOWN)).map(opinion).collect();
             SentinelThought::Opinions { group: group.name.clone(), yes }
         });
     }
@@ -242,7 +233,9 @@ impl Sentinel {
             !self.is_in_tilt() && found.is_some_and(|g| self.master(g).is(InstanceFlags::S_DOWN));
         let mut leader = None;
         let mut leader_epoch = 0;
-        if let Some(g) = found.filter(|_| candidate != "*") {
+        if let Some(g) = found
+            && candidate != "*"
+        {
             let before = self.groups[g].leader_epoch;
             (leader, leader_epoch) = self.vote(cx, g, epoch, candidate);
             if leader_epoch == before {

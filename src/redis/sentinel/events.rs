@@ -55,9 +55,12 @@ impl Sentinel {
             });
         }
         let script = about.and_then(|x| self.group_of(x).notification_script.clone());
-        let call = script
-            .filter(|_| event.event.log_level() == LogLevel::Warning)
-            .map(|path| format!("{path} {} {}", event.event.name(), event));
+        let call = match script {
+            Some(path) if event.event.log_level() == LogLevel::Warning => {
+                Some(format!("{path} {} {}", event.event.name(), event))
+            }
+            _ => None,
+        };
         let fact = cx.emit_because(Fact::Sentinel(Box::new(event)), cause);
         cx.spent += EVENT_TIME;
         cx.cause = fact;

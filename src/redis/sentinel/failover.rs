@@ -119,7 +119,8 @@ impl Sentinel {
         }
         self.step_event(cx, g, Kind::Elected, me, Detail::None);
         if self.crash_after_election {
-            return self.crash(cx);
+            self.crash(cx);
+            return;
         }
         self.go_to(g, State::SelectSlave, now);
         self.step_event(cx, g, Kind::SelectSlave, me, Detail::None);
@@ -129,7 +130,8 @@ impl Sentinel {
     fn choose(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
         self.note_choice(cx, g, now);
         let Some(r) = self.select_slave(g, now) else {
-            return self.abort(cx, g, Kind::AbortNoGoodSlave, now);
+            self.abort(cx, g, Kind::AbortNoGoodSlave, now);
+            return;
         };
         self.step_event(cx, g, Kind::Selected, r, Detail::None);
         self.instances[r].flags.insert(InstanceFlags::PROMOTED);
@@ -142,10 +144,12 @@ impl Sentinel {
     fn promote(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
         let Some(r) = self.groups[g].promoted else { return };
         if self.master(g).is(InstanceFlags::COORDINATED) {
-            return self.start_coordinated(cx, g, r, now);
+            self.start_coordinated(cx, g, r, now);
+            return;
         }
         if self.link(r).disconnected {
-            return self.abort_if_late(cx, g, now);
+            self.abort_if_late(cx, g, now);
+            return;
         }
         let cause = std::mem::replace(&mut cx.cause, self.groups[g].because);
         self.send_slaveof(cx, r, None);
@@ -161,7 +165,8 @@ impl Sentinel {
         let me = group.me;
         let left = group.failover_timeout - time_since(group.state_change, now);
         if left < MIN_COORDINATED {
-            return self.abort(cx, g, Kind::AbortMasterTimeout, now);
+            self.abort(cx, g, Kind::AbortMasterTimeout, now);
+            return;
         }
         if self.link(me).disconnected {
             return;

@@ -17,7 +17,11 @@ impl Sentinel {
         let role = self.read_info(cx, x, text, now);
         if cx.rules.sentinel.frees_stuck {
             let since = &mut self.instances[x].failover_since;
-            *since = is_failing_over(text).then(|| since.unwrap_or(now));
+            if is_failing_over(text) {
+                since.get_or_insert(now);
+            } else {
+                *since = None;
+            }
         }
         self.instances[x].info_refresh = Some(now);
         let instance = &mut self.instances[x];
@@ -27,8 +31,8 @@ impl Sentinel {
             if role == Role::Slave {
                 instance.slave.conf_change = now;
             }
-            let expected = role == if instance.is_master() { Role::Master } else { Role::Slave };
-            let kind = if expected { Kind::RoleAsExpected } else { Kind::RoleUnexpected };
+            let expected = if instance.is_master() { Role::Master } else { Role::Slave };
+            let kind = if role == expected { Kind::RoleAsExpected } else { Kind::RoleUnexpected };
             self.event(cx, kind, Some(x), Detail::Role { master: role == Role::Master });
         }
         if self.is_in_tilt() || self.instances[x].kind != Watched::Slave {
@@ -136,7 +140,8 @@ impl Sentinel {
         let waiting = self.groups[g].state == State::WaitPromotion
             && self.master(g).is(InstanceFlags::FAILOVER_IN_PROGRESS);
         if promoted && waiting {
-            return self.become_promoted(cx, g, x, now);
+            self.become_promoted(cx, g, x, now);
+            return;
         }
         // Wait for a while, because a newer configuration may still arrive.
         let wait = self.periods.publish * 4;
@@ -163,7 +168,8 @@ impl Sentinel {
         self.groups[g].because =
             self.event_because(cx, Kind::Promoted, Some(x), Detail::None, cause);
         if self.crash_after_promotion {
-            return self.crash(cx);
+            self.crash(cx);
+            return;
         }
         if self.instances[me].is(InstanceFlags::COORDINATED) {
             self.end_pause(cx, me);

@@ -60,11 +60,11 @@ impl Sentinel {
         kind: Watched,
         group: GroupId,
         name: Arc<str>,
-        at: (Addr, &str),
+        addr: Addr,
+        host: &str,
         now: Ms,
     ) -> InstanceId {
-        let addr = at.0;
-        let host = address::host(at.1);
+        let host = address::host(host);
         let down_after = match kind {
             Watched::Master => self.periods.default_down_after,
             _ => self.master(group).down_after,
@@ -133,7 +133,7 @@ impl Sentinel {
             because: FactId::NONE,
             ..Group::default()
         });
-        let me = self.instance(Watched::Master, g, name, (addr, host), cx.now.ms() as Ms);
+        let me = self.instance(Watched::Master, g, name, addr, host, cx.now.ms() as Ms);
         self.groups[g].me = me;
         self.order.push(g);
         self.by_name.insert(self.groups[g].name.clone(), g);
@@ -160,7 +160,8 @@ impl Sentinel {
             Watched::Slave,
             g,
             shown.bracketed().into(),
-            (addr, host),
+            addr,
+            host,
             cx.now.ms() as Ms,
         );
         self.groups[g].replicas.push(x);
@@ -180,7 +181,7 @@ impl Sentinel {
         if self.groups[g].sentinels.iter().any(|&s| &*self.instances[s].name == id) {
             return Err(DUPLICATE_SENTINEL);
         }
-        let x = self.instance(Watched::Sentinel, g, id.into(), (addr, host), cx.now.ms() as Ms);
+        let x = self.instance(Watched::Sentinel, g, id.into(), addr, host, cx.now.ms() as Ms);
         self.groups[g].sentinels.push(x);
         Ok(x)
     }

@@ -276,11 +276,14 @@ impl Sentinel {
     /// sentinelTryConnectionSharing @7.0.15
     pub(super) fn share_link(&mut self, cx: &mut Cx<'_>, x: InstanceId) {
         let group = self.instances[x].group;
-        let Some(id) = self.instances[x].runid.clone().filter(|_| self.link(x).users <= 1) else {
+        if self.link(x).users > 1 {
+            return;
+        }
+        let Some(id) = self.instances[x].runid.clone() else {
             return;
         };
-        let others = self.order.iter().filter(|&&g| g != group);
-        let Some(found) = others.filter_map(|&g| self.peer(g, Some(&id), None)).next() else {
+        let mut others = self.order.iter().filter(|&&g| g != group);
+        let Some(found) = others.find_map(|&g| self.peer(g, Some(&id), None)) else {
             return;
         };
         let shared = self.instances[found].link;

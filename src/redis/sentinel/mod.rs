@@ -211,7 +211,6 @@ impl Sentinel {
         self.disk.branch(salt);
     }
 
-    #[inline(never)] // see `Program::handle`
     pub fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         if self.crashed {
             return;
@@ -280,9 +279,10 @@ impl Sentinel {
                 return;
             }
             if self.groups[g].state == State::UpdateConfig {
-                match cx.rules.sentinel.switch_all {
-                    true => self.switch_to_promoted(cx, g),
-                    false => switch = Some(g),
+                if cx.rules.sentinel.switch_all {
+                    self.switch_to_promoted(cx, g);
+                } else {
+                    switch = Some(g);
                 }
             }
         }

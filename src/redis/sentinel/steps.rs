@@ -126,9 +126,10 @@ impl Steps {
         group.failover_timeout_ms = 60_000;
         for (i, name) in names.iter().enumerate().skip(2) {
             let ip = address(i).to_string();
-            match name.starts_with('r') {
-                true => group.replicas.push((ip, DATA_PORT)),
-                false => group.sentinels.push((ip, SENTINEL_PORT, id(name))),
+            if name.starts_with('r') {
+                group.replicas.push((ip, DATA_PORT));
+            } else {
+                group.sentinels.push((ip, SENTINEL_PORT, id(name)));
             }
         }
         let conf =

@@ -58,16 +58,21 @@ impl Sentinel {
     pub(super) fn leader(&mut self, cx: &mut Cx<'_>, g: GroupId, epoch: u64) -> Option<Arc<str>> {
         let peers = self.groups[g].sentinels.iter().map(|&s| &self.instances[s].peer);
         let votes: Vec<Arc<str>> = peers
-            .filter(|p| p.leader_epoch == self.current_epoch)
-            .filter_map(|p| p.leader.clone())
+            .filter(|peer| peer.leader_epoch == self.current_epoch)
+            .filter_map(|peer| peer.leader.clone())
             .collect();
         let count = |leader: &Arc<str>| votes.iter().filter(|vote| *vote == leader).count();
         // On a tie, the candidate that appears first in `votes` wins.
-        let mut winner =
-            votes.iter().rev().map(|leader| (leader.clone(), count(leader))).max_by_key(|w| w.1);
+        let mut winner = votes
+            .iter()
+            .rev()
+            .map(|leader| (leader.clone(), count(leader)))
+            .max_by_key(|(_, count)| *count);
         let mine = winner.as_ref().map_or_else(|| self.myid.clone(), |(leader, _)| leader.clone());
         let (vote, vote_epoch) = self.vote(cx, g, epoch, &mine);
-        if let Some(vote) = vote.filter(|_| vote_epoch == epoch) {
+        if let Some(vote) = vote
+            && vote_epoch == epoch
+        {
             let count = count(&vote) + 1;
             winner = winner.filter(|(_, best)| *best >= count).or(Some((vote, count)));
         }

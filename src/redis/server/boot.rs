@@ -130,7 +130,9 @@ impl Server {
             cx.emit(Fact::SlotsTaken { slot, owned_by_other: owner.is_some() });
             match owner {
                 None => bus.assign_slots(cx, &SlotSet::from_range(slot..=slot), Some(ME)),
-                Some(other) => _ = bus.importing_from.insert(slot, other),
+                Some(other) => {
+                    bus.importing_from.insert(slot, other);
+                }
             }
         }
         if changed {

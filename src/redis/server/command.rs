@@ -235,7 +235,7 @@ fn missing_in(version: usize) -> &'static [usize] {
 
 /// Returns the full name of a command, such as `get`, or `cluster|nodes` for a subcommand.
 pub(super) fn full_name(spec: &'static Spec) -> String {
-    let holds = |c: &&Spec| c.subs.iter().any(|s| std::ptr::eq(s, spec));
+    let holds = |container: &&Spec| container.subs.iter().any(|sub| std::ptr::eq(sub, spec));
     Found { container: COMMANDS.iter().find(holds), spec }.full_name()
 }
 
@@ -256,7 +256,6 @@ pub fn lookup(name: &[u8]) -> Option<&'static Spec> {
     None
 }
 
-#[cold]
 fn is_name_of(spec: &Spec, name: &[u8]) -> bool {
     spec.name.as_bytes().eq_ignore_ascii_case(name)
 }
@@ -299,10 +298,11 @@ const fn place(head: u64) -> usize {
 /// Finds the command or subcommand that a request names. redis: lookupCommandLogic @7.0.15
 pub fn find(words: &[Bytes]) -> Option<Found> {
     let spec = lookup(words.first()?)?;
-    let Some(name) = words.get(1).filter(|_| !spec.subs.is_empty()) else {
+    if spec.subs.is_empty() || words.len() < 2 {
         return Some(Found { container: None, spec });
-    };
-    Some(Found { container: Some(spec), spec: spec.subs.iter().find(|s| is_name_of(s, name))? })
+    }
+    let sub = spec.subs.iter().find(|sub| is_name_of(sub, &words[1]))?;
+    Some(Found { container: Some(spec), spec: sub })
 }
 
 /// Returns whether `words` (the argument count, including the command name) satisfies `arity`.

@@ -119,7 +119,6 @@ impl Server {
         self.db.select(0);
     }
 
-    #[cold]
     fn note_request(&self, cx: &mut Cx<'_>, conn: ConnId, args: &Command) {
         if let Some(c) = self.client(conn) {
             let from = c.peer.ip;
@@ -144,7 +143,7 @@ impl Server {
             Value::Error(text) => self.stats.error(text),
             // A transaction replies with an array, which can contain errors.
             Value::Array(items) if items.iter().any(Value::is_error) => {
-                for item in items.iter() {
+                for item in items {
                     self.count_errors(item);
                 }
             }
@@ -168,13 +167,13 @@ impl Server {
         let mut asking = false;
         let mut readonly = false;
         let mut in_multi = false;
-        let mut known = true;
+        let mut authenticated = true;
         let mut db = 0;
         if let Some(c) = self.client_mut(conn) {
             asking = c.asking;
             readonly = c.readonly;
             in_multi = c.multi.is_some();
-            known = c.authenticated;
+            authenticated = c.authenticated;
             c.last_io = unix;
             c.last_command = found;
             db = c.db;
@@ -193,7 +192,7 @@ impl Server {
                  \"local\", you can run it from a local connection, otherwise you need to set \
                  this option in the configuration file, and then restart the server.",
             ))
-        } else if !known && let Some(refusal) = self.turn_away(cx, conn, spec) {
+        } else if !authenticated && let Some(refusal) = self.turn_away(cx, conn, spec) {
             Some(refusal)
         } else if let Some(why) = self.denial(cx, conn, &found, args, Denial::text) {
             Some(Value::error(format!("NOPERM {why}")))
@@ -216,9 +215,9 @@ impl Server {
         } else {
             spec.flags
         };
-        let is_told =
+        let is_allowed_while_loading =
             self.loading && cx.rules.texts.answers_while_loading.contains(&&*found.full_name());
-        let own = if is_told { own | CommandFlags::LOADING } else { own };
+        let own = if is_allowed_while_loading { own | CommandFlags::LOADING } else { own };
         let flags = CombinedFlags::own(own).with(transaction);
         if (!spec.keys.is_empty() || transaction.is_some()) && !self.serves(spec, args) {
             let alone = transaction.is_none().then_some((spec, &**args));
@@ -267,15 +266,16 @@ impl Server {
         if self.migration.is_none() {
             self.propagate_pending(!spec.is(CommandFlags::ARBITRARY));
         }
-        if let (true, Some(r)) = (spec.is(CommandFlags::WRITE), &reply) {
-            self.note_write(cx, r, || first_slot(spec, args));
+        if spec.is(CommandFlags::WRITE)
+            && let Some(reply) = &reply
+        {
+            self.note_write(cx, reply, || first_slot(spec, args));
         }
         Outcome::Ran(reply)
     }
 
     /// Returns an error, formatted by `text`, if the ACL does not allow the client's user to run
     /// the command.
-    #[inline]
     pub(crate) fn denial(
         &self,
         cx: &Cx<'_>,
@@ -307,7 +307,6 @@ impl Server {
     ///
     /// redis: processCommand @7.0.15
     /// deviates: PUBLISH is delayed by CLIENT PAUSE, but not by a failover or a shutdown.
-    #[cold]
     fn has_to_wait(&self, now_ms: u64, conn: ConnId, flags: CombinedFlags) -> bool {
         let asked = self.sessions.client_pause.until_ms.is_some_and(|until| now_ms < until);
         let held = if asked {
@@ -387,7 +386,6 @@ impl Server {
     /// Rejects a command. Inside MULTI, this makes the later EXEC fail. If the command is EXEC
     /// itself, the transaction is discarded. redis: rejectCommand, rejectCommandSds,
     /// execCommandAbort @7.0.15
-    #[cold]
     fn reject(&mut self, conn: ConnId, spec: Option<&'static Spec>, error: Value) -> Outcome {
         if let Some(spec) = spec {
             self.stats.calls(spec).rejected += 1;
@@ -410,14 +408,14 @@ impl Server {
         spec: &'static Spec,
         args: &Command,
     ) -> Reply {
-        let is_refused = !self.cluster_enabled && spec.is(CommandFlags::CLUSTER);
-        if is_refused
-            && !(cx.rules.texts.readonly_anywhere && ["readonly", "readwrite"].contains(&spec.name))
-        {
+        let needs_cluster = spec.is(CommandFlags::CLUSTER)
+            && !(cx.rules.texts.readonly_anywhere
+                && ["readonly", "readwrite"].contains(&spec.name));
+        if needs_cluster && !self.cluster_enabled {
             self.stats.commands += 1;
             let calls = self.stats.calls(spec);
-            calls.done = calls.done + 1;
-            calls.failed = calls.failed + 1;
+            calls.done += 1;
+            calls.failed += 1;
             return refuse("This instance has cluster support disabled");
         }
         let before = self.dirty;
@@ -456,14 +454,14 @@ impl Server {
     /// propagateNow @7.0.15
     pub(crate) fn propagate_pending(&mut self, as_one: bool) {
         if self.also_propagate.len() > 1 {
-            return self.propagate_several(as_one);
+            self.propagate_several(as_one);
+            return;
         }
         if let Some((db, command)) = self.also_propagate.pop() {
             self.propagate_now(db, command);
         }
     }
 
-    #[cold]
     fn propagate_several(&mut self, as_one: bool) {
         let commands = std::mem::take(&mut self.also_propagate);
         let first = commands[0].0;
@@ -530,7 +528,6 @@ impl Server {
 
     /// Returns the error for a client that is not authenticated, or `None` if it may run the
     /// command. Disconnects the client if protected mode rejects it.
-    #[cold]
     fn turn_away(&mut self, cx: &mut Cx<'_>, conn: ConnId, spec: &Spec) -> Option<Value> {
         let from = self.client(conn)?.peer.ip;
         let (refusal, ends) =
@@ -595,7 +592,6 @@ impl CombinedFlags {
 }
 
 /// redis: commandCheckExistence @7.0.15
-#[cold]
 fn unknown_command(cx: &Cx<'_>, renamed: &Renamed, args: &Command) -> Value {
     let Some(resolved) = renamed.resolve(args) else { return error(&unknown(args)) };
     let is_container = lookup(&resolved[0]).is_some_and(|spec| !spec.subs.is_empty());
@@ -624,7 +620,6 @@ pub(crate) fn unknown(args: &[Bytes]) -> String {
 }
 
 /// redis: commandCheckArity, addReplyErrorArity @7.0.15
-#[cold]
 fn wrong_arity(cx: &Cx<'_>, found: &Found, args: &Command) -> Value {
     let name = found.full_name();
     if cx.rules.texts.one_error_for_words && name.contains('|') {

@@ -15,8 +15,10 @@ impl Server {
     pub(super) fn follow(&mut self, cx: &mut Cx<'_>, addr: Addr) {
         self.disconnect_blocked(cx);
         self.accepts = None;
-        let bus = self.bus.as_ref().filter(|_| cx.rules.replication.hands_over);
-        self.repl.node_id = bus.map(|bus| bus.me().id);
+        self.repl.node_id = match &self.bus {
+            Some(bus) if cx.rules.replication.hands_over => Some(bus.me().id),
+            _ => None,
+        };
         self.repl.set_master(cx, addr);
     }
 
@@ -38,7 +40,10 @@ impl Server {
                 cx.emit(Fact::FailoverForced { to: to.to_string().into() });
                 to
             }
-            (true, _) => return self.abort_failover(cx, "Replica never caught up before timeout"),
+            (true, _) => {
+                self.abort_failover(cx, "Replica never caught up before timeout");
+                return;
+            }
             (false, wanted) => {
                 let replicas = &self.repl.replicas;
                 let offset = self.repl.offset;

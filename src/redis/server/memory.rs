@@ -33,7 +33,6 @@ impl Server {
 
     /// Returns whether a command must be refused for lack of memory. Queueing a command in a
     /// transaction needs memory, whatever the command is.
-    #[cold]
     pub(super) fn lacks_memory_for(
         &mut self,
         now_ms: u64,

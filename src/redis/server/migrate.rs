@@ -53,7 +53,9 @@ impl Sockets {
 
     /// Records which database the connection to a target has selected, if that is known.
     fn selected(&mut self, request: &Request, db: Option<i64>) {
-        self.0.entry(socket_name(request)).and_modify(|socket| socket.db = db);
+        if let Some(socket) = self.0.get_mut(&socket_name(request)) {
+            socket.db = db;
+        }
     }
 }
 
@@ -176,7 +178,9 @@ impl Server {
                 Bytes::from(ttl.to_string()),
                 Bytes::from(payload),
             ];
-            words.extend(m.request.replace.then(|| Bytes::from(b"REPLACE")));
+            if m.request.replace {
+                words.push(Bytes::from(b"REPLACE"));
+            }
             send(cx, words.into());
             m.sent.push(key.clone());
         }

@@ -28,7 +28,6 @@ impl Server {
     /// Returns the redirection or error if this node cannot serve `commands`, which is a single
     /// command or a whole transaction.
     /// redis: getNodeByQuery, clusterRedirectClient @7.0.15
-    #[cold]
     pub(crate) fn redirect<'a>(
         &self,
         cx: &Cx<'_>,
@@ -52,7 +51,7 @@ impl Server {
             {
                 db = number;
             }
-            let (db, leaves) = (db, has_several && leaves_database(spec, args, db));
+            let leaves = has_several && leaves_database(spec, args, db);
             spec.keys_of(args).map(move |key| (key, db, leaves))
         });
         let found = keys.next()?;
@@ -88,9 +87,10 @@ impl Server {
         }
         let write = flags.has(CommandFlags::WRITE);
         if !bus.state_ok {
-            let served = match channel {
-                true => self.conf.cluster_allow_pubsubshard_when_down,
-                false => self.conf.cluster_allow_reads_when_down,
+            let served = if channel {
+                self.conf.cluster_allow_pubsubshard_when_down
+            } else {
+                self.conf.cluster_allow_reads_when_down
             };
             if !served {
                 return error("CLUSTERDOWN The cluster is down");
@@ -104,7 +104,9 @@ impl Server {
         if open && spec.name == "migrate" && bus.me().is_master() {
             return None;
         }
-        if let Some(&target) = migrating.filter(|_| missing) {
+        if let Some(&target) = migrating
+            && missing
+        {
             return if present {
                 error(TRY_AGAIN)
             } else {
@@ -117,7 +119,7 @@ impl Server {
         let master = bus.me().slaveof;
         let follows_owner =
             || bus.me().is(flag::SLAVE) && master != NO_ROW && bus.row(master).id == owner;
-        let serves = owner == me || (readonly || channel) && !write && follows_owner();
+        let serves = owner == me || ((readonly || channel) && !write && follows_owner());
         (!serves).then(|| self.redirection(cx, "MOVED", slot, owner))
     }
 

@@ -31,7 +31,7 @@ impl Server {
     pub(super) fn terminate(&mut self, cx: &mut Cx<'_>) {
         let conf = &self.conf;
         let says = |word: &str| conf.shutdown_on_sigterm.split(' ').any(|said| said == word);
-        let save = says("save") || !conf.save.is_empty() && !says("nosave");
+        let save = says("save") || (!conf.save.is_empty() && !says("nosave"));
         let how = Ending { save, now: says("now"), failover: says("failover") };
         self.begin_shutdown(cx, how, None);
     }
@@ -139,7 +139,8 @@ impl Server {
         let offset = self.repl.offset;
         let has_all = |r: &&ReplicaLink| r.state.is_online() && r.ack_offset == offset;
         let all_know = replicas.iter().all(|r| r.node.is_some());
-        let found = replicas.iter().rfind(has_all).and_then(|r| r.node).filter(|_| all_know);
+        let found =
+            if all_know { replicas.iter().rfind(has_all).and_then(|r| r.node) } else { None };
         cx.emit(Fact::Successor { node: found.unwrap_or(NodeId::NONE) });
         if let Some(node) = found {
             let id = cx.names.node_name(node).to_string();

@@ -52,10 +52,7 @@ impl Stats {
         let code = text
             .split_once(' ')
             .map_or("ERR", |(code, _)| if code.len() < 32 { code } else { "ERR" });
-        match self.errors.get_mut(code) {
-            Some(n) => *n += 1,
-            None => _ = self.errors.insert(code.to_string(), 1),
-        }
+        *self.errors.entry(code.to_string()).or_default() += 1;
     }
 }
 

@@ -108,7 +108,10 @@ impl Talk {
             let peer = Addr { ip: address(1), port: 40_000 + conn.0 as u16 };
             self.turn(Input::Accepted { conn, bus: false, peer, trusted: true });
         }
-        let line = (1..9).fold(line.to_string(), |line, n| line.replace(&format!("ID{n}"), &id(n)));
+        let mut line = line.to_string();
+        for client in 1..9 {
+            line = line.replace(&format!("ID{client}"), &id(client));
+        }
         let words =
             split_args(&line).expect("quotes are closed").into_iter().map(Bytes::from).collect();
         self.turn(Input::Message { conn, tag: CLIENT_TAG, message: Message::Request(words) });
@@ -171,8 +174,10 @@ impl Talk {
         }
         let new = self.server.client(conn).is_some_and(|c| c.protocol == Protocol::Resp3);
         let value = if new { value } else { value.into_resp2() };
-        let text = value.to_string().split_whitespace().collect::<Vec<_>>().join(" ");
-        let text = (1..9).fold(text, |text, n| text.replace(&id(n), &format!("ID{n}")));
+        let mut text = value.to_string().split_whitespace().collect::<Vec<_>>().join(" ");
+        for client in 1..9 {
+            text = text.replace(&id(client), &format!("ID{client}"));
+        }
         match text.split_once(" [0 ").and_then(|(_, rest)| rest.split_once("] ")) {
             Some((_, words)) if text.starts_with(|c: char| c.is_ascii_digit()) => {
                 format!("TIME [0 ADDR] {words}")

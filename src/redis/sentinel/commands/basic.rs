@@ -74,16 +74,16 @@ fn line(s: &Sentinel, now: u64, conn: ConnId, c: &Client) -> String {
 /// clientCommand @7.0.15
 fn kill(s: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply {
     let mut wanted = Vec::new();
-    let mut spare_me = true;
+    let mut skip_me = true;
     if let [_, _, addr] = words {
         wanted.push(("addr".to_string(), text(addr)));
-        spare_me = false;
+        skip_me = false;
     }
     for pair in words[2..].chunks_exact(2) {
         let what = text(&pair[0]).to_ascii_lowercase();
         let value = text(&pair[1]);
         match what.as_str() {
-            "skipme" => spare_me = !value.eq_ignore_ascii_case("no"),
+            "skipme" => skip_me = !value.eq_ignore_ascii_case("no"),
             "user" if value != DEFAULT && s.access.users.named(value.as_bytes()).is_none() => {
                 return refuse(format!("No such user '{value}'"));
             }
@@ -94,12 +94,17 @@ fn kill(s: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply
         return refuse("syntax error");
     }
     let mut gone = Vec::new();
-    for (&c, client) in s.clients.iter() {
-        let fits = wanted
-            .iter()
-            .try_fold(true, |all, (what, value)| Some(all & matches(s, c, client, what, value)?));
-        let Some(fits) = fits else { return refuse("syntax error") };
-        gone.extend((fits && !(spare_me && c == conn)).then_some(c));
+    for (&other, client) in &s.clients {
+        let mut fits = true;
+        for (what, value) in &wanted {
+            let Some(is_match) = matches(s, other, client, what, value) else {
+                return refuse("syntax error");
+            };
+            fits &= is_match;
+        }
+        if fits && !(skip_me && other == conn) {
+            gone.push(other);
+        }
     }
     let answer = match words.len() {
         3 if gone.is_empty() => return refuse("No such client"),
@@ -184,9 +189,9 @@ pub(super) const HELP: &[&str] = &[
 ];
 
 pub fn ping(s: &mut Sentinel, _: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply {
-    let old = s.clients.get(&conn).is_some_and(|c| c.protocol == Protocol::Resp2);
+    let is_resp2 = s.clients.get(&conn).is_some_and(|c| c.protocol == Protocol::Resp2);
     match words.len() {
-        1 | 2 => Some(pong(old && s.pubsub.listens(conn), words.get(1))),
+        1 | 2 => Some(pong(is_resp2 && s.pubsub.listens(conn), words.get(1))),
         _ => wrong_arity("ping"),
     }
 }
@@ -199,10 +204,14 @@ pub fn auth(s: &mut Sentinel, _: &mut Cx<'_>, conn: ConnId, words: &Words) -> Re
 /// Authenticates the client. Returns an error reply on failure.
 fn log_in(s: &mut Sentinel, conn: ConnId, words: &Words) -> Reply {
     let refusal = s.access.auth_error(&s.conf, words);
-    if let (None, Some(client)) = (&refusal, s.clients.get_mut(&conn)) {
+    if refusal.is_none()
+        && let Some(client) = s.clients.get_mut(&conn)
+    {
         client.authenticated = true;
-        client.user =
-            words.first().filter(|_| words.len() > 1).and_then(|name| s.access.users.named(name));
+        client.user = match words {
+            [name, _, ..] => s.access.users.named(name),
+            _ => None,
+        };
     }
     refusal
 }

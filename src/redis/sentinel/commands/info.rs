@@ -85,10 +85,12 @@ fn sentinel(s: &Sentinel, cx: &Cx<'_>, out: &mut Fields) {
     for (i, &g) in s.order.iter().enumerate() {
         let group = &s.groups[g];
         let master = s.master(g);
-        let status = match () {
-            () if master.is(InstanceFlags::O_DOWN) => "odown",
-            () if master.is(InstanceFlags::S_DOWN) => "sdown",
-            () => "ok",
+        let status = if master.is(InstanceFlags::O_DOWN) {
+            "odown"
+        } else if master.is(InstanceFlags::S_DOWN) {
+            "sdown"
+        } else {
+            "ok"
         };
         let name = &group.name;
         let addr = master.addr;

@@ -134,16 +134,15 @@ impl Sentinel {
 
     fn answer(&mut self, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply {
         let Some(c) = find(COMMANDS, words.first()?) else { return refuse(unknown(words)) };
-        let (spec, full_name) =
-            match words.get(1).filter(|_| !c.subs.is_empty()).map(|name| find(c.subs, name)) {
-                None => (c, Cow::from(c.name)),
-                Some(Some(sub)) => (sub, Cow::from(format!("{}|{}", c.name, sub.name))),
-                Some(None) => {
-                    let shown = clip(&words[1], 128);
-                    let container = c.name.to_uppercase();
-                    return refuse(format!("unknown subcommand '{shown}'. Try {container} HELP."));
-                }
-            };
+        let (spec, full_name) = if c.subs.is_empty() || words.len() < 2 {
+            (c, Cow::from(c.name))
+        } else if let Some(sub) = find(c.subs, &words[1]) {
+            (sub, Cow::from(format!("{}|{}", c.name, sub.name)))
+        } else {
+            let shown = clip(&words[1], 128);
+            let container = c.name.to_uppercase();
+            return refuse(format!("unknown subcommand '{shown}'. Try {container} HELP."));
+        };
         // In some versions, SENTINEL FAILOVER accepts one more argument, COORDINATED.
         let coordinated =
             spec.name == "failover" && words.len() == 4 && cx.rules.sentinel.coordinated;

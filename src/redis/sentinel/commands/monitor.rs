@@ -115,7 +115,7 @@ pub fn remove(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Re
 pub fn reset(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
     let matching = |g: &GroupId| glob_match(&words[2], s.groups[*g].name.as_bytes(), false);
     let chosen: Vec<GroupId> = s.order.iter().copied().filter(matching).collect();
-    for &g in chosen.iter() {
+    for &g in &chosen {
         s.reset(cx, g, true);
     }
     Some(Value::Int(chosen.len() as i64))

@@ -56,7 +56,7 @@ fn set_one(
     let bad =
         |word: &[u8]| format!("Invalid argument '{}' for SENTINEL SET '{option}'", text(word));
     let number = |least: i64| integer(value).filter(|&n| n >= least).ok_or_else(|| bad(value));
-    let some = || Some(text(value)).filter(|t| !t.is_empty());
+    let non_empty = || Some(text(value)).filter(|t| !t.is_empty());
     let me = s.groups[g].me;
     match option.to_ascii_lowercase().as_str() {
         "down-after-milliseconds" => {
@@ -78,14 +78,14 @@ fn set_one(
         "client-reconfig-script" if cx.refused.script && !value.is_empty() => {
             return Err("Client reconfiguration script seems non existing or non executable".into());
         }
-        "notification-script" => s.groups[g].notification_script = some(),
-        "client-reconfig-script" => s.groups[g].client_reconfig_script = some(),
+        "notification-script" => s.groups[g].notification_script = non_empty(),
+        "client-reconfig-script" => s.groups[g].client_reconfig_script = non_empty(),
         "auth-pass" => {
-            s.groups[g].auth_pass = some();
+            s.groups[g].auth_pass = non_empty();
             s.drop_connections(cx, g);
         }
         "auth-user" => {
-            s.groups[g].auth_user = some();
+            s.groups[g].auth_user = non_empty();
             s.drop_connections(cx, g);
         }
         "rename-command" => {
@@ -122,9 +122,9 @@ pub fn config(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Re
 fn config_set(s: &mut Sentinel, cx: &mut Cx<'_>, option: &str, value: &[u8]) -> Reply {
     let shown = text(value);
     let bad = || refuse(format!("Invalid value '{shown}' to SENTINEL CONFIG SET '{option}'"));
-    let some = Some(shown.clone()).filter(|t| !t.is_empty());
+    let non_empty = Some(shown.clone()).filter(|t| !t.is_empty());
     let settings = &mut s.settings;
-    let mut drop = false;
+    let mut reconnect = false;
     match (option.to_ascii_lowercase().as_str(), yes_no(&shown)) {
         ("resolve-hostnames", Some(on)) => settings.resolve_hostnames = on,
         ("announce-hostnames", Some(on)) => settings.announce_hostnames = on,
@@ -136,18 +136,18 @@ fn config_set(s: &mut Sentinel, cx: &mut Cx<'_>, option: &str, value: &[u8]) -> 
             None => return bad(),
         },
         ("sentinel-user", _) => {
-            settings.sentinel_user = some;
-            drop = true;
+            settings.sentinel_user = non_empty;
+            reconnect = true;
         }
         ("sentinel-pass", _) => {
-            settings.sentinel_pass = some;
-            drop = true;
+            settings.sentinel_pass = non_empty;
+            reconnect = true;
         }
         _ => return refuse(format!("Invalid argument '{option}' to SENTINEL CONFIG SET")),
     }
     s.hello_version += 1;
     s.flush(cx);
-    if drop {
+    if reconnect {
         s.drop_peer_connections(cx);
     }
     Some(Value::ok())
@@ -155,15 +155,15 @@ fn config_set(s: &mut Sentinel, cx: &mut Cx<'_>, option: &str, value: &[u8]) -> 
 
 fn config_get(s: &Sentinel, pattern: &[u8]) -> Reply {
     let yes_no = |on: bool| if on { "yes" } else { "no" }.to_string();
-    let some = |value: &Option<String>| value.clone().unwrap_or_default();
+    let or_empty = |value: &Option<String>| value.clone().unwrap_or_default();
     let settings = &s.settings;
     let all = [
         ("resolve-hostnames", yes_no(settings.resolve_hostnames)),
         ("announce-hostnames", yes_no(settings.announce_hostnames)),
-        ("announce-ip", some(&settings.announce_ip)),
+        ("announce-ip", or_empty(&settings.announce_ip)),
         ("announce-port", settings.announce_port.to_string()),
-        ("sentinel-user", some(&settings.sentinel_user)),
-        ("sentinel-pass", some(&settings.sentinel_pass)),
+        ("sentinel-user", or_empty(&settings.sentinel_user)),
+        ("sentinel-pass", or_empty(&settings.sentinel_pass)),
     ];
     let found = all.into_iter().filter(|(name, _)| glob_match(pattern, name.as_bytes(), true));
     Some(Value::fields(found.map(|(name, value)| (name, Value::bulk(value)))))

@@ -43,12 +43,9 @@ pub fn absent(words: &[Bytes], release: Release) -> Option<&'static str> {
         words.len() > name.matches('|').count()
             && parts.all(|(part, word)| word.eq_ignore_ascii_case(part.as_bytes()))
     };
-    let known =
+    let mut known =
         NAMES.iter().flat_map(|(since, names)| names.split(' ').map(move |name| (since, name)));
-    known
-        .into_iter()
-        .find(|(since, name)| is_named(name) && release.has(since))
-        .map(|(_, name)| name)
+    known.find(|(since, name)| is_named(name) && release.has(since)).map(|(_, name)| name)
 }
 
 /// Returns whether a command or subcommand with this name exists in some release but is not

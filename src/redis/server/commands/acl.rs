@@ -69,8 +69,11 @@ fn dryrun(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     if !found.takes(words.len(), cx.release()) {
         return wrong_arity(&command);
     }
+    if found.spec.is(CommandFlags::NO_AUTH) {
+        return Some(Value::ok());
+    }
     let denial = users.denial(&user, &command, words, &found.spec.key_flags(words));
-    let what = match denial.filter(|_| !found.spec.is(CommandFlags::NO_AUTH)) {
+    let what = match denial {
         None => return Some(Value::ok()),
         Some(Denial::Command) => format!("run the '{command}' command"),
         Some(Denial::Key(at)) => format!("access the '{}' key", shown(&words[at])),

@@ -173,10 +173,12 @@ enum Type {
 }
 
 fn type_of(s: &Server, conn: ConnId) -> Type {
-    match () {
-        () if is_replica(s, conn) => Type::Replica,
-        () if s.sessions.pubsub.listens(conn) => Type::Pubsub,
-        () => Type::Normal,
+    if is_replica(s, conn) {
+        Type::Replica
+    } else if s.sessions.pubsub.listens(conn) {
+        Type::Pubsub
+    } else {
+        Type::Normal
     }
 }
 
@@ -264,12 +266,14 @@ pub fn auth(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
 /// Authenticates the client. Returns an error reply on failure.
 fn log_in(s: &mut Server, caller: Caller, words: &[Bytes]) -> Option<Value> {
     let refusal = s.sessions.access.auth_error(&s.conf, words);
-    if let (None, Some(client)) = (&refusal, s.sessions.clients.get_mut(&caller.conn)) {
+    if refusal.is_none()
+        && let Some(client) = s.sessions.clients.get_mut(&caller.conn)
+    {
         client.authenticated = true;
-        client.user = words
-            .first()
-            .filter(|_| words.len() > 1)
-            .and_then(|name| s.sessions.access.users.named(name));
+        client.user = match words {
+            [name, _, ..] => s.sessions.access.users.named(name),
+            _ => None,
+        };
     }
     refusal
 }

@@ -87,7 +87,6 @@ const ORDINARY: i64 = 1000;
 
 impl Server {
     /// Returns whether executed commands must be passed to [`Server::observe`].
-    #[inline]
     pub(crate) fn is_observed(&self) -> bool {
         !self.sessions.monitors.is_empty()
             || !self.sessions.tracking.is_idle()
@@ -99,7 +98,6 @@ impl Server {
     ///
     /// redis: server.c call, slowlogPushCurrentCommand; replication.c
     /// replicationFeedMonitors @7.0.15
-    #[cold]
     pub(crate) fn observe(
         &mut self,
         cx: &mut Cx<'_>,
@@ -169,15 +167,16 @@ impl Server {
 
     pub(crate) fn show_monitors(&mut self, cx: &mut Cx<'_>, by: ConnId, args: &Command) {
         let words: Vec<String> = shown_words(args).iter().map(|w| quote(w)).collect();
-        let s = cx.now.0 / 1_000_000;
+        let seconds = cx.now.0 / 1_000_000;
         let us = cx.now.0 % 1_000_000;
         let peer = if self.scripts.running { "lua".to_string() } else { self.peer_of(by) };
-        let line = format!("{s}.{us:06} [{} {peer}] {}", self.db.number(), words.join(" "));
+        let line = format!("{seconds}.{us:06} [{} {peer}] {}", self.db.number(), words.join(" "));
         for &conn in &self.sessions.monitors {
             let line = Value::status(line.clone());
-            match conn == by {
-                true => self.sessions.after_reply.push(line),
-                false => cx.send(conn, Message::Reply(line)),
+            if conn == by {
+                self.sessions.after_reply.push(line);
+            } else {
+                cx.send(conn, Message::Reply(line));
             }
         }
     }
@@ -194,17 +193,16 @@ pub(in crate::redis::server) fn shown_words(args: &Command) -> Vec<Bytes> {
     let secret = |at: usize| {
         let before = at - 1;
         let two_before = at.wrapping_sub(2);
-        match () {
-            () if is(0, "auth") => true,
-            () if is(0, "hello") => is(before, "auth") || is(two_before, "auth"),
-            () if is(0, "migrate") => {
-                is(before, "auth") || is(before, "auth2") || is(two_before, "auth2")
-            }
-            () if is(0, "acl") => is(1, "setuser") && at > 1,
-            () if is(0, "config") => {
-                directive(&shown(&args[before])).is_some_and(|d| d.is_sensitive())
-            }
-            () => false,
+        if is(0, "hello") {
+            is(before, "auth") || is(two_before, "auth")
+        } else if is(0, "migrate") {
+            is(before, "auth") || is(before, "auth2") || is(two_before, "auth2")
+        } else if is(0, "acl") {
+            is(1, "setuser") && at > 1
+        } else if is(0, "config") {
+            directive(&shown(&args[before])).is_some_and(|d| d.is_sensitive())
+        } else {
+            is(0, "auth")
         }
     };
     let word = |(at, w): (usize, &Bytes)| {

@@ -88,8 +88,10 @@ pub fn sync(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
         granted!(take_over(s, cx, caller, &args[1]));
     }
     let client = s.client(caller.conn)?;
-    let wish =
-        granted!(args.get(1).map(|id| int(&args[2]).map(|offset| (&id[..], offset))).transpose());
+    let requested = match args.get(1) {
+        Some(id) => Some((&id[..], granted!(int(&args[2])))),
+        None => None,
+    };
     let now = cx.now.unix();
     let link = ReplicaLink {
         conn: caller.conn,
@@ -111,7 +113,7 @@ pub fn sync(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
     };
     let conf = s.conf.clone();
     let job = s.persist.job();
-    match s.repl.sync(cx, &conf, job, link, wish) {
+    match s.repl.sync(cx, &conf, job, link, requested) {
         Psync::Refused(value) => return Some(value),
         Psync::Fork => s.fork_for_replicas(cx),
         Psync::Accepted => {}

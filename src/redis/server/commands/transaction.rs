@@ -43,7 +43,7 @@ pub fn watch(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
         return refuse("WATCH inside MULTI is not allowed");
     }
     if !client.touched {
-        for key in args[1..].iter() {
+        for key in &args[1..] {
             s.watch(caller.conn, key, cx.now.ms());
         }
     }

@@ -402,10 +402,11 @@ impl Server {
         aof.has_incremental = aof.on;
         // Translate offsets in the old file to offsets in the new one. The new base is already on
         // disk, but later commands are on disk only if they were synced in the old file.
-        let still = |there: u64| there.saturating_sub(child.aof_bytes) + aof.base_bytes;
-        (aof.synced_bytes, aof.known_bytes) = (still(aof.synced_bytes), still(aof.known_bytes));
+        let translate = |offset: u64| offset.saturating_sub(child.aof_bytes) + aof.base_bytes;
+        aof.synced_bytes = translate(aof.synced_bytes);
+        aof.known_bytes = translate(aof.known_bytes);
         if let Some((_, bytes)) = &mut aof.syncing {
-            *bytes = still(*bytes);
+            *bytes = translate(*bytes);
         }
         if aof.synced_bytes <= aof.base_bytes {
             aof.synced = Held::Data(child.data.clone());

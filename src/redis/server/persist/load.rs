@@ -38,7 +38,10 @@ impl Loading {
 
     /// Recalculates the loading time if `key-load-delay` has changed.
     fn set_delay(&mut self, delay: i64) {
-        let Some(data) = self.data.as_ref().filter(|_| delay != self.delay) else { return };
+        if delay == self.delay {
+            return;
+        }
+        let Some(data) = &self.data else { return };
         let keys = data.total().0;
         let time = self.time.saturating_sub(key_delay(self.delay, keys)) + key_delay(delay, keys);
         let left = u128::from(self.left.0) * u128::from(time.0) / u128::from(self.time.0.max(1));
@@ -72,7 +75,10 @@ impl Server {
         if let Some(image) = &disk.aof {
             self.persist.aof.continue_numbers(image);
         }
-        let Some(rdb) = &disk.rdb else { return self.serve(cx) };
+        let Some(rdb) = &disk.rdb else {
+            self.serve(cx);
+            return;
+        };
         if let Some((id, offset, db)) = rdb.repl {
             // A restarted replica can resume from the offset in its file. A restarted master lets
             // its replicas resume under the old replication id.

@@ -120,10 +120,12 @@ impl Server {
         let now = cx.now.unix();
         let Some(child) = self.persist.child.as_mut().filter(|c| c.ended.is_none()) else { return };
         if child.job == Job::Slots {
-            return self.slot_copy_step(cx);
+            self.slot_copy_step(cx);
+            return;
         }
         if child.job != Job::Sockets {
-            child.ended = Some(!(cx.disk_full || child.job == Job::Disk && cx.refused.dump));
+            let fails = cx.disk_full || (child.job == Job::Disk && cx.refused.dump);
+            child.ended = Some(!fails);
             return;
         }
         child.moved = now;

@@ -39,7 +39,6 @@ impl Server {
     ///
     /// redis: signalKeyAsReady @7.0.15
     /// deviates: a list that replaces a string also wakes clients.
-    #[cold]
     pub(crate) fn signal(&mut self, key: &[u8]) {
         if self.db.get(key).is_some_and(|object| matches!(object.kind(), Kind::List | Kind::ZSet)) {
             self.sessions.key_waits.signal(self.db.number(), key);
@@ -49,7 +48,6 @@ impl Server {
     /// Serves clients blocked on keys that have new elements. A BLMOVE can make further keys ready.
     ///
     /// redis: handleClientsBlockedOnKeys @7.0.15
-    #[cold]
     pub(crate) fn serve_key_waits(&mut self, cx: &mut Cx<'_>) {
         while let Some((db, key)) = self.sessions.key_waits.next_ready() {
             self.db.select(db);
@@ -92,7 +90,6 @@ impl Server {
     /// Redirects clients blocked on keys that this node no longer serves.
     ///
     /// redis: clientsCronHandleTimeout, clusterRedirectBlockedClientIfNeeded @7.0.15
-    #[cold]
     pub(crate) fn redirect_key_waits(&mut self, cx: &mut Cx<'_>) {
         for conn in self.sessions.key_waits.conns() {
             let key = self.sessions.key_waits.get(conn).and_then(|waiter| waiter.keys.first());
@@ -237,7 +234,8 @@ impl Server {
     /// redis: disconnectAllBlockedClients @7.0.15
     pub(crate) fn disconnect_blocked(&mut self, cx: &mut Cx<'_>) {
         if self.cluster_enabled && cx.rules.replication.redirects_blocked {
-            return self.redirect_key_waits(cx);
+            self.redirect_key_waits(cx);
+            return;
         }
         let all = self
             .sessions

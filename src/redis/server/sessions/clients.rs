@@ -73,7 +73,6 @@ impl Clients {
     }
 
     /// Returns `Ok` with the client's index, or `Err` with the insertion point.
-    #[inline]
     fn place(&self, conn: ConnId) -> Result<usize, usize> {
         match self.all.get(self.latest) {
             Some((latest, _)) if *latest == conn => Ok(self.latest),
@@ -84,7 +83,6 @@ impl Clients {
     pub fn get(&self, conn: &ConnId) -> Option<&Client> {
         Some(&self.all[self.place(*conn).ok()?].1)
     }
-    #[inline]
     pub fn get_mut(&mut self, conn: &ConnId) -> Option<&mut Client> {
         self.latest = self.place(*conn).ok()?;
         Some(&mut self.all[self.latest].1)

@@ -23,10 +23,8 @@ use crate::redis::{Cx, Message, pubsub::PubSub, request::Command};
 use crate::resp::Value;
 use crate::trace::ConnId;
 
-/// The client-related part of a server's state. Fields that are read on every turn of the event
-/// loop come first.
+/// The client-related part of a server's state.
 #[derive(Clone, Debug, Default)]
-#[repr(C)]
 pub struct Sessions {
     /// When the write pause for a failover or shutdown ends, in ms.
     pub paused_until: Option<u64>,
@@ -73,7 +71,6 @@ impl Sessions {
 
     /// Returns the Unix time in ms at which the next pause ends, or `u64::MAX` if nothing is
     /// paused. Returns 0 if any client is blocked or using CLIENT TRACKING.
-    #[inline]
     pub(super) fn due(&self) -> u64 {
         if !self.is_quiet() {
             return 0;
@@ -84,11 +81,9 @@ impl Sessions {
 }
 
 impl Server {
-    #[inline]
     pub fn client(&self, conn: ConnId) -> Option<&Client> {
         self.sessions.clients.get(&conn)
     }
-    #[inline]
     pub(crate) fn client_mut(&mut self, conn: ConnId) -> Option<&mut Client> {
         self.sessions.clients.get_mut(&conn)
     }
@@ -121,7 +116,6 @@ impl Server {
 
     /// Unblocks clients and sends invalidations at the end of a turn of the event loop. redis:
     /// beforeSleep @7.0.15
-    #[inline]
     pub(super) fn end_session_turn(&mut self, cx: &mut Cx<'_>) {
         if self.sessions.is_quiet() {
             return;

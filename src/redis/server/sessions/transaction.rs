@@ -154,7 +154,6 @@ impl Server {
     /// Notifies WATCH, client tracking and blocked clients that a key has changed.
     ///
     /// redis: signalModifiedKey, touchWatchedKey @7.0.15
-    #[inline]
     pub(crate) fn touched(&mut self, key: &[u8]) {
         if !self.sessions.watchers.is_empty() {
             self.tell_watchers(key);

@@ -62,20 +62,22 @@ impl Server {
                  cancel the ongoing task with CLUSTER MIGRATION CANCEL"
             ));
         }
-        moves.trims.iter().any(|ranges| ranges.slots.contains(slot)).then(|| {
-            format!(
+        if moves.trims.iter().any(|ranges| ranges.slots.contains(slot)) {
+            return Some(format!(
                 "There is a pending trim job for slot {slot}. Most probably, this is due to a \
                  failed atomic slot migration. CLUSTER SETSLOT cannot be used at this time. \
                  Please retry later once the trim job is completed."
-            )
-        })
+            ));
+        }
+        None
     }
 }
 
 /// CLUSTER SYNCSLOTS, the internal command between source and target.
 pub fn syncslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    match cx.release().valkey {
-        true => valkey::commands::syncslots(s, cx, caller, args),
-        false => redis::commands::syncslots(s, cx, caller, args),
+    if cx.release().valkey {
+        valkey::commands::syncslots(s, cx, caller, args)
+    } else {
+        redis::commands::syncslots(s, cx, caller, args)
     }
 }

@@ -44,7 +44,10 @@ impl Server {
     /// as in a diskless synchronisation, and each waits until the previous one has been sent.
     pub(crate) fn slot_copy_step(&mut self, cx: &mut Cx<'_>) {
         let Some(child) = &mut self.persist.child else { return };
-        let Some(copy) = &mut self.slot_migrations.copy else { return child.ended = Some(true) };
+        let Some(copy) = &mut self.slot_migrations.copy else {
+            child.ended = Some(true);
+            return;
+        };
         let Some(rest) = copy.commands.get(copy.next..).filter(|rest| !rest.is_empty()) else {
             cx.send(copy.conn, Message::Request(copy.end.clone()));
             self.slot_migrations.copy = None;

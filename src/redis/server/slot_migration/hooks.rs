@@ -21,23 +21,26 @@ impl Server {
         conn: ConnId,
         error: Option<&str>,
     ) {
-        match self.slot_migrations.task.as_ref().is_some_and(|task| task.has(conn)) {
-            true => self.source_connected(cx, conn, error),
-            false => self.target_connected(cx, conn, error),
+        if self.slot_migrations.task.as_ref().is_some_and(|task| task.has(conn)) {
+            self.source_connected(cx, conn, error);
+        } else {
+            self.target_connected(cx, conn, error);
         }
     }
 
     pub(crate) fn migration_received(&mut self, cx: &mut Cx<'_>, conn: ConnId, message: Message) {
-        match self.slot_migrations.task.as_ref().is_some_and(|task| task.has(conn)) {
-            true => self.source_sent(cx, conn, message),
-            false => self.job_received(cx, conn, message),
+        if self.slot_migrations.task.as_ref().is_some_and(|task| task.has(conn)) {
+            self.source_sent(cx, conn, message);
+        } else {
+            self.job_received(cx, conn, message);
         }
     }
 
     pub(crate) fn migration_closed(&mut self, cx: &mut Cx<'_>, conn: ConnId) {
         self.slot_migrations.nodes.retain(|(node, _)| *node != conn);
         let Some(task) = self.slot_migrations.task.as_mut().filter(|task| task.has(conn)) else {
-            return self.job_disconnected(cx, conn);
+            self.job_disconnected(cx, conn);
+            return;
         };
         let why = task.connection_lost(conn);
         self.stop_slot_copy(conn);
@@ -62,7 +65,8 @@ impl Server {
     /// Handles the exit of the child process that sends the snapshot.
     pub(crate) fn slot_copy_done(&mut self, cx: &mut Cx<'_>, worked: bool, killed: bool) {
         if self.slot_migrations.task.is_some() {
-            return self.task_copy_done(cx, worked);
+            self.task_copy_done(cx, worked);
+            return;
         }
         self.job_copy_done(cx, worked, killed);
     }
@@ -106,10 +110,10 @@ impl Server {
     /// After loading a dataset, cleans up migrations that were in progress when it was saved.
     /// Replicas leave this to their master.
     pub(crate) fn slot_migrations_after_load(&mut self, cx: &mut Cx<'_>) {
-        match cx.release().valkey {
-            true => self.jobs_after_load(cx),
-            false if self.is_master() => self.task_after_promotion(cx),
-            false => {}
+        if cx.release().valkey {
+            self.jobs_after_load(cx);
+        } else if self.is_master() {
+            self.task_after_promotion(cx);
         }
         self.slot_migrations.under_way |= !self.slot_migrations.is_idle();
     }

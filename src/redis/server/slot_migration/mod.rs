@@ -185,7 +185,11 @@ impl Server {
         let me = self.bus.as_ref().map(|bus| bus.me().id);
         let foreign = |slot: &u16| self.bus.as_ref().and_then(|bus| bus.owners.get(*slot)) != me;
         let foreign: Vec<u16> = slots.iter().filter(foreign).collect();
-        foreign.into_iter().map(|slot| self.delete_slot_keys(slot, true)).sum()
+        let mut deleted = 0;
+        for slot in foreign {
+            deleted += self.delete_slot_keys(slot, true);
+        }
+        deleted
     }
 
     /// Deletes a slot's keys and replicates the deletions as DEL or UNLINK. Returns the number of
@@ -226,8 +230,8 @@ impl Server {
         let mut all = db.len();
         let mut expiring = db.expires_len();
         for key in self.db.arriving().iter().flat_map(|slot| db.keys_in_slot(slot)) {
-            all = all - 1;
-            expiring = expiring - u64::from(db.expire_at(key).is_some());
+            all -= 1;
+            expiring -= u64::from(db.expire_at(key).is_some());
         }
         (all, expiring)
     }

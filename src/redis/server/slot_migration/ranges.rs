@@ -17,7 +17,7 @@ pub(crate) struct Ranges {
 impl Ranges {
     pub fn new(list: Vec<(u16, u16)>) -> Ranges {
         let mut slots = SlotSet::EMPTY;
-        for &(first, last) in list.iter() {
+        for &(first, last) in &list {
             slots.insert_range(first..=last);
         }
         let text: Vec<String> =

@@ -84,15 +84,15 @@ pub fn part_with(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, gone: Vec<Conn
 /// deviates: the link to the master has no ID.
 pub fn kill(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let mut filter = Filter::default();
-    let mut spare_me = true;
+    let mut skip_me = true;
     if let [_, _, addr] = &args[..] {
         filter.addr = Some(shown(addr));
-        spare_me = false;
+        skip_me = false;
     } else {
         for pair in args[2..].chunks(2) {
             let [option, value] = pair else { return refuse(SYNTAX) };
             if option.eq_ignore_ascii_case(b"skipme") {
-                spare_me = match value.to_ascii_lowercase().as_slice() {
+                skip_me = match value.to_ascii_lowercase().as_slice() {
                     b"yes" => true,
                     b"no" => false,
                     _ => return refuse(SYNTAX),
@@ -103,7 +103,7 @@ pub fn kill(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
         }
     }
     let fits = |(conn, c): &(&ConnId, &Client)| {
-        filter.fits(s, **conn, c) && !(spare_me && **conn == caller.conn)
+        filter.fits(s, **conn, c) && !(skip_me && **conn == caller.conn)
     };
     let gone: Vec<ConnId> = s.each_client().filter(fits).map(|(&conn, _)| conn).collect();
     let mut count = gone.len();
@@ -193,20 +193,19 @@ pub fn reply(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> 
         _ => return refuse(SYNTAX),
     };
     s.sessions.mutes.retain(|(conn, _)| *conn != caller.conn);
-    s.sessions.mutes.extend(new.map(|mute| (caller.conn, mute)));
-    new.is_none().then(Value::ok)
+    let Some(mute) = new else { return Some(Value::ok()) };
+    s.sessions.mutes.push((caller.conn, mute));
+    None
 }
 
 impl Server {
     /// Whether the reply to the current command is suppressed.
-    #[cold]
     pub(crate) fn is_mute(&self, conn: ConnId) -> bool {
         self.sessions.mutes.iter().any(|(c, mute)| *c == conn && *mute != Mute::Next)
     }
 
     /// Advances the CLIENT REPLY SKIP state after each command, so that only one command is
     /// skipped. redis: resetClient @7.0.15
-    #[cold]
     pub(crate) fn pass_mute(&mut self, conn: ConnId) {
         self.sessions.mutes.retain(|(c, mute)| *c != conn || *mute != Mute::Now);
         if let Some((_, mute)) =

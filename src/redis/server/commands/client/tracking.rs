@@ -72,7 +72,6 @@ impl Tracking {
         self.clients.len()
     }
 
-    #[inline]
     pub fn is_idle(&self) -> bool {
         self.clients.is_empty()
     }
@@ -89,7 +88,6 @@ impl Tracking {
     /// Records that a key has changed. `None` means that all keys were flushed.
     ///
     /// redis: trackingInvalidateKey, trackingInvalidateKeysOnFlush @7.0.15
-    #[cold]
     pub fn note(&mut self, key: Option<&[u8]>) {
         self.changed.push(key.map(Bytes::from));
     }
@@ -109,7 +107,9 @@ impl Tracking {
             match self.readers.get_mut(key) {
                 Some(conns) if conns.contains(&conn) => {}
                 Some(conns) => conns.push(conn),
-                None => drop(self.readers.insert(key.clone(), vec![conn])),
+                None => {
+                    self.readers.insert(key.clone(), vec![conn]);
+                }
             }
         }
     }
@@ -120,7 +120,6 @@ impl Server {
     /// in BCAST mode get their messages at the end of the event loop iteration.
     ///
     /// redis: trackingInvalidateKey, trackingHandlePendingKeyInvalidations @7.0.15
-    #[cold]
     pub(crate) fn tell_trackers(&mut self, cx: &mut Cx<'_>, by: ConnId) {
         for key in std::mem::take(&mut self.sessions.tracking.changed) {
             let Some(key) = key else {
@@ -132,7 +131,7 @@ impl Server {
                 continue;
             };
             for conn in self.sessions.tracking.readers.remove(&key).unwrap_or_default() {
-                let wants = |t: &Tracker| !(t.is_broadcast() || t.no_loop && conn == by);
+                let wants = |t: &Tracker| !(t.is_broadcast() || (t.no_loop && conn == by));
                 if self.sessions.tracking.of(conn).is_some_and(wants) {
                     self.invalidate(cx, conn, Value::bulks([&key]));
                 }
@@ -147,7 +146,6 @@ impl Server {
     /// keys in excess of `tracking-table-max-keys`.
     ///
     /// redis: trackingBroadcastInvalidationMessages, trackingLimitUsedSlots @7.0.15
-    #[cold]
     pub(crate) fn end_tracked_turn(&mut self, cx: &mut Cx<'_>) {
         self.tell_trackers(cx, ConnId::NONE);
         let changed = std::mem::take(&mut self.sessions.tracking.of_turn);
@@ -177,7 +175,7 @@ impl Server {
 
     /// redis: sendTrackingMessage @7.0.15
     fn invalidate(&mut self, cx: &mut Cx<'_>, conn: ConnId, keys: Value) {
-        let speaks_new =
+        let speaks_resp3 =
             |s: &Server, conn| s.client(conn).is_some_and(|c| c.protocol == Protocol::Resp3);
         let Some(redirect) = self.sessions.tracking.of(conn).map(|t| t.redirect) else { return };
         let mut to = conn;
@@ -186,7 +184,7 @@ impl Server {
                 if let Some(tracker) = self.sessions.tracking.clients.get_mut(&conn) {
                     tracker.redirect_broken = true;
                 }
-                if speaks_new(self, conn) {
+                if speaks_resp3(self, conn) {
                     let words =
                         vec![Value::bulk("tracking-redir-broken"), Value::Int(redirect as i64)];
                     cx.send(conn, Message::Reply(Value::Push(words)));
@@ -195,7 +193,7 @@ impl Server {
             };
             to = other;
         }
-        let words = if speaks_new(self, to) {
+        let words = if speaks_resp3(self, to) {
             vec![Value::bulk("invalidate"), keys]
         } else if to != conn && self.sessions.pubsub.listens(to) {
             vec![Value::bulk("message"), Value::bulk(CHANNEL), keys]
@@ -211,7 +209,8 @@ impl Server {
 ///
 /// redis: clientCommand, enableTracking @7.0.15
 pub fn tracking(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let (mut new, mut prefixes) = (Tracker::default(), Vec::new());
+    let mut new = Tracker::default();
+    let mut prefixes = Vec::new();
     let mut broadcast = false;
     let mut opt_in = false;
     let mut opt_out = false;
@@ -245,10 +244,12 @@ pub fn tracking(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) 
         return Some(Value::ok());
     }
     let old = s.sessions.tracking.of(caller.conn);
-    new.choice = match (opt_in, opt_out) {
-        (true, _) => Choice::OptIn,
-        (_, true) => Choice::OptOut,
-        _ => Choice::All,
+    new.choice = if opt_in {
+        Choice::OptIn
+    } else if opt_out {
+        Choice::OptOut
+    } else {
+        Choice::All
     };
     let other_mode =
         "before disabling tracking for this client, and then re-enabling it with a different mode.";

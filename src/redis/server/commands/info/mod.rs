@@ -41,7 +41,6 @@ const SECTIONS: &[Section] = &[
 pub(crate) struct Fields(pub String);
 
 impl Fields {
-    #[inline(always)] // lets the compiler see the length of the name, nearly always a literal
     pub fn put(&mut self, name: &str, value: impl Shown) {
         self.0.push_str(name);
         self.0.push(':');
@@ -49,7 +48,7 @@ impl Fields {
         self.0.push_str("\r\n");
     }
     fn all<const N: usize>(&mut self, fields: [(&str, u64); N]) {
-        for (name, value) in fields.iter() {
+        for (name, value) in fields {
             self.put(name, value);
         }
     }
@@ -95,8 +94,9 @@ pub fn run(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply 
     let default = chosen.is_empty() || has("default");
     let mut text = Fields(String::with_capacity(4096));
     for section in SECTIONS {
-        let named = has(section.name) || section.name == "module_list" && has("modules");
-        if !(all || default && section.name != "commandstats" || named) {
+        let is_named = has(section.name) || (section.name == "module_list" && has("modules"));
+        let is_default = default && section.name != "commandstats";
+        if !(all || is_default || is_named) {
             continue;
         }
         if !text.0.is_empty() {

@@ -13,7 +13,8 @@ impl Shown for Human {
         let Some((shift, letter)) = units.into_iter().find(|(shift, _)| self.0 >= 1 << shift)
         else {
             self.0.show(out);
-            return out.push('B');
+            out.push('B');
+            return;
         };
         let hundredths = ((u128::from(self.0) * 100 + (1 << (shift - 1))) >> shift) as u64;
         decimal(hundredths, out);

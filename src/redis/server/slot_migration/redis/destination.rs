@@ -28,10 +28,14 @@ impl Server {
         self.delete_foreign_keys(&ranges.slots);
         let source = match super::commands::source_of(self, &ranges, true) {
             Ok(source) => source,
-            Err(why) => return self.cancel_task(cx, &why),
+            Err(why) => {
+                self.cancel_task(cx, &why);
+                return;
+            }
         };
         if self.bus.as_ref().is_some_and(|bus| bus.me().id == source) {
-            return self.cancel_task(cx, "slots owned by myself now");
+            self.cancel_task(cx, "slots owned by myself now");
+            return;
         }
         let Some(task) = &mut self.slot_migrations.task else { return };
         task.source = source;
@@ -55,12 +59,17 @@ impl Server {
         let is_main = task.main == conn;
         if let Some(error) = error {
             let channel = if is_main { "Main" } else { "RDB" };
-            return self.fail_task(
+            self.fail_task(
                 cx,
                 &format!("{channel} channel - Failed to sync with the source node: {error}"),
             );
+            return;
         }
-        *(if is_main { &mut task.state } else { &mut task.keys_state }) = State::AuthReply;
+        if is_main {
+            task.state = State::AuthReply;
+        } else {
+            task.keys_state = State::AuthReply;
+        }
         cx.send(conn, Message::Request(request(&["AUTH", INTERNAL, &secret(cx)])));
     }
 
@@ -115,7 +124,8 @@ impl Server {
                 "Main channel - Failed to sync with source node: Error reply to {to} from the \
                  source: -{error}"
             );
-            return self.fail_task(cx, &why);
+            self.fail_task(cx, &why);
+            return;
         }
         match task.state {
             State::AuthReply => {
@@ -158,7 +168,8 @@ impl Server {
                 "RDB channel - Failed to sync with the source node: Error reply to CLUSTER \
                  SYNCSLOTS RDBCHANNEL from the source: -{error}"
             );
-            return self.fail_task(cx, &why);
+            self.fail_task(cx, &why);
+            return;
         }
         if task.keys_state == State::AuthReply {
             log!(
@@ -186,9 +197,10 @@ impl Server {
     fn receive_writes(&mut self, cx: &mut Cx<'_>, commands: Stretch) {
         let Some(task) = &mut self.slot_migrations.task else { return };
         if task.state != State::WaitStreamEof {
-            return commands
-                .into_iter()
-                .for_each(|(db, command)| task.waiting.push(db as u32, command));
+            for (db, command) in commands {
+                task.waiting.push(db as u32, command);
+            }
+            return;
         }
         task.applied += commands.iter().map(|(_, command)| command.wire_len()).sum::<u64>();
         self.apply_to_import(cx, commands);

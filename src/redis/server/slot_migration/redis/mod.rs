@@ -126,7 +126,11 @@ impl Task {
     /// without it.
     pub(super) fn connection_lost(&mut self, conn: ConnId) -> Option<&'static str> {
         let is_main = self.main == conn;
-        *(if is_main { &mut self.main } else { &mut self.keys }) = ConnId::NONE;
+        if is_main {
+            self.main = ConnId::NONE;
+        } else {
+            self.keys = ConnId::NONE;
+        }
         match (self.imports, is_main) {
             (true, true) => Some("Main channel - Connection is closed"),
             (true, false) => Some("RDB channel - Connection is closed"),
@@ -285,7 +289,10 @@ impl Server {
     pub(crate) fn task_cron(&mut self, cx: &mut Cx<'_>) {
         let each_second = self.cron_runs(1);
         let timeout = u64::from(self.conf.repl_timeout);
-        let Some(task) = &mut self.slot_migrations.task else { return self.trim_task_archive() };
+        let Some(task) = &mut self.slot_migrations.task else {
+            self.trim_task_archive();
+            return;
+        };
         let is_silent = self.unixtime.saturating_sub(task.heard) > timeout;
         match (task.imports, task.state) {
             (true, State::Failed) if each_second => {
@@ -314,7 +321,8 @@ impl Server {
     pub(crate) fn end_task_turn(&mut self, cx: &mut Cx<'_>) {
         self.trim(cx);
         if self.slot_migrations.task.is_some() && !self.is_master() {
-            return self.cancel_task(cx, "switching to replica");
+            self.cancel_task(cx, "switching to replica");
+            return;
         }
         match self.slot_migrations.task.as_ref().map(|task| (task.imports, task.state)) {
             Some((true, State::None)) => self.start_import(cx),
@@ -346,9 +354,10 @@ impl Server {
 
     /// Tells the replicas about the task, so that one of them can clean up after a failover.
     fn replicate_task(&mut self, cx: &Cx<'_>) {
-        let Some(task) = self.slot_migrations.task.as_ref().filter(|_| self.is_master()) else {
+        let Some(task) = &self.slot_migrations.task else { return };
+        if !self.is_master() {
             return;
-        };
+        }
         if !task.imports && !cx.rules.cluster.tells_exports {
             return;
         }

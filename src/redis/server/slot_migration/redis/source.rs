@@ -8,11 +8,10 @@ use crate::redis::server::slot_migration::owner_of;
 impl Server {
     /// Starts the snapshot, unless another child is running.
     fn copy_for_task(&mut self, cx: &mut Cx<'_>) {
-        let Some(task) =
-            self.slot_migrations.task.as_mut().filter(|_| self.persist.child.is_none())
-        else {
+        if self.persist.child.is_some() {
             return;
-        };
+        }
+        let Some(task) = &mut self.slot_migrations.task else { return };
         task.state = State::SendBulkAndStream;
         task.keys_state = State::RdbchannelTransfer;
         task.dest_state = State::AccumulateBuf;
@@ -38,7 +37,8 @@ impl Server {
             return;
         };
         if !worked {
-            return self.fail_task(cx, "RDB channel - Failed to send slots snapshot");
+            self.fail_task(cx, "RDB channel - Failed to send slots snapshot");
+            return;
         }
         task.state = State::SendStream;
         task.keys_state = State::Completed;
@@ -56,8 +56,9 @@ impl Server {
         let Some(task) = self.slot_migrations.task.as_mut().filter(|task| task.main == conn) else {
             return;
         };
-        (task.dest_state, task.applied, task.heard) =
-            (State::WaitStreamEof, task.applied.max(applied), cx.now.unix());
+        task.dest_state = State::WaitStreamEof;
+        task.applied = task.applied.max(applied);
+        task.heard = cx.now.unix();
         if task.caught_up.is_none() {
             task.caught_up = Some(ms(cx));
         }

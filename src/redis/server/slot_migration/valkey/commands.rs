@@ -13,14 +13,16 @@ use crate::resp::integer;
 /// validateSlotMigrationCanStartOrReply @9.1
 fn check_start(s: &Server) -> Result<(), Value> {
     let Some(bus) = &s.bus else { return Ok(()) };
-    match () {
-        () if !bus.me().is_master() => {
-            Err(error("Slot migration can only be used on primary nodes."))
-        }
-        () if !bus.importing_from.is_empty() => Err(error("Slots are being manually imported")),
-        () if !bus.migrating_to.is_empty() => Err(error("Slots are being manually migrated")),
-        () => Ok(()),
+    if !bus.me().is_master() {
+        return Err(error("Slot migration can only be used on primary nodes."));
     }
+    if !bus.importing_from.is_empty() {
+        return Err(error("Slots are being manually imported"));
+    }
+    if !bus.migrating_to.is_empty() {
+        return Err(error("Slots are being manually migrated"));
+    }
+    Ok(())
 }
 
 /// Parses slot ranges up to the first non-numeric argument. Returns the ranges, their owner and
@@ -28,38 +30,40 @@ fn check_start(s: &Server) -> Result<(), Value> {
 ///
 /// valkey: parseSlotRangesOrReply @9.1
 fn parse_ranges(s: &Server, args: &[Bytes], from: usize) -> Result<(Ranges, NodeId, usize), Value> {
-    let no = |text: String| Err(error(&text));
+    let invalid = |text: String| Err(error(&text));
     let mut list = Vec::<(u16, u16)>::new();
     let mut owner = NodeId::NONE;
     let mut at = from;
     while args.get(at).is_some_and(|word| integer(word).is_some()) {
-        let Some(first) = slot(&args[at]) else { return no(BAD_SLOT.into()) };
+        let Some(first) = slot(&args[at]) else { return invalid(BAD_SLOT.into()) };
         let Some(word) = args.get(at + 1) else {
-            return no("No end slot for final slot range".into());
+            return invalid("No end slot for final slot range".into());
         };
-        let Some(last) = slot(word) else { return no(BAD_SLOT.into()) };
+        let Some(last) = slot(word) else { return invalid(BAD_SLOT.into()) };
         if first > last {
-            return no(format!(
+            return invalid(format!(
                 "Start slot number {first} is greater than end slot number {last}."
             ));
         }
         for slot in first..=last {
             match s.bus.as_ref().and_then(|bus| bus.owners.get(slot)) {
-                None => return no(format!("Slot {slot} has no node served.")),
+                None => return invalid(format!("Slot {slot} has no node served.")),
                 Some(node) if owner.is_some() && node != owner => {
-                    return no("Requested slots span multiple shards".into());
+                    return invalid("Requested slots span multiple shards".into());
                 }
                 Some(node) => owner = node,
             }
         }
         if let Some((a, b)) = list.iter().find(|&&(a, b)| last >= a && first <= b) {
-            return no(format!("Slot range {first}-{last} overlaps with previous range {a}-{b}."));
+            return invalid(format!(
+                "Slot range {first}-{last} overlaps with previous range {a}-{b}."
+            ));
         }
         list.push((first, last));
         at += 2;
     }
     if list.is_empty() {
-        no("No slot ranges specified".into())
+        invalid("No slot ranges specified".into())
     } else {
         Ok((Ranges::new(list), owner, at))
     }
@@ -192,12 +196,12 @@ fn establish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
                     return refuse("Source node is target node itself");
                 }
                 source = Some(node);
-                at = at + 2;
+                at += 2;
             }
             b"name" if name.is_none() => {
                 let Some(id) = name_after(args, at) else { return refuse(SYNTAX) };
                 name = Some(id.0);
-                at = at + 2;
+                at += 2;
             }
             b"slotsrange" if found.is_none() => {
                 let (ranges, owner, next) = granted!(parse_ranges(s, args, at + 1));

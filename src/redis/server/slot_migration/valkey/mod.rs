@@ -203,7 +203,8 @@ impl Server {
         if is_dirty && state != State::Success {
             job.then = state;
             job.set(cx, State::CleaningUp);
-            return self.disconnect_job(cx, i);
+            self.disconnect_job(cx, i);
+            return;
         }
         job.set(cx, state);
         self.disconnect_job(cx, i);

@@ -21,7 +21,8 @@ impl Server {
         let Job { about, ranges, target, .. } = self.slot_migrations.jobs[i].clone();
         cx.emit(Fact::SlotMoveBegun { slots: ranges.text, to: target });
         let Some((conn, addr)) = connect(self, cx, target) else {
-            return self.fail_job(cx, i, "Unable to connect to target node: target node not found");
+            self.fail_job(cx, i, "Unable to connect to target node: target node not found");
+            return;
         };
         let at = crate::base::address::shown(addr.ip);
         log!(cx, false, "Connecting slot migration {about} (ip: {at}, port {})", addr.port);
@@ -35,12 +36,16 @@ impl Server {
         };
         if let Some(error) = error {
             self.slot_migrations.jobs[i].conn = ConnId::NONE;
-            return self.fail_job(cx, i, &format!("Unable to connect to target node: {error}"));
+            self.fail_job(cx, i, &format!("Unable to connect to target node: {error}"));
+            return;
         }
         let auth = master_auth(&self.conf);
         let job = &mut self.slot_migrations.jobs[i];
         log!(cx, false, "Slot migration {} connection established.", job.about);
-        let Some(words) = auth else { return job.establish(cx) };
+        let Some(words) = auth else {
+            job.establish(cx);
+            return;
+        };
         job.set(cx, State::SendAuth);
         cx.send(conn, Message::Request(words.iter().map(|&word| Bytes::from(word)).collect()));
         job.set(cx, State::ReadAuth);
@@ -184,7 +189,8 @@ impl Server {
         let now = cx.now.ms();
         let job = &mut self.slot_migrations.jobs[i];
         let left = job.waiting.buffer_memory();
-        if self.slot_migrations.holds_pause || most >= 0 && left > most as u64 {
+        let is_far_behind = most >= 0 && left > most as u64;
+        if self.slot_migrations.holds_pause || is_far_behind {
             return;
         }
         let why = format!("to allow slot migration {} to finalize failover", job.about);

@@ -87,7 +87,8 @@ impl Server {
             self.disconnect_job(cx, i);
             let job = &mut self.slot_migrations.jobs[i];
             job.tracks_master = true;
-            return job.set(cx, State::OnMaster);
+            job.set(cx, State::OnMaster);
+            return;
         }
         let owner = owner_of(self, &job.ranges);
         if owner == Some(job.source) {
