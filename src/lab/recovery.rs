@@ -13,7 +13,7 @@ use crate::explain::is_trouble;
 use crate::redis::ClusterShape as _;
 use crate::redis::bus::{Bus, node::RowIdx};
 use crate::redis::sentinel::Sentinel;
-use crate::redis::sentinel::state::{GroupId, InstanceFlags, State};
+use crate::redis::sentinel::state::{FailoverState, GroupId, InstanceFlags};
 use crate::redis::server::Server;
 use crate::redis::tools::clients::{ClientSpec, Discovery, sentinel::Preset};
 use crate::slot::{SlotSet, key_slot};
@@ -305,7 +305,7 @@ fn monitored_master(w: &World, watchers: &[Watcher<'_>]) -> Recovery {
         let ping_sent = x.sentinel.link(theirs.me).act_ping.unwrap_or(0);
         let is_late = is_held_up(w, x.host, ping_sent as u64, seen.down_after as u64);
         seen.addr == address
-            && theirs.state == State::None
+            && theirs.state == FailoverState::None
             && !seen.is(InstanceFlags::S_DOWN)
             && !is_late
     };

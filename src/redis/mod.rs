@@ -47,7 +47,7 @@ use registry::Registry;
 
 pub use crate::redis::data::keyspace::{Databases, Keyspace, Moment};
 pub use bus::nodes_conf::{NodesFile, NodesImage};
-pub use repl::stream::Stretch;
+pub use repl::stream::StreamChunk;
 
 /// An IP address and a port.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -121,7 +121,7 @@ pub enum Message {
     /// A Pub/Sub message.
     Published(Command),
     /// A run of commands from the replication stream.
-    Stream(Stretch),
+    Stream(StreamChunk),
     /// An empty line sent as a keepalive during a full synchronisation. Masters send it to waiting
     /// replicas, and replicas send it to their master while loading.
     Newline,

@@ -4,7 +4,7 @@ use super::set::ReplicationSet;
 use crate::advice::diagnosis::{Diagnosis, ProblemKind, Stall};
 use crate::base::address;
 use crate::explain::gate::Gate;
-use crate::redis::sentinel::state::{InstanceFlags, State};
+use crate::redis::sentinel::state::{FailoverState, InstanceFlags};
 use crate::trace::Fact;
 use crate::trace::sentinel::Kind as Event;
 use crate::world::World;
@@ -54,9 +54,9 @@ fn opinion(w: &World, set: &ReplicationSet) -> Option<Stall> {
     let stalls = set.watchers(w).map(|(witness, sentinel, group)| {
         let master = sentinel.master(group);
         let state = sentinel.groups[group].state;
-        let gate = if state >= State::SendSlaveofNoOne {
+        let gate = if state >= FailoverState::SendSlaveofNoOne {
             Gate::Promotion
-        } else if state == State::SelectSlave {
+        } else if state == FailoverState::SelectSlave {
             Gate::Candidate
         } else if master.is(InstanceFlags::O_DOWN) {
             Gate::Votes

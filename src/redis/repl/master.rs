@@ -64,8 +64,11 @@ impl Repl {
             self.sync_full += u64::from(!matches!(link.channel, Channel::Main { .. }));
             return self.start_full_sync(cx, conf, child, link);
         }
-        let missed =
-            self.backlog.as_ref().and_then(|b| b.since(from, self.offset)).expect("tested above");
+        let missed = self
+            .backlog
+            .as_ref()
+            .and_then(|backlog| backlog.since(from, self.offset))
+            .expect("tested above");
         self.sync_partial_ok += 1;
         cx.emit(Fact::ReplicaPartial { addr, bytes: self.offset + 1 - from, offset: from });
         let mut link = link;
@@ -106,7 +109,7 @@ impl Repl {
                 )
             });
         }
-        if self.backlog.as_ref().and_then(|b| b.since(from, self.offset)).is_none() {
+        if self.backlog.as_ref().and_then(|backlog| backlog.since(from, self.offset)).is_none() {
             return Some(format!(
                 "Unable to partial resync with replica {addr} for lack of backlog (Replica \
                  request was: {from})."
@@ -156,17 +159,18 @@ impl Repl {
     /// Lets the newest replica share a dump that is already being written for another replica, if
     /// possible.
     fn join(&mut self, cx: &mut Cx<'_>) {
-        let (me, others) = self.replicas.split_last_mut().expect("just pushed");
-        let able = |r: &&ReplicaLink| {
-            r.state == ReplicaState::WaitBgsaveEnd && (me.eof_capable || !r.eof_capable)
+        let (newest, others) = self.replicas.split_last_mut().expect("just pushed");
+        let can_share = |replica: &&ReplicaLink| {
+            replica.state == ReplicaState::WaitBgsaveEnd
+                && (newest.eof_capable || !replica.eof_capable)
         };
-        let Some(from) = others.iter().find(able).map(|r| r.next_offset) else {
+        let Some(from) = others.iter().find(can_share).map(|replica| replica.next_offset) else {
             cx.emit(Fact::ReplicaCannotJoin);
             return;
         };
-        me.state = ReplicaState::WaitBgsaveEnd;
-        me.next_offset = from;
-        announce(cx, me, &full_text(&self.replid, from - 1));
+        newest.state = ReplicaState::WaitBgsaveEnd;
+        newest.next_offset = from;
+        announce(cx, newest, &full_text(&self.replid, from - 1));
         cx.emit(Fact::ReplicaJoins);
     }
 
@@ -179,18 +183,19 @@ impl Repl {
 
     /// Returns whether the waiting replicas should be synchronised with a diskless transfer.
     pub fn wants_sockets(&self, conf: &Config) -> bool {
-        let mut waiting = self.replicas.iter().filter(|r| r.state == ReplicaState::WaitBgsaveStart);
+        let mut waiting =
+            self.replicas.iter().filter(|replica| replica.state == ReplicaState::WaitBgsaveStart);
         waiting.clone().any(ReplicaLink::is_rdb_channel)
-            || (conf.repl_diskless_sync && waiting.all(|r| r.eof_capable))
+            || (conf.repl_diskless_sync && waiting.all(|replica| replica.eof_capable))
     }
 
     /// Returns the replicas listed in INFO. An RDB channel is included only if its main connection
     /// has closed.
     pub fn listed(&self) -> impl Iterator<Item = &ReplicaLink> {
-        let is_open = |main: ConnId| self.replicas.iter().any(|r| r.conn == main);
-        self.replicas
-            .iter()
-            .filter(move |r| !matches!(r.channel, Channel::Rdb { main } if is_open(main)))
+        let is_open = |main: ConnId| self.replicas.iter().any(|replica| replica.conn == main);
+        self.replicas.iter().filter(
+            move |replica| !matches!(replica.channel, Channel::Rdb { main } if is_open(main)),
+        )
     }
 
     /// Attaches all waiting replicas to the dump that is about to start, and sends them its
@@ -203,17 +208,23 @@ impl Repl {
         let text = full_text(&self.replid, self.offset);
         let next = self.offset + 1;
         let mut channels = Vec::new();
-        for r in self.replicas.iter_mut().filter(|r| r.state == ReplicaState::WaitBgsaveStart) {
-            r.state = ReplicaState::WaitBgsaveEnd;
-            r.next_offset = next;
-            announce(cx, r, &text);
-            channels.push(r.channel);
-        }
-        for r in
-            self.replicas.iter_mut().filter(|r| channels.contains(&Channel::Rdb { main: r.conn }))
+        for replica in self
+            .replicas
+            .iter_mut()
+            .filter(|replica| replica.state == ReplicaState::WaitBgsaveStart)
         {
-            r.state = ReplicaState::SendBulkAndStream;
-            r.next_offset = next;
+            replica.state = ReplicaState::WaitBgsaveEnd;
+            replica.next_offset = next;
+            announce(cx, replica, &text);
+            channels.push(replica.channel);
+        }
+        for replica in self
+            .replicas
+            .iter_mut()
+            .filter(|replica| channels.contains(&Channel::Rdb { main: replica.conn }))
+        {
+            replica.state = ReplicaState::SendBulkAndStream;
+            replica.next_offset = next;
         }
         self.selected_db = None;
     }
@@ -221,22 +232,23 @@ impl Repl {
     /// Disconnects the replicas in `state` after a failed dump. redis:
     /// startBgsaveForReplication @7.0.15
     pub fn sync_failed(&mut self, cx: &mut Cx<'_>, state: ReplicaState) {
-        let (gone, kept): (Vec<_>, Vec<_>) =
-            std::mem::take(&mut self.replicas).into_iter().partition(|r| r.state == state);
+        let (gone, kept): (Vec<_>, Vec<_>) = std::mem::take(&mut self.replicas)
+            .into_iter()
+            .partition(|replica| replica.state == state);
         self.replicas = kept;
-        for r in gone {
+        for replica in gone {
             if state == ReplicaState::WaitBgsaveEnd {
                 cx.emit(Fact::SyncChildFailed);
             }
-            cx.close(r.conn);
+            cx.close(replica.conn);
             self.note_replica_gone(cx.now.unix());
         }
     }
 
     /// Returns the connections of the replicas waiting for the current dump to finish.
     pub fn served(&self) -> Vec<ConnId> {
-        let served = |r: &&ReplicaLink| r.state == ReplicaState::WaitBgsaveEnd;
-        self.replicas.iter().filter(served).map(|r| r.conn).collect()
+        let served = |replica: &&ReplicaLink| replica.state == ReplicaState::WaitBgsaveEnd;
+        self.replicas.iter().filter(served).map(|replica| replica.conn).collect()
     }
 
     /// Relays a chunk of a diskless transfer from the child's pipe to the replicas.
@@ -254,17 +266,20 @@ impl Repl {
     /// redis: updateSlavesWaitingBgsave @7.0.15
     pub fn relayed(&mut self, cx: &mut Cx<'_>) {
         let now = cx.now.unix();
-        let is_done =
-            |r: &mut ReplicaLink| r.state == ReplicaState::WaitBgsaveEnd && r.is_rdb_channel();
-        for r in self.replicas.extract_if(.., is_done) {
-            cx.close(r.conn);
+        let is_done = |replica: &mut ReplicaLink| {
+            replica.state == ReplicaState::WaitBgsaveEnd && replica.is_rdb_channel()
+        };
+        for replica in self.replicas.extract_if(.., is_done) {
+            cx.close(replica.conn);
         }
-        for r in self.replicas.iter_mut().filter(|r| r.state == ReplicaState::WaitBgsaveEnd) {
+        for replica in
+            self.replicas.iter_mut().filter(|replica| replica.state == ReplicaState::WaitBgsaveEnd)
+        {
             // Nothing may be sent after the EOF marker until the replica has acknowledged the
             // transfer.
-            r.state = ReplicaState::Online { streaming: false };
-            r.ack_time = now;
-            cx.emit(Fact::ReplicaSynced { addr: r.name().into() });
+            replica.state = ReplicaState::Online { streaming: false };
+            replica.ack_time = now;
+            cx.emit(Fact::ReplicaSynced { addr: replica.name().into() });
         }
     }
 
@@ -273,10 +288,12 @@ impl Repl {
     /// redis: updateSlavesWaitingBgsave @7.0.15
     pub fn file_ready(&mut self, cx: &mut Cx<'_>, file: &Arc<Rdb>) {
         let mut any = false;
-        for r in self.replicas.iter_mut().filter(|r| r.state == ReplicaState::WaitBgsaveEnd) {
-            r.state = ReplicaState::SendBulk;
-            r.sent = 0;
-            r.file = Some(file.clone());
+        for replica in
+            self.replicas.iter_mut().filter(|replica| replica.state == ReplicaState::WaitBgsaveEnd)
+        {
+            replica.state = ReplicaState::SendBulk;
+            replica.sent = 0;
+            replica.file = Some(file.clone());
             any = true;
         }
         if any {
@@ -293,26 +310,28 @@ impl Repl {
         let mut conns = Vec::new();
         let mut longest = 0;
         let mut begins = false;
-        for r in self.replicas.iter_mut().filter(|r| r.state == ReplicaState::SendBulk) {
-            let Some(file) = &r.file else { continue };
+        for replica in
+            self.replicas.iter_mut().filter(|replica| replica.state == ReplicaState::SendBulk)
+        {
+            let Some(file) = &replica.file else { continue };
             let (_, total) = file.data.total();
-            if (r.sent == total && total > 0) || r.sent > total {
+            if (replica.sent == total && total > 0) || replica.sent > total {
                 // The file is complete, so the stream can start.
-                r.state = ReplicaState::Online { streaming: true };
-                r.ack_time = now;
-                r.file = None;
+                replica.state = ReplicaState::Online { streaming: true };
+                replica.ack_time = now;
+                replica.file = None;
                 begins = true;
-                cx.emit(Fact::ReplicaSynced { addr: r.name().into() });
+                cx.emit(Fact::ReplicaSynced { addr: replica.name().into() });
                 continue;
             }
-            let len = part_len(total).min(total - r.sent);
-            let last = r.sent + len == total;
+            let len = part_len(total).min(total - replica.sent);
+            let last = replica.sent + len == total;
             let part =
                 BulkPart { len: len as u32, total: Some(total), file: last.then(|| file.clone()) };
-            r.sent += len + u64::from(total == 0);
+            replica.sent += len + u64::from(total == 0);
             longest = longest.max(len);
-            conns.push(r.conn);
-            cx.send(r.conn, Message::Bulk(Arc::new(part)));
+            conns.push(replica.conn);
+            cx.send(replica.conn, Message::Bulk(Arc::new(part)));
         }
         if !conns.is_empty() {
             let time = cx.machine.copy(longest);
@@ -374,25 +393,27 @@ impl Repl {
             self.last_growth = (self.offset, now);
         }
         let sockets = child == Some(Job::Sockets);
-        for r in &self.replicas {
-            let waits = r.state == ReplicaState::WaitBgsaveStart
-                || (r.state == ReplicaState::WaitBgsaveEnd && !sockets);
+        for replica in &self.replicas {
+            let waits = replica.state == ReplicaState::WaitBgsaveStart
+                || (replica.state == ReplicaState::WaitBgsaveEnd && !sockets);
             if waits {
-                cx.write_now(r.conn, Message::Newline);
+                cx.write_now(replica.conn, Message::Newline);
             }
         }
         let timeout = u64::from(conf.repl_timeout);
-        let late = |r: &ReplicaLink| match r.state {
-            ReplicaState::Online { .. } => !r.pre_psync && now.saturating_sub(r.ack_time) > timeout,
+        let late = |replica: &ReplicaLink| match replica.state {
+            ReplicaState::Online { .. } => {
+                !replica.pre_psync && now.saturating_sub(replica.ack_time) > timeout
+            }
             ReplicaState::WaitBgsaveEnd => sockets && stalled,
             _ => false,
         };
         while let Some(i) = self.replicas.iter().position(late) {
-            let r = self.replicas.remove(i);
-            let full = !r.state.is_online();
-            cx.emit(Fact::ReplicaTimedOut { addr: r.name().into(), full });
-            self.free_replica(cx, &r);
-            cx.close(r.conn);
+            let replica = self.replicas.remove(i);
+            let full = !replica.state.is_online();
+            cx.emit(Fact::ReplicaTimedOut { addr: replica.name().into(), full });
+            self.free_replica(cx, &replica);
+            cx.close(replica.conn);
         }
         let ttl = conf.repl_backlog_ttl;
         let is_unused = !self.is_replica() && self.replicas.is_empty();
@@ -410,41 +431,47 @@ impl Repl {
     /// and the earliest time (in Unix seconds) at which a replica could be considered lagging or
     /// timed out.
     pub fn idle_runs(&self, rules: &Rules, conf: &Config) -> (u64, u64) {
-        let is_steady = |r: &ReplicaLink| r.state == ReplicaState::Online { streaming: true };
+        let is_steady =
+            |replica: &ReplicaLink| replica.state == ReplicaState::Online { streaming: true };
         let has_duties = self.is_replica() || rules.replication.ping_only_when_idle;
         if has_duties || self.replicas.is_empty() || !self.replicas.iter().all(is_steady) {
             return (0, 0);
         }
-        let heard = self.replicas.iter().map(|r| r.ack_time).min().unwrap_or(u64::MAX);
+        let oldest_ack =
+            self.replicas.iter().map(|replica| replica.ack_time).min().unwrap_or(u64::MAX);
         let period = u64::from(conf.repl_ping_replica_period.max(1));
-        let patience = u64::from(conf.repl_timeout.min(conf.min_replicas_max_lag));
-        (self.cron_loops.next_multiple_of(period) - self.cron_loops, heard + patience + 1)
+        let max_lag = u64::from(conf.repl_timeout.min(conf.min_replicas_max_lag));
+        (self.cron_loops.next_multiple_of(period) - self.cron_loops, oldest_ack + max_lag + 1)
     }
 
     /// redis: shouldStartChildReplication, replicationStartPendingFork @7.0.15
     pub fn has_waited_enough(&self, conf: &Config, now: u64) -> bool {
-        let waiting = self.replicas.iter().filter(|r| r.state == ReplicaState::WaitBgsaveStart);
+        let waiting =
+            self.replicas.iter().filter(|replica| replica.state == ReplicaState::WaitBgsaveStart);
         let count = waiting.clone().count();
-        let Some(idle) = waiting.map(|r| now.saturating_sub(r.last_interaction)).max() else {
+        let Some(idle) = waiting.map(|replica| now.saturating_sub(replica.last_interaction)).max()
+        else {
             return false;
         };
-        let many = conf.repl_diskless_sync_max_replicas as usize;
+        let max_replicas = conf.repl_diskless_sync_max_replicas as usize;
         !conf.repl_diskless_sync
-            || (many > 0 && count >= many)
+            || (max_replicas > 0 && count >= max_replicas)
             || idle >= u64::from(conf.repl_diskless_sync_delay)
     }
 
     /// Handles REPLCONF ACK, which confirms that the replica on `conn` has all data up to `offset`.
     /// redis: replconfCommand @7.0.15
     pub fn ack(&mut self, cx: &mut Cx<'_>, conn: ConnId, offset: i64) {
-        let Some(r) = self.replicas.iter_mut().find(|r| r.conn == conn) else { return };
-        r.ack_offset = r.ack_offset.max(offset);
-        r.ack_time = cx.now.unix();
-        if r.state == ReplicaState::SendBulkAndStream {
-            r.state = ReplicaState::Online { streaming: true };
-            cx.emit(Fact::ReplicaSynced { addr: r.name().into() });
-        } else if r.state == (ReplicaState::Online { streaming: false }) {
-            r.state = ReplicaState::Online { streaming: true };
+        let Some(replica) = self.replicas.iter_mut().find(|replica| replica.conn == conn) else {
+            return;
+        };
+        replica.ack_offset = replica.ack_offset.max(offset);
+        replica.ack_time = cx.now.unix();
+        if replica.state == ReplicaState::SendBulkAndStream {
+            replica.state = ReplicaState::Online { streaming: true };
+            cx.emit(Fact::ReplicaSynced { addr: replica.name().into() });
+        } else if replica.state == (ReplicaState::Online { streaming: false }) {
+            replica.state = ReplicaState::Online { streaming: true };
             self.start_stream(cx);
         }
     }
@@ -452,8 +479,8 @@ impl Repl {
     /// Records when a replica sent a newline, which shows that it is still loading. redis:
     /// processInlineBuffer @7.0.15
     pub fn note_newline(&mut self, conn: ConnId, now: u64) {
-        if let Some(r) = self.replicas.iter_mut().find(|r| r.conn == conn) {
-            r.ack_time = now;
+        if let Some(replica) = self.replicas.iter_mut().find(|replica| replica.conn == conn) {
+            replica.ack_time = now;
         }
     }
 
@@ -461,17 +488,20 @@ impl Repl {
     /// handleClientsWithPendingWrites @7.0.15
     pub fn flush(&mut self, mut send: impl FnMut(ConnId, Message)) {
         let offset = self.offset;
-        for r in &mut self.replicas {
+        for replica in &mut self.replicas {
             let streams = matches!(
-                r.state,
+                replica.state,
                 ReplicaState::Online { streaming: true } | ReplicaState::SendBulkAndStream
             );
-            if streams && r.next_offset <= offset {
-                let missed = self.backlog.as_ref().and_then(|b| b.since(r.next_offset, offset));
+            if streams && replica.next_offset <= offset {
+                let missed = self
+                    .backlog
+                    .as_ref()
+                    .and_then(|backlog| backlog.since(replica.next_offset, offset));
                 if let Some(missed) = missed {
-                    send(r.conn, Message::Stream(missed));
+                    send(replica.conn, Message::Stream(missed));
                 }
-                r.next_offset = offset + 1;
+                replica.next_offset = offset + 1;
             }
         }
     }
@@ -488,39 +518,44 @@ impl Repl {
         let now = cx.now.unix();
         let offset = self.offset;
         let mut gone = Vec::new();
-        for r in self.replicas.iter_mut().filter(|r| r.is_fed()) {
-            let waits = (offset + 1 - r.next_offset).max(0) as u64;
-            let soft = limit.soft_bytes > 0 && waits >= limit.soft_bytes;
-            let since = *r.soft_since.get_or_insert(now);
+        for replica in self.replicas.iter_mut().filter(|replica| replica.is_fed()) {
+            let buffered = (offset + 1 - replica.next_offset).max(0) as u64;
+            let soft = limit.soft_bytes > 0 && buffered >= limit.soft_bytes;
+            let since = *replica.soft_since.get_or_insert(now);
             if !soft {
-                r.soft_since = None;
+                replica.soft_since = None;
             }
-            let long = soft && now.saturating_sub(since) > u64::from(limit.soft_seconds);
-            if (hard > 0 && waits >= hard) || long {
-                gone.push(r.conn);
+            let is_over_soft_limit =
+                soft && now.saturating_sub(since) > u64::from(limit.soft_seconds);
+            if (hard > 0 && buffered >= hard) || is_over_soft_limit {
+                gone.push(replica.conn);
             }
         }
         for conn in gone {
-            let Some(i) = self.replicas.iter().position(|r| r.conn == conn) else { continue };
-            let r = self.replicas.remove(i);
-            cx.emit(Fact::ReplicaOverfull { addr: r.name().into() });
-            self.free_replica(cx, &r);
+            let Some(i) = self.replicas.iter().position(|replica| replica.conn == conn) else {
+                continue;
+            };
+            let replica = self.replicas.remove(i);
+            cx.emit(Fact::ReplicaOverfull { addr: replica.name().into() });
+            self.free_replica(cx, &replica);
             cx.close(conn);
         }
     }
 
     /// Handles a closed connection. Returns false if it did not belong to a replica.
     pub fn replica_gone(&mut self, cx: &mut Cx<'_>, conn: ConnId) -> bool {
-        let Some(i) = self.replicas.iter().position(|r| r.conn == conn) else { return false };
-        let r = self.replicas.remove(i);
-        self.free_replica(cx, &r);
+        let Some(i) = self.replicas.iter().position(|replica| replica.conn == conn) else {
+            return false;
+        };
+        let replica = self.replicas.remove(i);
+        self.free_replica(cx, &replica);
         true
     }
 
     /// redis: freeClient @7.0.15
-    fn free_replica(&mut self, cx: &mut Cx<'_>, r: &ReplicaLink) {
-        let kind = if r.is_rdb_channel() { "(rdbchannel) " } else { "" };
-        cx.emit(Fact::ReplicaLost { addr: format!("{kind}{}", r.name()).into() });
+    fn free_replica(&mut self, cx: &mut Cx<'_>, replica: &ReplicaLink) {
+        let kind = if replica.is_rdb_channel() { "(rdbchannel) " } else { "" };
+        cx.emit(Fact::ReplicaLost { addr: format!("{kind}{}", replica.name()).into() });
         self.note_replica_gone(cx.now.unix());
     }
 
@@ -532,17 +567,18 @@ impl Repl {
 
     /// redis: disconnectSlaves @7.0.15
     pub(super) fn disconnect_replicas(&mut self, cx: &mut Cx<'_>) {
-        for r in std::mem::take(&mut self.replicas) {
-            self.free_replica(cx, &r);
-            cx.close(r.conn);
+        for replica in std::mem::take(&mut self.replicas) {
+            self.free_replica(cx, &replica);
+            cx.close(replica.conn);
         }
     }
 
     /// The number of online replicas with a lag of at most `max_lag` seconds. redis:
     /// refreshGoodSlavesCount @7.0.15
     pub fn good_replicas(&self, now: u64, max_lag: u64) -> usize {
-        let good =
-            |r: &&ReplicaLink| r.state.is_online() && now.saturating_sub(r.ack_time) <= max_lag;
+        let good = |replica: &&ReplicaLink| {
+            replica.state.is_online() && now.saturating_sub(replica.ack_time) <= max_lag
+        };
         self.replicas.iter().filter(good).count()
     }
 }
@@ -553,9 +589,9 @@ fn ping() -> Command {
 
 /// Announces the offset of a full synchronisation, unless the replica used SYNC. redis:
 /// replicationSetupSlaveForFullResync @7.0.15
-fn announce(cx: &mut Cx<'_>, r: &ReplicaLink, text: &str) {
-    if !r.pre_psync {
-        cx.write_now(r.conn, Message::Reply(Value::status(text.to_string())));
+fn announce(cx: &mut Cx<'_>, replica: &ReplicaLink, text: &str) {
+    if !replica.pre_psync {
+        cx.write_now(replica.conn, Message::Reply(Value::status(text.to_string())));
     }
 }
 

@@ -327,7 +327,7 @@ impl Repl {
         }
         match self.state {
             LinkState::Connected => self.reploff,
-            _ => self.cached.map_or(0, |c| c.offset),
+            _ => self.cached.map_or(0, |cached| cached.offset),
         }
     }
 
@@ -369,9 +369,14 @@ impl Repl {
     }
 
     fn trim_backlog(&mut self) {
-        let wanted = self.replicas.iter().filter(|r| r.is_fed()).map(|r| r.next_offset).min();
-        if let Some(b) = &mut self.backlog {
-            b.trim(self.offset, self.backlog_size, wanted.unwrap_or(i64::MAX));
+        let wanted = self
+            .replicas
+            .iter()
+            .filter(|replica| replica.is_fed())
+            .map(|replica| replica.next_offset)
+            .min();
+        if let Some(backlog) = &mut self.backlog {
+            backlog.trim(self.offset, self.backlog_size, wanted.unwrap_or(i64::MAX));
         }
     }
 
@@ -380,9 +385,9 @@ impl Repl {
     fn keep(&mut self, command: Command) {
         let end = self.offset;
         let size = self.backlog_size;
-        let Some(b) = &mut self.backlog else { return };
-        b.push(end, command, size);
-        if b.is_overfull(end, size) {
+        let Some(backlog) = &mut self.backlog else { return };
+        backlog.push(end, command, size);
+        if backlog.is_overfull(end, size) {
             self.trim_backlog();
         }
     }
@@ -401,8 +406,8 @@ pub fn select(db: u32) -> Command {
 
 pub(crate) fn random_replid(rng: &mut Rng) -> ReplId {
     let mut id = [0; 20];
-    for c in id.chunks_mut(4) {
-        c.copy_from_slice(&rng.u32().to_be_bytes());
+    for chunk in id.chunks_mut(4) {
+        chunk.copy_from_slice(&rng.u32().to_be_bytes());
     }
     id
 }
@@ -413,6 +418,6 @@ pub fn replid_text(id: &ReplId) -> String {
 }
 
 pub(crate) fn replid_from(text: &[u8]) -> Option<ReplId> {
-    let t = std::str::from_utf8(text).ok()?;
-    super::registry::NodeName::from_hex(&t.to_ascii_lowercase()).map(|n| n.0)
+    let text = std::str::from_utf8(text).ok()?;
+    super::registry::NodeName::from_hex(&text.to_ascii_lowercase()).map(|n| n.0)
 }

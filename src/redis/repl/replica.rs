@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::stream::{Backlog, Stretch};
+use super::stream::{Backlog, StreamChunk};
 use super::{
     BulkPart, History, LinkState, Repl, Transfer, has_rdb_channel, random_replid, replid_from,
     replid_text,
@@ -38,7 +38,7 @@ pub enum Apply {
     Nothing,
     /// Run the commands that end after `Repl::reploff`, without replies, and call `Repl::applied`
     /// after each.
-    Commands(Stretch),
+    Commands(StreamChunk),
     /// Start loading from the socket: drop the old data if necessary, and answer clients with
     /// LOADING.
     BeginParsing,
@@ -55,7 +55,7 @@ pub enum Apply {
 }
 
 fn request(words: &[&[u8]]) -> Message {
-    Message::Request(words.iter().map(|&w| Bytes::from(w)).collect())
+    Message::Request(words.iter().map(|&word| Bytes::from(word)).collect())
 }
 
 impl Repl {
@@ -198,7 +198,7 @@ impl Repl {
             _ => {
                 let text = self.reploff.to_string();
                 let words: [&[u8]; 3] = [b"REPLCONF", b"ACK", text.as_bytes()];
-                let command: Command = words.iter().map(|&w| Bytes::from(w)).collect();
+                let command: Command = words.iter().map(|&word| Bytes::from(word)).collect();
                 self.ack = Some((self.reploff, command.clone()));
                 command
             }
@@ -301,7 +301,7 @@ impl Repl {
         let now = cx.now.unix();
         self.transfer_last_io = now;
         match message {
-            Message::Reply(v) => self.receive_reply(cx, conf, &v),
+            Message::Reply(reply) => self.receive_reply(cx, conf, &reply),
             Message::Stream(commands) => return self.receive_stream(commands, now),
             Message::Bulk(part) if self.state == LinkState::Transfer => {
                 return self.receive_part(cx, conf, &part, empty);
@@ -375,15 +375,15 @@ impl Repl {
         self.backlog = None;
     }
 
-    fn receive_reply(&mut self, cx: &mut Cx<'_>, conf: &Config, v: &Value) {
-        let text = v.as_str().unwrap_or("").to_string();
+    fn receive_reply(&mut self, cx: &mut Cx<'_>, conf: &Config, reply: &Value) {
+        let text = reply.as_str().unwrap_or("").to_string();
         match self.state {
             LinkState::ReceivePing => {
-                let fine = !v.is_error()
+                let is_acceptable = !reply.is_error()
                     || text.starts_with("NOAUTH")
                     || text.starts_with("NOPERM")
                     || text.starts_with("ERR operation not permitted");
-                if !fine {
+                if !is_acceptable {
                     let error = self.keep_error(text);
                     cx.emit(Fact::MasterPingError { error });
                     self.abort_handshake(cx, false);
@@ -392,7 +392,7 @@ impl Repl {
                 cx.emit(Fact::MasterPonged);
                 self.introduce(cx, conf);
             }
-            LinkState::ReceiveAuth if v.is_error() => {
+            LinkState::ReceiveAuth if reply.is_error() => {
                 let error = self.keep_error(text);
                 cx.emit(Fact::MasterAuthError { error });
                 self.abort_handshake(cx, false);
@@ -400,12 +400,12 @@ impl Repl {
             LinkState::ReceiveAuth => {
                 self.state = LinkState::Replconf(self.replconf_count(cx, conf))
             }
-            LinkState::Replconf(_) if v.is_error() && self.main.is_some() => {
+            LinkState::Replconf(_) if reply.is_error() && self.main.is_some() => {
                 self.abort_handshake(cx, true)
             }
             LinkState::Replconf(n) if n > 1 => self.state = LinkState::Replconf(n - 1),
             LinkState::Replconf(_) => self.send_psync(cx),
-            LinkState::ReceivePsync => self.receive_psync_reply(cx, v, &text),
+            LinkState::ReceivePsync => self.receive_psync_reply(cx, reply, &text),
             _ => {}
         }
     }
@@ -468,9 +468,9 @@ impl Repl {
     fn send_psync(&mut self, cx: &mut Cx<'_>) {
         let (id, offset) = match self.cached {
             _ if self.main.is_some() => ("?".to_string(), -1),
-            Some(h) => {
-                cx.emit(Fact::PsyncTry { replid: h.replid, offset: h.offset + 1 });
-                (replid_text(&h.replid), h.offset + 1)
+            Some(history) => {
+                cx.emit(Fact::PsyncTry { replid: history.replid, offset: history.offset + 1 });
+                (replid_text(&history.replid), history.offset + 1)
             }
             None => {
                 cx.emit(Fact::PsyncNoCache);
@@ -489,12 +489,12 @@ impl Repl {
     /// redis: slaveTryPartialResynchronization @7.0.15
     /// deviates: without a password Redis falls back to SYNC and retries immediately, hundreds of
     /// times a second.
-    fn receive_psync_reply(&mut self, cx: &mut Cx<'_>, v: &Value, text: &str) {
+    fn receive_psync_reply(&mut self, cx: &mut Cx<'_>, reply: &Value, text: &str) {
         let mut words = text.split(' ');
-        match (v.is_error(), words.next()) {
+        match (reply.is_error(), words.next()) {
             (false, Some("FULLRESYNC")) => {
-                let replid = words.next().and_then(|w| replid_from(w.as_bytes()));
-                let offset = words.next().and_then(|w| w.parse().ok());
+                let replid = words.next().and_then(|word| replid_from(word.as_bytes()));
+                let offset = words.next().and_then(|word| word.parse().ok());
                 let (Some(replid), Some(offset)) = (replid, offset) else {
                     self.abort_handshake(cx, false);
                     return;
@@ -510,7 +510,7 @@ impl Repl {
             }
             (false, Some("RDBCHANNELSYNC")) => {
                 let (Some(addr), Some(id)) =
-                    (self.masterhost, words.next().and_then(|w| w.parse().ok()))
+                    (self.masterhost, words.next().and_then(|word| word.parse().ok()))
                 else {
                     self.abort_handshake(cx, false);
                     return;
@@ -520,7 +520,7 @@ impl Repl {
                 self.state = LinkState::Connecting;
             }
             (false, Some("CONTINUE")) => {
-                let new = words.next().and_then(|w| replid_from(w.as_bytes()));
+                let new = words.next().and_then(|word| replid_from(word.as_bytes()));
                 let Some(cached) = self.cached.take() else {
                     self.abort_handshake(cx, false);
                     return;
@@ -557,7 +557,7 @@ impl Repl {
     /// deviates: with an RDB channel, the buffer is unbounded, so `replica-full-sync-buffer-limit`
     /// has no effect. It is replayed in one go after loading, or dropped if the master disconnects
     /// during loading. The channel's log lines are missing.
-    fn receive_stream(&mut self, commands: Stretch, now: u64) -> Apply {
+    fn receive_stream(&mut self, commands: StreamChunk, now: u64) -> Apply {
         if self.state != LinkState::Connected {
             self.early.extend(commands);
             return Apply::Nothing;
@@ -587,13 +587,13 @@ impl Repl {
     ///
     /// redis: readSyncBulkPayload, the end; replicationCreateMasterClient @7.0.15
     pub fn loaded(&mut self, cx: &mut Cx<'_>) {
-        let Some(h) = self.expected.take() else { return };
-        self.replid = h.replid;
+        let Some(history) = self.expected.take() else { return };
+        self.replid = history.replid;
         self.replid2 = [0; 20];
         self.second_offset = None;
-        self.reploff = h.offset;
-        self.offset = h.offset;
-        self.backlog = Some(Backlog::new(h.offset));
+        self.reploff = history.offset;
+        self.offset = history.offset;
+        self.backlog = Some(Backlog::new(history.offset));
         cx.emit(Fact::SyncDone);
         let streamed = self.transfer.total == Some(0);
         self.transfer = Transfer::default();

@@ -7,7 +7,7 @@ use smallvec::{SmallVec, smallvec};
 use crate::redis::request::Command;
 
 /// A run of commands from the replication stream, each paired with its end offset.
-pub type Stretch = SmallVec<[(i64, Command); 1]>;
+pub type StreamChunk = SmallVec<[(i64, Command); 1]>;
 
 /// redis: server.h PROTO_REPLY_CHUNK_BYTES @7.0.15
 const BLOCK: u64 = 16 << 10;
@@ -100,7 +100,7 @@ impl Backlog {
 
     /// Returns the stream starting at offset `from`, or `None` if that offset has been trimmed or
     /// not yet written.
-    pub fn since(&self, from: i64, offset: i64) -> Option<Stretch> {
+    pub fn since(&self, from: i64, offset: i64) -> Option<StreamChunk> {
         if from < self.first || from > offset + 1 {
             return None;
         }
@@ -127,15 +127,15 @@ mod tests {
 
     #[test]
     fn returns_the_part_that_it_has() {
-        let mut b = Backlog::new(100);
-        assert_eq!(b.since(101, 100).map(|s| s.len()), Some(0));
-        assert!(b.since(100, 100).is_none() && b.since(102, 100).is_none());
+        let mut backlog = Backlog::new(100);
+        assert_eq!(backlog.since(101, 100).map(|s| s.len()), Some(0));
+        assert!(backlog.since(100, 100).is_none() && backlog.since(102, 100).is_none());
         for end in [114, 128] {
-            b.push(end, ping(), 1 << 20);
+            backlog.push(end, ping(), 1 << 20);
         }
-        assert_eq!(b.since(101, 128).map(|s| s.len()), Some(2));
-        assert_eq!(b.since(115, 128).map(|s| s.len()), Some(1));
-        assert_eq!(b.histlen(128), 28);
+        assert_eq!(backlog.since(101, 128).map(|s| s.len()), Some(2));
+        assert_eq!(backlog.since(115, 128).map(|s| s.len()), Some(1));
+        assert_eq!(backlog.histlen(128), 28);
     }
 
     #[test]
@@ -157,24 +157,24 @@ mod tests {
     #[test]
     fn frees_whole_blocks_that_no_replica_needs() {
         let size = 32 << 10;
-        let mut b = Backlog::new(0);
+        let mut backlog = Backlog::new(0);
         let mut end = 0;
         for _ in 0..10_000 {
             end += 14;
-            b.push(end, ping(), size);
-            b.trim(end, size, i64::MAX);
-            assert!(b.histlen(end) <= (size + 20_440) as i64);
+            backlog.push(end, ping(), size);
+            backlog.trim(end, size, i64::MAX);
+            assert!(backlog.histlen(end) <= (size + 20_440) as i64);
         }
-        assert!(b.histlen(end) > size as i64, "at most one block longer than requested");
-        let from = b.first;
+        assert!(backlog.histlen(end) > size as i64, "at most one block longer than requested");
+        let from = backlog.first;
         for _ in 0..10_000 {
             end += 14;
-            b.push(end, ping(), size);
-            b.trim(end, size, from);
+            backlog.push(end, ping(), size);
+            backlog.trim(end, size, from);
         }
-        assert_eq!(b.first, from, "a replica needs it");
-        b.push(end + 14, ping(), size);
-        b.trim(end + 14, size, end);
-        assert!(b.histlen(end + 14) <= (size + 20_440) as i64);
+        assert_eq!(backlog.first, from, "a replica needs it");
+        backlog.push(end + 14, ping(), size);
+        backlog.trim(end + 14, size, end);
+        assert!(backlog.histlen(end + 14) <= (size + 20_440) as i64);
     }
 }

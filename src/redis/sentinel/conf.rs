@@ -13,30 +13,36 @@ impl Sentinel {
     ///
     /// redis: loadSentinelConfigFromQueue @7.0.15
     pub(super) fn load(&mut self, cx: &mut Cx<'_>, given: &SentinelConf) {
-        for m in &given.masters {
-            let Ok(g) = self.add_master(cx, &m.name, &m.host, i64::from(m.port), m.quorum) else {
+        for monitor in &given.masters {
+            let Ok(group_id) = self.add_master(
+                cx,
+                &monitor.name,
+                &monitor.host,
+                i64::from(monitor.port),
+                monitor.quorum,
+            ) else {
                 continue;
             };
-            let me = self.groups[g].me;
-            self.instances[me].down_after = m.down_after_ms;
-            let group = &mut self.groups[g];
-            group.failover_timeout = m.failover_timeout_ms;
-            group.parallel_syncs = m.parallel_syncs;
-            group.reboot_down_after = m.reboot_down_after_ms;
-            group.notification_script.clone_from(&m.notification_script);
-            group.client_reconfig_script.clone_from(&m.client_reconfig_script);
-            group.auth_pass.clone_from(&m.auth_pass);
-            group.auth_user.clone_from(&m.auth_user);
-            group.config_epoch = m.config_epoch;
-            group.leader_epoch = m.leader_epoch;
-            group.renamed.clone_from(&m.renamed);
-            for (host, port) in &m.replicas {
-                let _ = self.add_replica(cx, g, host, i64::from(*port));
+            let me = self.groups[group_id].me;
+            self.instances[me].down_after = monitor.down_after_ms;
+            let group = &mut self.groups[group_id];
+            group.failover_timeout = monitor.failover_timeout_ms;
+            group.parallel_syncs = monitor.parallel_syncs;
+            group.reboot_down_after = monitor.reboot_down_after_ms;
+            group.notification_script.clone_from(&monitor.notification_script);
+            group.client_reconfig_script.clone_from(&monitor.client_reconfig_script);
+            group.auth_pass.clone_from(&monitor.auth_pass);
+            group.auth_user.clone_from(&monitor.auth_user);
+            group.config_epoch = monitor.config_epoch;
+            group.leader_epoch = monitor.leader_epoch;
+            group.renamed.clone_from(&monitor.renamed);
+            for (host, port) in &monitor.replicas {
+                let _ = self.add_replica(cx, group_id, host, i64::from(*port));
             }
-            for (host, port, id) in &m.sentinels {
-                if let Ok(s) = self.add_sentinel(cx, g, id, host, i64::from(*port)) {
-                    self.instances[s].runid = Some(id.as_str().into());
-                    self.share_link(cx, s);
+            for (host, port, id) in &monitor.sentinels {
+                if let Ok(peer_id) = self.add_sentinel(cx, group_id, id, host, i64::from(*port)) {
+                    self.instances[peer_id].runid = Some(id.as_str().into());
+                    self.share_link(cx, peer_id);
                 }
             }
         }
@@ -64,15 +70,15 @@ impl Sentinel {
         SentinelConf {
             myid: Some(self.myid.to_string()),
             current_epoch: self.current_epoch,
-            masters: self.order.iter().map(|&g| self.saved_master(g)).collect(),
+            masters: self.order.iter().map(|&group_id| self.saved_master(group_id)).collect(),
             ..self.settings.clone()
         }
     }
 
-    fn saved_master(&self, g: GroupId) -> MonitorConf {
-        let group = &self.groups[g];
-        let master = self.master(g);
-        let current = self.current_master(g);
+    fn saved_master(&self, group_id: GroupId) -> MonitorConf {
+        let group = &self.groups[group_id];
+        let master = self.master(group_id);
+        let current = self.current_master(group_id);
         let at = self.announced(current);
         let mut conf = MonitorConf::new(&*group.name, address::shown(at.ip), at.port, group.quorum);
         conf.down_after_ms = master.down_after;
@@ -86,15 +92,15 @@ impl Sentinel {
         conf.config_epoch = group.config_epoch;
         conf.leader_epoch = group.leader_epoch;
         conf.renamed.clone_from(&group.renamed);
-        for &r in &group.replicas {
+        for &replica_id in &group.replicas {
             // The promoted replica was saved as the master, so list the old master as a replica
             // instead.
-            let addr = self.announced(if r == current { group.me } else { r });
+            let addr = self.announced(if replica_id == current { group.me } else { replica_id });
             conf.replicas.push((address::shown(addr.ip), addr.port));
         }
-        for &s in &group.sentinels {
-            let at = self.announced(s);
-            if let Some(id) = &self.instances[s].runid {
+        for &peer_id in &group.sentinels {
+            let at = self.announced(peer_id);
+            if let Some(id) = &self.instances[peer_id].runid {
                 conf.sentinels.push((address::shown(at.ip), at.port, id.to_string()));
             }
         }

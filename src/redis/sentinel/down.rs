@@ -2,16 +2,16 @@
 //! master is SDOWN, the other sentinels are asked about it.
 
 use super::{
-    Cx, Detail, GroupId, InstanceFlags, InstanceId, Kind, Ms, Pending, Role, Sentinel,
-    SentinelNote, State, Value, address, place, state::Instance, time_since,
+    Cx, Detail, FailoverState, GroupId, InstanceFlags, InstanceId, Kind, Ms, Pending, Role,
+    Sentinel, SentinelNote, Value, address, place, state::Instance, time_since,
 };
 use crate::trace::thought::{DownWhy, Opinion, SentinelThought};
 
 impl Sentinel {
     /// Returns how long the oldest pending PING has gone unanswered. With no PING pending, returns
     /// the time since the last valid reply if the link is disconnected, and 0 otherwise.
-    pub fn silent_for(&self, x: InstanceId, now: Ms) -> Ms {
-        let link = self.link(x);
+    pub fn silent_for(&self, instance_id: InstanceId, now: Ms) -> Ms {
+        let link = self.link(instance_id);
         match link.act_ping {
             Some(sent) => now - sent,
             None if link.disconnected => now - link.last_avail,
@@ -20,12 +20,17 @@ impl Sentinel {
     }
 
     /// redis: sentinelCheckSubjectivelyDown @7.0.15
-    pub(super) fn check_subjectively_down(&mut self, cx: &mut Cx<'_>, x: InstanceId, now: Ms) {
-        let instance = &self.instances[x];
+    pub(super) fn check_subjectively_down(
+        &mut self,
+        cx: &mut Cx<'_>,
+        instance_id: InstanceId,
+        now: Ms,
+    ) {
+        let instance = &self.instances[instance_id];
         let id = instance.link;
         let down_after = instance.down_after;
         let link = &self.links[id];
-        let elapsed = self.silent_for(x, now);
+        let elapsed = self.silent_for(instance_id, now);
         // Replace a connection that is open but gets no replies.
         if link.cc.is_some()
             && now - link.cc_conn_time > self.periods.min_link_reconnect
@@ -41,11 +46,11 @@ impl Sentinel {
         {
             self.close_pubsub(cx, id);
         }
-        let instance = &self.instances[x];
+        let instance = &self.instances[instance_id];
         let role_for = now - instance.role_since;
         let role_limit = down_after + self.periods.info * 2;
         let reboot_for = time_since(instance.reboot_since, now);
-        let reboot_limit = self.group_of(x).reboot_down_after;
+        let reboot_limit = self.group_of(instance_id).reboot_down_after;
         let reason = if elapsed > down_after {
             Some((DownWhy::Silent, elapsed, down_after))
         } else if instance.is_master() && instance.role == Role::Slave && role_for > role_limit {
@@ -60,20 +65,20 @@ impl Sentinel {
         }
         if let Some((why, for_ms, limit_ms)) = reason {
             self.think(cx, || SentinelThought::Down {
-                about: self.subject(x),
+                about: self.subject(instance_id),
                 for_ms,
                 limit_ms,
                 why,
             });
-            let cause = self.instances[x].because;
-            let fact = self.event_because(cx, Kind::Sdown, Some(x), Detail::None, cause);
-            let instance = &mut self.instances[x];
+            let cause = self.instances[instance_id].because;
+            let fact = self.event_because(cx, Kind::Sdown, Some(instance_id), Detail::None, cause);
+            let instance = &mut self.instances[instance_id];
             instance.s_down_since = Some(now);
             instance.flags.insert(InstanceFlags::S_DOWN);
             instance.because = fact;
         } else {
-            self.event(cx, Kind::SdownCleared, Some(x), Detail::None);
-            let instance = &mut self.instances[x];
+            self.event(cx, Kind::SdownCleared, Some(instance_id), Detail::None);
+            let instance = &mut self.instances[instance_id];
             instance.flags.remove(InstanceFlags::S_DOWN | InstanceFlags::SCRIPT_KILL_SENT);
             instance.because = crate::trace::FactId::NONE;
         }
@@ -83,8 +88,8 @@ impl Sentinel {
     /// other sentinels' latest replies, even if they are a few seconds old.
     ///
     /// redis: sentinelCheckObjectivelyDown @7.0.15
-    pub(super) fn check_objectively_down(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
-        let group = &self.groups[g];
+    pub(super) fn check_objectively_down(&mut self, cx: &mut Cx<'_>, group_id: GroupId, now: Ms) {
+        let group = &self.groups[group_id];
         let me = group.me;
         let quorum = group.quorum;
         let master = &self.instances[me];
@@ -92,7 +97,7 @@ impl Sentinel {
         let agreeing = group
             .sentinels
             .iter()
-            .map(|&s| &self.instances[s])
+            .map(|&peer_id| &self.instances[peer_id])
             .filter(|peer| peer.is(InstanceFlags::MASTER_DOWN));
         let count =
             if master.is(InstanceFlags::S_DOWN) { 1 + agreeing.clone().count() as u32 } else { 0 };
@@ -105,13 +110,13 @@ impl Sentinel {
                 .map(|other| other.peer.down_reply)
                 .rfind(|reply| reply.is_some())
                 .unwrap_or(master.because);
-            self.note_opinions(cx, g, now);
+            self.note_opinions(cx, group_id, now);
             let detail = Detail::Agree { count, quorum };
             let fact = self.event_because(cx, Kind::Odown, Some(me), detail, cause);
             let master = &mut self.instances[me];
             master.flags.insert(InstanceFlags::O_DOWN);
             master.o_down_since = Some(now);
-            self.groups[g].because = fact;
+            self.groups[group_id].because = fact;
         } else {
             self.event(cx, Kind::OdownCleared, Some(me), Detail::None);
             self.instances[me].flags.remove(InstanceFlags::O_DOWN);
@@ -120,14 +125,14 @@ impl Sentinel {
 
     /// Traces which other sentinels consider the master down, how old each opinion is, and which
     /// master address it refers to.
-    fn note_opinions(&self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
+    fn note_opinions(&self, cx: &mut Cx<'_>, group_id: GroupId, now: Ms) {
         self.think(cx, || {
-            let group = &self.groups[g];
-            let sentinels = group.sentinels.iter().map(|&s| &self.instances[s]);
+            let group = &self.groups[group_id];
+            let sentinels = group.sentinels.iter().map(|&peer_id| &self.instances[peer_id]);
             let opinion = |other: &Instance| Opinion {
                 of: other.name.clone(),
                 age_ms: now - other.peer.last_down_reply,
-                about: other.peer.answered_about.unwrap_or(place(self.master(g).addr)),
+                about: other.peer.answered_about.unwrap_or(place(self.master(group_id).addr)),
             };
             let yes =
                 sentinels.filter(|peer| peer.is(InstanceFlags::MASTER_DOWN)).map(opinion).collect();
@@ -140,20 +145,20 @@ impl Sentinel {
     /// period ago.
     ///
     /// redis: sentinelAskMasterStateToOtherSentinels @7.0.15
-    pub(super) fn ask_others(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms, forced: bool) {
-        let group = &self.groups[g];
+    pub(super) fn ask_others(&mut self, cx: &mut Cx<'_>, group_id: GroupId, now: Ms, forced: bool) {
+        let group = &self.groups[group_id];
         let master = &self.instances[group.me];
         let down = master.is(InstanceFlags::S_DOWN);
         let addr = master.addr;
         let because = master.because;
         let announced = self.announced(group.me);
-        let seeks_vote = group.state > State::None;
+        let seeks_vote = group.state > FailoverState::None;
         if !down && cx.rules.sentinel.opinions_kept {
             return;
         }
-        for i in 0..self.groups[g].sentinels.len() {
-            let s = self.groups[g].sentinels[i];
-            let peer = &mut self.instances[s];
+        for i in 0..self.groups[group_id].sentinels.len() {
+            let peer_id = self.groups[group_id].sentinels[i];
+            let peer = &mut self.instances[peer_id];
             let age = now - peer.peer.last_down_reply;
             if age > self.periods.ask * 5 {
                 peer.flags.remove(InstanceFlags::MASTER_DOWN);
@@ -168,9 +173,9 @@ impl Sentinel {
             let epoch = self.current_epoch.to_string();
             let words = ["SENTINEL", "is-master-down-by-addr", &ip, &port, &epoch, &id];
             let before = cx.cause;
-            cx.cause = if seeks_vote { self.groups[g].because } else { because };
-            self.instances[s].peer.asked_about = Some(place(addr));
-            self.send(cx, s, Pending::MasterDown(s), &words);
+            cx.cause = if seeks_vote { self.groups[group_id].because } else { because };
+            self.instances[peer_id].peer.asked_about = Some(place(addr));
+            self.send(cx, peer_id, Pending::MasterDown(peer_id), &words);
             cx.cause = before;
         }
     }
@@ -181,7 +186,7 @@ impl Sentinel {
     pub(super) fn master_down_reply(
         &mut self,
         cx: &mut Cx<'_>,
-        s: InstanceId,
+        peer_id: InstanceId,
         value: &Value,
         now: Ms,
     ) {
@@ -191,7 +196,7 @@ impl Sentinel {
         };
         let down = *down == 1;
         let epoch = *epoch as u64;
-        let peer = &mut self.instances[s];
+        let peer = &mut self.instances[peer_id];
         peer.peer.last_down_reply = now;
         peer.flags.set(InstanceFlags::MASTER_DOWN, down);
         peer.peer.down_reply = cx.cause;
@@ -203,10 +208,10 @@ impl Sentinel {
         if peer.peer.leader_epoch != epoch {
             let by = peer.name.clone();
             self.note(cx, SentinelNote::VoteHeard { by, leader: leader.clone(), epoch });
-            let g = self.instances[s].group;
-            self.groups[g].because = cx.cause;
+            let group_id = self.instances[peer_id].group;
+            self.groups[group_id].because = cx.cause;
         }
-        let peer = &mut self.instances[s].peer;
+        let peer = &mut self.instances[peer_id].peer;
         peer.leader = Some(leader);
         peer.leader_epoch = epoch;
     }
@@ -228,19 +233,19 @@ impl Sentinel {
             .order
             .iter()
             .copied()
-            .find(|&g| addr.is_some_and(|addr| self.master(g).is_at(addr)));
-        let down =
-            !self.is_in_tilt() && found.is_some_and(|g| self.master(g).is(InstanceFlags::S_DOWN));
+            .find(|&group_id| addr.is_some_and(|addr| self.master(group_id).is_at(addr)));
+        let down = !self.is_in_tilt()
+            && found.is_some_and(|group_id| self.master(group_id).is(InstanceFlags::S_DOWN));
         let mut leader = None;
         let mut leader_epoch = 0;
-        if let Some(g) = found
+        if let Some(group_id) = found
             && candidate != "*"
         {
-            let before = self.groups[g].leader_epoch;
-            (leader, leader_epoch) = self.vote(cx, g, epoch, candidate);
+            let before = self.groups[group_id].leader_epoch;
+            (leader, leader_epoch) = self.vote(cx, group_id, epoch, candidate);
             if leader_epoch == before {
                 self.think(cx, || SentinelThought::VoteKept {
-                    group: self.groups[g].name.clone(),
+                    group: self.groups[group_id].name.clone(),
                     by: candidate.into(),
                     epoch,
                     given: leader.clone(),

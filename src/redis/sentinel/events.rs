@@ -10,10 +10,10 @@ use crate::trace::{Fact, FactId, Level, LogLevel, thought::SentinelThought};
 const EVENT_TIME: Dur = Dur::us(30);
 
 impl Sentinel {
-    pub(super) fn subject(&self, x: InstanceId) -> Subject {
-        let instance = &self.instances[x];
+    pub(super) fn subject(&self, instance_id: InstanceId) -> Subject {
+        let instance = &self.instances[instance_id];
         let group = &self.groups[instance.group];
-        let at = place(self.announced(x));
+        let at = place(self.announced(instance_id));
         let master = place(self.announced(group.me));
         Subject {
             kind: instance.kind,
@@ -46,7 +46,11 @@ impl Sentinel {
         detail: Detail,
         cause: FactId,
     ) -> FactId {
-        let event = SentinelEvent { event, about: about.map(|x| self.subject(x)), detail };
+        let event = SentinelEvent {
+            event,
+            about: about.map(|instance_id| self.subject(instance_id)),
+            detail,
+        };
         if event.event.is_published() && !self.pubsub.is_empty() {
             let channel = event.event.name().into();
             let message = event.payload().into();
@@ -54,7 +58,8 @@ impl Sentinel {
                 cx.send(conn, message)
             });
         }
-        let script = about.and_then(|x| self.group_of(x).notification_script.clone());
+        let script =
+            about.and_then(|instance_id| self.group_of(instance_id).notification_script.clone());
         let call = match script {
             Some(path) if event.event.log_level() == LogLevel::Warning => {
                 Some(format!("{path} {} {}", event.event.name(), event))
@@ -89,12 +94,12 @@ impl Sentinel {
     pub(super) fn reconfig_script(
         &mut self,
         cx: &mut Cx<'_>,
-        g: GroupId,
+        group_id: GroupId,
         role: &str,
         from: Addr,
         to: Addr,
     ) {
-        let group = &self.groups[g];
+        let group = &self.groups[group_id];
         let Some(path) = &group.client_reconfig_script else { return };
         self.script(
             cx,

@@ -1,46 +1,46 @@
 //! The failover state machine, which advances one step per timer tick.
 
 use super::{
-    Addr, Cx, Detail, GroupId, InstanceFlags, InstanceId, Kind, MAX_DESYNC, Ms, Pending, Sentinel,
-    SentinelNote, State, address, place, time_since,
+    Addr, Cx, Detail, FailoverState, GroupId, InstanceFlags, InstanceId, Kind, MAX_DESYNC, Ms,
+    Pending, Sentinel, SentinelNote, address, place, time_since,
 };
 use crate::trace::thought::SentinelThought;
 
 /// The smallest `TIMEOUT`, in ms, to pass to FAILOVER in a coordinated failover. With less time
 /// left, the failover is aborted.
-const MIN_COORDINATED: Ms = 1000;
+const MIN_COORDINATED_TIMEOUT: Ms = 1000;
 
 impl Sentinel {
     /// Emits a failover event, with the previous failover event as its cause.
     fn step_event(
         &mut self,
         cx: &mut Cx<'_>,
-        g: GroupId,
+        group_id: GroupId,
         kind: Kind,
         about: InstanceId,
         detail: Detail,
     ) {
-        let cause = self.groups[g].because.or(cx.cause);
-        self.groups[g].because = self.event_because(cx, kind, Some(about), detail, cause);
+        let cause = self.groups[group_id].because.or(cx.cause);
+        self.groups[group_id].because = self.event_because(cx, kind, Some(about), detail, cause);
     }
 
     /// redis: sentinelStartFailover @7.0.15
-    pub(super) fn start_failover(&mut self, cx: &mut Cx<'_>, g: GroupId) {
+    pub(super) fn start_failover(&mut self, cx: &mut Cx<'_>, group_id: GroupId) {
         let now = cx.now.ms() as Ms;
         self.current_epoch += 1;
         let epoch = self.current_epoch;
-        let group = &mut self.groups[g];
-        group.state = State::WaitStart;
+        let group = &mut self.groups[group_id];
+        group.state = FailoverState::WaitStart;
         group.failover_epoch = epoch;
         let me = group.me;
         self.instances[me].flags.insert(InstanceFlags::FAILOVER_IN_PROGRESS);
-        self.step_event(cx, g, Kind::NewEpoch, me, Detail::Epoch(epoch));
-        self.step_event(cx, g, Kind::TryFailover, me, Detail::None);
-        let group = &mut self.groups[g];
+        self.step_event(cx, group_id, Kind::NewEpoch, me, Detail::Epoch(epoch));
+        self.step_event(cx, group_id, Kind::TryFailover, me, Detail::None);
+        let group = &mut self.groups[group_id];
         let start_in_ms = Ms::from(self.random.below(MAX_DESYNC));
         group.failover_start = Some(now + start_in_ms);
         group.state_change = Some(now);
-        let group = &self.groups[g];
+        let group = &self.groups[group_id];
         self.think(cx, || SentinelThought::Candidate {
             group: group.name.clone(),
             epoch,
@@ -55,14 +55,14 @@ impl Sentinel {
     pub(super) fn start_failover_if_needed(
         &mut self,
         cx: &mut Cx<'_>,
-        g: GroupId,
+        group_id: GroupId,
         now: Ms,
     ) -> bool {
-        let master = self.master(g);
+        let master = self.master(group_id);
         if !master.is(InstanceFlags::O_DOWN) || master.is(InstanceFlags::FAILOVER_IN_PROGRESS) {
             return false;
         }
-        let group = &mut self.groups[g];
+        let group = &mut self.groups[group_id];
         let wait = group.failover_timeout * 2;
         let waited = time_since(group.failover_start, now);
         if waited < wait {
@@ -74,242 +74,259 @@ impl Sentinel {
             }
             return false;
         }
-        self.start_failover(cx, g);
+        self.start_failover(cx, group_id);
         true
     }
 
     /// redis: sentinelFailoverStateMachine @7.0.15
-    pub(super) fn failover_step(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
-        if !self.master(g).is(InstanceFlags::FAILOVER_IN_PROGRESS) {
+    pub(super) fn failover_step(&mut self, cx: &mut Cx<'_>, group_id: GroupId, now: Ms) {
+        if !self.master(group_id).is(InstanceFlags::FAILOVER_IN_PROGRESS) {
             return;
         }
-        match self.groups[g].state {
-            State::WaitStart => self.wait_start(cx, g, now),
-            State::SelectSlave => self.choose(cx, g, now),
-            State::SendSlaveofNoOne => self.promote(cx, g, now),
+        match self.groups[group_id].state {
+            FailoverState::WaitStart => self.wait_start(cx, group_id, now),
+            FailoverState::SelectSlave => self.choose(cx, group_id, now),
+            FailoverState::SendSlaveofNoOne => self.promote(cx, group_id, now),
             // An INFO reply will show the promotion, so only the timeout is checked here.
             // redis: sentinelFailoverWaitPromotion @7.0.15
-            State::WaitPromotion => self.abort_if_late(cx, g, now),
-            State::ReconfSlaves => self.reconf_next(cx, g, now),
-            State::None | State::UpdateConfig => {}
+            FailoverState::WaitPromotion => self.abort_if_late(cx, group_id, now),
+            FailoverState::ReconfSlaves => self.reconf_next(cx, group_id, now),
+            FailoverState::None | FailoverState::UpdateConfig => {}
         }
     }
 
-    fn go_to(&mut self, g: GroupId, state: State, now: Ms) {
-        let group = &mut self.groups[g];
+    fn go_to(&mut self, group_id: GroupId, state: FailoverState, now: Ms) {
+        let group = &mut self.groups[group_id];
         debug_assert!(state > group.state, "the states of a failover only advance");
         group.state = state;
         group.state_change = Some(now);
     }
 
     /// redis: sentinelFailoverWaitStart @7.0.15
-    fn wait_start(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
-        let epoch = self.groups[g].failover_epoch;
-        let cause = std::mem::replace(&mut cx.cause, self.groups[g].because);
-        let leads = self.leader(cx, g, epoch).is_some_and(|leader| *leader == *self.myid);
+    fn wait_start(&mut self, cx: &mut Cx<'_>, group_id: GroupId, now: Ms) {
+        let epoch = self.groups[group_id].failover_epoch;
+        let cause = std::mem::replace(&mut cx.cause, self.groups[group_id].because);
+        let leads = self.leader(cx, group_id, epoch).is_some_and(|leader| *leader == *self.myid);
         cx.cause = cause;
-        let me = self.groups[g].me;
-        if !leads && !self.master(g).is(InstanceFlags::FORCE_FAILOVER) {
-            let group = &self.groups[g];
+        let me = self.groups[group_id].me;
+        if !leads && !self.master(group_id).is(InstanceFlags::FORCE_FAILOVER) {
+            let group = &self.groups[group_id];
             let timeout = self.periods.election_timeout.min(group.failover_timeout);
             if time_since(group.failover_start, now) > timeout {
-                self.abort(cx, g, Kind::AbortNotElected, now);
+                self.abort(cx, group_id, Kind::AbortNotElected, now);
             }
             return;
         }
-        self.step_event(cx, g, Kind::Elected, me, Detail::None);
+        self.step_event(cx, group_id, Kind::Elected, me, Detail::None);
         if self.crash_after_election {
             self.crash(cx);
             return;
         }
-        self.go_to(g, State::SelectSlave, now);
-        self.step_event(cx, g, Kind::SelectSlave, me, Detail::None);
+        self.go_to(group_id, FailoverState::SelectSlave, now);
+        self.step_event(cx, group_id, Kind::SelectSlave, me, Detail::None);
     }
 
     /// redis: sentinelFailoverSelectSlave @7.0.15
-    fn choose(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
-        self.note_choice(cx, g, now);
-        let Some(r) = self.select_slave(g, now) else {
-            self.abort(cx, g, Kind::AbortNoGoodSlave, now);
+    fn choose(&mut self, cx: &mut Cx<'_>, group_id: GroupId, now: Ms) {
+        self.note_choice(cx, group_id, now);
+        let Some(replica_id) = self.select_slave(group_id, now) else {
+            self.abort(cx, group_id, Kind::AbortNoGoodSlave, now);
             return;
         };
-        self.step_event(cx, g, Kind::Selected, r, Detail::None);
-        self.instances[r].flags.insert(InstanceFlags::PROMOTED);
-        self.groups[g].promoted = Some(r);
-        self.go_to(g, State::SendSlaveofNoOne, now);
-        self.step_event(cx, g, Kind::SendSlaveofNoOne, r, Detail::None);
+        self.step_event(cx, group_id, Kind::Selected, replica_id, Detail::None);
+        self.instances[replica_id].flags.insert(InstanceFlags::PROMOTED);
+        self.groups[group_id].promoted = Some(replica_id);
+        self.go_to(group_id, FailoverState::SendSlaveofNoOne, now);
+        self.step_event(cx, group_id, Kind::SendSlaveofNoOne, replica_id, Detail::None);
     }
 
     /// Promotes the selected replica. redis: sentinelFailoverSendSlaveOfNoOne @7.0.15
-    fn promote(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
-        let Some(r) = self.groups[g].promoted else { return };
-        if self.master(g).is(InstanceFlags::COORDINATED) {
-            self.start_coordinated(cx, g, r, now);
+    fn promote(&mut self, cx: &mut Cx<'_>, group_id: GroupId, now: Ms) {
+        let Some(replica_id) = self.groups[group_id].promoted else { return };
+        if self.master(group_id).is(InstanceFlags::COORDINATED) {
+            self.start_coordinated(cx, group_id, replica_id, now);
             return;
         }
-        if self.link(r).disconnected {
-            self.abort_if_late(cx, g, now);
+        if self.link(replica_id).disconnected {
+            self.abort_if_late(cx, group_id, now);
             return;
         }
-        let cause = std::mem::replace(&mut cx.cause, self.groups[g].because);
-        self.send_slaveof(cx, r, None);
+        let cause = std::mem::replace(&mut cx.cause, self.groups[group_id].because);
+        self.send_slaveof(cx, replica_id, None);
         cx.cause = cause;
-        self.step_event(cx, g, Kind::WaitPromotion, r, Detail::None);
-        self.go_to(g, State::WaitPromotion, now);
+        self.step_event(cx, group_id, Kind::WaitPromotion, replica_id, Detail::None);
+        self.go_to(group_id, FailoverState::WaitPromotion, now);
     }
 
     /// Sends FAILOVER to the master, which waits for the selected replica to catch up and then
     /// hands over to it.
-    fn start_coordinated(&mut self, cx: &mut Cx<'_>, g: GroupId, r: InstanceId, now: Ms) {
-        let group = &self.groups[g];
+    fn start_coordinated(
+        &mut self,
+        cx: &mut Cx<'_>,
+        group_id: GroupId,
+        replica_id: InstanceId,
+        now: Ms,
+    ) {
+        let group = &self.groups[group_id];
         let me = group.me;
         let left = group.failover_timeout - time_since(group.state_change, now);
-        if left < MIN_COORDINATED {
-            self.abort(cx, g, Kind::AbortMasterTimeout, now);
+        if left < MIN_COORDINATED_TIMEOUT {
+            self.abort(cx, group_id, Kind::AbortMasterTimeout, now);
             return;
         }
         if self.link(me).disconnected {
             return;
         }
-        let to = self.announced(r);
+        let to = self.announced(replica_id);
         let host = address::shown(to.ip);
         let port = to.port.to_string();
         let ms = left.to_string();
-        let cause = std::mem::replace(&mut cx.cause, self.groups[g].because);
+        let cause = std::mem::replace(&mut cx.cause, self.groups[group_id].because);
         self.send(cx, me, Pending::Discard, &["MULTI"]);
         self.send(cx, me, Pending::Discard, &["CLIENT", "PAUSE", &ms, "WRITE"]);
         self.send(cx, me, Pending::Discard, &["FAILOVER", "TO", &host, &port, "TIMEOUT", &ms]);
         self.send(cx, me, Pending::Discard, &["EXEC"]);
         cx.cause = cause;
-        self.step_event(cx, g, Kind::WaitPromotion, r, Detail::None);
-        self.go_to(g, State::WaitPromotion, now);
+        self.step_event(cx, group_id, Kind::WaitPromotion, replica_id, Detail::None);
+        self.go_to(group_id, FailoverState::WaitPromotion, now);
     }
 
     /// Ends the write pause of a coordinated failover. Disconnects the clients first, so that they
     /// look up the master again.
-    pub(super) fn end_pause(&mut self, cx: &mut Cx<'_>, x: InstanceId) {
-        self.send(cx, x, Pending::Discard, &["MULTI"]);
-        self.disconnect_clients(cx, x);
-        self.send(cx, x, Pending::Discard, &["CLIENT", "UNPAUSE"]);
-        self.send(cx, x, Pending::Discard, &["EXEC"]);
+    pub(super) fn end_pause(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId) {
+        self.send(cx, instance_id, Pending::Discard, &["MULTI"]);
+        self.disconnect_clients(cx, instance_id);
+        self.send(cx, instance_id, Pending::Discard, &["CLIENT", "UNPAUSE"]);
+        self.send(cx, instance_id, Pending::Discard, &["EXEC"]);
     }
 
     /// Tells a server to persist its role with CONFIG REWRITE and to disconnect its clients.
-    fn disconnect_clients(&mut self, cx: &mut Cx<'_>, x: InstanceId) {
-        self.send(cx, x, Pending::Discard, &["CONFIG", "REWRITE"]);
-        self.send(cx, x, Pending::Discard, &["CLIENT", "KILL", "TYPE", "normal"]);
-        self.send(cx, x, Pending::Discard, &["CLIENT", "KILL", "TYPE", "pubsub"]);
+    fn disconnect_clients(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId) {
+        self.send(cx, instance_id, Pending::Discard, &["CONFIG", "REWRITE"]);
+        self.send(cx, instance_id, Pending::Discard, &["CLIENT", "KILL", "TYPE", "normal"]);
+        self.send(cx, instance_id, Pending::Discard, &["CLIENT", "KILL", "TYPE", "pubsub"]);
     }
 
-    fn abort_if_late(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
-        let group = &self.groups[g];
+    fn abort_if_late(&mut self, cx: &mut Cx<'_>, group_id: GroupId, now: Ms) {
+        let group = &self.groups[group_id];
         if time_since(group.state_change, now) > group.failover_timeout {
-            self.abort(cx, g, Kind::AbortSlaveTimeout, now);
+            self.abort(cx, group_id, Kind::AbortSlaveTimeout, now);
         }
     }
 
     /// Reconfigures the other replicas, `parallel-syncs` at a time. redis:
     /// sentinelFailoverReconfNextSlave @7.0.15
-    fn reconf_next(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
+    fn reconf_next(&mut self, cx: &mut Cx<'_>, group_id: GroupId, now: Ms) {
         let busy = InstanceFlags::RECONF_SENT | InstanceFlags::RECONF_INPROG;
-        let replicas = self.groups[g].replicas.clone();
+        let replicas = self.groups[group_id].replicas.clone();
         let mut in_progress =
-            replicas.iter().filter(|&&r| self.instances[r].is(busy)).count() as i64;
-        for r in replicas {
-            if in_progress >= self.groups[g].parallel_syncs {
+            replicas.iter().filter(|&&replica_id| self.instances[replica_id].is(busy)).count()
+                as i64;
+        for replica_id in replicas {
+            if in_progress >= self.groups[group_id].parallel_syncs {
                 break;
             }
-            let replica = &self.instances[r];
+            let replica = &self.instances[replica_id];
             if replica.is(InstanceFlags::PROMOTED | InstanceFlags::RECONF_DONE) {
                 continue;
             }
             if replica.is(InstanceFlags::RECONF_SENT)
                 && now - replica.slave.reconf_sent > self.periods.slave_reconf_timeout
             {
-                self.step_event(cx, g, Kind::ReconfTimeout, r, Detail::None);
-                let flags = &mut self.instances[r].flags;
+                self.step_event(cx, group_id, Kind::ReconfTimeout, replica_id, Detail::None);
+                let flags = &mut self.instances[replica_id].flags;
                 flags.remove(InstanceFlags::RECONF_SENT);
                 flags.insert(InstanceFlags::RECONF_DONE);
             }
-            if self.instances[r].is(busy) || self.link(r).disconnected {
+            if self.instances[replica_id].is(busy) || self.link(replica_id).disconnected {
                 continue;
             }
-            let Some(to) = self.groups[g].promoted.map(|p| self.announced(p)) else { break };
-            self.send_slaveof(cx, r, Some(to));
-            let replica = &mut self.instances[r];
+            let Some(to) =
+                self.groups[group_id].promoted.map(|promoted_id| self.announced(promoted_id))
+            else {
+                break;
+            };
+            self.send_slaveof(cx, replica_id, Some(to));
+            let replica = &mut self.instances[replica_id];
             replica.flags.insert(InstanceFlags::RECONF_SENT);
             replica.slave.reconf_sent = now;
-            self.step_event(cx, g, Kind::ReconfSent, r, Detail::None);
+            self.step_event(cx, group_id, Kind::ReconfSent, replica_id, Detail::None);
             in_progress += 1;
         }
-        self.detect_end(cx, g, now);
+        self.detect_end(cx, group_id, now);
     }
 
     /// Ends the failover when all reachable replicas follow the new master, or after a timeout. The
     /// failover does not end while the new master is down. redis: sentinelFailoverDetectEnd @7.0.15
-    fn detect_end(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
-        let group = &self.groups[g];
+    fn detect_end(&mut self, cx: &mut Cx<'_>, group_id: GroupId, now: Ms) {
+        let group = &self.groups[group_id];
         let me = group.me;
         let elapsed = time_since(group.state_change, now);
         let limit = group.failover_timeout;
-        let Some(promoted) =
-            group.promoted.filter(|&p| !self.instances[p].is(InstanceFlags::S_DOWN))
+        let Some(promoted) = group
+            .promoted
+            .filter(|&promoted_id| !self.instances[promoted_id].is(InstanceFlags::S_DOWN))
         else {
             return;
         };
         let settled = InstanceFlags::PROMOTED | InstanceFlags::RECONF_DONE | InstanceFlags::S_DOWN;
         let late = elapsed > limit;
         if late {
-            self.step_event(cx, g, Kind::EndForTimeout, me, Detail::None);
+            self.step_event(cx, group_id, Kind::EndForTimeout, me, Detail::None);
         }
-        if late || self.groups[g].replicas.iter().all(|&r| self.instances[r].is(settled)) {
-            self.step_event(cx, g, Kind::End, me, Detail::None);
-            self.go_to(g, State::UpdateConfig, now);
+        if late
+            || self.groups[group_id]
+                .replicas
+                .iter()
+                .all(|&replica_id| self.instances[replica_id].is(settled))
+        {
+            self.step_event(cx, group_id, Kind::End, me, Detail::None);
+            self.go_to(group_id, FailoverState::UpdateConfig, now);
         }
         if !late {
             return;
         }
         let to = self.announced(promoted);
-        for r in self.groups[g].replicas.clone() {
+        for replica_id in self.groups[group_id].replicas.clone() {
             let told =
                 InstanceFlags::PROMOTED | InstanceFlags::RECONF_DONE | InstanceFlags::RECONF_SENT;
-            if self.instances[r].is(told) || self.link(r).disconnected {
+            if self.instances[replica_id].is(told) || self.link(replica_id).disconnected {
                 continue;
             }
-            self.send_slaveof(cx, r, Some(to));
-            self.step_event(cx, g, Kind::ReconfSentBestEffort, r, Detail::None);
-            self.instances[r].flags.insert(InstanceFlags::RECONF_SENT);
+            self.send_slaveof(cx, replica_id, Some(to));
+            self.step_event(cx, group_id, Kind::ReconfSentBestEffort, replica_id, Detail::None);
+            self.instances[replica_id].flags.insert(InstanceFlags::RECONF_SENT);
         }
     }
 
     /// Makes the promoted replica the master of the group. redis:
     /// sentinelFailoverSwitchToPromotedSlave @7.0.15
-    pub(super) fn switch_to_promoted(&mut self, cx: &mut Cx<'_>, g: GroupId) {
-        let group = &self.groups[g];
+    pub(super) fn switch_to_promoted(&mut self, cx: &mut Cx<'_>, group_id: GroupId) {
+        let group = &self.groups[group_id];
         let me = group.me;
         let new = group.promoted.unwrap_or(me);
         let from = place(self.announced(me));
         let to = place(self.announced(new));
-        self.step_event(cx, g, Kind::Switch, me, Detail::Switch { from, to });
+        self.step_event(cx, group_id, Kind::Switch, me, Detail::Switch { from, to });
         let addr = self.instances[new].addr;
         let host = self.instances[new].host;
-        self.change_address(cx, g, addr, host);
+        self.change_address(cx, group_id, addr, host);
     }
 
     /// Aborts the failover. `failover_start` is kept, because it delays the next attempt. redis:
     /// sentinelAbortFailover @7.0.15
-    fn abort(&mut self, cx: &mut Cx<'_>, g: GroupId, why: Kind, now: Ms) {
-        let me = self.groups[g].me;
-        self.step_event(cx, g, why, me, Detail::None);
-        let group = &mut self.groups[g];
+    fn abort(&mut self, cx: &mut Cx<'_>, group_id: GroupId, why: Kind, now: Ms) {
+        let me = self.groups[group_id].me;
+        self.step_event(cx, group_id, why, me, Detail::None);
+        let group = &mut self.groups[group_id];
         assert!(
-            group.state <= State::WaitPromotion,
+            group.state <= FailoverState::WaitPromotion,
             "a failover cannot be aborted after the promotion"
         );
-        group.state = State::None;
+        group.state = FailoverState::None;
         group.state_change = Some(now);
-        if let Some(p) = group.promoted.take() {
-            self.instances[p].flags.remove(InstanceFlags::PROMOTED);
+        if let Some(promoted_id) = group.promoted.take() {
+            self.instances[promoted_id].flags.remove(InstanceFlags::PROMOTED);
         }
         self.instances[me].flags.remove(
             InstanceFlags::FAILOVER_IN_PROGRESS
@@ -322,16 +339,21 @@ impl Sentinel {
     /// so that they ask for the master again.
     ///
     /// redis: sentinelSendSlaveOf @7.0.15
-    pub(super) fn send_slaveof(&mut self, cx: &mut Cx<'_>, x: InstanceId, to: Option<Addr>) {
+    pub(super) fn send_slaveof(
+        &mut self,
+        cx: &mut Cx<'_>,
+        instance_id: InstanceId,
+        to: Option<Addr>,
+    ) {
         let (host, port) = to
             .map_or(("NO".into(), "ONE".into()), |to| (address::shown(to.ip), to.port.to_string()));
-        self.send(cx, x, Pending::Discard, &["MULTI"]);
-        if self.instances[x].failover_since.is_some() {
+        self.send(cx, instance_id, Pending::Discard, &["MULTI"]);
+        if self.instances[instance_id].failover_since.is_some() {
             // SLAVEOF is rejected during a FAILOVER.
-            self.send(cx, x, Pending::Discard, &["FAILOVER", "ABORT"]);
+            self.send(cx, instance_id, Pending::Discard, &["FAILOVER", "ABORT"]);
         }
-        self.send(cx, x, Pending::Discard, &["SLAVEOF", &host, &port]);
-        self.disconnect_clients(cx, x);
-        self.send(cx, x, Pending::Discard, &["EXEC"]);
+        self.send(cx, instance_id, Pending::Discard, &["SLAVEOF", &host, &port]);
+        self.disconnect_clients(cx, instance_id);
+        self.send(cx, instance_id, Pending::Discard, &["EXEC"]);
     }
 }

@@ -17,29 +17,29 @@ use crate::trace::sentinel::Place;
 
 impl Sentinel {
     /// redis: sentinelSendHello @7.0.15
-    pub(super) fn send_hello(&mut self, cx: &mut Cx<'_>, x: InstanceId) {
-        if self.link(x).disconnected {
+    pub(super) fn send_hello(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId) {
+        if self.link(instance_id).disconnected {
             return;
         }
-        let g = self.instances[x].group;
-        let group = &self.groups[g];
-        let master = self.announced(self.current_master(g));
+        let group_id = self.instances[instance_id].group;
+        let group = &self.groups[group_id];
+        let master = self.announced(self.current_master(group_id));
         let key = (self.current_epoch, master, group.config_epoch, self.hello_version);
         let words = match &group.hello {
             Some(hello) if hello.key == key => hello.words.clone(),
             _ => {
-                let words = self.hello(x, master);
-                self.groups[g].hello = Some(Hello { key, words: words.clone() });
+                let words = self.hello(instance_id, master);
+                self.groups[group_id].hello = Some(Hello { key, words: words.clone() });
                 words
             }
         };
-        self.send_words(cx, x, Pending::Publish(x), words);
+        self.send_words(cx, instance_id, Pending::Publish(instance_id), words);
     }
 
     /// Builds the PUBLISH command with this sentinel's hello message. It is the same for all
     /// instances of a group.
-    fn hello(&self, x: InstanceId, master: Addr) -> Command {
-        let group = self.group_of(x);
+    fn hello(&self, instance_id: InstanceId, master: Addr) -> Command {
+        let group = self.group_of(instance_id);
         // In Redis, this is the local address of the connection.
         let ip = self.settings.announce_ip.clone().unwrap_or_else(|| address::shown(self.ip));
         let port = Some(self.settings.announce_port)
@@ -48,7 +48,7 @@ impl Sentinel {
         let me = format!("{ip},{port},{},{}", self.myid, self.current_epoch);
         let at = format!("{},{}", address::shown(master.ip), master.port);
         let payload = format!("{me},{},{at},{}", group.name, group.config_epoch);
-        request(&[self.mapped(x, "PUBLISH"), HELLO_CHANNEL, &payload])
+        request(&[self.mapped(instance_id, "PUBLISH"), HELLO_CHANNEL, &payload])
     }
 
     /// Processes a message from the hello channel of a master or replica. redis:
@@ -79,28 +79,28 @@ impl Sentinel {
         else {
             return;
         };
-        let Some(g) = self.group(name) else { return };
+        let Some(group_id) = self.group(name) else { return };
         let port = atoi(port);
         let current_epoch = strtoull(current_epoch);
         let config_epoch = strtoull(config_epoch);
         let addr = self.resolve(cx, ip, port, true).ok();
-        let known = addr.and_then(|addr| self.peer(g, Some(id), Some(addr)));
-        let sender = known.or_else(|| self.add_sender(cx, g, ip, port, id));
-        self.adopt_epoch(cx, g, current_epoch);
+        let known = addr.and_then(|addr| self.peer(group_id, Some(id), Some(addr)));
+        let sender = known.or_else(|| self.add_sender(cx, group_id, ip, port, id));
+        self.adopt_epoch(cx, group_id, current_epoch);
         let Some(sender) = sender else { return };
-        if self.groups[g].config_epoch < config_epoch {
-            self.groups[g].config_epoch = config_epoch;
-            self.adopt_configuration(cx, g, sender, master_ip, atoi(master_port));
+        if self.groups[group_id].config_epoch < config_epoch {
+            self.groups[group_id].config_epoch = config_epoch;
+            self.adopt_configuration(cx, group_id, sender, master_ip, atoi(master_port));
         }
-        if let Some(s) = self.instances.get_mut(sender) {
-            s.peer.last_hello = now;
-            s.peer.last_hello_text = Some(hello.clone());
+        if let Some(instance) = self.instances.get_mut(sender) {
+            instance.peer.last_hello = now;
+            instance.peer.last_hello_text = Some(hello.clone());
         }
     }
 
     /// Finds the sentinel whose previous hello message was identical to this one.
     fn repeated_hello(&self, text: &Bytes) -> Option<InstanceId> {
-        let g = match self.order[..] {
+        let group_id = match self.order[..] {
             [only] => only,
             _ => {
                 let mut commas = memchr::memchr_iter(b',', text).skip(3);
@@ -109,28 +109,29 @@ impl Sentinel {
                 self.group(std::str::from_utf8(&text[start..end]).ok()?)?
             }
         };
-        let sent_it =
-            |&&s: &&InstanceId| self.instances[s].peer.last_hello_text.as_ref() == Some(text);
-        self.groups[g].sentinels.iter().find(sent_it).copied()
+        let sent_it = |&&peer_id: &&InstanceId| {
+            self.instances[peer_id].peer.last_hello_text.as_ref() == Some(text)
+        };
+        self.groups[group_id].sentinels.iter().find(sent_it).copied()
     }
 
     /// Adds the sender of a hello message, or updates its address.
     fn add_sender(
         &mut self,
         cx: &mut Cx<'_>,
-        g: GroupId,
+        group_id: GroupId,
         ip: &str,
         port: i64,
         id: &str,
     ) -> Option<InstanceId> {
-        let me = self.groups[g].me;
-        let moved = self.remove_peer(cx, g, id);
+        let me = self.groups[group_id].me;
+        let moved = self.remove_peer(cx, group_id, id);
         if moved {
             let detail = Detail::Moved { ip: ip.into(), port, id: id.into() };
             self.event(cx, Kind::AddressSwitch, Some(me), detail);
         } else {
             let addr = self.resolve(cx, ip, port, true).ok();
-            if let Some(other) = addr.and_then(|addr| self.peer(g, None, Some(addr))) {
+            if let Some(other) = addr.and_then(|addr| self.peer(group_id, None, Some(addr))) {
                 // The older entry with the same address is outdated.
                 self.event(cx, Kind::InvalidAddress, Some(other), Detail::None);
                 if !cx.rules.sentinel.invalid_forgotten {
@@ -147,7 +148,7 @@ impl Sentinel {
                 }
             }
         }
-        let sender = self.add_sentinel(cx, g, id, ip, port).ok()?;
+        let sender = self.add_sentinel(cx, group_id, id, ip, port).ok()?;
         if !moved {
             self.event(cx, Kind::Sentinel, Some(sender), Detail::None);
         }
@@ -164,12 +165,12 @@ impl Sentinel {
     fn adopt_configuration(
         &mut self,
         cx: &mut Cx<'_>,
-        g: GroupId,
+        group_id: GroupId,
         sender: InstanceId,
         ip: &str,
         port: i64,
     ) {
-        let me = self.groups[g].me;
+        let me = self.groups[group_id].me;
         let old = self.announced(me);
         let Ok(new) = self.resolve(cx, ip, port, false) else { return };
         if new == self.instances[me].addr {
@@ -179,18 +180,18 @@ impl Sentinel {
         let host = address::host(ip);
         let to = Place { ip: host, port: new.port };
         self.event(cx, Kind::Switch, Some(me), Detail::Switch { from: place(old), to });
-        self.change_address(cx, g, new, host);
-        self.reconfig_script(cx, g, "observer", old, self.announced(me));
+        self.change_address(cx, group_id, new, host);
+        self.reconfig_script(cx, group_id, "observer", old, self.announced(me));
     }
 
     /// Forces a hello message to every instance in the group on the next timer tick.
     ///
     /// redis: sentinelForceHelloUpdateForMaster @7.0.15
-    pub(super) fn force_hello(&mut self, g: GroupId) {
+    pub(super) fn force_hello(&mut self, group_id: GroupId) {
         let back = self.periods.publish + 1;
-        let group = &self.groups[g];
-        for &x in [group.me].iter().chain(&group.sentinels).chain(&group.replicas) {
-            let last = &mut self.instances[x].last_pub;
+        let group = &self.groups[group_id];
+        for &instance_id in [group.me].iter().chain(&group.sentinels).chain(&group.replicas) {
+            let last = &mut self.instances[instance_id].last_pub;
             if *last >= back {
                 *last -= back;
             }

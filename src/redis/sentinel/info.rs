@@ -5,26 +5,32 @@ use std::sync::{Arc, LazyLock};
 use memchr::memmem::Finder;
 
 use super::{
-    Cx, Detail, GroupId, InstanceFlags, InstanceId, Kind, Ms, Role, Sentinel, State, Watched,
-    time_since,
+    Cx, Detail, FailoverState, GroupId, InstanceFlags, InstanceId, Kind, Ms, Role, Sentinel,
+    Watched, time_since,
 };
 use crate::params::sentinel::{atoi, strtoull};
 
 impl Sentinel {
     /// redis: sentinelRefreshInstanceInfo @7.0.15
-    pub(super) fn refresh_info(&mut self, cx: &mut Cx<'_>, x: InstanceId, text: &str, now: Ms) {
-        self.instances[x].info = Some(text.into());
-        let role = self.read_info(cx, x, text, now);
+    pub(super) fn refresh_info(
+        &mut self,
+        cx: &mut Cx<'_>,
+        instance_id: InstanceId,
+        text: &str,
+        now: Ms,
+    ) {
+        self.instances[instance_id].info = Some(text.into());
+        let role = self.read_info(cx, instance_id, text, now);
         if cx.rules.sentinel.frees_stuck {
-            let since = &mut self.instances[x].failover_since;
+            let since = &mut self.instances[instance_id].failover_since;
             if is_failing_over(text) {
                 since.get_or_insert(now);
             } else {
                 *since = None;
             }
         }
-        self.instances[x].info_refresh = Some(now);
-        let instance = &mut self.instances[x];
+        self.instances[instance_id].info_refresh = Some(now);
+        let instance = &mut self.instances[instance_id];
         if role != instance.role {
             instance.role = role;
             instance.role_since = now;
@@ -33,40 +39,46 @@ impl Sentinel {
             }
             let expected = if instance.is_master() { Role::Master } else { Role::Slave };
             let kind = if role == expected { Kind::RoleAsExpected } else { Kind::RoleUnexpected };
-            self.event(cx, kind, Some(x), Detail::Role { master: role == Role::Master });
+            self.event(cx, kind, Some(instance_id), Detail::Role { master: role == Role::Master });
         }
-        if self.is_in_tilt() || self.instances[x].kind != Watched::Slave {
+        if self.is_in_tilt() || self.instances[instance_id].kind != Watched::Slave {
             return;
         }
-        let g = self.instances[x].group;
+        let group_id = self.instances[instance_id].group;
         match role {
-            Role::Master => self.replica_says_master(cx, g, x, now),
-            Role::Slave => self.replica_says_slave(cx, g, x, now),
+            Role::Master => self.replica_says_master(cx, group_id, instance_id, now),
+            Role::Slave => self.replica_says_slave(cx, group_id, instance_id, now),
             Role::Unknown => {}
         }
-        self.reconf_progress(cx, g, x, role);
+        self.reconf_progress(cx, group_id, instance_id, role);
     }
 
     /// Parses an INFO reply and returns the reported role.
     ///
     /// redis: sentinelRefreshInstanceInfo @7.0.15
     /// deviates: only the run id and the replication section are read.
-    fn read_info(&mut self, cx: &mut Cx<'_>, x: InstanceId, text: &str, now: Ms) -> Role {
-        self.instances[x].slave.master_link_down = 0;
+    fn read_info(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId, text: &str, now: Ms) -> Role {
+        self.instances[instance_id].slave.master_link_down = 0;
         let mut role = Role::Unknown;
         for line in relevant_lines(text) {
             let Some(colon) = memchr::memchr(b':', line.as_bytes()) else { continue };
             let name = &line[..colon];
             let value = &line[colon + 1..];
-            let slave = &mut self.instances[x].slave;
+            let slave = &mut self.instances[instance_id].slave;
             let is_slave = role == Role::Slave;
             match name {
-                "run_id" if value.len() >= 40 => self.saw_run_id(cx, x, &value[..40], now),
+                "run_id" if value.len() >= 40 => {
+                    self.saw_run_id(cx, instance_id, &value[..40], now)
+                }
                 "master_link_down_since_seconds" => slave.master_link_down = number(value) * 1000,
                 "role" if value.starts_with("master") => role = Role::Master,
                 "role" if value.starts_with("slave") => role = Role::Slave,
                 "master_host" if is_slave => {
-                    if slave.master_host.as_deref().is_none_or(|h| !h.eq_ignore_ascii_case(value)) {
+                    if slave
+                        .master_host
+                        .as_deref()
+                        .is_none_or(|host| !host.eq_ignore_ascii_case(value))
+                    {
                         slave.master_host = Some(value.into());
                         slave.conf_change = now;
                     }
@@ -84,21 +96,21 @@ impl Sentinel {
                 "slave_priority" if is_slave => slave.priority = atoi(value),
                 "slave_repl_offset" if is_slave => slave.repl_offset = strtoull(value),
                 "replica_announced" if is_slave => slave.announced = atoi(value),
-                _ => self.saw_replica_line(cx, x, name, value),
+                _ => self.saw_replica_line(cx, instance_id, name, value),
             }
         }
         role
     }
 
-    fn saw_run_id(&mut self, cx: &mut Cx<'_>, x: InstanceId, id: &str, now: Ms) {
-        if self.instances[x].runid.as_deref() == Some(id) {
+    fn saw_run_id(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId, id: &str, now: Ms) {
+        if self.instances[instance_id].runid.as_deref() == Some(id) {
             return;
         }
-        if self.instances[x].runid.replace(Arc::from(id)).is_some() {
-            self.event(cx, Kind::Reboot, Some(x), Detail::None);
-            let watched =
-                cx.rules.sentinel.reboot_down_after && self.group_of(x).reboot_down_after != 0;
-            let instance = &mut self.instances[x];
+        if self.instances[instance_id].runid.replace(Arc::from(id)).is_some() {
+            self.event(cx, Kind::Reboot, Some(instance_id), Detail::None);
+            let watched = cx.rules.sentinel.reboot_down_after
+                && self.group_of(instance_id).reboot_down_after != 0;
+            let instance = &mut self.instances[instance_id];
             if instance.is_master() && watched {
                 instance.flags.insert(InstanceFlags::MASTER_REBOOT);
                 instance.reboot_since = Some(now);
@@ -108,24 +120,30 @@ impl Sentinel {
 
     /// Adds a replica that a master's INFO lists (`slave0:ip=...,port=...`), unless it is already
     /// known.
-    fn saw_replica_line(&mut self, cx: &mut Cx<'_>, x: InstanceId, name: &str, value: &str) {
+    fn saw_replica_line(
+        &mut self,
+        cx: &mut Cx<'_>,
+        instance_id: InstanceId,
+        name: &str,
+        value: &str,
+    ) {
         let numbered =
             name.strip_prefix("slave").is_some_and(|n| n.starts_with(|c: char| c.is_ascii_digit()));
-        if !numbered || !self.instances[x].is_master() {
+        if !numbered || !self.instances[instance_id].is_master() {
             return;
         }
         let field = |key: &str| value[value.find(key)? + key.len()..].split(',').next();
         let (Some(ip), Some(port)) = (field("ip="), field("port=")) else { return };
-        let g = self.instances[x].group;
-        if let Ok(replica) = self.add_replica(cx, g, ip, atoi(port)) {
+        let group_id = self.instances[instance_id].group;
+        if let Ok(replica) = self.add_replica(cx, group_id, ip, atoi(port)) {
             self.event(cx, Kind::Slave, Some(replica), Detail::None);
             self.flush(cx);
         }
     }
 
     /// redis: sentinelMasterLooksSane @7.0.15
-    fn master_looks_sane(&self, g: GroupId, now: Ms) -> bool {
-        let master = self.master(g);
+    fn master_looks_sane(&self, group_id: GroupId, now: Ms) -> bool {
+        let master = self.master(group_id);
         master.role == Role::Master
             && !master.is(InstanceFlags::S_DOWN | InstanceFlags::O_DOWN)
             && time_since(master.info_refresh, now) < self.periods.info * 2
@@ -135,99 +153,135 @@ impl Sentinel {
     /// must be reconfigured.
     ///
     /// redis: sentinelRefreshInstanceInfo @7.0.15
-    fn replica_says_master(&mut self, cx: &mut Cx<'_>, g: GroupId, x: InstanceId, now: Ms) {
-        let promoted = self.instances[x].is(InstanceFlags::PROMOTED);
-        let waiting = self.groups[g].state == State::WaitPromotion
-            && self.master(g).is(InstanceFlags::FAILOVER_IN_PROGRESS);
+    fn replica_says_master(
+        &mut self,
+        cx: &mut Cx<'_>,
+        group_id: GroupId,
+        instance_id: InstanceId,
+        now: Ms,
+    ) {
+        let promoted = self.instances[instance_id].is(InstanceFlags::PROMOTED);
+        let waiting = self.groups[group_id].state == FailoverState::WaitPromotion
+            && self.master(group_id).is(InstanceFlags::FAILOVER_IN_PROGRESS);
         if promoted && waiting {
-            self.become_promoted(cx, g, x, now);
+            self.become_promoted(cx, group_id, instance_id, now);
             return;
         }
         // Wait for a while, because a newer configuration may still arrive.
         let wait = self.periods.publish * 4;
         if !promoted
-            && self.master_looks_sane(g, now)
-            && self.no_down_for(x, wait, now)
-            && now - self.instances[x].role_since > wait
+            && self.master_looks_sane(group_id, now)
+            && self.no_down_for(instance_id, wait, now)
+            && now - self.instances[instance_id].role_since > wait
         {
-            self.send_slaveof(cx, x, Some(self.announced(self.groups[g].me)));
-            self.event(cx, Kind::ConvertToSlave, Some(x), Detail::None);
+            self.send_slaveof(cx, instance_id, Some(self.announced(self.groups[group_id].me)));
+            self.event(cx, Kind::ConvertToSlave, Some(instance_id), Detail::None);
         }
     }
 
     /// Advances the failover to the reconfiguration step once the selected replica reports itself
     /// as a master.
-    fn become_promoted(&mut self, cx: &mut Cx<'_>, g: GroupId, x: InstanceId, now: Ms) {
-        let group = &mut self.groups[g];
+    fn become_promoted(
+        &mut self,
+        cx: &mut Cx<'_>,
+        group_id: GroupId,
+        instance_id: InstanceId,
+        now: Ms,
+    ) {
+        let group = &mut self.groups[group_id];
         group.config_epoch = group.failover_epoch;
-        group.state = State::ReconfSlaves;
+        group.state = FailoverState::ReconfSlaves;
         group.state_change = Some(now);
         let me = group.me;
         let cause = group.because;
         self.flush(cx);
-        self.groups[g].because =
-            self.event_because(cx, Kind::Promoted, Some(x), Detail::None, cause);
+        self.groups[group_id].because =
+            self.event_because(cx, Kind::Promoted, Some(instance_id), Detail::None, cause);
         if self.crash_after_promotion {
             self.crash(cx);
             return;
         }
         if self.instances[me].is(InstanceFlags::COORDINATED) {
             self.end_pause(cx, me);
-            self.end_pause(cx, x);
+            self.end_pause(cx, instance_id);
         }
         self.event(cx, Kind::ReconfSlaves, Some(me), Detail::None);
-        self.reconfig_script(cx, g, "leader", self.announced(me), self.announced(x));
-        self.force_hello(g);
+        self.reconfig_script(
+            cx,
+            group_id,
+            "leader",
+            self.announced(me),
+            self.announced(instance_id),
+        );
+        self.force_hello(group_id);
     }
 
     /// Sends SLAVEOF to a replica that follows the wrong master or is stuck in a FAILOVER, once
     /// this has lasted longer than `failover-timeout`.
-    fn replica_says_slave(&mut self, cx: &mut Cx<'_>, g: GroupId, x: InstanceId, now: Ms) {
-        let since = match self.instances[x].failover_since {
-            None if self.follows(cx, x, self.groups[g].me) => return,
-            None => self.instances[x].slave.conf_change,
+    fn replica_says_slave(
+        &mut self,
+        cx: &mut Cx<'_>,
+        group_id: GroupId,
+        instance_id: InstanceId,
+        now: Ms,
+    ) {
+        let since = match self.instances[instance_id].failover_since {
+            None if self.follows(cx, instance_id, self.groups[group_id].me) => return,
+            None => self.instances[instance_id].slave.conf_change,
             Some(since) => since,
         };
-        let wait = self.groups[g].failover_timeout;
-        if self.master_looks_sane(g, now) && self.no_down_for(x, wait, now) && now - since > wait {
-            self.send_slaveof(cx, x, Some(self.announced(self.groups[g].me)));
-            self.event(cx, Kind::FixSlaveConfig, Some(x), Detail::None);
+        let wait = self.groups[group_id].failover_timeout;
+        if self.master_looks_sane(group_id, now)
+            && self.no_down_for(instance_id, wait, now)
+            && now - since > wait
+        {
+            self.send_slaveof(cx, instance_id, Some(self.announced(self.groups[group_id].me)));
+            self.event(cx, Kind::FixSlaveConfig, Some(instance_id), Detail::None);
         }
     }
 
     /// Returns whether the replica reports the address of `master` as its master. redis:
     /// sentinelAddrEqualsHostname @7.0.15
-    fn follows(&self, cx: &mut Cx<'_>, x: InstanceId, master: InstanceId) -> bool {
-        let slave = &self.instances[x].slave;
+    fn follows(&self, cx: &mut Cx<'_>, instance_id: InstanceId, master: InstanceId) -> bool {
+        let slave = &self.instances[instance_id].slave;
         let at = slave
             .master_host
             .as_deref()
-            .and_then(|h| self.resolve(cx, h, slave.master_port, true).ok());
+            .and_then(|host| self.resolve(cx, host, slave.master_port, true).ok());
         at.is_some_and(|at| self.instances[master].is_at(at))
     }
 
     /// Updates the progress of a replica that was told to follow the new master. redis:
     /// sentinelRefreshInstanceInfo @7.0.15
-    fn reconf_progress(&mut self, cx: &mut Cx<'_>, g: GroupId, x: InstanceId, role: Role) {
+    fn reconf_progress(
+        &mut self,
+        cx: &mut Cx<'_>,
+        group_id: GroupId,
+        instance_id: InstanceId,
+        role: Role,
+    ) {
         if role != Role::Slave
-            || !self.instances[x].is(InstanceFlags::RECONF_SENT | InstanceFlags::RECONF_INPROG)
+            || !self.instances[instance_id]
+                .is(InstanceFlags::RECONF_SENT | InstanceFlags::RECONF_INPROG)
         {
             return;
         }
-        let promoted = self.groups[g].promoted;
-        if self.instances[x].is(InstanceFlags::RECONF_SENT)
-            && promoted.is_some_and(|p| self.follows(cx, x, p))
+        let promoted = self.groups[group_id].promoted;
+        if self.instances[instance_id].is(InstanceFlags::RECONF_SENT)
+            && promoted.is_some_and(|promoted_id| self.follows(cx, instance_id, promoted_id))
         {
-            let flags = &mut self.instances[x].flags;
+            let flags = &mut self.instances[instance_id].flags;
             flags.remove(InstanceFlags::RECONF_SENT);
             flags.insert(InstanceFlags::RECONF_INPROG);
-            self.event(cx, Kind::ReconfInprog, Some(x), Detail::None);
+            self.event(cx, Kind::ReconfInprog, Some(instance_id), Detail::None);
         }
-        if self.instances[x].is(InstanceFlags::RECONF_INPROG) && self.instances[x].slave.link_up {
-            let flags = &mut self.instances[x].flags;
+        if self.instances[instance_id].is(InstanceFlags::RECONF_INPROG)
+            && self.instances[instance_id].slave.link_up
+        {
+            let flags = &mut self.instances[instance_id].flags;
             flags.remove(InstanceFlags::RECONF_INPROG);
             flags.insert(InstanceFlags::RECONF_DONE);
-            self.event(cx, Kind::ReconfDone, Some(x), Detail::None);
+            self.event(cx, Kind::ReconfDone, Some(instance_id), Detail::None);
         }
     }
 }

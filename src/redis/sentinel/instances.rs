@@ -4,7 +4,8 @@ use std::{net::Ipv4Addr, sync::Arc};
 
 use super::state::{Group, Instance, InstanceFlags, Link, PeerInfo, SlaveInfo};
 use super::{
-    Addr, Cx, Detail, GroupId, InstanceId, Kind, Ms, Role, Sentinel, State, Watched, address,
+    Addr, Cx, Detail, FailoverState, GroupId, InstanceId, Kind, Ms, Role, Sentinel, Watched,
+    address,
 };
 use crate::params::sentinel::{
     BAD_PORT, DUPLICATE_MASTER, DUPLICATE_REPLICA, DUPLICATE_SENTINEL, UNRESOLVED,
@@ -49,9 +50,13 @@ impl Sentinel {
     /// Returns the address that this sentinel announces for an instance, which may be a host name.
     ///
     /// redis: announceSentinelAddr @7.0.15
-    pub fn announced(&self, x: InstanceId) -> Addr {
-        let x = &self.instances[x];
-        if self.settings.announce_hostnames { Addr { ip: x.host, ..x.addr } } else { x.addr }
+    pub fn announced(&self, instance_id: InstanceId) -> Addr {
+        let instance = &self.instances[instance_id];
+        if self.settings.announce_hostnames {
+            Addr { ip: instance.host, ..instance.addr }
+        } else {
+            instance.addr
+        }
     }
 
     /// redis: createSentinelRedisInstance @7.0.15
@@ -124,7 +129,7 @@ impl Sentinel {
             return Err(DUPLICATE_MASTER);
         }
         let name: Arc<str> = name.into();
-        let g = self.groups.insert(Group {
+        let group_id = self.groups.insert(Group {
             name: name.clone(),
             me: InstanceId(u32::MAX),
             quorum,
@@ -133,22 +138,22 @@ impl Sentinel {
             because: FactId::NONE,
             ..Group::default()
         });
-        let me = self.instance(Watched::Master, g, name, addr, host, cx.now.ms() as Ms);
-        self.groups[g].me = me;
-        self.order.push(g);
-        self.by_name.insert(self.groups[g].name.clone(), g);
-        Ok(g)
+        let me = self.instance(Watched::Master, group_id, name, addr, host, cx.now.ms() as Ms);
+        self.groups[group_id].me = me;
+        self.order.push(group_id);
+        self.by_name.insert(self.groups[group_id].name.clone(), group_id);
+        Ok(group_id)
     }
 
     pub(super) fn add_replica(
         &mut self,
         cx: &mut Cx<'_>,
-        g: GroupId,
+        group_id: GroupId,
         host: &str,
         port: i64,
     ) -> Result<InstanceId, &'static str> {
         let addr = self.resolve(cx, host, port, true)?;
-        if self.replica_at(g, addr).is_some() {
+        if self.replica_at(group_id, addr).is_some() {
             return Err(DUPLICATE_REPLICA);
         }
         let shown = if self.settings.announce_hostnames {
@@ -156,84 +161,93 @@ impl Sentinel {
         } else {
             addr
         };
-        let x = self.instance(
+        let instance_id = self.instance(
             Watched::Slave,
-            g,
+            group_id,
             shown.bracketed().into(),
             addr,
             host,
             cx.now.ms() as Ms,
         );
-        self.groups[g].replicas.push(x);
-        Ok(x)
+        self.groups[group_id].replicas.push(instance_id);
+        Ok(instance_id)
     }
 
     /// Adds another sentinel to a group. As in Redis, the caller sets its run id.
     pub(super) fn add_sentinel(
         &mut self,
         cx: &mut Cx<'_>,
-        g: GroupId,
+        group_id: GroupId,
         id: &str,
         host: &str,
         port: i64,
     ) -> Result<InstanceId, &'static str> {
         let addr = self.resolve(cx, host, port, true)?;
-        if self.groups[g].sentinels.iter().any(|&s| &*self.instances[s].name == id) {
+        if self.groups[group_id]
+            .sentinels
+            .iter()
+            .any(|&peer_id| &*self.instances[peer_id].name == id)
+        {
             return Err(DUPLICATE_SENTINEL);
         }
-        let x = self.instance(Watched::Sentinel, g, id.into(), addr, host, cx.now.ms() as Ms);
-        self.groups[g].sentinels.push(x);
-        Ok(x)
+        let instance_id =
+            self.instance(Watched::Sentinel, group_id, id.into(), addr, host, cx.now.ms() as Ms);
+        self.groups[group_id].sentinels.push(instance_id);
+        Ok(instance_id)
     }
 
     /// redis: sentinelRedisInstanceLookupSlave @7.0.15
-    pub(super) fn replica_at(&self, g: GroupId, addr: Addr) -> Option<InstanceId> {
-        self.groups[g].replicas.iter().copied().find(|&r| self.instances[r].addr == addr)
+    pub(super) fn replica_at(&self, group_id: GroupId, addr: Addr) -> Option<InstanceId> {
+        self.groups[group_id]
+            .replicas
+            .iter()
+            .copied()
+            .find(|&replica_id| self.instances[replica_id].addr == addr)
     }
 
     /// Finds a sentinel of a group by its id, its address or both. redis:
     /// getSentinelRedisInstanceByAddrAndRunID @7.0.15
     pub(super) fn peer(
         &self,
-        g: GroupId,
+        group_id: GroupId,
         id: Option<&str>,
         addr: Option<Addr>,
     ) -> Option<InstanceId> {
-        self.groups[g].sentinels.iter().copied().find(|&s| {
-            let s = &self.instances[s];
-            id.is_none_or(|id| s.runid.as_deref() == Some(id))
-                && addr.is_none_or(|addr| s.addr == addr)
+        self.groups[group_id].sentinels.iter().copied().find(|&peer_id| {
+            let peer = &self.instances[peer_id];
+            id.is_none_or(|id| peer.runid.as_deref() == Some(id))
+                && addr.is_none_or(|addr| peer.addr == addr)
         })
     }
 
     /// redis: removeMatchingSentinelFromMaster @7.0.15
-    pub(super) fn remove_peer(&mut self, cx: &mut Cx<'_>, g: GroupId, id: &str) -> bool {
-        let Some(s) = self.peer(g, Some(id), None) else { return false };
-        self.groups[g].sentinels.retain(|&other| other != s);
-        self.release(cx, s);
+    pub(super) fn remove_peer(&mut self, cx: &mut Cx<'_>, group_id: GroupId, id: &str) -> bool {
+        let Some(peer_id) = self.peer(group_id, Some(id), None) else { return false };
+        self.groups[group_id].sentinels.retain(|&other| other != peer_id);
+        self.release(cx, peer_id);
         true
     }
 
     /// Removes an instance, and closes the connections to it if no other group uses them.
     ///
     /// redis: releaseSentinelRedisInstance @7.0.15
-    pub(super) fn release(&mut self, cx: &mut Cx<'_>, x: InstanceId) {
-        let link = self.instances[x].link;
-        self.release_link(cx, link, Some(x));
-        let g = self.instances[x].group;
-        if self.groups.get(g).is_some_and(|group| group.promoted == Some(x)) {
-            self.groups[g].promoted = None;
+    pub(super) fn release(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId) {
+        let link = self.instances[instance_id].link;
+        self.release_link(cx, link, Some(instance_id));
+        let group_id = self.instances[instance_id].group;
+        if self.groups.get(group_id).is_some_and(|group| group.promoted == Some(instance_id)) {
+            self.groups[group_id].promoted = None;
         }
-        self.instances.remove(x);
+        self.instances.remove(instance_id);
     }
 
     /// Stops monitoring a master, along with its replicas and sentinels.
-    pub(super) fn remove_master(&mut self, cx: &mut Cx<'_>, g: GroupId) {
-        self.order.retain(|&other| other != g);
-        let Some(group) = self.groups.remove(g) else { return };
+    pub(super) fn remove_master(&mut self, cx: &mut Cx<'_>, group_id: GroupId) {
+        self.order.retain(|&other| other != group_id);
+        let Some(group) = self.groups.remove(group_id) else { return };
         self.by_name.remove(&group.name);
-        for x in group.replicas.into_iter().chain(group.sentinels).chain([group.me]) {
-            self.release(cx, x);
+        for instance_id in group.replicas.into_iter().chain(group.sentinels).chain([group.me]) {
+            self.release(cx, instance_id);
         }
     }
 
@@ -241,15 +255,15 @@ impl Sentinel {
     /// promotion is confirmed.
     ///
     /// redis: sentinelGetCurrentMasterAddress @7.0.15
-    pub fn current_address(&self, g: GroupId) -> Addr {
-        self.instances[self.current_master(g)].addr
+    pub fn current_address(&self, group_id: GroupId) -> Addr {
+        self.instances[self.current_master(group_id)].addr
     }
 
     /// Returns the group's master, or the promoted replica once its promotion is confirmed.
-    pub(super) fn current_master(&self, g: GroupId) -> InstanceId {
-        let group = &self.groups[g];
-        let is_confirmed = self.master(g).is(InstanceFlags::FAILOVER_IN_PROGRESS)
-            && group.state >= State::ReconfSlaves;
+    pub(super) fn current_master(&self, group_id: GroupId) -> InstanceId {
+        let group = &self.groups[group_id];
+        let is_confirmed = self.master(group_id).is(InstanceFlags::FAILOVER_IN_PROGRESS)
+            && group.state >= FailoverState::ReconfSlaves;
         match group.promoted {
             Some(promoted) if is_confirmed => promoted,
             _ => group.me,
@@ -260,20 +274,20 @@ impl Sentinel {
     /// other sentinels.
     ///
     /// redis: sentinelResetMaster @7.0.15
-    pub(super) fn reset(&mut self, cx: &mut Cx<'_>, g: GroupId, by_command: bool) {
+    pub(super) fn reset(&mut self, cx: &mut Cx<'_>, group_id: GroupId, by_command: bool) {
         let now = cx.now.ms() as Ms;
-        let group = &mut self.groups[g];
+        let group = &mut self.groups[group_id];
         let mut gone = std::mem::take(&mut group.replicas);
         if by_command {
             gone.extend(std::mem::take(&mut group.sentinels));
         }
-        for x in gone {
-            self.release(cx, x);
+        for instance_id in gone {
+            self.release(cx, instance_id);
         }
-        let group = &mut self.groups[g];
+        let group = &mut self.groups[group_id];
         let me = group.me;
         group.leader = None;
-        group.state = State::None;
+        group.state = FailoverState::None;
         group.state_change = None;
         group.failover_start = None;
         group.promoted = None;
@@ -301,20 +315,35 @@ impl Sentinel {
     /// Switches the group to a new master, and keeps the other addresses as replicas.
     ///
     /// redis: sentinelResetMasterAndChangeAddress @7.0.15
-    pub(super) fn change_address(&mut self, cx: &mut Cx<'_>, g: GroupId, to: Addr, host: Ipv4Addr) {
-        let me = self.groups[g].me;
-        let all = self.groups[g].replicas.iter().copied().chain([me]).map(|x| &self.instances[x]);
-        let others: Vec<(Ipv4Addr, u16)> =
-            all.filter(|x| x.addr != to).map(|x| (x.host, x.addr.port)).collect();
-        self.reset(cx, g, false);
+    pub(super) fn change_address(
+        &mut self,
+        cx: &mut Cx<'_>,
+        group_id: GroupId,
+        to: Addr,
+        host: Ipv4Addr,
+    ) {
+        let me = self.groups[group_id].me;
+        let all = self.groups[group_id]
+            .replicas
+            .iter()
+            .copied()
+            .chain([me])
+            .map(|instance_id| &self.instances[instance_id]);
+        let others: Vec<(Ipv4Addr, u16)> = all
+            .filter(|other| other.addr != to)
+            .map(|other| (other.host, other.addr.port))
+            .collect();
+        self.reset(cx, group_id, false);
         let master = &mut self.instances[me];
         master.addr = to;
         master.host = host;
         master.o_down_since = None;
         master.s_down_since = None;
         for (host, port) in others {
-            if let Ok(r) = self.add_replica(cx, g, &address::shown(host), i64::from(port)) {
-                self.event(cx, Kind::Slave, Some(r), Detail::None);
+            if let Ok(replica_id) =
+                self.add_replica(cx, group_id, &address::shown(host), i64::from(port))
+            {
+                self.event(cx, Kind::Slave, Some(replica_id), Detail::None);
             }
         }
         self.flush(cx);
@@ -323,19 +352,19 @@ impl Sentinel {
     /// Propagates the master's `down-after-milliseconds` to its replicas and sentinels.
     ///
     /// redis: sentinelPropagateDownAfterPeriod @7.0.15
-    pub(super) fn propagate_down_after(&mut self, g: GroupId) {
-        let down_after = self.master(g).down_after;
-        let group = &self.groups[g];
-        for &x in group.replicas.iter().chain(&group.sentinels) {
-            self.instances[x].down_after = down_after;
+    pub(super) fn propagate_down_after(&mut self, group_id: GroupId) {
+        let down_after = self.master(group_id).down_after;
+        let group = &self.groups[group_id];
+        for &instance_id in group.replicas.iter().chain(&group.sentinels) {
+            self.instances[instance_id].down_after = down_after;
         }
     }
 
     /// Returns whether the instance has not been marked down in the last `time` ms. redis:
     /// sentinelRedisInstanceNoDownFor @7.0.15
-    pub(super) fn no_down_for(&self, x: InstanceId, time: Ms, now: Ms) -> bool {
-        let x = &self.instances[x];
-        let latest = x.s_down_since.max(x.o_down_since);
+    pub(super) fn no_down_for(&self, instance_id: InstanceId, time: Ms, now: Ms) -> bool {
+        let instance = &self.instances[instance_id];
+        let latest = instance.s_down_since.max(instance.o_down_since);
         latest.is_none_or(|since| now - since > time)
     }
 }

@@ -31,8 +31,8 @@ use std::{collections::BTreeMap, sync::Arc};
 // The submodules import many of these names from here.
 use self::clients::Client;
 use self::state::{
-    Group, GroupId, Instance, InstanceFlags, InstanceId, Link, LinkId, Ms, Pending, Role, Slab,
-    State, place, time_since,
+    FailoverState, Group, GroupId, Instance, InstanceFlags, InstanceId, Link, LinkId, Ms, Pending,
+    Role, Slab, place, time_since,
 };
 use super::access::Access;
 use super::{Addr, Cx, Disk, Effect, Input, Message, Timer, pubsub::PubSub};
@@ -148,7 +148,7 @@ impl Sentinel {
         let given = disk.sentinel_conf.as_deref().unwrap_or(given);
         let mut ids = cx.stream("run id");
         let now = cx.now.ms() as Ms;
-        let mut s = Sentinel {
+        let mut sentinel = Sentinel {
             conf,
             myid: "".into(),
             current_epoch: given.current_epoch,
@@ -181,28 +181,29 @@ impl Sentinel {
             ping: request(&["PING"]),
             info: request(&["INFO"]),
         };
-        s.load(cx, given);
-        cx.emit(Fact::SentinelNote(SentinelNote::Running { port: s.conf.port }));
+        sentinel.load(cx, given);
+        cx.emit(Fact::SentinelNote(SentinelNote::Running { port: sentinel.conf.port }));
         match &given.myid {
-            Some(id) => s.myid = id.as_str().into(),
+            Some(id) => sentinel.myid = id.as_str().into(),
             None => {
-                s.myid = super::repl::replid_text(&super::repl::random_replid(&mut ids)).into();
-                s.flush(cx);
+                sentinel.myid =
+                    super::repl::replid_text(&super::repl::random_replid(&mut ids)).into();
+                sentinel.flush(cx);
             }
         }
         // Register the sentinel's id, so that logs and the UI can show the host's name in its
         // place.
-        if let Some(name) = super::registry::NodeName::from_hex(&s.myid) {
+        if let Some(name) = super::registry::NodeName::from_hex(&sentinel.myid) {
             let node = cx.names.node(name);
             cx.names.set_owner(node, cx.host);
         }
-        cx.emit(Fact::SentinelNote(SentinelNote::Id(s.myid.clone())));
-        for g in s.order.clone() {
-            let quorum = Detail::Quorum(s.groups[g].quorum);
-            s.event(cx, Kind::Monitor, Some(s.groups[g].me), quorum);
+        cx.emit(Fact::SentinelNote(SentinelNote::Id(sentinel.myid.clone())));
+        for group_id in sentinel.order.clone() {
+            let quorum = Detail::Quorum(sentinel.groups[group_id].quorum);
+            sentinel.event(cx, Kind::Monitor, Some(sentinel.groups[group_id].me), quorum);
         }
         cx.arm(Timer::Cron, FIRST_TIMER);
-        s
+        sentinel
     }
 
     /// Reseeds the random generators so that a cloned run can diverge from the original.
@@ -267,27 +268,27 @@ impl Sentinel {
         // ready, the last one is switched and the others wait for the next tick.
         let mut switch = None;
         for i in 0..self.order.len() {
-            let g = self.order[i];
-            self.handle_instance(cx, self.groups[g].me, now);
-            for j in 0..self.groups[g].replicas.len() {
-                self.handle_instance(cx, self.groups[g].replicas[j], now);
+            let group_id = self.order[i];
+            self.handle_instance(cx, self.groups[group_id].me, now);
+            for j in 0..self.groups[group_id].replicas.len() {
+                self.handle_instance(cx, self.groups[group_id].replicas[j], now);
             }
-            for j in 0..self.groups[g].sentinels.len() {
-                self.handle_instance(cx, self.groups[g].sentinels[j], now);
+            for j in 0..self.groups[group_id].sentinels.len() {
+                self.handle_instance(cx, self.groups[group_id].sentinels[j], now);
             }
             if self.crashed {
                 return;
             }
-            if self.groups[g].state == State::UpdateConfig {
+            if self.groups[group_id].state == FailoverState::UpdateConfig {
                 if cx.rules.sentinel.switch_all {
-                    self.switch_to_promoted(cx, g);
+                    self.switch_to_promoted(cx, group_id);
                 } else {
-                    switch = Some(g);
+                    switch = Some(group_id);
                 }
             }
         }
-        if let Some(g) = switch {
-            self.switch_to_promoted(cx, g);
+        if let Some(group_id) = switch {
+            self.switch_to_promoted(cx, group_id);
         }
 
         self.hz = HZ + self.random.below(HZ);
@@ -308,9 +309,9 @@ impl Sentinel {
     }
 
     /// Runs the periodic tasks for one instance. redis: sentinelHandleRedisInstance @7.0.15
-    fn handle_instance(&mut self, cx: &mut Cx<'_>, x: InstanceId, now: Ms) {
-        self.reconnect(cx, x, now);
-        self.send_periodic(cx, x, now);
+    fn handle_instance(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId, now: Ms) {
+        self.reconnect(cx, instance_id, now);
+        self.send_periodic(cx, instance_id, now);
         if let Some(start) = self.tilt_start {
             if now - start < self.periods.tilt {
                 return;
@@ -318,15 +319,15 @@ impl Sentinel {
             self.tilt_start = None;
             self.event(cx, Kind::TiltOver, None, Detail::Words("#tilt mode exited".into()));
         }
-        self.check_subjectively_down(cx, x, now);
-        if self.instances[x].is_master() {
-            let g = self.instances[x].group;
-            self.check_objectively_down(cx, g, now);
-            if self.start_failover_if_needed(cx, g, now) {
-                self.ask_others(cx, g, now, true);
+        self.check_subjectively_down(cx, instance_id, now);
+        if self.instances[instance_id].is_master() {
+            let group_id = self.instances[instance_id].group;
+            self.check_objectively_down(cx, group_id, now);
+            if self.start_failover_if_needed(cx, group_id, now) {
+                self.ask_others(cx, group_id, now, true);
             }
-            self.failover_step(cx, g, now);
-            self.ask_others(cx, g, now, false);
+            self.failover_step(cx, group_id, now);
+            self.ask_others(cx, group_id, now, false);
         }
     }
 
@@ -340,17 +341,17 @@ impl Sentinel {
     pub fn group(&self, name: &str) -> Option<GroupId> {
         self.by_name.get(name).copied()
     }
-    pub fn link(&self, x: InstanceId) -> &Link {
-        &self.links[self.instances[x].link]
+    pub fn link(&self, instance_id: InstanceId) -> &Link {
+        &self.links[self.instances[instance_id].link]
     }
-    fn link_mut(&mut self, x: InstanceId) -> &mut Link {
-        &mut self.links[self.instances[x].link]
+    fn link_mut(&mut self, instance_id: InstanceId) -> &mut Link {
+        &mut self.links[self.instances[instance_id].link]
     }
-    fn group_of(&self, x: InstanceId) -> &Group {
-        &self.groups[self.instances[x].group]
+    fn group_of(&self, instance_id: InstanceId) -> &Group {
+        &self.groups[self.instances[instance_id].group]
     }
     /// Returns the master of a group.
-    pub fn master(&self, g: GroupId) -> &Instance {
-        &self.instances[self.groups[g].me]
+    pub fn master(&self, group_id: GroupId) -> &Instance {
+        &self.instances[self.groups[group_id].me]
     }
 }

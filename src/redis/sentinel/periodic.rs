@@ -1,8 +1,8 @@
 //! Periodic commands (INFO, PING and hello messages), and the handling of PING replies.
 
 use super::{
-    Command, Cx, InstanceFlags, InstanceId, Ms, Pending, Sentinel, State, Value, Watched, request,
-    time_since,
+    Command, Cx, FailoverState, InstanceFlags, InstanceId, Ms, Pending, Sentinel, Value, Watched,
+    request, time_since,
 };
 
 /// Maximum number of unanswered commands on a link, per monitored master that shares the link.
@@ -12,12 +12,12 @@ const MAX_PENDING: i64 = 100;
 /// The INFO interval for a replica whose link to the master is down, or whose master is ODOWN or
 /// being failed over.
 /// redis: sentinelSendPeriodicCommands @7.0.15
-const FAST_INFO: Ms = 1000;
+const FAST_INFO_PERIOD: Ms = 1000;
 
 impl Sentinel {
     /// redis: sentinelSendPeriodicCommands @7.0.15
-    pub(super) fn send_periodic(&mut self, cx: &mut Cx<'_>, x: InstanceId, now: Ms) {
-        let instance = &self.instances[x];
+    pub(super) fn send_periodic(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId, now: Ms) {
+        let instance = &self.instances[instance_id];
         let link = &self.links[instance.link];
         if link.disconnected || link.pending >= MAX_PENDING * i64::from(link.users) {
             return;
@@ -33,41 +33,51 @@ impl Sentinel {
                     || self
                         .master(instance.group)
                         .is(InstanceFlags::O_DOWN | InstanceFlags::FAILOVER_IN_PROGRESS));
-            let period = if urgent { FAST_INFO } else { self.periods.info };
+            let period = if urgent { FAST_INFO_PERIOD } else { self.periods.info };
             instance.info_refresh.is_none_or(|at| now - at > period)
         };
         if wants_info {
-            self.send_words(cx, x, Pending::Info(x), self.renamed_or(x, "INFO", &self.info));
+            self.send_words(
+                cx,
+                instance_id,
+                Pending::Info(instance_id),
+                self.renamed_or(instance_id, "INFO", &self.info),
+            );
         }
         if wants_ping {
-            self.send_ping(cx, x, now);
+            self.send_ping(cx, instance_id, now);
         }
-        if now - last_pub > self.periods.publish && !self.is_failing_over(x) {
-            self.send_hello(cx, x);
+        if now - last_pub > self.periods.publish && !self.is_failing_over(instance_id) {
+            self.send_hello(cx, instance_id);
         }
     }
 
     /// Returns the prebuilt request for a command without arguments, or builds a new one if the
     /// command has been renamed.
-    fn renamed_or(&self, x: InstanceId, name: &str, prepared: &Command) -> Command {
-        let mapped = self.mapped(x, name);
+    fn renamed_or(&self, instance_id: InstanceId, name: &str, prepared: &Command) -> Command {
+        let mapped = self.mapped(instance_id, name);
         if mapped == name { prepared.clone() } else { request(&[mapped]) }
     }
 
     /// Returns whether a FAILOVER is running or about to start on the instance. It would block
     /// PUBLISH, and with it all later commands on the connection.
-    fn is_failing_over(&self, x: InstanceId) -> bool {
-        let instance = &self.instances[x];
+    fn is_failing_over(&self, instance_id: InstanceId) -> bool {
+        let instance = &self.instances[instance_id];
         let takes_part = instance.is(InstanceFlags::COORDINATED)
-            && self.group_of(x).state <= State::WaitPromotion;
+            && self.group_of(instance_id).state <= FailoverState::WaitPromotion;
         takes_part || instance.failover_since.is_some()
     }
 
     /// Sends PING, and sets `act_ping` unless an earlier PING is still pending. redis:
     /// sentinelSendPing @7.0.15
-    pub(super) fn send_ping(&mut self, cx: &mut Cx<'_>, x: InstanceId, now: Ms) {
-        self.send_words(cx, x, Pending::Ping(x), self.renamed_or(x, "PING", &self.ping));
-        let link = self.link_mut(x);
+    pub(super) fn send_ping(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId, now: Ms) {
+        self.send_words(
+            cx,
+            instance_id,
+            Pending::Ping(instance_id),
+            self.renamed_or(instance_id, "PING", &self.ping),
+        );
+        let link = self.link_mut(instance_id);
         link.last_ping = Some(now);
         if link.act_ping.is_none() {
             link.act_ping = Some(now);
@@ -78,26 +88,32 @@ impl Sentinel {
     /// alive.
     ///
     /// redis: sentinelPingReplyCallback @7.0.15
-    pub(super) fn ping_reply(&mut self, cx: &mut Cx<'_>, x: InstanceId, value: &Value, now: Ms) {
+    pub(super) fn ping_reply(
+        &mut self,
+        cx: &mut Cx<'_>,
+        instance_id: InstanceId,
+        value: &Value,
+        now: Ms,
+    ) {
         let text = match value {
             Value::Status(text) => text,
             Value::Error(text) => text.as_str(),
             _ => "",
         };
         if ["PONG", "LOADING", "MASTERDOWN"].iter().any(|good| text.starts_with(good)) {
-            let link = self.link_mut(x);
+            let link = self.link_mut(instance_id);
             link.last_avail = now;
             link.act_ping = None;
             if text.starts_with("PONG") {
-                self.instances[x].flags.remove(InstanceFlags::MASTER_REBOOT);
+                self.instances[instance_id].flags.remove(InstanceFlags::MASTER_REBOOT);
             }
         } else if text.starts_with("BUSY") {
-            let instance = &self.instances[x];
+            let instance = &self.instances[instance_id];
             if instance.is(InstanceFlags::S_DOWN) && !instance.is(InstanceFlags::SCRIPT_KILL_SENT) {
-                self.send(cx, x, Pending::Discard, &["SCRIPT", "KILL"]);
-                self.instances[x].flags.insert(InstanceFlags::SCRIPT_KILL_SENT);
+                self.send(cx, instance_id, Pending::Discard, &["SCRIPT", "KILL"]);
+                self.instances[instance_id].flags.insert(InstanceFlags::SCRIPT_KILL_SENT);
             }
         }
-        self.link_mut(x).last_pong = now;
+        self.link_mut(instance_id).last_pong = now;
     }
 }

@@ -10,16 +10,16 @@ use crate::trace::thought::{Eligible, SentinelThought, Unfit};
 impl Sentinel {
     /// Returns why a replica is ineligible for promotion, or `None` if it is eligible. redis:
     /// sentinelSelectSlave @7.0.15
-    pub fn unfit(&self, g: GroupId, r: InstanceId, now: Ms) -> Option<Unfit> {
-        let master = self.master(g);
+    pub fn unfit(&self, group_id: GroupId, replica_id: InstanceId, now: Ms) -> Option<Unfit> {
+        let master = self.master(group_id);
         let mut max_link_down = master.down_after * 10;
         let mut info_validity = self.periods.info * 3;
         if master.is(InstanceFlags::S_DOWN) {
             max_link_down += time_since(master.s_down_since, now);
             info_validity = self.periods.ping * 5;
         }
-        let replica = &self.instances[r];
-        let link = self.link(r);
+        let replica = &self.instances[replica_id];
+        let link = self.link(replica_id);
         let reasons = [
             (replica.is(InstanceFlags::S_DOWN | InstanceFlags::O_DOWN), Unfit::Down),
             (link.disconnected, Unfit::Disconnected),
@@ -34,27 +34,31 @@ impl Sentinel {
     /// Returns the best replica: lowest priority number, then greatest offset, then smallest run
     /// id. Even a replica that has never completed a synchronisation can win. redis:
     /// sentinelSelectSlave @7.0.15
-    pub(super) fn select_slave(&self, g: GroupId, now: Ms) -> Option<InstanceId> {
-        let fit =
-            self.groups[g].replicas.iter().copied().filter(|&r| self.unfit(g, r, now).is_none());
-        fit.min_by_key(|&r| rank(&self.instances[r]))
+    pub(super) fn select_slave(&self, group_id: GroupId, now: Ms) -> Option<InstanceId> {
+        let fit = self.groups[group_id]
+            .replicas
+            .iter()
+            .copied()
+            .filter(|&replica_id| self.unfit(group_id, replica_id, now).is_none());
+        fit.min_by_key(|&replica_id| rank(&self.instances[replica_id]))
     }
 
     /// Records the candidates in the trace.
-    pub(super) fn note_choice(&self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
+    pub(super) fn note_choice(&self, cx: &mut Cx<'_>, group_id: GroupId, now: Ms) {
         self.think(cx, || {
-            let eligible = |&r: &InstanceId| {
-                let x = &self.instances[r];
-                let runid: String = x.runid.as_deref().unwrap_or("").chars().take(8).collect();
+            let eligible = |&replica_id: &InstanceId| {
+                let replica = &self.instances[replica_id];
+                let runid: String =
+                    replica.runid.as_deref().unwrap_or("").chars().take(8).collect();
                 Eligible {
-                    at: place(x.addr),
-                    priority: x.slave.priority,
-                    offset: x.slave.repl_offset,
+                    at: place(replica.addr),
+                    priority: replica.slave.priority,
+                    offset: replica.slave.repl_offset,
                     runid: runid.into(),
-                    unfit: self.unfit(g, r, now),
+                    unfit: self.unfit(group_id, replica_id, now),
                 }
             };
-            let group = &self.groups[g];
+            let group = &self.groups[group_id];
             let replicas = group.replicas.iter().map(eligible).collect();
             SentinelThought::Choice { group: group.name.clone(), replicas }
         });
@@ -62,7 +66,7 @@ impl Sentinel {
 }
 
 /// redis: compareSlavesForPromotion @7.0.15
-fn rank(x: &Instance) -> impl Ord + use<> {
-    let id = x.runid.as_ref().map(|id| id.to_ascii_lowercase());
-    (x.slave.priority, Reverse(x.slave.repl_offset), id.is_none(), id)
+fn rank(replica: &Instance) -> impl Ord + use<> {
+    let id = replica.runid.as_ref().map(|id| id.to_ascii_lowercase());
+    (replica.slave.priority, Reverse(replica.slave.repl_offset), id.is_none(), id)
 }

@@ -134,7 +134,7 @@ pub struct PeerInfo {
 
 /// The state of a failover. redis: sentinel.c SENTINEL_FAILOVER_STATE_* @7.0.15
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum State {
+pub enum FailoverState {
     #[default]
     None,
     WaitStart,
@@ -145,17 +145,17 @@ pub enum State {
     UpdateConfig,
 }
 
-impl State {
+impl FailoverState {
     /// redis: sentinelFailoverStateStr @7.0.15
     pub fn name(self) -> &'static str {
         match self {
-            State::None => "none",
-            State::WaitStart => "wait_start",
-            State::SelectSlave => "select_slave",
-            State::SendSlaveofNoOne => "send_slaveof_noone",
-            State::WaitPromotion => "wait_promotion",
-            State::ReconfSlaves => "reconf_slaves",
-            State::UpdateConfig => "update_config",
+            FailoverState::None => "none",
+            FailoverState::WaitStart => "wait_start",
+            FailoverState::SelectSlave => "select_slave",
+            FailoverState::SendSlaveofNoOne => "send_slaveof_noone",
+            FailoverState::WaitPromotion => "wait_promotion",
+            FailoverState::ReconfSlaves => "reconf_slaves",
+            FailoverState::UpdateConfig => "update_config",
         }
     }
 }
@@ -175,7 +175,7 @@ pub struct Group {
     /// The sentinel that this one voted for in `leader_epoch`.
     pub leader: Option<Arc<str>>,
     pub leader_epoch: u64,
-    pub state: State,
+    pub state: FailoverState,
     pub failover_epoch: u64,
     pub failover_start: Option<Ms>,
     pub state_change: Option<Ms>,

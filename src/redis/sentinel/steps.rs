@@ -19,7 +19,7 @@
 
 use std::sync::Arc;
 
-use super::{Sentinel, links::unpack, state::State};
+use super::{Sentinel, links::unpack, state::FailoverState};
 use crate::base::{Bytes, Dur};
 use crate::params::{Config, MonitorConf, SentinelConf};
 use crate::redis::request::{Command, request};
@@ -443,8 +443,8 @@ fn switches_masters_together_or_one_by_one() {
         sentinel
             .add_master(&mut steps.rig.cx(), "other", &ip, DATA_PORT.into(), 1)
             .expect("a master");
-        for g in sentinel.order.clone() {
-            sentinel.groups[g].state = State::UpdateConfig;
+        for group_id in sentinel.order.clone() {
+            sentinel.groups[group_id].state = FailoverState::UpdateConfig;
         }
         sentinel.timer(&mut steps.rig.cx());
         let news = steps.news();

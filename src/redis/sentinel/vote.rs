@@ -7,11 +7,11 @@ use crate::trace::thought::SentinelThought;
 
 impl Sentinel {
     /// Adopts an epoch announced by another sentinel, if it is newer than the current one.
-    pub(super) fn adopt_epoch(&mut self, cx: &mut Cx<'_>, g: GroupId, epoch: u64) {
+    pub(super) fn adopt_epoch(&mut self, cx: &mut Cx<'_>, group_id: GroupId, epoch: u64) {
         if epoch > self.current_epoch {
             self.current_epoch = epoch;
             self.flush(cx);
-            self.event(cx, Kind::NewEpoch, Some(self.groups[g].me), Detail::Epoch(epoch));
+            self.event(cx, Kind::NewEpoch, Some(self.groups[group_id].me), Detail::Epoch(epoch));
         }
     }
 
@@ -21,17 +21,17 @@ impl Sentinel {
     pub(super) fn vote(
         &mut self,
         cx: &mut Cx<'_>,
-        g: GroupId,
+        group_id: GroupId,
         epoch: u64,
         candidate: &str,
     ) -> (Option<Arc<str>>, u64) {
         let now = cx.now.ms() as Ms;
-        let me = self.groups[g].me;
-        self.adopt_epoch(cx, g, epoch);
-        if self.groups[g].leader_epoch < epoch && self.current_epoch <= epoch {
+        let me = self.groups[group_id].me;
+        self.adopt_epoch(cx, group_id, epoch);
+        if self.groups[group_id].leader_epoch < epoch && self.current_epoch <= epoch {
             let leader: Arc<str> = candidate.into();
             let epoch = self.current_epoch;
-            let group = &mut self.groups[g];
+            let group = &mut self.groups[group_id];
             group.leader = Some(leader.clone());
             group.leader_epoch = epoch;
             self.flush(cx);
@@ -39,15 +39,15 @@ impl Sentinel {
             if !leader.eq_ignore_ascii_case(&self.myid) {
                 // After voting for another sentinel, hold off on starting a failover of our own.
                 let wait = Ms::from(self.random.below(MAX_DESYNC));
-                self.groups[g].failover_start = Some(now + wait);
-                let group = &self.groups[g];
+                self.groups[group_id].failover_start = Some(now + wait);
+                let group = &self.groups[group_id];
                 self.think(cx, || SentinelThought::HoldsBack {
                     group: group.name.clone(),
                     ms: wait + 2 * group.failover_timeout,
                 });
             }
         }
-        (self.groups[g].leader.clone(), self.groups[g].leader_epoch)
+        (self.groups[group_id].leader.clone(), self.groups[group_id].leader_epoch)
     }
 
     /// Counts the votes, adds this sentinel's own vote, and returns the winner, if any.
@@ -55,8 +55,14 @@ impl Sentinel {
     /// The sentinel counts the votes of the current epoch but votes in the epoch of its own
     /// failover. The two epochs differ if another sentinel started a failover in between. redis:
     /// sentinelGetLeader @7.0.15
-    pub(super) fn leader(&mut self, cx: &mut Cx<'_>, g: GroupId, epoch: u64) -> Option<Arc<str>> {
-        let peers = self.groups[g].sentinels.iter().map(|&s| &self.instances[s].peer);
+    pub(super) fn leader(
+        &mut self,
+        cx: &mut Cx<'_>,
+        group_id: GroupId,
+        epoch: u64,
+    ) -> Option<Arc<str>> {
+        let peers =
+            self.groups[group_id].sentinels.iter().map(|&peer_id| &self.instances[peer_id].peer);
         let votes: Vec<Arc<str>> = peers
             .filter(|peer| peer.leader_epoch == self.current_epoch)
             .filter_map(|peer| peer.leader.clone())
@@ -69,14 +75,14 @@ impl Sentinel {
             .map(|leader| (leader.clone(), count(leader)))
             .max_by_key(|(_, count)| *count);
         let mine = winner.as_ref().map_or_else(|| self.myid.clone(), |(leader, _)| leader.clone());
-        let (vote, vote_epoch) = self.vote(cx, g, epoch, &mine);
+        let (vote, vote_epoch) = self.vote(cx, group_id, epoch, &mine);
         if let Some(vote) = vote
             && vote_epoch == epoch
         {
             let count = count(&vote) + 1;
             winner = winner.filter(|(_, best)| *best >= count).or(Some((vote, count)));
         }
-        let group = &self.groups[g];
+        let group = &self.groups[group_id];
         let enough = |count: usize| count > group.voters() / 2 && count as i64 >= group.quorum;
         winner.filter(|(_, count)| enough(*count)).map(|(leader, _)| leader)
     }

@@ -185,24 +185,26 @@ impl Spec {
         self.flags.intersects(flags)
     }
     pub(super) fn subs_in(&'static self, version: Version) -> impl Iterator<Item = &'static Spec> {
-        self.subs.iter().filter(move |spec| Found { container: Some(self), spec }.is_in(version))
+        self.subs
+            .iter()
+            .filter(move |spec| ResolvedCommand { container: Some(self), spec }.is_in(version))
     }
 }
 
 /// The result of looking up a request's command or subcommand.
 #[derive(Clone, Copy, Debug)]
-pub struct Found {
+pub struct ResolvedCommand {
     container: Option<&'static Spec>,
     pub spec: &'static Spec,
 }
 
-impl Found {
+impl ResolvedCommand {
     /// Returns the full name of the command, such as `get` or `cluster|nodes`. redis: redisCommand
     /// fullname @7.0.15
     pub fn full_name(&self) -> String {
         self.container.map_or_else(
             || self.spec.name.to_string(),
-            |c| format!("{}|{}", c.name, self.spec.name),
+            |container| format!("{}|{}", container.name, self.spec.name),
         )
     }
     pub fn is_in(&self, version: Version) -> bool {
@@ -236,7 +238,7 @@ fn missing_in(version: usize) -> &'static [usize] {
 /// Returns the full name of a command, such as `get`, or `cluster|nodes` for a subcommand.
 pub(super) fn full_name(spec: &'static Spec) -> String {
     let holds = |container: &&Spec| container.subs.iter().any(|sub| std::ptr::eq(sub, spec));
-    Found { container: COMMANDS.iter().find(holds), spec }.full_name()
+    ResolvedCommand { container: COMMANDS.iter().find(holds), spec }.full_name()
 }
 
 /// Finds a command by name, ignoring case.
@@ -296,13 +298,13 @@ const fn place(head: u64) -> usize {
 }
 
 /// Finds the command or subcommand that a request names. redis: lookupCommandLogic @7.0.15
-pub fn find(words: &[Bytes]) -> Option<Found> {
+pub fn find(words: &[Bytes]) -> Option<ResolvedCommand> {
     let spec = lookup(words.first()?)?;
     if spec.subs.is_empty() || words.len() < 2 {
-        return Some(Found { container: None, spec });
+        return Some(ResolvedCommand { container: None, spec });
     }
     let sub = spec.subs.iter().find(|sub| is_name_of(sub, &words[1]))?;
-    Some(Found { container: Some(spec), spec: sub })
+    Some(ResolvedCommand { container: Some(spec), spec: sub })
 }
 
 /// Returns whether `words` (the argument count, including the command name) satisfies `arity`.
@@ -325,14 +327,14 @@ mod tests {
     #[test]
     fn the_table_is_sorted_and_complete() {
         assert!(COMMANDS.is_sorted_by(|a, b| a.name < b.name));
-        assert!(lookup(b"GeT").is_some_and(|s| s.name == "get"));
+        assert!(lookup(b"GeT").is_some_and(|spec| spec.name == "get"));
         assert!(lookup(b"nope").is_none() && lookup(&[b'x'; 400]).is_none());
-        for s in COMMANDS.iter().flat_map(|c| std::iter::once(c).chain(c.subs)) {
-            assert_eq!(s.name, s.name.to_lowercase());
+        for spec in COMMANDS.iter().flat_map(|c| std::iter::once(c).chain(c.subs)) {
+            assert_eq!(spec.name, spec.name.to_lowercase());
             assert!(
-                s.arity != 0 && !s.summary.is_empty() && !s.metadata().group.is_empty(),
+                spec.arity != 0 && !spec.summary.is_empty() && !spec.metadata().group.is_empty(),
                 "{}",
-                s.name
+                spec.name
             );
         }
     }

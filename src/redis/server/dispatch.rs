@@ -1,7 +1,7 @@
 //! Command dispatch: lookup, checks, redirection, queueing in transactions, execution and
 //! propagation.
 
-use super::command::{Caller, CommandFlags, Found, Reply, Spec, clip, find, lookup};
+use super::command::{Caller, CommandFlags, Reply, ResolvedCommand, Spec, clip, find, lookup};
 use super::commands::observe::shown_words;
 use super::commands::{absent::absent, error, refuse};
 use super::sessions::Transaction;
@@ -37,9 +37,9 @@ impl Server {
             Input::Accepted { .. } => machine.accept_ns + line(LogLevel::Verbose),
             Input::Closed { .. } => machine.close_ns + line(LogLevel::Verbose),
             // At level `debug`, Redis logs two lines for a packet and one for each gossip entry.
-            Input::Message { message: Message::Bus(p), .. } => {
+            Input::Message { message: Message::Bus(packet), .. } => {
                 machine.packet_ns
-                    + (2 + p.gossip().map_or(0, |section| u64::from(section.len)))
+                    + (2 + packet.gossip().map_or(0, |section| u64::from(section.len)))
                         * line(LogLevel::Debug)
             }
             Input::Message { message: Message::Request(words), .. } => {
@@ -65,7 +65,9 @@ impl Server {
     /// redis: readQueryFromClient, processInputBuffer @7.0.15
     pub(super) fn request(&mut self, cx: &mut Cx<'_>, conn: ConnId, args: &Command) {
         match self.client_mut(conn) {
-            Some(c) if c.blocked || !c.pending.is_empty() => c.pending.push_back(args.clone()),
+            Some(client) if client.blocked || !client.pending.is_empty() => {
+                client.pending.push_back(args.clone())
+            }
             _ => self.execute(cx, conn, args),
         }
     }
@@ -94,14 +96,17 @@ impl Server {
         let effects = cx.out.len();
         let outcome = self.process(cx, conn, found, args, sent);
         let offset = self.repl.offset;
-        if let Some(c) = self.client_mut(conn) {
+        if let Some(client) = self.client_mut(conn) {
             if matches!(outcome, Outcome::Ran(_)) {
-                c.write_offset = offset;
+                client.write_offset = offset;
             }
             // ASKING only applies to the next command or transaction.
-            if c.asking && c.multi.is_none() && !c.blocked && !name.eq_ignore_ascii_case(b"asking")
+            if client.asking
+                && client.multi.is_none()
+                && !client.blocked
+                && !name.eq_ignore_ascii_case(b"asking")
             {
-                c.asking = false;
+                client.asking = false;
             }
         }
         match outcome {
@@ -120,8 +125,8 @@ impl Server {
     }
 
     fn note_request(&self, cx: &mut Cx<'_>, conn: ConnId, args: &Command) {
-        if let Some(c) = self.client(conn) {
-            let from = c.peer.ip;
+        if let Some(client) = self.client(conn) {
+            let from = client.peer.ip;
             cx.note(Level::Packet, || {
                 let words: Vec<String> =
                     shown_words(args).iter().map(|w| quote_if_odd(w)).collect();
@@ -159,7 +164,7 @@ impl Server {
         &mut self,
         cx: &mut Cx<'_>,
         conn: ConnId,
-        found: Option<Found>,
+        found: Option<ResolvedCommand>,
         args: &Command,
         sent: &Command,
     ) -> Outcome {
@@ -169,14 +174,14 @@ impl Server {
         let mut in_multi = false;
         let mut authenticated = true;
         let mut db = 0;
-        if let Some(c) = self.client_mut(conn) {
-            asking = c.asking;
-            readonly = c.readonly;
-            in_multi = c.multi.is_some();
-            authenticated = c.authenticated;
-            c.last_io = unix;
-            c.last_command = found;
-            db = c.db;
+        if let Some(client) = self.client_mut(conn) {
+            asking = client.asking;
+            readonly = client.readonly;
+            in_multi = client.multi.is_some();
+            authenticated = client.authenticated;
+            client.last_io = unix;
+            client.last_command = found;
+            db = client.db;
         }
         self.db.select(db);
         let Some(found) = found else {
@@ -208,8 +213,11 @@ impl Server {
         if let Some(refusal) = refusal {
             return self.reject(conn, Some(spec), refusal);
         }
-        let transaction =
-            if spec.is_exec() { self.client(conn).and_then(|c| c.multi.as_deref()) } else { None };
+        let transaction = if spec.is_exec() {
+            self.client(conn).and_then(|client| client.multi.as_deref())
+        } else {
+            None
+        };
         let own = if spec.is(CommandFlags::SCRIPT) {
             self.scripts.props_of(spec, args)
         } else {
@@ -221,7 +229,7 @@ impl Server {
         let flags = CombinedFlags::own(own).with(transaction);
         if (!spec.keys.is_empty() || transaction.is_some()) && !self.serves(spec, args) {
             let alone = transaction.is_none().then_some((spec, &**args));
-            let queue = transaction.map_or(&[][..], |t| &t.queue);
+            let queue = transaction.map_or(&[][..], |transaction| &transaction.queue);
             let commands = queue.iter().map(|(found, args)| (found.spec, &**args)).chain(alone);
             if let Some(redirect) = self.redirect(cx, spec, commands, flags, asking, readonly) {
                 if spec.is(CommandFlags::WRITE) {
@@ -280,7 +288,7 @@ impl Server {
         &self,
         cx: &Cx<'_>,
         conn: ConnId,
-        found: &Found,
+        found: &ResolvedCommand,
         args: &Command,
         text: fn(Denial, &str, &str, Release) -> String,
     ) -> Option<String> {
@@ -318,7 +326,7 @@ impl Server {
         // with the old master.
         let script = flags.has(CommandFlags::SCRIPT) && flags.has(CommandFlags::MAY_REPLICATE);
         let waits = (asked && self.sessions.client_pause.all) || flags.has(held) || script;
-        waits && !self.repl.replicas.iter().any(|r| r.conn == conn)
+        waits && !self.repl.replicas.iter().any(|replica| replica.conn == conn)
     }
 
     /// Returns the error if the server, in its current state, must refuse a command with these
@@ -347,7 +355,7 @@ impl Server {
         }
         let keyspace = flags.has(CommandFlags::WRITE | CommandFlags::READONLY);
         let is_replica = || {
-            self.repl.replicas.iter().any(|r| r.conn == conn)
+            self.repl.replicas.iter().any(|replica| replica.conn == conn)
                 || self.sessions.monitors.contains(&conn)
         };
         if keyspace && is_replica() {
@@ -523,7 +531,7 @@ impl Server {
     /// Returns whether the client is in RESP2 subscriber mode, which allows only a few commands.
     pub(super) fn is_resp2_subscriber(&self, conn: ConnId) -> bool {
         self.sessions.pubsub.listens(conn)
-            && self.client(conn).is_some_and(|c| c.protocol == Protocol::Resp2)
+            && self.client(conn).is_some_and(|client| client.protocol == Protocol::Resp2)
     }
 
     /// Returns the error for a client that is not authenticated, or `None` if it may run the
@@ -554,7 +562,7 @@ impl Server {
     /// redis: islocalClient @7.0.15
     /// deviates: compares the addresses, because simulated hosts have no loopback interface.
     pub(super) fn is_local(&self, conn: ConnId) -> bool {
-        self.client(conn).is_some_and(|c| c.peer.ip == self.ip)
+        self.client(conn).is_some_and(|client| client.peer.ip == self.ip)
     }
 }
 
@@ -576,9 +584,9 @@ impl CombinedFlags {
         CombinedFlags { any: flags, all: flags }
     }
     fn with(self, transaction: Option<&Transaction>) -> CombinedFlags {
-        transaction.map_or(self, |t| CombinedFlags {
-            any: self.any | t.any_flags,
-            all: self.all & t.all_flags,
+        transaction.map_or(self, |transaction| CombinedFlags {
+            any: self.any | transaction.any_flags,
+            all: self.all & transaction.all_flags,
         })
     }
     /// Returns whether any of the commands has any of the flags in `flags`.
@@ -620,7 +628,7 @@ pub(crate) fn unknown(args: &[Bytes]) -> String {
 }
 
 /// redis: commandCheckArity, addReplyErrorArity @7.0.15
-fn wrong_arity(cx: &Cx<'_>, found: &Found, args: &Command) -> Value {
+fn wrong_arity(cx: &Cx<'_>, found: &ResolvedCommand, args: &Command) -> Value {
     let name = found.full_name();
     if cx.rules.texts.one_error_for_words && name.contains('|') {
         return error(&old_subcommand_error(args));

@@ -32,11 +32,14 @@ impl Server {
     /// Starts the handover once a replica has caught up. After the timeout, aborts the failover or,
     /// with FORCE, hands over anyway. redis: updateFailoverStatus @7.0.15
     pub(super) fn update_failover(&mut self, cx: &mut Cx<'_>) {
-        let Some(f) = self.repl.failover.as_mut().filter(|f| !f.in_progress) else { return };
-        let late = f.deadline_ms.is_some_and(|deadline| deadline <= self.mstime);
-        let to = match (late, f.to) {
-            (true, Some(to)) if f.force => {
-                f.in_progress = true;
+        let Some(failover) = self.repl.failover.as_mut().filter(|failover| !failover.in_progress)
+        else {
+            return;
+        };
+        let late = failover.deadline_ms.is_some_and(|deadline| deadline <= self.mstime);
+        let to = match (late, failover.to) {
+            (true, Some(to)) if failover.force => {
+                failover.in_progress = true;
                 cx.emit(Fact::FailoverForced { to: to.to_string().into() });
                 to
             }
@@ -47,14 +50,16 @@ impl Server {
             (false, wanted) => {
                 let replicas = &self.repl.replicas;
                 let offset = self.repl.offset;
-                let has_all = |r: &&ReplicaLink| r.ack_offset == offset;
+                let has_all = |replica: &&ReplicaLink| replica.ack_offset == offset;
                 let found = match wanted {
-                    Some(to) => replicas.iter().find(|r| r.addr() == to).filter(has_all),
+                    Some(to) => {
+                        replicas.iter().find(|replica| replica.addr() == to).filter(has_all)
+                    }
                     None => replicas.iter().find(has_all),
                 };
                 let Some(to) = found.map(ReplicaLink::addr) else { return };
-                f.to = Some(to);
-                f.in_progress = true;
+                failover.to = Some(to);
+                failover.in_progress = true;
                 cx.emit(Fact::FailoverSynced { to: to.to_string().into() });
                 to
             }
@@ -64,9 +69,9 @@ impl Server {
 
     /// redis: abortFailover @7.0.15
     pub(super) fn abort_failover(&mut self, cx: &mut Cx<'_>, why: &'static str) {
-        let Some(f) = self.repl.failover.clone() else { return };
-        cx.emit(Fact::FailoverAborted { to: shown(f.to), why });
-        if f.in_progress {
+        let Some(failover) = self.repl.failover.clone() else { return };
+        cx.emit(Fact::FailoverAborted { to: shown(failover.to), why });
+        if failover.in_progress {
             self.repl.unset_master(cx);
         }
         self.end_failover();

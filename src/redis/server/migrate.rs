@@ -15,11 +15,11 @@ const CACHE_ITEMS: usize = 64;
 const CACHE_TTL_S: u64 = 10;
 
 /// A MIGRATE that blocks the process for at least this long is recorded in the trace.
-const NOTABLE: Dur = Dur::ms(100);
+const MIN_TRACED_TIME: Dur = Dur::ms(100);
 
 /// The arguments of MIGRATE, with nonexistent keys filtered out.
 #[derive(Clone, Debug)]
-pub(super) struct Request {
+pub(super) struct MigrateRequest {
     pub caller: Caller,
     pub host: Bytes,
     pub port: Bytes,
@@ -48,11 +48,11 @@ pub(super) struct Sockets(pub(super) BTreeMap<Vec<u8>, Socket>);
 impl Sockets {
     /// Evicts a connection that the target has closed.
     pub fn closed(&mut self, conn: ConnId) {
-        self.0.retain(|_, s| s.conn != conn);
+        self.0.retain(|_, socket| socket.conn != conn);
     }
 
     /// Records which database the connection to a target has selected, if that is known.
-    fn selected(&mut self, request: &Request, db: Option<i64>) {
+    fn selected(&mut self, request: &MigrateRequest, db: Option<i64>) {
         if let Some(socket) = self.0.get_mut(&socket_name(request)) {
             socket.db = db;
         }
@@ -72,7 +72,7 @@ enum Expect {
 /// A MIGRATE in progress.
 #[derive(Clone, Debug)]
 pub(crate) struct Migration {
-    request: Request,
+    request: MigrateRequest,
     conn: ConnId,
     expect: Expect,
     select: bool,
@@ -92,11 +92,11 @@ impl Server {
     /// Returns the connection to the target if a MIGRATE is in progress. All other input is held
     /// back until it finishes.
     pub fn waits_for(&self) -> Option<ConnId> {
-        self.migration.as_ref().map(|m| m.conn)
+        self.migration.as_ref().map(|migration| migration.conn)
     }
 
     /// redis: migrateCommand, from connecting to the target onwards @7.0.15
-    pub(super) fn begin_migration(&mut self, cx: &mut Cx<'_>, request: Request) -> Reply {
+    pub(super) fn begin_migration(&mut self, cx: &mut Cx<'_>, request: MigrateRequest) -> Reply {
         self.migration = Some(Box::new(Migration {
             request,
             conn: ConnId::NONE,
@@ -120,11 +120,11 @@ impl Server {
     /// deviates: a full cache evicts the connection whose name sorts first, not a random one.
     fn open_migration(&mut self, cx: &mut Cx<'_>) -> Reply {
         let now = self.unixtime;
-        let m = self.migration.as_mut()?;
-        let name = socket_name(&m.request);
+        let migration = self.migration.as_mut()?;
+        let name = socket_name(&migration.request);
         if let Some(socket) = self.migrate_sockets.0.get_mut(&name) {
             socket.last_use = now;
-            m.conn = socket.conn;
+            migration.conn = socket.conn;
             self.send_keys(cx);
             return None;
         }
@@ -135,34 +135,38 @@ impl Server {
         }
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         // An unresolvable host name keeps its placeholder address, so filter out placeholders.
-        let ip = address::told(&text(&m.request.host)).map(|ip| cx.names.located(ip));
+        let ip = address::told(&text(&migration.request.host)).map(|ip| cx.names.located(ip));
         let ip = ip.filter(|&ip| address::name(ip).is_none());
-        let (Some(ip), Ok(port)) = (ip, text(&m.request.port).parse()) else {
+        let (Some(ip), Ok(port)) = (ip, text(&migration.request.port).parse()) else {
             self.migration = None;
             return Some(no_connection());
         };
-        m.conn = cx.connect(Addr { ip, port }, MIGRATE_TAG);
-        m.expect = Expect::Connection;
-        cx.arm(Timer::SyncIo, m.request.timeout);
+        migration.conn = cx.connect(Addr { ip, port }, MIGRATE_TAG);
+        migration.expect = Expect::Connection;
+        cx.arm(Timer::SyncIo, migration.request.timeout);
         None
     }
 
     /// Sends AUTH and SELECT if needed, then a RESTORE for each key that has not expired.
     fn send_keys(&mut self, cx: &mut Cx<'_>) {
-        let Some(m) = self.migration.as_mut() else { return };
+        let Some(migration) = self.migration.as_mut() else { return };
         let now = cx.now.ms();
-        let socket = self.migrate_sockets.0.get(&socket_name(&m.request));
-        m.select = socket.is_none_or(|s| s.db != Some(m.request.db));
+        let socket = self.migrate_sockets.0.get(&socket_name(&migration.request));
+        migration.select = socket.is_none_or(|socket| socket.db != Some(migration.request.db));
         let mut bytes = 0;
-        let send = |cx: &mut Cx<'_>, words: Command| cx.send(m.conn, Message::Request(words));
-        if let Some(auth) = &m.request.auth {
+        let send =
+            |cx: &mut Cx<'_>, words: Command| cx.send(migration.conn, Message::Request(words));
+        if let Some(auth) = &migration.request.auth {
             send(cx, auth.clone());
         }
-        if m.select {
-            send(cx, [Bytes::from(b"SELECT"), Bytes::from(m.request.db.to_string())].into());
+        if migration.select {
+            send(
+                cx,
+                [Bytes::from(b"SELECT"), Bytes::from(migration.request.db.to_string())].into(),
+            );
         }
-        m.sent.clear();
-        for key in &m.request.keys {
+        migration.sent.clear();
+        for key in &migration.request.keys {
             let Some(object) = self.db.get(key) else { continue };
             let ttl = match self.db.expire_at(key) {
                 None => 0,
@@ -178,36 +182,36 @@ impl Server {
                 Bytes::from(ttl.to_string()),
                 Bytes::from(payload),
             ];
-            if m.request.replace {
+            if migration.request.replace {
                 words.push(Bytes::from(b"REPLACE"));
             }
             send(cx, words.into());
-            m.sent.push(key.clone());
+            migration.sent.push(key.clone());
         }
-        let keys = m.sent.len() as u64;
+        let keys = migration.sent.len() as u64;
         cx.busy(cx.machine.payloads(keys, bytes));
-        m.expect = match (&m.request.auth, m.select) {
+        migration.expect = match (&migration.request.auth, migration.select) {
             (Some(_), _) => Expect::Auth,
             (None, true) => Expect::Select,
             (None, false) => Expect::Restore(0),
         };
-        cx.arm(Timer::SyncIo, m.request.timeout);
+        cx.arm(Timer::SyncIo, migration.request.timeout);
     }
 
     /// Handles an event on the connection to the target.
     pub(super) fn hear_target(&mut self, cx: &mut Cx<'_>, input: Input) {
-        let Some(m) = self.migration.as_mut() else { return };
-        let db = self.sessions.clients.get(&m.request.caller.conn).map_or(0, |c| c.db);
+        let Some(migration) = self.migration.as_mut() else { return };
+        let db = self.sessions.clients.get(&migration.request.caller.conn).map_or(0, |c| c.db);
         self.db.select(db);
         match input {
             Input::Connected { .. } => {
-                let socket = Socket { conn: m.conn, db: None, last_use: self.unixtime };
-                self.migrate_sockets.0.insert(socket_name(&m.request), socket);
+                let socket = Socket { conn: migration.conn, db: None, last_use: self.unixtime };
+                self.migrate_sockets.0.insert(socket_name(&migration.request), socket);
                 self.send_keys(cx);
             }
             Input::ConnectFailed { .. } => self.target_refused(cx),
-            Input::Timer(_) if m.expect == Expect::Connection => {
-                cx.close(m.conn);
+            Input::Timer(_) if migration.expect == Expect::Connection => {
+                cx.close(migration.conn);
                 self.end_migration(cx, no_connection());
             }
             Input::Timer(_) => self.migration_broke(cx, true),
@@ -221,33 +225,35 @@ impl Server {
     }
 
     fn target_replied(&mut self, cx: &mut Cx<'_>, value: &Value) {
-        let Some(m) = self.migration.as_mut() else { return };
-        cx.arm(Timer::SyncIo, m.request.timeout);
+        let Some(migration) = self.migration.as_mut() else { return };
+        cx.arm(Timer::SyncIo, migration.request.timeout);
         let error = value.is_error().then(|| value.as_str().unwrap_or_default().to_string());
-        match m.expect {
+        match migration.expect {
             Expect::Connection => return,
             Expect::Auth => {
-                m.auth_error = error;
-                m.expect = if m.select { Expect::Select } else { Expect::Restore(0) };
+                migration.auth_error = error;
+                migration.expect =
+                    if migration.select { Expect::Select } else { Expect::Restore(0) };
             }
             Expect::Select => {
-                m.select_error = error;
-                m.expect = Expect::Restore(0);
+                migration.select_error = error;
+                migration.expect = Expect::Restore(0);
             }
             Expect::Restore(i) => {
                 cx.busy(cx.machine.moved_key);
-                let refused = m.auth_error.clone().or(m.select_error.clone()).or(error);
-                m.expect = Expect::Restore(i + 1);
+                let refused =
+                    migration.auth_error.clone().or(migration.select_error.clone()).or(error);
+                migration.expect = Expect::Restore(i + 1);
                 match refused {
-                    Some(_) if m.error.is_some() => {}
+                    Some(_) if migration.error.is_some() => {}
                     Some(why) => {
-                        m.error = Some(why);
-                        self.migrate_sockets.selected(&m.request, None);
+                        migration.error = Some(why);
+                        self.migrate_sockets.selected(&migration.request, None);
                     }
-                    None if m.request.copy => {}
+                    None if migration.request.copy => {}
                     None => {
-                        let key = m.sent[i].clone();
-                        m.moved.push(key.clone());
+                        let key = migration.sent[i].clone();
+                        migration.moved.push(key.clone());
                         self.db.remove(&key);
                         self.dirty += 1;
                         self.touched(&key);
@@ -255,12 +261,12 @@ impl Server {
                 }
             }
         }
-        let Some(m) = self.migration.as_mut() else { return };
-        if m.expect == Expect::Restore(m.sent.len()) {
-            let answer = match m.error.take() {
+        let Some(migration) = self.migration.as_mut() else { return };
+        if migration.expect == Expect::Restore(migration.sent.len()) {
+            let answer = match migration.error.take() {
                 Some(why) => target_error(&why),
                 None => {
-                    self.migrate_sockets.selected(&m.request, Some(m.request.db));
+                    self.migrate_sockets.selected(&migration.request, Some(migration.request.db));
                     Value::ok()
                 }
             };
@@ -283,8 +289,8 @@ impl Server {
     /// Reconnects if `retry` is set and this was the first attempt. Otherwise fails the MIGRATE
     /// with `error`.
     fn retry_migration(&mut self, cx: &mut Cx<'_>, retry: bool, error: Value) {
-        let Some(m) = self.migration.as_mut() else { return };
-        let answer = if retry && std::mem::take(&mut m.may_retry) {
+        let Some(migration) = self.migration.as_mut() else { return };
+        let answer = if retry && std::mem::take(&mut migration.may_retry) {
             self.open_migration(cx)
         } else {
             Some(error)
@@ -300,28 +306,28 @@ impl Server {
     /// redis: migrateCommand, migrateCloseSocket @7.0.15
     /// deviates: writing never fails, so a closed connection is only noticed when reading.
     fn migration_broke(&mut self, cx: &mut Cx<'_>, timed_out: bool) {
-        let Some(m) = self.migration.as_mut() else { return };
-        if self.migrate_sockets.0.remove(&socket_name(&m.request)).is_some() {
-            cx.close(m.conn);
+        let Some(migration) = self.migration.as_mut() else { return };
+        if self.migrate_sockets.0.remove(&socket_name(&migration.request)).is_some() {
+            cx.close(migration.conn);
         }
-        let first = matches!(m.expect, Expect::Auth | Expect::Select | Expect::Restore(0));
+        let first = matches!(migration.expect, Expect::Auth | Expect::Select | Expect::Restore(0));
         let lost = || Value::error("IOERR error or timeout reading to target instance");
-        let error = m.error.as_deref().map_or_else(lost, target_error);
+        let error = migration.error.as_deref().map_or_else(lost, target_error);
         self.retry_migration(cx, first && !timed_out, error);
     }
 
     /// Unblocks the event loop and replies to the client, or continues its transaction.
     fn end_migration(&mut self, cx: &mut Cx<'_>, answer: Value) {
-        let Some(m) = self.migration.take() else { return };
+        let Some(migration) = self.migration.take() else { return };
         cx.out.push(Effect::Disarm(Timer::SyncIo));
-        let time = Dur::us(cx.now.0.saturating_sub(m.began_us));
-        if time >= NOTABLE {
+        let time = Dur::us(cx.now.0.saturating_sub(migration.began_us));
+        if time >= MIN_TRACED_TIME {
             cx.emit(Fact::Busy { what: "MIGRATE", time });
         }
-        if !m.moved.is_empty() {
-            self.propagate([vec![Bytes::from(b"DEL")], m.moved].concat().into());
+        if !migration.moved.is_empty() {
+            self.propagate([vec![Bytes::from(b"DEL")], migration.moved].concat().into());
         }
-        let conn = m.request.caller.conn;
+        let conn = migration.request.caller.conn;
         if let Some(answer) = self.resume_transaction(cx, answer) {
             self.propagate_pending(true);
             let offset = self.repl.offset;
@@ -335,14 +341,15 @@ impl Server {
     /// Closes cached connections that have been idle for too long. redis:
     /// migrateCloseTimedoutSockets @7.0.15
     pub(super) fn close_unused_targets(&mut self, cx: &mut Cx<'_>) {
-        let is_unused = |s: &Socket| self.unixtime.saturating_sub(s.last_use) > CACHE_TTL_S;
-        for (_, s) in self.migrate_sockets.0.extract_if(.., |_, s| is_unused(s)) {
-            cx.close(s.conn);
+        let is_unused =
+            |socket: &Socket| self.unixtime.saturating_sub(socket.last_use) > CACHE_TTL_S;
+        for (_, socket) in self.migrate_sockets.0.extract_if(.., |_, socket| is_unused(socket)) {
+            cx.close(socket.conn);
         }
     }
 }
 
-fn socket_name(request: &Request) -> Vec<u8> {
+fn socket_name(request: &MigrateRequest) -> Vec<u8> {
     [&request.host[..], b":", &request.port].concat()
 }
 

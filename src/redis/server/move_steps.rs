@@ -86,7 +86,8 @@ impl Steps {
     }
 
     fn id(&self, host: usize) -> String {
-        let bus = self.servers[host].as_ref().and_then(|s| s.bus.as_ref()).expect("a node");
+        let bus =
+            self.servers[host].as_ref().and_then(|server| server.bus.as_ref()).expect("a node");
         self.rig.names.node_name(bus.me().id).to_string()
     }
 

@@ -150,15 +150,15 @@ impl Server {
     fn redirection(&self, cx: &Cx<'_>, how: &str, slot: u16, node: NodeId) -> Value {
         let bus = self.bus.as_ref().expect("redirections come from the bus");
         let row = bus.find(node).map(|r| bus.row(r));
-        let e = cx.names.endpoint_of(row.map(|row| row.endpoint).unwrap_or_default());
+        let endpoint = cx.names.endpoint_of(row.map(|row| row.endpoint).unwrap_or_default());
         let at = match self.conf.cluster_preferred_endpoint_type {
-            EndpointType::Ip => e.ip.map_or(String::new(), address::shown),
+            EndpointType::Ip => endpoint.ip.map_or(String::new(), address::shown),
             EndpointType::Hostname => {
                 row.and_then(|row| row.rare().hostname.as_deref()).unwrap_or("?").into()
             }
             EndpointType::UnknownEndpoint => String::new(),
         };
-        Value::error(format!("{how} {slot} {at}:{}", e.port))
+        Value::error(format!("{how} {slot} {at}:{}", endpoint.port))
     }
 }
 

@@ -9,7 +9,7 @@ use crate::trace::NodeId;
 
 /// Shutdown options.
 #[derive(Clone, Copy, Debug)]
-pub struct Ending {
+pub struct ShutdownOptions {
     pub save: bool,
     /// Whether to stop without waiting for replicas.
     pub now: bool,
@@ -21,7 +21,7 @@ pub struct Ending {
 #[derive(Clone, Debug)]
 pub(super) struct Shutdown {
     deadline_ms: u64,
-    how: Ending,
+    options: ShutdownOptions,
     /// Clients that sent SHUTDOWN. They get a reply only if the shutdown is aborted.
     pub waiting: Vec<ConnId>,
 }
@@ -32,37 +32,43 @@ impl Server {
         let conf = &self.conf;
         let says = |word: &str| conf.shutdown_on_sigterm.split(' ').any(|said| said == word);
         let save = says("save") || (!conf.save.is_empty() && !says("nosave"));
-        let how = Ending { save, now: says("now"), failover: says("failover") };
-        self.begin_shutdown(cx, how, None);
+        let options = ShutdownOptions { save, now: says("now"), failover: says("failover") };
+        self.begin_shutdown(cx, options, None);
     }
 
-    /// Starts a shutdown. A master first waits for lagging replicas, unless `how.now` is set.
+    /// Starts a shutdown. A master first waits for lagging replicas, unless `options.now` is set.
     ///
     /// redis: prepareForShutdown @7.0.15
-    pub fn begin_shutdown(&mut self, cx: &mut Cx<'_>, how: Ending, client: Option<ConnId>) {
-        if let Some(s) = &mut self.shutdown {
-            s.waiting.extend(client);
+    pub fn begin_shutdown(
+        &mut self,
+        cx: &mut Cx<'_>,
+        options: ShutdownOptions,
+        client: Option<ConnId>,
+    ) {
+        if let Some(shutdown) = &mut self.shutdown {
+            shutdown.waiting.extend(client);
             return;
         }
         cx.emit(Fact::ShutdownRequested);
         let timeout = u64::from(self.conf.shutdown_timeout) * 1000;
-        let waits = timeout > 0 && !how.now && cx.rules.replication.shutdown_waits;
+        let waits = timeout > 0 && !options.now && cx.rules.replication.shutdown_waits;
         let deadline_ms = cx.now.ms() + timeout;
-        self.shutdown = Some(Shutdown { deadline_ms, how, waiting: client.into_iter().collect() });
+        self.shutdown =
+            Some(Shutdown { deadline_ms, options, waiting: client.into_iter().collect() });
         if waits && !self.repl.is_replica() && !self.replicas_in_sync() {
             self.sessions.paused_until = Some(u64::MAX);
             cx.emit(Fact::ShutdownWaiting);
             self.repl.feed_without_db(get_ack());
             return;
         }
-        self.finish_shutdown(cx, how);
+        self.finish_shutdown(cx, options);
     }
 
     /// Aborts a pending shutdown. Returns false if none is in progress. redis:
     /// abortShutdown @7.0.15
     pub fn abort_shutdown(&mut self, cx: &mut Cx<'_>) -> bool {
-        let Some(s) = self.shutdown.take() else { return false };
-        for conn in s.waiting {
+        let Some(shutdown) = self.shutdown.take() else { return false };
+        for conn in shutdown.waiting {
             cx.send(
                 conn,
                 Message::Reply(Value::error("ERR Errors trying to SHUTDOWN. Check logs.")),
@@ -75,40 +81,44 @@ impl Server {
     /// Returns how much longer the shutdown can wait for replicas, in ms, or `None` if no shutdown
     /// is pending.
     pub fn shutdown_in(&self, now_ms: u64) -> Option<u64> {
-        self.shutdown.as_ref().map(|s| s.deadline_ms.saturating_sub(now_ms))
+        self.shutdown.as_ref().map(|shutdown| shutdown.deadline_ms.saturating_sub(now_ms))
     }
 
     /// Returns the number of blocked clients, including those waiting for a shutdown.
     pub fn blocked_clients(&self) -> usize {
-        let s = &self.sessions;
-        let shutdown = self.shutdown.as_ref().map_or(0, |s| s.waiting.len());
-        shutdown + s.postponed.len() + s.replica_waits.len() + s.key_waits.len()
+        let sessions = &self.sessions;
+        let in_shutdown = self.shutdown.as_ref().map_or(0, |shutdown| shutdown.waiting.len());
+        in_shutdown
+            + sessions.postponed.len()
+            + sessions.replica_waits.len()
+            + sessions.key_waits.len()
     }
 
     fn replicas_in_sync(&self) -> bool {
-        self.repl.replicas.iter().all(|r| r.ack_offset == self.repl.offset)
+        self.repl.replicas.iter().all(|replica| replica.ack_offset == self.repl.offset)
     }
 
     pub(super) fn check_shutdown(&mut self, cx: &mut Cx<'_>) {
-        let Some(s) = self.shutdown.clone() else { return };
-        if self.replicas_in_sync() || cx.now.ms() >= s.deadline_ms {
-            self.finish_shutdown(cx, s.how);
+        let Some(shutdown) = self.shutdown.clone() else { return };
+        if self.replicas_in_sync() || cx.now.ms() >= shutdown.deadline_ms {
+            self.finish_shutdown(cx, shutdown.options);
         }
     }
 
     /// redis: finishShutdown @7.0.15
-    fn finish_shutdown(&mut self, cx: &mut Cx<'_>, how: Ending) {
+    fn finish_shutdown(&mut self, cx: &mut Cx<'_>, options: ShutdownOptions) {
         let of = self.repl.replicas.len() as u32;
         if of > 0 {
             let offset = self.repl.offset;
             let in_sync =
-                self.repl.replicas.iter().filter(|r| r.ack_offset == offset).count() as u32;
+                self.repl.replicas.iter().filter(|replica| replica.ack_offset == offset).count()
+                    as u32;
             cx.emit(Fact::ShutdownReplicas { in_sync, of });
         }
         // A background save is no longer needed, but the AOF buffer must be flushed.
         self.kill_child(Job::Disk);
         self.flush_aof(cx, true);
-        if how.save {
+        if options.save {
             cx.emit(Fact::SavingFinal);
             if !self.save(cx) {
                 cx.emit(Fact::ShutdownFailed);
@@ -116,7 +126,7 @@ impl Server {
                 return;
             }
         }
-        if how.failover && cx.rules.replication.hands_over {
+        if options.failover && cx.rules.replication.hands_over {
             self.name_successor(cx);
         }
         if let Some(bus) = self.bus.as_mut().filter(|bus| bus.todo != 0) {
@@ -137,10 +147,14 @@ impl Server {
         }
         let replicas = &self.repl.replicas;
         let offset = self.repl.offset;
-        let has_all = |r: &&ReplicaLink| r.state.is_online() && r.ack_offset == offset;
-        let all_know = replicas.iter().all(|r| r.node.is_some());
-        let found =
-            if all_know { replicas.iter().rfind(has_all).and_then(|r| r.node) } else { None };
+        let has_all =
+            |replica: &&ReplicaLink| replica.state.is_online() && replica.ack_offset == offset;
+        let all_know = replicas.iter().all(|replica| replica.node.is_some());
+        let found = if all_know {
+            replicas.iter().rfind(has_all).and_then(|replica| replica.node)
+        } else {
+            None
+        };
         cx.emit(Fact::Successor { node: found.unwrap_or(NodeId::NONE) });
         if let Some(node) = found {
             let id = cx.names.node_name(node).to_string();

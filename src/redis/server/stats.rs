@@ -32,7 +32,7 @@ pub struct Calls {
 
 impl Stats {
     pub fn calls(&mut self, spec: &'static Spec) -> &mut Calls {
-        let is_it = |(s, _): &(&Spec, Calls)| std::ptr::eq(*s, spec);
+        let is_it = |(known, _): &(&Spec, Calls)| std::ptr::eq(*known, spec);
         if !self.by_command.get(self.latest).is_some_and(is_it) {
             self.latest = self.by_command.iter().position(is_it).unwrap_or(self.by_command.len());
             if self.latest == self.by_command.len() {
@@ -62,12 +62,16 @@ mod tests {
 
     #[test]
     fn counts_errors_by_code() {
-        let mut s = Stats::default();
+        let mut stats = Stats::default();
         for text in ["MOVED 1 127.0.0.1:7000", "ERR syntax error", "MOVED 2 127.0.0.1:7000"] {
-            s.error(text);
+            stats.error(text);
         }
         assert_eq!(
-            (s.error_replies, s.errors.get("MOVED").copied(), s.errors.get("ERR").copied()),
+            (
+                stats.error_replies,
+                stats.errors.get("MOVED").copied(),
+                stats.errors.get("ERR").copied()
+            ),
             (3, Some(2), Some(1))
         );
     }

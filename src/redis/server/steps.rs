@@ -20,7 +20,7 @@ use crate::trace::ConnId;
 /// The first client ID, chosen so that no other number in the replies looks like a client ID.
 const FIRST_ID: u64 = 5001;
 
-struct Talk {
+struct Steps {
     rig: Rig,
     server: Server,
     /// A replica of `server`, with the offset up to which it has applied the replication stream.
@@ -29,12 +29,12 @@ struct Talk {
     seen: Vec<ConnId>,
 }
 
-impl Talk {
-    fn new() -> Talk {
-        Talk::with(Version::default(), &[])
+impl Steps {
+    fn new() -> Steps {
+        Steps::with(Version::default(), &[])
     }
 
-    fn with(version: Version, directives: &[(&str, &str)]) -> Talk {
+    fn with(version: Version, directives: &[(&str, &str)]) -> Steps {
         let mut rig = Rig::new(&["n1", "app"]);
         rig.rules = Rules::of(version);
         let mut conf = Config::default();
@@ -46,17 +46,17 @@ impl Talk {
         let mut server = Server::boot(&mut rig.cx(), Arc::new(conf), &Disk::default(), 1);
         server.sessions.accepted = FIRST_ID - 1;
         rig.out.clear();
-        Talk { rig, server, replica: None, seen: Vec::new() }
+        Steps { rig, server, replica: None, seen: Vec::new() }
     }
 
-    fn with_replica() -> Talk {
-        let mut talk = Talk::new();
-        let mut replica = Talk::new().server;
-        talk.server.repl.backlog = Some(Backlog::new(0));
+    fn with_replica() -> Steps {
+        let mut steps = Steps::new();
+        let mut replica = Steps::new().server;
+        steps.server.repl.backlog = Some(Backlog::new(0));
         replica.repl.masterhost = Some(Addr { ip: address(1), port: 6379 });
         replica.repl.state = LinkState::Connected;
-        talk.replica = Some((replica, talk.server.repl.offset));
-        talk
+        steps.replica = Some((replica, steps.server.repl.offset));
+        steps
     }
 
     /// Runs one script step. `2> GET key` sends a request from client 2, `pass 200ms` advances
@@ -80,7 +80,7 @@ impl Talk {
             let directives: Vec<(&str, &str)> = words
                 .map(|word| word.split_once('=').unwrap_or(("cluster-enabled", "yes")))
                 .collect();
-            *self = Talk::with(version, &directives);
+            *self = Steps::with(version, &directives);
             return Vec::new();
         }
         if input == "load" {
@@ -159,8 +159,12 @@ impl Talk {
                 words.map(|w| if is_time(&w) { "TIME".to_string() } else { w }).collect();
             lines.push(format!("    {}", words.join(" ")));
         }
-        let data = |s: &Server| -> Vec<String> {
-            s.db.each().map(|(n, db)| format!("{n}: {:?}", db.iter().collect::<Vec<_>>())).collect()
+        let data = |server: &Server| -> Vec<String> {
+            server
+                .db
+                .each()
+                .map(|(n, db)| format!("{n}: {:?}", db.iter().collect::<Vec<_>>()))
+                .collect()
         };
         assert!(lines.is_empty() || data(replica) == data(&self.server), "{lines:?}");
         lines
@@ -191,24 +195,24 @@ fn id(client: u64) -> String {
     (FIRST_ID + client - 1).to_string()
 }
 
-fn play_talk(script: &str) {
-    play_with(Talk::new(), script);
+fn play_steps(script: &str) {
+    play_with(Steps::new(), script);
 }
 
-fn play_with(mut talk: Talk, script: &str) {
-    play(&format!("server/steps/{script}.txt"), |input| talk.step(input));
+fn play_with(mut steps: Steps, script: &str) {
+    play(&format!("server/steps/{script}.txt"), |input| steps.step(input));
 }
 
 #[test]
 fn versions_differ_from_redis_7_0() {
-    play_talk("versions");
+    play_steps("versions");
     for section in sections("server/steps/versions.txt") {
         let (rules, inputs) = section.split_first().expect("a section begins with its version");
         let outcome = |head: &str| -> Vec<String> {
-            let mut talk = Talk::new();
+            let mut steps = Steps::new();
             std::iter::once(head)
                 .chain(inputs.iter().map(|i| &**i))
-                .flat_map(|i| talk.step(i))
+                .flat_map(|i| steps.step(i))
                 .collect()
         };
         let others = rules.splitn(3, ' ').nth(2).unwrap_or_default();
@@ -224,10 +228,10 @@ fn versions_differ_from_redis_7_0() {
 #[test]
 fn ignores_directives_that_a_version_does_not_have() {
     let told = |version| {
-        let mut talk = Talk::with(version, &[("cluster-enabled", "yes")]);
-        talk.step("1> CONFIG SET cluster-manual-failover-timeout 100");
-        talk.step("1> CONFIG SET cluster-message-gossip-perc 50");
-        let conf = &talk.server.bus.as_ref().expect("a node").conf;
+        let mut steps = Steps::with(version, &[("cluster-enabled", "yes")]);
+        steps.step("1> CONFIG SET cluster-manual-failover-timeout 100");
+        steps.step("1> CONFIG SET cluster-message-gossip-perc 50");
+        let conf = &steps.server.bus.as_ref().expect("a node").conf;
         (conf.set_number(MANUAL_TIMEOUT), conf.set_number(GOSSIP_SHARE))
     };
     assert_eq!(told(Version::VALKEY_91), (Some(100), Some(50)));
@@ -239,82 +243,82 @@ fn ignores_directives_that_a_version_does_not_have() {
 
 #[test]
 fn a_replica_ignores_a_master_that_it_has_left() {
-    let mut talk = Talk::new();
-    talk.step("1> REPLICAOF 10.0.0.8 1");
-    let left = talk.server.repl.conn;
-    talk.step("1> REPLICAOF 10.0.0.9 1");
-    let conn = talk.server.repl.conn;
-    talk.rig.out.clear();
-    talk.turn(Input::Connected { conn: left, tag: MASTER_TAG });
-    talk.turn(Input::ConnectFailed { conn: left, tag: MASTER_TAG, error: "Connection refused" });
-    assert!(!talk.rig.out.iter().any(|effect| matches!(effect, Effect::Send(..))));
-    assert!(left != conn && talk.server.repl.conn == conn);
+    let mut steps = Steps::new();
+    steps.step("1> REPLICAOF 10.0.0.8 1");
+    let left = steps.server.repl.conn;
+    steps.step("1> REPLICAOF 10.0.0.9 1");
+    let conn = steps.server.repl.conn;
+    steps.rig.out.clear();
+    steps.turn(Input::Connected { conn: left, tag: MASTER_TAG });
+    steps.turn(Input::ConnectFailed { conn: left, tag: MASTER_TAG, error: "Connection refused" });
+    assert!(!steps.rig.out.iter().any(|effect| matches!(effect, Effect::Send(..))));
+    assert!(left != conn && steps.server.repl.conn == conn);
 }
 
 #[test]
 fn a_node_ignores_a_link_that_it_has_dropped() {
-    let mut talk = Talk::with(Version::default(), &[("cluster-enabled", "yes")]);
-    talk.step("1> CLUSTER MEET 10.0.0.8 7000");
-    talk.rig.now += Dur::ms(100);
-    talk.turn(Input::Timer(Timer::Cron));
-    let opened = std::mem::take(&mut talk.rig.out).into_iter().find_map(|effect| match effect {
+    let mut steps = Steps::with(Version::default(), &[("cluster-enabled", "yes")]);
+    steps.step("1> CLUSTER MEET 10.0.0.8 7000");
+    steps.rig.now += Dur::ms(100);
+    steps.turn(Input::Timer(Timer::Cron));
+    let opened = std::mem::take(&mut steps.rig.out).into_iter().find_map(|effect| match effect {
         Effect::Connect(conn, _, tag) => Some((conn, tag)),
         _ => None,
     });
     let (conn, tag) = opened.expect("a link");
     let mut sends = |conn| {
-        talk.turn(Input::Connected { conn, tag });
-        std::mem::take(&mut talk.rig.out).iter().any(|effect| matches!(effect, Effect::Send(..)))
+        steps.turn(Input::Connected { conn, tag });
+        std::mem::take(&mut steps.rig.out).iter().any(|effect| matches!(effect, Effect::Send(..)))
     };
     assert!(!sends(ConnId(conn.0 + 1)) && sends(conn));
 }
 
 #[test]
 fn pubsub_replies_match_redis() {
-    play_talk("channels");
+    play_steps("channels");
 }
 
 #[test]
 fn client_replies_match_redis() {
-    play_talk("clients");
+    play_steps("clients");
 }
 
 #[test]
 fn permissions_match_redis() {
-    play_talk("users");
+    play_steps("users");
 }
 
 #[test]
 fn monitor_output_matches_redis() {
-    play_talk("observers");
+    play_steps("observers");
 }
 
 #[test]
 fn invalidation_messages_match_redis() {
-    play_talk("tracking");
+    play_steps("tracking");
 }
 
 #[test]
 fn replies_to_blocked_clients_match_redis() {
-    play_with(Talk::with_replica(), "waiting");
+    play_with(Steps::with_replica(), "waiting");
 }
 
 #[test]
 fn replies_to_data_commands_match_redis() {
-    play_with(Talk::with_replica(), "data");
+    play_with(Steps::with_replica(), "data");
 }
 
 #[test]
 fn databases_match_redis() {
-    play_with(Talk::with_replica(), "databases");
+    play_with(Steps::with_replica(), "databases");
 }
 
 #[test]
 fn memory_usage_matches_redis() {
-    play_with(Talk::with_replica(), "memory");
+    play_with(Steps::with_replica(), "memory");
 }
 
 #[test]
 fn scripts_replicate_as_in_redis() {
-    play_with(Talk::with_replica(), "scripts");
+    play_with(Steps::with_replica(), "scripts");
 }

@@ -3,7 +3,7 @@
 use super::view::Process;
 use crate::base::Dur;
 use crate::redis::sentinel::Sentinel;
-use crate::redis::sentinel::state::{Group, InstanceFlags, InstanceId, State};
+use crate::redis::sentinel::state::{FailoverState, Group, InstanceFlags, InstanceId};
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -137,10 +137,10 @@ impl World {
         if !master.s_down {
             waits.push(wait("down-after", now - master.silent.as_ms() as i64, me.down_after));
         }
-        if group.state == State::WaitStart {
+        if group.state == FailoverState::WaitStart {
             let timeout = sentinel.periods.election_timeout.min(group.failover_timeout);
             waits.push(wait("election", group.failover_start.unwrap_or(0), timeout));
-        } else if group.state != State::None {
+        } else if group.state != FailoverState::None {
             waits.push(wait(
                 "failover-timeout",
                 group.state_change.unwrap_or(0),
@@ -160,7 +160,7 @@ impl World {
             voters: group.voters(),
             agreeing,
             state: group.state.name(),
-            in_failover: group.state != State::None,
+            in_failover: group.state != FailoverState::None,
             config_epoch: group.config_epoch,
             leader: group.leader.as_deref().map(|id| self.sentinel_name(id)),
             leader_epoch: group.leader_epoch,

@@ -19,7 +19,8 @@ pub const SUBS: &[Spec] = &[
         "Return memory problems reports.",
         "server 4.0.0 O(1) ~output >all_shards <special"),
     // This is what a server built without jemalloc replies.
-    sub("malloc-stats", 2, flags!(), |_, _, _, _| Some(Value::bulk("Stats not supported for the current allocator")), "MALLOC-STATS",
+    sub("malloc-stats", 2, flags!(),
+        |_, _, _, _| Some(Value::bulk("Stats not supported for the current allocator")), "MALLOC-STATS",
         "Return internal statistics report from the memory allocator.",
         "server 4.0.0 ~output >all_shards <special"),
     sub("purge", 2, flags!(), |_, _, _, _| Some(Value::ok()), "PURGE",

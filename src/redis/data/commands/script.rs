@@ -28,7 +28,8 @@ pub const SUBS: &[Spec] = &[
          * ASYNC: Asynchronously flush the scripts cache.\n\
          * SYNC: Synchronously flush the scripts cache.",
         "scripting 2.6.0 O(N) >all_nodes <all_succeeded | [async(ASYNC|SYNC)^6.2.0]"),
-    sub("kill", 2, flags!(NOSCRIPT | ALLOW_BUSY), |_, _, _, _| Some(Value::error("NOTBUSY No scripts in execution right now.")),
+    sub("kill", 2, flags!(NOSCRIPT | ALLOW_BUSY),
+        |_, _, _, _| Some(Value::error("NOTBUSY No scripts in execution right now.")),
         "KILL",
         "Kill the currently executing Lua script.",
         "scripting 2.6.0 O(1) >all_shards <one_succeeded"),

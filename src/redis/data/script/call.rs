@@ -7,7 +7,7 @@ use super::errors::{error_table, redis_error};
 use super::replies::{format_number, from_reply};
 use super::state::{spend, with};
 use crate::base::Bytes;
-use crate::redis::server::command::{Caller, CommandFlags, Found, Spec, find};
+use crate::redis::server::command::{Caller, CommandFlags, ResolvedCommand, Spec, find};
 use crate::redis::server::{
     Server, commands::absent::absent, dispatch::CombinedFlags, memory::OOM,
 };
@@ -99,7 +99,7 @@ impl RunCtx<'_, '_> {
 
     /// Returns the error if ACL rules forbid the script's user to run this command. redis:
     /// scriptVerifyACL @7.0.15
-    fn denial(&self, found: &Found, words: &Command) -> Option<String> {
+    fn denial(&self, found: &ResolvedCommand, words: &Command) -> Option<String> {
         self.server.denial(self.cx, self.caller.conn, found, words, Denial::in_script)
     }
 

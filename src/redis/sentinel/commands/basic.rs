@@ -14,30 +14,34 @@ use crate::redis::{pubsub::pong, sentinel::clients::Client, server::commands::he
 /// supported.
 pub const CLIENT: &[Spec] = &[
     cmd("caching", 3, not_simulated),
-    cmd("getname", 2, |s, _, conn, _| {
-        let client = s.clients.get(&conn)?;
+    cmd("getname", 2, |sentinel, _, conn, _| {
+        let client = sentinel.clients.get(&conn)?;
         Some(if client.name.is_empty() { Value::Nil } else { Value::bulk(&client.name) })
     }),
     cmd("getredir", 2, |_, _, _, _| Some(Value::Int(-1))),
     cmd("help", 2, |_, cx, _, words| help_of(&words[0], cx.rules.version)),
-    cmd("id", 2, |s, _, conn, _| Some(Value::Int(s.clients.get(&conn)?.id as i64))),
-    cmd("info", 2, |s, cx, conn, _| {
-        Some(Value::bulk(line(s, cx.now.unix(), conn, s.clients.get(&conn)?)))
+    cmd("id", 2, |sentinel, _, conn, _| Some(Value::Int(sentinel.clients.get(&conn)?.id as i64))),
+    cmd("info", 2, |sentinel, cx, conn, _| {
+        Some(Value::bulk(line(sentinel, cx.now.unix(), conn, sentinel.clients.get(&conn)?)))
     }),
     cmd("kill", -3, kill),
-    cmd("list", -2, |s, cx, _, _| {
+    cmd("list", -2, |sentinel, cx, _, _| {
         let now = cx.now.unix();
-        let lines: String = s.clients.iter().map(|(&conn, c)| line(s, now, conn, c)).collect();
+        let lines: String = sentinel
+            .clients
+            .iter()
+            .map(|(&conn, client)| line(sentinel, now, conn, client))
+            .collect();
         Some(Value::text(lines))
     }),
     cmd("no-evict", 3, not_simulated),
     cmd("pause", -3, not_simulated),
     cmd("reply", 3, not_simulated),
-    cmd("setname", 3, |s, _, conn, words| {
+    cmd("setname", 3, |sentinel, _, conn, words| {
         if !words[2].iter().all(u8::is_ascii_graphic) {
             return refuse("Client names cannot contain spaces, newlines or special characters.");
         }
-        s.clients.get_mut(&conn)?.name = text(&words[2]);
+        sentinel.clients.get_mut(&conn)?.name = text(&words[2]);
         Some(Value::ok())
     }),
     cmd("tracking", -3, not_simulated),
@@ -48,20 +52,20 @@ pub const CLIENT: &[Spec] = &[
 
 /// redis: catClientInfoString @7.0.15
 /// deviates: buffers are not modelled, so their sizes are zero.
-fn line(s: &Sentinel, now: u64, conn: ConnId, c: &Client) -> String {
-    let [sub, psub, _] = s.pubsub.counts(conn);
-    let flags = if s.pubsub.listens(conn) { "P" } else { "N" };
-    let resp = if c.protocol == Protocol::Resp3 { 3 } else { 2 };
-    let here = Addr { ip: s.ip, port: s.conf.port };
-    let id = c.id;
-    let peer = c.peer.bracketed();
+fn line(sentinel: &Sentinel, now: u64, conn: ConnId, client: &Client) -> String {
+    let [sub, psub, _] = sentinel.pubsub.counts(conn);
+    let flags = if sentinel.pubsub.listens(conn) { "P" } else { "N" };
+    let resp = if client.protocol == Protocol::Resp3 { 3 } else { 2 };
+    let here = Addr { ip: sentinel.ip, port: sentinel.conf.port };
+    let id = client.id;
+    let peer = client.peer.bracketed();
     let here = here.bracketed();
     let fd = conn.0;
-    let name = &c.name;
-    let age = now.saturating_sub(c.since);
-    let idle = now.saturating_sub(c.last_io);
-    let cmd = c.last_command.as_deref().unwrap_or("NULL");
-    let user = c.user.as_deref().unwrap_or(DEFAULT);
+    let name = &client.name;
+    let age = now.saturating_sub(client.since);
+    let idle = now.saturating_sub(client.last_io);
+    let cmd = client.last_command.as_deref().unwrap_or("NULL");
+    let user = client.user.as_deref().unwrap_or(DEFAULT);
     format!(
         "id={id} addr={peer} laddr={here} fd={fd} name={name} age={age} idle={idle} flags={flags} \
          db=0 sub={sub} psub={psub} ssub=0 multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 \
@@ -72,7 +76,7 @@ fn line(s: &Sentinel, now: u64, conn: ConnId, c: &Client) -> String {
 
 /// CLIENT KILL addr | \[TYPE type\] \[ID id\] \[ADDR addr\] \[USER user\] \[SKIPME yes|no\]. redis:
 /// clientCommand @7.0.15
-fn kill(s: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply {
+fn kill(sentinel: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply {
     let mut wanted = Vec::new();
     let mut skip_me = true;
     if let [_, _, addr] = words {
@@ -84,7 +88,9 @@ fn kill(s: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply
         let value = text(&pair[1]);
         match what.as_str() {
             "skipme" => skip_me = !value.eq_ignore_ascii_case("no"),
-            "user" if value != DEFAULT && s.access.users.named(value.as_bytes()).is_none() => {
+            "user"
+                if value != DEFAULT && sentinel.access.users.named(value.as_bytes()).is_none() =>
+            {
                 return refuse(format!("No such user '{value}'"));
             }
             _ => wanted.push((what, value)),
@@ -94,10 +100,10 @@ fn kill(s: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply
         return refuse("syntax error");
     }
     let mut gone = Vec::new();
-    for (&other, client) in &s.clients {
+    for (&other, client) in &sentinel.clients {
         let mut fits = true;
         for (what, value) in &wanted {
-            let Some(is_match) = matches(s, other, client, what, value) else {
+            let Some(is_match) = matches(sentinel, other, client, what, value) else {
                 return refuse("syntax error");
             };
             fits &= is_match;
@@ -111,12 +117,18 @@ fn kill(s: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply
         3 => Value::ok(),
         _ => Value::Int(gone.len() as i64),
     };
-    s.close_clients(cx, conn, &gone, answer)
+    sentinel.close_clients(cx, conn, &gone, answer)
 }
 
 /// Returns whether the client matches a filter of CLIENT KILL, or `None` if the filter is unknown.
-fn matches(s: &Sentinel, conn: ConnId, client: &Client, what: &str, value: &str) -> Option<bool> {
-    let listens = s.pubsub.listens(conn);
+fn matches(
+    sentinel: &Sentinel,
+    conn: ConnId,
+    client: &Client,
+    what: &str,
+    value: &str,
+) -> Option<bool> {
+    let listens = sentinel.pubsub.listens(conn);
     match what {
         "id" => Some(client.id.to_string() == value),
         "addr" => Some(client.peer.bracketed() == value),
@@ -188,28 +200,29 @@ pub(super) const HELP: &[&str] = &[
     "    Prints this help.",
 ];
 
-pub fn ping(s: &mut Sentinel, _: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply {
-    let is_resp2 = s.clients.get(&conn).is_some_and(|c| c.protocol == Protocol::Resp2);
+pub fn ping(sentinel: &mut Sentinel, _: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply {
+    let is_resp2 =
+        sentinel.clients.get(&conn).is_some_and(|client| client.protocol == Protocol::Resp2);
     match words.len() {
-        1 | 2 => Some(pong(is_resp2 && s.pubsub.listens(conn), words.get(1))),
+        1 | 2 => Some(pong(is_resp2 && sentinel.pubsub.listens(conn), words.get(1))),
         _ => wrong_arity("ping"),
     }
 }
 
 /// redis: authCommand @7.0.15
-pub fn auth(s: &mut Sentinel, _: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply {
-    log_in(s, conn, &words[1..]).or(Some(Value::ok()))
+pub fn auth(sentinel: &mut Sentinel, _: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply {
+    log_in(sentinel, conn, &words[1..]).or(Some(Value::ok()))
 }
 
 /// Authenticates the client. Returns an error reply on failure.
-fn log_in(s: &mut Sentinel, conn: ConnId, words: &Words) -> Reply {
-    let refusal = s.access.auth_error(&s.conf, words);
+fn log_in(sentinel: &mut Sentinel, conn: ConnId, words: &Words) -> Reply {
+    let refusal = sentinel.access.auth_error(&sentinel.conf, words);
     if refusal.is_none()
-        && let Some(client) = s.clients.get_mut(&conn)
+        && let Some(client) = sentinel.clients.get_mut(&conn)
     {
         client.authenticated = true;
         client.user = match words {
-            [name, _, ..] => s.access.users.named(name),
+            [name, _, ..] => sentinel.access.users.named(name),
             _ => None,
         };
     }
@@ -217,19 +230,19 @@ fn log_in(s: &mut Sentinel, conn: ConnId, words: &Words) -> Reply {
 }
 
 /// HELLO [2|3 [AUTH user password] [SETNAME name]]. redis: helloCommand @7.0.15
-pub fn hello(s: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply {
+pub fn hello(sentinel: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply {
     let protocol = granted!(asked_protocol(words.get(1)));
     let refusal = hello_options(words, |values| match values {
         [name] => {
-            s.clients.get_mut(&conn)?.name = text(name);
+            sentinel.clients.get_mut(&conn)?.name = text(name);
             None
         }
-        login => log_in(s, conn, login),
+        login => log_in(sentinel, conn, login),
     });
     if refusal.is_some() {
         return refusal;
     }
-    let client = s.clients.get_mut(&conn)?;
+    let client = sentinel.clients.get_mut(&conn)?;
     if !client.authenticated {
         return Some(Value::error(HELLO_NOAUTH));
     }

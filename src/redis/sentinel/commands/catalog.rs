@@ -24,12 +24,13 @@ pub const SUBS: &[Spec] = &[
 /// redis: aclCommand @7.0.15
 pub const ACL: &[Spec] = &[
     cmd("cat", -2, not_simulated).metadata("server 6.0.0 O(1) | [categoryname]"),
-    cmd("deluser", -3, |s, cx, conn, words| {
-        let removed = granted!(s.access.users.remove(&words[2..]));
+    cmd("deluser", -3, |sentinel, cx, conn, words| {
+        let removed = granted!(sentinel.access.users.remove(&words[2..]));
         let is_of = |user: &str| removed.iter().any(|name| name == user);
-        let of_them = |(_, c): &(&ConnId, &Client)| c.user.as_deref().is_some_and(is_of);
-        let gone: Vec<ConnId> = s.clients.iter().filter(of_them).map(|(&conn, _)| conn).collect();
-        s.close_clients(cx, conn, &gone, Value::Int(removed.len() as i64))
+        let of_them = |(_, client): &(&ConnId, &Client)| client.user.as_deref().is_some_and(is_of);
+        let gone: Vec<ConnId> =
+            sentinel.clients.iter().filter(of_them).map(|(&conn, _)| conn).collect();
+        sentinel.close_clients(cx, conn, &gone, Value::Int(removed.len() as i64))
     }),
     cmd("dryrun", -4, not_simulated).metadata("server 7.0.0 O(1) | username command [arg...]"),
     cmd("genpass", -2, not_simulated).metadata("server 6.0.0 O(1) | [bits#]"),
@@ -39,22 +40,26 @@ pub const ACL: &[Spec] = &[
     cmd("load", 2, not_simulated).metadata("server 6.0.0 O(N)"),
     cmd("log", -2, not_simulated).metadata("server 6.0.0 O(N) | [operation(count#|RESET)]"),
     cmd("save", 2, not_simulated).metadata("server 6.0.0 O(N)"),
-    cmd("setuser", -3, |s, cx, conn, words| {
-        let all_channels = s.conf.grants_all_channels(cx.release());
-        if let Err(why) = s.access.users.set(&text(&words[2]), &words[3..], all_channels) {
+    cmd("setuser", -3, |sentinel, cx, conn, words| {
+        let all_channels = sentinel.conf.grants_all_channels(cx.release());
+        if let Err(why) = sentinel.access.users.set(&text(&words[2]), &words[3..], all_channels) {
             return refuse(why);
         }
         let mut gone = Vec::new();
-        for (&other, client) in &s.clients {
-            if s.access.users.forbids_subscriptions(client.user.as_deref(), &s.pubsub, other) {
+        for (&other, client) in &sentinel.clients {
+            if sentinel.access.users.forbids_subscriptions(
+                client.user.as_deref(),
+                &sentinel.pubsub,
+                other,
+            ) {
                 gone.push(other);
             }
         }
-        s.close_clients(cx, conn, &gone, Value::ok())
+        sentinel.close_clients(cx, conn, &gone, Value::ok())
     }),
-    cmd("users", 2, |s, _, _, _| Some(Value::bulks(s.access.users.names()))),
-    cmd("whoami", 2, |s, _, conn, _| {
-        Some(Value::bulk(s.clients.get(&conn)?.user.as_deref().unwrap_or(DEFAULT)))
+    cmd("users", 2, |sentinel, _, _, _| Some(Value::bulks(sentinel.access.users.names()))),
+    cmd("whoami", 2, |sentinel, _, conn, _| {
+        Some(Value::bulk(sentinel.clients.get(&conn)?.user.as_deref().unwrap_or(DEFAULT)))
     }),
 ];
 
@@ -72,8 +77,10 @@ pub const CATALOG: Catalog = Catalog {
 };
 
 fn entry(container: Option<&Spec>, spec: &Spec) -> Entry {
-    let name =
-        container.map_or_else(|| spec.name.to_string(), |c| format!("{}|{}", c.name, spec.name));
+    let name = container.map_or_else(
+        || spec.name.to_string(),
+        |container| format!("{}|{}", container.name, spec.name),
+    );
     // The server catalog already describes the commands that sentinels share with servers.
     let subs = spec.subs.iter().map(|sub| entry(Some(spec), sub)).collect();
     match catalog::CATALOG.named(name.as_bytes(), Release::default()) {

@@ -2,8 +2,8 @@
 
 use super::{ConnId, Cx, Reply, Sentinel, Value, Words, text};
 use crate::redis::sentinel::state::{InstanceFlags, Ms};
-use crate::redis::server::commands::info::server::{Held, Process, write_clients};
-use crate::redis::{pubsub::Table, sentinel::HZ, server::commands::info::Fields};
+use crate::redis::server::commands::info::server::{ClientCounts, ProcessInfo, write_clients};
+use crate::redis::{pubsub::Table, sentinel::HZ, server::commands::info::InfoText};
 
 /// The sections of INFO, in the order in which they always appear. redis:
 /// sentinelInfoCommand @7.0.15
@@ -19,7 +19,7 @@ const SECTIONS: [(&str, &str); 5] = [
 ///
 /// redis: sentinelInfoCommand @7.0.15
 /// deviates: the Stats section is incomplete, and CPU time is always zero.
-pub fn info(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
+pub fn info(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
     let asked: Vec<String> = words[1..].iter().map(|w| text(w).to_ascii_lowercase()).collect();
     let every = ["default", "all", "everything"];
     let all = asked.is_empty() || asked.iter().any(|a| every.contains(&a.as_str()));
@@ -27,35 +27,40 @@ pub fn info(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Repl
     for (name, title) in
         SECTIONS.into_iter().filter(|(name, _)| all || asked.iter().any(|a| a == name))
     {
-        let mut out = Fields(format!("# {title}\r\n"));
-        section(s, cx, name, &mut out);
+        let mut out = InfoText(format!("# {title}\r\n"));
+        section(sentinel, cx, name, &mut out);
         parts.push(out.0);
     }
     Some(Value::bulk(parts.join("\r\n")))
 }
 
-fn section(s: &Sentinel, cx: &Cx<'_>, name: &str, out: &mut Fields) {
+fn section(sentinel: &Sentinel, cx: &Cx<'_>, name: &str, out: &mut InfoText) {
     match name {
-        "server" => Process {
+        "server" => ProcessInfo {
             mode: "sentinel",
-            pid: s.pid,
-            run_id: &s.run_id,
-            port: s.conf.port,
+            pid: sentinel.pid,
+            run_id: &sentinel.run_id,
+            port: sentinel.conf.port,
             now: cx.now.unix(),
-            started: s.started_unix,
-            hz: s.hz,
+            started: sentinel.started_unix,
+            hz: sentinel.hz,
             configured_hz: HZ,
             config_file: "sentinel.conf",
         }
         .write(cx, out),
-        "clients" => {
-            write_clients(cx, out, s.clients.len(), 0, s.conf.maxclients, &Held::default())
-        }
+        "clients" => write_clients(
+            cx,
+            out,
+            sentinel.clients.len(),
+            0,
+            sentinel.conf.maxclients,
+            &ClientCounts::default(),
+        ),
         "stats" => {
-            out.put("total_connections_received", s.connections);
-            out.put("total_commands_processed", s.commands);
-            out.put("pubsub_channels", s.pubsub.total(Table::Channels));
-            out.put("pubsub_patterns", s.pubsub.total(Table::Patterns));
+            out.put("total_connections_received", sentinel.connections);
+            out.put("total_commands_processed", sentinel.commands);
+            out.put("pubsub_channels", sentinel.pubsub.total(Table::Channels));
+            out.put("pubsub_patterns", sentinel.pubsub.total(Table::Patterns));
         }
         "cpu" => {
             for of in [
@@ -69,22 +74,23 @@ fn section(s: &Sentinel, cx: &Cx<'_>, name: &str, out: &mut Fields) {
                 out.put(&format!("used_cpu_{of}"), "0.000000");
             }
         }
-        _ => sentinel(s, cx, out),
+        _ => sentinel_section(sentinel, cx, out),
     }
 }
 
-fn sentinel(s: &Sentinel, cx: &Cx<'_>, out: &mut Fields) {
-    let since = s.tilt_start.map_or(-1, |start| (cx.now.ms() as Ms - start) / 1000);
-    let failures = u8::from(s.crash_after_election) + 2 * u8::from(s.crash_after_promotion);
-    out.put("sentinel_masters", s.order.len());
-    out.put("sentinel_tilt", u8::from(s.is_in_tilt()));
+fn sentinel_section(sentinel: &Sentinel, cx: &Cx<'_>, out: &mut InfoText) {
+    let since = sentinel.tilt_start.map_or(-1, |start| (cx.now.ms() as Ms - start) / 1000);
+    let failures =
+        u8::from(sentinel.crash_after_election) + 2 * u8::from(sentinel.crash_after_promotion);
+    out.put("sentinel_masters", sentinel.order.len());
+    out.put("sentinel_tilt", u8::from(sentinel.is_in_tilt()));
     out.put("sentinel_tilt_since_seconds", since);
     out.put("sentinel_running_scripts", 0);
     out.put("sentinel_scripts_queue_length", 0);
     out.put("sentinel_simulate_failure_flags", failures);
-    for (i, &g) in s.order.iter().enumerate() {
-        let group = &s.groups[g];
-        let master = s.master(g);
+    for (i, &group_id) in sentinel.order.iter().enumerate() {
+        let group = &sentinel.groups[group_id];
+        let master = sentinel.master(group_id);
         let status = if master.is(InstanceFlags::O_DOWN) {
             "odown"
         } else if master.is(InstanceFlags::S_DOWN) {
@@ -104,7 +110,7 @@ fn sentinel(s: &Sentinel, cx: &Cx<'_>, out: &mut Fields) {
 }
 
 /// redis: sentinelRoleCommand @7.0.15
-pub fn role(s: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, _: &Words) -> Reply {
-    let names = s.order.iter().map(|&g| s.groups[g].name.to_string());
+pub fn role(sentinel: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, _: &Words) -> Reply {
+    let names = sentinel.order.iter().map(|&group_id| sentinel.groups[group_id].name.to_string());
     Some(Value::Array(vec![Value::bulk("sentinel"), Value::bulks(names)]))
 }

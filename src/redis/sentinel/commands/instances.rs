@@ -11,68 +11,72 @@ pub const NO_SUCH_MASTER: &str = "No such master with that name";
 ///
 /// # Errors
 /// The error reply if there is no such master. redis: sentinelGetMasterByNameOrReplyError @7.0.15
-pub fn named(s: &Sentinel, words: &Words) -> Result<GroupId, Value> {
-    s.group(&text(&words[2])).ok_or_else(|| error(NO_SUCH_MASTER))
+pub fn named(sentinel: &Sentinel, words: &Words) -> Result<GroupId, Value> {
+    sentinel.group(&text(&words[2])).ok_or_else(|| error(NO_SUCH_MASTER))
 }
 
-fn list(s: &Sentinel, cx: &Cx<'_>, all: impl Iterator<Item = InstanceId>) -> Reply {
+fn list(sentinel: &Sentinel, cx: &Cx<'_>, all: impl Iterator<Item = InstanceId>) -> Reply {
     let now = cx.now.ms() as Ms;
-    Some(Value::Array(all.map(|x| s.view(x, now)).collect()))
+    Some(Value::Array(all.map(|instance_id| sentinel.view(instance_id, now)).collect()))
 }
 
-pub fn masters(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, _: &Words) -> Reply {
-    list(s, cx, s.order.iter().map(|&g| s.groups[g].me))
+pub fn masters(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, _: &Words) -> Reply {
+    list(sentinel, cx, sentinel.order.iter().map(|&group_id| sentinel.groups[group_id].me))
 }
 
-pub fn master(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
-    let g = granted!(named(s, words));
-    Some(s.view(s.groups[g].me, cx.now.ms() as Ms))
+pub fn master(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
+    let group_id = granted!(named(sentinel, words));
+    Some(sentinel.view(sentinel.groups[group_id].me, cx.now.ms() as Ms))
 }
 
 /// SENTINEL REPLICAS name. Omits replicas with `replica-announced no`. redis:
 /// addReplyDictOfRedisInstances @7.0.15
-pub fn replicas(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
-    let g = granted!(named(s, words));
-    let announced = |r: &InstanceId| s.instances[*r].slave.announced != 0;
-    list(s, cx, s.groups[g].replicas.iter().copied().filter(announced))
+pub fn replicas(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
+    let group_id = granted!(named(sentinel, words));
+    let announced = |replica_id: &InstanceId| sentinel.instances[*replica_id].slave.announced != 0;
+    list(sentinel, cx, sentinel.groups[group_id].replicas.iter().copied().filter(announced))
 }
 
-pub fn sentinels(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
-    let g = granted!(named(s, words));
-    list(s, cx, s.groups[g].sentinels.iter().copied())
+pub fn sentinels(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
+    let group_id = granted!(named(sentinel, words));
+    list(sentinel, cx, sentinel.groups[group_id].sentinels.iter().copied())
 }
 
 /// SENTINEL GET-MASTER-ADDR-BY-NAME name
-pub fn address(s: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
-    let Some(g) = s.group(&text(&words[2])) else { return Some(Value::NilArray) };
-    let addr = s.announced(s.current_master(g));
+pub fn address(sentinel: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
+    let Some(group_id) = sentinel.group(&text(&words[2])) else { return Some(Value::NilArray) };
+    let addr = sentinel.announced(sentinel.current_master(group_id));
     Some(Value::bulks([address::shown(addr.ip), addr.port.to_string()]))
 }
 
 /// SENTINEL IS-MASTER-DOWN-BY-ADDR ip port epoch id
-pub fn is_master_down(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
+pub fn is_master_down(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
     let (Some(port), Some(epoch)) = (integer(&words[3]), integer(&words[4])) else {
         return refuse(NOT_AN_INTEGER);
     };
-    Some(s.is_master_down(cx, &text(&words[2]), port, epoch as u64, &text(&words[5])))
+    Some(sentinel.is_master_down(cx, &text(&words[2]), port, epoch as u64, &text(&words[5])))
 }
 
 /// SENTINEL INFO-CACHE name... redis: sentinelCommand @7.0.15
-pub fn info_cache(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
+pub fn info_cache(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
     let now = cx.now.ms() as Ms;
     let wanted: Vec<String> = words[2..].iter().map(|w| text(w)).collect();
     let mut out = Vec::new();
-    for &g in s.order.iter().filter(|&&g| wanted.iter().any(|w| **w == *s.groups[g].name)) {
-        let group = &s.groups[g];
+    for &group_id in sentinel
+        .order
+        .iter()
+        .filter(|&&group_id| wanted.iter().any(|w| **w == *sentinel.groups[group_id].name))
+    {
+        let group = &sentinel.groups[group_id];
         out.push(Value::bulk(&*group.name));
         // As in Redis, all ages are 0 until the master's first INFO reply has arrived.
-        let known = s.master(g).info_refresh.is_some();
-        let entry = |x: InstanceId| {
-            let x = &s.instances[x];
-            let age = if known { time_since(x.info_refresh, now) } else { 0 };
+        let known = sentinel.master(group_id).info_refresh.is_some();
+        let entry = |instance_id: InstanceId| {
+            let instance = &sentinel.instances[instance_id];
+            let age = if known { time_since(instance.info_refresh, now) } else { 0 };
             Value::Array(vec![
                 Value::Int(age),
-                x.info.as_ref().map_or(Value::Nil, |i| Value::bulk(&**i)),
+                instance.info.as_ref().map_or(Value::Nil, |info| Value::bulk(&**info)),
             ])
         };
         let all = [group.me].into_iter().chain(group.replicas.iter().copied());

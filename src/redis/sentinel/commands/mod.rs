@@ -67,17 +67,25 @@ const COMMANDS: &[Spec] = &[
     cmd("hello", -1, basic::hello),
     cmd("info", -1, info::info),
     cmd("ping", -1, basic::ping),
-    cmd("psubscribe", -2, |s, cx, conn, words| subscribe(s, cx, conn, words, Table::Patterns)),
+    cmd("psubscribe", -2, |sentinel, cx, conn, words| {
+        subscribe(sentinel, cx, conn, words, Table::Patterns)
+    }),
     cmd("publish", 3, publish),
-    cmd("punsubscribe", -1, |s, cx, conn, words| unsubscribe(s, cx, conn, words, Table::Patterns)),
+    cmd("punsubscribe", -1, |sentinel, cx, conn, words| {
+        unsubscribe(sentinel, cx, conn, words, Table::Patterns)
+    }),
     cmd("role", 1, info::role),
     Spec { subs: SENTINEL, ..cmd("sentinel", -2, basic::help) }.metadata("sentinel 2.8.4"),
-    cmd("shutdown", -1, |s, cx, _, _| {
-        s.shutdown(cx);
+    cmd("shutdown", -1, |sentinel, cx, _, _| {
+        sentinel.shutdown(cx);
         None
     }),
-    cmd("subscribe", -2, |s, cx, conn, words| subscribe(s, cx, conn, words, Table::Channels)),
-    cmd("unsubscribe", -1, |s, cx, conn, words| unsubscribe(s, cx, conn, words, Table::Channels)),
+    cmd("subscribe", -2, |sentinel, cx, conn, words| {
+        subscribe(sentinel, cx, conn, words, Table::Channels)
+    }),
+    cmd("unsubscribe", -1, |sentinel, cx, conn, words| {
+        unsubscribe(sentinel, cx, conn, words, Table::Channels)
+    }),
 ];
 
 /// redis: sentinelCommand @7.0.15
@@ -89,7 +97,7 @@ const SENTINEL: &[Spec] = &[
     ),
     cmd("debug", -2, set::debug).metadata("sentinel 7.0.0 O(N) | {parameter value}..."),
     cmd("failover", 3, monitor::failover).metadata("sentinel 2.8.4 | master-name"),
-    cmd("flushconfig", 2, |s, cx, _, _| monitor::flush_and_reply(s, cx))
+    cmd("flushconfig", 2, |sentinel, cx, _, _| monitor::flush_and_reply(sentinel, cx))
         .metadata("sentinel 2.8.4 O(1)"),
     cmd("get-master-addr-by-name", 3, instances::address)
         .metadata("sentinel 2.8.4 O(1) | master-name"),
@@ -103,7 +111,8 @@ const SENTINEL: &[Spec] = &[
     cmd("master", 3, instances::master).metadata("sentinel 2.8.4 O(1) | master-name"),
     cmd("masters", 2, instances::masters).metadata("sentinel 2.8.4 O(N)"),
     cmd("monitor", 6, monitor::monitor).metadata("sentinel 2.8.4 O(1) | name ip port# quorum#"),
-    cmd("myid", 2, |s, _, _, _| Some(Value::bulk(&*s.myid))).metadata("sentinel 6.2.0 O(1)"),
+    cmd("myid", 2, |sentinel, _, _, _| Some(Value::bulk(&*sentinel.myid)))
+        .metadata("sentinel 6.2.0 O(1)"),
     cmd("pending-scripts", 2, |_, _, _, _| Some(Value::Array(Vec::new())))
         .metadata("sentinel 2.8.4"),
     cmd("remove", 3, monitor::remove).metadata("sentinel 2.8.4 O(1) | master-name"),
@@ -133,14 +142,14 @@ impl Sentinel {
     }
 
     fn answer(&mut self, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply {
-        let Some(c) = find(COMMANDS, words.first()?) else { return refuse(unknown(words)) };
-        let (spec, full_name) = if c.subs.is_empty() || words.len() < 2 {
-            (c, Cow::from(c.name))
-        } else if let Some(sub) = find(c.subs, &words[1]) {
-            (sub, Cow::from(format!("{}|{}", c.name, sub.name)))
+        let Some(command) = find(COMMANDS, words.first()?) else { return refuse(unknown(words)) };
+        let (spec, full_name) = if command.subs.is_empty() || words.len() < 2 {
+            (command, Cow::from(command.name))
+        } else if let Some(sub) = find(command.subs, &words[1]) {
+            (sub, Cow::from(format!("{}|{}", command.name, sub.name)))
         } else {
             let shown = clip(&words[1], 128);
-            let container = c.name.to_uppercase();
+            let container = command.name.to_uppercase();
             return refuse(format!("unknown subcommand '{shown}'. Try {container} HELP."));
         };
         // In some versions, SENTINEL FAILOVER accepts one more argument, COORDINATED.
@@ -185,33 +194,33 @@ impl Sentinel {
 }
 
 fn subscribe(
-    s: &mut Sentinel,
+    sentinel: &mut Sentinel,
     cx: &mut Cx<'_>,
     conn: ConnId,
     words: &Words,
     table: Table,
 ) -> Reply {
-    s.pubsub.subscribe(cx, conn, table, &words[1..]);
+    sentinel.pubsub.subscribe(cx, conn, table, &words[1..]);
     None
 }
 
 fn unsubscribe(
-    s: &mut Sentinel,
+    sentinel: &mut Sentinel,
     cx: &mut Cx<'_>,
     conn: ConnId,
     words: &Words,
     table: Table,
 ) -> Reply {
-    s.pubsub.unsubscribe(cx, conn, table, &words[1..]);
+    sentinel.pubsub.unsubscribe(cx, conn, table, &words[1..]);
     None
 }
 
 /// PUBLISH, which accepts only hello messages from other sentinels. redis:
 /// sentinelPublishCommand @7.0.15
-fn publish(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
+fn publish(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
     if words[1] != HELLO_CHANNEL.as_bytes() {
         return refuse("Only HELLO messages are accepted by Sentinel instances.");
     }
-    s.process_hello(cx, &words[2]);
+    sentinel.process_hello(cx, &words[2]);
     Some(Value::Int(1))
 }

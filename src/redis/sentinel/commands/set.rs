@@ -17,18 +17,18 @@ const SCRIPTS_DENIED: &str = "Reconfiguration of scripts path is denied for secu
 /// applied.
 ///
 /// redis: sentinelSetCommand @7.0.15
-pub fn set(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
-    let g = granted!(named(s, words));
-    let me = s.groups[g].me;
+pub fn set(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
+    let group_id = granted!(named(sentinel, words));
+    let me = sentinel.groups[group_id].me;
     let mut rest = &words[3..];
     let mut changes = 0;
     while let Some((option, more)) = rest.split_first() {
         let name = text(option);
-        let taken = match set_one(s, cx, g, &name, more) {
+        let taken = match set_one(sentinel, cx, group_id, &name, more) {
             Ok(taken) => taken,
             Err(why) => {
                 if changes > 0 {
-                    s.flush(cx);
+                    sentinel.flush(cx);
                 }
                 return refuse(why);
             }
@@ -37,17 +37,17 @@ pub fn set(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply
         let values: Vec<String> = more[..taken].iter().map(|w| text(w)).collect();
         let shown =
             if name.eq_ignore_ascii_case("auth-pass") { "******".into() } else { values.join(" ") };
-        s.event(cx, Kind::Set, Some(me), Detail::Words(format!("{name} {shown}").into()));
+        sentinel.event(cx, Kind::Set, Some(me), Detail::Words(format!("{name} {shown}").into()));
         rest = &more[taken..];
     }
-    flush_and_reply(s, cx)
+    flush_and_reply(sentinel, cx)
 }
 
 /// Sets one option. Returns the number of arguments consumed as its value.
 fn set_one(
-    s: &mut Sentinel,
+    sentinel: &mut Sentinel,
     cx: &mut Cx<'_>,
-    g: GroupId,
+    group_id: GroupId,
     option: &str,
     values: &[Bytes],
 ) -> Result<usize, String> {
@@ -57,19 +57,21 @@ fn set_one(
         |word: &[u8]| format!("Invalid argument '{}' for SENTINEL SET '{option}'", text(word));
     let number = |least: i64| integer(value).filter(|&n| n >= least).ok_or_else(|| bad(value));
     let non_empty = || Some(text(value)).filter(|t| !t.is_empty());
-    let me = s.groups[g].me;
+    let me = sentinel.groups[group_id].me;
     match option.to_ascii_lowercase().as_str() {
         "down-after-milliseconds" => {
-            s.instances[me].down_after = number(1)?;
-            s.propagate_down_after(g);
+            sentinel.instances[me].down_after = number(1)?;
+            sentinel.propagate_down_after(group_id);
         }
-        "failover-timeout" => s.groups[g].failover_timeout = number(1)?,
-        "parallel-syncs" => s.groups[g].parallel_syncs = number(1)?,
-        "quorum" => s.groups[g].quorum = number(1)?,
+        "failover-timeout" => sentinel.groups[group_id].failover_timeout = number(1)?,
+        "parallel-syncs" => sentinel.groups[group_id].parallel_syncs = number(1)?,
+        "quorum" => sentinel.groups[group_id].quorum = number(1)?,
         "master-reboot-down-after-period" if cx.rules.sentinel.reboot_down_after => {
-            s.groups[g].reboot_down_after = number(0)?;
+            sentinel.groups[group_id].reboot_down_after = number(0)?;
         }
-        "notification-script" | "client-reconfig-script" if s.settings.deny_scripts_reconfig => {
+        "notification-script" | "client-reconfig-script"
+            if sentinel.settings.deny_scripts_reconfig =>
+        {
             return Err(SCRIPTS_DENIED.into());
         }
         "notification-script" if cx.refused.script && !value.is_empty() => {
@@ -78,15 +80,15 @@ fn set_one(
         "client-reconfig-script" if cx.refused.script && !value.is_empty() => {
             return Err("Client reconfiguration script seems non existing or non executable".into());
         }
-        "notification-script" => s.groups[g].notification_script = non_empty(),
-        "client-reconfig-script" => s.groups[g].client_reconfig_script = non_empty(),
+        "notification-script" => sentinel.groups[group_id].notification_script = non_empty(),
+        "client-reconfig-script" => sentinel.groups[group_id].client_reconfig_script = non_empty(),
         "auth-pass" => {
-            s.groups[g].auth_pass = non_empty();
-            s.drop_connections(cx, g);
+            sentinel.groups[group_id].auth_pass = non_empty();
+            sentinel.drop_connections(cx, group_id);
         }
         "auth-user" => {
-            s.groups[g].auth_user = non_empty();
-            s.drop_connections(cx, g);
+            sentinel.groups[group_id].auth_user = non_empty();
+            sentinel.drop_connections(cx, group_id);
         }
         "rename-command" => {
             let [old, new, ..] = values else { return Err(unknown()) };
@@ -95,12 +97,12 @@ fn set_one(
             }
             let old = text(old);
             let new = text(new);
-            let renamed = &mut s.groups[g].renamed;
+            let renamed = &mut sentinel.groups[group_id].renamed;
             renamed.retain(|(o, _)| !o.eq_ignore_ascii_case(&old));
             if !old.eq_ignore_ascii_case(&new) {
                 renamed.push((old, new));
             }
-            s.hello_version += 1;
+            sentinel.hello_version += 1;
             return Ok(2);
         }
         _ => return Err(unknown()),
@@ -111,19 +113,19 @@ fn set_one(
 /// SENTINEL CONFIG GET glob, SENTINEL CONFIG SET option value
 ///
 /// redis: sentinelConfigSetCommand, sentinelConfigGetCommand @7.0.15
-pub fn config(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
+pub fn config(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
     match (text(&words[2]).to_ascii_lowercase().as_str(), words.len()) {
-        ("set", 5) => config_set(s, cx, &text(&words[3]), &words[4]),
-        ("get", 4) => config_get(s, &words[3]),
+        ("set", 5) => config_set(sentinel, cx, &text(&words[3]), &words[4]),
+        ("get", 4) => config_get(sentinel, &words[3]),
         _ => refuse("Only SENTINEL CONFIG GET <option> / SET <option> <value> are supported."),
     }
 }
 
-fn config_set(s: &mut Sentinel, cx: &mut Cx<'_>, option: &str, value: &[u8]) -> Reply {
+fn config_set(sentinel: &mut Sentinel, cx: &mut Cx<'_>, option: &str, value: &[u8]) -> Reply {
     let shown = text(value);
     let bad = || refuse(format!("Invalid value '{shown}' to SENTINEL CONFIG SET '{option}'"));
     let non_empty = Some(shown.clone()).filter(|t| !t.is_empty());
-    let settings = &mut s.settings;
+    let settings = &mut sentinel.settings;
     let mut reconnect = false;
     match (option.to_ascii_lowercase().as_str(), yes_no(&shown)) {
         ("resolve-hostnames", Some(on)) => settings.resolve_hostnames = on,
@@ -145,18 +147,18 @@ fn config_set(s: &mut Sentinel, cx: &mut Cx<'_>, option: &str, value: &[u8]) -> 
         }
         _ => return refuse(format!("Invalid argument '{option}' to SENTINEL CONFIG SET")),
     }
-    s.hello_version += 1;
-    s.flush(cx);
+    sentinel.hello_version += 1;
+    sentinel.flush(cx);
     if reconnect {
-        s.drop_peer_connections(cx);
+        sentinel.drop_peer_connections(cx);
     }
     Some(Value::ok())
 }
 
-fn config_get(s: &Sentinel, pattern: &[u8]) -> Reply {
+fn config_get(sentinel: &Sentinel, pattern: &[u8]) -> Reply {
     let yes_no = |on: bool| if on { "yes" } else { "no" }.to_string();
     let or_empty = |value: &Option<String>| value.clone().unwrap_or_default();
-    let settings = &s.settings;
+    let settings = &sentinel.settings;
     let all = [
         ("resolve-hostnames", yes_no(settings.resolve_hostnames)),
         ("announce-hostnames", yes_no(settings.announce_hostnames)),
@@ -171,9 +173,10 @@ fn config_get(s: &Sentinel, pattern: &[u8]) -> Reply {
 
 /// SENTINEL DEBUG [name ms...]. redis: sentinelSetDebugConfigParameters, addReplySentinelDebugInfo,
 /// sentinel_info_period @7.0.15
-pub fn debug(s: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
+pub fn debug(sentinel: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
     if words.len() == 2 {
-        let value = |field: fn(&mut Periods) -> &mut Ms| field(&mut s.periods.clone()).to_string();
+        let value =
+            |field: fn(&mut Periods) -> &mut Ms| field(&mut sentinel.periods.clone()).to_string();
         let all = Periods::TABLE.iter();
         let shown =
             all.map(|&(name, field)| (Value::bulk(name.to_uppercase()), Value::bulk(value(field))));
@@ -193,7 +196,7 @@ pub fn debug(s: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, words: &Words) -> Repl
                 text(value)
             ));
         };
-        *field(&mut s.periods) = ms;
+        *field(&mut sentinel.periods) = ms;
     }
     Some(Value::ok())
 }

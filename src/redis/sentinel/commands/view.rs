@@ -7,9 +7,9 @@ use crate::trace::sentinel::Watched;
 
 /// An ordered list of field-value pairs, with all values as strings.
 #[derive(Default)]
-struct Fields(Vec<(Value, Value)>);
+struct InstanceFields(Vec<(Value, Value)>);
 
-impl Fields {
+impl InstanceFields {
     fn put(&mut self, name: &str, value: impl std::fmt::Display) {
         self.0.push((Value::bulk(name), Value::bulk(value.to_string())));
     }
@@ -22,14 +22,14 @@ impl Fields {
 
 impl Sentinel {
     /// Returns the `flags` field of an instance. redis: addReplySentinelRedisInstance @7.0.15
-    pub fn flags_text(&self, x: InstanceId) -> String {
-        let instance = &self.instances[x];
+    pub fn flags_text(&self, instance_id: InstanceId) -> String {
+        let instance = &self.instances[instance_id];
         let set = |flag| instance.is(flag);
         let words = [
             (set(InstanceFlags::S_DOWN), "s_down"),
             (set(InstanceFlags::O_DOWN), "o_down"),
             (true, instance.kind.name()),
-            (self.link(x).disconnected, "disconnected"),
+            (self.link(instance_id).disconnected, "disconnected"),
             (set(InstanceFlags::MASTER_DOWN), "master_down"),
             (set(InstanceFlags::FAILOVER_IN_PROGRESS), "failover_in_progress"),
             (set(InstanceFlags::PROMOTED), "promoted"),
@@ -45,67 +45,70 @@ impl Sentinel {
     }
 
     /// redis: addReplySentinelRedisInstance @7.0.15
-    pub(super) fn view(&self, x: InstanceId, now: Ms) -> Value {
-        let instance = &self.instances[x];
+    pub(super) fn view(&self, instance_id: InstanceId, now: Ms) -> Value {
+        let instance = &self.instances[instance_id];
         let group = &self.groups[instance.group];
-        let link = self.link(x);
-        let mut f = Fields::default();
-        f.put("name", &instance.name);
-        f.put("ip", address::shown(self.announced(x).ip));
-        f.put("port", instance.addr.port);
-        f.put("runid", instance.runid.as_deref().unwrap_or(""));
-        f.put("flags", self.flags_text(x));
-        f.put("link-pending-commands", link.pending);
-        f.put("link-refcount", link.users);
-        f.put_some(
+        let link = self.link(instance_id);
+        let mut fields = InstanceFields::default();
+        fields.put("name", &instance.name);
+        fields.put("ip", address::shown(self.announced(instance_id).ip));
+        fields.put("port", instance.addr.port);
+        fields.put("runid", instance.runid.as_deref().unwrap_or(""));
+        fields.put("flags", self.flags_text(instance_id));
+        fields.put("link-pending-commands", link.pending);
+        fields.put("link-refcount", link.users);
+        fields.put_some(
             "failover-state",
             instance.is(InstanceFlags::FAILOVER_IN_PROGRESS).then(|| group.state.name()),
         );
-        f.put("last-ping-sent", link.act_ping.map_or(0, |sent| now - sent));
-        f.put("last-ok-ping-reply", now - link.last_avail);
-        f.put("last-ping-reply", now - link.last_pong);
-        f.put_some(
+        fields.put("last-ping-sent", link.act_ping.map_or(0, |sent| now - sent));
+        fields.put("last-ok-ping-reply", now - link.last_avail);
+        fields.put("last-ping-reply", now - link.last_pong);
+        fields.put_some(
             "s-down-time",
             instance.is(InstanceFlags::S_DOWN).then(|| time_since(instance.s_down_since, now)),
         );
-        f.put_some(
+        fields.put_some(
             "o-down-time",
             instance.is(InstanceFlags::O_DOWN).then(|| time_since(instance.o_down_since, now)),
         );
-        f.put("down-after-milliseconds", instance.down_after);
+        fields.put("down-after-milliseconds", instance.down_after);
         if instance.kind != Watched::Sentinel {
-            f.put("info-refresh", instance.info_refresh.map_or(0, |at| now - at));
-            f.put("role-reported", if instance.role == Role::Master { "master" } else { "slave" });
-            f.put("role-reported-time", now - instance.role_since);
+            fields.put("info-refresh", instance.info_refresh.map_or(0, |at| now - at));
+            fields.put(
+                "role-reported",
+                if instance.role == Role::Master { "master" } else { "slave" },
+            );
+            fields.put("role-reported-time", now - instance.role_since);
         }
         match instance.kind {
             Watched::Master => {
-                f.put("config-epoch", group.config_epoch);
-                f.put("num-slaves", group.replicas.len());
-                f.put("num-other-sentinels", group.sentinels.len());
-                f.put("quorum", group.quorum);
-                f.put("failover-timeout", group.failover_timeout);
-                f.put("parallel-syncs", group.parallel_syncs);
-                f.put_some("notification-script", group.notification_script.as_ref());
-                f.put_some("client-reconfig-script", group.client_reconfig_script.as_ref());
+                fields.put("config-epoch", group.config_epoch);
+                fields.put("num-slaves", group.replicas.len());
+                fields.put("num-other-sentinels", group.sentinels.len());
+                fields.put("quorum", group.quorum);
+                fields.put("failover-timeout", group.failover_timeout);
+                fields.put("parallel-syncs", group.parallel_syncs);
+                fields.put_some("notification-script", group.notification_script.as_ref());
+                fields.put_some("client-reconfig-script", group.client_reconfig_script.as_ref());
             }
             Watched::Slave => {
                 let slave = &instance.slave;
-                f.put("master-link-down-time", slave.master_link_down);
-                f.put("master-link-status", if slave.link_up { "ok" } else { "err" });
-                f.put("master-host", slave.master_host.as_deref().unwrap_or("?"));
-                f.put("master-port", slave.master_port);
-                f.put("slave-priority", slave.priority);
-                f.put("slave-repl-offset", slave.repl_offset);
-                f.put("replica-announced", slave.announced);
+                fields.put("master-link-down-time", slave.master_link_down);
+                fields.put("master-link-status", if slave.link_up { "ok" } else { "err" });
+                fields.put("master-host", slave.master_host.as_deref().unwrap_or("?"));
+                fields.put("master-port", slave.master_port);
+                fields.put("slave-priority", slave.priority);
+                fields.put("slave-repl-offset", slave.repl_offset);
+                fields.put("replica-announced", slave.announced);
             }
             Watched::Sentinel => {
                 let peer = &instance.peer;
-                f.put("last-hello-message", now - peer.last_hello);
-                f.put("voted-leader", peer.leader.as_deref().unwrap_or("?"));
-                f.put("voted-leader-epoch", peer.leader_epoch);
+                fields.put("last-hello-message", now - peer.last_hello);
+                fields.put("voted-leader", peer.leader.as_deref().unwrap_or("?"));
+                fields.put("voted-leader-epoch", peer.leader_epoch);
             }
         }
-        Value::Map(f.0)
+        Value::Map(fields.0)
     }
 }

@@ -13,54 +13,60 @@ use crate::redis::users::{DEFAULT, Denial};
 /// redis: acl.c aclCommand @7.0.15
 #[rustfmt::skip]
 pub const SUBS: &[Spec] = &[
-    sub("deluser", -3, flags!(ADMIN | ANYTIME | NOSCRIPT), deluser, "DELUSER <username> [<username> ...]",
+    sub("deluser", -3, flags!(ADMIN | ANYTIME | NOSCRIPT), deluser,
+        "DELUSER <username> [<username> ...]",
         "Delete a list of users.",
         "server 6.0.0 O(1) | username..."),
-    sub("dryrun", -4, flags!(ADMIN | ANYTIME | NOSCRIPT), dryrun, "DRYRUN <username> <command> [<arg> ...]",
+    sub("dryrun", -4, flags!(ADMIN | ANYTIME | NOSCRIPT), dryrun,
+        "DRYRUN <username> <command> [<arg> ...]",
         "Returns whether the user can execute the given command without executing the command.",
         "server 7.0.0 O(1) | username command [arg...]"),
-    sub("getuser", 3, flags!(ADMIN | ANYTIME | NOSCRIPT), |s, cx, _, args| Some(s.sessions.access.users.describe(&shown(&args[2]), &s.conf, cx.release())),
+    sub("getuser", 3, flags!(ADMIN | ANYTIME | NOSCRIPT),
+        |server, cx, _, args| Some(server.sessions.access.users.describe(&shown(&args[2]), &server.conf, cx.release())),
         "GETUSER <username>",
         "Get the user's details.",
         "server 6.0.0 O(N) | username"),
-    sub("setuser", -3, flags!(ADMIN | ANYTIME | NOSCRIPT), setuser, "SETUSER <username> <attribute> [<attribute> ...]",
+    sub("setuser", -3, flags!(ADMIN | ANYTIME | NOSCRIPT), setuser,
+        "SETUSER <username> <attribute> [<attribute> ...]",
         "Create or modify a user with the specified attributes.",
         "server 6.0.0 O(N) | username [rule...]"),
-    sub("users", 2, flags!(ADMIN | ANYTIME | NOSCRIPT), |s, _, _, _| Some(Value::bulks(s.sessions.access.users.names())), "USERS",
+    sub("users", 2, flags!(ADMIN | ANYTIME | NOSCRIPT),
+        |server, _, _, _| Some(Value::bulks(server.sessions.access.users.names())), "USERS",
         "List all the registered usernames.",
         "server 6.0.0 O(N)"),
-    sub("whoami", 2, flags!(ANYTIME | NOSCRIPT), |s, _, caller, _| Some(Value::bulk(s.client(caller.conn)?.user.as_deref().unwrap_or(DEFAULT))), "WHOAMI",
+    sub("whoami", 2, flags!(ANYTIME | NOSCRIPT),
+        |server, _, caller, _| Some(Value::bulk(server.client(caller.conn)?.user.as_deref().unwrap_or(DEFAULT))), "WHOAMI",
         "Return the current connection username.",
         "server 6.0.0 O(1)"),
     help_sub(flags!(ANYTIME), "server 6.0.0 O(1)"),
 ];
 
 /// ACL SETUSER name \[rule...\] Also disconnects subscribers that lose a channel.
-fn setuser(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let all_channels = s.conf.grants_all_channels(cx.release());
-    if let Err(why) = s.sessions.access.users.set(&shown(&args[2]), &args[3..], all_channels) {
+fn setuser(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let all_channels = server.conf.grants_all_channels(cx.release());
+    if let Err(why) = server.sessions.access.users.set(&shown(&args[2]), &args[3..], all_channels) {
         return refuse(why);
     }
     let mut gone = Vec::new();
-    for (&conn, client) in s.each_client() {
-        let users = &s.sessions.access.users;
-        if users.forbids_subscriptions(client.user.as_deref(), &s.sessions.pubsub, conn) {
+    for (&conn, client) in server.each_client() {
+        let users = &server.sessions.access.users;
+        if users.forbids_subscriptions(client.user.as_deref(), &server.sessions.pubsub, conn) {
             gone.push(conn);
         }
     }
-    part_with(s, cx, caller, gone);
+    part_with(server, cx, caller, gone);
     Some(Value::ok())
 }
 
 /// ACL DRYRUN name command \[argument...\]
-fn dryrun(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let users = &s.sessions.access.users;
+fn dryrun(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+    let users = &server.sessions.access.users;
     let user = shown(&args[2]);
     let words = &args[3..];
     if users.names().all(|name| name != user) {
         return refuse(format!("User '{user}' not found"));
     }
-    let resolved = s.sessions.access.renamed.resolve(words);
+    let resolved = server.sessions.access.renamed.resolve(words);
     let found = resolved.and_then(|words| find(&words));
     let Some(found) = found.filter(|found| found.is_in(cx.rules.version)) else {
         return refuse(format!("Command '{}' not found", shown(&words[0])));
@@ -86,14 +92,14 @@ fn dryrun(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
 
 /// ACL DELUSER name... Also disconnects the deleted users' clients. redis: acl.c
 /// ACLFreeUserAndKillClients @7.0.15
-fn deluser(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let removed = granted!(s.sessions.access.users.remove(&args[2..]));
+fn deluser(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let removed = granted!(server.sessions.access.users.remove(&args[2..]));
     let is_of = |user: &str| removed.iter().any(|name| name == user);
-    let gone = s
+    let gone = server
         .each_client()
         .filter(|(_, c)| c.user.as_deref().is_some_and(is_of))
         .map(|(&conn, _)| conn)
         .collect();
-    part_with(s, cx, caller, gone);
+    part_with(server, cx, caller, gone);
     Some(Value::Int(removed.len() as i64))
 }

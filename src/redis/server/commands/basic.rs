@@ -1,52 +1,53 @@
 //! PING, QUIT, RESET, READONLY, READWRITE, ASKING, TIME and SHUTDOWN.
 
-use super::super::shutdown::Ending;
+use super::super::shutdown::ShutdownOptions;
 use super::{Bytes, Caller, Command, Cx, Reply, SYNTAX, Server, Value, refuse, wrong_arity};
 use crate::redis::{data::commands::databases::select, pubsub::pong};
 use crate::resp::Protocol;
 
-pub fn ping(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn ping(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     match args.len() {
-        1 | 2 => Some(pong(s.is_resp2_subscriber(caller.conn), args.get(1))),
+        1 | 2 => Some(pong(server.is_resp2_subscriber(caller.conn), args.get(1))),
         _ => wrong_arity("ping"),
     }
 }
 
-pub fn asking(s: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
-    s.client_mut(caller.conn)?.asking = true;
+pub fn asking(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
+    server.client_mut(caller.conn)?.asking = true;
     Some(Value::ok())
 }
 
-pub fn readonly(s: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
-    s.client_mut(caller.conn)?.readonly = true;
+pub fn readonly(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
+    server.client_mut(caller.conn)?.readonly = true;
     Some(Value::ok())
 }
 
-pub fn readwrite(s: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
-    s.client_mut(caller.conn)?.readonly = false;
+pub fn readwrite(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
+    server.client_mut(caller.conn)?.readonly = false;
     Some(Value::ok())
 }
 
 /// Closes the connection after the reply. redis: quitCommand @7.0.15
-pub fn quit(s: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
-    s.sessions.closing = Some(caller.conn);
+pub fn quit(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
+    server.sessions.closing = Some(caller.conn);
     Some(Value::ok())
 }
 
 /// Restores the initial state of the connection. redis: resetCommand,
 /// clearClientConnectionState @7.0.15
-pub fn reset(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
-    if s.repl.replicas.iter().any(|r| r.conn == caller.conn) {
+pub fn reset(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
+    if server.repl.replicas.iter().any(|r| r.conn == caller.conn) {
         return refuse("can only reset normal client connections");
     }
-    select(s, cx, caller, &[Bytes::from(b"SELECT"), Bytes::from(b"0")].into());
-    s.discard_transaction(caller.conn);
-    s.sessions.pubsub.client_gone(caller.conn);
-    s.sessions.tracking.forget(caller.conn);
-    s.sessions.monitors.retain(|&conn| conn != caller.conn);
-    s.sessions.mutes.retain(|(conn, _)| *conn != caller.conn);
-    let client = s.sessions.clients.get_mut(&caller.conn)?;
-    client.authenticated = s.sessions.access.is_authenticated(&s.conf, s.ip, client.peer.ip, false);
+    select(server, cx, caller, &[Bytes::from(b"SELECT"), Bytes::from(b"0")].into());
+    server.discard_transaction(caller.conn);
+    server.sessions.pubsub.client_gone(caller.conn);
+    server.sessions.tracking.forget(caller.conn);
+    server.sessions.monitors.retain(|&conn| conn != caller.conn);
+    server.sessions.mutes.retain(|(conn, _)| *conn != caller.conn);
+    let client = server.sessions.clients.get_mut(&caller.conn)?;
+    client.authenticated =
+        server.sessions.access.is_authenticated(&server.conf, server.ip, client.peer.ip, false);
     client.user = None;
     client.protocol = Protocol::Resp2;
     client.name.clear();
@@ -64,7 +65,7 @@ pub fn time(_: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
 ///
 /// redis: shutdownCommand @7.0.15
 /// deviates: FORCE has no effect.
-pub fn shutdown(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn shutdown(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let mut save = false;
     let mut nosave = false;
     let mut now = false;
@@ -86,14 +87,14 @@ pub fn shutdown(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
     if (abort && (save || nosave || now || force || failover)) || (save && nosave) {
         return refuse(SYNTAX);
     }
-    if failover && !s.cluster_enabled {
+    if failover && !server.cluster_enabled {
         return refuse("SHUTDOWN FAILOVER is only allowed in cluster mode.");
     }
     if abort {
-        let aborted = s.abort_shutdown(cx);
+        let aborted = server.abort_shutdown(cx);
         return if aborted { Some(Value::ok()) } else { refuse("No shutdown in progress.") };
     }
-    let save = (save || !s.conf.save.is_empty()) && !nosave;
-    s.begin_shutdown(cx, Ending { save, now, failover }, Some(caller.conn));
+    let save = (save || !server.conf.save.is_empty()) && !nosave;
+    server.begin_shutdown(cx, ShutdownOptions { save, now, failover }, Some(caller.conn));
     None
 }

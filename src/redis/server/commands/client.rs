@@ -24,7 +24,8 @@ pub const SUBS: &[Spec] = &[
     sub("getname", 2, flags!(ANYTIME | NOSCRIPT), getname, "GETNAME",
         "Return the name of the current connection.",
         "connection 2.6.9 O(1)"),
-    sub("id", 2, flags!(ANYTIME | NOSCRIPT), |s, _, caller, _| Some(Value::Int(s.client(caller.conn)?.id as i64)), "ID",
+    sub("id", 2, flags!(ANYTIME | NOSCRIPT),
+        |server, _, caller, _| Some(Value::Int(server.client(caller.conn)?.id as i64)), "ID",
         "Return the ID of the current connection.",
         "connection 5.0.0 O(1)"),
     sub("info", 2, flags!(ANYTIME | NOSCRIPT), info, "INFO",
@@ -46,7 +47,8 @@ pub const SUBS: &[Spec] = &[
     sub("unpause", 2, flags!(ADMIN | ANYTIME | NOSCRIPT), control::unpause, "UNPAUSE",
         "Stop the current client pause, resuming traffic.",
         "connection 6.2.0 O(N)"),
-    sub("pause", -3, flags!(ADMIN | ANYTIME | NOSCRIPT), control::pause, "PAUSE <timeout> [WRITE|ALL]",
+    sub("pause", -3, flags!(ADMIN | ANYTIME | NOSCRIPT), control::pause,
+        "PAUSE <timeout> [WRITE|ALL]",
         "Suspend all, or just write, clients for <timeout> milliseconds.",
         "connection 2.9.50 O(1) | timeout# [mode(WRITE|ALL)^6.2.0]"),
     sub("reply", 3, flags!(ANYTIME | NOSCRIPT), control::reply, "REPLY (ON|OFF|SKIP)",
@@ -59,7 +61,8 @@ pub const SUBS: &[Spec] = &[
     sub("setname", 3, flags!(ANYTIME | NOSCRIPT), setname, "SETNAME <name>",
         "Assign the name <name> to the current connection.",
         "connection 2.6.9 O(1) | connection-name"),
-    sub("unblock", -3, flags!(ADMIN | ANYTIME | NOSCRIPT), control::unblock, "UNBLOCK <clientid> [TIMEOUT|ERROR]",
+    sub("unblock", -3, flags!(ADMIN | ANYTIME | NOSCRIPT), control::unblock,
+        "UNBLOCK <clientid> [TIMEOUT|ERROR]",
         "Unblock the specified blocked client.",
         "connection 5.0.0 O(logN) | client-id# [(TIMEOUT|ERROR)]"),
     sub("tracking", -3, flags!(ANYTIME | NOSCRIPT), tracking::tracking,
@@ -78,30 +81,30 @@ pub const SUBS: &[Spec] = &[
     help_sub(flags!(ANYTIME), "connection 5.0.0 O(1)"),
 ];
 
-pub fn getname(s: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
-    let client = s.client(caller.conn)?;
+pub fn getname(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
+    let client = server.client(caller.conn)?;
     Some(if client.name.is_empty() { Value::Nil } else { Value::bulk(&client.name) })
 }
 
 /// CLIENT SETNAME name
-pub fn setname(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    set_name(s, caller, &args[2]).or(Some(Value::ok()))
+pub fn setname(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    set_name(server, caller, &args[2]).or(Some(Value::ok()))
 }
 
 /// Sets the client name. Returns an error reply if the name is invalid. redis:
 /// clientSetNameOrReply @7.0.15
-fn set_name(s: &mut Server, caller: Caller, name: &[u8]) -> Reply {
+fn set_name(server: &mut Server, caller: Caller, name: &[u8]) -> Reply {
     if !name.iter().all(u8::is_ascii_graphic) {
         return refuse("Client names cannot contain spaces, newlines or special characters.");
     }
-    if let Some(c) = s.client_mut(caller.conn) {
-        c.name = shown(name);
+    if let Some(client) = server.client_mut(caller.conn) {
+        client.name = shown(name);
     }
     None
 }
 
 /// CLIENT SETINFO LIB-NAME name | LIB-VER version
-pub fn setinfo(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn setinfo(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let option = shown(&args[2]);
     let names = ["lib-name", "lib-ver"];
     let Some(place) = names.iter().position(|name| option.eq_ignore_ascii_case(name)) else {
@@ -110,7 +113,7 @@ pub fn setinfo(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -
     if !args[3].iter().all(u8::is_ascii_graphic) {
         return refuse(format!("{option} cannot contain spaces, newlines or special characters."));
     }
-    s.client_mut(caller.conn)?.library[place] = shown(&args[3]);
+    server.client_mut(caller.conn)?.library[place] = shown(&args[3]);
     Some(Value::ok())
 }
 
@@ -128,117 +131,127 @@ pub fn no_touch(_: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Re
 }
 
 /// CLIENT NO-EVICT ON|OFF
-pub fn no_evict(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn no_evict(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let Some(on) = on_or_off(&args[2]) else { return refuse(SYNTAX) };
-    s.client_mut(caller.conn)?.no_evict = on;
+    server.client_mut(caller.conn)?.no_evict = on;
     Some(Value::ok())
 }
 
-pub fn info(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
-    let client = s.client(caller.conn)?;
-    Some(Value::text(line(s, cx, caller.conn, client)))
+pub fn info(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
+    let client = server.client(caller.conn)?;
+    Some(Value::text(line(server, cx, caller.conn, client)))
 }
 
 /// CLIENT LIST [TYPE type | ID id...]
-pub fn list(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+pub fn list(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let option = args.get(2).map(|w| w.to_ascii_lowercase());
     let chosen: Vec<(&ConnId, &Client)> = match (option.as_deref(), args.len()) {
-        (None, _) => s.each_client().collect(),
+        (None, _) => server.each_client().collect(),
         (Some(b"type"), 4) => {
             let Some(kind) = type_named(&args[3]) else {
                 return refuse(format!("Unknown client type '{}'", shown(&args[3])));
             };
-            s.each_client().filter(|&(&c, _)| type_of(s, c) == kind).collect()
+            server.each_client().filter(|&(&conn, _)| type_of(server, conn) == kind).collect()
         }
         (Some(b"id"), 4..) => {
             let Some(ids) = args[3..].iter().map(|w| integer(w)).collect::<Option<Vec<i64>>>()
             else {
                 return refuse("Invalid client ID");
             };
-            let by_id = |id: &i64| s.each_client().find(|(_, c)| i64::try_from(c.id) == Ok(*id));
+            let by_id = |id: &i64| {
+                server.each_client().find(|(_, client)| i64::try_from(client.id) == Ok(*id))
+            };
             ids.iter().filter_map(by_id).collect()
         }
         _ => return refuse(SYNTAX),
     };
-    Some(Value::text(chosen.into_iter().map(|(&conn, c)| line(s, cx, conn, c)).collect::<String>()))
+    Some(Value::text(
+        chosen
+            .into_iter()
+            .map(|(&conn, client)| line(server, cx, conn, client))
+            .collect::<String>(),
+    ))
 }
 
 /// The type of a client in CLIENT LIST and CLIENT KILL. redis: getClientType @7.0.15
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Type {
+enum ClientType {
     Normal,
     Replica,
     Pubsub,
     Master,
 }
 
-fn type_of(s: &Server, conn: ConnId) -> Type {
-    if is_replica(s, conn) {
-        Type::Replica
-    } else if s.sessions.pubsub.listens(conn) {
-        Type::Pubsub
+fn type_of(server: &Server, conn: ConnId) -> ClientType {
+    if is_replica(server, conn) {
+        ClientType::Replica
+    } else if server.sessions.pubsub.listens(conn) {
+        ClientType::Pubsub
     } else {
-        Type::Normal
+        ClientType::Normal
     }
 }
 
 /// redis: getClientTypeByName @7.0.15
-fn type_named(word: &[u8]) -> Option<Type> {
+fn type_named(word: &[u8]) -> Option<ClientType> {
     match word.to_ascii_lowercase().as_slice() {
-        b"normal" => Some(Type::Normal),
-        b"slave" | b"replica" => Some(Type::Replica),
-        b"pubsub" => Some(Type::Pubsub),
-        b"master" => Some(Type::Master),
+        b"normal" => Some(ClientType::Normal),
+        b"slave" | b"replica" => Some(ClientType::Replica),
+        b"pubsub" => Some(ClientType::Pubsub),
+        b"master" => Some(ClientType::Master),
         _ => None,
     }
 }
 
-fn is_replica(s: &Server, conn: ConnId) -> bool {
-    s.repl.replicas.iter().any(|r| r.conn == conn)
+fn is_replica(server: &Server, conn: ConnId) -> bool {
+    server.repl.replicas.iter().any(|r| r.conn == conn)
 }
 
 /// Formats a client's line in CLIENT LIST.
 ///
 /// redis: catClientInfoString @7.0.15
 /// deviates: the link to a master is not listed, and buffer sizes are zero.
-fn line(s: &Server, cx: &Cx<'_>, conn: ConnId, c: &Client) -> String {
+fn line(server: &Server, cx: &Cx<'_>, conn: ConnId, client: &Client) -> String {
     let now = cx.now.unix();
     let texts = &cx.rules.texts;
-    let [sub, psub, ssub] = s.sessions.pubsub.counts(conn);
-    let tracked = s.sessions.tracking.of(conn);
+    let [sub, psub, ssub] = server.sessions.pubsub.counts(conn);
+    let tracked = server.sessions.tracking.of(conn);
     let marks = [
-        (s.sessions.monitors.contains(&conn), 'O'),
-        (is_replica(s, conn), 'S'),
-        (s.sessions.pubsub.listens(conn), 'P'),
-        (c.multi.is_some(), 'x'),
-        (c.blocked, 'b'),
+        (server.sessions.monitors.contains(&conn), 'O'),
+        (is_replica(server, conn), 'S'),
+        (server.sessions.pubsub.listens(conn), 'P'),
+        (client.multi.is_some(), 'x'),
+        (client.blocked, 'b'),
         (tracked.is_some(), 't'),
-        (tracked.is_some_and(|t| t.redirect_broken), 'R'),
-        (tracked.is_some_and(|t| t.is_broadcast()), 'B'),
-        (c.touched, 'd'),
-        (c.readonly, 'r'),
-        (c.no_evict, 'e'),
+        (tracked.is_some_and(|tracker| tracker.redirect_broken), 'R'),
+        (tracked.is_some_and(|tracker| tracker.is_broadcast()), 'B'),
+        (client.touched, 'd'),
+        (client.readonly, 'r'),
+        (client.no_evict, 'e'),
     ];
     let on = marks.into_iter().filter_map(|(on, mark)| on.then_some(mark));
-    let flags: String = on.chain(s.slot_migrations.mark(conn)).collect();
+    let flags: String = on.chain(server.slot_migrations.mark(conn)).collect();
     let flags = if flags.is_empty() { "N" } else { &flags };
-    let resp = if c.protocol == Protocol::Resp3 { 3 } else { 2 };
-    let here = Addr { ip: s.ip, port: s.conf.port };
-    let id = c.id;
-    let peer = c.peer.bracketed();
+    let resp = if client.protocol == Protocol::Resp3 { 3 } else { 2 };
+    let here = Addr { ip: server.ip, port: server.conf.port };
+    let id = client.id;
+    let peer = client.peer.bracketed();
     let here = here.bracketed();
     let fd = conn.0;
-    let name = &c.name;
-    let db = c.db;
-    let age = now.saturating_sub(c.since);
-    let idle = now.saturating_sub(c.last_io);
-    let multi = c.multi.as_ref().map_or(-1, |t| t.queue.len() as i64);
-    let watch =
-        if texts.counts_watchers { format!(" watch={}", c.watched.len()) } else { String::new() };
-    let cmd = c.last_command.map_or("NULL".into(), |f| f.full_name());
-    let user = c.user.as_deref().unwrap_or(DEFAULT);
-    let redir = tracked.map_or(-1, |t| t.redirect_id());
-    let [lib, ver] = &c.library;
+    let name = &client.name;
+    let db = client.db;
+    let age = now.saturating_sub(client.since);
+    let idle = now.saturating_sub(client.last_io);
+    let multi = client.multi.as_ref().map_or(-1, |multi| multi.queue.len() as i64);
+    let watch = if texts.counts_watchers {
+        format!(" watch={}", client.watched.len())
+    } else {
+        String::new()
+    };
+    let cmd = client.last_command.map_or("NULL".into(), |f| f.full_name());
+    let user = client.user.as_deref().unwrap_or(DEFAULT);
+    let redir = tracked.map_or(-1, |tracker| tracker.redirect_id());
+    let [lib, ver] = &client.library;
     let library =
         if texts.tells_library { format!(" lib-name={lib} lib-ver={ver}") } else { String::new() };
     format!(
@@ -250,28 +263,29 @@ fn line(s: &Server, cx: &Cx<'_>, conn: ConnId, c: &Client) -> String {
 }
 
 /// Describes a client for a log message. redis: catClientInfoString @7.0.15
-pub(crate) fn described(s: &Server, cx: &Cx<'_>, caller: Caller) -> std::sync::Arc<str> {
-    let line = s.client(caller.conn).map(|c| line(s, cx, caller.conn, c));
+pub(crate) fn described(server: &Server, cx: &Cx<'_>, caller: Caller) -> std::sync::Arc<str> {
+    let line = server.client(caller.conn).map(|client| line(server, cx, caller.conn, client));
     line.unwrap_or_default().trim_end().into()
 }
 
 /// `AUTH [user] password`. redis: authCommand @7.0.15
-pub fn auth(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn auth(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let words = &args[1..];
-    s.authenticate_node(cx, caller.conn, words)
-        .or_else(|| log_in(s, caller, words))
+    server
+        .authenticate_node(cx, caller.conn, words)
+        .or_else(|| log_in(server, caller, words))
         .or(Some(Value::ok()))
 }
 
 /// Authenticates the client. Returns an error reply on failure.
-fn log_in(s: &mut Server, caller: Caller, words: &[Bytes]) -> Option<Value> {
-    let refusal = s.sessions.access.auth_error(&s.conf, words);
+fn log_in(server: &mut Server, caller: Caller, words: &[Bytes]) -> Option<Value> {
+    let refusal = server.sessions.access.auth_error(&server.conf, words);
     if refusal.is_none()
-        && let Some(client) = s.sessions.clients.get_mut(&caller.conn)
+        && let Some(client) = server.sessions.clients.get_mut(&caller.conn)
     {
         client.authenticated = true;
         client.user = match words {
-            [name, _, ..] => s.sessions.access.users.named(name),
+            [name, _, ..] => server.sessions.access.users.named(name),
             _ => None,
         };
     }
@@ -279,19 +293,19 @@ fn log_in(s: &mut Server, caller: Caller, words: &[Bytes]) -> Option<Value> {
 }
 
 /// HELLO [2|3 [AUTH user password] [SETNAME name]]. redis: helloCommand @7.0.15
-pub fn hello(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn hello(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let protocol = granted!(asked_protocol(args.get(1)));
     let refusal = hello_options(args, |values| match values {
-        [name] => set_name(s, caller, name),
-        login => log_in(s, caller, login),
+        [name] => set_name(server, caller, name),
+        login => log_in(server, caller, login),
     });
     if refusal.is_some() {
         return refusal;
     }
-    let role = if s.repl.is_replica() { "replica" } else { "master" };
-    let mode = if s.cluster_enabled { "cluster" } else { "standalone" };
-    let open = s.sessions.access.users.is_open(&s.conf);
-    let client = s.client_mut(caller.conn)?;
+    let role = if server.repl.is_replica() { "replica" } else { "master" };
+    let mode = if server.cluster_enabled { "cluster" } else { "standalone" };
+    let open = server.sessions.access.users.is_open(&server.conf);
+    let client = server.client_mut(caller.conn)?;
     if !client.authenticated && !open {
         return Some(Value::error(HELLO_NOAUTH));
     }

@@ -28,23 +28,24 @@ pub const SUBS: &[Spec] = &[
 ];
 
 /// CONFIG GET pattern...
-pub fn get(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let pairs = s.conf.config_get(&args[2..]);
+pub fn get(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+    let pairs = server.conf.config_get(&args[2..]);
     Some(Value::fields(pairs.iter().map(|(name, value)| (&**name, Value::bulk(value)))))
 }
 
 /// CONFIG SET name value...
-pub fn set(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let mut conf = (*s.conf).clone();
-    let context = SetContext { loading: s.loading, local_client: s.is_local(caller.conn) };
+pub fn set(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let mut conf = (*server.conf).clone();
+    let context =
+        SetContext { loading: server.loading, local_client: server.is_local(caller.conn) };
     Some(match conf.config_set(&args[2..], context) {
         Ok(changed) => {
-            s.conf = Arc::new(conf);
+            server.conf = Arc::new(conf);
             if !changed.is_empty() {
-                s.reconfigured(cx);
-                s.repl.resize_backlog(s.conf.repl_backlog_size);
-                s.switch_aof(cx);
-                s.count_good_replicas(cx.now.unix());
+                server.reconfigured(cx);
+                server.repl.resize_backlog(server.conf.repl_backlog_size);
+                server.switch_aof(cx);
+                server.count_good_replicas(cx.now.unix());
             }
             Value::ok()
         }
@@ -53,26 +54,26 @@ pub fn set(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> R
 }
 
 /// redis: resetServerStats @7.0.15
-pub fn resetstat(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    s.stats = Stats::default();
-    s.persist.forks = 0;
-    s.persist.last_fork = Dur::ZERO;
-    s.repl.sync_full = 0;
-    s.repl.sync_partial_ok = 0;
-    s.repl.sync_partial_err = 0;
+pub fn resetstat(server: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
+    server.stats = Stats::default();
+    server.persist.forks = 0;
+    server.persist.last_fork = Dur::ZERO;
+    server.repl.sync_full = 0;
+    server.repl.sync_partial_ok = 0;
+    server.repl.sync_partial_err = 0;
     Some(Value::ok())
 }
 
 /// redis: configRewriteCommand @7.0.15
 /// deviates: every simulated server has a configuration file.
-pub fn rewrite(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    let mut conf = (*s.conf).clone();
+pub fn rewrite(server: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
+    let mut conf = (*server.conf).clone();
     // Save the current master, which may differ from the configured one. redis:
     // rewriteConfigReplicaOfOption @7.0.15
     conf.replicaof =
-        s.repl.masterhost.map(|m| ReplicaOf { host: address::shown(m.ip), port: m.port });
-    s.conf = Arc::new(conf);
-    cx.persist(DiskWrite::Conf(s.conf.clone()));
+        server.repl.masterhost.map(|m| ReplicaOf { host: address::shown(m.ip), port: m.port });
+    server.conf = Arc::new(conf);
+    cx.persist(DiskWrite::Conf(server.conf.clone()));
     cx.emit(Fact::ConfigRewritten);
     Some(Value::ok())
 }

@@ -10,10 +10,10 @@ use crate::redis::data::keyspace::rdb::{Output, digest, digest_of_all};
 use crate::redis::{Effect, bus::packet, data::keyspace::Object};
 
 /// The longest that DEBUG SLEEP can block: one year.
-const LONGEST_SLEEP: Dur = Dur::secs(365 * 86_400);
+const MAX_SLEEP: Dur = Dur::secs(365 * 86_400);
 
 /// Redis 7.0 DEBUG subcommands that the simulator does not support.
-const ABSENT: &str = "aof-flush-sleep assert change-repl-id client-eviction \
+const UNSUPPORTED: &str = "aof-flush-sleep assert change-repl-id client-eviction \
                       config-rewrite-force-all crash-and-recover error help htstats htstats-key \
                       leak listpack loadaof log mallctl mallctl-str oom panic pause-cron protocol \
                       quicklist quicklist-packed-threshold replicate replybuffer restart sdslen \
@@ -21,32 +21,32 @@ const ABSENT: &str = "aof-flush-sleep assert change-repl-id client-eviction \
                       stringmatch-test structsize";
 
 /// DEBUG subcommand \[argument...\]. redis: debugCommand @7.0.15
-pub fn debug(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn debug(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     match (args[1].to_ascii_lowercase().as_slice(), &args[2..]) {
         (b"sleep", [seconds]) => sleep(cx, seconds),
-        (b"digest", []) => return Some(Value::status(digest_of_all(&s.db))),
+        (b"digest", []) => return Some(Value::status(digest_of_all(&server.db))),
         (b"digest-value", keys) => {
             return Some(Value::Array(
-                keys.iter().map(|key| Value::status(digest(s.db.get(key)))).collect(),
+                keys.iter().map(|key| Value::status(digest(server.db.get(key)))).collect(),
             ));
         }
-        (b"drop-cluster-packet-filter", [_]) => return drop_packets(s, args),
+        (b"drop-cluster-packet-filter", [_]) => return drop_packets(server, args),
         (b"clusterlink", [word, _, _]) if word.eq_ignore_ascii_case(b"kill") => {
-            return cut_link(s, cx, args);
+            return cut_link(server, cx, args);
         }
-        (b"object", [key]) => return object(s, cx, key),
-        (b"reload", []) if s.save(cx) => {}
+        (b"object", [key]) => return object(server, cx, key),
+        (b"reload", []) if server.save(cx) => {}
         (b"reload", []) => return refuse("Error trying to load the RDB dump, check server logs."),
         (b"reload", _) => {
             return refuse("the simulator only supports DEBUG RELOAD without options");
         }
-        (b"set-active-expire", [on]) => s.keeps_expired = shown(on).parse().unwrap_or(0) == 0,
+        (b"set-active-expire", [on]) => server.keeps_expired = shown(on).parse().unwrap_or(0) == 0,
         (b"slotmigration", [phase, on])
-            if s.hold_slot_migrations(cx, phase, shown(on).parse().unwrap_or(0) != 0) => {}
+            if server.hold_slot_migrations(cx, phase, shown(on).parse().unwrap_or(0) != 0) => {}
         (b"populate", [count, rest @ ..]) if rest.len() <= 2 => {
-            granted!(populate(s, cx, caller, count, rest))
+            granted!(populate(server, cx, caller, count, rest))
         }
-        (name, _) if ABSENT.split(' ').any(|known| known.as_bytes() == name) => {
+        (name, _) if UNSUPPORTED.split(' ').any(|known| known.as_bytes() == name) => {
             return refuse(format!(
                 "the simulator does not support DEBUG {}",
                 shown(name).to_uppercase()
@@ -61,12 +61,12 @@ pub fn debug(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
 ///
 /// redis: debugCommand @7.0.15
 /// deviates: the address is zero, and the details of a list's nodes are missing.
-fn object(s: &Server, cx: &Cx<'_>, key: &[u8]) -> Reply {
-    let Some(object) = s.db.get(key) else { return refuse("no such key") };
+fn object(server: &Server, cx: &Cx<'_>, key: &[u8]) -> Reply {
+    let Some(object) = server.db.get(key) else { return refuse("no such key") };
     let mut stored = Output::default();
     stored.value(object);
-    let encoding = object.encoding(s.db.string_encoding(key));
-    let idle = idle_time(s, cx, key);
+    let encoding = object.encoding(server.db.string_encoding(key));
+    let idle = idle_time(server, cx, key);
     // Redis's LRU clock keeps only the low 24 bits of the time.
     let length = stored.bytes.len();
     let lru = (cx.now.unix() - idle) % (1 << 24);
@@ -78,24 +78,24 @@ fn object(s: &Server, cx: &Cx<'_>, key: &[u8]) -> Reply {
 
 /// DEBUG SLEEP seconds. Blocks the whole process.
 fn sleep(cx: &mut Cx<'_>, seconds: &[u8]) {
-    let time = Dur::parse(&format!("{}s", shown(seconds))).unwrap_or(Dur::ZERO).min(LONGEST_SLEEP);
+    let time = Dur::parse(&format!("{}s", shown(seconds))).unwrap_or(Dur::ZERO).min(MAX_SLEEP);
     cx.emit(Fact::Busy { what: "DEBUG SLEEP", time });
     cx.out.push(Effect::Busy(time));
 }
 
 /// DEBUG DROP-CLUSTER-PACKET-FILTER type. Drops incoming bus packets of this type, or none if the
 /// type is -1.
-fn drop_packets(s: &mut Server, args: &Command) -> Reply {
+fn drop_packets(server: &mut Server, args: &Command) -> Reply {
     let kind = granted!(int(&args[2]));
-    if let Some(bus) = &mut s.bus {
+    if let Some(bus) = &mut server.bus {
         bus.dropped_kind = u8::try_from(kind).unwrap_or(packet::kind::NONE);
     }
     Some(Value::ok())
 }
 
 /// DEBUG CLUSTERLINK KILL to|from|all node. Closes the link to the node, from the node, or both.
-fn cut_link(s: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
-    let Some(bus) = &s.bus else {
+fn cut_link(server: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
+    let Some(bus) = &server.bus else {
         return refuse("Debug option only available for cluster mode enabled setup!");
     };
     let Some(node) = lookup_node(bus, cx, &args[4]) else {
@@ -107,13 +107,13 @@ fn cut_link(s: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
         b"all" => (true, true),
         _ => return refuse(format!("Unknown direction {}", shown(&args[3]))),
     };
-    s.with_bus(cx, |bus, cx, _| bus.cut_links(cx, node, which));
+    server.with_bus(cx, |bus, cx, _| bus.cut_links(cx, node, which));
     Some(Value::ok())
 }
 
 /// DEBUG POPULATE count \[prefix\] \[size\]. Creates numbered keys without replicating them.
 fn populate(
-    s: &mut Server,
+    server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     count: &[u8],
@@ -124,13 +124,13 @@ fn populate(
     let prefix = rest.first().map_or("key".into(), |word| shown(word));
     for n in 0..count {
         let key = format!("{prefix}:{n}");
-        if s.lookup_write(cx, caller, key.as_bytes()).is_none() {
+        if server.lookup_write(cx, caller, key.as_bytes()).is_none() {
             let mut value = format!("value:{n}").into_bytes();
             if size > 0 {
                 value.resize(size, 0);
             }
-            s.db.set(key.as_bytes(), Object::String(Bytes::from(value)));
-            s.touched(key.as_bytes());
+            server.db.set(key.as_bytes(), Object::String(Bytes::from(value)));
+            server.touched(key.as_bytes());
         }
     }
     Ok(())

@@ -1,6 +1,6 @@
 //! Argument parsing for MIGRATE. The exchange with the target server is in `server::migrate`.
 
-use super::super::migrate::Request;
+use super::super::migrate::MigrateRequest;
 use super::{
     Bytes, Caller, Command, Cx, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, integer, refuse,
 };
@@ -31,7 +31,7 @@ pub fn find_keys(args: &[Bytes]) -> Vec<usize> {
 /// \[KEYS key...\]
 ///
 /// redis: migrateCommand @7.0.15
-pub fn migrate(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn migrate(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let mut copy = false;
     let mut replace = false;
     let mut auth = None;
@@ -63,11 +63,11 @@ pub fn migrate(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
         return refuse(NOT_AN_INTEGER);
     };
     let found: Vec<Bytes> =
-        keys.iter().filter(|key| s.lookup_read(cx, caller, key).is_some()).cloned().collect();
+        keys.iter().filter(|key| server.lookup_read(cx, caller, key).is_some()).cloned().collect();
     if found.is_empty() {
         return Some(Value::status("NOKEY"));
     }
-    let request = Request {
+    let request = MigrateRequest {
         caller,
         host: args[1].clone(),
         port: args[2].clone(),
@@ -78,7 +78,7 @@ pub fn migrate(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
         auth: auth.map(Into::into),
         keys: found,
     };
-    s.begin_migration(cx, request)
+    server.begin_migration(cx, request)
 }
 
 #[cfg(test)]

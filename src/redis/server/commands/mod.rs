@@ -113,7 +113,7 @@ pub(crate) fn help_of(name: &[u8], version: Version) -> Reply {
     let title = container.name.to_uppercase();
     let mut lines =
         vec![format!("{title} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:")];
-    for sub in container.subs_in(version).filter(|s| !s.usage.is_empty()) {
+    for sub in container.subs_in(version).filter(|sub| !sub.usage.is_empty()) {
         lines.extend(sub.usage.lines().map(String::from));
         lines.extend(sub.summary.lines().map(|line| format!("    {line}")));
     }

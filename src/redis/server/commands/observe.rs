@@ -19,11 +19,12 @@ pub const SLOWLOG: &[Spec] = &[
          Entries are made of:\n\
          id, timestamp, time in microseconds, arguments array, client IP and port,\nclient name",
         "server 2.2.12 O(N) >all_nodes ~output | [count#]"),
-    sub("len", 2, flags!(ADMIN | ANYTIME), |s, _, _, _| Some(Value::Int(s.sessions.slow_log.entries.len() as i64)), "LEN",
+    sub("len", 2, flags!(ADMIN | ANYTIME),
+        |server, _, _, _| Some(Value::Int(server.sessions.slow_log.entries.len() as i64)), "LEN",
         "Return the length of the slowlog.",
         "server 2.2.12 O(1) >all_nodes <agg_sum ~output"),
-    sub("reset", 2, flags!(ADMIN | ANYTIME), |s, _, _, _| {
-            s.sessions.slow_log.entries.clear();
+    sub("reset", 2, flags!(ADMIN | ANYTIME), |server, _, _, _| {
+            server.sessions.slow_log.entries.clear();
             Some(Value::ok())
         }, "RESET",
         "Reset the slowlog.",
@@ -44,7 +45,8 @@ pub const LATENCY: &[Spec] = &[
     sub("reset", -2, flags!(ADMIN | ANYTIME | NOSCRIPT), latency_reset, "RESET [<event> ...]",
         "Reset latency data of one or more <event> classes.\n(default: reset all data for all event classes)",
         "server 2.8.13 O(1) >all_nodes <all_succeeded | [event...]"),
-    sub("histogram", -2, flags!(ADMIN | ANYTIME | NOSCRIPT), latency_histogram, "HISTOGRAM [COMMAND ...]",
+    sub("histogram", -2, flags!(ADMIN | ANYTIME | NOSCRIPT), latency_histogram,
+        "HISTOGRAM [COMMAND ...]",
         "Return a cumulative distribution of latencies in the format of a histogram for the specified command names.\n\
          If no commands are specified then all histograms are replied.",
         "server 7.0.0 O(N) ~output >all_nodes <special | [command...]"),
@@ -55,13 +57,13 @@ pub const LATENCY: &[Spec] = &[
 #[derive(Clone, Debug, Default)]
 pub struct SlowLog {
     /// The logged commands, newest first.
-    entries: VecDeque<Slow>,
+    entries: VecDeque<SlowLogEntry>,
     next_id: i64,
 }
 
 /// redis: slowlogEntry @7.0.15
 #[derive(Clone, Debug)]
-struct Slow {
+struct SlowLogEntry {
     id: i64,
     unix: u64,
     us: u64,
@@ -77,20 +79,20 @@ pub type Latency = BTreeMap<&'static str, Samples>;
 type Samples = (VecDeque<(u64, u64)>, u64);
 
 /// redis: latency.h LATENCY_TS_LEN @7.0.15
-const SAMPLES: usize = 160;
+const MAX_SAMPLES: usize = 160;
 /// redis: slowlog.h SLOWLOG_ENTRY_MAX_ARGC, SLOWLOG_ENTRY_MAX_STRING @7.0.15
-const MOST_WORDS: usize = 32;
-const LONGEST_WORD: usize = 128;
+const MAX_ARGS: usize = 32;
+const MAX_ARG_LEN: usize = 128;
 /// An upper bound on the duration of ordinary commands, in µs. They are logged as slow only if the
 /// threshold is below this.
-const ORDINARY: i64 = 1000;
+const MAX_ORDINARY_US: i64 = 1000;
 
 impl Server {
     /// Returns whether executed commands must be passed to [`Server::observe`].
     pub(crate) fn is_observed(&self) -> bool {
         !self.sessions.monitors.is_empty()
             || !self.sessions.tracking.is_idle()
-            || (0..ORDINARY).contains(&self.conf.slowlog_log_slower_than)
+            || (0..MAX_ORDINARY_US).contains(&self.conf.slowlog_log_slower_than)
     }
 
     /// Feeds an executed command to the slow log, latency monitor, MONITOR and client tracking.
@@ -120,7 +122,7 @@ impl Server {
                 Some((_, worst)) => *worst = ms.max(*worst),
                 None => samples.push_back((unix, ms)),
             }
-            if samples.len() > SAMPLES {
+            if samples.len() > MAX_SAMPLES {
                 samples.pop_front();
             }
         }
@@ -139,22 +141,22 @@ impl Server {
 
     /// redis: slowlogPushEntryIfNeeded, slowlogCreateEntry @7.0.15
     fn log_slow(&mut self, caller: Caller, args: &Command, unix: u64, us: u64) {
-        let mut words: Vec<Bytes> = shown_words(args).into_iter().take(MOST_WORDS).collect();
+        let mut words: Vec<Bytes> = shown_words(args).into_iter().take(MAX_ARGS).collect();
         for word in &mut words {
-            if word.len() > LONGEST_WORD {
-                let more = format!("... ({} more bytes)", word.len() - LONGEST_WORD);
-                *word = Bytes::from([&word[..LONGEST_WORD], more.as_bytes()].concat());
+            if word.len() > MAX_ARG_LEN {
+                let more = format!("... ({} more bytes)", word.len() - MAX_ARG_LEN);
+                *word = Bytes::from([&word[..MAX_ARG_LEN], more.as_bytes()].concat());
             }
         }
-        if args.len() > MOST_WORDS {
-            words[MOST_WORDS - 1] =
-                format!("... ({} more arguments)", args.len() - MOST_WORDS + 1).into();
+        if args.len() > MAX_ARGS {
+            words[MAX_ARGS - 1] =
+                format!("... ({} more arguments)", args.len() - MAX_ARGS + 1).into();
         }
         let client = self.client(caller.conn);
         let peer = self.peer_of(caller.conn);
         let name = client.map_or(String::new(), |c| c.name.clone());
         let log = &mut self.sessions.slow_log;
-        log.entries.push_front(Slow { id: log.next_id, unix, us, words, peer, name });
+        log.entries.push_front(SlowLogEntry { id: log.next_id, unix, us, words, peer, name });
         log.next_id += 1;
         log.entries.truncate(self.conf.slowlog_max_len.min(1 << 20) as usize);
     }
@@ -212,16 +214,16 @@ pub(in crate::redis::server) fn shown_words(args: &Command) -> Vec<Bytes> {
 }
 
 /// redis: monitorCommand @7.0.15
-pub fn monitor(s: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
-    if s.sessions.monitors.contains(&caller.conn) {
+pub fn monitor(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
+    if server.sessions.monitors.contains(&caller.conn) {
         return None;
     }
-    s.sessions.monitors.push(caller.conn);
+    server.sessions.monitors.push(caller.conn);
     Some(Value::ok())
 }
 
 /// SLOWLOG GET [count]. redis: slowlogCommand @7.0.15
-fn slowlog_get(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+fn slowlog_get(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let count = match args.get(2).map(|w| integer(w)) {
         _ if args.len() > 3 => return too_many_words(args),
         None => 10,
@@ -229,21 +231,21 @@ fn slowlog_get(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Rep
         Some(Some(n @ 0..)) => n as usize,
         Some(_) => return refuse("count should be greater than or equal to -1"),
     };
-    let one = |e: &Slow| {
+    let one = |entry: &SlowLogEntry| {
         Value::Array(vec![
-            Value::Int(e.id),
-            Value::Int(e.unix as i64),
-            Value::Int(e.us as i64),
-            Value::bulks(&e.words),
-            Value::bulk(&e.peer),
-            Value::bulk(&e.name),
+            Value::Int(entry.id),
+            Value::Int(entry.unix as i64),
+            Value::Int(entry.us as i64),
+            Value::bulks(&entry.words),
+            Value::bulk(&entry.peer),
+            Value::bulk(&entry.name),
         ])
     };
-    Some(Value::Array(s.sessions.slow_log.entries.iter().take(count).map(one).collect()))
+    Some(Value::Array(server.sessions.slow_log.entries.iter().take(count).map(one).collect()))
 }
 
-fn latency_history(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let found = s.sessions.latency.iter().find(|(event, _)| args[2] == event.as_bytes());
+fn latency_history(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+    let found = server.sessions.latency.iter().find(|(event, _)| args[2] == event.as_bytes());
     let one =
         |&(unix, ms): &(u64, u64)| Value::Array([unix as i64, ms as i64].map(Value::Int).into());
     Some(Value::Array(
@@ -252,29 +254,29 @@ fn latency_history(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) ->
 }
 
 /// redis: latencyCommandReplyWithLatestEvents @7.0.15
-fn latency_latest(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
+fn latency_latest(server: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
     let one = |(event, (samples, most)): (&&str, &Samples)| {
         let (unix, ms) = samples.back().copied().unwrap_or_default();
         let numbers = [unix, ms, *most].map(|n| Value::Int(n as i64));
         Value::Array([Value::bulk(event)].into_iter().chain(numbers).collect())
     };
-    Some(Value::Array(s.sessions.latency.iter().map(one).collect()))
+    Some(Value::Array(server.sessions.latency.iter().map(one).collect()))
 }
 
 /// LATENCY RESET [event...]. Returns the number of events that were reset.
-fn latency_reset(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let before = s.sessions.latency.len();
+fn latency_reset(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+    let before = server.sessions.latency.len();
     let named = |event: &str| args.len() == 2 || args[2..].iter().any(|w| *w == event.as_bytes());
-    s.sessions.latency.retain(|event, _| !named(event));
-    Some(Value::Int((before - s.sessions.latency.len()) as i64))
+    server.sessions.latency.retain(|event, _| !named(event));
+    Some(Value::Int((before - server.sessions.latency.len()) as i64))
 }
 
 /// LATENCY HISTOGRAM [command...]
 ///
 /// redis: fillCommandCDF, latencyAllCommandsFillCDF, latencySpecificCommandsFillCDF @7.0.15
 /// deviates: every call to a command is reported with that command's typical duration.
-fn latency_histogram(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let called = s.stats.by_command().iter().filter(|(_, calls)| calls.done > 0);
+fn latency_histogram(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+    let called = server.stats.by_command().iter().filter(|(_, calls)| calls.done > 0);
     let mut all = Vec::new();
     for (spec, calls) in called {
         let name = full_name(spec);
@@ -287,7 +289,7 @@ fn latency_histogram(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command)
             continue;
         }
         // Bucket sizes double each time, and each bucket is labelled with its upper bound.
-        let ns = s.work_of_command(cx.machine, Some(spec)).next_power_of_two().max(1024);
+        let ns = server.work_of_command(cx.machine, Some(spec)).next_power_of_two().max(1024);
         let bucket = Value::Int(((ns + ns / 128 - 1) / 1000) as i64);
         let times = Value::Map(vec![(bucket, count.clone())]);
         all.push((Value::bulk(name), Value::fields([("calls", count), ("histogram_usec", times)])));

@@ -7,47 +7,47 @@ use crate::redis::repl::master::Job;
 const ERR: &str = "ERR";
 
 /// redis: saveCommand @7.0.15
-pub fn save(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    if matches!(s.persist.job(), Some(Job::Disk | Job::Sockets)) {
+pub fn save(server: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
+    if matches!(server.persist.job(), Some(Job::Disk | Job::Sockets)) {
         return refuse("Background save already in progress");
     }
-    Some(if s.save(cx) { Value::ok() } else { Value::error(ERR) })
+    Some(if server.save(cx) { Value::ok() } else { Value::error(ERR) })
 }
 
 /// BGSAVE \[SCHEDULE\]. redis: bgsaveCommand @7.0.15
-pub fn bgsave(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+pub fn bgsave(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let schedule = match args.len() {
         1 => false,
         2 if args[1].eq_ignore_ascii_case(b"schedule") => true,
         _ => return refuse(SYNTAX),
     };
-    match s.persist.job() {
+    match server.persist.job() {
         Some(Job::Disk | Job::Sockets) => refuse("Background save already in progress"),
-        job if job.is_some() && !schedule && !s.in_exec => refuse(
+        job if job.is_some() && !schedule && !server.in_exec => refuse(
             "Another child process is active (AOF?): can't BGSAVE right now. Use BGSAVE SCHEDULE \
              in order to schedule a BGSAVE whenever possible.",
         ),
-        job if job.is_some() || s.in_exec => {
-            s.persist.scheduled = true;
+        job if job.is_some() || server.in_exec => {
+            server.persist.scheduled = true;
             Some(Value::status("Background saving scheduled"))
         }
         _ => {
-            s.bgsave(cx);
+            server.bgsave(cx);
             Some(Value::status("Background saving started"))
         }
     }
 }
 
 /// redis: bgrewriteaofCommand @7.0.15
-pub fn bgrewriteaof(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    match s.persist.job() {
+pub fn bgrewriteaof(server: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
+    match server.persist.job() {
         Some(Job::Aof) => refuse("Background append only file rewriting already in progress"),
-        job if job.is_some() || s.in_exec => {
-            s.persist.aof.rewrite_scheduled = true;
+        job if job.is_some() || server.in_exec => {
+            server.persist.aof.rewrite_scheduled = true;
             Some(Value::status("Background append only file rewriting scheduled"))
         }
         _ => {
-            s.rewrite_aof(cx);
+            server.rewrite_aof(cx);
             Some(Value::status("Background append only file rewriting started"))
         }
     }

@@ -9,20 +9,26 @@ use crate::redis::pubsub::Table;
 /// The subcommands, in the order of PUBSUB HELP. redis: pubsubCommand @7.0.15
 #[rustfmt::skip]
 pub const SUBS: &[Spec] = &[
-    sub("channels", -2, flags!(ANYTIME | PUBSUB), |s, _, _, args| names(s, Table::Channels, args), "CHANNELS [<pattern>]",
+    sub("channels", -2, flags!(ANYTIME | PUBSUB),
+        |server, _, _, args| names(server, Table::Channels, args), "CHANNELS [<pattern>]",
         "Return the currently active channels matching a <pattern> (default: '*').",
         "pubsub 2.8.0 O(N) | [pattern]"),
-    sub("numpat", 2, flags!(ANYTIME | PUBSUB), |s, _, _, _| Some(Value::Int(s.sessions.pubsub.total(Table::Patterns) as i64)), "NUMPAT",
+    sub("numpat", 2, flags!(ANYTIME | PUBSUB),
+        |server, _, _, _| Some(Value::Int(server.sessions.pubsub.total(Table::Patterns) as i64)),
+        "NUMPAT",
         "Return number of subscriptions to patterns.",
         "pubsub 2.8.0 O(1)"),
-    sub("numsub", -2, flags!(ANYTIME | PUBSUB), |s, _, _, args| audiences(s, Table::Channels, args), "NUMSUB [<channel> ...]",
+    sub("numsub", -2, flags!(ANYTIME | PUBSUB),
+        |server, _, _, args| audiences(server, Table::Channels, args), "NUMSUB [<channel> ...]",
         "Return the number of subscribers for the specified channels, excluding\n\
          pattern subscriptions(default: no channels).",
         "pubsub 2.8.0 O(N) | [channel...]"),
-    sub("shardchannels", -2, flags!(ANYTIME | PUBSUB), |s, _, _, args| names(s, Table::Shards, args), "SHARDCHANNELS [<pattern>]",
+    sub("shardchannels", -2, flags!(ANYTIME | PUBSUB),
+        |server, _, _, args| names(server, Table::Shards, args), "SHARDCHANNELS [<pattern>]",
         "Return the currently active shard level channels matching a <pattern> (default: '*').",
         "pubsub 7.0.0 O(N) | [pattern]"),
-    sub("shardnumsub", -2, flags!(ANYTIME | PUBSUB), |s, _, _, args| audiences(s, Table::Shards, args),
+    sub("shardnumsub", -2, flags!(ANYTIME | PUBSUB),
+        |server, _, _, args| audiences(server, Table::Shards, args),
         "SHARDNUMSUB [<shardchannel> ...]",
         "Return the number of subscribers for the specified shard level channel(s)",
         "pubsub 7.0.0 O(N) | [shardchannel...]"),
@@ -30,14 +36,14 @@ pub const SUBS: &[Spec] = &[
 ];
 
 /// SUBSCRIBE channel..., PSUBSCRIBE pattern..., SSUBSCRIBE shardchannel...
-pub fn subscribe(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    s.sessions.pubsub.subscribe(cx, caller.conn, table(args), &args[1..]);
+pub fn subscribe(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    server.sessions.pubsub.subscribe(cx, caller.conn, table(args), &args[1..]);
     None
 }
 
 /// UNSUBSCRIBE [channel...], PUNSUBSCRIBE [pattern...], SUNSUBSCRIBE [shardchannel...]
-pub fn unsubscribe(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    s.sessions.pubsub.unsubscribe(cx, caller.conn, table(args), &args[1..]);
+pub fn unsubscribe(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    server.sessions.pubsub.unsubscribe(cx, caller.conn, table(args), &args[1..]);
     None
 }
 
@@ -55,27 +61,27 @@ fn table(args: &Command) -> Table {
 /// PUBLISH channel message, SPUBLISH shardchannel message. The cluster bus forwards the message to
 /// all nodes, or to the nodes of the shard. Without a cluster, replicas get it through replication.
 /// redis: publishCommand, spublishCommand @7.0.15
-pub fn publish(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+pub fn publish(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let table = table(args);
     let heard =
-        s.sessions.pubsub.publish(table, &args[1], &args[2], |conn, said| cx.send(conn, said));
-    s.with_bus(cx, |bus, cx, host| bus.publish(cx, host, args, table == Table::Shards));
-    s.force_propagation = !s.cluster_enabled;
+        server.sessions.pubsub.publish(table, &args[1], &args[2], |conn, said| cx.send(conn, said));
+    server.with_bus(cx, |bus, cx, host| bus.publish(cx, host, args, table == Table::Shards));
+    server.force_propagation = !server.cluster_enabled;
     Some(Value::Int(heard))
 }
 
 /// PUBSUB CHANNELS [pattern], PUBSUB SHARDCHANNELS [pattern]
-fn names(s: &Server, which: Table, args: &Command) -> Reply {
+fn names(server: &Server, which: Table, args: &Command) -> Reply {
     if args.len() > 3 {
         return too_many_words(args);
     }
-    Some(Value::bulks(s.sessions.pubsub.names(which, args.get(2).map_or(b"*", |p| p))))
+    Some(Value::bulks(server.sessions.pubsub.names(which, args.get(2).map_or(b"*", |p| p))))
 }
 
 /// PUBSUB NUMSUB [channel...], PUBSUB SHARDNUMSUB [shardchannel...]
-fn audiences(s: &Server, which: Table, args: &Command) -> Reply {
+fn audiences(server: &Server, which: Table, args: &Command) -> Reply {
     let one = |name: &Bytes| {
-        [Value::bulk(name), Value::Int(s.sessions.pubsub.audience(which, name) as i64)]
+        [Value::bulk(name), Value::Int(server.sessions.pubsub.audience(which, name) as i64)]
     };
     Some(Value::Array(args[2..].iter().flat_map(one).collect()))
 }

@@ -11,61 +11,64 @@ use crate::redis::repl::{
     Channel, Failover, Psync, ReplicaLink, ReplicaState, has_rdb_channel, master::Job, replid_text,
 };
 
-pub fn number<T: std::str::FromStr>(b: &[u8]) -> Option<T> {
-    std::str::from_utf8(b).ok()?.parse().ok()
+pub fn number<T: std::str::FromStr>(word: &[u8]) -> Option<T> {
+    std::str::from_utf8(word).ok()?.parse().ok()
 }
 
 /// redis: replconfCommand @7.0.15
-pub fn replconf(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn replconf(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     if args.len().is_multiple_of(2) {
         return refuse(SYNTAX);
     }
     for pair in args[1..].chunks(2) {
         if pair[0].eq_ignore_ascii_case(b"ack") {
-            if s.persist.job() == Some(Job::Sockets) {
+            if server.persist.job() == Some(Job::Sockets) {
                 // The first acknowledgement after a diskless transfer may arrive before the cron
                 // notices that the child has exited.
-                s.reap_child(cx);
+                server.reap_child(cx);
             }
-            s.repl.ack(cx, caller.conn, crate::resp::integer(&pair[1]).unwrap_or(0));
+            server.repl.ack(cx, caller.conn, crate::resp::integer(&pair[1]).unwrap_or(0));
             return None;
         }
         match pair[0].to_ascii_lowercase().as_slice() {
             b"listening-port" => {
                 let Some(port) = number(&pair[1]) else { return refuse(NOT_AN_INTEGER) };
-                s.client_mut(caller.conn)?.listening_port = port;
+                server.client_mut(caller.conn)?.listening_port = port;
             }
             b"capa"
                 if pair[1] == RDB_CAPABLE
-                    && s.conf.repl_diskless_sync
-                    && has_rdb_channel(cx, &s.conf) =>
+                    && server.conf.repl_diskless_sync
+                    && has_rdb_channel(cx, &server.conf) =>
             {
-                let client = s.client_mut(caller.conn)?;
+                let client = server.client_mut(caller.conn)?;
                 client.channel = Channel::Main { id: client.id };
             }
             MAIN_ID if cx.rules.replication.rdb_channel => {
                 let Some(id) = number(&pair[1]) else { return refuse(NOT_AN_INTEGER) };
-                let waits = |r: &&ReplicaLink| {
-                    r.channel == Channel::Main { id } && r.state == ReplicaState::WaitRdbChannel
+                let waits = |replica: &&ReplicaLink| {
+                    replica.channel == Channel::Main { id }
+                        && replica.state == ReplicaState::WaitRdbChannel
                 };
-                let Some(main) = s.repl.replicas.iter().find(waits).map(|r| r.conn) else {
+                let Some(main) =
+                    server.repl.replicas.iter().find(waits).map(|replica| replica.conn)
+                else {
                     return refuse(format!("Unrecognized RDB client id: {id}"));
                 };
-                s.client_mut(caller.conn)?.channel = Channel::Rdb { main };
+                server.client_mut(caller.conn)?.channel = Channel::Rdb { main };
             }
             b"rdb-channel" if cx.rules.replication.rdb_channel => {}
             b"capa" => {
-                s.client_mut(caller.conn)?.eof_capable |= pair[1].eq_ignore_ascii_case(b"eof")
+                server.client_mut(caller.conn)?.eof_capable |= pair[1].eq_ignore_ascii_case(b"eof")
             }
             b"ip-address" => {
-                s.client_mut(caller.conn)?.announced_ip = address::told(&shown(&pair[1]))
+                server.client_mut(caller.conn)?.announced_ip = address::told(&shown(&pair[1]))
             }
             NODE_ID if cx.rules.replication.hands_over => {
                 let node = NodeName::from_hex(&shown(&pair[1])).map(|name| cx.names.node(name));
-                s.client_mut(caller.conn)?.node = node;
+                server.client_mut(caller.conn)?.node = node;
             }
             VERSION if cx.rules.cluster.setslot_replicated => {
-                s.client_mut(caller.conn)?.supports_setslot = true
+                server.client_mut(caller.conn)?.supports_setslot = true
             }
             b"getack" | b"rdb-only" | b"rdb-filter-only" => {}
             _ => {
@@ -80,14 +83,14 @@ pub fn replconf(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
 }
 
 /// PSYNC replid offset, and SYNC. redis: syncCommand @7.0.15
-pub fn sync(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    if s.repl.replicas.iter().any(|r| r.conn == caller.conn) {
+pub fn sync(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    if server.repl.replicas.iter().any(|replica| replica.conn == caller.conn) {
         return None;
     }
     if args.get(3).is_some_and(|w| w.eq_ignore_ascii_case(b"failover")) {
-        granted!(take_over(s, cx, caller, &args[1]));
+        granted!(take_over(server, cx, caller, &args[1]));
     }
-    let client = s.client(caller.conn)?;
+    let client = server.client(caller.conn)?;
     let requested = match args.get(1) {
         Some(id) => Some((&id[..], granted!(int(&args[2])))),
         None => None,
@@ -111,46 +114,46 @@ pub fn sync(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
         supports_setslot: client.supports_setslot,
         channel: client.channel,
     };
-    let conf = s.conf.clone();
-    let job = s.persist.job();
-    match s.repl.sync(cx, &conf, job, link, requested) {
+    let conf = server.conf.clone();
+    let job = server.persist.job();
+    match server.repl.sync(cx, &conf, job, link, requested) {
         Psync::Refused(value) => return Some(value),
-        Psync::Fork => s.fork_for_replicas(cx),
+        Psync::Fork => server.fork_for_replicas(cx),
         Psync::Accepted => {}
     }
-    s.count_good_replicas(cx.now.unix());
+    server.count_good_replicas(cx.now.unix());
     None
 }
 
 /// Handles PSYNC FAILOVER, which the master sends to ask this replica to take over. redis:
 /// syncCommand @7.0.15
-fn take_over(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, id: &[u8]) -> Result<(), Value> {
+fn take_over(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, id: &[u8]) -> Result<(), Value> {
     cx.emit(Fact::FailoverAsked { replid: shown(id).into() });
-    if !s.repl.is_replica() {
+    if !server.repl.is_replica() {
         return Err(error("PSYNC FAILOVER can't be sent to a master."));
     }
-    if !shown(id).eq_ignore_ascii_case(&replid_text(&s.repl.replid)) {
+    if !shown(id).eq_ignore_ascii_case(&replid_text(&server.repl.replid)) {
         return Err(error("PSYNC FAILOVER replid must match my replid."));
     }
-    s.repl.unset_master(cx);
-    let by = super::client::described(s, cx, caller);
+    server.repl.unset_master(cx);
+    let by = super::client::described(server, cx, caller);
     cx.emit(Fact::MasterModeEnabled { request: "failover", by });
     Ok(())
 }
 
 /// FAILOVER \[TO host port \[FORCE\]\] \[TIMEOUT milliseconds\], FAILOVER ABORT. redis:
 /// failoverCommand @7.0.15
-pub fn failover(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    if s.cluster_enabled {
+pub fn failover(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+    if server.cluster_enabled {
         return refuse(
             "FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead.",
         );
     }
     if args.len() == 2 && args[1].eq_ignore_ascii_case(b"abort") {
-        if s.repl.failover.is_none() {
+        if server.repl.failover.is_none() {
             return refuse("No failover in progress.");
         }
-        s.abort_failover(cx, "Failover manually aborted");
+        server.abort_failover(cx, "Failover manually aborted");
         return Some(Value::ok());
     }
     let mut timeout = None;
@@ -175,13 +178,13 @@ pub fn failover(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> R
             _ => return refuse(SYNTAX),
         }
     }
-    if s.repl.failover.is_some() {
+    if server.repl.failover.is_some() {
         return refuse("FAILOVER already in progress.");
     }
-    if s.repl.is_replica() {
+    if server.repl.is_replica() {
         return refuse("FAILOVER is not valid when server is a replica.");
     }
-    if s.repl.replicas.is_empty() {
+    if server.repl.replicas.is_empty() {
         return refuse("FAILOVER requires connected replicas.");
     }
     if force && (timeout.is_none() || to.is_none()) {
@@ -189,14 +192,17 @@ pub fn failover(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> R
             "FAILOVER with force option requires both a timeout and target HOST and IP.",
         );
     }
-    let is_target = |r: &&ReplicaLink| to == Some((address::shown(r.ip), i64::from(r.port)));
-    let target = match s.repl.replicas.iter().find(is_target) {
+    let is_target =
+        |replica: &&ReplicaLink| to == Some((address::shown(replica.ip), i64::from(replica.port)));
+    let target = match server.repl.replicas.iter().find(is_target) {
         None if to.is_some() => return refuse("FAILOVER target HOST and PORT is not a replica."),
-        Some(r) if !r.state.is_online() => return refuse("FAILOVER target replica is not online."),
+        Some(replica) if !replica.state.is_online() => {
+            return refuse("FAILOVER target replica is not online.");
+        }
         found => found.map(ReplicaLink::addr),
     };
     let deadline_ms = timeout.map(|ms| cx.now.ms().saturating_add(ms));
-    s.begin_failover(cx, Failover { to: target, deadline_ms, force, in_progress: false });
+    server.begin_failover(cx, Failover { to: target, deadline_ms, force, in_progress: false });
     Some(Value::ok())
 }
 
@@ -204,37 +210,37 @@ pub fn failover(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> R
 ///
 /// redis: replicaofCommand @7.0.15
 /// deviates: rejects unknown host names; Redis accepts them and retries once a second.
-pub fn replicaof(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    if s.cluster_enabled {
+pub fn replicaof(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    if server.cluster_enabled {
         return refuse("REPLICAOF not allowed in cluster mode.");
     }
-    if s.repl.failover.is_some() {
+    if server.repl.failover.is_some() {
         return refuse("REPLICAOF not allowed while failing over.");
     }
     if args[1].eq_ignore_ascii_case(b"no") && args[2].eq_ignore_ascii_case(b"one") {
-        if s.repl.is_replica() {
-            s.repl.unset_master(cx);
-            let by = super::client::described(s, cx, caller);
+        if server.repl.is_replica() {
+            server.repl.unset_master(cx);
+            let by = super::client::described(server, cx, caller);
             cx.emit(Fact::MasterModeEnabled { request: "user", by });
         }
         return Some(Value::ok());
     }
-    if s.repl.replicas.iter().any(|r| r.conn == caller.conn) {
+    if server.repl.replicas.iter().any(|replica| replica.conn == caller.conn) {
         return refuse("Command is not valid when client is a replica.");
     }
     let Some(port) = integer(&args[2]).and_then(|p| u16::try_from(p).ok()) else {
         return refuse("Invalid master port");
     };
     let host = shown(&args[1]);
-    let Some(addr) = s.address(cx, &host, port) else {
+    let Some(addr) = server.address(cx, &host, port) else {
         return refuse(format!("Unknown host '{host}'"));
     };
-    if s.repl.masterhost == Some(addr) {
+    if server.repl.masterhost == Some(addr) {
         cx.emit(Fact::AlreadyFollowing);
         return Some(Value::status("OK Already connected to specified master"));
     }
-    s.follow(cx, addr);
-    let by = super::client::described(s, cx, caller);
+    server.follow(cx, addr);
+    let by = super::client::described(server, cx, caller);
     cx.emit(Fact::ReplicaofEnabled { ip: addr.ip, port: addr.port, by });
     Some(Value::ok())
 }

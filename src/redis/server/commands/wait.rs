@@ -19,8 +19,8 @@ pub(super) fn deadline(cx: &Cx<'_>, word: &[u8]) -> Result<Option<u64>, Value> {
 }
 
 /// WAIT replicas timeout. redis: waitCommand @7.0.15
-pub fn wait(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    if s.repl.is_replica() {
+pub fn wait(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    if server.repl.is_replica() {
         return refuse(
             "WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if \
              a replica is configured to be writable (which is not the default) writes to replicas \
@@ -29,14 +29,14 @@ pub fn wait(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
     }
     let Some(replicas) = integer(&args[1]) else { return refuse(NOT_AN_INTEGER) };
     let deadline_ms = granted!(deadline(cx, &args[2]));
-    let offset = s.client(caller.conn)?.write_offset;
-    let acks = s.acks(offset);
-    if acks >= replicas || s.in_exec {
+    let offset = server.client(caller.conn)?.write_offset;
+    let acks = server.acks(offset);
+    if acks >= replicas || server.in_exec {
         return Some(Value::Int(acks));
     }
-    s.client_mut(caller.conn)?.blocked = true;
+    server.client_mut(caller.conn)?.blocked = true;
     let wait = ReplicaWait { conn: caller.conn, deadline_ms, replicas, offset, then: None };
-    s.sessions.replica_waits.insert(0, wait);
-    s.ask_for_acks = true;
+    server.sessions.replica_waits.insert(0, wait);
+    server.ask_for_acks = true;
     None
 }

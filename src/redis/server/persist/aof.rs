@@ -11,11 +11,11 @@ use crate::redis::{AofImage, DiskWrite, Held, data::files::aof::AofWriter, repl:
 
 /// Maximum time in seconds that a write is postponed while an fsync is in progress. redis:
 /// flushAppendOnlyFile @7.0.15
-const LONGEST_POSTPONEMENT: u64 = 2;
+const MAX_POSTPONE_SECS: u64 = 2;
 /// Number of consecutive failures after which rewrites are delayed. redis:
 /// AOF_REWRITE_LIMITE_THRESHOLD @7.0.15
-const FAILURES: u64 = 3;
-const LONGEST_PAUSE_MINUTES: u64 = 60;
+const FAILURES_BEFORE_PAUSE: u64 = 3;
+const MAX_PAUSE_MINUTES: u64 = 60;
 /// The journal is replaced by a copy of the dataset once its length exceeds both this limit and the
 /// number of keys.
 const MAX_JOURNAL: u64 = 4096;
@@ -193,7 +193,8 @@ impl Server {
         let aof = &mut self.persist.aof;
         aof.on = true;
         aof.selected = None;
-        (aof.bytes, aof.base_bytes) = found.map_or((base, base), |f| (f.bytes, f.base_bytes));
+        (aof.bytes, aof.base_bytes) =
+            found.map_or((base, base), |image| (image.bytes, image.base_bytes));
         match found {
             Some(image) => aof.continue_numbers(image),
             None => aof.sequence = 1,
@@ -267,7 +268,7 @@ impl Server {
         if aof.buffer > 0 {
             if everysec && !forced && aof.syncing.is_some() {
                 let since = *aof.postponed_since.get_or_insert(now);
-                if now.saturating_sub(since) < LONGEST_POSTPONEMENT {
+                if now.saturating_sub(since) < MAX_POSTPONE_SECS {
                     return;
                 }
                 aof.delayed += 1;
@@ -347,7 +348,8 @@ impl Server {
         }
         let base = aof.base_size.max(1);
         let growth = (aof.bytes * 100 / base).saturating_sub(100);
-        let limited = aof.failures >= FAILURES && aof.next_try.is_some_and(|at| now < at);
+        let limited =
+            aof.failures >= FAILURES_BEFORE_PAUSE && aof.next_try.is_some_and(|at| now < at);
         (growth >= percent && !limited).then_some(growth)
     }
 
@@ -372,8 +374,8 @@ impl Server {
         cx.emit(Fact::AofRewritten { ok: worked });
         if !worked {
             aof.failures += 1;
-            if aof.failures >= FAILURES {
-                aof.pause_minutes = (aof.pause_minutes * 2).clamp(1, LONGEST_PAUSE_MINUTES);
+            if aof.failures >= FAILURES_BEFORE_PAUSE {
+                aof.pause_minutes = (aof.pause_minutes * 2).clamp(1, MAX_PAUSE_MINUTES);
                 aof.next_try = Some(now + aof.pause_minutes * 60);
             }
             return;

@@ -19,11 +19,11 @@ pub struct Loading {
     data: Option<Arc<Databases>>,
     /// Whether clients can read the old data while the new data is loading.
     pub swap: bool,
-    from: From,
+    from: LoadSource,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum From {
+enum LoadSource {
     Master,
     Rdb,
     Aof,
@@ -62,7 +62,7 @@ impl Server {
                         unreachable!("the process that wrote it has ended")
                     };
                     self.open_aof(cx, Some(image));
-                    self.begin_loading(cx, data, image.bytes, From::Aof);
+                    self.begin_loading(cx, data, image.bytes, LoadSource::Aof);
                 }
                 // Redis ignores the RDB file if the AOF is enabled, even if there is no AOF yet.
                 None => {
@@ -94,10 +94,16 @@ impl Server {
                 self.repl.backlog = Some(Backlog::new(offset));
             }
         }
-        self.begin_loading(cx, rdb.data.clone(), rdb.data.total().1, From::Rdb);
+        self.begin_loading(cx, rdb.data.clone(), rdb.data.total().1, LoadSource::Rdb);
     }
 
-    fn begin_loading(&mut self, cx: &mut Cx<'_>, data: Arc<Databases>, bytes: u64, from: From) {
+    fn begin_loading(
+        &mut self,
+        cx: &mut Cx<'_>,
+        data: Arc<Databases>,
+        bytes: u64,
+        from: LoadSource,
+    ) {
         let since = cx.now.unix();
         let time = cx.machine.load(data.total().0, bytes);
         let data = Some(data);
@@ -122,12 +128,15 @@ impl Server {
     /// redis: rdbLoadProgressCallback, processEventsWhileBlocked @7.0.15
     /// deviates: rejects requests immediately; Redis does so only between chunks of the file.
     pub(crate) fn load_step(&mut self, cx: &mut Cx<'_>) {
-        let Some(l) = self.persist.loading.as_mut().filter(|l| l.data.is_some()) else { return };
-        l.left = l.left.saturating_sub(Dur::secs(1));
-        l.set_delay(self.conf.key_load_delay);
-        if l.left > Dur::ZERO {
-            cx.arm(Timer::Load, l.left.min(Dur::secs(1)));
-            if l.from == From::Master && self.repl.conn.is_some() {
+        let Some(loading) = self.persist.loading.as_mut().filter(|loading| loading.data.is_some())
+        else {
+            return;
+        };
+        loading.left = loading.left.saturating_sub(Dur::secs(1));
+        loading.set_delay(self.conf.key_load_delay);
+        if loading.left > Dur::ZERO {
+            cx.arm(Timer::Load, loading.left.min(Dur::secs(1)));
+            if loading.from == LoadSource::Master && self.repl.conn.is_some() {
                 cx.write_now(self.repl.conn, Message::Newline);
             }
             return;
@@ -137,33 +146,33 @@ impl Server {
     }
 
     fn end_loading(&mut self, cx: &mut Cx<'_>) {
-        let Some(l) = self.persist.loading.take() else { return };
-        let Some(data) = l.data else { return };
+        let Some(loading) = self.persist.loading.take() else { return };
+        let Some(data) = loading.data else { return };
         self.loading = false;
         let keys = data.total().0;
         self.keys_loaded = keys;
         let moves = !self.slot_migrations.is_idle() || !data.arrivals.is_empty();
         self.all_replaced(Some(&data), cx.now.ms());
-        if l.from == From::Master {
+        if loading.from == LoadSource::Master {
             self.stop_aof(cx);
         }
         self.db = Arc::unwrap_or_clone(data);
         if moves {
             self.slot_migrations_after_load(cx);
         }
-        let ms = l.time.as_ms();
-        match l.from {
-            From::Master => {
+        let ms = loading.time.as_ms();
+        match loading.from {
+            LoadSource::Master => {
                 self.repl.loaded(cx);
                 self.restart_aof(cx);
                 let later = self.repl.take_downloaded_stream();
                 self.obey_master(cx, later);
             }
-            From::Rdb => {
+            LoadSource::Rdb => {
                 cx.emit(Fact::Loaded { keys, ms, source: "RDB" });
                 self.serve(cx);
             }
-            From::Aof => {
+            LoadSource::Aof => {
                 cx.emit(Fact::Loaded { keys, ms, source: "AOF" });
                 self.persist.aof.mark_written(&mut self.db);
                 self.serve(cx);
@@ -204,10 +213,11 @@ impl Server {
         }
         cx.emit(Fact::SyncLoading);
         // Only serve the old data if it has the same replication history as the incoming data.
-        let swap = swap && self.repl.expected.is_some_and(|h| h.replid == self.repl.replid);
+        let swap =
+            swap && self.repl.expected.is_some_and(|history| history.replid == self.repl.replid);
         let since = cx.now.unix();
         let time = Dur::ZERO;
-        let from = From::Master;
+        let from = LoadSource::Master;
         let loading =
             Loading { since, bytes: 0, time, left: time, delay: 0, data: None, swap, from };
         self.persist.loading = Some(loading);
@@ -220,20 +230,20 @@ impl Server {
         let (_, bytes) = data.total();
         if parsed {
             // The data was parsed as it arrived, so the only remaining time is `key-load-delay`.
-            if let Some(l) = &mut self.persist.loading {
-                l.data = Some(data);
-                l.bytes = bytes;
-                l.time = Dur::us(1);
-                l.left = Dur::us(1);
-                l.set_delay(self.conf.key_load_delay);
-                if l.delay > 0 {
-                    cx.arm(Timer::Load, l.left.min(Dur::secs(1)));
+            if let Some(loading) = &mut self.persist.loading {
+                loading.data = Some(data);
+                loading.bytes = bytes;
+                loading.time = Dur::us(1);
+                loading.left = Dur::us(1);
+                loading.set_delay(self.conf.key_load_delay);
+                if loading.delay > 0 {
+                    cx.arm(Timer::Load, loading.left.min(Dur::secs(1)));
                     return;
                 }
             }
-            let stood = self.loading;
+            let was_loading = self.loading;
             self.end_loading(cx);
-            if stood {
+            if was_loading {
                 cx.arm(Timer::Cron, Dur::ZERO);
             }
             return;
@@ -241,15 +251,17 @@ impl Server {
         self.stop_aof(cx);
         self.kill_child(crate::redis::repl::master::Job::Disk);
         self.flush_old(cx);
-        if let Some(h) = self.repl.expected
+        if let Some(history) = self.repl.expected
             && !(self.conf.rdb_del_sync_files && self.conf.save.is_empty() && !self.conf.appendonly)
         {
-            let file =
-                Rdb { data: data.clone(), repl: Some((h.replid, h.offset, self.repl.master_db)) };
+            let file = Rdb {
+                data: data.clone(),
+                repl: Some((history.replid, history.offset, self.repl.master_db)),
+            };
             cx.persist(DiskWrite::Rdb(Some(Arc::new(file))));
         }
         cx.emit(Fact::SyncLoading);
-        self.begin_loading(cx, data, bytes, From::Master);
+        self.begin_loading(cx, data, bytes, LoadSource::Master);
     }
 
     /// Discards the data of a diskless transfer that was interrupted.

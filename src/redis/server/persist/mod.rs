@@ -73,7 +73,7 @@ impl Persist {
     }
 
     pub fn job(&self) -> Option<Job> {
-        self.child.as_ref().map(|c| c.job)
+        self.child.as_ref().map(|child| child.job)
     }
 }
 
@@ -118,7 +118,9 @@ impl Server {
     /// redis: rdbSaveRio, rdbPipeReadHandler @7.0.15
     pub(super) fn child_step(&mut self, cx: &mut Cx<'_>) {
         let now = cx.now.unix();
-        let Some(child) = self.persist.child.as_mut().filter(|c| c.ended.is_none()) else { return };
+        let Some(child) = self.persist.child.as_mut().filter(|child| child.ended.is_none()) else {
+            return;
+        };
         if child.job == Job::Slots {
             self.slot_copy_step(cx);
             return;
@@ -144,17 +146,17 @@ impl Server {
         // Send the next chunk once the child has produced it and the slowest replica has read this
         // one.
         let share = |n: u64| (u128::from(n) * u128::from(len) / u128::from(total.max(1))) as u64;
-        let made =
+        let dump_time =
             cx.machine.dump(share(keys), len, false).saturating_sub(cx.machine.dump(0, 0, false));
-        let made = made + key_delay(self.conf.rdb_key_save_delay, share(keys));
-        let time = if last { Dur::ZERO } else { made.max(cx.machine.copy(len)) };
+        let dump_time = dump_time + key_delay(self.conf.rdb_key_save_delay, share(keys));
+        let time = if last { Dur::ZERO } else { dump_time.max(cx.machine.copy(len)) };
         cx.out.push(Effect::ArmWhenSent(Timer::Child, time, self.repl.served()));
     }
 
     /// Checks whether the child has exited and, if so, handles its result. redis:
     /// checkChildrenDone @7.0.15
     pub(super) fn reap_child(&mut self, cx: &mut Cx<'_>) {
-        let Some(child) = self.persist.child.take_if(|c| c.ended.is_some()) else { return };
+        let Some(child) = self.persist.child.take_if(|child| child.ended.is_some()) else { return };
         let worked = child.ended == Some(true);
         match child.job {
             Job::Disk => self.bgsave_done(cx, &child, worked),
@@ -189,9 +191,11 @@ impl Server {
 
     /// Kills the child process if it is running `job`. redis: killRDBChild @7.0.15
     pub(super) fn kill_child(&mut self, job: Job) {
-        if let Some(c) = self.persist.child.as_mut().filter(|c| c.job == job && c.ended.is_none()) {
-            c.ended = Some(false);
-            c.killed = true;
+        if let Some(child) =
+            self.persist.child.as_mut().filter(|child| child.job == job && child.ended.is_none())
+        {
+            child.ended = Some(false);
+            child.killed = true;
         }
     }
 
@@ -276,8 +280,8 @@ impl Server {
     /// deviates: drops all replicas in the transfer, not only the stalled one.
     pub(super) fn transfer_stalls(&self, now: u64) -> bool {
         let timeout = u64::from(self.conf.repl_timeout);
-        let Some(c) = &self.persist.child else { return false };
-        c.job == Job::Sockets && c.sent > 0 && now.saturating_sub(c.moved) > timeout
+        let Some(child) = &self.persist.child else { return false };
+        child.job == Job::Sockets && child.sent > 0 && now.saturating_sub(child.moved) > timeout
     }
 
     /// Returns the replication id, offset and selected database of the current dataset, or `None`
@@ -286,13 +290,13 @@ impl Server {
     /// redis: rdbPopulateSaveInfo @7.0.15
     pub(super) fn history(&self) -> Option<(ReplId, i64, u32)> {
         use crate::redis::repl::LinkState;
-        let r = &self.repl;
-        match (r.is_replica(), r.backlog.is_some()) {
-            (true, _) if r.state == LinkState::Connected => {
-                Some((r.replid, r.reploff, r.master_db))
+        let repl = &self.repl;
+        match (repl.is_replica(), repl.backlog.is_some()) {
+            (true, _) if repl.state == LinkState::Connected => {
+                Some((repl.replid, repl.reploff, repl.master_db))
             }
-            (true, _) => r.cached.map(|h| (h.replid, h.offset, r.master_db)),
-            (false, true) => Some((r.replid, r.offset, r.selected_db.unwrap_or(0))),
+            (true, _) => repl.cached.map(|cached| (cached.replid, cached.offset, repl.master_db)),
+            (false, true) => Some((repl.replid, repl.offset, repl.selected_db.unwrap_or(0))),
             (false, false) => None,
         }
     }

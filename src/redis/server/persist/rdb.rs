@@ -22,10 +22,10 @@ impl Server {
             .conf
             .save
             .iter()
-            .find(|p| self.dirty >= u64::from(p.changes) && age > p.seconds)?;
+            .find(|point| self.dirty >= u64::from(point.changes) && age > point.seconds)?;
         let is_long_ago = |at| self.unixtime.saturating_sub(at) > RETRY_DELAY;
-        let again = self.persist.bgsave_ok || self.persist.last_try.is_none_or(is_long_ago);
-        again.then_some((u64::from(due.changes), due.seconds))
+        let may_retry = self.persist.bgsave_ok || self.persist.last_try.is_none_or(is_long_ago);
+        may_retry.then_some((u64::from(due.changes), due.seconds))
     }
 
     /// redis: rdbSaveBackground @7.0.15

@@ -134,17 +134,19 @@ impl Server {
     /// replicationCountAcksByOffset @7.0.15
     pub(crate) fn acks(&self, offset: i64) -> i64 {
         let replicas = self.repl.replicas.iter();
-        replicas.filter(|r| r.state.is_online() && r.ack_offset >= offset).count() as i64
+        replicas.filter(|replica| replica.state.is_online() && replica.ack_offset >= offset).count()
+            as i64
     }
 
     /// redis: processClientsWaitingReplicas @7.0.15
     pub(crate) fn serve_replica_waits(&mut self, cx: &mut Cx<'_>) {
-        for b in self.sessions.replica_waits.clone() {
-            let acks = self.acks(b.offset);
-            if acks >= b.replicas {
-                let caller = Caller { conn: b.conn, master: false };
-                let answer = b.then.and_then(|command| setslot::finish(self, cx, caller, &command));
-                self.end_wait(cx, b.conn, answer.unwrap_or(Value::Int(acks)));
+        for wait in self.sessions.replica_waits.clone() {
+            let acks = self.acks(wait.offset);
+            if acks >= wait.replicas {
+                let caller = Caller { conn: wait.conn, master: false };
+                let answer =
+                    wait.then.and_then(|command| setslot::finish(self, cx, caller, &command));
+                self.end_wait(cx, wait.conn, answer.unwrap_or(Value::Int(acks)));
             }
         }
     }
@@ -158,8 +160,8 @@ impl Server {
             .sessions
             .replica_waits
             .iter()
-            .filter(|b| b.deadline_ms.is_some_and(|deadline| deadline < now));
-        for conn in late.map(|b| b.conn).collect::<Vec<_>>() {
+            .filter(|wait| wait.deadline_ms.is_some_and(|deadline| deadline < now));
+        for conn in late.map(|wait| wait.conn).collect::<Vec<_>>() {
             self.unblock_early(cx, conn, false);
         }
         while let Some(conn) = self.sessions.key_waits.late(now) {
@@ -172,12 +174,12 @@ impl Server {
     ///
     /// redis: replyToBlockedClientTimedOut @7.0.15
     pub(crate) fn unblock_early(&mut self, cx: &mut Cx<'_>, conn: ConnId, error: bool) -> bool {
-        let answer = match self.sessions.replica_waits.iter().find(|b| b.conn == conn) {
+        let answer = match self.sessions.replica_waits.iter().find(|wait| wait.conn == conn) {
             // Some replicas may have received CLUSTER SETSLOT despite this error.
-            Some(b) if b.then.is_some() => {
+            Some(wait) if wait.then.is_some() => {
                 Value::error("NOREPLICAS Not enough good replicas to write.")
             }
-            Some(b) => Value::Int(self.acks(b.offset)),
+            Some(wait) => Value::Int(self.acks(wait.offset)),
             None if self.sessions.key_waits.get(conn).is_some() => Value::NilArray,
             None => return false,
         };
@@ -188,7 +190,7 @@ impl Server {
 
     /// Replies to a client that was blocked on replicas or keys, and unblocks it.
     pub(crate) fn end_wait(&mut self, cx: &mut Cx<'_>, conn: ConnId, answer: Value) {
-        self.sessions.replica_waits.retain(|b| b.conn != conn);
+        self.sessions.replica_waits.retain(|wait| wait.conn != conn);
         self.sessions.key_waits.remove(conn);
         self.reply(cx, conn, answer);
         if let Some(client) = self.client_mut(conn) {
@@ -241,7 +243,7 @@ impl Server {
             .sessions
             .replica_waits
             .iter()
-            .map(|b| b.conn)
+            .map(|wait| wait.conn)
             .chain(self.sessions.key_waits.conns());
         for conn in all.collect::<Vec<_>>() {
             let why = "UNBLOCKED force unblock from blocking operation, instance state changed \
@@ -262,7 +264,7 @@ impl Server {
         self.sessions.monitors.retain(|&c| c != conn);
         self.sessions.mutes.retain(|(c, _)| *c != conn);
         self.sessions.postponed.retain(|(c, _)| *c != conn);
-        self.sessions.replica_waits.retain(|b| b.conn != conn);
+        self.sessions.replica_waits.retain(|wait| wait.conn != conn);
         self.sessions.key_waits.remove(conn);
         self.sessions.unblocked.retain(|&c| c != conn);
     }

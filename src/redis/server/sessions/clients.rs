@@ -3,9 +3,9 @@
 use super::{Command, ConnId, Cx, Server};
 use std::{collections::VecDeque, net::Ipv4Addr, sync::Arc};
 
-use super::transaction::{Transaction, Watched};
+use super::transaction::{Transaction, WatchedKey};
 use crate::redis::Addr;
-use crate::redis::server::{CLIENT_TAG, command::Found};
+use crate::redis::server::{CLIENT_TAG, command::ResolvedCommand};
 use crate::resp::Protocol;
 use crate::trace::NodeId;
 
@@ -28,7 +28,7 @@ pub struct Client {
     /// Time of the last request, in Unix seconds.
     pub last_io: u64,
     /// The last command, or `None` if it was not recognised.
-    pub last_command: Option<Found>,
+    pub last_command: Option<ResolvedCommand>,
     pub no_evict: bool,
     pub(crate) debugs_scripts: bool,
     pub readonly: bool,
@@ -39,7 +39,7 @@ pub struct Client {
     pub user: Option<Arc<str>>,
     /// The open transaction, between MULTI and EXEC.
     pub multi: Option<Box<Transaction>>,
-    pub watched: Vec<Watched>,
+    pub watched: Vec<WatchedKey>,
     /// Whether a watched key has changed. EXEC then runs nothing and returns nil. redis:
     /// CLIENT_DIRTY_CAS @7.0.15
     pub touched: bool,
@@ -108,10 +108,10 @@ impl Clients {
 impl Server {
     pub(crate) fn accepted(&mut self, cx: &mut Cx<'_>, conn: ConnId, peer: Addr, trusted: bool) {
         cx.tag(conn, CLIENT_TAG);
-        let s = &self.sessions;
+        let sessions = &self.sessions;
         let now = cx.now.unix();
-        let id = s.accepted + 1;
-        let authenticated = s.access.is_authenticated(&self.conf, self.ip, peer.ip, trusted);
+        let id = sessions.accepted + 1;
+        let authenticated = sessions.access.is_authenticated(&self.conf, self.ip, peer.ip, trusted);
         let client =
             Client { id, peer, since: now, last_io: now, authenticated, ..Client::default() };
         self.sessions.accepted = id;

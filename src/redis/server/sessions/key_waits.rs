@@ -46,7 +46,8 @@ impl KeyWaits {
     }
     /// Returns the number of keys that clients are blocked on.
     pub fn keys(&self) -> usize {
-        let keys = self.clients.values().flat_map(|w| w.keys.iter().map(|key| (w.db, key)));
+        let keys =
+            self.clients.values().flat_map(|waiter| waiter.keys.iter().map(|key| (waiter.db, key)));
         keys.collect::<BTreeSet<_>>().len()
     }
     pub fn conns(&self) -> Vec<ConnId> {
@@ -132,7 +133,8 @@ impl KeyWaits {
     /// `kind`.
     pub fn first(&self, db: u32, key: &[u8], kind: Kind) -> Option<ConnId> {
         let queue = self.queues.get(&db)?.get(key)?;
-        let fits = |conn: &ConnId| self.clients.get(conn).is_some_and(|w| w.want.kind == kind);
+        let fits =
+            |conn: &ConnId| self.clients.get(conn).is_some_and(|waiter| waiter.want.kind == kind);
         queue.conns.iter().copied().find(fits)
     }
 

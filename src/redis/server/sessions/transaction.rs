@@ -4,12 +4,12 @@ use super::{Bytes, Caller, Command, ConnId, Cx, Server, Value};
 use std::collections::VecDeque;
 
 use crate::redis::data::keyspace::{Databases, Keyspace};
-use crate::redis::server::command::{CommandFlags, Found, Reply};
+use crate::redis::server::command::{CommandFlags, Reply, ResolvedCommand};
 
 /// The commands queued since MULTI. redis: multiState @7.0.15
 #[derive(Clone, Debug)]
 pub struct Transaction {
-    pub queue: Vec<(Found, Command)>,
+    pub queue: Vec<(ResolvedCommand, Command)>,
     /// Whether a command was rejected instead of queued. EXEC then fails. redis:
     /// CLIENT_DIRTY_EXEC @7.0.15
     pub spoiled: bool,
@@ -32,7 +32,7 @@ impl Default for Transaction {
 
 /// A key that a client watches. redis: watchedKey @7.0.15
 #[derive(Clone, Debug)]
-pub struct Watched {
+pub struct WatchedKey {
     pub db: u32,
     pub key: Bytes,
     /// Whether the key had already expired at the time of WATCH.
@@ -43,15 +43,15 @@ pub struct Watched {
 #[derive(Clone, Debug)]
 pub(super) struct SuspendedExec {
     caller: Caller,
-    queue: VecDeque<(Found, Command)>,
+    queue: VecDeque<(ResolvedCommand, Command)>,
     replies: Vec<Value>,
 }
 
 impl Server {
     /// redis: flagTransaction @7.0.15
     pub(crate) fn flag_transaction(&mut self, conn: ConnId) {
-        if let Some(t) = self.client_mut(conn).and_then(|c| c.multi.as_mut()) {
-            t.spoiled = true;
+        if let Some(transaction) = self.client_mut(conn).and_then(|c| c.multi.as_mut()) {
+            transaction.spoiled = true;
         }
     }
 
@@ -68,15 +68,17 @@ impl Server {
     pub(crate) fn queue(
         &mut self,
         conn: ConnId,
-        found: Found,
+        found: ResolvedCommand,
         args: &Command,
         flags: CommandFlags,
     ) {
         let Some(client) = self.client_mut(conn) else { return };
-        if let Some(t) = client.multi.as_mut().filter(|t| !t.spoiled && !client.touched) {
-            t.queue.push((found, args.clone()));
-            t.any_flags |= flags;
-            t.all_flags &= flags;
+        if let Some(transaction) =
+            client.multi.as_mut().filter(|transaction| !transaction.spoiled && !client.touched)
+        {
+            transaction.queue.push((found, args.clone()));
+            transaction.any_flags |= flags;
+            transaction.all_flags &= flags;
         }
     }
 
@@ -85,10 +87,10 @@ impl Server {
         &mut self,
         cx: &mut Cx<'_>,
         caller: Caller,
-        t: Transaction,
+        transaction: Transaction,
     ) -> Reply {
-        let replies = Vec::with_capacity(t.queue.len());
-        self.run_queued(cx, SuspendedExec { caller, queue: t.queue.into(), replies })
+        let replies = Vec::with_capacity(transaction.queue.len());
+        self.run_queued(cx, SuspendedExec { caller, queue: transaction.queue.into(), replies })
     }
 
     fn run_queued(&mut self, cx: &mut Cx<'_>, mut running: SuspendedExec) -> Reply {
@@ -120,18 +122,18 @@ impl Server {
         let db = self.db.number();
         let expired = self.has_expired(key, now_ms);
         let Some(client) = self.client_mut(conn) else { return };
-        if client.watched.iter().any(|w| w.db == db && w.key == key) {
+        if client.watched.iter().any(|watch| watch.db == db && watch.key == key) {
             return;
         }
-        client.watched.push(Watched { db, key: Bytes::from(key), expired });
+        client.watched.push(WatchedKey { db, key: Bytes::from(key), expired });
         self.sessions.watchers.entry((db, Bytes::from(key))).or_default().push(conn);
     }
 
     /// redis: unwatchAllKeys @7.0.15
     pub(crate) fn unwatch(&mut self, conn: ConnId) {
         let Some(client) = self.client_mut(conn) else { return };
-        for w in std::mem::take(&mut client.watched) {
-            let name = (w.db, w.key);
+        for watch in std::mem::take(&mut client.watched) {
+            let name = (watch.db, watch.key);
             if let Some(watchers) = self.sessions.watchers.get_mut(&name) {
                 watchers.retain(|&c| c != conn);
                 if watchers.is_empty() {
@@ -144,11 +146,11 @@ impl Server {
     /// redis: isWatchedKeyExpired @7.0.15
     pub(crate) fn watched_key_expired(&self, conn: ConnId, now_ms: u64) -> bool {
         let watched = self.client(conn).map_or(&[][..], |c| &c.watched);
-        let is_over = |w: &Watched| {
-            let at = self.db.database(w.db).and_then(|db| db.expire_at(&w.key));
+        let is_over = |watch: &WatchedKey| {
+            let at = self.db.database(watch.db).and_then(|db| db.expire_at(&watch.key));
             !self.loading && at.is_some_and(|at| now_ms > at)
         };
-        watched.iter().any(|w| !w.expired && is_over(w))
+        watched.iter().any(|watch| !watch.expired && is_over(watch))
     }
 
     /// Notifies WATCH, client tracking and blocked clients that a key has changed.
@@ -174,13 +176,15 @@ impl Server {
         let here = self.db.contains(key);
         for conn in watchers {
             let Some(client) = self.client_mut(conn) else { continue };
-            if let Some(w) =
-                client.watched.iter_mut().find(|w| w.db == db && w.key == key && w.expired)
+            if let Some(watch) = client
+                .watched
+                .iter_mut()
+                .find(|watch| watch.db == db && watch.key == key && watch.expired)
             {
                 if !here {
                     // The key had already expired at the time of WATCH, so deleting it does not
                     // count as a change.
-                    w.expired = false;
+                    watch.expired = false;
                     continue;
                 }
                 break;
@@ -209,22 +213,24 @@ impl Server {
             self.sessions.watchers.clone().into_iter().filter(|((db, _), _)| *db == number)
         {
             let was = self.db.contains(&key);
-            let comes = new.is_some_and(|n| n.contains(&key));
+            let comes = new.is_some_and(|new| new.contains(&key));
             if !was && !comes {
                 continue;
             }
-            let is_over = new.and_then(|n| n.expire_at(&key)).is_some_and(|at| now_ms > at);
+            let is_over = new.and_then(|new| new.expire_at(&key)).is_some_and(|at| now_ms > at);
             for conn in conns {
                 let Some(client) = self.client_mut(conn) else { continue };
-                let mut watched =
-                    client.watched.iter_mut().filter(|w| w.db == number && w.key == key);
-                if let Some(w) = watched.next()
-                    && (w.expired || !was)
+                let mut watched = client
+                    .watched
+                    .iter_mut()
+                    .filter(|watch| watch.db == number && watch.key == key);
+                if let Some(watch) = watched.next()
+                    && (watch.expired || !was)
                     && (is_over || !comes)
                 {
                     // The key is missing or expired both before and after, so clients see no change
                     // and the transaction can proceed.
-                    w.expired = comes;
+                    watch.expired = comes;
                 } else {
                     client.touched = true;
                 }
@@ -242,7 +248,7 @@ impl Server {
         numbers.dedup();
         for number in numbers {
             self.db.select(number);
-            self.all_touched(new.and_then(|n| n.database(number)), now_ms);
+            self.all_touched(new.and_then(|new| new.database(number)), now_ms);
         }
         self.db.select(here);
     }

@@ -74,10 +74,10 @@ impl Server {
 }
 
 /// CLUSTER SYNCSLOTS, the internal command between source and target.
-pub fn syncslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn syncslots(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     if cx.release().valkey {
-        valkey::commands::syncslots(s, cx, caller, args)
+        valkey::commands::syncslots(server, cx, caller, args)
     } else {
-        redis::commands::syncslots(s, cx, caller, args)
+        redis::commands::syncslots(server, cx, caller, args)
     }
 }

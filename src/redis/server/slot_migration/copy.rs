@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::keys::rewrite_commands;
 use crate::base::Dur;
-use crate::redis::repl::{part_len, stream::Stretch};
+use crate::redis::repl::{part_len, stream::StreamChunk};
 use crate::redis::{Effect, Timer, server::persist::key_delay};
 use crate::slot::SlotSet;
 use crate::trace::Job;
@@ -55,7 +55,7 @@ impl Server {
             return;
         };
         let most = part_len(copy.bytes);
-        let mut part = Stretch::new();
+        let mut part = StreamChunk::new();
         let mut len = 0;
         for (db, command) in rest {
             if len >= most {

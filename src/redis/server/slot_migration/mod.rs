@@ -20,13 +20,13 @@ macro_rules! log {
 
 /// Defines the states of a migration, with their names.
 macro_rules! states {
-    ($($(#[$doc:meta])* $name:ident = $text:literal,)*) => {
+    ($state:ident: $($(#[$doc:meta])* $name:ident = $text:literal,)*) => {
         #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-        pub(super) enum State { $($(#[$doc])* $name,)* }
+        pub(super) enum $state { $($(#[$doc])* $name,)* }
 
-        impl State {
+        impl $state {
             fn text(self) -> &'static str {
-                match self { $(State::$name => $text,)* }
+                match self { $($state::$name => $text,)* }
             }
         }
     };
@@ -50,7 +50,7 @@ use super::command::{Caller, CommandFlags, Reply, lookup};
 use crate::base::Bytes;
 use crate::redis::bus::{node::ME, todo};
 use crate::redis::{
-    Addr, Cx, Message, data::keyspace::Keyspace, repl::stream::Stretch, request::Command,
+    Addr, Cx, Message, data::keyspace::Keyspace, repl::stream::StreamChunk, request::Command,
 };
 use crate::slot::{SlotSet, key_slot};
 use crate::trace::{ConnId, NodeId};
@@ -59,7 +59,7 @@ use crate::trace::{ConnId, NodeId};
 pub(super) const SLOTS_TAG: u32 = 0x0200_0000;
 
 /// Size of a client's static reply buffer in bytes. redis: server.h PROTO_REPLY_CHUNK_BYTES @7.0.15
-const OWN_BUFFER: u64 = 16 << 10;
+const STATIC_REPLY_BUFFER: u64 = 16 << 10;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct SlotMigrations {
@@ -94,7 +94,7 @@ pub(super) struct SlotMigrations {
 /// of a replication offset.
 #[derive(Clone, Debug, Default)]
 struct PendingWrites {
-    commands: Stretch,
+    commands: StreamChunk,
     bytes: u64,
 }
 
@@ -106,7 +106,7 @@ impl PendingWrites {
     /// The reported size of the output buffer, in bytes. redis:
     /// getClientOutputBufferMemoryUsage @7.0.15
     fn buffer_memory(&self) -> u64 {
-        self.bytes.saturating_sub(OWN_BUFFER).next_multiple_of(OWN_BUFFER)
+        self.bytes.saturating_sub(STATIC_REPLY_BUFFER).next_multiple_of(STATIC_REPLY_BUFFER)
     }
     fn flush(&mut self, cx: &mut Cx<'_>, conn: ConnId) {
         if !self.commands.is_empty() {
@@ -117,16 +117,16 @@ impl PendingWrites {
 }
 
 /// Opens a connection for a slot migration.
-fn connect(s: &Server, cx: &mut Cx<'_>, node: NodeId) -> Option<(ConnId, Addr)> {
-    let bus = s.bus.as_ref()?;
+fn connect(server: &Server, cx: &mut Cx<'_>, node: NodeId) -> Option<(ConnId, Addr)> {
+    let bus = server.bus.as_ref()?;
     let at = cx.names.endpoint_of(bus.row(bus.find(node)?).endpoint);
     let addr = Addr { ip: at.ip?, port: at.port };
     Some((cx.connect(addr, SLOTS_TAG), addr))
 }
 
 /// Returns the node that owns all of these slots, or `None` if there is no such node.
-fn owner_of(s: &Server, ranges: &Ranges) -> Option<NodeId> {
-    let bus = s.bus.as_ref()?;
+fn owner_of(server: &Server, ranges: &Ranges) -> Option<NodeId> {
+    let bus = server.bus.as_ref()?;
     let mut owners = ranges.list.iter().flat_map(|&(first, last)| bus.owners.runs_of(first..=last));
     let (_, first) = owners.next()?;
     if owners.all(|(_, owner)| owner == first) { first } else { None }
@@ -150,11 +150,13 @@ impl Server {
 
     /// Applies incoming writes for slots that this node is importing, and replicates them
     /// unchanged.
-    fn apply_to_import(&mut self, cx: &mut Cx<'_>, commands: Stretch) {
+    fn apply_to_import(&mut self, cx: &mut Cx<'_>, commands: StreamChunk) {
         let mut work = 0;
         for (db, command) in commands {
-            let Some(spec) =
-                command.first().and_then(|name| lookup(name)).filter(|s| s.is(CommandFlags::WRITE))
+            let Some(spec) = command
+                .first()
+                .and_then(|name| lookup(name))
+                .filter(|spec| spec.is(CommandFlags::WRITE))
             else {
                 continue;
             };

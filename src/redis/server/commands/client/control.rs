@@ -4,23 +4,23 @@ use super::super::super::Client;
 use super::super::{
     Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Value, granted, int, integer, refuse, shown,
 };
-use super::{Type, type_named, type_of};
+use super::{ClientType, type_named, type_of};
 use crate::redis::repl::{LinkState, replica::MASTER_TAG};
 use crate::redis::{Addr, users::DEFAULT};
 
 /// The filter options of CLIENT KILL.
 #[derive(Default)]
-struct Filter {
+struct KillFilter {
     id: Option<u64>,
     addr: Option<String>,
     laddr: Option<String>,
-    kind: Option<Type>,
+    kind: Option<ClientType>,
     user: Option<String>,
 }
 
-impl Filter {
+impl KillFilter {
     /// Adds a filter option. Returns an error reply if the option is invalid.
-    fn add(&mut self, s: &Server, option: &[u8], value: &[u8]) -> Reply {
+    fn add(&mut self, server: &Server, option: &[u8], value: &[u8]) -> Reply {
         match option.to_ascii_lowercase().as_slice() {
             b"id" => match integer(value).filter(|&n| n > 0) {
                 Some(n) => self.id = Some(n as u64),
@@ -29,12 +29,12 @@ impl Filter {
             b"addr" => self.addr = Some(shown(value)),
             b"laddr" => self.laddr = Some(shown(value)),
             b"type" => match type_named(value) {
-                Some(t) => self.kind = Some(t),
+                Some(kind) => self.kind = Some(kind),
                 None => return refuse(format!("Unknown client type '{}'", shown(value))),
             },
             b"user"
                 if value == DEFAULT.as_bytes()
-                    || s.sessions.access.users.named(value).is_some() =>
+                    || server.sessions.access.users.named(value).is_some() =>
             {
                 self.user = Some(shown(value));
             }
@@ -44,36 +44,39 @@ impl Filter {
         None
     }
 
-    fn fits(&self, s: &Server, conn: ConnId, c: &Client) -> bool {
-        let here = Addr { ip: s.ip, port: s.conf.port };
-        self.id.is_none_or(|id| c.id == id)
-            && self.addr.as_ref().is_none_or(|a| *a == c.peer.bracketed())
+    fn fits(&self, server: &Server, conn: ConnId, client: &Client) -> bool {
+        let here = Addr { ip: server.ip, port: server.conf.port };
+        self.id.is_none_or(|id| client.id == id)
+            && self.addr.as_ref().is_none_or(|a| *a == client.peer.bracketed())
             && self.laddr.as_ref().is_none_or(|a| *a == here.bracketed())
-            && self.kind.is_none_or(|k| type_of(s, conn) == k)
-            && self.user.as_deref().is_none_or(|user| c.user.as_deref().unwrap_or(DEFAULT) == user)
+            && self.kind.is_none_or(|k| type_of(server, conn) == k)
+            && self
+                .user
+                .as_deref()
+                .is_none_or(|user| client.user.as_deref().unwrap_or(DEFAULT) == user)
     }
 
     /// Whether the filter matches the link to the master, which Redis also treats as a client.
-    fn fits_master(&self, s: &Server) -> bool {
-        let at = s.repl.masterhost.map(Addr::bracketed);
-        s.repl.state == LinkState::Connected
+    fn fits_master(&self, server: &Server) -> bool {
+        let at = server.repl.masterhost.map(Addr::bracketed);
+        server.repl.state == LinkState::Connected
             && self.id.is_none()
             && self.laddr.is_none()
             && self.user.is_none()
             && (self.addr.is_none() || self.addr == at)
-            && self.kind.is_none_or(|k| k == Type::Master)
+            && self.kind.is_none_or(|k| k == ClientType::Master)
     }
 }
 
 /// Closes the connections in `gone`. If the caller's is among them, it is closed after the reply
 /// has been sent.
-pub fn part_with(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, gone: Vec<ConnId>) {
+pub fn part_with(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, gone: Vec<ConnId>) {
     for conn in gone {
         if conn == caller.conn {
-            s.sessions.closing = Some(conn);
+            server.sessions.closing = Some(conn);
         } else {
             cx.close(conn);
-            s.client_closed(cx, conn);
+            server.client_closed(cx, conn);
         }
     }
 }
@@ -82,8 +85,8 @@ pub fn part_with(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, gone: Vec<Conn
 ///
 /// redis: clientCommand @7.0.15
 /// deviates: the link to the master has no ID.
-pub fn kill(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let mut filter = Filter::default();
+pub fn kill(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let mut filter = KillFilter::default();
     let mut skip_me = true;
     if let [_, _, addr] = &args[..] {
         filter.addr = Some(shown(addr));
@@ -97,23 +100,23 @@ pub fn kill(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
                     b"no" => false,
                     _ => return refuse(SYNTAX),
                 };
-            } else if let Some(refusal) = filter.add(s, option, value) {
+            } else if let Some(refusal) = filter.add(server, option, value) {
                 return Some(refusal);
             }
         }
     }
-    let fits = |(conn, c): &(&ConnId, &Client)| {
-        filter.fits(s, **conn, c) && !(skip_me && **conn == caller.conn)
+    let fits = |(conn, client): &(&ConnId, &Client)| {
+        filter.fits(server, **conn, client) && !(skip_me && **conn == caller.conn)
     };
-    let gone: Vec<ConnId> = s.each_client().filter(fits).map(|(&conn, _)| conn).collect();
+    let gone: Vec<ConnId> = server.each_client().filter(fits).map(|(&conn, _)| conn).collect();
     let mut count = gone.len();
-    if filter.fits_master(s) {
+    if filter.fits_master(server) {
         count += 1;
-        let master = s.repl.conn;
+        let master = server.repl.conn;
         cx.close(master);
-        s.closed(cx, master, MASTER_TAG);
+        server.closed(cx, master, MASTER_TAG);
     }
-    part_with(s, cx, caller, gone);
+    part_with(server, cx, caller, gone);
     match args.len() {
         3 if count == 0 => refuse("No such client"),
         3 => Some(Value::ok()),
@@ -133,7 +136,7 @@ pub struct Pause {
 /// CLIENT PAUSE milliseconds [WRITE | ALL]. Never shortens or relaxes an existing pause.
 ///
 /// redis: clientCommand, pauseClients @7.0.15
-pub fn pause(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+pub fn pause(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let all = match args.get(3).map(|w| w.to_ascii_lowercase()).as_deref() {
         None | Some(b"all") => true,
         Some(b"write") => false,
@@ -145,14 +148,15 @@ pub fn pause(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Repl
         Some(0) => None,
         Some(ms) => Some(cx.now.ms() + ms as u64),
     };
-    let old = s.sessions.client_pause;
-    s.sessions.client_pause = Pause { until_ms: until_ms.max(old.until_ms), all: all || old.all };
+    let old = server.sessions.client_pause;
+    server.sessions.client_pause =
+        Pause { until_ms: until_ms.max(old.until_ms), all: all || old.all };
     Some(Value::ok())
 }
 
-pub fn unpause(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    s.sessions.client_pause = Pause::default();
-    s.resume_postponed();
+pub fn unpause(server: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
+    server.sessions.client_pause = Pause::default();
+    server.resume_postponed();
     Some(Value::ok())
 }
 
@@ -160,15 +164,15 @@ pub fn unpause(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply 
 ///
 /// redis: clientCommand @7.0.15
 /// deviates: ignores clients that are blocked by a pause; Redis crashes.
-pub fn unblock(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+pub fn unblock(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let error = match args.get(3).map(|w| w.to_ascii_lowercase()).as_deref() {
         None | Some(b"timeout") => false,
         Some(b"error") => true,
         Some(_) => return refuse("CLIENT UNBLOCK reason should be TIMEOUT or ERROR"),
     };
     let id = granted!(int(&args[2]));
-    let conn = u64::try_from(id).ok().and_then(|id| s.client_with_id(id));
-    Some(Value::Int(conn.is_some_and(|conn| s.unblock_early(cx, conn, error)).into()))
+    let conn = u64::try_from(id).ok().and_then(|id| server.client_with_id(id));
+    Some(Value::Int(conn.is_some_and(|conn| server.unblock_early(cx, conn, error)).into()))
 }
 
 /// Which replies to a client are suppressed by CLIENT REPLY.
@@ -183,8 +187,9 @@ pub enum Mute {
 }
 
 /// CLIENT REPLY ON | OFF | SKIP. redis: clientCommand, prepareClientToWrite @7.0.15
-pub fn reply(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let old = s.sessions.mutes.iter().find(|(conn, _)| *conn == caller.conn).map(|(_, mute)| *mute);
+pub fn reply(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let old =
+        server.sessions.mutes.iter().find(|(conn, _)| *conn == caller.conn).map(|(_, mute)| *mute);
     let new = match args[2].to_ascii_lowercase().as_slice() {
         b"on" => None,
         b"off" => Some(Mute::Always),
@@ -192,22 +197,22 @@ pub fn reply(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> 
         b"skip" => Some(Mute::Next),
         _ => return refuse(SYNTAX),
     };
-    s.sessions.mutes.retain(|(conn, _)| *conn != caller.conn);
+    server.sessions.mutes.retain(|(conn, _)| *conn != caller.conn);
     let Some(mute) = new else { return Some(Value::ok()) };
-    s.sessions.mutes.push((caller.conn, mute));
+    server.sessions.mutes.push((caller.conn, mute));
     None
 }
 
 impl Server {
     /// Whether the reply to the current command is suppressed.
     pub(crate) fn is_mute(&self, conn: ConnId) -> bool {
-        self.sessions.mutes.iter().any(|(c, mute)| *c == conn && *mute != Mute::Next)
+        self.sessions.mutes.iter().any(|(other, mute)| *other == conn && *mute != Mute::Next)
     }
 
     /// Advances the CLIENT REPLY SKIP state after each command, so that only one command is
     /// skipped. redis: resetClient @7.0.15
     pub(crate) fn pass_mute(&mut self, conn: ConnId) {
-        self.sessions.mutes.retain(|(c, mute)| *c != conn || *mute != Mute::Now);
+        self.sessions.mutes.retain(|(other, mute)| *other != conn || *mute != Mute::Now);
         if let Some((_, mute)) =
             self.sessions.mutes.iter_mut().find(|entry| **entry == (conn, Mute::Next))
         {

@@ -37,7 +37,7 @@ pub struct Tracker {
     pub redirect_broken: bool,
     /// In BCAST mode, the prefixes of the tracked keys. Empty otherwise.
     prefixes: Vec<Bytes>,
-    choice: Choice,
+    choice: TrackingMode,
     /// Whether CLIENT CACHING applies to the next command.
     caching: bool,
     /// Whether invalidation messages for the client's own writes are suppressed (NOLOOP).
@@ -46,7 +46,7 @@ pub struct Tracker {
 
 /// Which reads are tracked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Choice {
+enum TrackingMode {
     #[default]
     All,
     /// Only keys read by the command right after CLIENT CACHING YES.
@@ -94,11 +94,11 @@ impl Tracking {
 
     /// Records the keys that a client has read. redis: trackingRememberKeys @7.0.15
     pub fn remember(&mut self, conn: ConnId, spec: &Spec, args: &Command) {
-        let counts = |t: &Tracker| match t.choice {
-            _ if t.is_broadcast() => false,
-            Choice::All => true,
-            Choice::OptIn => t.caching,
-            Choice::OptOut => !t.caching,
+        let counts = |tracker: &Tracker| match tracker.choice {
+            _ if tracker.is_broadcast() => false,
+            TrackingMode::All => true,
+            TrackingMode::OptIn => tracker.caching,
+            TrackingMode::OptOut => !tracker.caching,
         };
         if !spec.is(CommandFlags::READONLY) || !self.of(conn).is_some_and(counts) {
             return;
@@ -131,7 +131,9 @@ impl Server {
                 continue;
             };
             for conn in self.sessions.tracking.readers.remove(&key).unwrap_or_default() {
-                let wants = |t: &Tracker| !(t.is_broadcast() || (t.no_loop && conn == by));
+                let wants = |tracker: &Tracker| {
+                    !(tracker.is_broadcast() || (tracker.no_loop && conn == by))
+                };
                 if self.sessions.tracking.of(conn).is_some_and(wants) {
                     self.invalidate(cx, conn, Value::bulks([&key]));
                 }
@@ -175,9 +177,12 @@ impl Server {
 
     /// redis: sendTrackingMessage @7.0.15
     fn invalidate(&mut self, cx: &mut Cx<'_>, conn: ConnId, keys: Value) {
-        let speaks_resp3 =
-            |s: &Server, conn| s.client(conn).is_some_and(|c| c.protocol == Protocol::Resp3);
-        let Some(redirect) = self.sessions.tracking.of(conn).map(|t| t.redirect) else { return };
+        let speaks_resp3 = |server: &Server, conn| {
+            server.client(conn).is_some_and(|client| client.protocol == Protocol::Resp3)
+        };
+        let Some(redirect) = self.sessions.tracking.of(conn).map(|tracker| tracker.redirect) else {
+            return;
+        };
         let mut to = conn;
         if let Some(redirect) = redirect {
             let Some(other) = self.client_with_id(redirect) else {
@@ -208,7 +213,7 @@ impl Server {
 /// \[NOLOOP\]
 ///
 /// redis: clientCommand, enableTracking @7.0.15
-pub fn tracking(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn tracking(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let mut new = Tracker::default();
     let mut prefixes = Vec::new();
     let mut broadcast = false;
@@ -224,7 +229,7 @@ pub fn tracking(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) 
                 }
                 let id = granted!(int(id)) as u64;
                 new.redirect = Some(id);
-                if s.client_with_id(id).is_none() {
+                if server.client_with_id(id).is_none() {
                     return refuse("The client ID you want redirect to does not exist");
                 }
             }
@@ -240,23 +245,23 @@ pub fn tracking(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) 
         }
     }
     if !granted!(on_or_off(&args[2]).ok_or_else(|| error(SYNTAX))) {
-        s.sessions.tracking.forget(caller.conn);
+        server.sessions.tracking.forget(caller.conn);
         return Some(Value::ok());
     }
-    let old = s.sessions.tracking.of(caller.conn);
+    let old = server.sessions.tracking.of(caller.conn);
     new.choice = if opt_in {
-        Choice::OptIn
+        TrackingMode::OptIn
     } else if opt_out {
-        Choice::OptOut
+        TrackingMode::OptOut
     } else {
-        Choice::All
+        TrackingMode::All
     };
     let other_mode =
         "before disabling tracking for this client, and then re-enabling it with a different mode.";
     if !broadcast && !prefixes.is_empty() {
         return refuse("PREFIX option requires BCAST mode to be enabled");
     }
-    if old.is_some_and(|t| t.is_broadcast() != broadcast) {
+    if old.is_some_and(|tracker| tracker.is_broadcast() != broadcast) {
         return refuse(format!("You can't switch BCAST mode on/off {other_mode}"));
     }
     if broadcast && (opt_in || opt_out) {
@@ -265,13 +270,14 @@ pub fn tracking(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) 
     if opt_in && opt_out {
         return refuse("You can't specify both OPTIN mode and OPTOUT mode");
     }
-    if old.is_some_and(|t| {
-        (opt_in && t.choice == Choice::OptOut) || (opt_out && t.choice == Choice::OptIn)
+    if old.is_some_and(|tracker| {
+        (opt_in && tracker.choice == TrackingMode::OptOut)
+            || (opt_out && tracker.choice == TrackingMode::OptIn)
     }) {
         return refuse(format!("You can't switch OPTIN/OPTOUT mode {other_mode}"));
     }
     if broadcast {
-        let own = old.map_or(&[][..], |t| &t.prefixes);
+        let own = old.map_or(&[][..], |tracker| &tracker.prefixes);
         if let Some(refusal) = collision(own, &prefixes) {
             return refuse(refusal);
         }
@@ -285,7 +291,7 @@ pub fn tracking(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) 
             }
         }
     }
-    s.sessions.tracking.clients.insert(caller.conn, new);
+    server.sessions.tracking.clients.insert(caller.conn, new);
     Some(Value::ok())
 }
 
@@ -309,16 +315,16 @@ fn collision(own: &[Bytes], new: &[Bytes]) -> Option<String> {
 
 /// CLIENT CACHING YES|NO. Sets whether the keys that the next command reads are tracked. redis:
 /// clientCommand @7.0.15
-pub fn caching(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let Some(tracker) = s.sessions.tracking.clients.get_mut(&caller.conn) else {
+pub fn caching(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let Some(tracker) = server.sessions.tracking.clients.get_mut(&caller.conn) else {
         return refuse(
             "CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or \
              OPTOUT mode enabled",
         );
     };
     let (word, choice, mode) = match args[2].to_ascii_lowercase().as_slice() {
-        b"yes" => ("YES", Choice::OptIn, "OPTIN"),
-        b"no" => ("NO", Choice::OptOut, "OPTOUT"),
+        b"yes" => ("YES", TrackingMode::OptIn, "OPTIN"),
+        b"no" => ("NO", TrackingMode::OptOut, "OPTOUT"),
         _ => return refuse(SYNTAX),
     };
     if tracker.choice != choice {
@@ -339,31 +345,33 @@ impl Tracking {
     }
 }
 
-pub fn getredir(s: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
-    Some(Value::Int(s.sessions.tracking.of(caller.conn).map_or(-1, |t| t.redirect_id())))
+pub fn getredir(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
+    Some(Value::Int(
+        server.sessions.tracking.of(caller.conn).map_or(-1, |tracker| tracker.redirect_id()),
+    ))
 }
 
 /// redis: clientCommand @7.0.15
-pub fn trackinginfo(s: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
-    let tracker = s.sessions.tracking.of(caller.conn);
+pub fn trackinginfo(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
+    let tracker = server.sessions.tracking.of(caller.conn);
     let off = Tracker::default();
-    let t = tracker.unwrap_or(&off);
+    let options = tracker.unwrap_or(&off);
     let flags = [
         (tracker.is_none(), "off"),
         (tracker.is_some(), "on"),
-        (t.is_broadcast(), "bcast"),
-        (t.choice == Choice::OptIn, "optin"),
-        (t.choice == Choice::OptIn && t.caching, "caching-yes"),
-        (t.choice == Choice::OptOut, "optout"),
-        (t.choice == Choice::OptOut && t.caching, "caching-no"),
-        (t.no_loop, "noloop"),
-        (t.redirect_broken, "broken_redirect"),
+        (options.is_broadcast(), "bcast"),
+        (options.choice == TrackingMode::OptIn, "optin"),
+        (options.choice == TrackingMode::OptIn && options.caching, "caching-yes"),
+        (options.choice == TrackingMode::OptOut, "optout"),
+        (options.choice == TrackingMode::OptOut && options.caching, "caching-no"),
+        (options.no_loop, "noloop"),
+        (options.redirect_broken, "broken_redirect"),
     ];
     let flags =
         flags.into_iter().filter(|(on, _)| *on).map(|(_, flag)| Value::bulk(flag)).collect();
     Some(Value::fields([
         ("flags", Value::Set(flags)),
-        ("redirect", Value::Int(tracker.map_or(-1, |t| t.redirect_id()))),
-        ("prefixes", Value::bulks(&t.prefixes)),
+        ("redirect", Value::Int(tracker.map_or(-1, |options| options.redirect_id()))),
+        ("prefixes", Value::bulks(&options.prefixes)),
     ]))
 }

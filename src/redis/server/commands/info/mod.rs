@@ -15,7 +15,7 @@ struct Section {
     /// The INFO argument that selects this section.
     name: &'static str,
     title: &'static str,
-    write: fn(&Server, &Cx<'_>, &mut Fields),
+    write: fn(&Server, &Cx<'_>, &mut InfoText),
 }
 
 /// The sections in Redis's order.
@@ -38,10 +38,10 @@ const SECTIONS: &[Section] = &[
 
 /// The text of an INFO section, as `name:value` lines.
 #[derive(Default)]
-pub(crate) struct Fields(pub String);
+pub(crate) struct InfoText(pub String);
 
-impl Fields {
-    pub fn put(&mut self, name: &str, value: impl Shown) {
+impl InfoText {
+    pub fn put(&mut self, name: &str, value: impl InfoValue) {
         self.0.push_str(name);
         self.0.push(':');
         value.show(&mut self.0);
@@ -55,13 +55,13 @@ impl Fields {
 }
 
 /// A value that can be written to an INFO field. Integers bypass `std::fmt` for speed.
-pub(crate) trait Shown {
+pub(crate) trait InfoValue {
     fn show(&self, out: &mut String);
 }
 
 macro_rules! shown {
     ($value:ident, $out:ident; $($type:ty)* => $write:expr) => {$(
-        impl Shown for $type {
+        impl InfoValue for $type {
             fn show(&$value, $out: &mut String) {
                 $write;
             }
@@ -74,25 +74,25 @@ shown!(self, out; std::fmt::Arguments<'_> => {
     let _ = out.write_fmt(*self);
 });
 shown!(self, out; std::net::Ipv4Addr => address::show(*self, out));
-impl Shown for crate::base::Hex<'_> {
+impl InfoValue for crate::base::Hex<'_> {
     fn show(&self, out: &mut String) {
         out.push_str(str::from_utf8(&self.digits()).unwrap_or_default());
     }
 }
-impl<T: Shown + ?Sized> Shown for &T {
+impl<T: InfoValue + ?Sized> InfoValue for &T {
     fn show(&self, out: &mut String) {
         (*self).show(out);
     }
 }
 
 /// INFO [section...]. redis: infoCommand, genInfoSectionDict @7.0.15
-pub fn run(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+pub fn run(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let chosen: Vec<String> =
         args[1..].iter().map(|word| shown(word).to_ascii_lowercase()).collect();
     let has = |name: &str| chosen.iter().any(|word| word == name);
     let all = has("all") || has("everything");
     let default = chosen.is_empty() || has("default");
-    let mut text = Fields(String::with_capacity(4096));
+    let mut text = InfoText(String::with_capacity(4096));
     for section in SECTIONS {
         let is_named = has(section.name) || (section.name == "module_list" && has("modules"));
         let is_default = default && section.name != "commandstats";
@@ -103,7 +103,7 @@ pub fn run(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply 
             text.0.push_str("\r\n");
         }
         text.0.extend(["# ", section.title, "\r\n"]);
-        (section.write)(s, cx, &mut text);
+        (section.write)(server, cx, &mut text);
     }
     Some(Value::Verbatim { format: *b"txt", text: text.0.into_bytes() })
 }

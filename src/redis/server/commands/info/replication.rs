@@ -1,22 +1,22 @@
 //! INFO replication, and ROLE.
 
 use super::super::{Caller, Command, Cx, Reply, Server, Value};
-use super::{Fields, Shown};
+use super::{InfoText, InfoValue};
 use crate::base::{Hex, address};
 use crate::redis::{Addr, repl::LinkState};
 
-pub fn replication(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
-    let r = &s.repl;
-    out.put("role", if r.is_replica() { "slave" } else { "master" });
-    if let Some(master) = r.masterhost {
-        of_replica(s, cx, master, out);
+pub fn replication(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
+    let repl = &server.repl;
+    out.put("role", if repl.is_replica() { "slave" } else { "master" });
+    if let Some(master) = repl.masterhost {
+        of_replica(server, cx, master, out);
     }
     let two_channels = cx.rules.texts.two_channels;
-    out.put("connected_slaves", r.listed().count());
-    if s.conf.min_replicas_to_write > 0 && s.conf.min_replicas_max_lag > 0 {
-        out.put("min_slaves_good_slaves", s.good_replicas);
+    out.put("connected_slaves", repl.listed().count());
+    if server.conf.min_replicas_to_write > 0 && server.conf.min_replicas_max_lag > 0 {
+        out.put("min_slaves_good_slaves", server.good_replicas);
     }
-    for (i, replica) in r.listed().enumerate() {
+    for (i, replica) in repl.listed().enumerate() {
         let lag = if replica.state.is_online() {
             cx.now.unix().saturating_sub(replica.ack_time)
         } else {
@@ -27,7 +27,7 @@ pub fn replication(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
         i.show(&mut out.0);
         let line = &mut out.0;
         for (name, value) in [
-            (":ip=", &replica.ip as &dyn Shown),
+            (":ip=", &replica.ip as &dyn InfoValue),
             (",port=", &replica.port),
             (",state=", &replica.state.text()),
             (",offset=", &replica.ack_offset),
@@ -41,74 +41,79 @@ pub fn replication(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
     if two_channels {
         out.put("replicas_waiting_psync", 0);
     }
-    let (first, held) = r.backlog.as_ref().map_or((0, 0), |b| (b.first, b.histlen(r.offset)));
-    let state = match &r.failover {
+    let (first, histlen) =
+        repl.backlog.as_ref().map_or((0, 0), |b| (b.first, b.histlen(repl.offset)));
+    let state = match &repl.failover {
         None => "no-failover",
         Some(f) if f.in_progress => "failover-in-progress",
         Some(_) => "waiting-for-sync",
     };
     out.put("master_failover_state", state);
-    out.put("master_replid", Hex(&r.replid));
-    out.put("master_replid2", Hex(&r.replid2));
-    out.put("master_repl_offset", r.offset);
-    out.put("second_repl_offset", r.second_offset.unwrap_or(-1));
-    out.put("repl_backlog_active", u8::from(r.backlog.is_some()));
-    out.put("repl_backlog_size", s.conf.repl_backlog_size);
+    out.put("master_replid", Hex(&repl.replid));
+    out.put("master_replid2", Hex(&repl.replid2));
+    out.put("master_repl_offset", repl.offset);
+    out.put("second_repl_offset", repl.second_offset.unwrap_or(-1));
+    out.put("repl_backlog_active", u8::from(repl.backlog.is_some()));
+    out.put("repl_backlog_size", server.conf.repl_backlog_size);
     out.put("repl_backlog_first_byte_offset", first);
-    out.put("repl_backlog_histlen", held);
+    out.put("repl_backlog_histlen", histlen);
 }
 
-fn of_replica(s: &Server, cx: &Cx<'_>, master: Addr, out: &mut Fields) {
-    let r = &s.repl;
-    let up = r.state == LinkState::Connected;
-    let seconds = |since: u64| s.unixtime.saturating_sub(since);
-    let offset = if up { r.reploff } else { r.cached.map_or(1, |c| c.offset) };
+fn of_replica(server: &Server, cx: &Cx<'_>, master: Addr, out: &mut InfoText) {
+    let repl = &server.repl;
+    let up = repl.state == LinkState::Connected;
+    let seconds = |since: u64| server.unixtime.saturating_sub(since);
+    let offset = if up { repl.reploff } else { repl.cached.map_or(1, |c| c.offset) };
     out.put("master_host", master.ip);
     out.put("master_port", master.port);
     out.put("master_link_status", if up { "up" } else { "down" });
-    out.put("master_last_io_seconds_ago", if up { seconds(r.last_io) as i64 } else { -1 });
-    out.put("master_sync_in_progress", u8::from(r.state == LinkState::Transfer));
+    out.put("master_last_io_seconds_ago", if up { seconds(repl.last_io) as i64 } else { -1 });
+    out.put("master_sync_in_progress", u8::from(repl.state == LinkState::Transfer));
     out.put("slave_read_repl_offset", offset);
     out.put("slave_repl_offset", offset);
     if cx.rules.texts.two_channels {
         out.all([("replicas_repl_buffer_size", 0), ("replicas_repl_buffer_peak", 0)]);
     }
-    if r.state == LinkState::Transfer {
-        let t = r.transfer;
-        let total = t.total.map_or(-1, |n| n as i64);
-        let read = t.read as i64;
+    if repl.state == LinkState::Transfer {
+        let transfer = repl.transfer;
+        let total = transfer.total.map_or(-1, |n| n as i64);
+        let read = transfer.read as i64;
         out.put("master_sync_total_bytes", total);
         out.put("master_sync_read_bytes", read);
         out.put("master_sync_left_bytes", total - read);
-        let share = match t.total {
+        let share = match transfer.total {
             None => "-0.00".to_string(),
             Some(0) => "0.00".to_string(),
-            Some(total) => super::storage::hundredths(t.read, total),
+            Some(total) => super::storage::hundredths(transfer.read, total),
         };
         out.put("master_sync_perc", share);
-        out.put("master_sync_last_io_seconds_ago", seconds(r.transfer_last_io));
+        out.put("master_sync_last_io_seconds_ago", seconds(repl.transfer_last_io));
     }
     if !up {
-        let down_for = r.down_since.map_or(-1, |since| seconds(since) as i64);
+        let down_for = repl.down_since.map_or(-1, |since| seconds(since) as i64);
         out.put("master_link_down_since_seconds", down_for);
     }
-    out.put("slave_priority", s.conf.replica_priority);
-    out.put("slave_read_only", u8::from(s.conf.replica_read_only));
-    out.put("replica_announced", u8::from(s.conf.replica_announced));
+    out.put("slave_priority", server.conf.replica_priority);
+    out.put("slave_read_only", u8::from(server.conf.replica_read_only));
+    out.put("replica_announced", u8::from(server.conf.replica_announced));
 }
 
 /// redis: roleCommand @7.0.15
-pub fn role(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    let r = &s.repl;
-    let Some(master) = r.masterhost else {
-        let online = r.replicas.iter().filter(|r| r.state.is_online());
-        let rows = online.map(|r| {
-            Value::bulks([address::shown(r.ip), r.port.to_string(), r.ack_offset.to_string()])
+pub fn role(server: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
+    let repl = &server.repl;
+    let Some(master) = repl.masterhost else {
+        let online = repl.replicas.iter().filter(|replica| replica.state.is_online());
+        let rows = online.map(|replica| {
+            Value::bulks([
+                address::shown(replica.ip),
+                replica.port.to_string(),
+                replica.ack_offset.to_string(),
+            ])
         });
         let rows = Value::Array(rows.collect());
-        return Some(Value::Array(vec![Value::bulk("master"), Value::Int(r.offset), rows]));
+        return Some(Value::Array(vec![Value::bulk("master"), Value::Int(repl.offset), rows]));
     };
-    let state = match r.state {
+    let state = match repl.state {
         LinkState::None => "none",
         LinkState::Connect => "connect",
         LinkState::Connecting => "connecting",
@@ -119,7 +124,7 @@ pub fn role(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
         LinkState::Transfer => "sync",
         LinkState::Connected => "connected",
     };
-    let offset = if r.state == LinkState::Connected { r.reploff } else { -1 };
+    let offset = if repl.state == LinkState::Connected { repl.reploff } else { -1 };
     Some(Value::Array(vec![
         Value::bulk("slave"),
         Value::bulk(address::shown(master.ip)),

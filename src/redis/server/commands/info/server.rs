@@ -1,7 +1,7 @@
 //! INFO server, clients, stats, commandstats, errorstats and cluster.
 
 use super::super::{super::command::full_name, Cx, Server};
-use super::{Fields, Shown};
+use super::{InfoText, InfoValue};
 use crate::base::Hex;
 use crate::redis::repl::LinkState;
 
@@ -10,7 +10,7 @@ const DAY: u64 = 86_400;
 const LRU_CLOCK_MASK: u64 = (1 << 24) - 1;
 
 /// The values in the Server section of INFO.
-pub(crate) struct Process<'a> {
+pub(crate) struct ProcessInfo<'a> {
     /// `cluster`, `standalone` or `sentinel`.
     pub mode: &'static str,
     pub pid: u32,
@@ -24,34 +24,34 @@ pub(crate) struct Process<'a> {
     pub config_file: &'static str,
 }
 
-pub fn server(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
-    let hz = s.conf.hz;
-    let mode = if s.cluster_enabled { "cluster" } else { "standalone" };
-    let process = Process {
+pub fn server(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
+    let hz = server.conf.hz;
+    let mode = if server.cluster_enabled { "cluster" } else { "standalone" };
+    let process = ProcessInfo {
         mode,
-        pid: s.pid,
-        run_id: &s.run_id,
-        port: s.conf.port,
-        now: s.unixtime,
-        started: s.started_unix,
+        pid: server.pid,
+        run_id: &server.run_id,
+        port: server.conf.port,
+        now: server.unixtime,
+        started: server.started_unix,
         hz,
         configured_hz: hz,
         config_file: "redis.conf",
     };
     process.write(cx, out);
-    if let Some(ms) = s.shutdown_in(cx.now.ms()) {
+    if let Some(ms) = server.shutdown_in(cx.now.ms()) {
         out.put("shutdown_in_milliseconds", ms);
     }
     if cx.rules.texts.tells_listeners {
-        let bind: Vec<String> = s.conf.bind.iter().map(|ip| format!(",bind={ip}")).collect();
-        out.put("listener0", format!("name=tcp{},port={}", bind.concat(), s.conf.port));
+        let bind: Vec<String> = server.conf.bind.iter().map(|ip| format!(",bind={ip}")).collect();
+        out.put("listener0", format!("name=tcp{},port={}", bind.concat(), server.conf.port));
     }
 }
 
-impl Process<'_> {
+impl ProcessInfo<'_> {
     /// redis: genRedisInfoString @7.0.15
     /// deviates: the build, kernel and path fields hold dummy values.
-    pub(crate) fn write(&self, cx: &Cx<'_>, out: &mut Fields) {
+    pub(crate) fn write(&self, cx: &Cx<'_>, out: &mut InfoText) {
         let uptime = self.now.saturating_sub(self.started);
         let release = cx.release();
         let texts = &cx.rules.texts;
@@ -99,37 +99,38 @@ impl Process<'_> {
 
 /// redis: genRedisInfoString @7.0.15
 /// deviates: the sizes of client buffers are zero.
-pub fn clients(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
+pub fn clients(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
     // The link to the master counts as a client. Links from replicas do not.
-    let masters = usize::from(s.repl.state == LinkState::Connected);
-    let clients = (s.sessions.clients.len() + masters).saturating_sub(s.repl.replicas.len());
-    let bus_links = s.bus.as_ref().map_or(0, |b| 2 * (b.nodes.len() - 1));
-    let held = Held {
-        blocked: s.blocked_clients(),
-        listening: s
+    let masters = usize::from(server.repl.state == LinkState::Connected);
+    let clients =
+        (server.sessions.clients.len() + masters).saturating_sub(server.repl.replicas.len());
+    let bus_links = server.bus.as_ref().map_or(0, |b| 2 * (b.nodes.len() - 1));
+    let counts = ClientCounts {
+        blocked: server.blocked_clients(),
+        listening: server
             .sessions
             .clients
             .iter()
-            .filter(|(conn, _)| s.sessions.pubsub.listens(**conn))
+            .filter(|(conn, _)| server.sessions.pubsub.listens(**conn))
             .count(),
-        watching: s
+        watching: server
             .sessions
             .clients
             .iter()
             .filter(|(_, client)| !client.watched.is_empty())
             .count(),
-        watched_keys: s.sessions.watchers.len(),
-        blocking_keys: s.sessions.key_waits.keys(),
-        tracking: s.sessions.tracking.clients(),
-        pause: s.pause_left(cx.now.ms()),
+        watched_keys: server.sessions.watchers.len(),
+        blocking_keys: server.sessions.key_waits.keys(),
+        tracking: server.sessions.tracking.clients(),
+        pause: server.pause_left(cx.now.ms()),
     };
-    write_clients(cx, out, clients, bus_links, s.conf.maxclients, &held);
+    write_clients(cx, out, clients, bus_links, server.conf.maxclients, &counts);
 }
 
 /// Counts of blocked, subscribed and watching clients, and of the keys that are blocked on or
 /// watched.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Held {
+pub(crate) struct ClientCounts {
     pub blocked: usize,
     pub listening: usize,
     pub watching: usize,
@@ -143,11 +144,11 @@ pub(crate) struct Held {
 /// Writes the `Clients` section of INFO.
 pub(crate) fn write_clients(
     cx: &Cx<'_>,
-    out: &mut Fields,
+    out: &mut InfoText,
     clients: usize,
     bus_links: usize,
-    max: impl Shown,
-    held: &Held,
+    max: impl InfoValue,
+    counts: &ClientCounts,
 ) {
     let texts = &cx.rules.texts;
     out.put("connected_clients", clients);
@@ -155,22 +156,22 @@ pub(crate) fn write_clients(
     out.put("maxclients", max);
     out.put("client_recent_max_input_buffer", 0);
     out.put("client_recent_max_output_buffer", 0);
-    out.put("blocked_clients", held.blocked);
-    out.put("tracking_clients", held.tracking);
+    out.put("blocked_clients", counts.blocked);
+    out.put("tracking_clients", counts.tracking);
     if texts.counts_watchers {
-        out.put("pubsub_clients", held.listening);
-        out.put("watching_clients", held.watching);
+        out.put("pubsub_clients", counts.listening);
+        out.put("watching_clients", counts.watching);
     }
     out.put("clients_in_timeout_table", 0);
     if texts.counts_watchers {
-        out.put("total_watched_keys", held.watched_keys);
+        out.put("total_watched_keys", counts.watched_keys);
     }
     if texts.counts_blocking_keys {
-        out.put("total_blocking_keys", held.blocking_keys);
+        out.put("total_blocking_keys", counts.blocking_keys);
         out.put("total_blocking_keys_on_nokey", 0);
     }
     if texts.tells_pause {
-        let (why, what, left) = held.pause.unwrap_or(("none", "none", 0));
+        let (why, what, left) = counts.pause.unwrap_or(("none", "none", 0));
         out.put("paused_reason", why);
         out.put("paused_actions", what);
         out.put("paused_timeout_milliseconds", left);
@@ -179,44 +180,44 @@ pub(crate) fn write_clients(
 
 /// redis: genRedisInfoString @7.0.15
 /// deviates: many fields are missing.
-pub fn stats(s: &Server, _: &Cx<'_>, out: &mut Fields) {
-    let st = &s.stats;
+pub fn stats(server: &Server, _: &Cx<'_>, out: &mut InfoText) {
+    let stats = &server.stats;
     out.all([
-        ("total_connections_received", st.connections),
-        ("total_commands_processed", st.commands),
-        ("sync_full", s.repl.sync_full),
-        ("sync_partial_ok", s.repl.sync_partial_ok),
-        ("sync_partial_err", s.repl.sync_partial_err),
-        ("expired_keys", st.expired_keys),
-        ("keyspace_hits", st.keyspace_hits),
-        ("keyspace_misses", st.keyspace_misses),
-        ("latest_fork_usec", s.persist.last_fork.0),
-        ("total_forks", s.persist.forks),
-        ("total_error_replies", st.error_replies),
+        ("total_connections_received", stats.connections),
+        ("total_commands_processed", stats.commands),
+        ("sync_full", server.repl.sync_full),
+        ("sync_partial_ok", server.repl.sync_partial_ok),
+        ("sync_partial_err", server.repl.sync_partial_err),
+        ("expired_keys", stats.expired_keys),
+        ("keyspace_hits", stats.keyspace_hits),
+        ("keyspace_misses", stats.keyspace_misses),
+        ("latest_fork_usec", server.persist.last_fork.0),
+        ("total_forks", server.persist.forks),
+        ("total_error_replies", stats.error_replies),
     ]);
 }
 
 /// redis: genRedisInfoStringCommandStats @7.0.15
 /// deviates: times are zero, and the commands are sorted by name.
-pub fn commandstats(s: &Server, _: &Cx<'_>, out: &mut Fields) {
+pub fn commandstats(server: &Server, _: &Cx<'_>, out: &mut InfoText) {
     let mut lines: Vec<_> =
-        s.stats.by_command().iter().map(|(spec, c)| (full_name(spec), c)).collect();
+        server.stats.by_command().iter().map(|(spec, calls)| (full_name(spec), calls)).collect();
     lines.sort_by(|a, b| a.0.cmp(&b.0));
-    for (name, c) in lines {
+    for (name, calls) in lines {
         let value = format!(
             "calls={},usec=0,usec_per_call=0.00,rejected_calls={},failed_calls={}",
-            c.done, c.rejected, c.failed
+            calls.done, calls.rejected, calls.failed
         );
         out.put(&format!("cmdstat_{name}"), value);
     }
 }
 
-pub fn errorstats(s: &Server, _: &Cx<'_>, out: &mut Fields) {
-    for (code, count) in &s.stats.errors {
+pub fn errorstats(server: &Server, _: &Cx<'_>, out: &mut InfoText) {
+    for (code, count) in &server.stats.errors {
         out.put(&format!("errorstat_{code}"), format!("count={count}"));
     }
 }
 
-pub fn cluster(s: &Server, _: &Cx<'_>, out: &mut Fields) {
-    out.put("cluster_enabled", u8::from(s.cluster_enabled));
+pub fn cluster(server: &Server, _: &Cx<'_>, out: &mut InfoText) {
+    out.put("cluster_enabled", u8::from(server.cluster_enabled));
 }

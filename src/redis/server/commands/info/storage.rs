@@ -1,13 +1,13 @@
 //! INFO memory, persistence and keyspace.
 
 use super::super::{Cx, Server};
-use super::{Fields, Shown};
+use super::{InfoText, InfoValue};
 use crate::redis::{repl::master::Job, server::persist::Child};
 
 /// A byte count in human-readable form, such as `1.50K`. redis: server.c bytesToHuman @7.0.15
-struct Human(u64);
+struct HumanBytes(u64);
 
-impl Shown for Human {
+impl InfoValue for HumanBytes {
     fn show(&self, out: &mut String) {
         let units = [(40, "T"), (30, "G"), (20, "M"), (10, "K")];
         let Some((shift, letter)) = units.into_iter().find(|(shift, _)| self.0 >= 1 << shift)
@@ -31,16 +31,16 @@ fn decimal(hundredths: u64, out: &mut String) {
 
 /// redis: genRedisInfoString @7.0.15
 /// deviates: counts only keys, values and the backlog, without the allocator's overhead.
-pub fn memory(s: &Server, _: &Cx<'_>, out: &mut Fields) {
-    let (_, data) = s.db.total();
-    let backlog = s.backlog_memory();
-    out.put("used_memory", s.used_memory());
-    out.put("used_memory_human", Human(s.used_memory()));
+pub fn memory(server: &Server, _: &Cx<'_>, out: &mut InfoText) {
+    let (_, data) = server.db.total();
+    let backlog = server.backlog_memory();
+    out.put("used_memory", server.used_memory());
+    out.put("used_memory_human", HumanBytes(server.used_memory()));
     out.put("used_memory_overhead", backlog);
     out.put("used_memory_dataset", data);
-    out.put("maxmemory", s.conf.maxmemory);
-    out.put("maxmemory_human", Human(s.conf.maxmemory));
-    out.put("maxmemory_policy", s.conf.maxmemory_policy.as_str());
+    out.put("maxmemory", server.conf.maxmemory);
+    out.put("maxmemory_human", HumanBytes(server.conf.maxmemory));
+    out.put("maxmemory_policy", server.conf.maxmemory_policy.as_str());
     out.put("mem_replication_backlog", backlog);
 }
 
@@ -48,20 +48,21 @@ pub fn memory(s: &Server, _: &Cx<'_>, out: &mut Fields) {
 /// deviates: a child reports its progress only at the end, and file sizes are calculated from the
 /// data. Commands loaded from the AOF do not count as changes since the last save. All keys of the
 /// AOF count as loaded, not only the keys in its base file.
-pub fn persistence(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
-    let p = &s.persist;
-    let aof = &s.persist.aof;
+pub fn persistence(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
+    let persist = &server.persist;
+    let aof = &server.persist.aof;
     let now = cx.now.unix();
-    let child = p.child.as_ref();
-    let dump = child.filter(|c| matches!(c.job, Job::Disk | Job::Sockets));
-    let rewrite = child.filter(|c| c.job == Job::Aof);
-    let seconds = |s: Option<u64>| s.map_or(-1, |s| s as i64);
-    let running = |c: Option<&Child>| seconds(c.map(|c| now.saturating_sub(c.since)));
+    let child = persist.child.as_ref();
+    let dump = child.filter(|child| matches!(child.job, Job::Disk | Job::Sockets));
+    let rewrite = child.filter(|child| child.job == Job::Aof);
+    let seconds = |time: Option<u64>| time.map_or(-1, |time| time as i64);
+    let running =
+        |child: Option<&Child>| seconds(child.map(|child| now.saturating_sub(child.since)));
     let ok = |yes: bool| if yes { "ok" } else { "err" };
-    let cow = child.map_or(0, |c| s.copied(c));
-    let swaps = p.loading.as_ref().is_some_and(|l| l.swap);
+    let cow = child.map_or(0, |child| server.copied(child));
+    let swaps = persist.loading.as_ref().is_some_and(|loading| loading.swap);
     out.all([
-        ("loading", u64::from(s.loading)),
+        ("loading", u64::from(server.loading)),
         ("async_loading", u64::from(swaps)),
         ("current_cow_peak", cow),
         ("current_cow_size", cow),
@@ -70,19 +71,19 @@ pub fn persistence(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
     out.put("current_fork_perc", "0.00");
     out.all([
         ("current_save_keys_processed", 0),
-        ("current_save_keys_total", child.map_or(0, |c| c.data.total().0)),
-        ("rdb_changes_since_last_save", s.dirty),
+        ("current_save_keys_total", child.map_or(0, |child| child.data.total().0)),
+        ("rdb_changes_since_last_save", server.dirty),
         ("rdb_bgsave_in_progress", u64::from(dump.is_some())),
-        ("rdb_last_save_time", s.last_save),
+        ("rdb_last_save_time", server.last_save),
     ]);
-    out.put("rdb_last_bgsave_status", ok(p.bgsave_ok));
-    out.put("rdb_last_bgsave_time_sec", seconds(p.last_bgsave_s));
+    out.put("rdb_last_bgsave_status", ok(persist.bgsave_ok));
+    out.put("rdb_last_bgsave_time_sec", seconds(persist.last_bgsave_s));
     out.put("rdb_current_bgsave_time_sec", running(dump));
     out.all([
-        ("rdb_saves", s.stats.rdb_saves),
-        ("rdb_last_cow_size", p.rdb_cow),
+        ("rdb_saves", server.stats.rdb_saves),
+        ("rdb_last_cow_size", persist.rdb_cow),
         ("rdb_last_load_keys_expired", 0),
-        ("rdb_last_load_keys_loaded", s.keys_loaded),
+        ("rdb_last_load_keys_loaded", server.keys_loaded),
         ("aof_enabled", u64::from(aof.on)),
         ("aof_rewrite_in_progress", u64::from(rewrite.is_some())),
         ("aof_rewrite_scheduled", u64::from(aof.rewrite_scheduled)),
@@ -98,7 +99,7 @@ pub fn persistence(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
         ("module_fork_last_cow_size", 0),
     ]);
     if cx.release().has("Valkey 9.0") {
-        let copies = child.is_some_and(|c| c.job == Job::Slots);
+        let copies = child.is_some_and(|child| child.job == Job::Slots);
         out.put("slot_migration_fork_in_progress", u8::from(copies));
     }
     if aof.on {
@@ -111,17 +112,17 @@ pub fn persistence(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
             ("aof_delayed_fsync", aof.delayed),
         ]);
     }
-    if let Some(l) = &p.loading {
-        let read = l.read();
-        let total = l.bytes;
+    if let Some(loading) = &persist.loading {
+        let read = loading.read();
+        let total = loading.bytes;
         out.all([
-            ("loading_start_time", l.since),
+            ("loading_start_time", loading.since),
             ("loading_total_bytes", total),
             ("loading_rdb_used_mem", 0),
             ("loading_loaded_bytes", read),
         ]);
         out.put("loading_loaded_perc", hundredths(read, total));
-        let passed = now.saturating_sub(l.since);
+        let passed = now.saturating_sub(loading.since);
         let eta = (passed * total.saturating_sub(read)).checked_div(read).unwrap_or(1);
         out.put("loading_eta_seconds", eta);
     }
@@ -136,11 +137,14 @@ pub(super) fn hundredths(part: u64, whole: u64) -> String {
 
 /// redis: genRedisInfoString @7.0.15
 /// deviates: the average TTL is exact; Redis samples it in the expire cycle.
-pub fn keyspace(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
-    for (number, db) in s.db.each() {
+pub fn keyspace(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
+    for (number, db) in server.db.each() {
         // Redis counts keys that are being imported. Valkey does not.
-        let (keys, expires) =
-            if cx.release().valkey { s.visible_keys(db) } else { (db.len(), db.expires_len()) };
+        let (keys, expires) = if cx.release().valkey {
+            server.visible_keys(db)
+        } else {
+            (db.len(), db.expires_len())
+        };
         if keys == 0 {
             continue;
         }
@@ -167,7 +171,7 @@ mod tests {
         ];
         for (bytes, text) in cases {
             let mut shown = String::new();
-            Human(bytes).show(&mut shown);
+            HumanBytes(bytes).show(&mut shown);
             assert_eq!(shown, text);
         }
     }

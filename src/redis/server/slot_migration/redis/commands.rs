@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use super::destination::{INTERNAL, secret};
-use super::{Bytes, Command, ConnId, Cx, Fact, NodeId, Ranges, Server, State, Task, Value, ms};
+use super::destination::{INTERNAL_USER, secret};
+use super::{Bytes, Command, ConnId, Cx, Fact, NodeId, Ranges, Server, Task, TaskState, Value, ms};
 use crate::base::Hex;
 use crate::redis::server::command::{Caller, Reply};
 use crate::redis::server::commands::cluster::{BAD_SLOT, slot};
@@ -39,8 +39,8 @@ fn parse_ranges(words: &[Bytes]) -> Result<Ranges, Value> {
 /// slots are allowed to overlap the current import task.
 ///
 /// redis: validateImportSlotRanges @8.4
-pub(super) fn source_of(s: &Server, ranges: &Ranges, retry: bool) -> Result<NodeId, String> {
-    let bus = s.bus.as_ref().ok_or("no cluster")?;
+pub(super) fn source_of(server: &Server, ranges: &Ranges, retry: bool) -> Result<NodeId, String> {
+    let bus = server.bus.as_ref().ok_or("no cluster")?;
     if !bus.me().is_master() {
         return Err("slot migration not allowed on replica.".into());
     }
@@ -49,7 +49,7 @@ pub(super) fn source_of(s: &Server, ranges: &Ranges, retry: bool) -> Result<Node
     }
     let mut source = NodeId::NONE;
     for &(first, last) in ranges.list.iter() {
-        let task = s.slot_migrations.task.as_ref().filter(|task| !retry && task.imports);
+        let task = server.slot_migrations.task.as_ref().filter(|task| !retry && task.imports);
         if task.is_some_and(|task| task.ranges.meets(&Ranges::new(vec![(first, last)]))) {
             return Err(format!("overlapping import exists for slot range: {first}-{last}"));
         }
@@ -69,11 +69,11 @@ pub(super) fn source_of(s: &Server, ranges: &Ranges, retry: bool) -> Result<Node
 /// CLUSTER MIGRATION IMPORT first last ... | STATUS \[ID id | ALL\] | CANCEL \[ID id | ALL\]
 ///
 /// redis: clusterMigrationCommand @8.4
-pub fn migration(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+pub fn migration(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let is =
         |at: usize, word: &[u8]| args.get(at).is_some_and(|arg| arg.eq_ignore_ascii_case(word));
     if is(2, b"import") {
-        return import(s, cx, args);
+        return import(server, cx, args);
     }
     if !is(2, b"status") && !is(2, b"cancel") {
         return refuse("unknown argument");
@@ -86,41 +86,44 @@ pub fn migration(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> 
     };
     let is_meant = |task: &Task| id.as_ref().is_none_or(|id| *id == *task.id);
     if is(2, b"cancel") {
-        let cancels = s.slot_migrations.task.as_deref().is_some_and(is_meant);
+        let cancels = server.slot_migrations.task.as_deref().is_some_and(is_meant);
         if cancels {
-            s.cancel_task(cx, "user request");
+            server.cancel_task(cx, "user request");
         }
         return Some(Value::Int(cancels.into()));
     }
-    let all = s.slot_migrations.task.as_deref().into_iter().chain(&s.slot_migrations.archive);
+    let all =
+        server.slot_migrations.task.as_deref().into_iter().chain(&server.slot_migrations.archive);
     Some(Value::Array(all.filter(|task| is_meant(task)).map(|task| task.status(cx)).collect()))
 }
 
 /// redis: clusterMigrationCommandImport, asmCreateImportTask @8.4
-fn import(s: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
+fn import(server: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
     // Three arguments precede the slot pairs, so the total must be odd.
     if args.len().is_multiple_of(2) {
         return wrong_arity("cluster|migration");
     }
     let ranges = granted!(parse_ranges(&args[3..]));
-    let source = granted!(source_of(s, &ranges, false).map_err(|why| error(&why)));
-    let me = s.bus.as_ref()?.me().id;
+    let source = granted!(source_of(server, &ranges, false).map_err(|why| error(&why)));
+    let me = server.bus.as_ref()?.me().id;
     if source == me {
         return refuse("this node is already the owner of the slot range");
     }
-    match &s.slot_migrations.task {
-        Some(task) if task.state == State::Failed => s.cancel_task(cx, "new import requested"),
+    match &server.slot_migrations.task {
+        Some(task) if task.state == TaskState::Failed => {
+            server.cancel_task(cx, "new import requested")
+        }
         Some(_) => return refuse("another ASM task is already in progress"),
         None => {}
     }
-    let id: Arc<str> = Hex(&random_replid(&mut s.random)).to_string().into();
+    let id: Arc<str> = Hex(&random_replid(&mut server.random)).to_string().into();
     let from = cx.names.node_name(source);
     let to = cx.names.node_name(me);
     let slots = ranges.text.clone();
     log!(cx, false, "Import task {id} created: src={from}, dest={to}, slots={slots}");
-    s.slot_migrations.task =
+    server.slot_migrations.task =
         Some(Box::new(Task::new(id.clone(), true, ranges, (source, me), ms(cx))));
-    s.slot_migrations.under_way = true;
+    server.slot_migrations.under_way = true;
     Some(Value::bulk(&*id))
 }
 
@@ -130,7 +133,7 @@ impl Server {
     ///
     /// redis: asmCatInfoString @8.4
     pub(crate) fn slot_migration_info(&self) -> String {
-        let is_active = |task: &Task| task.imports || task.state != State::Failed;
+        let is_active = |task: &Task| task.imports || task.state != TaskState::Failed;
         let active = u8::from(self.slot_migrations.task.as_deref().is_some_and(is_active));
         let mut out = format!("cluster_slot_migration_active_tasks:{active}\r\n");
         for name in [
@@ -155,7 +158,9 @@ impl Server {
         words: &[Bytes],
     ) -> Reply {
         let [user, password] = words else { return None };
-        if !self.cluster_enabled || !cx.release().has("Redis 8.0") || *user != *INTERNAL.as_bytes()
+        if !self.cluster_enabled
+            || !cx.release().has("Redis 8.0")
+            || *user != *INTERNAL_USER.as_bytes()
         {
             return None;
         }
@@ -169,49 +174,50 @@ impl Server {
 }
 
 /// redis: clusterSyncSlotsCommand @8.4
-pub fn syncslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn syncslots(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let word = args[2].to_ascii_lowercase();
     if caller.master {
         if word == b"conf" && args.len() == 5 && args[3].eq_ignore_ascii_case(b"asm-task") {
-            s.hear_master_task(&args[4]);
+            server.hear_master_task(&args[4]);
         }
         return None;
     }
-    let Some(i) = s.slot_migrations.nodes.iter().position(|(conn, _)| *conn == caller.conn) else {
-        s.sessions.closing = Some(caller.conn);
+    let Some(i) = server.slot_migrations.nodes.iter().position(|(conn, _)| *conn == caller.conn)
+    else {
+        server.sessions.closing = Some(caller.conn);
         return refuse("CLUSTER SYNCSLOTS subcommands are only allowed for internal clients");
     };
     match (word.as_slice(), &args[3..]) {
         (b"conf", [option, id]) if option.eq_ignore_ascii_case(b"node-id") => {
             let id = String::from_utf8_lossy(id).into_owned();
             let node = NodeName::from_hex(&id).and_then(|name| cx.names.find_node(name));
-            let Some(node) =
-                node.filter(|&node| s.bus.as_ref().is_some_and(|bus| bus.find(node).is_some()))
+            let Some(node) = node
+                .filter(|&node| server.bus.as_ref().is_some_and(|bus| bus.find(node).is_some()))
             else {
                 return refuse(format!("Node {id} not found in cluster"));
             };
-            s.slot_migrations.nodes[i].1 = node;
+            server.slot_migrations.nodes[i].1 = node;
             Some(Value::ok())
         }
         (b"sync", [id, slots @ ..]) if slots.len() >= 2 && slots.len().is_multiple_of(2) => {
-            let dest = s.slot_migrations.nodes[i].1;
-            sync(s, cx, caller.conn, dest, id, slots)
+            let dest = server.slot_migrations.nodes[i].1;
+            sync(server, cx, caller.conn, dest, id, slots)
         }
         (b"rdbchannel", [id]) => {
             let fits = |task: &&mut Box<Task>| {
-                task.state == State::WaitRdbchannel && *task.id.as_bytes() == **id
+                task.state == TaskState::WaitRdbchannel && *task.id.as_bytes() == **id
             };
-            let Some(task) = s.slot_migrations.task.as_mut().filter(fits) else {
+            let Some(task) = server.slot_migrations.task.as_mut().filter(fits) else {
                 return refuse("No slot migration task in progress");
             };
             task.keys = caller.conn;
-            task.state = State::WaitBgsaveStart;
-            task.keys_state = State::WaitBgsaveStart;
+            task.state = TaskState::WaitBgsaveStart;
+            task.keys_state = TaskState::WaitBgsaveStart;
             None
         }
         (b"ack", [_, applied]) => {
             if let Some(applied) = integer(applied) {
-                s.handle_task_ack(cx, caller.conn, applied.max(0) as u64);
+                server.handle_task_ack(cx, caller.conn, applied.max(0) as u64);
             }
             None
         }
@@ -221,7 +227,7 @@ pub fn syncslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
 
 /// Handles a request to export slots.
 fn sync(
-    s: &mut Server,
+    server: &mut Server,
     cx: &mut Cx<'_>,
     conn: ConnId,
     dest: NodeId,
@@ -229,23 +235,23 @@ fn sync(
     slots: &[Bytes],
 ) -> Reply {
     let ranges = granted!(parse_ranges(slots));
-    let me = s.bus.as_ref()?.me().id;
-    if granted!(source_of(s, &ranges, false).map_err(|why| error(&why))) != me {
+    let me = server.bus.as_ref()?.me().id;
+    if granted!(source_of(server, &ranges, false).map_err(|why| error(&why))) != me {
         return refuse("This node is not the owner of the slots");
     }
     let is_master =
         |bus: &crate::redis::bus::Bus| bus.find(dest).is_some_and(|row| bus.row(row).is_master());
-    if !s.bus.as_ref().is_some_and(is_master) {
+    if !server.bus.as_ref().is_some_and(is_master) {
         return refuse(format!("Destination node {} is not a master", cx.names.node_name(dest)));
     }
     let id: Arc<str> = String::from_utf8_lossy(id).into();
-    let task = match &s.slot_migrations.task {
-        Some(task) if task.state != State::Failed => {
+    let task = match &server.slot_migrations.task {
+        Some(task) if task.state != TaskState::Failed => {
             return refuse("Another ASM task is already in progress");
         }
         Some(task) if task.id == id && !task.imports => Some(task.retry()),
         _ => {
-            s.cancel_task(cx, "new migration requested");
+            server.cancel_task(cx, "new migration requested");
             None
         }
     };
@@ -256,7 +262,7 @@ fn sync(
     };
     let task = Task {
         main: conn,
-        state: State::WaitRdbchannel,
+        state: TaskState::WaitRdbchannel,
         heard: cx.now.unix(),
         ..task.unwrap_or_else(new)
     };
@@ -265,15 +271,15 @@ fn sync(
     let text = ranges.text.clone();
     log!(cx, false, "Migrate task {id} created: src={from}, dest={to}, slots={text}");
     let text = &ranges.text;
-    let keys = ranges.slots.iter().map(|slot| s.db.total_in_slot(slot)).sum::<u64>();
+    let keys = ranges.slots.iter().map(|slot| server.db.total_in_slot(slot)).sum::<u64>();
     log!(
         cx,
         false,
         "Migrate task {id} started for slots: {text} (number of keys at start: {keys})"
     );
     cx.emit(Fact::SlotMoveBegun { slots: ranges.text, to: dest });
-    s.slot_migrations.task = Some(Box::new(task));
-    s.slot_migrations.under_way = true;
-    s.replicate_task(cx);
+    server.slot_migrations.task = Some(Box::new(task));
+    server.slot_migrations.under_way = true;
+    server.replicate_task(cx);
     Some(Value::status("RDBCHANNELSYNCSLOTS"))
 }

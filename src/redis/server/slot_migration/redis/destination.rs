@@ -1,13 +1,13 @@
 //! The destination side of a migration. It imports the snapshot and subsequent writes, then claims
 //! the slots.
 
-use super::{Command, ConnId, Cx, Fact, Message, Server, State, Value, ms, request};
+use super::{Command, ConnId, Cx, Fact, Message, Server, TaskState, Value, ms, request};
 use crate::base::Hex;
-use crate::redis::repl::{random_replid, stream::Stretch};
+use crate::redis::repl::{random_replid, stream::StreamChunk};
 use crate::redis::server::slot_migration::connect;
 
 /// The user name for connections between nodes.
-pub(super) const INTERNAL: &str = "internal connection";
+pub(super) const INTERNAL_USER: &str = "internal connection";
 
 /// The secret shared by all nodes of the cluster. redis: clusterGetSecret @8.4
 pub(super) fn secret(cx: &Cx<'_>) -> String {
@@ -39,7 +39,7 @@ impl Server {
         }
         let Some(task) = &mut self.slot_migrations.task else { return };
         task.source = source;
-        task.state = State::Connecting;
+        task.state = TaskState::Connecting;
         task.started = Some(ms(cx));
         task.heard = cx.now.unix();
         log!(cx, false, "Import task {id} started for slots: {slots}");
@@ -66,11 +66,11 @@ impl Server {
             return;
         }
         if is_main {
-            task.state = State::AuthReply;
+            task.state = TaskState::AuthReply;
         } else {
-            task.keys_state = State::AuthReply;
+            task.keys_state = TaskState::AuthReply;
         }
-        cx.send(conn, Message::Request(request(&["AUTH", INTERNAL, &secret(cx)])));
+        cx.send(conn, Message::Request(request(&["AUTH", INTERNAL_USER, &secret(cx)])));
     }
 
     pub(crate) fn source_sent(&mut self, cx: &mut Cx<'_>, conn: ConnId, message: Message) {
@@ -90,11 +90,11 @@ impl Server {
                 Some(b"SNAPSHOT-EOF") => {
                     cx.close(task.keys);
                     task.keys = ConnId::NONE;
-                    task.keys_state = State::Completed;
-                    task.state = State::ReadyToStream;
+                    task.keys_state = TaskState::Completed;
+                    task.state = TaskState::ReadyToStream;
                     log!(cx, false, "RDB channel snapshot transfer completed for the import task.");
                 }
-                Some(b"STREAM-EOF") if task.state == State::WaitStreamEof => {
+                Some(b"STREAM-EOF") if task.state == TaskState::WaitStreamEof => {
                     self.take_over_from_source(cx)
                 }
                 _ => {}
@@ -115,8 +115,8 @@ impl Server {
         let source = task.source;
         if value.is_error() {
             let to = match task.state {
-                State::AuthReply => "AUTH",
-                State::HandshakeReply => "CLUSTER SYNCSLOTS CONF",
+                TaskState::AuthReply => "AUTH",
+                TaskState::HandshakeReply => "CLUSTER SYNCSLOTS CONF",
                 _ => "CLUSTER SYNCSLOTS SYNC",
             };
             let error = value.as_str().unwrap_or_default();
@@ -128,15 +128,15 @@ impl Server {
             return;
         }
         match task.state {
-            State::AuthReply => {
+            TaskState::AuthReply => {
                 log!(cx, false, "Source node replied to AUTH command, syncslots can continue...");
                 cx.send(
                     conn,
                     Message::Request(request(&["CLUSTER", "SYNCSLOTS", "CONF", "NODE-ID", &me])),
                 );
-                task.state = State::HandshakeReply;
+                task.state = TaskState::HandshakeReply;
             }
-            State::HandshakeReply => {
+            TaskState::HandshakeReply => {
                 log!(
                     cx,
                     false,
@@ -145,12 +145,12 @@ impl Server {
                 let head = request(&["CLUSTER", "SYNCSLOTS", "SYNC", &task.id]);
                 let words: Command = head.iter().cloned().chain(task.ranges.words()).collect();
                 cx.send(conn, Message::Request(words));
-                task.state = State::SyncslotsReply;
+                task.state = TaskState::SyncslotsReply;
             }
-            State::SyncslotsReply => {
+            TaskState::SyncslotsReply => {
                 log!(cx, false, "Source node replied to SYNCSLOTS SYNC, syncslots can continue...");
-                task.state = State::InitRdbchannel;
-                task.keys_state = State::Connecting;
+                task.state = TaskState::InitRdbchannel;
+                task.keys_state = TaskState::Connecting;
                 if let Some((conn, _)) = connect(self, cx, source) {
                     self.slot_migrations.task.as_mut().expect("it is there").keys = conn;
                 }
@@ -171,7 +171,7 @@ impl Server {
             self.fail_task(cx, &why);
             return;
         }
-        if task.keys_state == State::AuthReply {
+        if task.keys_state == TaskState::AuthReply {
             log!(
                 cx,
                 false,
@@ -180,23 +180,23 @@ impl Server {
             );
             let words = request(&["CLUSTER", "SYNCSLOTS", "RDBCHANNEL", &task.id]);
             cx.send(task.keys, Message::Request(words));
-            task.keys_state = State::RdbchannelReply;
+            task.keys_state = TaskState::RdbchannelReply;
         } else {
             log!(
                 cx,
                 false,
                 "Source node replied to SLOTSSNAPSHOT, syncing slots snapshot can continue..."
             );
-            task.state = State::AccumulateBuf;
-            task.keys_state = State::RdbchannelTransfer;
+            task.state = TaskState::AccumulateBuf;
+            task.keys_state = TaskState::RdbchannelTransfer;
         }
     }
 
     /// Buffers incoming writes while the snapshot is incomplete, and applies them immediately after
     /// that.
-    fn receive_writes(&mut self, cx: &mut Cx<'_>, commands: Stretch) {
+    fn receive_writes(&mut self, cx: &mut Cx<'_>, commands: StreamChunk) {
         let Some(task) = &mut self.slot_migrations.task else { return };
-        if task.state != State::WaitStreamEof {
+        if task.state != TaskState::WaitStreamEof {
             for (db, command) in commands {
                 task.waiting.push(db as u32, command);
             }
@@ -212,7 +212,7 @@ impl Server {
         let waiting = std::mem::take(&mut task.waiting);
         let bytes = waiting.bytes;
         task.applied = bytes;
-        task.state = State::WaitStreamEof;
+        task.state = TaskState::WaitStreamEof;
         log!(
             cx,
             false,
@@ -240,7 +240,7 @@ impl Server {
         log!(cx, false, "CLUSTER SYNCSLOTS STREAM-EOF received when waiting for STREAM-EOF");
         cx.close(task.main);
         task.main = ConnId::NONE;
-        task.state = State::Takeover;
+        task.state = TaskState::Takeover;
         let id = task.id.clone();
         let ranges = task.ranges.clone();
         let from = task.source;

@@ -21,6 +21,7 @@ use crate::resp::Value;
 use crate::trace::{ConnId, Fact, NodeId};
 
 states! {
+    TaskState:
     #[default]
     None = "none",
     Connecting = "connecting",
@@ -54,10 +55,10 @@ pub(super) struct Task {
     ranges: Ranges,
     source: NodeId,
     dest: NodeId,
-    state: State,
-    keys_state: State,
+    state: TaskState,
+    keys_state: TaskState,
     /// The state that the destination last reported.
-    dest_state: State,
+    dest_state: TaskState,
     /// The main channel, which carries the writes made since the snapshot began.
     main: ConnId,
     /// The RDB channel, which carries the snapshot.
@@ -147,8 +148,10 @@ impl Task {
 
     /// Returns whether writes to `slot` must be forwarded to the destination.
     pub(super) fn wants_writes_to(&self, slot: u16) -> bool {
-        matches!(self.state, State::SendBulkAndStream | State::SendStream | State::Handoff)
-            && !self.imports
+        matches!(
+            self.state,
+            TaskState::SendBulkAndStream | TaskState::SendStream | TaskState::Handoff
+        ) && !self.imports
             && self.ranges.slots.contains(slot)
     }
 
@@ -158,14 +161,14 @@ impl Task {
     /// Returns whether this node has forwarded all writes for `slot` and is waiting for the
     /// destination to claim it.
     pub(super) fn exports(&self, slot: u16) -> bool {
-        !self.imports && self.state == State::StreamEof && self.ranges.slots.contains(slot)
+        !self.imports && self.state == TaskState::StreamEof && self.ranges.slots.contains(slot)
     }
 
     /// Returns the task's entry in the reply to CLUSTER MIGRATION STATUS.
     fn status(&self, cx: &Cx<'_>) -> Value {
         let text = |text: &str| Value::bulk(text);
         let node = |node: NodeId| Value::bulk(cx.names.node_name(node).to_string());
-        let was_paused = !self.imports && self.state == State::Completed;
+        let was_paused = !self.imports && self.state == TaskState::Completed;
         let pause_ms = match (self.paused, self.ended) {
             (Some(paused), Some(ended)) if was_paused => ended - paused,
             _ => 0,
@@ -205,10 +208,10 @@ impl Server {
         let slots = task.ranges.text.clone();
         let error = task.error.clone();
         log!(cx, true, "{kind} task {id} failed: slots={slots}, err={error}");
-        if state == State::Failed {
+        if state == TaskState::Failed {
             return;
         }
-        task.state = State::Failed;
+        task.state = TaskState::Failed;
         task.waiting = PendingWrites::default();
         let conns =
             [&mut task.main, &mut task.keys].map(|conn| std::mem::replace(conn, ConnId::NONE));
@@ -231,10 +234,10 @@ impl Server {
 
     pub(crate) fn cancel_task(&mut self, cx: &mut Cx<'_>, why: &str) {
         self.fail_task(cx, &format!("Cancelled due to {why}"));
-        self.archive_task(cx, State::Canceled);
+        self.archive_task(cx, TaskState::Canceled);
     }
 
-    fn archive_task(&mut self, cx: &mut Cx<'_>, state: State) {
+    fn archive_task(&mut self, cx: &mut Cx<'_>, state: TaskState) {
         let Some(mut task) = self.slot_migrations.task.take() else { return };
         task.state = state;
         task.ended = Some(ms(cx));
@@ -244,7 +247,7 @@ impl Server {
     /// Completes the task after the destination has claimed the slots.
     fn complete_task(&mut self, cx: &mut Cx<'_>) {
         let Some(task) = &mut self.slot_migrations.task else { return };
-        task.state = State::Completed;
+        task.state = TaskState::Completed;
         task.error = "".into();
         let id = task.id.clone();
         let imports = task.imports;
@@ -260,7 +263,7 @@ impl Server {
             ranges.text
         );
         self.replicate_task(cx);
-        self.archive_task(cx, State::Completed);
+        self.archive_task(cx, TaskState::Completed);
         if !imports {
             cx.emit(Fact::SlotMoveDone { to, ms: paused.max(0) as u64, keys: keys as u32 });
             self.unpause_after_task();
@@ -295,15 +298,15 @@ impl Server {
         };
         let is_silent = self.unixtime.saturating_sub(task.heard) > timeout;
         match (task.imports, task.state) {
-            (true, State::Failed) if each_second => {
+            (true, TaskState::Failed) if each_second => {
                 **task = task.retry();
                 self.start_import(cx);
             }
-            (true, State::WaitStreamEof) if is_silent => {
+            (true, TaskState::WaitStreamEof) if is_silent => {
                 self.fail_task(cx, "Main channel - Connection timeout");
             }
-            (true, State::WaitStreamEof) => self.acknowledge(cx),
-            (true, State::AccumulateBuf) if is_silent => {
+            (true, TaskState::WaitStreamEof) => self.acknowledge(cx),
+            (true, TaskState::AccumulateBuf) if is_silent => {
                 self.fail_task(cx, "RDB channel - Connection timeout");
             }
             (false, _) => self.source_cron(cx, is_silent),
@@ -325,9 +328,9 @@ impl Server {
             return;
         }
         match self.slot_migrations.task.as_ref().map(|task| (task.imports, task.state)) {
-            Some((true, State::None)) => self.start_import(cx),
-            Some((true, State::ReadyToStream)) => self.catch_up(cx),
-            Some((false, state)) if state != State::Failed => self.source_turn_ends(cx),
+            Some((true, TaskState::None)) => self.start_import(cx),
+            Some((true, TaskState::ReadyToStream)) => self.catch_up(cx),
+            Some((false, state)) if state != TaskState::Failed => self.source_turn_ends(cx),
             _ => {}
         }
     }

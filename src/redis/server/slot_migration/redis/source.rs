@@ -1,7 +1,7 @@
 //! The source of a migration. It sends the snapshot and later writes, and pauses writes when the
 //! destination has nearly caught up.
 
-use super::{ConnId, Cx, Fact, Message, Server, State, Value, ms, request};
+use super::{ConnId, Cx, Fact, Message, Server, TaskState, Value, ms, request};
 use crate::params::{DRAIN_TIMEOUT, HANDOFF_MAX_LAG, PAUSE_TIMEOUT};
 use crate::redis::server::slot_migration::owner_of;
 
@@ -12,9 +12,9 @@ impl Server {
             return;
         }
         let Some(task) = &mut self.slot_migrations.task else { return };
-        task.state = State::SendBulkAndStream;
-        task.keys_state = State::RdbchannelTransfer;
-        task.dest_state = State::AccumulateBuf;
+        task.state = TaskState::SendBulkAndStream;
+        task.keys_state = TaskState::RdbchannelTransfer;
+        task.dest_state = TaskState::AccumulateBuf;
         task.copied_since = Some(ms(cx));
         let conn = task.keys;
         let slots = task.ranges.slots.clone();
@@ -31,7 +31,7 @@ impl Server {
 
     /// redis: asmSlotSnapshotSucceed, asmSlotSnapshotFailed @8.4
     pub(crate) fn task_copy_done(&mut self, cx: &mut Cx<'_>, worked: bool) {
-        let is_copying = |state| state == State::SendBulkAndStream;
+        let is_copying = |state| state == TaskState::SendBulkAndStream;
         let Some(task) = self.slot_migrations.task.as_mut().filter(|task| is_copying(task.state))
         else {
             return;
@@ -40,8 +40,8 @@ impl Server {
             self.fail_task(cx, "RDB channel - Failed to send slots snapshot");
             return;
         }
-        task.state = State::SendStream;
-        task.keys_state = State::Completed;
+        task.state = TaskState::SendStream;
+        task.keys_state = TaskState::Completed;
         task.heard = cx.now.unix();
         let to = task.dest;
         log!(cx, false, "Streamed slots snapshot transfer succeeded");
@@ -56,17 +56,18 @@ impl Server {
         let Some(task) = self.slot_migrations.task.as_mut().filter(|task| task.main == conn) else {
             return;
         };
-        task.dest_state = State::WaitStreamEof;
+        task.dest_state = TaskState::WaitStreamEof;
         task.applied = task.applied.max(applied);
         task.heard = cx.now.unix();
         if task.caught_up.is_none() {
             task.caught_up = Some(ms(cx));
         }
         let lag = task.sent.saturating_sub(task.applied);
-        if !matches!(task.state, State::SendBulkAndStream | State::SendStream) || lag > most {
+        if !matches!(task.state, TaskState::SendBulkAndStream | TaskState::SendStream) || lag > most
+        {
             return;
         }
-        task.state = State::Handoff;
+        task.state = TaskState::Handoff;
         task.paused = Some(ms(cx));
         let id = task.id.clone();
         let slots = task.ranges.text.clone();
@@ -84,9 +85,9 @@ impl Server {
 
     pub(super) fn source_turn_ends(&mut self, cx: &mut Cx<'_>) {
         let Some(task) = &mut self.slot_migrations.task else { return };
-        if task.state == State::WaitBgsaveStart {
+        if task.state == TaskState::WaitBgsaveStart {
             self.copy_for_task(cx);
-        } else if task.state == State::Handoff {
+        } else if task.state == TaskState::Handoff {
             // Writes are paused now, so flush the remaining ones before STREAM-EOF.
             task.flush(cx);
             log!(
@@ -97,12 +98,12 @@ impl Server {
             cx.send(task.main, Message::Request(request(&["CLUSTER", "SYNCSLOTS", "STREAM-EOF"])));
             // The destination will close the connection, so the source just drops its handle.
             task.main = ConnId::NONE;
-            task.state = State::StreamEof;
+            task.state = TaskState::StreamEof;
         }
         let Some(task) = &self.slot_migrations.task else { return };
         let owner = owner_of(self, &task.ranges);
         let me = self.bus.as_ref().map(|bus| bus.me().id);
-        if owner == Some(task.dest) && task.state == State::StreamEof {
+        if owner == Some(task.dest) && task.state == TaskState::StreamEof {
             self.complete_task(cx);
         } else if owner != me {
             self.cancel_task(cx, "slots configuration updated");
@@ -121,13 +122,13 @@ impl Server {
         });
         let is_pause_over = task.paused.is_some_and(|since| now - since >= pause);
         match task.state {
-            State::SendStream if is_silent => {
+            TaskState::SendStream if is_silent => {
                 self.fail_task(cx, "Main channel - Connection timeout")
             }
-            State::SendStream if is_drain_late => {
+            TaskState::SendStream if is_drain_late => {
                 self.fail_task(cx, "Sync buffer drain timeout");
             }
-            State::Handoff | State::StreamEof if is_pause_over => {
+            TaskState::Handoff | TaskState::StreamEof if is_pause_over => {
                 let why = format!(
                     "Write pause timeout during slot handoff: destination did not take ownership \
                      within {pause} ms."

@@ -1,7 +1,7 @@
 //! CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS and CANCELSLOTMIGRATIONS, and the internal SYNCSLOTS
 //! command.
 
-use super::{Bytes, Command, Cx, Job, NodeId, Ranges, SLOTS_TAG, Server, State, Value};
+use super::{Bytes, Command, Cx, Job, JobState, NodeId, Ranges, SLOTS_TAG, Server, Value};
 use crate::base::Hex;
 use crate::redis::server::command::{Caller, Reply};
 use crate::redis::server::commands::cluster::{BAD_SLOT, slot};
@@ -11,8 +11,8 @@ use crate::resp::integer;
 
 /// Returns an error if a migration cannot be started right now. valkey:
 /// validateSlotMigrationCanStartOrReply @9.1
-fn check_start(s: &Server) -> Result<(), Value> {
-    let Some(bus) = &s.bus else { return Ok(()) };
+fn check_start(server: &Server) -> Result<(), Value> {
+    let Some(bus) = &server.bus else { return Ok(()) };
     if !bus.me().is_master() {
         return Err(error("Slot migration can only be used on primary nodes."));
     }
@@ -29,7 +29,11 @@ fn check_start(s: &Server) -> Result<(), Value> {
 /// that argument's index.
 ///
 /// valkey: parseSlotRangesOrReply @9.1
-fn parse_ranges(s: &Server, args: &[Bytes], from: usize) -> Result<(Ranges, NodeId, usize), Value> {
+fn parse_ranges(
+    server: &Server,
+    args: &[Bytes],
+    from: usize,
+) -> Result<(Ranges, NodeId, usize), Value> {
     let invalid = |text: String| Err(error(&text));
     let mut list = Vec::<(u16, u16)>::new();
     let mut owner = NodeId::NONE;
@@ -46,7 +50,7 @@ fn parse_ranges(s: &Server, args: &[Bytes], from: usize) -> Result<(Ranges, Node
             ));
         }
         for slot in first..=last {
-            match s.bus.as_ref().and_then(|bus| bus.owners.get(slot)) {
+            match server.bus.as_ref().and_then(|bus| bus.owners.get(slot)) {
                 None => return invalid(format!("Slot {slot} has no node served.")),
                 Some(node) if owner.is_some() && node != owner => {
                     return invalid("Requested slots span multiple shards".into());
@@ -72,9 +76,9 @@ fn parse_ranges(s: &Server, args: &[Bytes], from: usize) -> Result<(Ranges, Node
 /// CLUSTER MIGRATESLOTS SLOTSRANGE first last [first last ...] NODE id [SLOTSRANGE ...]
 ///
 /// valkey: clusterCommandMigrateSlots @9.1
-pub fn migrateslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    granted!(check_start(s));
-    let me = s.bus.as_ref()?.me().id;
+pub fn migrateslots(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    granted!(check_start(server));
+    let me = server.bus.as_ref()?.me().id;
     let is =
         |at: usize, word: &[u8]| args.get(at).is_some_and(|arg| arg.eq_ignore_ascii_case(word));
     let mut new = Vec::<Job>::new();
@@ -83,12 +87,12 @@ pub fn migrateslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comm
         if !is(at, b"slotsrange") {
             return refuse(SYNTAX);
         }
-        let (ranges, owner, next) = granted!(parse_ranges(s, args, at + 1));
+        let (ranges, owner, next) = granted!(parse_ranges(server, args, at + 1));
         if owner != me {
             return refuse("Slots are not served by this node.");
         }
         let exports = |slot: &u16| {
-            let mut jobs = s.slot_migrations.jobs.iter();
+            let mut jobs = server.slot_migrations.jobs.iter();
             jobs.any(|job| job.exports && !job.state.is_over() && job.ranges.slots.contains(*slot))
         };
         if let Some(slot) = ranges.slots.iter().find(exports) {
@@ -105,44 +109,49 @@ pub fn migrateslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comm
             return refuse(format!("Invalid node name: {word}"));
         }
         let known = NodeName::from_hex(&word).and_then(|name| cx.names.find_node(name));
-        let row = known.and_then(|id| s.bus.as_ref()?.find(id));
+        let row = known.and_then(|id| server.bus.as_ref()?.find(id));
         let Some(row) = row else { return refuse(format!("Unknown node name: {word}")) };
         if row == ME {
             return refuse("Target node can not be this node.");
         }
-        let target = s.bus.as_ref()?.row(row).id;
-        let name = random_replid(&mut s.random);
+        let target = server.bus.as_ref()?.row(row).id;
+        let name = random_replid(&mut server.random);
         new.push(Job::new(cx, name, true, ranges, (me, target)));
         at = next + 2;
     }
-    let by = described(s, cx, caller);
+    let by = described(server, cx, caller);
     // Start the migrations in reverse order, but keep the job list in request order.
     for job in new.into_iter().rev() {
         let what = "Slot migration initiated through CLUSTER MIGRATESLOTS command";
         log!(cx, false, "{what}: {} (user request from '{by}')", job.about);
-        s.slot_migrations.jobs.insert(0, job);
-        s.slot_migrations.under_way = true;
-        s.start_export(cx, 0);
+        server.slot_migrations.jobs.insert(0, job);
+        server.slot_migrations.under_way = true;
+        server.start_export(cx, 0);
     }
     Some(Value::ok())
 }
 
-pub fn getslotmigrations(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    Some(Value::Array(s.slot_migrations.jobs.iter().map(|job| job.status(cx)).collect()))
+pub fn getslotmigrations(server: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
+    Some(Value::Array(server.slot_migrations.jobs.iter().map(|job| job.status(cx)).collect()))
 }
 
 /// valkey: clusterCommandCancelSlotMigrations @9.1
-pub fn cancelslotmigrations(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
+pub fn cancelslotmigrations(
+    server: &mut Server,
+    cx: &mut Cx<'_>,
+    caller: Caller,
+    _: &Command,
+) -> Reply {
     let exports = |job: &Job| job.exports && job.state.is_under_way();
-    if !s.slot_migrations.jobs.iter().any(exports) {
+    if !server.slot_migrations.jobs.iter().any(exports) {
         return refuse("No migrations ongoing");
     }
-    for i in 0..s.slot_migrations.jobs.len() {
-        if exports(&s.slot_migrations.jobs[i]) {
-            s.finish_job(cx, i, State::Cancelled, None);
+    for i in 0..server.slot_migrations.jobs.len() {
+        if exports(&server.slot_migrations.jobs[i]) {
+            server.finish_job(cx, i, JobState::Cancelled, None);
         }
     }
-    let by = described(s, cx, caller);
+    let by = described(server, cx, caller);
     log!(cx, false, "Canceled all in progress slot migrations (user request from '{by}')");
     Some(Value::ok())
 }
@@ -151,11 +160,11 @@ pub fn cancelslotmigrations(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: 
 /// setting up a migration.
 ///
 /// valkey: clusterCommandSyncSlots @9.1
-pub fn syncslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn syncslots(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let word = String::from_utf8_lossy(&args[2]).to_ascii_uppercase();
     match word.as_str() {
-        "ESTABLISH" => establish(s, cx, caller, args),
-        "FINISH" => finish(s, cx, args),
+        "ESTABLISH" => establish(server, cx, caller, args),
+        "FINISH" => finish(server, cx, args),
         "CAPA" => None,
         "SNAPSHOT-EOF" | "REQUEST-PAUSE" | "PAUSED" | "REQUEST-FAILOVER" | "FAILOVER-GRANTED"
         | "ACK" => refuse(format!(
@@ -172,11 +181,11 @@ fn name_after(args: &Command, at: usize) -> Option<NodeName> {
 
 /// SOURCE id NAME name SLOTSRANGE first last ..., in any order. valkey:
 /// clusterCommandSyncSlotsEstablish @9.1
-fn establish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+fn establish(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     if !caller.master {
-        granted!(check_start(s));
+        granted!(check_start(server));
     }
-    let me = s.bus.as_ref()?.me().id;
+    let me = server.bus.as_ref()?.me().id;
     let mut source = None;
     let mut name = None::<ReplId>;
     let mut found = None;
@@ -188,7 +197,7 @@ fn establish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
                 let node = cx
                     .names
                     .find_node(id)
-                    .filter(|&id| s.bus.as_ref().is_some_and(|b| b.find(id).is_some()));
+                    .filter(|&id| server.bus.as_ref().is_some_and(|b| b.find(id).is_some()));
                 let Some(node) = node.or(caller.master.then_some(NodeId::NONE)) else {
                     return refuse("Target node does not know the source node");
                 };
@@ -204,8 +213,8 @@ fn establish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
                 at += 2;
             }
             b"slotsrange" if found.is_none() => {
-                let (ranges, owner, next) = granted!(parse_ranges(s, args, at + 1));
-                let arriving = s.db.arriving();
+                let (ranges, owner, next) = granted!(parse_ranges(server, args, at + 1));
+                let arriving = server.db.arriving();
                 if ranges.slots.iter().any(|slot| arriving.contains(slot)) {
                     return refuse(
                         "Slot is already being imported on the target by a different migration",
@@ -221,7 +230,7 @@ fn establish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
         return refuse(SYNTAX);
     };
     if caller.master {
-        s.track_import(cx, name, ranges);
+        server.track_import(cx, name, ranges);
         return None;
     }
     if source != owner {
@@ -230,15 +239,15 @@ fn establish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
     let mut job = Job::new(cx, name, false, ranges, (source, me));
     job.conn = caller.conn;
     cx.tag(caller.conn, SLOTS_TAG);
-    s.add_import(cx, job);
-    s.repl.feed_without_db(args.clone());
+    server.add_import(cx, job);
+    server.repl.feed_without_db(args.clone());
     Some(Value::ok())
 }
 
 /// STATE state NAME name [MESSAGE text], sent by a master to its replicas when an import ends.
 ///
 /// valkey: clusterCommandSyncSlotsFinish @9.1
-fn finish(s: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
+fn finish(server: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
     let after = |word: &[u8]| {
         args[3..]
             .chunks_exact(2)
@@ -248,18 +257,18 @@ fn finish(s: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
     let (Some(state), Some(name)) = (after(b"state"), after(b"name")) else {
         return refuse(SYNTAX);
     };
-    let job = s
+    let job = server
         .slot_migrations
         .jobs
         .iter()
         .position(|job| *Hex(&job.name).to_string().as_bytes() == *name);
     let Some(i) = job else { return refuse("No such slot migration job") };
     let state = match state.to_ascii_lowercase().as_slice() {
-        b"success" => State::Success,
-        b"failed" => State::Failed,
+        b"success" => JobState::Success,
+        b"failed" => JobState::Failed,
         _ => return refuse(SYNTAX),
     };
     let message = after(b"message").map(|text| String::from_utf8_lossy(&text).into_owned());
-    s.finish_job(cx, i, state, message.as_deref());
+    server.finish_job(cx, i, state, message.as_deref());
     Some(Value::ok())
 }

@@ -18,6 +18,7 @@ use crate::resp::Value;
 use crate::trace::{ConnId, Fact, NodeId};
 
 states! {
+    JobState:
     // ---- target
     #[default]
     WaitAck = "waiting-for-ack",
@@ -50,12 +51,12 @@ states! {
 }
 
 /// valkey: slotMigrationJobState, slotMigrationJobStateToString @9.1
-impl State {
+impl JobState {
     pub(super) fn is_over(self) -> bool {
-        matches!(self, State::Failed | State::Cancelled | State::Success)
+        matches!(self, JobState::Failed | JobState::Cancelled | JobState::Success)
     }
     fn is_under_way(self) -> bool {
-        !self.is_over() && self != State::CleaningUp
+        !self.is_over() && self != JobState::CleaningUp
     }
 }
 
@@ -76,9 +77,9 @@ pub(super) struct Job {
     changed: u64,
     acked: u64,
     heard: u64,
-    pub(super) state: State,
+    pub(super) state: JobState,
     /// The state to enter once cleanup has finished.
-    then: State,
+    then: JobState,
     message: Option<Arc<str>>,
     pub(super) conn: ConnId,
     /// When this job's write pause ends, in ms.
@@ -125,8 +126,8 @@ impl Job {
             changed: now,
             acked: now,
             heard: now,
-            state: if exports { State::Connecting } else { State::WaitAck },
-            then: State::Failed,
+            state: if exports { JobState::Connecting } else { JobState::WaitAck },
+            then: JobState::Failed,
             conn: ConnId::NONE,
             about: about.into(),
             ..Job::default()
@@ -136,13 +137,13 @@ impl Job {
     /// Returns whether writes to `slot` must be forwarded to the target. valkey:
     /// clusterFeedSlotExportJobs @9.1
     pub(super) fn wants_writes_to(&self, slot: u16) -> bool {
-        use State::{ExportGranted, Paused, Snapshotting, Streaming, WaitingToPause};
+        use JobState::{ExportGranted, Paused, Snapshotting, Streaming, WaitingToPause};
         matches!(self.state, Snapshotting | Streaming | WaitingToPause | Paused | ExportGranted)
             && self.conn.is_some()
             && self.ranges.slots.contains(slot)
     }
 
-    fn set(&mut self, cx: &mut Cx<'_>, state: State) {
+    fn set(&mut self, cx: &mut Cx<'_>, state: JobState) {
         let about = &self.about;
         let from = self.state.text();
         log!(cx, false, "Slot migration {about} state transition: {from} -> {}", state.text());
@@ -193,16 +194,16 @@ fn syncslots(word: &str) -> Command {
 impl Server {
     /// Finishes a job. A failed import stays open until its keys are deleted at the end of the
     /// turn. valkey: finishSlotMigrationJob @9.1
-    fn finish_job(&mut self, cx: &mut Cx<'_>, i: usize, state: State, message: Option<&str>) {
+    fn finish_job(&mut self, cx: &mut Cx<'_>, i: usize, state: JobState, message: Option<&str>) {
         let is_master = self.is_master();
         let loads = self.loading;
         let job = &mut self.slot_migrations.jobs[i];
         job.message = message.map(Into::into);
         job.paused_until = None;
-        let is_dirty = !job.exports && is_master && job.state != State::CleaningUp && !loads;
-        if is_dirty && state != State::Success {
+        let is_dirty = !job.exports && is_master && job.state != JobState::CleaningUp && !loads;
+        if is_dirty && state != JobState::Success {
             job.then = state;
-            job.set(cx, State::CleaningUp);
+            job.set(cx, JobState::CleaningUp);
             self.disconnect_job(cx, i);
             return;
         }
@@ -215,7 +216,7 @@ impl Server {
         let about = job.about.clone();
         let name_of_state = state.text();
         let said = job.message.clone().unwrap_or_default();
-        let failed = state == State::Failed;
+        let failed = state == JobState::Failed;
         log!(
             cx,
             failed,
@@ -226,7 +227,7 @@ impl Server {
             self.unpause_after_exports();
         } else {
             // Only the master traces the failure, to avoid duplicates from its replicas.
-            if state != State::Success && is_master {
+            if state != JobState::Success && is_master {
                 let why = job.message.clone().unwrap_or_else(|| "cancelled".into());
                 cx.emit(Fact::SlotMoveFailed { slots, why });
             }
@@ -238,7 +239,7 @@ impl Server {
     }
 
     fn fail_job(&mut self, cx: &mut Cx<'_>, i: usize, why: &str) {
-        self.finish_job(cx, i, State::Failed, Some(why));
+        self.finish_job(cx, i, JobState::Failed, Some(why));
     }
 
     /// Closes a job's connection. valkey: resetSlotMigrationJob @9.1
@@ -265,7 +266,7 @@ impl Server {
         log!(cx, false, "Slot migration {about} connection lost");
         // If the failover was granted, keep writes paused, because the target may have claimed the
         // slots already.
-        if state != State::ExportGranted {
+        if state != JobState::ExportGranted {
             let end = if exports { "target" } else { "source" };
             let help =
                 format!("Check CLUSTER GETSLOTMIGRATIONS on the {end} node for more information");
@@ -297,8 +298,8 @@ impl Server {
     fn job_acked(&mut self, cx: &mut Cx<'_>, i: usize) {
         let job = &mut self.slot_migrations.jobs[i];
         job.acked = cx.now.unix();
-        if job.state == State::WaitAck {
-            job.set(cx, State::ReceiveSnapshot);
+        if job.state == JobState::WaitAck {
+            job.set(cx, JobState::ReceiveSnapshot);
         }
     }
 

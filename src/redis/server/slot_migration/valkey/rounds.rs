@@ -1,6 +1,6 @@
 //! Periodic work for migration jobs, in the cron and at the end of a turn.
 
-use super::{Cx, Job, Server, State};
+use super::{Cx, Job, JobState, Server};
 
 impl Server {
     /// valkey: clusterSlotMigrationCron @9.1
@@ -11,7 +11,7 @@ impl Server {
             let job = &self.slot_migrations.jobs[i];
             let last = if job.exports { job.acked } else { job.heard };
             let awaits = job.state.is_under_way()
-                && !matches!(job.state, State::ExportGranted | State::OnMaster);
+                && !matches!(job.state, JobState::ExportGranted | JobState::OnMaster);
             if awaits && self.unixtime.saturating_sub(last) > timeout {
                 let about = job.about.clone();
                 log!(
@@ -55,7 +55,7 @@ impl Server {
             // the target must have been sent before the fork.
             if matches!(
                 self.slot_migrations.jobs[i].state,
-                State::CleaningUp | State::ImportGranted
+                JobState::CleaningUp | JobState::ImportGranted
             ) {
                 self.advance_job(cx, i);
             }
@@ -65,7 +65,7 @@ impl Server {
     /// Sends the queued writes of each migration, unless a child is still sending its snapshot.
     pub(crate) fn jobs_flush(&mut self, cx: &mut Cx<'_>) {
         for job in self.slot_migrations.jobs.iter_mut().filter(|job| job.conn.is_some()) {
-            if job.state != State::Snapshotting {
+            if job.state != JobState::Snapshotting {
                 job.waiting.flush(cx, job.conn);
             }
             job.wrote = false;
@@ -74,9 +74,9 @@ impl Server {
 
     fn advance_job(&mut self, cx: &mut Cx<'_>, i: usize) {
         match self.slot_migrations.jobs[i].state {
-            State::CleaningUp => self.clean_up_import(cx, i),
-            State::ImportGranted if self.slot_migrations.holds_takeover => {}
-            State::ImportGranted => self.take_over(cx, i),
+            JobState::CleaningUp => self.clean_up_import(cx, i),
+            JobState::ImportGranted if self.slot_migrations.holds_takeover => {}
+            JobState::ImportGranted => self.take_over(cx, i),
             _ if self.slot_migrations.jobs[i].exports => self.advance_export(cx, i),
             _ => {}
         }
@@ -96,8 +96,8 @@ impl Server {
 impl Job {
     /// valkey: canSlotMigrationJobSendAck @9.1
     fn sends_acks(&self) -> bool {
-        use State::{FailoverRequested, ImportGranted, ReceiveSnapshot, WaitingForPaused};
-        use State::{Paused, Streaming, WaitingToPause, WaitingToSnapshot};
+        use JobState::{FailoverRequested, ImportGranted, ReceiveSnapshot, WaitingForPaused};
+        use JobState::{Paused, Streaming, WaitingToPause, WaitingToSnapshot};
         let imports = matches!(
             self.state,
             ReceiveSnapshot | WaitingForPaused | FailoverRequested | ImportGranted

@@ -2,7 +2,7 @@
 //! handover.
 
 use super::{
-    Bytes, Command, ConnId, Cx, Fact, Job, Message, Server, State, Value, connect, owner_of,
+    Bytes, Command, ConnId, Cx, Fact, Job, JobState, Message, Server, Value, connect, owner_of,
     request, syncslots,
 };
 use crate::params::{MANUAL_TIMEOUT, MAX_FAILOVER_REPL_BYTES};
@@ -46,9 +46,9 @@ impl Server {
             job.establish(cx);
             return;
         };
-        job.set(cx, State::SendAuth);
+        job.set(cx, JobState::SendAuth);
         cx.send(conn, Message::Request(words.iter().map(|&word| Bytes::from(word)).collect()));
-        job.set(cx, State::ReadAuth);
+        job.set(cx, JobState::ReadAuth);
     }
 
     /// Handles the reply to AUTH or ESTABLISH.
@@ -58,18 +58,18 @@ impl Server {
         let refusal = value.is_error().then(|| value.as_str().unwrap_or_default().to_string());
         let job = &mut self.slot_migrations.jobs[i];
         match (job.state, refusal) {
-            (State::ReadAuth, None) => {
+            (JobState::ReadAuth, None) => {
                 log!(cx, false, "Successfully authenticated slot migration {}", job.about);
                 job.establish(cx);
             }
-            (State::ReadAuth, Some(error)) => {
+            (JobState::ReadAuth, Some(error)) => {
                 self.fail_job(cx, i, &format!("Failed to AUTH to target node: -{error}"));
             }
-            (State::ReadEstablish, None) => {
-                job.set(cx, State::WaitingToSnapshot);
+            (JobState::ReadEstablish, None) => {
+                job.set(cx, JobState::WaitingToSnapshot);
                 job.send(cx, "ACK");
             }
-            (State::ReadEstablish, Some(error)) => {
+            (JobState::ReadEstablish, Some(error)) => {
                 self.fail_job(
                     cx,
                     i,
@@ -88,8 +88,8 @@ impl Server {
         match job.state {
             // Only one child can run at a time, and messages to the target have to be sent before
             // the fork.
-            State::WaitingToSnapshot if self.persist.child.is_some() || job.wrote => {}
-            State::WaitingToSnapshot => {
+            JobState::WaitingToSnapshot if self.persist.child.is_some() || job.wrote => {}
+            JobState::WaitingToSnapshot => {
                 log!(cx, false, "Beginning snapshot of slot migration {about}.");
                 let slots = job.ranges.slots.clone();
                 let conn = job.conn;
@@ -99,14 +99,14 @@ impl Server {
                 let child = u64::from(self.pid) + 50 + self.persist.forks % 50;
                 log!(cx, false, "Started child process {child} for slot migration {about}");
                 cx.emit(Fact::SlotMoveCopies { keys, to });
-                self.slot_migrations.jobs[i].set(cx, State::Snapshotting);
+                self.slot_migrations.jobs[i].set(cx, JobState::Snapshotting);
             }
-            State::WaitingToPause => self.try_to_pause(cx, i),
-            State::Paused if job.has_pause_ended(now) => {
+            JobState::WaitingToPause => self.try_to_pause(cx, i),
+            JobState::Paused if job.has_pause_ended(now) => {
                 log!(cx, true, "Slot migration {about} timed out during slot failover.");
                 self.fail_job(cx, i, "Timed out before streaming completed");
             }
-            State::ExportGranted if job.has_pause_ended(now) => {
+            JobState::ExportGranted if job.has_pause_ended(now) => {
                 log!(
                     cx,
                     true,
@@ -130,7 +130,7 @@ impl Server {
             (false, true) => "terminated by signal 10",
         };
         log!(cx, !worked, "Background SLOT MIGRATION transfer {outcome}");
-        let copies = |job: &Job| job.exports && job.state == State::Snapshotting;
+        let copies = |job: &Job| job.exports && job.state == JobState::Snapshotting;
         let Some(i) = self.slot_migrations.jobs.iter().position(copies) else { return };
         if worked {
             self.slot_migrations.jobs[i].start_streaming(cx);
@@ -146,27 +146,27 @@ impl Server {
         let job = &mut self.slot_migrations.jobs[i];
         match (word, job.state) {
             // The parent may not have noticed yet that the child has finished.
-            (b"REQUEST-PAUSE", State::Streaming | State::Snapshotting) => {
-                if job.state == State::Snapshotting {
+            (b"REQUEST-PAUSE", JobState::Streaming | JobState::Snapshotting) => {
+                if job.state == JobState::Snapshotting {
                     job.start_streaming(cx);
                 }
                 self.try_to_pause(cx, i);
-                if self.slot_migrations.jobs[i].state == State::Streaming {
-                    self.slot_migrations.jobs[i].set(cx, State::WaitingToPause);
+                if self.slot_migrations.jobs[i].state == JobState::Streaming {
+                    self.slot_migrations.jobs[i].set(cx, JobState::WaitingToPause);
                 }
             }
             (b"REQUEST-PAUSE", _) => {
                 let why = "but the client was not streaming incremental updates.";
                 self.reject_message(cx, i, "REQUEST-PAUSE", why);
             }
-            (b"REQUEST-FAILOVER", State::Paused) if job.has_pause_ended(now) => {
+            (b"REQUEST-FAILOVER", JobState::Paused) if job.has_pause_ended(now) => {
                 self.fail_job(cx, i, "Unpaused before failover completed");
             }
-            (b"REQUEST-FAILOVER", State::Paused) => {
+            (b"REQUEST-FAILOVER", JobState::Paused) => {
                 job.paused_until = job.paused_until.max(Some(now + GRANT_TIMEOUT));
                 let until = job.paused_until;
                 job.send(cx, "FAILOVER-GRANTED");
-                job.set(cx, State::ExportGranted);
+                job.set(cx, JobState::ExportGranted);
                 self.slot_migrations.paused_until = self.slot_migrations.paused_until.max(until);
             }
             (b"REQUEST-FAILOVER", _) => {
@@ -200,7 +200,7 @@ impl Server {
         let to = job.target;
         let until = job.paused_until;
         job.send(cx, "PAUSED");
-        job.set(cx, State::Paused);
+        job.set(cx, JobState::Paused);
         cx.emit(Fact::SlotMovePauses { to });
         self.slot_migrations.paused_until = self.slot_migrations.paused_until.max(until);
     }
@@ -224,7 +224,7 @@ impl Server {
         let about = job.about.clone();
         if owner == Some(job.target) {
             log!(cx, false, "Slot migration {about} slots are now owned by target node.");
-            self.finish_job(cx, i, State::Success, None);
+            self.finish_job(cx, i, JobState::Success, None);
         } else if owner != self.bus.as_ref().map(|bus| bus.me().id) {
             log!(
                 cx,
@@ -252,7 +252,7 @@ impl Server {
         let slots = job.ranges.text.clone();
         let to = job.target;
         let keys = job.deleted;
-        if job.state == State::Success {
+        if job.state == JobState::Success {
             cx.emit(Fact::SlotMoveDone {
                 to,
                 ms: now.saturating_sub(job.paused_since.unwrap_or(0)),
@@ -272,19 +272,19 @@ impl Job {
 
     /// valkey: generateSyncSlotsEstablishCommand @9.1
     fn establish(&mut self, cx: &mut Cx<'_>) {
-        self.set(cx, State::SendEstablish);
+        self.set(cx, JobState::SendEstablish);
         let source = cx.names.node_name(self.source).to_string();
         let name = crate::base::Hex(&self.name).to_string();
         let words =
             ["CLUSTER", "SYNCSLOTS", "ESTABLISH", "SOURCE", &source, "NAME", &name, "SLOTSRANGE"];
         let words: Command = request(&words).iter().cloned().chain(self.ranges.words()).collect();
         cx.send(self.conn, Message::Request(words));
-        self.set(cx, State::ReadEstablish);
+        self.set(cx, JobState::ReadEstablish);
     }
 
     /// valkey: slotExportBeginStreaming @9.1
     fn start_streaming(&mut self, cx: &mut Cx<'_>) {
-        self.set(cx, State::Streaming);
+        self.set(cx, JobState::Streaming);
         log!(cx, false, "Slot migration {} snapshot finished, starting streaming.", self.about);
         cx.emit(Fact::SlotMoveStreams { to: self.target });
     }

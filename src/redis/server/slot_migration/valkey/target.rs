@@ -2,7 +2,7 @@
 //! slots when the source allows it. Its replicas track the import, so that they can clean up after
 //! a failover.
 
-use super::{Cx, Fact, Job, NodeId, Ranges, Server, State, owner_of, request};
+use super::{Cx, Fact, Job, JobState, NodeId, Ranges, Server, owner_of, request};
 use crate::base::Hex;
 use crate::redis::ReplId;
 
@@ -23,18 +23,20 @@ impl Server {
     pub(super) fn source_requested(&mut self, cx: &mut Cx<'_>, i: usize, word: &[u8]) {
         let job = &mut self.slot_migrations.jobs[i];
         match (word, job.state) {
-            (b"SNAPSHOT-EOF", State::ReceiveSnapshot) => {
+            (b"SNAPSHOT-EOF", JobState::ReceiveSnapshot) => {
                 let what = "successfully received slot snapshot. Beginning incremental stream...";
                 log!(cx, false, "Slot migration {} {what}", job.about);
                 job.send(cx, "REQUEST-PAUSE");
-                job.set(cx, State::WaitingForPaused);
+                job.set(cx, JobState::WaitingForPaused);
             }
-            (b"PAUSED", State::WaitingForPaused) => {
+            (b"PAUSED", JobState::WaitingForPaused) => {
                 job.send(cx, "REQUEST-FAILOVER");
-                job.set(cx, State::FailoverRequested);
+                job.set(cx, JobState::FailoverRequested);
             }
             // The slots are claimed at the end of the turn.
-            (b"FAILOVER-GRANTED", State::FailoverRequested) => job.set(cx, State::ImportGranted),
+            (b"FAILOVER-GRANTED", JobState::FailoverRequested) => {
+                job.set(cx, JobState::ImportGranted)
+            }
             (b"SNAPSHOT-EOF" | b"PAUSED" | b"FAILOVER-GRANTED", _) => {
                 let word = String::from_utf8_lossy(word).into_owned();
                 self.reject_message(cx, i, &word, "but it is not its turn. Failing migration.");
@@ -52,7 +54,7 @@ impl Server {
             self.bus.as_mut().map_or(0, |bus| std::mem::take(&mut bus.todo));
         let result = "This node is now the owner of the slots";
         log!(cx, false, "Slot migration {about} completed successfully. {result}");
-        self.finish_job(cx, i, State::Success, None);
+        self.finish_job(cx, i, JobState::Success, None);
     }
 
     /// Schedules the announcement of newly claimed slots. Slots are claimed at the end of a turn,
@@ -78,7 +80,7 @@ impl Server {
     /// leaves the import to its new master. valkey: clusterUpdateSlotImportsOnOwnershipChange @9.1
     pub(super) fn check_import_ownership(&mut self, cx: &mut Cx<'_>, i: usize) {
         let job = &self.slot_migrations.jobs[i];
-        if job.state == State::OnMaster {
+        if job.state == JobState::OnMaster {
             return;
         }
         if !self.is_master() {
@@ -87,7 +89,7 @@ impl Server {
             self.disconnect_job(cx, i);
             let job = &mut self.slot_migrations.jobs[i];
             job.tracks_master = true;
-            job.set(cx, State::OnMaster);
+            job.set(cx, JobState::OnMaster);
             return;
         }
         let owner = owner_of(self, &job.ranges);
@@ -108,7 +110,7 @@ impl Server {
     /// Tells the replicas how an import ended. valkey: propagateSyncSlotsFinish @9.1
     pub(super) fn replicate_job_end(&mut self, i: usize) {
         let job = &self.slot_migrations.jobs[i];
-        let state = if job.state == State::Success { "SUCCESS" } else { "FAILED" };
+        let state = if job.state == JobState::Success { "SUCCESS" } else { "FAILED" };
         let name = Hex(&job.name).to_string();
         let mut words = vec!["CLUSTER", "SYNCSLOTS", "FINISH", "STATE", state, "NAME", &name];
         words.extend(job.message.iter().flat_map(|message| ["MESSAGE", &**message]));
@@ -149,7 +151,7 @@ impl Server {
     pub(super) fn track_import(&mut self, cx: &mut Cx<'_>, name: ReplId, ranges: Ranges) {
         let mut job = Job::new(cx, name, false, ranges, (NodeId::NONE, NodeId::NONE));
         job.tracks_master = true;
-        job.state = State::OnMaster;
+        job.state = JobState::OnMaster;
         self.add_import(cx, job);
     }
 }
