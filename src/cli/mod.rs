@@ -360,9 +360,9 @@ impl Job {
 impl crate::advice::Workers for Job {
     fn run(&self, count: usize, job: &(dyn Fn(usize) + Sync)) {
         self.bar.inc_length(count as u64);
-        crate::lab::parallel::par_while(usize::MAX, count, &|number| {
+        crate::lab::parallel::par_map_while(count, |number| {
             job(number);
-            self.advance(1)
+            self.advance(1).then_some(())
         });
     }
 }

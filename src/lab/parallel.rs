@@ -1,17 +1,35 @@
-//! Parallel loops over `0..count`. Results come back in index order, regardless of the number of
-//! threads.
+//! Parallel loops over `0..count`, on one pool of threads.
+//!
+//! These wrap rayon in order to promise three things. Calls start in ascending order, so work that
+//! is stopped early has no gaps. Results come back in that order, whatever the number of threads.
+//! And each call runs in the caller's language.
 
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
-use std::sync::{Mutex, PoisonError};
-use std::{num::NonZeroUsize, thread};
+use std::num::NonZeroUsize;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
+use rayon::iter::{ParallelBridge, ParallelIterator};
+use rayon::{ThreadPool, ThreadPoolBuilder};
 
 use crate::base::Lang;
 
-static THREADS: AtomicUsize = AtomicUsize::new(0);
+/// Rayon's global pool is left to the programs that use this library.
+static POOL: OnceLock<ThreadPool> = OnceLock::new();
+/// The usual stack of a main thread, so that whatever runs there also runs in the pool.
+const STACK_BYTES: usize = 8 << 20;
+/// A pool starts all of its threads at once, so it has no more than this, or one per core.
+const MAX_THREADS: usize = 256;
 
-/// Sets the number of worker threads. Zero means one per core.
-pub(crate) fn set_threads(n: u16) {
-    THREADS.store(n.into(), Relaxed);
+/// Sets the number of worker threads. Zero means one per core. Has no effect after the first loop.
+pub(crate) fn set_threads(threads: u16) {
+    POOL.get_or_init(|| new_pool(threads.into()));
+}
+
+fn new_pool(threads: usize) -> ThreadPool {
+    let cores = std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
+    let threads = if threads == 0 { cores } else { threads.min(cores.max(MAX_THREADS)) };
+    let builder = ThreadPoolBuilder::new().num_threads(threads).stack_size(STACK_BYTES);
+    builder.build().expect("the system can start the worker threads")
 }
 
 /// Maps `0..count` in parallel.
@@ -24,14 +42,7 @@ pub(crate) fn par_filter_map<T: Send>(
     count: usize,
     f: impl Fn(usize) -> Option<T> + Sync,
 ) -> Vec<T> {
-    let results = Results::default();
-    par_while(usize::MAX, count, &|i| {
-        if let Some(value) = f(i) {
-            push(&results, i, value);
-        }
-        true
-    });
-    in_order(results)
+    run(count, &AtomicBool::new(false), &f)
 }
 
 /// Maps `0..count` in parallel. No new calls are started after the first error.
@@ -42,14 +53,7 @@ pub(crate) fn try_par_map<T: Send, E: Send>(
     count: usize,
     f: impl Fn(usize) -> Result<T, E> + Sync,
 ) -> Result<Vec<T>, E> {
-    let results = Results::default();
-    par_while(usize::MAX, count, &|i| {
-        let result = f(i);
-        let goes_on = result.is_ok();
-        push(&results, i, result);
-        goes_on
-    });
-    in_order(results).into_iter().collect()
+    par_map_until(count, f, Result::is_err).into_iter().collect()
 }
 
 /// Maps `0..count` in parallel, starting no new calls once `f` returns `None`. Returns the results
@@ -59,51 +63,40 @@ pub(crate) fn par_map_while<T: Send>(
     count: usize,
     f: impl Fn(usize) -> Option<T> + Sync,
 ) -> Vec<T> {
-    let results = Results::default();
-    par_while(usize::MAX, count, &|i| f(i).map(|value| push(&results, i, value)).is_some());
-    let all = sorted(results).into_iter().enumerate();
-    all.take_while(|(place, (i, _))| place == i).map(|(_, (_, value))| value).collect()
+    par_map_until(count, f, Option::is_none).into_iter().map_while(|result| result).collect()
 }
 
-/// Results with their indices, in completion order.
-type Results<T> = Mutex<Vec<(usize, T)>>;
-
-fn push<T>(results: &Results<T>, i: usize, value: T) {
-    results.lock().unwrap_or_else(PoisonError::into_inner).push((i, value));
-}
-
-fn sorted<T>(results: Results<T>) -> Vec<(usize, T)> {
-    let mut all = results.into_inner().unwrap_or_else(PoisonError::into_inner);
-    all.sort_by_key(|(i, _)| *i);
-    all
-}
-
-fn in_order<T>(results: Results<T>) -> Vec<T> {
-    sorted(results).into_iter().map(|(_, value)| value).collect()
-}
-
-/// Calls `f` for each index in `0..count` on at most `max_threads` threads. No new calls are
-/// started once `f` returns false.
-pub(crate) fn par_while(max_threads: usize, count: usize, f: &(dyn Fn(usize) -> bool + Sync)) {
-    let next = AtomicUsize::new(0);
-    let work = || {
-        while let Some(i) = Some(next.fetch_add(1, Relaxed)).filter(|i| *i < count) {
-            if !f(i) {
-                next.store(count, Relaxed);
-            }
+/// Maps `0..count` in parallel, starting no new calls after a result that `is_last`. Returns the
+/// results of all calls, including those that were under way by then.
+pub(crate) fn par_map_until<T: Send>(
+    count: usize,
+    f: impl Fn(usize) -> T + Sync,
+    is_last: impl Fn(&T) -> bool + Sync,
+) -> Vec<T> {
+    let stop = AtomicBool::new(false);
+    run(count, &stop, &|i| {
+        let result = f(i);
+        if is_last(&result) {
+            stop.store(true, Relaxed);
         }
-    };
-    let threads = match THREADS.load(Relaxed) {
-        0 => thread::available_parallelism().map_or(1, NonZeroUsize::get),
-        n => n,
-    };
+        Some(result)
+    })
+}
+
+fn run<T: Send>(
+    count: usize,
+    stop: &AtomicBool,
+    f: &(dyn Fn(usize) -> Option<T> + Sync),
+) -> Vec<T> {
     let lang = Lang::current();
-    thread::scope(|scope| {
-        for _ in 1..threads.min(max_threads).min(count) {
-            scope.spawn(|| lang.scope(work));
-        }
-        work();
-    });
+    let call = |i: usize| Some((i, lang.scope(|| f(i))?));
+    // `into_par_iter` would give each thread a range of its own. The bridge hands out one index at
+    // a time.
+    let indices = (0..count).take_while(|_| !stop.load(Relaxed)).par_bridge();
+    let pool = POOL.get_or_init(|| new_pool(0));
+    let mut results: Vec<(usize, T)> = pool.install(|| indices.filter_map(call).collect());
+    results.sort_unstable_by_key(|(i, _)| *i);
+    results.into_iter().map(|(_, result)| result).collect()
 }
 
 #[cfg(test)]
@@ -116,5 +109,25 @@ mod tests {
         assert_eq!(par_filter_map(10, |i| (i % 3 == 0).then_some(i)), [0, 3, 6, 9]);
         assert_eq!(try_par_map(3, Ok::<_, ()>), Ok(vec![0, 1, 2]));
         assert_eq!(try_par_map(1000, |i| if i == 700 { Err(i) } else { Ok(()) }), Err(700));
+    }
+
+    #[test]
+    fn a_stopped_loop_ends_and_leaves_no_gaps() {
+        let started = par_map_until(usize::MAX, |i| i, |i| *i >= 100);
+        assert!(started.len() > 100);
+        assert_eq!(started, (0..started.len()).collect::<Vec<_>>());
+        assert_eq!(par_map_while(1000, |i| (i != 3).then_some(i)), [0, 1, 2]);
+    }
+
+    #[test]
+    fn nested_loops_keep_the_language_of_their_callers() {
+        let lang = |i: usize| Lang::ALL[i % 2];
+        let seen = par_map(50, |i| lang(i).scope(|| par_map(20, |_| Lang::current())));
+        assert_eq!(seen, (0..50).map(|i| vec![lang(i); 20]).collect::<Vec<_>>());
+    }
+
+    #[test]
+    fn a_pool_has_the_requested_number_of_threads() {
+        assert_eq!(new_pool(3).current_num_threads(), 3);
     }
 }

@@ -6,15 +6,15 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use super::results::{Checked, Outcome, Results, Row, invariants};
 use super::store::Store;
 use super::{Hunt, Known, guarded, report, run, shrink::repeatable};
 use crate::base::{Lang, tr};
 use crate::check::Invariant;
-use crate::lab::parallel::par_while;
+use crate::lab::parallel::par_map_until;
 use crate::report::with_help;
 use crate::scenario::{self, Scenario, Source};
 use crate::trace::MODEL;
@@ -195,19 +195,21 @@ impl Search {
             .map(|i| self.options.first_seed + i)
             .filter(|seed| !self.pending.contains_key(seed))
             .collect();
-        let finished = Mutex::new(Vec::new());
-        par_while(usize::MAX, seeds.len(), &|i| {
+        let run_and_save = |i: usize| {
             if !goes_on() {
-                return false;
+                return None;
             }
             let row = self.run_seed(seeds[i]);
             let saved = self.store.as_ref().map_or(Ok(()), |store| store.add(&row));
-            let ends_batch = saved.is_err() || self.needs_new_report(&row);
-            finished.lock().unwrap_or_else(PoisonError::into_inner).push(saved.map(|()| row));
             driver.seed_finished();
-            !ends_batch
-        });
-        for row in finished.into_inner().unwrap_or_else(PoisonError::into_inner) {
+            Some(saved.map(|()| row))
+        };
+        let ends_batch = |result: &Option<Result<Row, String>>| match result {
+            Some(Ok(row)) => self.needs_new_report(row),
+            Some(Err(_)) | None => true,
+        };
+        let finished = par_map_until(seeds.len(), run_and_save, ends_batch);
+        for row in finished.into_iter().flatten() {
             let row = row?;
             self.pending.insert(row.seed, row);
         }

@@ -1,12 +1,13 @@
 //! Simulates the loss of nodes, with several seeds for each set of lost nodes.
 
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::{collections::BTreeSet, net::Ipv4Addr};
 
 use super::{extract::extracts, layout::Layout, shards::Shards, survey::Observer};
 use crate::base::{Dur, SimTime, tr};
 use crate::explain;
-use crate::lab::parallel::{par_while, try_par_map};
+use crate::lab::parallel::{par_map, try_par_map};
 use crate::lab::stats::sorted;
 use crate::params::Config;
 use crate::redis::rules::Rules;
@@ -200,10 +201,12 @@ pub(super) fn outages(
                 let all: Vec<_> =
                     futures.flat_map(|i| part.losses.iter().map(move |l| (i, l))).collect();
                 let at_once = (PAIRS / part.layout.members.len().pow(2)).clamp(1, all.len());
-                par_while(at_once, all.len(), &|n| {
-                    let (i, (k, lost)) = all[n];
-                    lose(base.future(i), *k, lost);
-                    true
+                // Each job simulates one loss at a time, which limits the memory in use.
+                let next = AtomicUsize::new(0);
+                par_map(at_once, |_| {
+                    while let Some(&(i, (k, lost))) = all.get(next.fetch_add(1, Relaxed)) {
+                        lose(base.future(i), *k, lost);
+                    }
                 });
             }
         }
