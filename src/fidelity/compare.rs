@@ -326,8 +326,8 @@ impl Pair<'_> {
     }
 
     fn rows(&self, options: &Options) -> Vec<Row> {
-        let s = self.values(self.simulated);
-        let r = self.values(self.recorded);
+        let simulated = self.values(self.simulated);
+        let recorded = self.values(self.recorded);
         if PARAMETER_METRICS.contains(&self.metric) {
             return vec![self.row(Kind::Parameter, Verdict::NotCompared)];
         }
@@ -352,16 +352,17 @@ impl Pair<'_> {
             );
         }
         let mut rows = Vec::new();
-        if !s.is_empty() && !r.is_empty() {
+        if !simulated.is_empty() && !recorded.is_empty() {
             rows.push(self.compare_values(options));
         }
-        let always = s.len() == self.simulated.trials && r.len() == self.recorded.trials;
+        let always =
+            simulated.len() == self.simulated.trials && recorded.len() == self.recorded.trials;
         if !always && !self.metric.starts_with("idle_") {
             let mut row = self.row(Kind::Share, Verdict::Agrees);
             row.unit = Unit::Count;
             row.p = Some(stats::fisher_exact(
-                (s.len(), self.simulated.trials.max(s.len())),
-                (r.len(), self.recorded.trials.max(r.len())),
+                (simulated.len(), self.simulated.trials.max(simulated.len())),
+                (recorded.len(), self.recorded.trials.max(recorded.len())),
             ));
             rows.push(row);
         }
@@ -369,19 +370,25 @@ impl Pair<'_> {
     }
 
     fn compare_values(&self, options: &Options) -> Row {
-        let s = self.values(self.simulated);
-        let r = self.values(self.recorded);
+        let simulated = self.values(self.simulated);
+        let recorded = self.values(self.recorded);
         let mut row = self.row(Kind::Value, Verdict::Agrees);
-        (row.ks_distance, row.p) = stats::ks_two_sample(s, r).map(|ks| (ks.distance, ks.p)).unzip();
-        row.median_difference = row.simulated.median.zip(row.recorded.median).map(|(s, r)| s - r);
+        (row.ks_distance, row.p) =
+            stats::ks_two_sample(simulated, recorded).map(|ks| (ks.distance, ks.p)).unzip();
+        row.median_difference = row
+            .simulated
+            .median
+            .zip(row.recorded.median)
+            .map(|(simulated, recorded)| simulated - recorded);
         let stream = format!("{} {}", self.variant, self.metric);
         let b = options.bootstrap;
-        row.interval = b.median_difference(&stream, s, r, options.level);
-        if s.len().min(r.len()) < FEW {
-            row.pooled_band = b.pooled_band(&format!("{stream} pooled"), s, r, options.level);
+        row.interval = b.median_difference(&stream, simulated, recorded, options.level);
+        if simulated.len().min(recorded.len()) < FEW {
+            row.pooled_band =
+                b.pooled_band(&format!("{stream} pooled"), simulated, recorded, options.level);
         }
         let whole = |v: &[f64]| v.iter().all(|x| x.fract() == 0.0);
-        if row.unit == Unit::Ms && r.len() >= FEW && whole(r) && !whole(s) {
+        if row.unit == Unit::Ms && recorded.len() >= FEW && whole(recorded) && !whole(simulated) {
             row.notes.push(tr!("recorded in whole ms", "录制的精度为整毫秒"));
         }
         row
@@ -423,7 +430,7 @@ fn judge(rows: &mut [Row], options: &Options) {
             row.p_holm = Some(p);
         }
     }
-    for row in rows.iter_mut() {
+    for row in rows {
         let Some(p) = row.p_holm else { continue };
         let mut why = Vec::new();
         if p < options.alpha {
@@ -551,7 +558,7 @@ mod tests {
         for v in s.variants.values_mut() {
             if let Some(values) = v.metrics.get_mut(metric) {
                 let median = stats::quantile(&stats::sorted(values), 0.5).unwrap_or(0.0);
-                for x in values.iter_mut() {
+                for x in values {
                     *x += by * median;
                 }
             }

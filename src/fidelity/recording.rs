@@ -268,11 +268,11 @@ impl Recording {
 
     /// Returns the metrics of all trials.
     pub fn samples(&self) -> Samples {
-        let mut s = Samples::default();
-        for t in &self.trials {
-            s.push(&t.variant, t.metrics.iter().map(|(k, v)| (k.as_str(), *v)));
+        let mut samples = Samples::default();
+        for trial in &self.trials {
+            samples.push(&trial.variant, trial.metrics.iter().map(|(k, v)| (k.as_str(), *v)));
         }
-        s
+        samples
     }
 
     /// Returns the variants that have trials, in order of first appearance.
@@ -302,16 +302,15 @@ impl Recording {
     /// Returns the configured duration of the fault in ms, or else the recorder's default. `None`
     /// if the fault has no duration, or if the node timeout is unknown.
     pub fn hold_ms(&self, variant: &str) -> Option<u64> {
-        let p = &self.params;
-        let nt = p.node_timeout?;
-        let given = p.hold.filter(|&h| h > 0);
-        let allowed = 10_000 + nt.saturating_mul(p.validity_factor.unwrap_or(10));
+        let params = &self.params;
+        let timeout = params.node_timeout?;
+        let given = params.hold.filter(|&h| h > 0);
+        let allowed = 10_000 + timeout.saturating_mul(params.validity_factor.unwrap_or(10));
         match self.scenario.as_str() {
-            "S3" => given.or(Some(nt.saturating_mul(2).saturating_add(3000))),
-            "S5" | "S6" => given.or(Some(nt.saturating_mul(4))),
-            "S7" if variant == "stale" => {
-                given.or(Some(allowed.saturating_add(nt.saturating_mul(2)).saturating_add(3000)))
-            }
+            "S3" => given.or(Some(timeout.saturating_mul(2).saturating_add(3000))),
+            "S5" | "S6" => given.or(Some(timeout.saturating_mul(4))),
+            "S7" if variant == "stale" => given
+                .or(Some(allowed.saturating_add(timeout.saturating_mul(2)).saturating_add(3000))),
             "S7" => Some(allowed / 3),
             _ => None,
         }
@@ -909,7 +908,9 @@ mod tests {
                 let end = (at + rng.below(40) as usize).min(bytes.len());
                 match rng.below(6) {
                     0 => bytes[at] = rng.u32() as u8,
-                    1 => drop(bytes.drain(at..end)),
+                    1 => {
+                        bytes.drain(at..end);
+                    }
                     2 => bytes.truncate(at.max(1)),
                     3 => {
                         let copy = bytes[at..end].to_vec();

@@ -75,8 +75,8 @@ pub(crate) trait Script {
     }
     /// Cuts the network between two groups of hosts, in both directions.
     fn cut_between(&mut self, from: &[HostId], to: &[HostId]) {
-        let [from, to] = [from, to].map(|hosts| hosts.iter().map(|&h| self.name(h)).collect());
-        self.act(Action::Cut { from, to, both: true });
+        let names = |hosts: &[HostId]| hosts.iter().map(|&host| self.name(host)).collect();
+        self.act(Action::Cut { from: names(from), to: names(to), both: true });
     }
 
     /// Returns the finished trial. `before` is the number of simulated events before the trial

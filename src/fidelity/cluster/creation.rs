@@ -33,7 +33,9 @@ impl Recorder<'_> {
         let t0 = self.t0;
         let mut meet = None;
         let mut cli_done = None;
-        let [mut knows, mut slots, mut state]: [BTreeMap<HostId, f64>; 3] = Default::default();
+        let mut knows: BTreeMap<HostId, f64> = BTreeMap::new();
+        let mut slots: BTreeMap<HostId, f64> = BTreeMap::new();
+        let mut state: BTreeMap<HostId, f64> = BTreeMap::new();
         let end = self.now() + 90000.0;
         while self.now() < end {
             if cli_done.is_none() && cli.is_some_and(|cli| self.is_done(cli)) {
@@ -76,12 +78,11 @@ impl Recorder<'_> {
             self.put_rel("redis_cli_total", done, t0);
             self.put_rel("first_meet_seen", meet, t0);
         }
-        for (name, x) in [("knows_all", &knows), ("slots_agree", &slots), ("state_ok", &state)] {
-            let v: Vec<f64> = x.values().copied().collect();
-            let a = min(&v);
-            let b = max(&v).filter(|_| v.len() == n);
-            self.put_rel(&format!("{name}_first"), a, t0);
-            self.put_rel(&format!("{name}_last"), b, t0);
+        for (name, seen) in [("knows_all", &knows), ("slots_agree", &slots), ("state_ok", &state)] {
+            let times: Vec<f64> = seen.values().copied().collect();
+            let last = if times.len() == n { max(&times) } else { None };
+            self.put_rel(&format!("{name}_first"), min(&times), t0);
+            self.put_rel(&format!("{name}_last"), last, t0);
         }
         if variant == "meet" {
             for i in masters..n {
@@ -115,7 +116,7 @@ impl Recorder<'_> {
         let per = |i: usize| {
             (after[i] - before[i]) as f64 / self.o.idle_s as f64 / self.nodes.len() as f64
         };
-        let [ping, pong, sent, bytes] = [0, 1, 2, 3].map(per);
+        let [ping, pong, sent, bytes] = std::array::from_fn(per);
         self.put("idle_ping_sent_per_s_per_node", round3(ping));
         self.put("idle_pong_sent_per_s_per_node", round3(pong));
         self.put("idle_sent_per_s_per_node", round3(sent));

@@ -12,7 +12,7 @@ impl Recorder<'_> {
             self.cut_between(&[self.reps[i]], &[self.victim]);
             self.sleep(300.0);
         }
-        for _ in &self.nodes.clone() {
+        for _ in 0..self.nodes.len() {
             self.takes(VIEW);
         }
         let live = self.live_without(&[self.victim]);
@@ -54,7 +54,8 @@ impl Recorder<'_> {
         let rest = (self.t0 + hold - self.now()).max(200.0);
         self.sleep(rest);
         let base = self.now();
-        let queued = self.writer.map(|_| self.writes().iter().filter(|w| w.done.is_none()).count());
+        let unanswered = self.writes().iter().filter(|write| write.done.is_none()).count();
+        let queued = self.writer.is_some().then_some(unanswered);
         self.act(Action::Resume { node: name });
         self.put_rel("cont_at", Some(base), self.t0);
         let [_, demoted, synced] = self.rejoin(self.victim, base);
@@ -73,7 +74,7 @@ impl Recorder<'_> {
     /// S4.
     pub(super) fn manual(&mut self, variant: &str) {
         self.settle(true);
-        let rep = self.reps[0];
+        let replica = self.reps[0];
         let live = self.live_without(&[self.victim]);
         let killed = (variant != "manual").then(|| self.now());
         if killed.is_some() {
@@ -95,9 +96,12 @@ impl Recorder<'_> {
         // or runs in parallel while the node writes to the bus.
         let back = HALF_AFTER_SLEEP.draw(&mut self.rng);
         let beside = self.rng.below(PROCESSORS) == 0;
-        self.beside = Some((rep, beside));
-        let reads = self.fresh_logs.filter(|_| beside).map_or(Dur::ZERO, |reads| back + reads);
-        let answered = self.w.command_from_local_process(rep, words, reads);
+        self.beside = Some((replica, beside));
+        let reads = match self.fresh_logs {
+            Some(reads) if beside => back + reads,
+            _ => Dur::ZERO,
+        };
+        let answered = self.w.command_from_local_process(replica, words, reads);
         // With TAKEOVER, the node saves nodes.conf before it replies.
         self.w.run_until(answered);
         self.w.run_for(back);
@@ -113,21 +117,21 @@ impl Recorder<'_> {
         self.evaluate(&live);
         let t0 = self.t0;
         let user = self
-            .first(t0, |h, f| h == rep && matches!(f, Fact::ManualAccepted { .. }))
-            .or_else(|| self.first(t0, |h, f| h == rep && matches!(f, Fact::TakingOver)));
+            .first(t0, |h, f| h == replica && matches!(f, Fact::ManualAccepted { .. }))
+            .or_else(|| self.first(t0, |h, f| h == replica && matches!(f, Fact::TakingOver)));
         self.put_rel("user_request_logged", user, t0);
         if variant == "manual" {
-            let v = self.victim;
+            let victim = self.victim;
             let steps: [(&str, HostId, Test); 4] = [
-                ("master_got_request", v, |f| matches!(f, Fact::ManualRequested { .. })),
-                ("replica_got_offset", rep, |f| matches!(f, Fact::ManualOffset { .. })),
-                ("replica_caught_up", rep, |f| matches!(f, Fact::ManualReady)),
-                ("old_master_demoted", v, |f| matches!(f, Fact::Reconfigured { .. })),
+                ("master_got_request", victim, |f| matches!(f, Fact::ManualRequested { .. })),
+                ("replica_got_offset", replica, |f| matches!(f, Fact::ManualOffset { .. })),
+                ("replica_caught_up", replica, |f| matches!(f, Fact::ManualReady)),
+                ("old_master_demoted", victim, |f| matches!(f, Fact::Reconfigured { .. })),
             ];
             for (name, host, is_it) in steps {
                 self.put_rel(name, self.first(t0, |h, f| h == host && is_it(f)), t0);
             }
-            let [_, _, synced] = self.rejoin(v, t0);
+            let [_, _, synced] = self.rejoin(victim, t0);
             self.put_rel("old_master_in_sync", synced, t0);
             let last_ok = self.write_times(Outcome::Acked).last().copied();
             let first_bad = self.write_times(Outcome::Refused).first().copied();

@@ -23,8 +23,8 @@ impl Recorder<'_> {
             self.sleep(50.0);
         }
         for (j, &d) in down.iter().enumerate() {
-            let pf: Vec<f64> = live.iter().filter_map(|&h| self.suspected(h, d)).collect();
-            self.put_range(&format!("pfail_*_{}", j + 1), &pf, t0);
+            let pfails: Vec<f64> = live.iter().filter_map(|&h| self.suspected(h, d)).collect();
+            self.put_range(&format!("pfail_*_{}", j + 1), &pfails, t0);
         }
         let counted: [(&str, Test); 3] = [
             ("fail_marked", |f| matches!(f, Fact::FailQuorum { .. } | Fact::FailMessage { .. })),
@@ -34,11 +34,11 @@ impl Recorder<'_> {
         for (name, is_it) in counted {
             self.put(format!("{name}_while_down"), self.all(t0, |_, f| is_it(f)).len() as f64);
         }
-        let sf: Vec<f64> = live
+        let state_fails: Vec<f64> = live
             .iter()
             .filter_map(|&h| self.states(h, t0).iter().find(|s| !s.1).map(|s| s.0))
             .collect();
-        self.put_range("state_fail_*", &sf, t0);
+        self.put_range("state_fail_*", &state_fails, t0);
         if let Some(s) = survivor.filter(|s| self.probers.contains_key(s)) {
             let stop =
                 self.prober_changes(s).into_iter().find(|(t, ok)| *t >= t0 && !ok).map(|x| x.0);
@@ -65,7 +65,7 @@ impl Recorder<'_> {
         let finals: Vec<f64> = now_live.iter().copied().filter_map(final_ok).collect();
         let back_ok = first_ok(back);
         let survivor_ok = survivor.and_then(first_ok);
-        let last = |times: &[f64]| max(times).filter(|_| times.len() == now_live.len());
+        let last = |times: &[f64]| if times.len() == now_live.len() { max(times) } else { None };
         self.put_rel("first_ok_first_node_after_back", min(&firsts), base);
         self.put_rel("first_ok_last_node_after_back", last(&firsts), base);
         self.put_rel("final_ok_last_node_after_back", last(&finals), base);
@@ -102,21 +102,21 @@ impl Recorder<'_> {
             self.sleep(50.0);
         }
         self.evaluate(&rest);
-        let v = self.victim;
-        let mp: Vec<f64> = rest.iter().filter_map(|&h| self.suspected(v, h)).collect();
-        self.put_range("minority_pfail_*", &mp, t0);
-        let fail = self.states(v, t0).iter().find(|s| !s.1).map(|s| s.0);
+        let victim = self.victim;
+        let pfails: Vec<f64> = rest.iter().filter_map(|&h| self.suspected(victim, h)).collect();
+        self.put_range("minority_pfail_*", &pfails, t0);
+        let fail = self.states(victim, t0).iter().find(|s| !s.1).map(|s| s.0);
         self.put_rel("minority_state_fail", fail, t0);
         self.act(Action::Heal { from: vec![], to: vec![] });
         self.w.run_for(Dur::us(500));
         let base = self.now();
         self.put_rel("heal_at", Some(base), t0);
-        let [_, demoted, synced] = self.rejoin(v, base);
+        let [_, demoted, synced] = self.rejoin(victim, base);
         self.put_rel("demoted_after_heal", demoted, base);
         self.put_rel("in_sync_after_heal", synced, base);
         self.watch(|r| r.all_ok(&r.nodes), 20000.0, &[]);
         self.sleep(500.0);
-        let ok = self.states(v, base).iter().rfind(|s| s.1).map(|s| s.0);
+        let ok = self.states(victim, base).iter().rfind(|s| s.1).map(|s| s.0);
         self.put_rel("old_master_state_ok_after_heal", ok, base);
         self.cleared("after_heal", base);
         if self.promoted().is_some() {
@@ -130,12 +130,12 @@ impl Recorder<'_> {
     // ---- S7 -------------------------------------------------------------------------------------
 
     pub(super) fn validity(&mut self, variant: &str) {
-        let rep = self.reps[0];
+        let replica = self.reps[0];
         let factor = self.o.validity_factor.unwrap_or(10);
         let allowed = 10000 + factor * self.o.node_timeout;
         let too_long = self.o.hold.unwrap_or(allowed + 2 * self.o.node_timeout + 3000);
         let hold = if variant == "stale" { too_long } else { allowed / 3 } as f64;
-        self.cut_between(&[rep], &[self.victim]);
+        self.cut_between(&[replica], &[self.victim]);
         let cut = self.now();
         self.sleep((hold - 3000.0).max(100.0));
         self.settle(true);
@@ -151,7 +151,7 @@ impl Recorder<'_> {
         }
         self.sleep(300.0);
         self.evaluate(&live);
-        let refusals = self.all(t0, |h, f| h == rep && matches!(f, Fact::CantFailover { .. }));
+        let refusals = self.all(t0, |h, f| h == replica && matches!(f, Fact::CantFailover { .. }));
         self.put_rel("refused_first", refusals.first().map(|x| x.0), t0);
         self.put("refusals_logged", Some(refusals.len() as f64));
         self.put("promoted", f64::from(u8::from(self.promoted().is_some())));

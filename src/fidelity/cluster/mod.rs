@@ -459,7 +459,10 @@ impl<'a> Recorder<'a> {
             // Log lines that the script has not read yet don't count.
             let read = self.read_until.saturating_sub(self.first_event);
             let promoted = self.promoted_within(read);
-            if let Some(new) = promoted.filter(|_| !views.is_empty() && self.now() >= next_view) {
+            if let Some(new) = promoted
+                && !views.is_empty()
+                && self.now() >= next_view
+            {
                 next_view = self.now() + 50.0;
                 let id = self.about(new);
                 for &h in views {
@@ -498,7 +501,10 @@ impl<'a> Recorder<'a> {
     /// ms at which it first did so.
     fn fail_times(&self, victim: HostId, by: &[HostId], after: f64) -> Vec<f64> {
         let id = self.about(victim);
-        let fails = |f: &Fact| matches!(f, Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } if *node == id);
+        let fails = |fact: &Fact| match fact {
+            Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => *node == id,
+            _ => false,
+        };
         let first = |h: &HostId| self.log().find(|(t, x, f)| *t >= after && x == h && fails(f));
         by.iter().filter_map(first).map(|(t, ..)| t).collect()
     }
@@ -506,12 +512,13 @@ impl<'a> Recorder<'a> {
     /// Computes the metrics of the victim's failover.
     fn evaluate(&mut self, live: &[HostId]) {
         let t0 = self.t0;
-        let read = live.iter().filter(|_| !self.o.unread.suspicions);
-        let pf: Vec<f64> = read.filter_map(|&h| self.suspected(h, self.victim)).collect();
-        let fl = self.fail_times(self.victim, live, t0);
-        self.put_range("pfail_*", &pf, t0);
-        self.put("pfail_nodes", pf.len() as f64);
-        self.put_range("fail_*", &fl, t0);
+        let read = if self.o.unread.suspicions { &[] } else { live };
+        let pfails: Vec<f64> =
+            read.iter().filter_map(|&h| self.suspected(h, self.victim)).collect();
+        let fails = self.fail_times(self.victim, live, t0);
+        self.put_range("pfail_*", &pfails, t0);
+        self.put("pfail_nodes", pfails.len() as f64);
+        self.put_range("fail_*", &fails, t0);
         let new = self.promoted();
         let won = self.first(t0, is_win).or_else(|| self.first(t0, |_, f| *f == Fact::TakingOver));
         let counts =
@@ -539,7 +546,7 @@ impl<'a> Recorder<'a> {
         if let (Some(s), Some(w)) = (start, won) {
             self.put("start_to_won", Some(round1(w - s)));
         }
-        if let (Some(f), Some(w)) = (min(&fl), won) {
+        if let (Some(f), Some(w)) = (min(&fails), won) {
             self.put("fail_to_won", Some(round1(w - f)));
         }
         if let Some(new) = new.filter(|n| self.probers.contains_key(n)) {
@@ -548,16 +555,16 @@ impl<'a> Recorder<'a> {
         if let Some(last) = self.view_ok.values().copied().reduce(f64::max) {
             self.put_rel("views_converged", Some(last), t0);
         }
-        let mut ff = Vec::new();
-        let mut oo = Vec::new();
+        let mut first_downs = Vec::new();
+        let mut last_oks = Vec::new();
         for &h in live {
             let s = self.states(h, t0);
-            ff.extend(s.iter().find(|x| !x.1).map(|x| x.0));
-            oo.extend(s.last().filter(|x| x.1).map(|x| x.0));
+            first_downs.extend(s.iter().find(|x| !x.1).map(|x| x.0));
+            last_oks.extend(s.last().filter(|x| x.1).map(|x| x.0));
         }
-        self.put_range("state_fail_*", &ff, t0);
-        self.put_rel("state_ok_first", min(&oo), t0);
-        let last = max(&oo).filter(|_| self.all_ok(live));
+        self.put_range("state_fail_*", &first_downs, t0);
+        self.put_rel("state_ok_first", min(&last_oks), t0);
+        let last = if self.all_ok(live) { max(&last_oks) } else { None };
         self.put_rel("state_ok_last", last, t0);
         let others =
             self.masters.iter().filter(|m| **m != self.victim && self.probers.contains_key(m));
@@ -570,8 +577,10 @@ impl<'a> Recorder<'a> {
     /// Returns when the node first logged "Ready to accept connections" after `base`, in wall-clock
     /// ms. `None` if it never did, or if the recorder doesn't recognise that line.
     fn ready(&self, node: HostId, base: f64) -> Option<f64> {
-        let ready = self.first(base, |h, f| h == node && matches!(f, Fact::Ready { .. }));
-        ready.filter(|_| !self.o.unread.ready)
+        if self.o.unread.ready {
+            return None;
+        }
+        self.first(base, |h, f| h == node && matches!(f, Fact::Ready { .. }))
     }
 
     /// Waits until the node is a replica in sync, for at most a minute. Returns three wall-clock
@@ -629,11 +638,11 @@ impl<'a> Recorder<'a> {
 
     fn cleared(&mut self, suffix: &str, base: f64) {
         let id = self.about(self.victim);
-        let cl =
+        let times =
             self.times(base, |_, f| matches!(f, Fact::FailCleared { node, .. } if *node == id));
-        if !cl.is_empty() {
-            self.put_rel(&format!("fail_cleared_first_{suffix}"), cl.first().copied(), base);
-            self.put_rel(&format!("fail_cleared_last_{suffix}"), cl.last().copied(), base);
+        if !times.is_empty() {
+            self.put_rel(&format!("fail_cleared_first_{suffix}"), times.first().copied(), base);
+            self.put_rel(&format!("fail_cleared_last_{suffix}"), times.last().copied(), base);
         }
     }
 

@@ -110,7 +110,9 @@ impl Recorder<'_> {
         let slots: Vec<u16> = owned.take(load.slots as usize).collect();
         let mut tags: BTreeMap<u16, String> = BTreeMap::new();
         let mut candidates = (0u32..).map(|i| format!("t{i}"));
-        while let Some(tag) = candidates.next().filter(|_| tags.len() < slots.len()) {
+        while tags.len() < slots.len()
+            && let Some(tag) = candidates.next()
+        {
             let slot = key_slot(tag.as_bytes());
             if slots.binary_search(&slot).is_ok() {
                 tags.entry(slot).or_insert(tag);
@@ -166,7 +168,7 @@ impl Recorder<'_> {
             }
             self.sleep(20.0);
         }
-        last.filter(|_| left.is_empty())
+        if left.is_empty() { last } else { None }
     }
 
     /// Stops the clients. Returns the number of keys whose last acknowledged value was lost.

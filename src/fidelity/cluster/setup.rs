@@ -88,22 +88,22 @@ impl Setup {
     }
 
     /// Overrides the defaults with a recording's parameters.
-    pub fn adopt(&mut self, p: &Params) {
-        self.node_timeout = p.node_timeout.unwrap_or(self.node_timeout);
-        self.masters = p.masters.map_or(self.masters, |v| v as u32);
-        self.replicas = p.replicas.map_or(self.replicas, |v| v as u32);
-        self.rate = p.rate.unwrap_or(self.rate);
-        self.hold = p.hold.or(self.hold);
-        self.lead = p.lead.unwrap_or(self.lead);
-        self.settle = p.settle.unwrap_or(self.settle);
-        self.validity_factor = p.validity_factor.or(self.validity_factor);
-        self.diskless_delay = p.diskless_delay.or(self.diskless_delay);
+    pub fn adopt(&mut self, params: &Params) {
+        self.node_timeout = params.node_timeout.unwrap_or(self.node_timeout);
+        self.masters = params.masters.map_or(self.masters, |v| v as u32);
+        self.replicas = params.replicas.map_or(self.replicas, |v| v as u32);
+        self.rate = params.rate.unwrap_or(self.rate);
+        self.hold = params.hold.or(self.hold);
+        self.lead = params.lead.unwrap_or(self.lead);
+        self.settle = params.settle.unwrap_or(self.settle);
+        self.validity_factor = params.validity_factor.or(self.validity_factor);
+        self.diskless_delay = params.diskless_delay.or(self.diskless_delay);
         let small = |given: Option<u64>, old: u32| given.map_or(old, |v| v as u32);
-        self.load.slots = small(p.slots, self.load.slots);
-        self.load.keys_per_slot = small(p.keys_per_slot, self.load.keys_per_slot);
-        self.load.value_size = small(p.value_size, self.load.value_size);
-        if !p.variants.is_empty() {
-            self.variants = p.variants.clone();
+        self.load.slots = small(params.slots, self.load.slots);
+        self.load.keys_per_slot = small(params.keys_per_slot, self.load.keys_per_slot);
+        self.load.value_size = small(params.value_size, self.load.value_size);
+        if !params.variants.is_empty() {
+            self.variants = params.variants.clone();
         }
     }
 
@@ -189,22 +189,22 @@ impl Setup {
     /// Trials are numbered `first`, `first + stride` and so on. The series ends early if the
     /// cluster fails to stabilise.
     pub fn series(&self, first: u64, stride: u64, count: u64, seed: u64) -> Vec<Trial> {
-        let mut r = Recorder::new(self, seed);
+        let mut recorder = Recorder::new(self, seed);
         let mut out = Vec::new();
         for i in 0..count {
             let k = first + i * stride;
             let variant = self.variant(k).to_string();
             if self.scenario == "S11" && i > 0 {
-                r = Recorder::new(self, seed.wrapping_add(i << 32));
+                recorder = Recorder::new(self, seed.wrapping_add(i << 32));
             }
-            r.forget();
-            r.turn = k / self.variants.len().max(1) as u64;
-            let before = r.w.dispatched();
-            if !r.run(&variant, i == 0) {
+            recorder.forget();
+            recorder.turn = k / self.variants.len().max(1) as u64;
+            let before = recorder.w.dispatched();
+            if !recorder.run(&variant, i == 0) {
                 break;
             }
-            let victim = r.name(r.victim);
-            out.push(r.trial(k, seed, &variant, victim, before));
+            let victim = recorder.name(recorder.victim);
+            out.push(recorder.trial(k, seed, &variant, victim, before));
         }
         out
     }

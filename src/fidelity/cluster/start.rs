@@ -21,7 +21,7 @@ const EXEC: i64 = 100;
 /// CONFIG_HZ=250
 const TICK: i64 = 4000;
 /// Length of a time slice in microseconds. linux: sysctl_sched_base_slice, on two processors
-const TURN: i64 = 1400;
+const TIME_SLICE: i64 = 1400;
 /// Time step of the simulation in microseconds.
 const STEP: i64 = 100;
 
@@ -91,7 +91,7 @@ pub fn servers(n: usize, rng: &mut Rng) -> Started {
     // average there.
     let mut home = 0;
     let mut more = 0;
-    cpus[home].add(None, 0, TURN);
+    cpus[home].add(None, 0, TIME_SLICE);
     let mut now = 0;
     while left.iter().any(|&us| us > 0) {
         for i in 0..cpus.len() {
@@ -100,11 +100,11 @@ pub fn servers(n: usize, rng: &mut Rng) -> Started {
                 && let Some(other) = cpus.iter().position(|c| !c.ready.is_empty())
             {
                 let task = cpus[other].ready.remove(0);
-                cpus[i].add(task.server, 0, TURN);
+                cpus[i].add(task.server, 0, TIME_SLICE);
             }
             let cpu = &mut cpus[i];
             if (now - phase) % TICK == 0 && !cpu.ready.is_empty() {
-                cpu.ready.extend(cpu.runs.take().map(|t| Task { until: t.had + TURN, ..t }));
+                cpu.ready.extend(cpu.runs.take().map(|t| Task { until: t.had + TIME_SLICE, ..t }));
             }
             if cpu.runs.is_none() {
                 cpu.runs = cpu.next();
@@ -112,7 +112,7 @@ pub fn servers(n: usize, rng: &mut Rng) -> Started {
             let Some(task) = &mut cpu.runs else { continue };
             task.had += STEP;
             if task.had >= task.until {
-                task.until += TURN;
+                task.until += TIME_SLICE;
             }
             match task.server {
                 None => {
@@ -120,7 +120,7 @@ pub fn servers(n: usize, rng: &mut Rng) -> Started {
                     if forking > 0 {
                         continue;
                     }
-                    more = (task.had - cpu.average()).clamp(-TURN, TURN);
+                    more = (task.had - cpu.average()).clamp(-TIME_SLICE, TIME_SLICE);
                     cpu.runs = None;
                     home = i;
                     let loads = cpus.each_ref().map(Processor::load);
@@ -130,7 +130,7 @@ pub fn servers(n: usize, rng: &mut Rng) -> Started {
                     cpus[idlest[rng.below(idlest.len() as u32) as usize]].add(
                         Some(next),
                         0,
-                        TURN / 2,
+                        TIME_SLICE / 2,
                     );
                     next += 1;
                 }
@@ -146,7 +146,7 @@ pub fn servers(n: usize, rng: &mut Rng) -> Started {
                         if next < n {
                             forking = FORK;
                             let idle = (0..cpus.len()).find(|&c| cpus[c].load() == 0);
-                            cpus[idle.unwrap_or(home)].add(None, more, TURN);
+                            cpus[idle.unwrap_or(home)].add(None, more, TIME_SLICE);
                         }
                     }
                 }

@@ -106,7 +106,7 @@ impl Recorder<'_> {
         let t0 = self.t0;
         let mut steps: BTreeMap<(&str, &str), Vec<f64>> = BTreeMap::new();
         for n in order {
-            let master = self.w.bus(n).is_some_and(|b| b.me().is_master());
+            let master = self.w.bus(n).is_some_and(|stopped_at| stopped_at.me().is_master());
             let role = if master { "master" } else { "replica" };
             self.probers.clear();
             if master {
@@ -114,24 +114,25 @@ impl Recorder<'_> {
             }
             let extra = f64::from(self.rng.below(1_000_000)) / 1000.0;
             self.sleep(500.0 + extra);
-            let a = self.now();
+            let stopping_at = self.now();
             self.send(n, &["SHUTDOWN", "SAVE"]);
-            while self.w.server(n).is_some() && self.now() < a + 15000.0 {
+            while self.w.server(n).is_some() && self.now() < stopping_at + 15000.0 {
                 self.w.run_for(Dur::us(100));
             }
             self.takes(HALF_AFTER_SLEEP);
-            let b = self.now();
+            let stopped_at = self.now();
             self.sleep(self.o.lead as f64);
-            let s = self.restart(n);
+            let started_at = self.restart(n);
             let end = self.now() + 60000.0;
             let mut ok_at = None;
             let mut stable = None;
-            let is_ready =
-                |r: &Self| r.first(s, |h, f| h == n && matches!(f, Fact::Ready { .. })).is_some();
+            let is_ready = |r: &Self| {
+                r.first(started_at, |h, f| h == n && matches!(f, Fact::Ready { .. })).is_some()
+            };
             self.watch(is_ready, 10000.0, &[]);
             while self.now() < end {
                 self.takes(REQUEST);
-                if ok_at.is_none() && self.w.bus(n).is_some_and(|b| b.state_ok) {
+                if ok_at.is_none() && self.w.bus(n).is_some_and(|stopped_at| stopped_at.state_ok) {
                     ok_at = Some(self.now());
                 }
                 if ok_at.is_some() {
@@ -144,19 +145,19 @@ impl Recorder<'_> {
                 self.sleep(30.0);
             }
             self.sleep(300.0);
-            let ready = self.ready(n, s);
-            let logged = self.states(n, s).first().map(|x| x.0);
+            let ready = self.ready(n, started_at);
+            let logged = self.states(n, started_at).first().map(|x| x.0);
             let mut add = |field, v: Option<f64>| {
                 if let Some(v) = v {
                     steps.entry((role, field)).or_default().push(v);
                 }
             };
-            add("shutdown_ms", Some(round1(b - a)));
-            add("ready_after_start", ready.map(|t| round1(t - s)));
-            add("state_ok_after_start", logged.or(ok_at).map(|t| round1(t - s)));
-            add("all_stable_after_start", stable.map(|t| round1(t - s)));
+            add("shutdown_ms", Some(round1(stopped_at - stopping_at)));
+            add("ready_after_start", ready.map(|t| round1(t - started_at)));
+            add("state_ok_after_start", logged.or(ok_at).map(|t| round1(t - started_at)));
+            add("all_stable_after_start", stable.map(|t| round1(t - started_at)));
             if master {
-                add("write_down_ms", Some(self.down_ms(n, a)));
+                add("write_down_ms", Some(self.down_ms(n, stopping_at)));
             }
             if let Some(&c) = self.probers.get(&n) {
                 self.w.stop_client(c);

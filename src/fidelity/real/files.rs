@@ -41,8 +41,8 @@ const DECIDED: [&str; 13] = [
 ];
 
 /// Returns the name of a node's configuration file.
-pub fn conf_name(n: &NodeSpec) -> &'static str {
-    if n.sentinel.is_some() { "sentinel.conf" } else { "redis.conf" }
+pub fn conf_name(node: &NodeSpec) -> &'static str {
+    if node.sentinel.is_some() { "sentinel.conf" } else { "redis.conf" }
 }
 
 /// Returns the folders of all nodes. `seed` determines the node ids in nodes.conf.
@@ -59,25 +59,25 @@ pub fn homes(plan: &Plan, seed: u64) -> Vec<Home> {
 }
 
 /// Returns the content of redis.conf or sentinel.conf.
-fn conf(n: &NodeSpec) -> String {
+fn conf(node: &NodeSpec) -> String {
     let mut out =
-        format!("port {}\nbind {}\nprotected-mode no\n", n.conf.port, address::shown(n.ip));
+        format!("port {}\nbind {}\nprotected-mode no\n", node.conf.port, address::shown(node.ip));
     out += "dir ./\npidfile redis.pid\nlogfile redis.log\n";
     // Redis logs PFAIL only at this level.
     out += "loglevel debug\n";
-    if n.conf.cluster_enabled {
+    if node.conf.cluster_enabled {
         out += "cluster-config-file nodes.conf\n";
     }
-    out + &directives(n)
+    out + &directives(node)
 }
 
 /// Returns a line for each directive that has a non-default value and is supported by the node's
 /// version, except those in [`DECIDED`]. For a sentinel, also includes its `sentinel` lines.
-pub(super) fn directives(n: &NodeSpec) -> String {
+pub(super) fn directives(node: &NodeSpec) -> String {
     let mut out = String::new();
-    let mut known = (*n.conf).clone();
-    known.adapt(n.rules.version.release());
-    for (name, text) in n.conf.changed().into_iter().chain(n.conf.of_versions()) {
+    let mut known = (*node.conf).clone();
+    known.adapt(node.rules.version.release());
+    for (name, text) in node.conf.changed().into_iter().chain(node.conf.of_versions()) {
         if DECIDED.contains(&name) || known.value(name).is_none() {
             continue;
         }
@@ -85,7 +85,7 @@ pub(super) fn directives(n: &NodeSpec) -> String {
         let text = if many { text.into() } else { quote_if_needed(&text) };
         out += &format!("{name} {text}\n");
     }
-    if let Some(s) = &n.sentinel {
+    if let Some(s) = &node.sentinel {
         out += &s.to_text();
     }
     out
@@ -114,27 +114,23 @@ pub fn script(title: &str, plan: &Plan) -> String {
         let of = plan.nodes.iter().filter(|n| n.start.is_by_itself() == by_itself);
         of.map(row).collect::<Vec<_>>().join(" ")
     };
-    let create = create_words(plan).map_or_else(
-        || match plan.formation {
+    let create = if let Some(words) = create_words(plan) {
+        let first = plan.nodes.iter().find(|n| n.start.is_by_itself());
+        format!("    cli {} {}", first.map_or("", |n| n.name.as_str()), words.join(" "))
+    } else {
+        let reason = match plan.formation {
             Formation::NodesConf { .. } | Formation::Seats(_) => {
-                "    echo 'nothing to do, since nodes.conf already describes the cluster'"
-                    .to_string()
+                "nodes.conf already describes the cluster"
             }
-            Formation::None => "    echo 'nothing to do, since the cluster is formed by steps of \
-                                the scenario'"
-                .to_string(),
-            _ => "    echo 'nothing to do, since the master is in the configuration files'"
-                .to_string(),
-        },
-        |words| {
-            let first =
-                plan.nodes.iter().find(|n| n.start.is_by_itself()).map_or("", |n| n.name.as_str());
-            format!("    cli {first} {}", words.join(" "))
-        },
-    );
-    let server = match plan.nodes.iter().any(|n| n.rules.version.release().valkey) {
-        true => "$(command -v valkey-server > /dev/null && echo valkey || echo redis)",
-        false => "redis",
+            Formation::None => "the cluster is formed by steps of the scenario",
+            _ => "the master is in the configuration files",
+        };
+        format!("    echo 'nothing to do, since {reason}'")
+    };
+    let server = if plan.nodes.iter().any(|n| n.rules.version.release().valkey) {
+        "$(command -v valkey-server > /dev/null && echo valkey || echo redis)"
+    } else {
+        "redis"
     };
     let title: String = title.chars().filter(|c| !c.is_control()).collect();
     let text = SHELL
@@ -148,18 +144,12 @@ pub fn script(title: &str, plan: &Plan) -> String {
 
 /// Returns shell code that sets redis-cli's password for each node that has one.
 fn passwords(plan: &Plan) -> String {
-    plan.nodes.iter().filter(|n| !n.conf.requirepass.is_empty()).fold(
-        String::new(),
-        |mut out, n| {
-            let _ = writeln!(
-                out,
-                "        {}) export REDISCLI_AUTH={} ;;",
-                n.name,
-                shell_quote(&n.conf.requirepass)
-            );
-            out
-        },
-    )
+    let mut out = String::new();
+    for node in plan.nodes.iter().filter(|node| !node.conf.requirepass.is_empty()) {
+        let password = shell_quote(&node.conf.requirepass);
+        let _ = writeln!(out, "        {}) export REDISCLI_AUTH={password} ;;", node.name);
+    }
+    out
 }
 
 /// Returns whether the configuration files of these nodes contain a password.

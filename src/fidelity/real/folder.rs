@@ -13,7 +13,7 @@ use crate::scenario::{self, Scenario};
 /// whether the script covers every step of the scenario.
 pub(crate) fn write(
     folder: &Path,
-    s: &Scenario,
+    scenario: &Scenario,
     broken: &[&'static Invariant],
     programs: &[Program],
     trials: u64,
@@ -22,11 +22,11 @@ pub(crate) fn write(
     fs::create_dir_all(folder).map_err(|e| path_error(folder, &e))?;
     report::remove_leftovers(folder);
     let write = |name: &str, text: &str| write_whole(&folder.join(name), text.as_bytes());
-    write("scenario.toml", &scenario::write(s)?)?;
-    let ports: Vec<u16> = (21_001..).take(s.plan.nodes.len()).collect();
-    let script = script::script(s, broken, &ports);
+    write("scenario.toml", &scenario::write(scenario)?)?;
+    let ports: Vec<u16> = (21_001..).take(scenario.plan.nodes.len()).collect();
+    let script = script::script(scenario, broken, &ports);
     write("reproduce.sh", &script.text)?;
-    let [mut page, details] = report::markdown(s, broken, report::RUNS);
+    let [mut page, details] = report::markdown(scenario, broken, report::RUNS);
     page += "\n## Repeat it\n\n`sh reproduce.sh PATH-OF-SERVER` starts real servers on loopback \
              and repeats the steps. [reproduce.sh](reproduce.sh) contains their configuration, \
              needs only redis-cli, and ends with 0 if the defect occurs.\n";
@@ -39,7 +39,7 @@ pub(crate) fn write(
     // Write the report before the trials, so that it exists even if a server does not work.
     write("report.md", &format!("{page}{details}"))?;
     for program in programs {
-        page += &match script::repeat(s, broken, &program.path, trials, stop) {
+        page += &match script::repeat(scenario, broken, &program.path, trials, stop) {
             Ok(shown) => {
                 format!("\n**{program}: {} of {trials} trials**{}\n", shown.len(), evidence(&shown))
             }

@@ -59,7 +59,9 @@ pub(super) fn placed_with_writers(plan: &Plan, ports: &[u16]) -> Plan {
     plan.clients.retain_mut(|client| {
         let ClientSpec::Writer { node, .. } = &mut client.spec else { return false };
         client.ip = Ipv4Addr::LOCALHOST;
-        moves.iter().find(|(from, _)| from == node).map(|&(_, to)| *node = to).is_some()
+        let Some(&(_, to)) = moves.iter().find(|(from, _)| from == node) else { return false };
+        *node = to;
+        true
     });
     plan.network = NetModel::LOOPBACK;
     if plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
@@ -175,19 +177,19 @@ fn conf(conf: &Config, port: u16, moves: &[(Addr, Addr)]) -> Config {
     conf
 }
 
-fn sentinel(s: &SentinelConf, moves: &[(Addr, Addr)]) -> SentinelConf {
-    let mut s = s.clone();
-    for m in &mut s.masters {
-        let known = m.sentinels.iter_mut().map(|(host, port, _)| (host, port));
-        let all = m.replicas.iter_mut().map(|(host, port)| (host, port)).chain(known);
-        for (host, port) in all.chain([(&mut m.host, &mut m.port)]) {
+fn sentinel(conf: &SentinelConf, moves: &[(Addr, Addr)]) -> SentinelConf {
+    let mut conf = conf.clone();
+    for monitor in &mut conf.masters {
+        let known = monitor.sentinels.iter_mut().map(|(host, port, _)| (host, port));
+        let all = monitor.replicas.iter_mut().map(|(host, port)| (host, port)).chain(known);
+        for (host, port) in all.chain([(&mut monitor.host, &mut monitor.port)]) {
             if let Some(to) = moved(host, *port, moves) {
                 *host = to.ip.to_string();
                 *port = to.port;
             }
         }
     }
-    s
+    conf
 }
 
 /// Rewrites the node addresses in a command's arguments. An address is either one argument

@@ -41,12 +41,14 @@ pub struct TimedAction {
 pub fn measure(plan: &Plan, logs: &[Log], actions: &[TimedAction]) -> Result<Metrics, String> {
     // Log times are whole milliseconds, so round action times down too. Otherwise, an action could
     // appear to come after its effects.
-    let whole =
-        |d: &TimedAction| TimedAction { clock: d.clock / 1000 * 1000, action: d.action.clone() };
+    let whole = |timed: &TimedAction| TimedAction {
+        clock: timed.clock / 1000 * 1000,
+        action: timed.action.clone(),
+    };
     let actions: &[TimedAction] = &actions.iter().map(whole).collect::<Vec<_>>();
     let injected = actions
         .first()
-        .map(|d| d.clock)
+        .map(|timed| timed.clock)
         .ok_or_else(|| tr!("the scenario has no steps", "场景没有任何步骤"))?;
     if plan.has_sentinels() {
         Ok(of_sentinels(plan, logs, actions, injected))
@@ -58,11 +60,11 @@ pub fn measure(plan: &Plan, logs: &[Log], actions: &[TimedAction]) -> Result<Met
 fn of_cluster(plan: &Plan, logs: &[Log], actions: &[TimedAction]) -> Result<Metrics, String> {
     let node_timeout = plan.nodes.first().map_or(15_000, |n| n.conf.cluster_node_timeout);
     let mut known = Known { node_timeout, masters: masters(plan, logs), ..Known::default() };
-    for d in actions {
+    for timed in actions {
         let mut hit = |node: &String, blow| {
-            known.faults.push(Fault { node: node.clone(), clock: d.clock, blow })
+            known.faults.push(Fault { node: node.clone(), clock: timed.clock, blow })
         };
-        match &d.action {
+        match &timed.action {
             Action::Kill { node } | Action::Restart { node, .. } => hit(node, Blow::Killed),
             Action::Pause { node } => hit(node, Blow::Paused),
             Action::Resume { node } => hit(node, Blow::Resumed),
@@ -71,19 +73,19 @@ fn of_cluster(plan: &Plan, logs: &[Log], actions: &[TimedAction]) -> Result<Metr
     }
     let all = ingest(logs, &known).map_err(|wrong| wrong.join("; "))?;
     let failovers = explain::failovers(&all.trace, &all.names, &all.plan);
-    let mut m = Metrics::new();
+    let mut metrics = Metrics::new();
     for (i, f) in failovers.iter().enumerate() {
-        moments(&mut m, f, i);
+        moments(&mut metrics, f, i);
     }
     // Logs don't show when other nodes learn of the new owner of slots.
-    m.retain(|name, _| !name.ends_with("views_converged") && !name.starts_with("phase: "));
+    metrics.retain(|name, _| !name.ends_with("views_converged") && !name.starts_with("phase: "));
     let won = failovers.iter().filter(|f| f.winner.is_some()).count();
-    m.insert("n_failovers".into(), Some(won as f64));
-    m.insert("n_elections_without_winner".into(), Some((failovers.len() - won) as f64));
+    metrics.insert("n_failovers".into(), Some(won as f64));
+    metrics.insert("n_elections_without_winner".into(), Some((failovers.len() - won) as f64));
     if let Some((node, clock)) = returned(actions) {
-        back(&mut m, &all, node, clock);
+        back(&mut metrics, &all, node, clock);
     }
-    Ok(m)
+    Ok(metrics)
 }
 
 /// Returns each replica's initial master, taken from the log line `Connecting to MASTER` (or
@@ -105,15 +107,15 @@ fn masters(plan: &Plan, logs: &[Log]) -> Vec<(String, String)> {
 
 /// Returns the first node that was restarted or resumed, and the time of that action in µs.
 fn returned(actions: &[TimedAction]) -> Option<(&str, u64)> {
-    actions.iter().find_map(|d| match &d.action {
+    actions.iter().find_map(|timed| match &timed.action {
         Action::Start { node, .. } | Action::Resume { node } | Action::Restart { node, .. } => {
-            Some((node.as_str(), d.clock))
+            Some((node.as_str(), timed.clock))
         }
         _ => None,
     })
 }
 
-fn back(m: &mut Metrics, all: &Ingested, node: &str, clock: u64) {
+fn back(metrics: &mut Metrics, all: &Ingested, node: &str, clock: u64) {
     let Some(host) = all.names.find_host(node) else { return };
     let started = |e: &&Event| {
         e.host == host && e.clock + 1000 >= clock && matches!(e.fact, Fact::Started { .. })
@@ -123,28 +125,29 @@ fn back(m: &mut Metrics, all: &Ingested, node: &str, clock: u64) {
     let after = || all.trace.events.iter().filter(|e| e.clock + 1000 >= clock);
     let own =
         |test: fn(&Fact) -> bool| after().find(|e| e.host == host && test(&e.fact)).map(since);
-    m.insert("back_reconfigured".into(), own(|f| matches!(f, Fact::Reconfigured { .. })));
-    m.insert(
+    metrics.insert("back_reconfigured".into(), own(|f| matches!(f, Fact::Reconfigured { .. })));
+    metrics.insert(
         "back_in_sync".into(),
         own(|f| matches!(f, Fact::SyncDone | Fact::PartialResync { .. })),
     );
-    let cleared: Vec<f64> = after()
-        .filter(|e| matches!(e.fact, Fact::FailCleared { node, .. } if all.names.owner(node) == Some(host)))
-        .map(since)
-        .collect();
-    m.insert("back_fail_cleared_first".into(), cleared.first().copied());
-    m.insert("back_fail_cleared_last".into(), cleared.last().copied());
+    let is_cleared = |e: &&Event| match e.fact {
+        Fact::FailCleared { node, .. } => all.names.owner(node) == Some(host),
+        _ => false,
+    };
+    let cleared: Vec<f64> = after().filter(is_cleared).map(since).collect();
+    metrics.insert("back_fail_cleared_first".into(), cleared.first().copied());
+    metrics.insert("back_fail_cleared_last".into(), cleared.last().copied());
 }
 
 fn of_sentinels(plan: &Plan, logs: &[Log], actions: &[TimedAction], injected: u64) -> Metrics {
     let mut marks = Marks::new();
-    for d in actions {
-        let name = match d.action {
+    for timed in actions {
+        let name = match timed.action {
             Action::Start { .. } | Action::Restart { .. } => "restart",
             Action::Resume { .. } => "cont",
             _ => continue,
         };
-        marks.entry(name.into()).or_insert((d.clock - injected) as f64 / 1000.0);
+        marks.entry(name.into()).or_insert((timed.clock - injected) as f64 / 1000.0);
     }
     let master = plan.nodes.iter().find(|n| n.sentinel.is_none() && n.conf.replicaof.is_none());
     let old = master.map_or("", |n| n.name.as_str());

@@ -53,16 +53,16 @@ impl Subject {
     ///
     /// # Errors
     /// Lists everything in the scenario that doesn't work with real servers on loopback.
-    pub fn new(s: &Scenario) -> Result<Subject, Vec<String>> {
-        let mut wrong = loopback::obstacles(&s.plan);
-        if s.oracle.is_some() {
+    pub fn new(scenario: &Scenario) -> Result<Subject, Vec<String>> {
+        let mut wrong = loopback::obstacles(&scenario.plan);
+        if scenario.oracle.is_some() {
             let help = tr!(
                 "the scenario repeats a recording; compare it with `slotscope verify \
                      --compare`",
                 "这个场景用于重现录制结果；请用 `slotscope verify --compare` 比较"
             );
             wrong.push(help);
-        } else if s.plan.steps.iter().all(|step| loopback::is_talk(&step.action)) {
+        } else if scenario.plan.steps.iter().all(|step| loopback::is_talk(&step.action)) {
             wrong.push(tr!(
                 "the scenario has no steps, so there is nothing to compare",
                 "场景没有任何步骤，无从比较"
@@ -71,10 +71,11 @@ impl Subject {
         if !wrong.is_empty() {
             return Err(wrong);
         }
-        let plan = loopback::placed_with_writers(&s.plan, &loopback::own_ports(&s.plan));
-        let mut rest = (*s.plan).clone();
+        let plan =
+            loopback::placed_with_writers(&scenario.plan, &loopback::own_ports(&scenario.plan));
+        let mut rest = (*scenario.plan).clone();
         rest.clients.retain(|c| plan.clients.iter().all(|kept| kept.name != c.name));
         let left_out = loopback::left_out(&rest);
-        Ok(Subject { plan, end: s.script.end, left_out, server: "redis-server".into() })
+        Ok(Subject { plan, end: scenario.script.end, left_out, server: "redis-server".into() })
     }
 }

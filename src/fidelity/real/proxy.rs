@@ -131,9 +131,16 @@ impl Proxy {
     /// Applies an action that cuts, heals or slows down links. Ignores all others.
     pub(super) fn apply(&self, action: &Action) {
         let links = |from: &[String], to: &[String], both: bool| {
-            let there = from.iter().flat_map(|a| to.iter().map(move |b| (a.clone(), b.clone())));
-            let all = there.flat_map(|(a, b)| [both.then(|| (b.clone(), a.clone())), Some((a, b))]);
-            all.flatten().filter(|(a, b)| a != b).collect::<BTreeSet<Link>>()
+            let mut links: BTreeSet<Link> = BTreeSet::new();
+            for a in from {
+                for b in to.iter().filter(|b| *b != a) {
+                    links.insert((a.clone(), b.clone()));
+                    if both {
+                        links.insert((b.clone(), a.clone()));
+                    }
+                }
+            }
+            links
         };
         let mut state = self.network.state();
         match action {

@@ -38,10 +38,10 @@ pub(crate) struct Script {
 
 /// Returns a script that forms the deployment on these ports, replays the steps and then checks for
 /// the defect. `broken` lists the invariants that the defect violates.
-pub(crate) fn script(s: &Scenario, broken: &[&Invariant], ports: &[u16]) -> Script {
-    let plan = placed(&s.plan, ports);
-    let outcome = hunt::run(s);
-    let mut formed = World::new(s.plan.clone(), s.seed, Level::Headline);
+pub(crate) fn script(scenario: &Scenario, broken: &[&Invariant], ports: &[u16]) -> Script {
+    let plan = placed(&scenario.plan, ports);
+    let outcome = hunt::run(scenario);
+    let mut formed = World::new(scenario.plan.clone(), scenario.seed, Level::Headline);
     formed.run_until_formed();
     let mut steps = Steps { plan: &plan, paused: BTreeSet::new(), left_out: Vec::new() };
     let mut body = String::new();
@@ -53,18 +53,18 @@ pub(crate) fn script(s: &Scenario, broken: &[&Invariant], ports: &[u16]) -> Scri
         }
         let shown = format!("{}: {}", step.at, one_line(&in_words(&plan, &step.action)));
         let wait = pause(step.at.saturating_sub(now));
-        match steps
-            .to_leader(step, now, &outcome.world)
-            .or_else(|| Some((wait, steps.command(&step.action)?)))
-        {
-            Some((wait, command)) => {
-                let _ = writeln!(body, "{wait}# {shown}\n{command}");
-                now = now.max(step.at);
-            }
-            None => steps.left_out.push(shown),
-        }
+        let (wait, command) = if let Some(to_leader) = steps.to_leader(step, now, &outcome.world) {
+            to_leader
+        } else if let Some(command) = steps.command(&step.action) {
+            (wait, command)
+        } else {
+            steps.left_out.push(shown);
+            continue;
+        };
+        let _ = writeln!(body, "{wait}# {shown}\n{command}");
+        now = now.max(step.at);
     }
-    body += &pause(s.script.over().saturating_sub(now));
+    body += &pause(scenario.script.over().saturating_sub(now));
     let mut left_out = steps.left_out;
     let wrong = plan.nodes.iter().filter(|n| n.clock != ClockSpec::default());
     left_out.extend(wrong.map(|n| format!("the wrong clock of {}", one_line(&n.name))));
@@ -74,9 +74,9 @@ pub(crate) fn script(s: &Scenario, broken: &[&Invariant], ports: &[u16]) -> Scri
     let all = ports.iter().map(u16::to_string).collect::<Vec<_>>().join(" ");
     let names: Vec<String> =
         plan.nodes.iter().map(|n| format!("{}={}", one_line(&n.name), n.conf.port)).collect();
-    let (mut criterion, question) = question(s, broken, &outcome.world, ports);
-    let Cost { lost, gap } = Cost::least(s, &outcome);
-    let mut cost = if s.plan.clients.is_empty() { String::new() } else { COST.into() };
+    let (mut criterion, question) = question(scenario, broken, &outcome.world, ports);
+    let Cost { lost, gap } = Cost::least(scenario, &outcome);
+    let mut cost = if scenario.plan.clients.is_empty() { String::new() } else { COST.into() };
     if gap > Dur::ZERO {
         let _ = writeln!(cost, r#"[ "$1" -ge {lost} ] && [ "$3" -ge {} ] || found="#, gap.0 / 1000);
         let loss = if lost > 0 {
@@ -93,7 +93,7 @@ pub(crate) fn script(s: &Scenario, broken: &[&Invariant], ports: &[u16]) -> Scri
     let text = fill(
         SHELL,
         &[
-            ("@TITLE@", &one_line(&s.title)),
+            ("@TITLE@", &one_line(&scenario.title)),
             ("@LEFT OUT@", &left_out.iter().map(comment).collect::<String>()),
             ("@PORTS@", &all),
             ("@NAMES@", &names.join(" ")),
@@ -101,7 +101,7 @@ pub(crate) fn script(s: &Scenario, broken: &[&Invariant], ports: &[u16]) -> Scri
             ("@CRITERION@", &criterion),
             ("@QUESTION@", &question),
             ("@FORM@", &form(&formed, &plan)),
-            ("@WRITERS@", &writers(s, &plan, &formed, &outcome)),
+            ("@WRITERS@", &writers(scenario, &plan, &formed, &outcome)),
             ("@STEPS@", &body),
             ("@ENDED@", if cost.is_empty() { "" } else { "ended=$(date +%s)\n" }),
             ("@COST@", &cost),
@@ -113,8 +113,8 @@ pub(crate) fn script(s: &Scenario, broken: &[&Invariant], ports: &[u16]) -> Scri
 /// Returns shell commands that stand in for the scenario's clients. Each data node gets a writer
 /// that uses a key in its shard. The combined write rate to the masters matches that of the
 /// simulated clients.
-fn writers(s: &Scenario, plan: &Plan, formed: &World, outcome: &Outcome) -> String {
-    if s.plan.clients.is_empty() {
+fn writers(scenario: &Scenario, plan: &Plan, formed: &World, outcome: &Outcome) -> String {
+    if scenario.plan.clients.is_empty() {
         return String::new();
     }
     let key = |n: &NodeSpec| {
@@ -134,7 +134,7 @@ fn writers(s: &Scenario, plan: &Plan, formed: &World, outcome: &Outcome) -> Stri
     let keys: Vec<(u16, String)> = data.filter_map(|n| Some((n.conf.port, key(n)?))).collect();
     let shards = keys.iter().map(|(_, key)| key).collect::<BTreeSet<_>>().len() as u64;
     let sent = ledger(&outcome.world, &outcome.book, None).sent.max(1);
-    let interval = format!("{:.4}", (s.script.over().0 * shards / sent) as f64 / 1e6);
+    let interval = format!("{:.4}", (scenario.script.over().0 * shards / sent) as f64 / 1e6);
     let starts: String =
         keys.iter().map(|(port, key)| format!("writer {port} {key} &\n")).collect();
     fill(WRITERS, &[("@INTERVAL@", &interval), ("@STARTS@", &starts)])
@@ -159,18 +159,18 @@ fn fill(mut template: &str, values: &[(&str, &str)]) -> String {
 /// # Errors
 /// If the script fails in every trial, or if `stop` is set.
 pub(crate) fn repeat(
-    s: &Scenario,
+    scenario: &Scenario,
     broken: &[&Invariant],
     server: &Path,
     trials: u64,
     stop: &AtomicBool,
 ) -> Result<Vec<String>, String> {
     let trial = || -> Result<Option<String>, String> {
-        let ports = Ports::free(s.plan.nodes.len())?;
+        let ports = Ports::free(scenario.plan.nodes.len())?;
         let dir = Scratch::new(false)?;
         let file = dir.path().join("reproduce.sh");
         let said = dir.path().join("said.txt");
-        write_soon(&file, script(s, broken, &ports.0).text.as_bytes())?;
+        write_soon(&file, script(scenario, broken, &ports.0).text.as_bytes())?;
         let out = File::create(&said).map_err(|e| e.to_string())?;
         let mut command = Command::new("sh");
         command.arg(&file).arg(server).arg(dir.path()).stdin(Stdio::null());
@@ -388,14 +388,22 @@ fn form(w: &World, plan: &Plan) -> String {
         calm = Dur::secs(15);
     }
     lines.push(pause(calm));
-    let lines: Vec<&str> = lines.iter().flat_map(|line| line.lines()).collect();
-    lines.iter().fold(String::new(), |out, line| out + &format!("    {line}\n"))
+    let mut out = String::new();
+    for line in lines.iter().flat_map(|line| line.lines()) {
+        let _ = writeln!(out, "    {line}");
+    }
+    out
 }
 
 /// Returns a sentence that explains how to recognise the defect, and shell code that prints a
 /// message only if the defect occurred. If the violation is not visible through logs or redis-cli,
 /// the code compares roles and elections with the simulated run `w` instead.
-fn question(s: &Scenario, broken: &[&Invariant], w: &World, ports: &[u16]) -> (String, String) {
+fn question(
+    scenario: &Scenario,
+    broken: &[&Invariant],
+    w: &World,
+    ports: &[u16],
+) -> (String, String) {
     for invariant in broken {
         if let Some((_, code)) = QUESTIONS.iter().find(|(names, _)| names.contains(&invariant.name))
         {
@@ -405,7 +413,7 @@ fn question(s: &Scenario, broken: &[&Invariant], w: &World, ports: &[u16]) -> (S
         }
     }
     let port = |name: &str| {
-        let i = s.plan.nodes.iter().position(|n| n.name == name);
+        let i = scenario.plan.nodes.iter().position(|n| n.name == name);
         i.map_or_else(|| "nobody".into(), |i| ports[i].to_string())
     };
     let line = |n: &NodeSpec| {
@@ -423,7 +431,7 @@ fn question(s: &Scenario, broken: &[&Invariant], w: &World, ports: &[u16]) -> (S
             .filter(|e| Some(e.host) == host && matches!(e.fact, Fact::ElectionWon { .. }));
         format!("{}: {role}, won {} elections\n", port(&n.name), won.count())
     };
-    let expected: String = s.plan.nodes.iter().map(line).collect();
+    let expected: String = scenario.plan.nodes.iter().map(line).collect();
     let criterion = "The script checks that all servers end with the roles and election wins of \
                      the simulated run.";
     (criterion.into(), fill(ROLES, &[("@SIMULATED@", &expected)]))
@@ -720,9 +728,9 @@ mod tests {
     }
 
     /// Returns the script for a scenario as `explain --report` writes it.
-    fn script_of(s: &Scenario) -> String {
-        let ports: Vec<u16> = (21_001..).take(s.plan.nodes.len()).collect();
-        script(s, &s.script.breaks, &ports).text
+    fn script_of(scenario: &Scenario) -> String {
+        let ports: Vec<u16> = (21_001..).take(scenario.plan.nodes.len()).collect();
+        script(scenario, &scenario.script.breaks, &ports).text
     }
 
     /// Panics if shellcheck is installed and has a complaint about the script.

@@ -26,9 +26,9 @@ use crate::world::plan::Plan;
 /// The version that the simulator models by default.
 pub const VERSION: &str = "7.0.15";
 /// Timeout for a reply.
-const REPLY: Duration = Duration::from_secs(5);
+const REPLY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Timeout for server start-up and for redis-cli.
-const PATIENCE: Duration = Duration::from_secs(60);
+const PROCESS_TIMEOUT: Duration = Duration::from_secs(60);
 /// Maximum number of bytes to read from a log. The rest is ignored.
 const MAX_LOG_BYTES: u64 = 256 << 20;
 
@@ -83,7 +83,8 @@ impl Program {
         })?;
         // Make the path absolute, because each server starts in its own folder. A bare name is
         // looked up in PATH.
-        let absolute = std::path::absolute(path).ok().filter(|_| path.components().count() > 1);
+        let is_bare_name = path.components().count() <= 1;
+        let absolute = if is_bare_name { None } else { std::path::absolute(path).ok() };
         Ok(Program { path: absolute.unwrap_or_else(|| path.into()), release, version })
     }
 
@@ -145,10 +146,10 @@ pub fn sleep_until(moment: Instant, stop: &AtomicBool) -> Result<(), String> {
 }
 
 /// Ports that this process has reserved.
-static GIVEN: Mutex<Vec<u16>> = Mutex::new(Vec::new());
+static RESERVED_PORTS: Mutex<Vec<u16>> = Mutex::new(Vec::new());
 
 /// The port range permitted by the user.
-static ALLOWED: OnceLock<RangeInclusive<u16>> = OnceLock::new();
+static ALLOWED_PORTS: OnceLock<RangeInclusive<u16>> = OnceLock::new();
 
 /// Reserved ports whose bus ports are also free. By default, they lie outside the kernel's
 /// ephemeral port range. They are released on drop.
@@ -158,7 +159,7 @@ pub struct Ports(pub Vec<u16>);
 impl Ports {
     /// Restricts this process to the given port range. The bus ports are 10000 higher.
     pub(crate) fn restrict(range: RangeInclusive<u16>) {
-        ALLOWED.get_or_init(|| range);
+        ALLOWED_PORTS.get_or_init(|| range);
     }
 
     /// Reserves `count` free ports.
@@ -166,10 +167,10 @@ impl Ports {
     /// # Errors
     /// If not enough ports are free.
     pub fn free(count: usize) -> Result<Ports, String> {
-        let (first, last) = ALLOWED.get().cloned().unwrap_or(12_000..=21_999).into_inner();
+        let (first, last) = ALLOWED_PORTS.get().cloned().unwrap_or(12_000..=21_999).into_inner();
         // Offset the search by the pid, so that concurrent processes rarely pick the same ports.
         let begin = first + (std::process::id() % 500 * 16 % u32::from(last - first + 1)) as u16;
-        let mut given = GIVEN.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let mut given = RESERVED_PORTS.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
         let taken = |p: u16| TcpListener::bind((Ipv4Addr::LOCALHOST, p)).is_err();
         let free = |port: &u16| !given.contains(port) && !taken(*port) && !taken(*port + 10_000);
         let found: Vec<u16> = (begin..=last).chain(first..begin).filter(free).take(count).collect();
@@ -186,7 +187,7 @@ impl Ports {
 
 impl Drop for Ports {
     fn drop(&mut self) {
-        let mut given = GIVEN.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let mut given = RESERVED_PORTS.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
         given.retain(|p| !self.0.contains(p));
     }
 }
@@ -340,7 +341,7 @@ impl Servers {
     /// # Errors
     /// If a node exits or doesn't reply in time, or if `stop` is set.
     pub fn wait_ready(&mut self, nodes: &[usize], stop: &AtomicBool) -> Result<(), String> {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + PROCESS_TIMEOUT;
         for &i in nodes {
             while !self.ask(i, &["PING"]).is_ok_and(|v| !v.is_error()) {
                 let node = &mut self.nodes[i];
@@ -386,8 +387,10 @@ impl Servers {
         let node = &mut self.nodes[i];
         let mut conn = match node.conn.take() {
             Some(conn) => conn,
-            None => Connection::open(SocketAddr::from((Ipv4Addr::LOCALHOST, node.port)), REPLY)
-                .map_err(|e| format!("port {}: {e}", node.port))?,
+            None => {
+                Connection::open(SocketAddr::from((Ipv4Addr::LOCALHOST, node.port)), REPLY_TIMEOUT)
+                    .map_err(|e| format!("port {}: {e}", node.port))?
+            }
         };
         let answer = conn.ask(words).map_err(|e| format!("{}: {e}", words.join(" ")))?;
         node.conn = Some(conn);
@@ -422,7 +425,7 @@ impl Servers {
         command.args(words).stdin(Stdio::null()).stdout(said).stderr(err);
         let mut cli = Process(command.spawn().map_err(|e| format!("redis-cli: {e}"))?);
         self.dir.record(&cli.0);
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + PROCESS_TIMEOUT;
         loop {
             if let Some(status) = cli.0.try_wait().map_err(|e| e.to_string())? {
                 let said = || fs::read_to_string(&path).unwrap_or_default();

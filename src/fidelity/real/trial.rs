@@ -26,17 +26,17 @@ use crate::world::World;
 use crate::world::plan::{Action, Formation, Plan, Start};
 
 /// Timeout for forming the deployment.
-const FORMATION: Duration = Duration::from_secs(90);
+const FORMATION_TIMEOUT: Duration = Duration::from_secs(90);
 /// How often to check whether the deployment has formed.
-const WATCH: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Runs a trial in the simulator.
 ///
 /// # Errors
 /// If the deployment doesn't form or the logs are invalid.
-pub fn simulated(s: &Subject, number: u64, seed: u64) -> Result<TrialRow, String> {
+pub fn simulated(subject: &Subject, number: u64, seed: u64) -> Result<TrialRow, String> {
     let mut rng = Rng::named(seed, "clock of the trial");
-    let mut plan = s.plan.clone();
+    let mut plan = subject.plan.clone();
     // Start at a random offset within the millisecond, like real servers. Log times are whole
     // milliseconds, so sub-millisecond intervals would otherwise always measure as zero.
     plan.epoch_us += rng.below64(1000);
@@ -49,10 +49,10 @@ pub fn simulated(s: &Subject, number: u64, seed: u64) -> Result<TrialRow, String
     // On real servers, the time of a command is recorded when it is sent. A simulated command is
     // executed when it arrives, so subtract the latency.
     let mut way = |action: &Action| match action {
-        Action::Command { .. } => s.plan.network.latency.draw(&mut rng).0,
+        Action::Command { .. } => subject.plan.network.latency.draw(&mut rng).0,
         _ => 0,
     };
-    let steps = s.plan.steps.iter().filter(|step| !is_talk(&step.action));
+    let steps = subject.plan.steps.iter().filter(|step| !is_talk(&step.action));
     let mut actions: Vec<TimedAction> = steps
         .map(|step| TimedAction {
             clock: epoch + (formed + step.at).0 - way(&step.action),
@@ -60,7 +60,7 @@ pub fn simulated(s: &Subject, number: u64, seed: u64) -> Result<TrialRow, String
         })
         .collect();
     actions.sort_by_key(|d| d.clock);
-    w.run_for(s.end);
+    w.run_for(subject.end);
     let mut logger = Logger::default();
     let mut texts: BTreeMap<HostId, String> = BTreeMap::new();
     let mut lines = Vec::new();
@@ -76,12 +76,13 @@ pub fn simulated(s: &Subject, number: u64, seed: u64) -> Result<TrialRow, String
         .filter_map(|h| Some(Log { name: w.hosts[h].name.clone(), text: texts.remove(&h)? }))
         .filter(|log| !log.text.is_empty())
         .collect();
-    let mut metrics = measure(&s.plan, &logs, &actions)?;
+    let mut metrics = measure(&subject.plan, &logs, &actions)?;
     let digest = w.trace.digest.to_string();
-    let clients = writers(&s.plan).into_iter().filter_map(|writer| w.client(w.host(writer.name)?));
+    let clients =
+        writers(&subject.plan).into_iter().filter_map(|writer| w.client(w.host(writer.name)?));
     let acked: Vec<Vec<usize>> = clients.map(|client| client.acked().collect()).collect();
-    count_lost(&mut metrics, &s.plan, &acked, |i, words| {
-        w.ask(w.host(&s.plan.nodes[i].name)?, words)
+    count_lost(&mut metrics, &subject.plan, &acked, |i, words| {
+        w.ask(w.host(&subject.plan.nodes[i].name)?, words)
     });
     Ok(TrialRow { trial: number, seed, variant: VARIANT.into(), ok: true, digest, metrics })
 }
@@ -93,16 +94,21 @@ const VARIANT: &str = "trials";
 ///
 /// # Errors
 /// If a server doesn't start or reply, if the deployment doesn't form, or if `stop` is set.
-pub fn real(s: &Subject, number: u64, seed: u64, stop: &AtomicBool) -> Result<TrialRow, String> {
-    let ports = Ports::free(s.plan.nodes.len())?;
-    let plan = placed_with_writers(&s.plan, &ports.0);
+pub fn real(
+    subject: &Subject,
+    number: u64,
+    seed: u64,
+    stop: &AtomicBool,
+) -> Result<TrialRow, String> {
+    let ports = Ports::free(subject.plan.nodes.len())?;
+    let plan = placed_with_writers(&subject.plan, &ports.0);
     let mut homes = homes(&plan, seed);
     let proxy = proxy::is_needed(&plan).then(|| Proxy::start(&plan, &mut homes)).transpose()?;
     let mut servers = Servers::new(&plan, &homes)?;
-    servers.program.clone_from(&s.server);
+    servers.program.clone_from(&subject.server);
     let mut run = Run { servers, proxy, plan: &plan, stop, actions: Vec::new() };
     run.form(seed)?;
-    let acked = run.act_with_writers(s.end)?;
+    let acked = run.act_with_writers(subject.end)?;
     let logs = run.servers.logs()?;
     let mut metrics = measure(&plan, &logs, &run.actions)?;
     count_lost(&mut metrics, &plan, &acked, |i, words| run.servers.ask(i, words).ok());
@@ -148,16 +154,16 @@ impl Run<'_> {
         if let Some(words) = create_words(self.plan) {
             self.servers.redis_cli(&words, self.stop)?;
         }
-        let deadline = Instant::now() + FORMATION;
+        let deadline = Instant::now() + FORMATION_TIMEOUT;
         while self.plan.formation != Formation::None && !self.is_stable(&nodes) {
             if Instant::now() > deadline {
                 return Err(tr!(
                     "the deployment is not formed after {} s",
                     "{} 秒后部署仍未组建完成",
-                    FORMATION.as_secs()
+                    FORMATION_TIMEOUT.as_secs()
                 ));
             }
-            sleep_until(Instant::now() + WATCH, self.stop)?;
+            sleep_until(Instant::now() + POLL_INTERVAL, self.stop)?;
         }
         Ok(())
     }
@@ -165,8 +171,8 @@ impl Run<'_> {
     /// Returns whether all nodes agree, no node is suspected, and every replica is in sync. The
     /// real-server equivalent of `probe::is_stable`.
     fn is_stable(&mut self, nodes: &[usize]) -> bool {
-        let mut views: Vec<View> = Vec::new();
-        let mut groups: Vec<Group> = Vec::new();
+        let mut views: Vec<ClusterView> = Vec::new();
+        let mut groups: Vec<MonitoredMasters> = Vec::new();
         for &i in nodes {
             let n = &self.plan.nodes[i];
             if n.sentinel.is_some() {
@@ -188,14 +194,15 @@ impl Run<'_> {
         }
         let replicas =
             nodes.iter().filter(|&&i| self.plan.nodes[i].conf.replicaof.is_some()).count();
-        views.windows(2).all(|w| w[0] == w[1])
-            && groups.iter().all(|g| {
-                g.iter().all(|&(ref name, n, others)| {
-                    let watching =
-                        groups.iter().filter(|o| o.iter().any(|(other, ..)| other == name)).count();
-                    others + 1 == watching && (g.len() > 1 || n == replicas)
-                })
+        let watchers = |name: &str| {
+            groups.iter().filter(|group| group.iter().any(|(other, ..)| other == name)).count()
+        };
+        let knows_all = |group: &MonitoredMasters| {
+            group.iter().all(|(name, known_replicas, others)| {
+                others + 1 == watchers(name) && (group.len() > 1 || *known_replicas == replicas)
             })
+        };
+        views.windows(2).all(|pair| pair[0] == pair[1]) && groups.iter().all(knows_all)
     }
 
     fn text(&mut self, i: usize, words: &[&str]) -> Option<Vec<u8>> {
@@ -213,7 +220,7 @@ impl Run<'_> {
     }
 
     /// Returns a cluster node's view of all nodes, sorted. `None` if it sees a problem.
-    fn view(&mut self, i: usize, count: usize) -> Option<View> {
+    fn view(&mut self, i: usize, count: usize) -> Option<ClusterView> {
         let info = parse_cluster_info(self.text(i, &["CLUSTER", "INFO"])?).ok()?;
         if !info.state_ok {
             return None;
@@ -226,7 +233,7 @@ impl Run<'_> {
         }
         let master =
             |m: Option<crate::text::NodeName>| m.map_or_else(String::new, |m| m.to_string());
-        let mut view: View =
+        let mut view: ClusterView =
             nodes.iter().map(|n| (n.name.to_string(), n.slots.clone(), master(n.master))).collect();
         view.sort();
         Some(view)
@@ -234,20 +241,20 @@ impl Run<'_> {
 
     /// Returns the masters that a sentinel monitors, or `None` if any instance is down or has not
     /// yet replied to INFO.
-    fn group(&mut self, i: usize) -> Option<Group> {
+    fn group(&mut self, i: usize) -> Option<MonitoredMasters> {
         let rows = self.table(i, &["SENTINEL", "MASTERS"])?;
         let mut group = Vec::new();
         for master in &rows {
             let name = master.get("name")?.clone();
             let replicas = self.table(i, &["SENTINEL", "REPLICAS", &name])?;
             let others = self.table(i, &["SENTINEL", "SENTINELS", &name])?;
-            let up = |row: &Row| {
+            let up = |row: &Record| {
                 let flags = row.get("flags").map_or("", String::as_str);
                 !flags.split(',').any(|f| matches!(f, "s_down" | "o_down" | "disconnected"))
             };
             // `info-refresh` is the age of the last reply to INFO. Before the first reply, Sentinel
             // reports a huge number.
-            let asked = |row: &Row| {
+            let asked = |row: &Record| {
                 let age: u64 =
                     row.get("info-refresh").and_then(|t| t.parse().ok()).unwrap_or(u64::MAX);
                 age < 86_400_000
@@ -261,7 +268,7 @@ impl Run<'_> {
     }
 
     /// Sends a command whose reply is a list of maps.
-    fn table(&mut self, i: usize, words: &[&str]) -> Option<Vec<Row>> {
+    fn table(&mut self, i: usize, words: &[&str]) -> Option<Vec<Record>> {
         let Value::Array(rows) = self.servers.ask(i, words).ok()? else { return None };
         let text = |v: &Value| match v {
             Value::Bulk(bytes) => Some(String::from_utf8_lossy(bytes).into_owned()),
@@ -346,7 +353,7 @@ impl Run<'_> {
                 self.servers.redis_cli(&words, self.stop)?;
             }
             _ => {
-                for proxy in self.proxy.iter() {
+                if let Some(proxy) = &self.proxy {
                     proxy.apply(action);
                 }
             }
@@ -361,7 +368,7 @@ impl Run<'_> {
             let mark = format!("{{{}.id}}", self.plan.nodes[i].name);
             if out.iter().any(|w| w.contains(&mark)) {
                 let id = self.servers.id(i)?;
-                for w in out.iter_mut() {
+                for w in &mut out {
                     *w = w.replace(&mark, &id);
                 }
             }
@@ -371,7 +378,7 @@ impl Run<'_> {
 }
 
 /// The id, slots and master of each node.
-type View = Vec<(String, Vec<(u16, u16)>, String)>;
+type ClusterView = Vec<(String, Vec<(u16, u16)>, String)>;
 /// For each master: its name, its number of replicas and the number of other sentinels.
-type Group = Vec<(String, usize, usize)>;
-type Row = BTreeMap<String, String>;
+type MonitoredMasters = Vec<(String, usize, usize)>;
+type Record = BTreeMap<String, String>;

@@ -57,7 +57,9 @@ impl Writer<'_> {
                     conn.read_to_end(&mut bytes).is_err_and(|e| e.kind() == ErrorKind::WouldBlock);
                 replies.feed(&bytes);
                 while let Ok(Some(reply)) = replies.next_reply() {
-                    acked.extend((!reply.is_error()).then_some(oldest));
+                    if !reply.is_error() {
+                        acked.push(oldest);
+                    }
                     oldest += 1;
                 }
                 if !(goes_on && is_open) {

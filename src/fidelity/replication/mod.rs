@@ -74,8 +74,8 @@ impl Setup {
     /// Runs trial `k` on a new deployment. `None` if the deployment doesn't start.
     pub fn trial(&self, k: u64, seed: u64) -> Option<Trial> {
         let variant = self.variants.get((k % self.variants.len().max(1) as u64) as usize)?.clone();
-        let mut r = script::Recorder::new(&self.scenario, &variant, &self.base, seed);
-        r.run()?;
-        Some(r.trial(k, seed, &variant, "m1".into(), 0))
+        let mut recorder = script::Recorder::new(&self.scenario, &variant, &self.base, seed);
+        recorder.run()?;
+        Some(recorder.trial(k, seed, &variant, "m1".into(), 0))
     }
 }

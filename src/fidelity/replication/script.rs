@@ -104,10 +104,10 @@ impl Recorder {
         self.pass(Dur::us(u64::from(us)));
     }
 
-    /// Sleeps for `s` seconds, plus the 60 to 360 us by which a real script oversleeps.
-    fn sleep(&mut self, s: f64) {
+    /// Sleeps for `seconds` seconds, plus the 60 to 360 us by which a real script oversleeps.
+    fn sleep(&mut self, seconds: f64) {
         let late = 60 + u64::from(self.rng.below(300));
-        self.pass(Dur::us((s.max(0.0) * 1e6) as u64 + late));
+        self.pass(Dur::us((seconds.max(0.0) * 1e6) as u64 + late));
     }
     /// Checks the condition every `step` seconds until it holds. Returns `None` after [`LIMIT`].
     fn until(&mut self, step: f64, mut holds: impl FnMut(&mut Self) -> bool) -> Option<()> {
@@ -300,7 +300,8 @@ impl Recorder {
         self.t0 = self.now();
         let m1 = vec!["m1".to_string()];
         let r1 = vec!["r1".to_string()];
-        let (heal, target);
+        let heal;
+        let target;
         if cut.seconds == 0.0 {
             self.ask(M1, &["CLIENT", "KILL", "TYPE", "replica"], true);
             heal = self.since();

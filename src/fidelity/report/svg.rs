@@ -71,19 +71,19 @@ struct Panel<'a> {
 
 type Area<'a> = DrawingArea<SVGBackend<'a>, Shift>;
 
-fn draw_head(page: &Area<'_>, c: &Comparison, variant: &str, width: u32) -> Drawn {
-    let title = match &c.source {
-        Some(s) => {
-            tr!("{} {variant}, simulated and recorded", "{} {variant}：模拟与录制", s.scenario)
+fn draw_head(page: &Area<'_>, comparison: &Comparison, variant: &str, width: u32) -> Drawn {
+    let title = match &comparison.source {
+        Some(source) => {
+            tr!("{} {variant}, simulated and recorded", "{} {variant}：模拟与录制", source.scenario)
         }
         None => tr!("{variant}, simulated and recorded", "{variant}：模拟与录制"),
     };
-    let trials = c.trials.get(variant).copied().unwrap_or_default();
+    let trials = comparison.trials.get(variant).copied().unwrap_or_default();
     let mut about = Vec::new();
-    if let Some(s) = &c.source {
-        about.push(format!("Redis {}", s.redis_version));
-        about.extend(super::text::settings(s));
-        about.push(s.file.clone());
+    if let Some(source) = &comparison.source {
+        about.push(format!("Redis {}", source.redis_version));
+        about.extend(super::text::settings(source));
+        about.push(source.file.clone());
     }
     about.push(tr!("share of trials with at most this value", "取值不超过横轴的试验占比"));
     let left = MARGIN as i32 + 8;

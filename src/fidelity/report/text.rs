@@ -21,21 +21,22 @@ const HEADLINES: [(&str, Localized); 7] = [
 ];
 
 /// Formats a comparison with all its metrics and tests.
-pub fn comparison(c: &Comparison, glyphs: Glyphs) -> String {
+pub fn comparison(comparison: &Comparison, glyphs: Glyphs) -> String {
     let mut report = Report::new(Detail::Full);
-    describe(c, None, &mut report);
+    describe(comparison, None, &mut report);
     let text = report.render(Screen::PLAIN);
     if glyphs == Glyphs::Ascii { report::ascii(&text) } else { text }
 }
 
 /// Adds the verdict and the metrics. `server` names the real side, unless that is a recording.
-pub(crate) fn describe(c: &Comparison, server: Option<String>, report: &mut Report) {
-    let recorded = c.source.as_ref().map(|source| format!("Redis {}", source.redis_version));
+pub(crate) fn describe(comparison: &Comparison, server: Option<String>, report: &mut Report) {
+    let recorded =
+        comparison.source.as_ref().map(|source| format!("Redis {}", source.redis_version));
     let real = server.or(recorded).unwrap_or_else(|| tr!("the recording", "录制结果"));
-    let compared = c.rows.iter().filter(|row| row.verdict != Verdict::NotCompared).count();
+    let compared = comparison.rows.iter().filter(|row| row.verdict != Verdict::NotCompared).count();
     let metrics = counted(compared, "metric", "项指标");
-    let differing = c.failures().count();
-    if c.passes {
+    let differing = comparison.failures().count();
+    if comparison.passes {
         let text = tr!(
             "The simulator agrees with {real} on {metrics}.",
             "模拟器与 {real} 在全部 {metrics}上一致。"
@@ -48,9 +49,12 @@ pub(crate) fn describe(c: &Comparison, server: Option<String>, report: &mut Repo
         );
         report.answer(Tone::Bad, text);
     }
-    let simulated: usize = c.trials.values().map(|trials| trials.simulated).sum();
-    report.aside(trials_text(simulated, c.trials.values().map(|trials| trials.recorded).sum()));
-    for (variant, trials) in &c.trials {
+    let simulated: usize = comparison.trials.values().map(|trials| trials.simulated).sum();
+    report.aside(trials_text(
+        simulated,
+        comparison.trials.values().map(|trials| trials.recorded).sum(),
+    ));
+    for (variant, trials) in &comparison.trials {
         if trials.simulated == 0 && trials.recorded > 0 {
             report.warning(tr!(
                 "the variant `{variant}` was not simulated",
@@ -59,9 +63,9 @@ pub(crate) fn describe(c: &Comparison, server: Option<String>, report: &mut Repo
         }
     }
     if report.is_verbose() {
-        list_all(c, report);
+        list_all(comparison, report);
     } else {
-        list_headlines(c, report);
+        list_headlines(comparison, report);
     }
 }
 
@@ -78,14 +82,14 @@ fn headline(row: &Row) -> Option<Localized> {
 }
 
 /// Lists the metrics that differ or, if all agree, the most telling ones.
-fn list_headlines(c: &Comparison, report: &mut Report) {
-    let mut rows: Vec<&Row> = c.failures().collect();
+fn list_headlines(comparison: &Comparison, report: &mut Report) {
+    let mut rows: Vec<&Row> = comparison.failures().collect();
     let more = rows.len().saturating_sub(MOST_ROWS);
     if rows.is_empty() {
-        rows.extend(c.rows.iter().filter(|row| headline(row).is_some()));
+        rows.extend(comparison.rows.iter().filter(|row| headline(row).is_some()));
     }
     if rows.is_empty() {
-        rows.extend(c.rows.iter().filter(|row| row.kind == Kind::Value));
+        rows.extend(comparison.rows.iter().filter(|row| row.kind == Kind::Value));
     }
     let mut table = Table::new([
         Column::left(tr!("median", "中位数")),
@@ -96,7 +100,7 @@ fn list_headlines(c: &Comparison, report: &mut Report) {
     ]);
     for row in rows.into_iter().take(MOST_ROWS) {
         let mut name = headline(row).map_or_else(|| label(row), |name| name.to_string());
-        if c.trials.len() > 1 {
+        if comparison.trials.len() > 1 {
             name = format!("{}: {name}", row.variant);
         }
         let difference = match (row.median_difference, row.recorded.median) {
@@ -105,7 +109,7 @@ fn list_headlines(c: &Comparison, report: &mut Report) {
             }
             _ => String::new(),
         };
-        let why = if c.passes { None } else { row.notes.first().cloned() };
+        let why = if comparison.passes { None } else { row.notes.first().cloned() };
         let simulated = middle(row, &row.simulated);
         let real = middle(row, &row.recorded);
         table.row([name, simulated, real, difference, why.unwrap_or_default()]);
@@ -119,17 +123,18 @@ fn list_headlines(c: &Comparison, report: &mut Report) {
     report.aside(tr!("All metrics and tests: -v", "全部指标和检验：-v"));
 }
 
-fn list_all(c: &Comparison, report: &mut Report) {
-    if let Some(source) = &c.source {
+fn list_all(comparison: &Comparison, report: &mut Report) {
+    if let Some(source) = &comparison.source {
         describe_source(source, report);
     }
-    for (variant, trials) in c.trials.iter().filter(|(_, trials)| trials.simulated > 0) {
+    for (variant, trials) in comparison.trials.iter().filter(|(_, trials)| trials.simulated > 0) {
         report.heading(variant);
         report.aside(trials_text(trials.simulated, trials.recorded));
-        let rows: Vec<&Row> = c.rows.iter().filter(|row| row.variant == *variant).collect();
+        let rows: Vec<&Row> =
+            comparison.rows.iter().filter(|row| row.variant == *variant).collect();
         report.table(values(&rows));
         report.blank();
-        report.table(tests(&rows, c.options.level));
+        report.table(tests(&rows, comparison.options.level));
         report.blank();
         for row in rows {
             let notes = match row.kind {
@@ -142,12 +147,12 @@ fn list_all(c: &Comparison, report: &mut Report) {
         }
     }
     report.blank();
-    if !c.never.is_empty() {
-        let names: Vec<String> = c.never.iter().map(|name| format!("`{name}`")).collect();
+    if !comparison.never.is_empty() {
+        let names: Vec<String> = comparison.never.iter().map(|name| format!("`{name}`")).collect();
         report.text(tr!("Never happened on either side: {}", "两侧都没有发生：{}", listed(&names)));
     }
-    let Options { alpha, relative, absolute_ms, .. } = c.options;
-    let tests = counted(c.tests, "test", "项检验");
+    let Options { alpha, relative, absolute_ms, .. } = comparison.options;
+    let tests = counted(comparison.tests, "test", "项检验");
     let share = relative * 100.0;
     report.aside(tr!(
         "A metric differs if it has p < {alpha} after Holm's correction for {tests}, or if its \

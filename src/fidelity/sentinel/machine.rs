@@ -44,7 +44,7 @@ pub fn machines_own(recording: &Recording) -> Exceptions {
 }
 
 /// Minimum number of samples needed to estimate a distribution.
-const FEW: usize = 5;
+const MIN_SAMPLES: usize = 5;
 
 /// Returns the distribution of the time that a sentinel takes to save its state. When it votes, it
 /// saves once between the log lines `+new-epoch` and `+vote-for-leader`. `None` if the recording
@@ -54,8 +54,8 @@ const FEW: usize = 5;
 pub fn saves(recording: &Recording) -> Option<Quantiles> {
     type PerSentinel = BTreeMap<String, f64>;
     let mut ms = Vec::new();
-    for t in &recording.trials {
-        let of = |name: &str| t.other.get(name).map(|v| v.get());
+    for trial in &recording.trials {
+        let of = |name: &str| trial.other.get(name).map(|v| v.get());
         let per = |name: &str| of(name).and_then(|v| serde_json::from_str::<PerSentinel>(v).ok());
         let (Some(epochs), Some(votes)) = (per("new_epoch"), per("vote")) else { continue };
         let leader = of("leader").and_then(|v| serde_json::from_str::<String>(v).ok());
@@ -71,15 +71,15 @@ pub fn saves(recording: &Recording) -> Option<Quantiles> {
 /// `Server initialized`. `None` if the recording has too few restarts.
 pub fn starts(recording: &Recording) -> Option<Quantiles> {
     let mut ms = Vec::new();
-    for t in &recording.trials {
-        let marks = t
+    for trial in &recording.trials {
+        let marks = trial
             .marks
             .as_ref()
             .and_then(|m| serde_json::from_str::<BTreeMap<String, f64>>(m.get()).ok());
         let Some(&start) = marks.as_ref().and_then(|m| m.get("restart")) else { continue };
         type Event = (f64, String, String, String);
         let events =
-            t.events.as_ref().and_then(|e| serde_json::from_str::<Vec<Event>>(e.get()).ok());
+            trial.events.as_ref().and_then(|e| serde_json::from_str::<Vec<Event>>(e.get()).ok());
         let up = |e: &&Event| e.0 >= start - 1.0 && e.1 == "m1" && e.3 == "Server initialized";
         ms.extend(events.as_ref().and_then(|e| e.iter().find(up)).map(|e| e.0 - start));
     }
@@ -89,7 +89,7 @@ pub fn starts(recording: &Recording) -> Option<Quantiles> {
 /// Returns the quantiles of the intervals between log lines. Log timestamps have 1 ms resolution,
 /// so ties are spread evenly over 1 ms.
 fn quantiles(ms: &[f64]) -> Option<Quantiles> {
-    if ms.len() < FEW {
+    if ms.len() < MIN_SAMPLES {
         return None;
     }
     let mut ms = stats::sorted(ms);
@@ -103,8 +103,8 @@ fn quantiles(ms: &[f64]) -> Option<Quantiles> {
     Some(Quantiles::new(at(0.0), at(0.5), at(0.9), at(0.99), at(1.0)))
 }
 
-fn value(t: &Trial, metric: &str) -> Option<f64> {
-    t.metrics.get(metric).copied().flatten()
+fn value(trial: &Trial, metric: &str) -> Option<f64> {
+    trial.metrics.get(metric).copied().flatten()
 }
 
 fn gaps<'a>(trials: &'a [&'a Trial]) -> impl Iterator<Item = f64> + 'a {

@@ -38,12 +38,12 @@ impl Setup {
     /// Runs trial `k` on a new deployment. `None` if the deployment doesn't start.
     pub fn trial(&self, k: u64, seed: u64) -> Option<Trial> {
         let variant = self.variant(k).to_string();
-        let mut r = Recorder::new(self, &variant, seed);
-        let mut metrics: Metrics = r.run()?;
+        let mut recorder = Recorder::new(self, &variant, seed);
+        let mut metrics: Metrics = recorder.run()?;
         for (_, name) in self.looked_for.iter().filter(|(of, _)| *of == variant) {
             metrics.entry(name.clone()).or_insert(None);
         }
-        *r.metrics() = metrics;
-        Some(r.trial(k, seed, &variant, "m1".into(), 0))
+        *recorder.metrics() = metrics;
+        Some(recorder.trial(k, seed, &variant, "m1".into(), 0))
     }
 }

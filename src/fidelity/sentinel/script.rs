@@ -78,10 +78,10 @@ impl<'a> Recorder<'a> {
 
     // ---- time -----------------------------------------------------------------------------------
 
-    /// Sleeps for `s` seconds, plus a random wake-up latency of under half a millisecond.
-    fn sleep(&mut self, s: f64) {
+    /// Sleeps for `seconds` seconds, plus a random wake-up latency of under half a millisecond.
+    fn sleep(&mut self, seconds: f64) {
         let late = Dur::us(60 + u64::from(self.rng.below(300)));
-        self.w.run_for(secs(s.max(0.0)) + late);
+        self.w.run_for(secs(seconds.max(0.0)) + late);
     }
     /// Advances the world by the time taken by `count` commands, each on a new connection. The
     /// distribution was measured with 900 commands to idle sentinels, then scaled up by 50% because
@@ -245,12 +245,16 @@ impl<'a> Recorder<'a> {
 
     /// Waits until every running sentinel has logged +switch-master, for at most `limit` seconds.
     fn wait_switch(&mut self, limit: f64) {
-        let want: Vec<HostId> =
-            self.sentinels.iter().copied().filter(|&s| self.w.sentinel(s).is_some()).collect();
+        let want: Vec<HostId> = self
+            .sentinels
+            .iter()
+            .copied()
+            .filter(|&sentinel| self.w.sentinel(sentinel).is_some())
+            .collect();
         let end = self.now() + limit * 1000.0;
         while self.now() < end {
-            let switched = |s: &HostId| {
-                self.sentinel_events().any(|(h, e)| h == *s && e.event == Kind::Switch)
+            let switched = |sentinel: &HostId| {
+                self.sentinel_events().any(|(h, e)| h == *sentinel && e.event == Kind::Switch)
             };
             if want.iter().all(switched) {
                 return;
@@ -286,9 +290,9 @@ impl<'a> Recorder<'a> {
         f64::from(u8::from(self.sentinel_events().any(|(_, e)| e.event == Kind::Switch)))
     }
 
-    /// Waits for `s` seconds, records whether there was a failover, and finishes the trial.
-    fn expect_no_failover(&mut self, s: f64) {
-        self.sleep(s);
+    /// Waits for `seconds` seconds, records whether there was a failover, and finishes the trial.
+    fn expect_no_failover(&mut self, seconds: f64) {
+        self.sleep(seconds);
         self.put("failover_happened", self.failover_happened());
         self.finish(None);
     }
@@ -311,28 +315,30 @@ impl<'a> Recorder<'a> {
         events(&self.w, self.t0)
     }
 
-    /// Stops the clients and computes the metrics. `fin` is the master at the end of the trial.
-    fn finish(&mut self, fin: Option<HostId>) -> Extract {
+    /// Stops the clients and computes the metrics. `final_master` should have all writes.
+    fn finish(&mut self, final_master: Option<HostId>) -> Extract {
         for &c in &self.writers {
             self.w.stop_client(c);
         }
         let master = self.addr(self.master);
         let old = format!("{} {}", master.ip, master.port);
-        let mut x = extract(&self.events(), &self.name(self.master), &old, &self.marks);
+        let mut extracted = extract(&self.events(), &self.name(self.master), &old, &self.marks);
         let first = self.writers.first().and_then(|&c| self.w.sentinel_client(c));
         if let Some(c) = first.filter(|c| c.spec.preset == Preset::Resolve)
             && let Some(at) = writers::first_write_elsewhere(c, master, self.t0)
         {
-            x.metrics.insert("first_write_new_master".into(), Some(at));
-            if let Some(Some(switch)) = x.metrics.get("switch_first").copied() {
-                x.metrics.insert("d_switch_first_to_first_write".into(), Some(round1(at - switch)));
+            extracted.metrics.insert("first_write_new_master".into(), Some(at));
+            if let Some(Some(switch)) = extracted.metrics.get("switch_first").copied() {
+                extracted
+                    .metrics
+                    .insert("d_switch_first_to_first_write".into(), Some(round1(at - switch)));
             }
         }
         for &c in &self.writers {
-            writers::report(&self.w, c, fin, &mut x.metrics);
+            writers::report(&self.w, c, final_master, &mut extracted.metrics);
         }
-        self.m = x.metrics.clone().into_iter().chain(std::mem::take(&mut self.m)).collect();
-        x
+        self.m = extracted.metrics.clone().into_iter().chain(std::mem::take(&mut self.m)).collect();
+        extracted
     }
 
     // ---- the scenarios --------------------------------------------------------------------------
@@ -360,14 +366,15 @@ impl<'a> Recorder<'a> {
     fn five_sentinels(&mut self) {
         self.resolver();
         let dead = self.random_sentinels(if self.variant == "nomajority" { 3 } else { 0 });
-        for &s in dead.iter() {
-            self.kill(s);
+        for &sentinel in &dead {
+            self.kill(sentinel);
         }
         self.sleep(if dead.is_empty() { 1.0 } else { 3.0 });
         self.inject();
         self.kill(self.master);
         if !dead.is_empty() {
-            return self.expect_no_failover(48.0);
+            self.expect_no_failover(48.0);
+            return;
         }
         self.wait_switch(60.0);
         self.sleep(1.5);
@@ -398,18 +405,18 @@ impl<'a> Recorder<'a> {
         self.finish(self.current_master());
     }
 
-    /// T4: sends SENTINEL FAILOVER to a random sentinel.
+    /// Manual failover (recording T4): sends SENTINEL FAILOVER to a random sentinel.
     fn manual(&mut self) {
         self.resolver();
         self.sticky("sticky", 1);
         self.sleep(1.0);
-        let s = self.random_sentinels(1)[0];
+        let sentinel = self.random_sentinels(1)[0];
         self.questions(1);
         self.inject();
         // Account for the time that the command takes to reach the sentinel.
         self.w.run_for(Dur::us(100 + u64::from(self.rng.below(150))));
-        self.w.ask(s, &["SENTINEL", "FAILOVER", GROUP]);
-        let second = self.w.ask(s, &["SENTINEL", "FAILOVER", GROUP]);
+        self.w.ask(sentinel, &["SENTINEL", "FAILOVER", GROUP]);
+        let second = self.w.ask(sentinel, &["SENTINEL", "FAILOVER", GROUP]);
         debug_assert!(
             second.is_none_or(|v| v == Value::error("INPROG Failover already in progress"))
         );
@@ -423,10 +430,10 @@ impl<'a> Recorder<'a> {
     fn two_sentinels(&mut self) {
         self.resolver();
         self.sleep(1.0);
-        let s = self.random_sentinels(1)[0];
+        let sentinel = self.random_sentinels(1)[0];
         self.inject();
         self.kill(self.master);
-        self.kill(s);
+        self.kill(sentinel);
         self.expect_no_failover(48.0);
     }
 
@@ -480,18 +487,19 @@ impl<'a> Recorder<'a> {
         self.inject();
         self.kill(self.master);
         if self.variant == "allprio0" {
-            return self.expect_no_failover(30.0);
+            self.expect_no_failover(30.0);
+            return;
         }
         self.wait_switch(40.0);
         self.sleep(1.5);
-        let x = self.finish(self.current_master());
+        let extracted = self.finish(self.current_master());
         let want = match self.variant.as_str() {
             "offset" => self.replicas.iter().copied().find(|&h| Some(h) != lag),
             "tie" => smallest,
             _ => self.replicas.get(1).copied(),
         };
         let want = want.map(|h| self.name(h));
-        self.put("chosen_as_expected", f64::from(u8::from(x.promoted == want)));
+        self.put("chosen_as_expected", f64::from(u8::from(extracted.promoted == want)));
     }
 
     /// T8: kills the selected replica during the failover.
@@ -568,13 +576,13 @@ impl<'a> Recorder<'a> {
         self.sleep(1.0);
         let stopped = self.random_sentinels(if self.variant == "two_kill" { 2 } else { 1 });
         self.inject();
-        for &s in &stopped {
-            self.act(Action::Pause { node: self.name(s) });
+        for &sentinel in &stopped {
+            self.act(Action::Pause { node: self.name(sentinel) });
         }
         self.sleep(5.0 - self.since() / 1000.0);
         self.mark("cont");
-        for &s in &stopped {
-            self.act(Action::Resume { node: self.name(s) });
+        for &sentinel in &stopped {
+            self.act(Action::Resume { node: self.name(sentinel) });
             // In 3 of 6 measurements, the resumed sentinel occupied the script's processor for a
             // while.
             self.w.run_for(Quantiles::new(40, 300, 800, 1500, 3000).draw(&mut self.rng));

@@ -96,33 +96,33 @@ impl Setup {
     /// Adopts the parameters of a recording, and repeats the variants of its trials in the same
     /// order.
     pub fn adopt(&mut self, recording: &Recording) {
-        let of_trial = |t: &crate::fidelity::recording::Trial| {
-            t.params.as_ref().and_then(|p| serde_json::from_str::<Json>(p.get()).ok())
+        let of_trial = |trial: &crate::fidelity::recording::Trial| {
+            trial.params.as_ref().and_then(|params| serde_json::from_str::<Json>(params.get()).ok())
         };
-        if let Some(p) = recording.trials.iter().find_map(of_trial) {
-            let k = &mut self.knobs;
-            let int = |name: &str| p.get(name).and_then(Json::as_i64);
+        if let Some(params) = recording.trials.iter().find_map(of_trial) {
+            let knobs = &mut self.knobs;
+            let int = |name: &str| params.get(name).and_then(Json::as_i64);
             let small = |name: &str| int(name).and_then(|n| u32::try_from(n).ok());
-            k.replicas = small("replicas").unwrap_or(k.replicas);
-            k.sentinels = small("sentinels").unwrap_or(k.sentinels);
-            k.down_after = int("down_after").unwrap_or(k.down_after);
-            k.failover_timeout = int("failover_timeout").unwrap_or(k.failover_timeout);
-            k.parallel_syncs = int("parallel_syncs").unwrap_or(k.parallel_syncs);
-            k.rate = p.get("rate").and_then(Json::as_f64).unwrap_or(k.rate);
+            knobs.replicas = small("replicas").unwrap_or(knobs.replicas);
+            knobs.sentinels = small("sentinels").unwrap_or(knobs.sentinels);
+            knobs.down_after = int("down_after").unwrap_or(knobs.down_after);
+            knobs.failover_timeout = int("failover_timeout").unwrap_or(knobs.failover_timeout);
+            knobs.parallel_syncs = int("parallel_syncs").unwrap_or(knobs.parallel_syncs);
+            knobs.rate = params.get("rate").and_then(Json::as_f64).unwrap_or(knobs.rate);
             // In T2, the quorum depends on the variant. In T6, `knobs_of` sets `min_replicas` and
             // `max_lag`.
             if self.scenario != "T2" {
-                k.quorum = int("quorum").unwrap_or(k.quorum);
+                knobs.quorum = int("quorum").unwrap_or(knobs.quorum);
             }
             if self.scenario != "T6" {
-                k.min_replicas = small("min_replicas").unwrap_or(k.min_replicas);
-                k.max_lag = small("max_lag").unwrap_or(k.max_lag);
+                knobs.min_replicas = small("min_replicas").unwrap_or(knobs.min_replicas);
+                knobs.max_lag = small("max_lag").unwrap_or(knobs.max_lag);
             }
         }
-        self.variants = recording.trials.iter().map(|t| t.variant.clone()).collect();
-        for t in &recording.trials {
-            let names = t.metrics.keys().filter(|name| may_be_missing(name));
-            self.looked_for.extend(names.map(|name| (t.variant.clone(), name.clone())));
+        self.variants = recording.trials.iter().map(|trial| trial.variant.clone()).collect();
+        for trial in &recording.trials {
+            let names = trial.metrics.keys().filter(|name| may_be_missing(name));
+            self.looked_for.extend(names.map(|name| (trial.variant.clone(), name.clone())));
         }
         // Server start-up time and the time a sentinel takes to save its state both depend on the
         // recording machine.
@@ -139,18 +139,18 @@ impl Setup {
 
     /// Returns the parameters of a variant.
     pub(super) fn knobs_of(&self, variant: &str) -> Knobs {
-        let mut k = self.knobs.clone();
+        let mut knobs = self.knobs.clone();
         match (self.scenario.as_str(), variant) {
-            ("T2", "nomajority") => k.quorum = 2,
+            ("T2", "nomajority") => knobs.quorum = 2,
             ("T6", _) => {
-                k.min_replicas = u32::from(variant == "min1");
-                k.max_lag = 2;
+                knobs.min_replicas = u32::from(variant == "min1");
+                knobs.max_lag = 2;
             }
-            ("T9", "aof") => k.persist = "aof".into(),
-            ("T9", "rdb_shutdown") => k.persist = "rdb".into(),
+            ("T9", "aof") => knobs.persist = "aof".into(),
+            ("T9", "rdb_shutdown") => knobs.persist = "rdb".into(),
             _ => {}
         }
-        k
+        knobs
     }
 
     /// Returns the deployment of a trial: m1, r1, s1 and so on, at the recorder's addresses. The
@@ -202,6 +202,6 @@ impl Setup {
 
 const PORT: u16 = 24_000;
 
-pub(super) fn secs(s: f64) -> Dur {
-    Dur::us((s * 1_000_000.0) as u64)
+pub(super) fn secs(seconds: f64) -> Dur {
+    Dur::us((seconds * 1_000_000.0) as u64)
 }

@@ -5,32 +5,32 @@ use crate::redis::{Addr, tools::clients::sentinel::SentinelClient};
 use crate::trace::HostId;
 use crate::world::World;
 
-/// Adds one writer's metrics. `fin` is the final master, which should have all of the writer's
-/// acknowledged writes.
-pub fn report(w: &World, writer: HostId, fin: Option<HostId>, m: &mut Metrics) {
-    let Some(c) = w.sentinel_client(writer) else { return };
-    let name = &c.spec.prefix;
-    let gaps = c.acks.windows(2).map(|pair| pair[1].1.since(pair[0].1).0 as f64 / 1000.0);
+/// Adds one writer's metrics. `final_master` should have all of the writer's acknowledged writes.
+pub fn report(w: &World, writer: HostId, final_master: Option<HostId>, metrics: &mut Metrics) {
+    let Some(client) = w.sentinel_client(writer) else { return };
+    let name = &client.spec.prefix;
+    let gaps = client.acks.windows(2).map(|pair| pair[1].1.since(pair[0].1).0 as f64 / 1000.0);
     let gap = gaps.fold(0.0, f64::max);
-    if let Some(server) = fin.and_then(|h| w.server(h)) {
+    if let Some(server) = final_master.and_then(|h| w.server(h)) {
         let kept = |n: u64| server.db.get(format!("{name}:{n}").as_bytes()).is_some();
-        let lost = c.acks.iter().filter(|(n, _, _)| !kept(*n)).count();
-        m.insert(format!("acked_lost:{name}"), Some(lost as f64));
+        let lost = client.acks.iter().filter(|(n, _, _)| !kept(*n)).count();
+        metrics.insert(format!("acked_lost:{name}"), Some(lost as f64));
     }
-    m.insert(format!("longest_ack_gap:{name}"), Some(round1(gap)));
+    metrics.insert(format!("longest_ack_gap:{name}"), Some(round1(gap)));
 }
 
 /// Returns when a node other than the old master first acknowledged a write after `t0`, in ms since
 /// `t0`.
-pub fn first_write_elsewhere(c: &SentinelClient, old: Addr, t0: f64) -> Option<f64> {
+pub fn first_write_elsewhere(client: &SentinelClient, old: Addr, t0: f64) -> Option<f64> {
     let at = |t: crate::base::NodeTime| t.0 as f64 / 1000.0;
-    c.acks
+    client
+        .acks
         .iter()
-        .find(|(_, t, a)| c.addrs[*a] != old && at(*t) >= t0)
+        .find(|(_, t, a)| client.addrs[*a] != old && at(*t) >= t0)
         .map(|(_, t, _)| round1(at(*t) - t0))
 }
 
 /// Returns the times of all acknowledgements in ms since `t0`.
-pub fn ack_times(c: &SentinelClient, t0: f64) -> Vec<f64> {
-    c.acks.iter().map(|(_, t, _)| t.0 as f64 / 1000.0 - t0).collect()
+pub fn ack_times(client: &SentinelClient, t0: f64) -> Vec<f64> {
+    client.acks.iter().map(|(_, t, _)| t.0 as f64 / 1000.0 - t0).collect()
 }
