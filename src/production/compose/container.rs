@@ -88,7 +88,9 @@ impl Container<'_> {
         for part in base.split('/').chain(path.split('/')) {
             match part {
                 "" | "." => {}
-                ".." => _ = parts.pop(),
+                ".." => {
+                    parts.pop();
+                }
                 part => parts.push(part),
             }
         }

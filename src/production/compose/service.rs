@@ -221,9 +221,9 @@ impl Reader<'_> {
                 Yaml::Null => Some(source),
                 options => options.get("device").text(),
             };
-            service
-                .mounts
-                .extend(source.map(|path| (target.into(), Source::Path(self.path(path)))));
+            if let Some(path) = source {
+                service.mounts.push((target.into(), Source::Path(self.path(path))));
+            }
         }
         for (kind, folder) in [("configs", "/"), ("secrets", "/run/secrets/")] {
             for entry in own.get(kind).items() {
@@ -236,7 +236,9 @@ impl Reader<'_> {
                 let file = definition.get("file").text().map(|file| Source::Path(self.path(file)));
                 let content = definition.get("content").text();
                 let source = content.map(|text| Source::Text(format!("{text}\n"))).or(file);
-                service.mounts.extend(source.map(|source| (target.display().to_string(), source)));
+                if let Some(source) = source {
+                    service.mounts.push((target.display().to_string(), source));
+                }
             }
         }
     }

@@ -153,7 +153,9 @@ fn directives(
         }
         let value = words.join(" ");
         match config.set(name, &words, Source::File) {
-            Ok(true) if !has_effect(name, &value) => _ = without_effect.insert(name.into()),
+            Ok(true) if !has_effect(name, &value) => {
+                without_effect.insert(name.into());
+            }
             Err(_) if has_effect(name, &value) => remarks.leave_out(unusable(name, &value)),
             _ => {}
         }

@@ -60,17 +60,17 @@ impl Yaml {
 
 /// A value with the depth that it has when its aliases are expanded.
 #[derive(Clone)]
-struct Measured {
+struct Subtree {
     value: Yaml,
     depth: usize,
 }
 
 /// A list or mapping whose end has not been read yet.
-struct Open {
+struct OpenCollection {
     is_map: bool,
     anchor: usize,
     /// In a mapping, keys and values alternate.
-    items: Vec<Measured>,
+    items: Vec<Subtree>,
 }
 
 /// Parses the first document that is not empty, and passes each value through `interpolate`. An
@@ -80,8 +80,8 @@ pub(super) fn parse(
     budget: &Budget,
     interpolate: &dyn Fn(&str) -> String,
 ) -> Result<Yaml, String> {
-    let mut open: Vec<Open> = Vec::new();
-    let mut anchors: BTreeMap<usize, Measured> = BTreeMap::new();
+    let mut open: Vec<OpenCollection> = Vec::new();
+    let mut anchors: BTreeMap<usize, Subtree> = BTreeMap::new();
     for event in Parser::new_from_str(text) {
         let (event, span) = event.map_err(|error| {
             let why = error.info();
@@ -90,7 +90,7 @@ pub(super) fn parse(
         let (found, anchor) = match event {
             Event::SequenceStart { anchor_id, .. } | Event::MappingStart { anchor_id, .. } => {
                 let is_map = matches!(event, Event::MappingStart { .. });
-                open.push(Open { is_map, anchor: anchor_id, items: Vec::new() });
+                open.push(OpenCollection { is_map, anchor: anchor_id, items: Vec::new() });
                 continue;
             }
             Event::SequenceEnd { .. } | Event::MappingEnd { .. } => {
@@ -103,7 +103,7 @@ pub(super) fn parse(
                 let is_null = is_plain && matches!(&*value, "" | "~" | "null");
                 let text = interpolate(&value);
                 let value = if is_null { Yaml::Null } else { Yaml::Text(text) };
-                (Measured { value, depth: 0 }, anchor_id)
+                (Subtree { value, depth: 0 }, anchor_id)
             }
             Event::Alias { anchor_id, .. } => {
                 let Some(known) = anchors.get(&anchor_id) else {
@@ -139,12 +139,12 @@ fn at(place: &Marker, message: &str) -> String {
     format!("{}:{}: {message}", place.line(), place.col() + 1)
 }
 
-impl Open {
-    fn finish(self) -> Measured {
+impl OpenCollection {
+    fn finish(self) -> Subtree {
         let depth = 1 + self.items.iter().map(|item| item.depth).max().unwrap_or(0);
         let items = self.items.into_iter().map(|item| item.value);
         let value = if self.is_map { mapping(items) } else { Yaml::List(items.collect()) };
-        Measured { value, depth }
+        Subtree { value, depth }
     }
 }
 

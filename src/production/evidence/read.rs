@@ -1,7 +1,7 @@
 //! Reads evidence from text: finds the replies in it, and passes each to the reader of its format.
 
 use super::records::{self, ANSWERS, Record, has_records};
-use super::roll::{Roll, Source};
+use super::roll::{Source, WitnessMerger};
 use super::trouble::{Trouble, shown, sounds_bad, trouble};
 use super::{Address, Complaint, Evidence, Fields, Silence, Witness};
 use crate::base::tr;
@@ -119,7 +119,7 @@ pub(crate) fn is_about_sentinels(text: &str) -> bool {
 #[derive(Default)]
 struct Reader<'a> {
     name: &'a str,
-    roll: Roll,
+    roll: WitnessMerger,
     views: Views,
     complaints: Vec<Complaint>,
     /// The lines that no reader understands.

@@ -28,14 +28,14 @@ const FIRST: &str = "name";
 const CSV: &str = "\",\"";
 
 /// A token parsed from a line of redis-cli output.
-enum Said {
+enum Token {
     /// A key or a value. `shown` is true if redis-cli quoted or numbered it. An empty line after
     /// such a key is skipped instead of being read as its value.
     Word { text: String, shown: bool },
     /// A key with its value.
     Field(String, String),
     /// An empty line, which may be an empty value.
-    Nothing,
+    EmptyLine,
 }
 
 /// Returns whether the lines look like the reply of a sentinel.
@@ -80,21 +80,23 @@ fn parse(lines: &[(usize, &str)], mut found: Records) -> Result<Vec<Record>, Str
     for &(number, line) in lines {
         for said in said(line, open.is_none(), &mut is_spaced) {
             match (said, open.take()) {
-                (Said::Nothing, None) => {}
-                (Said::Nothing, Some((at, key, shown))) if shown => open = Some((at, key, shown)),
-                (Said::Nothing, Some((at, key, _))) => found.field(at, key, String::new())?,
-                (Said::Field(key, value), None) => found.field(number, key, value)?,
-                (Said::Word { text, shown }, None) => open = Some((number, text, shown)),
+                (Token::EmptyLine, None) => {}
+                (Token::EmptyLine, Some((at, key, shown))) if shown => {
+                    open = Some((at, key, shown))
+                }
+                (Token::EmptyLine, Some((at, key, _))) => found.field(at, key, String::new())?,
+                (Token::Field(key, value), None) => found.field(number, key, value)?,
+                (Token::Word { text, shown }, None) => open = Some((number, text, shown)),
                 // If blank lines were stripped from the paste, an empty `runid` is directly
                 // followed by the key `flags`.
-                (Said::Word { text, shown }, Some((at, key, _)))
+                (Token::Word { text, shown }, Some((at, key, _)))
                     if key == "runid" && text == "flags" =>
                 {
                     found.field(at, key, String::new())?;
                     open = Some((number, text, shown));
                 }
-                (Said::Word { text, .. }, Some((at, key, _))) => found.field(at, key, text)?,
-                (Said::Field(..), Some((at, key, _))) => return Err(cut_off(at, &key)),
+                (Token::Word { text, .. }, Some((at, key, _))) => found.field(at, key, text)?,
+                (Token::Field(..), Some((at, key, _))) => return Err(cut_off(at, &key)),
             }
         }
     }
@@ -113,22 +115,22 @@ fn cut_off(line: usize, key: &str) -> String {
 
 /// Parses the keys and values in a line. `at_key` is true if a key comes next. Sets `is_spaced` if
 /// the line shows that keys and values are separated by spaces.
-fn said(line: &str, at_key: bool, is_spaced: &mut bool) -> Vec<Said> {
+fn said(line: &str, at_key: bool, is_spaced: &mut bool) -> Vec<Token> {
     let line = line.trim();
     let rest = without_numbers(line);
     if line.is_empty() {
-        return vec![Said::Nothing];
+        return vec![Token::EmptyLine];
     }
     if rest.starts_with("(empty") || rest == "(nil)" {
         return Vec::new();
     }
-    let word = |text: String| Said::Word { text, shown: true };
+    let word = |text: String| Token::Word { text, shown: true };
     if rest.starts_with('"') && rest.ends_with('"') && rest.contains(CSV) {
         let cells = rest[1..rest.len() - 1].split(CSV).map(|cell| unquoted(&format!("\"{cell}\"")));
         return cells.map(word).collect();
     }
     if let Some((key, value)) = rest.split_once(" => ") {
-        return vec![Said::Field(unquoted(key), unquoted(value))];
+        return vec![Token::Field(unquoted(key), unquoted(value))];
     }
     if rest.starts_with('"') || rest != line {
         return vec![word(unquoted(rest))];
@@ -136,9 +138,9 @@ fn said(line: &str, at_key: bool, is_spaced: &mut bool) -> Vec<Said> {
     let (key, value) = line.split_once(' ').unwrap_or((line, ""));
     *is_spaced |= at_key && key == FIRST && !value.is_empty();
     if *is_spaced {
-        return vec![Said::Field(key.into(), value.into())];
+        return vec![Token::Field(key.into(), value.into())];
     }
-    vec![Said::Word { text: line.into(), shown: false }]
+    vec![Token::Word { text: line.into(), shown: false }]
 }
 
 /// Removes redis-cli's item numbers from the start of a line, such as `1) 2)` in `1) 2) "ip"`, or
@@ -147,11 +149,11 @@ fn without_numbers(line: &str) -> &str {
     let mut rest = line;
     loop {
         let after = rest.trim_start_matches(|c: char| c.is_ascii_digit());
-        let Some(next) = after.strip_prefix([')', '#', '~']).filter(|_| after.len() < rest.len())
-        else {
-            return rest;
-        };
-        rest = next.trim_start();
+        let has_number = after.len() < rest.len();
+        match after.strip_prefix([')', '#', '~']) {
+            Some(next) if has_number => rest = next.trim_start(),
+            _ => return rest,
+        }
     }
 }
 
@@ -214,25 +216,32 @@ impl Records {
         match value {
             Value::Object(fields) => {
                 // JSON fields can come in any order, but a record must start with `name`.
-                let name = fields.get(FIRST).map(|name| (FIRST.to_string(), text(name)));
-                let rest = fields
-                    .iter()
-                    .filter(|(key, _)| *key != FIRST)
-                    .map(|(k, v)| (k.clone(), text(v)));
-                name.into_iter().chain(rest).try_for_each(|(k, v)| self.field(line, k, v))
+                if let Some(name) = fields.get(FIRST) {
+                    self.field(line, FIRST.to_string(), text(name))?;
+                }
+                for (key, value) in fields.iter().filter(|(key, _)| *key != FIRST) {
+                    self.field(line, key.clone(), text(value))?;
+                }
             }
             Value::Array(items) if items.first().is_some_and(Value::is_string) => {
-                items.chunks(2).try_for_each(|pair| match pair {
-                    [key, value] => self.field(line, text(key), text(value)),
-                    _ => Err(cut_off(line, &text(&pair[0]))),
-                })
+                for pair in items.chunks(2) {
+                    let [key, value] = pair else { return Err(cut_off(line, &text(&pair[0]))) };
+                    self.field(line, text(key), text(value))?;
+                }
             }
-            Value::Array(items) => items.iter().try_for_each(|item| self.value(line, item)),
-            other => Err(tr!(
-                "{line}: `{other}` is not a sentinel's reply",
-                "{line}: `{other}` 不是哨兵的回复"
-            )),
+            Value::Array(items) => {
+                for item in items {
+                    self.value(line, item)?;
+                }
+            }
+            other => {
+                return Err(tr!(
+                    "{line}: `{other}` is not a sentinel's reply",
+                    "{line}: `{other}` 不是哨兵的回复"
+                ));
+            }
         }
+        Ok(())
     }
 }
 

@@ -76,14 +76,14 @@ impl Entry {
 
 /// The processes that have been asked so far.
 #[derive(Default)]
-pub(super) struct Roll {
+pub(super) struct WitnessMerger {
     entries: Vec<Entry>,
     /// The error replies of processes that went on to answer other questions.
     passed_errors: Vec<Complaint>,
     turn: usize,
 }
 
-impl Roll {
+impl WitnessMerger {
     pub fn silence(&mut self, source: &Source, line: usize, silence: Silence) {
         let at = self.find(source, |_| false);
         self.entries[at].witness.silence = Some(silence);

@@ -114,9 +114,9 @@ impl Causes {
         found.unwrap_or(FactId::NONE)
     }
 
-    pub(super) fn note(&mut self, id: FactId, e: &Event, names: &Registry) {
-        let host = e.host;
-        match e.fact {
+    pub(super) fn note(&mut self, id: FactId, event: &Event, names: &Registry) {
+        let host = event.host;
+        match event.fact {
             // A replica only schedules an election after its own master has failed. Once the
             // election is scheduled, ignore failures of other nodes.
             Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. }
@@ -146,10 +146,18 @@ impl Causes {
                     self.asks.insert(replica, host);
                 }
             }
-            Fact::ElectionScheduled { .. } => drop(self.planned.insert(host, id)),
-            Fact::ElectionStarted { epoch, .. } => drop(self.started.insert(host, (id, epoch))),
-            Fact::ElectionWon { .. } | Fact::TakingOver => drop(self.won.insert(host, id)),
-            Fact::ManualTimedOut => drop(self.asked.remove(&host)),
+            Fact::ElectionScheduled { .. } => {
+                self.planned.insert(host, id);
+            }
+            Fact::ElectionStarted { epoch, .. } => {
+                self.started.insert(host, (id, epoch));
+            }
+            Fact::ElectionWon { .. } | Fact::TakingOver => {
+                self.won.insert(host, id);
+            }
+            Fact::ManualTimedOut => {
+                self.asked.remove(&host);
+            }
             Fact::Promoted { .. } => {
                 self.asked.remove(&host);
                 self.asks.remove(&host);

@@ -2,7 +2,7 @@
 
 use super::causes::node_of;
 use super::incident::Incident;
-use super::outage::{Sign, Signs, time_of_day};
+use super::outage::{LogActivity, Sign, time_of_day};
 use super::process::Process;
 use super::servers::Servers;
 use super::shards::{self, History, Succession};
@@ -22,7 +22,7 @@ const SECOND: u64 = 1_000_000;
 
 /// A node failure, as logged by other nodes.
 #[derive(Default)]
-struct Watched {
+struct NodeFailure {
     /// When each host marked the node PFAIL. Recording stops once any host marks it FAIL.
     suspected: Vec<(u64, HostId)>,
     failed: Option<(u64, HostId)>,
@@ -45,7 +45,7 @@ enum End {
 
 /// What has happened on a node since it last started or took over, mostly according to its own log.
 #[derive(Default)]
-struct Said {
+struct NodeHistory {
     /// When the node lost contact with its master. Reset to `None` once it has a master again.
     lost: Option<u64>,
     timed_out: Option<u64>,
@@ -84,11 +84,11 @@ struct Reader<'a> {
     trace: &'a Trace,
     names: &'a Registry,
     servers: Servers<'a>,
-    signs: &'a Signs,
+    signs: &'a LogActivity,
     /// `cluster-node-timeout` in microseconds.
     node_timeout: u64,
-    nodes: BTreeMap<NodeId, Watched>,
-    hosts: BTreeMap<HostId, Said>,
+    nodes: BTreeMap<NodeId, NodeFailure>,
+    hosts: BTreeMap<HostId, NodeHistory>,
     voters: Voters,
     /// The cluster state that each node last reported. True means ok.
     states: BTreeMap<HostId, bool>,
@@ -125,7 +125,7 @@ fn voters(trace: &Trace, names: &Registry) -> Voters {
 pub(super) fn outages(
     trace: &Trace,
     servers: Servers<'_>,
-    signs: &Signs,
+    signs: &LogActivity,
     timeout: u64,
     end: u64,
 ) -> (Vec<Incident>, Option<Verdict>) {
@@ -164,7 +164,7 @@ pub(super) fn outages(
     (reader.out, Some(verdict))
 }
 
-impl Said {
+impl NodeHistory {
     /// Says what a failover with FORCE or TAKEOVER has skipped. The master was marked FAIL at
     /// `failed`.
     fn forced(&self, name: &str, option: &str, failed: Option<u64>) -> Vec<String> {
@@ -219,7 +219,7 @@ impl Reader<'_> {
         let now = e.clock;
         let said = self.hosts.entry(host).or_default();
         match &e.fact {
-            Fact::Started { .. } | Fact::Resumed => *said = Said::default(),
+            Fact::Started { .. } | Fact::Resumed => *said = NodeHistory::default(),
             Fact::Killed | Fact::Crashed | Fact::Paused => {
                 said.down = Some((now, Sign::Fault));
                 if node_of(host, self.names).is_none() && !self.signs.wrote(host) {
@@ -298,7 +298,9 @@ impl Reader<'_> {
             Fact::FailCleared { node, why } => {
                 said.marked.remove(node);
                 match why {
-                    FailClearReason::ReplicaReachable => drop(self.nodes.remove(node)),
+                    FailClearReason::ReplicaReachable => {
+                        self.nodes.remove(node);
+                    }
                     FailClearReason::MasterWithoutSlots => self.served(&[*node], now),
                     _ => self.not_replaced(*node, now, End::Back),
                 }
@@ -357,14 +359,14 @@ impl Reader<'_> {
         let said = self.hosts.entry(host).or_default();
         let Some(asked) = said.asked.take() else { return };
         let name = self.names.host_name(host);
-        let mut out = Incident::new(None, Some((asked, Sign::Command)));
-        out.title =
+        let mut incident = Incident::new(None, Some((asked, Sign::Command)));
+        incident.title =
             Some(tr!("A manual failover on {name} timed out", "{name} 上的手动故障转移超时了"));
-        out.recap.milestones.is_manual = true;
-        out.option = said.option;
-        out.lasted_until = Some(now);
-        out.ended = Some(now);
-        out.remarks.push(if !said.elections.is_empty() {
+        incident.recap.milestones.is_manual = true;
+        incident.option = said.option;
+        incident.lasted_until = Some(now);
+        incident.ended = Some(now);
+        incident.remarks.push(if !said.elections.is_empty() {
             tr!("{name} asked for votes, but did not win", "{name} 请求了投票，但没有获胜")
         } else if said.option.is_some() || said.caught_up.is_some() {
             tr!("{name} did not start an election", "{name} 没有发起选举")
@@ -375,9 +377,9 @@ impl Reader<'_> {
         });
         said.elections.clear();
         for (voter, why) in std::mem::take(&mut said.denied) {
-            out.remarks.push(refusal(self.names.host_name(voter), &why));
+            incident.remarks.push(refusal(self.names.host_name(voter), &why));
         }
-        self.out.push(out);
+        self.out.push(incident);
     }
 
     /// Returns the host of a node that certainly wrote none of the logs.
@@ -491,14 +493,17 @@ impl Reader<'_> {
     fn began(&self, node: NodeId, failed: u64, winner: Option<HostId>) -> Option<(u64, Sign)> {
         /// Maximum time between a node going down and being marked FAIL, as a multiple of the node
         /// timeout. Timeouts below 15 s are treated as 15 s.
-        const LONG: u64 = 20;
+        const MAX_TIMEOUTS_TO_FAIL: u64 = 20;
         let owner = self.names.owner(node);
-        let is_near =
-            |at: &u64| *at <= failed && failed - at < self.node_timeout.max(15 * SECOND) * LONG;
+        let is_near = |at: &u64| {
+            *at <= failed && failed - at < self.node_timeout.max(15 * SECOND) * MAX_TIMEOUTS_TO_FAIL
+        };
         let down = || self.hosts.get(&owner?)?.down.filter(|(at, _)| *at <= failed);
         let loose = || {
-            let wrote = owner.is_some_and(|host| self.signs.wrote(host));
-            self.loose.iter().copied().rfind(is_near).filter(|_| !wrote).map(|at| (at, Sign::Fault))
+            if owner.is_some_and(|host| self.signs.wrote(host)) {
+                return None;
+            }
+            self.loose.iter().copied().rfind(is_near).map(|at| (at, Sign::Fault))
         };
         let lost = || self.hosts.get(&winner?)?.lost.filter(is_near).map(|at| (at, Sign::Link));
         let last = || Some((self.signs.last(owner?, failed)?, Sign::LastLine));
@@ -506,7 +511,12 @@ impl Reader<'_> {
     }
 
     /// Adds the milestones up to the point where the node is marked FAIL.
-    fn detection(&self, out: &mut Incident, suspected: &[(u64, HostId)], failed: (u64, HostId)) {
+    fn detection(
+        &self,
+        incident: &mut Incident,
+        suspected: &[(u64, HostId)],
+        failed: (u64, HostId),
+    ) {
         let name = |host: HostId| self.names.host_name(host).to_string();
         let mut first: Option<(u64, HostId)> = None;
         // Failure reports expire after two node timeouts, so a PFAIL followed by a longer gap is
@@ -517,10 +527,10 @@ impl Reader<'_> {
                 first = Some((at, by));
             }
         }
-        out.recap.milestones.suspected = first.map(|(at, _)| SimTime(at));
-        out.recap.first_to_suspect = first.map(|(_, by)| name(by));
-        out.recap.milestones.failed = Some(SimTime(failed.0));
-        out.recap.first_to_confirm = Some(name(failed.1));
+        incident.recap.milestones.suspected = first.map(|(at, _)| SimTime(at));
+        incident.recap.first_to_suspect = first.map(|(_, by)| name(by));
+        incident.recap.milestones.failed = Some(SimTime(failed.0));
+        incident.recap.first_to_confirm = Some(name(failed.1));
     }
 
     fn succession(&mut self, old: Option<HostId>, new: Option<HostId>) {
@@ -547,12 +557,12 @@ impl Reader<'_> {
             let promotions = &self.servers.get(host)?.promotions;
             promotions.iter().find(|(at, _)| *at == now)?.1.address.clone()
         });
-        let mut out = Incident::new(old, began);
+        let mut incident = Incident::new(old, began);
         if let Some(option) = said.asked.and(said.option) {
-            out.option = Some(option);
-            out.remarks = said.forced(&winner, option, watched.failed.map(|(at, _)| at));
+            incident.option = Some(option);
+            incident.remarks = said.forced(&winner, option, watched.failed.map(|(at, _)| at));
         }
-        let milestones = &mut out.recap.milestones;
+        let milestones = &mut incident.recap.milestones;
         milestones.asked = said.elections.last().copied().map(SimTime);
         milestones.promoted = Some(SimTime(now));
         if let Some(command) = said.asked {
@@ -565,20 +575,22 @@ impl Reader<'_> {
                 milestones.retried = Some(SimTime(planned));
             }
             if let Some(failed) = watched.failed {
-                self.detection(&mut out, &watched.suspected, failed);
+                self.detection(&mut incident, &watched.suspected, failed);
             }
             let delay = said.delay(&winner, !self.signs.ranks_shards.contains(&host));
-            out.recap.reasons.extend(delay.map(|why| (Phase::ElectionDelay, why)));
+            if let Some(why) = delay {
+                incident.recap.reasons.insert(Phase::ElectionDelay, why);
+            }
         }
         // One vote wins no election, so the logs of other voters are missing.
-        out.recap.votes = (said.votes > 1).then_some(said.votes);
-        out.recap.successor = Some(winner);
-        out.ended = Some(now);
+        incident.recap.votes = (said.votes > 1).then_some(said.votes);
+        incident.recap.successor = Some(winner);
+        incident.ended = Some(now);
         self.succession(old_host, Some(host));
         if self.states.get(&host) != Some(&true) {
             self.waiting.insert(host, self.out.len());
         }
-        self.out.push(out);
+        self.out.push(incident);
     }
 
     /// Stops tracking a node whose replacement, if any, left no log. Records an outage if the node
@@ -594,39 +606,41 @@ impl Reader<'_> {
         let first =
             self.hosts.iter().find(|(_, said)| said.victim == Some(node)).map(|(&host, _)| host);
         let began = watched.failed.and_then(|(at, _)| self.began(node, at, first));
-        let mut out = Incident::new(Some(self.name(node)), began);
+        let mut incident = Incident::new(Some(self.name(node)), began);
         if let Some(failed) = watched.failed {
-            self.detection(&mut out, &watched.suspected, failed);
+            self.detection(&mut incident, &watched.suspected, failed);
         }
-        out.ended = (end != End::Unknown).then_some(now);
-        out.lasted_until = Some(now);
+        incident.ended = (end != End::Unknown).then_some(now);
+        incident.lasted_until = Some(now);
         if let End::Replaced(winner) = end {
             let name = winner.map(|host| self.names.host_name(host).to_string());
-            out.remarks.push(tr!(
+            incident.remarks.push(tr!(
                 "the new master left no log, so its election is known only from other nodes",
                 "新的主节点没有留下日志，它的选举情况只能从其他节点得知"
             ));
-            out.recap.successor =
+            incident.recap.successor =
                 name.or_else(|| Some(tr!("A node whose log is missing", "一个没有日志的节点")));
             self.succession(self.names.owner(node), winner);
-            return self.out.push(out);
+            self.out.push(incident);
+            return;
         }
         if watched.failed.is_none() {
             return;
         }
         if end == End::Undecided || end == End::Unknown && !candidates.is_empty() {
-            out.is_undecided = true;
+            incident.is_undecided = true;
             if end == End::Undecided {
                 self.succession(self.names.owner(node), None);
             }
-            return self.out.push(out);
+            self.out.push(incident);
+            return;
         }
         if end == End::Back {
             let at = time_of_day(now);
-            out.remarks.push(tr!("it was back at {at}", "它在 {at} 恢复"));
+            incident.remarks.push(tr!("it was back at {at}", "它在 {at} 恢复"));
         }
         if first.is_none() {
-            out.remarks.push(tr!(
+            incident.remarks.push(tr!(
                 "no replica tried to take over: none was running, or its log is missing",
                 "没有从节点尝试接替：要么没有从节点在运行，要么缺少它的日志"
             ));
@@ -634,34 +648,34 @@ impl Reader<'_> {
         let tried = self.hosts.iter().filter(|(_, said)| said.victim == Some(node));
         let tried: Vec<HostId> = tried.map(|(&host, _)| host).collect();
         for host in tried {
-            out.remarks.extend(self.why_not(host, &self.hosts[&host]));
+            incident.remarks.extend(self.why_not(host, &self.hosts[&host]));
             let said = self.hosts.entry(host).or_default();
             said.victim = None;
             said.hindered = None;
             said.elections.clear();
             said.denied.clear();
         }
-        self.out.push(out);
+        self.out.push(incident);
     }
 
     /// Adds an outage if replicas were still asking for votes at the end of the logs, and no log
     /// says which master they wanted to replace.
     fn unfinished(&mut self, end: u64) {
         let servers = self.servers;
-        let asks = |host: &HostId, said: &mut Said| {
+        let asks = |host: &HostId, said: &mut NodeHistory| {
             let is_trying = servers.get(*host).is_some_and(|node| node.run.election.is_some());
             is_trying && !said.elections.is_empty() && said.victim.is_none()
         };
-        let tried: Vec<(HostId, Said)> = self.hosts.extract_if(.., asks).collect();
+        let tried: Vec<(HostId, NodeHistory)> = self.hosts.extract_if(.., asks).collect();
         let firsts = tried.iter().filter_map(|(_, said)| said.elections.first());
         let Some(&first) = firsts.min() else { return };
-        let mut out = Incident::new(None, None);
-        out.recap.milestones.asked = Some(SimTime(first));
-        out.lasted_until = Some(end);
+        let mut incident = Incident::new(None, None);
+        incident.recap.milestones.asked = Some(SimTime(first));
+        incident.lasted_until = Some(end);
         for (host, said) in &tried {
-            out.remarks.extend(self.why_not(*host, said));
+            incident.remarks.extend(self.why_not(*host, said));
         }
-        self.out.push(out);
+        self.out.push(incident);
     }
 
     /// Adds an outage if some nodes still report `cluster_state:fail` at the end of the logs, and
@@ -678,14 +692,14 @@ impl Reader<'_> {
         if since + SECOND > end || !self.out.iter().all(Incident::is_over) {
             return;
         }
-        let mut out = Incident::new(None, Some((since, Sign::Command)));
-        out.title = Some(tr!("The cluster is down", "集群不可用"));
-        out.lasted_until = Some(end);
-        self.out.push(out);
+        let mut incident = Incident::new(None, Some((since, Sign::Command)));
+        incident.title = Some(tr!("The cluster is down", "集群不可用"));
+        incident.lasted_until = Some(end);
+        self.out.push(incident);
     }
 
     /// Explains why a replica did not take over.
-    fn why_not(&self, host: HostId, said: &Said) -> Vec<String> {
+    fn why_not(&self, host: HostId, said: &NodeHistory) -> Vec<String> {
         let name = self.names.host_name(host);
         let Some(&last) = said.elections.last() else {
             let why = said

@@ -321,7 +321,9 @@ impl<'a> Judge<'a> {
         for peer in down {
             let server = self.server_at(&peer.address);
             if server.is_none() && self.views.former.contains(&peer.address) {
-                verdict.problems.extend(peer.down.iter().map(|line| doubt(&peer.address, line)));
+                if let Some(line) = &peer.down {
+                    verdict.problems.push(doubt(&peer.address, line));
+                }
             } else if server.is_none_or(|server| server.run.is_replica) {
                 verdict.problems.extend(self.replica_down(peer));
             }

@@ -1,7 +1,7 @@
 //! Determines which node wrote each log.
 
 use super::Known;
-use super::look::{Look, MAX_IDS};
+use super::look::{MAX_IDS, ProcessScan};
 use crate::base::tr;
 use crate::files::shell_quote;
 use crate::redis::registry::NodeName;
@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 ///   for another log
 pub(super) fn find(
     logs: &[&str],
-    looks: &[&Look],
+    looks: &[&ProcessScan],
     known: &Known,
     wrong: &mut Vec<String>,
     notes: &mut Vec<String>,
@@ -70,7 +70,7 @@ pub(super) fn find(
 }
 
 /// Returns the node that others voted for in the epochs won by the writer of log `k`.
-fn elected(looks: &[&Look], k: usize) -> Option<String> {
+fn elected(looks: &[&ProcessScan], k: usize) -> Option<String> {
     let votes = looks.iter().flat_map(|l| &l.granted);
     let mut ids = votes.filter(|(epoch, _)| looks[k].won.contains(epoch)).map(|(_, id)| id);
     let first = ids.next()?;

@@ -50,20 +50,20 @@ impl Incident {
 
     /// Returns the first and the last known time of the outage.
     pub fn span(&self) -> (u64, u64) {
-        let m = &self.recap.milestones;
+        let reached = &self.recap.milestones;
         let milestones = [
-            m.began,
-            m.suspected,
-            m.failed,
-            m.asked,
-            m.elected,
-            m.selected,
-            m.instructed,
-            m.promoted,
-            m.writable,
+            reached.began,
+            reached.suspected,
+            reached.failed,
+            reached.asked,
+            reached.elected,
+            reached.selected,
+            reached.instructed,
+            reached.promoted,
+            reached.writable,
         ];
         let known = milestones.into_iter().flatten().map(|at| at.0).chain(self.lasted_until);
-        let first = m.began.map(|at| at.0).or(known.clone().min());
+        let first = reached.began.map(|at| at.0).or(known.clone().min());
         (first.unwrap_or(0), known.max().unwrap_or(0))
     }
 

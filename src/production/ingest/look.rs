@@ -16,11 +16,11 @@ pub(super) const MAX_IDS: usize = 100_000;
 
 /// The result of the first pass over a log.
 #[derive(Debug, Default)]
-pub(super) struct Looked {
+pub(super) struct LogScan {
     /// The processes that share the log.
     pub writers: Writers,
     /// The results for each process.
-    pub looks: Vec<Look>,
+    pub looks: Vec<ProcessScan>,
     /// Number of lines that could not be parsed and were ignored.
     pub unread: u64,
     /// The first ignored line, with its line number.
@@ -36,7 +36,7 @@ pub(super) struct Looked {
 
 /// The result of the first pass for one process.
 #[derive(Debug, Default)]
-pub(super) struct Look {
+pub(super) struct ProcessScan {
     /// The last id that the process logged as its own.
     pub said: Option<String>,
     /// The ids that it had before.
@@ -88,11 +88,11 @@ impl Writers {
     }
 }
 
-impl Looked {
+impl LogScan {
     /// Scans a log and appends any error to `wrong`. At least one line must come from a server.
     /// Other lines are tolerated, because they occur in crash reports.
-    pub fn at(log: &impl Source, wrong: &mut Vec<String>) -> Looked {
-        let mut looked = Looked::default();
+    pub fn at(log: &impl Source, wrong: &mut Vec<String>) -> LogScan {
+        let mut looked = LogScan::default();
         let is_numbered = match has_line_numbers(log) {
             Ok(is_numbered) => is_numbered,
             Err(e) => {
@@ -103,7 +103,7 @@ impl Looked {
         looked.writers.is_numbered = is_numbered;
         let mut read = looked.read(log);
         if read == Ok(true) {
-            looked = Looked::default();
+            looked = LogScan::default();
             looked.writers = Writers { by_pid: true, is_numbered, ..Writers::default() };
             read = looked.read(log);
         }
@@ -143,7 +143,7 @@ impl Looked {
             self.last = line.clock;
             let writer = self.writers.of(unwrapped.from, line.pid);
             if writer == self.looks.len() {
-                self.looks.push(Look::default());
+                self.looks.push(ProcessScan::default());
             }
             // In Redis 2.8 and earlier, lines start with `[` and do not identify child processes,
             // so multiple pids do not imply that multiple servers share the log.
@@ -241,20 +241,20 @@ fn missing(text: &str) -> Option<String> {
     ))
 }
 
-impl Look {
+impl ProcessScan {
     /// Processes a line. Returns true if the log interleaves the output of several processes. At
     /// least two pids must have reappeared, because a single one could be due to a corrupt line.
-    fn take(&mut self, l: &Line<'_>) -> bool {
-        self.is_server |= matches!(l.role, 'M' | 'S');
-        self.is_sentinel |= l.role == 'X';
-        if let Some(id) = said(l)
+    fn take(&mut self, line: &Line<'_>) -> bool {
+        self.is_server |= matches!(line.role, 'M' | 'S');
+        self.is_sentinel |= line.role == 'X';
+        if let Some(id) = said(line)
             && let Some(before) = self.said.replace(id.to_string())
             && before != id
             && self.former.len() < MAX_IDS
         {
             self.former.push(before);
         }
-        for (id, name) in mentioned(l.text) {
+        for (id, name) in mentioned(line.text) {
             if self.mentioned.len() <= MAX_IDS
                 && self.mentioned.get(id).is_none_or(|n| n.len() < name.len())
             {
@@ -262,19 +262,19 @@ impl Look {
             }
         }
         if self.granted.len() + self.won.len() < MAX_IDS {
-            self.elections(l.text);
+            self.elections(line.text);
         }
-        let is_start = is_start(l.text);
+        let is_start = is_start(line.text);
         self.starts |= is_start;
-        if l.role == 'C' {
+        if line.role == 'C' {
             return false;
         }
-        if l.pid != self.last && !self.pids.insert(l.pid) && !self.starts {
-            self.back.insert(l.pid);
+        if line.pid != self.last && !self.pids.insert(line.pid) && !self.starts {
+            self.back.insert(line.pid);
         }
         // This is the last line that a process logs, so the next one must come from a new process.
-        let says_bye = l.text.ends_with(" is now ready to exit, bye bye...");
-        self.last = l.pid;
+        let says_bye = line.text.ends_with(" is now ready to exit, bye bye...");
+        self.last = line.pid;
         self.starts = is_start || says_bye;
         self.back.len() > 1
     }
@@ -285,10 +285,11 @@ impl Look {
         {
             self.granted.push((epoch.into(), id.into()));
         }
-        let won = text.strip_prefix("configEpoch set to ");
-        self.won.extend(
-            won.and_then(|t| t.strip_suffix(" after successful failover")).map(str::to_string),
-        );
+        if let Some(rest) = text.strip_prefix("configEpoch set to ")
+            && let Some(epoch) = rest.strip_suffix(" after successful failover")
+        {
+            self.won.push(epoch.to_string());
+        }
     }
 }
 
@@ -316,7 +317,7 @@ pub(super) fn is_start_up(text: &str) -> bool {
 }
 
 /// Returns the node or sentinel id of the process that wrote the line, if the line states it.
-fn said<'a>(l: &Line<'a>) -> Option<&'a str> {
+fn said<'a>(line: &Line<'a>) -> Option<&'a str> {
     const HEADS: [&str; 5] = [
         "No cluster configuration found, I'm ",
         "Node configuration loaded, I'm ",
@@ -324,8 +325,8 @@ fn said<'a>(l: &Line<'a>) -> Option<&'a str> {
         "Sentinel ID is ",
         "Sentinel runid is ",
     ];
-    let may_begin = |head: &&str| head.as_bytes().first() == l.text.as_bytes().first();
-    HEADS.into_iter().filter(may_begin).find_map(|head| l.text.strip_prefix(head))
+    let may_begin = |head: &&str| head.as_bytes().first() == line.text.as_bytes().first();
+    HEADS.into_iter().filter(may_begin).find_map(|head| line.text.strip_prefix(head))
 }
 
 /// Returns the ids and names of other nodes in a line. Only the leading ids count, because later
@@ -377,9 +378,9 @@ mod tests {
     use super::super::Log;
     use super::*;
 
-    fn looked(text: &str) -> Looked {
+    fn looked(text: &str) -> LogScan {
         let mut wrong = Vec::new();
-        let looked = Looked::at(&Log { name: "n".into(), text: text.into() }, &mut wrong);
+        let looked = LogScan::at(&Log { name: "n".into(), text: text.into() }, &mut wrong);
         assert_eq!(wrong, [""; 0], "{text}");
         looked
     }
@@ -406,7 +407,8 @@ mod tests {
 
     #[test]
     fn finds_ids_of_other_nodes() {
-        let [a, b] = ["a", "b"].map(|c| c.repeat(40));
+        let a = "a".repeat(40);
+        let b = "b".repeat(40);
         let ids = |text: String| {
             mentioned(&text).map(|(id, name)| format!("{}{name}", &id[..1])).collect::<String>()
         };

@@ -49,8 +49,8 @@ use crate::world::net::NetModel;
 use crate::world::plan::{NodeSpec, Plan};
 use causes::Causes;
 use incident::Incident;
-use look::{Look, Looked};
-use outage::{Outage, Signs};
+use look::{LogScan, ProcessScan};
+use outage::{LogActivity, Outage};
 use process::Process;
 use servers::Servers;
 use ties::Directory;
@@ -175,7 +175,7 @@ pub fn ingest_files(
     known: &Known,
     within: &RangeInclusive<u64>,
 ) -> Result<(Ingested, Option<sentinel::Story>), Vec<String>> {
-    let mut heard = sentinel::Heard::default();
+    let mut heard = sentinel::CollectedLines::default();
     let all = join(files, known, within, &mut |name, line| heard.hear(name, line))?.all;
     let injected = known.faults.iter().map(|f| f.clock).min();
     Ok((all, heard.story(injected)))
@@ -191,7 +191,7 @@ struct Writer {
 
 /// Returns the processes that wrote the logs. A log's sole writer is named after the file.
 /// Processes that share a log are named after their host or pid.
-fn writers<S: Source>(logs: &[S], looked: &[Looked]) -> Vec<Writer> {
+fn writers<S: Source>(logs: &[S], looked: &[LogScan]) -> Vec<Writer> {
     let mut out: Vec<Writer> = Vec::new();
     for (log, l) in looked.iter().enumerate() {
         let of_log = logs[log].name();
@@ -229,14 +229,15 @@ fn join<S: Source>(
             wrong.push(tr!("two logs have the name {}", "有两份日志都叫 {}", log.name()));
         }
     }
-    let looked: Vec<Looked> = logs.iter().map(|log| Looked::at(log, &mut wrong)).collect();
+    let looked: Vec<LogScan> = logs.iter().map(|log| LogScan::at(log, &mut wrong)).collect();
     let mut names = Registry::default();
     let writers = writers(logs, &looked);
-    for w in &writers {
-        names.add_host(&w.name, Ipv4Addr::LOCALHOST);
+    for writer in &writers {
+        names.add_host(&writer.name, Ipv4Addr::LOCALHOST);
     }
-    let called: Vec<&str> = writers.iter().map(|w| w.name.as_str()).collect();
-    let looks: Vec<&Look> = writers.iter().map(|w| &looked[w.log].looks[w.place]).collect();
+    let called: Vec<&str> = writers.iter().map(|writer| writer.name.as_str()).collect();
+    let looks: Vec<&ProcessScan> =
+        writers.iter().map(|writer| &looked[writer.log].looks[writer.place]).collect();
     let mut notes: Vec<String> =
         (logs.iter().zip(&looked)).filter_map(|(log, l)| l.note(log.name())).collect();
     let own = ids::find(&called, &looks, known, &mut wrong, &mut notes);
@@ -257,13 +258,13 @@ fn join<S: Source>(
         return Err(wrong);
     }
     let has_sentinels = looks.iter().any(|l| l.is_sentinel);
-    let mut reading = Reading::default();
-    let mut signs = Signs::default();
+    let mut reading = Collector::default();
+    let mut signs = LogActivity::default();
     let mut zero = u64::MAX;
     let mut processes: Vec<Process> =
         (0..writers.len()).map(|k| Process::new(HostId::new(k), year)).collect();
     for (k, log) in logs.iter().enumerate() {
-        let first = writers.iter().position(|w| w.log == k).unwrap_or(0);
+        let first = writers.iter().position(|writer| writer.log == k).unwrap_or(0);
         let mut shared = looked[k].writers.clone();
         let mut unwrapper = Unwrapper::default();
         let mut hear_line = |_: u64, text: &str| {
@@ -341,7 +342,7 @@ fn too_many() -> String {
 }
 
 /// For nodes without a log of their own, adopts the names that other logs use for them.
-fn name_the_lost(events: &[Event], looks: &[&Look], names: &mut Registry) {
+fn name_the_lost(events: &[Event], looks: &[&ProcessScan], names: &mut Registry) {
     let mut mentioned = Vec::new();
     for e in events {
         match e.fact {
@@ -375,31 +376,32 @@ fn name_the_lost(events: &[Event], looks: &[&Look], names: &mut Registry) {
 /// or an id prefix.
 fn faults(
     known: &Known,
-    looks: &[&Look],
+    looks: &[&ProcessScan],
     names: &mut Registry,
     dated: &dyn Fn(u64) -> u64,
     wrong: &mut Vec<String>,
 ) -> Vec<Event> {
     let mut out = Vec::new();
-    for f in &known.faults {
-        let fact = match f.blow {
+    for fault in &known.faults {
+        let fact = match fault.blow {
             Blow::Killed => Fact::Killed,
             Blow::Paused => Fact::Paused,
             Blow::Resumed => Fact::Resumed,
         };
         let ids = || looks.iter().flat_map(|l| &l.mentioned);
         let is_it = |id: &str, name: &str| {
-            name == f.node || f.node.len() >= 4 && id.starts_with(f.node.trim_end_matches('~'))
+            name == fault.node
+                || fault.node.len() >= 4 && id.starts_with(fault.node.trim_end_matches('~'))
         };
         let id =
             ids().find(|(id, name)| is_it(id, name)).and_then(|(id, _)| NodeName::from_hex(id));
         let node = id.map(|id| names.node(id));
         let is_address =
-            f.node.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
-        let host = match names.find_host(&f.node).or(node.and_then(|n| names.owner(n))) {
+            fault.node.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
+        let host = match names.find_host(&fault.node).or(node.and_then(|n| names.owner(n))) {
             Some(host) => host,
             _ if node.is_some() || is_address => {
-                let host = names.add_host(&f.node, Ipv4Addr::LOCALHOST);
+                let host = names.add_host(&fault.node, Ipv4Addr::LOCALHOST);
                 if let Some(node) = node {
                     names.set_owner(node, host);
                 }
@@ -408,12 +410,12 @@ fn faults(
             _ => {
                 wrong.push(tr!("--fault names {}, but no log has that name. For a node without a log, give \
                      its address or id", "--fault 指定了 {}，但没有这个名字的日志。没有留下日志的节点，请用地址或 ID 指定",
-                    f.node
+                    fault.node
                 ));
                 continue;
             }
         };
-        out.push(event(dated(f.clock), host, fact));
+        out.push(event(dated(fault.clock), host, fact));
     }
     out
 }
@@ -449,14 +451,14 @@ fn fact_of(line: &Line<'_>, names: &mut Registry) -> Option<Fact> {
 
 /// What is collected from all logs while they are read.
 #[derive(Default)]
-struct Reading {
+struct Collector {
     events: Vec<Event>,
     warnings: Warnings,
     /// The latest time that each process has logged.
     latest: BTreeMap<HostId, u64>,
 }
 
-impl Reading {
+impl Collector {
     fn hear(&mut self, process: &mut Process, line: &Line<'_>, names: &mut Registry) {
         /// A clock that goes back by less than this was corrected, and the order of the lines
         /// holds. A larger step means that parts of a log were joined in the wrong order.

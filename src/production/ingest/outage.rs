@@ -75,34 +75,34 @@ impl Outage {
 
 /// The times when each process was alive, according to its log lines.
 #[derive(Debug, Default)]
-pub(super) struct Signs {
-    hosts: BTreeMap<HostId, Life>,
+pub(super) struct LogActivity {
+    hosts: BTreeMap<HostId, Activity>,
     /// The nodes that log a rank for their shard. These Valkey versions have their own formulas for
     /// the election delay.
     pub ranks_shards: BTreeSet<HostId>,
 }
 
 #[derive(Debug, Default)]
-struct Life {
+struct Activity {
     last: u64,
     /// For each gap in the log, the time of the last line before it and the gap's length.
     ends: Vec<(u64, u64)>,
     shortest: u64,
 }
 
-impl Signs {
+impl LogActivity {
     /// Records that the host wrote a log line at this time.
     pub fn put(&mut self, host: HostId, clock: u64) {
         /// Maximum number of log gaps to keep. Short ones are dropped first, because only gaps of
         /// at least a node timeout matter.
-        const MOST: usize = 1 << 16;
-        const PAUSE: u64 = 500_000;
+        const MAX_GAPS: usize = 1 << 16;
+        const MIN_GAP: u64 = 500_000;
         let life = self.hosts.entry(host).or_default();
         let pause = clock.saturating_sub(life.last);
-        if pause > life.shortest.max(PAUSE) && life.last > 0 {
+        if pause > life.shortest.max(MIN_GAP) && life.last > 0 {
             life.ends.push((life.last, pause));
-            if life.ends.len() > MOST {
-                life.shortest = life.shortest.max(PAUSE) * 2;
+            if life.ends.len() > MAX_GAPS {
+                life.shortest = life.shortest.max(MIN_GAP) * 2;
                 life.ends.retain(|(_, pause)| *pause > life.shortest);
             }
         }
@@ -137,7 +137,7 @@ pub fn time_of_day(clock: u64) -> String {
 pub(super) fn find(
     trace: &Trace,
     servers: Servers<'_>,
-    signs: &Signs,
+    signs: &LogActivity,
     node_timeout: u64,
 ) -> (Vec<Incident>, Verdict) {
     let end = signs.end().max(trace.events.last().map_or(0, |e| e.clock));

@@ -32,21 +32,21 @@ pub struct Story {
 /// times are relative to the first `+sdown` or `+try-failover` for a master. Returns `None` if no
 /// sentinel logged either event.
 pub fn story(logs: &[Log], injected: Option<u64>) -> Option<Story> {
-    Heard::all(logs).story(injected)
+    CollectedLines::all(logs).story(injected)
 }
 
 /// Computes the same metrics as in Sentinel failover recordings. `old` is the name of the initial
 /// master's log. `marks` holds the times of the test's later actions, such as restarts, in ms since
 /// the fault. Either may be empty.
 pub fn measured(logs: &[Log], injected: Option<u64>, old: &str, marks: &Marks) -> Option<Extract> {
-    Heard::all(logs).measured(injected, old, marks)
+    CollectedLines::all(logs).measured(injected, old, marks)
 }
 
 /// Collects the lines needed for the metrics.
 #[derive(Default)]
-pub(super) struct Heard {
+pub(super) struct CollectedLines {
     writers: Vec<Writer>,
-    lines: Vec<Told>,
+    lines: Vec<CollectedLine>,
 }
 
 struct Writer {
@@ -56,17 +56,17 @@ struct Writer {
     id: Option<String>,
 }
 
-struct Told {
+struct CollectedLine {
     clock: u64,
-    /// Index of the line's writer in `Heard::writers`.
+    /// Index of the line's writer in `CollectedLines::writers`.
     by: u32,
     level: LogLevel,
     text: Box<str>,
 }
 
-impl Heard {
-    fn all(logs: &[Log]) -> Heard {
-        let mut heard = Heard::default();
+impl CollectedLines {
+    fn all(logs: &[Log]) -> CollectedLines {
+        let mut heard = CollectedLines::default();
         for log in logs {
             for line in log.text.lines().filter_map(read::line) {
                 heard.hear(&log.name, &line);
@@ -76,35 +76,35 @@ impl Heard {
     }
 
     /// Adds a line. Each writer's lines must be added in order.
-    pub(super) fn hear(&mut self, name: &str, l: &read::Line<'_>) {
+    pub(super) fn hear(&mut self, name: &str, line: &read::Line<'_>) {
         let by = self.writers.iter().rposition(|w| w.name == name).unwrap_or_else(|| {
             self.writers.push(Writer { name: name.into(), is_sentinel: false, id: None });
             self.writers.len() - 1
         });
         let writer = &mut self.writers[by];
-        writer.is_sentinel |= l.role == 'X';
+        writer.is_sentinel |= line.role == 'X';
         if writer.id.is_none() {
-            writer.id = l.text.strip_prefix("Sentinel ID is ").map(str::to_string);
+            writer.id = line.text.strip_prefix("Sentinel ID is ").map(str::to_string);
         }
         // Valkey servers write "primary" where Redis servers write "master".
-        let text = match l.role {
-            'X' => l.text.into(),
-            _ => l.text.replace("PRIMARY", "MASTER").replace("primary", "master"),
+        let text = match line.role {
+            'X' => line.text.into(),
+            _ => line.text.replace("PRIMARY", "MASTER").replace("primary", "master"),
         };
         if sentinel_metrics::is_read(&text) {
-            self.lines.push(Told {
-                clock: l.clock,
+            self.lines.push(CollectedLine {
+                clock: line.clock,
                 by: by as u32,
-                level: l.level,
+                level: line.level,
                 text: text.into(),
             });
         }
     }
 
     pub(super) fn story(self, injected: Option<u64>) -> Option<Story> {
-        let x = self.measured(injected, "", &Marks::new())?;
+        let extracted = self.measured(injected, "", &Marks::new())?;
         let at = |name: &str| {
-            let ms = x.metrics.get(name).copied().flatten()?;
+            let ms = extracted.metrics.get(name).copied().flatten()?;
             Some(SimTime((ms * 1000.0).round() as u64))
         };
         let milestones = Milestones {
@@ -122,13 +122,16 @@ impl Heard {
         };
         let phase = |time: PhaseTime| {
             let (name, what) = library_words(time.phase, true)?;
-            let [from, to] = [time.from, time.to].map(|at| at.0 as f64 / 1000.0);
-            Some(Phase { name, from, to, what })
+            let ms = |at: SimTime| at.0 as f64 / 1000.0;
+            Some(Phase { name, from: ms(time.from), to: ms(time.to), what })
         };
         let phases = milestones.phases().into_iter().filter_map(phase).collect();
-        let leader =
-            x.attempts.iter().find(|a| a.steps.contains_key("switch-master")).map(|a| a.by.clone());
-        Some(Story { metrics: x.metrics, promoted: x.promoted, leader, phases })
+        let leader = extracted
+            .attempts
+            .iter()
+            .find(|a| a.steps.contains_key("switch-master"))
+            .map(|a| a.by.clone());
+        Some(Story { metrics: extracted.metrics, promoted: extracted.promoted, leader, phases })
     }
 
     fn measured(mut self, injected: Option<u64>, old: &str, marks: &Marks) -> Option<Extract> {
@@ -147,9 +150,11 @@ impl Heard {
         let ids: Vec<(&str, &str)> = (self.writers.iter().zip(&names))
             .filter_map(|(w, name)| Some((w.id.as_deref()?, name.as_str())))
             .collect();
-        let line = |l: Told| {
-            let named = ids.iter().filter(|(id, _)| l.text.contains(id));
-            let text = named.fold(l.text.to_string(), |text, (id, name)| text.replace(id, name));
+        let line = |l: CollectedLine| {
+            let mut text = l.text.to_string();
+            for (id, name) in ids.iter().filter(|(id, _)| l.text.contains(id)) {
+                text = text.replace(id, name);
+            }
             let ms = (l.clock as f64 - zero as f64) / 1000.0;
             Line { ms, node: names[l.by as usize].clone(), level: l.level, text }
         };

@@ -151,36 +151,42 @@ pub fn may_be_missing(metric: &str) -> bool {
 /// Calculates the metrics. `old` is the address of the original master, such as `127.0.2.1 24000`,
 /// and `old_name` its name.
 pub fn extract(events: &[Line], old_name: &str, old: &str, marks: &Marks) -> Extract {
-    let mut m = Metrics::new();
+    let mut metrics = Metrics::new();
     let (first, attempts) = sentinels_first(events, old);
     for (key, tag) in FIRSTS {
-        put_range(&mut m, key, first.iter().filter(|((_, t), _)| t == tag).map(|(_, &ms)| ms));
+        put_range(
+            &mut metrics,
+            key,
+            first.iter().filter(|((_, t), _)| t == tag).map(|(_, &ms)| ms),
+        );
     }
     let again = attempts.iter().filter(|a| a.of_new_master).count();
-    put(&mut m, "n_try_failover", (attempts.len() - again) as f64);
-    put(&mut m, "n_try_failover_of_new_master", again as f64);
-    put(&mut m, "try_first", attempts.first().map(|a| a.began));
+    put(&mut metrics, "n_try_failover", (attempts.len() - again) as f64);
+    put(&mut metrics, "n_try_failover_of_new_master", again as f64);
+    put(&mut metrics, "try_first", attempts.first().map(|a| a.began));
     let win = attempts.iter().find(|a| a.steps.contains_key("switch-master"));
     if let Some(win) = win {
-        leader(&mut m, win, &first);
+        leader(&mut metrics, win, &first);
     }
-    let promoted = replicas(&mut m, events, old_name, win.map(|w| w.began));
+    let promoted = replicas(&mut metrics, events, old_name, win.map(|w| w.began));
     let back = ["restart", "cont", "heal"].iter().find_map(|k| marks.get(*k)).copied();
-    if back.is_some() || m.contains_key("convert_to_slave_first") {
-        old_master(&mut m, events, old_name, old, back.unwrap_or(0.0));
+    if back.is_some() || metrics.contains_key("convert_to_slave_first") {
+        old_master(&mut metrics, events, old_name, old, back.unwrap_or(0.0));
     }
-    Extract { metrics: m, promoted, attempts }
+    Extract { metrics: metrics, promoted, attempts }
 }
 
 /// Adds a metric if it has a value.
-fn put(m: &mut Metrics, name: &str, value: impl Into<Option<f64>>) {
-    m.extend(value.into().map(|value| (name.to_string(), Some(value))));
+fn put(metrics: &mut Metrics, name: &str, value: impl Into<Option<f64>>) {
+    if let Some(value) = value.into() {
+        metrics.insert(name.to_string(), Some(value));
+    }
 }
 
 /// Adds the earliest and the latest time as `NAME_first` and `NAME_last`.
-fn put_range(m: &mut Metrics, name: &str, times: impl Iterator<Item = f64> + Clone) {
-    put(m, &format!("{name}_first"), times.clone().min_by(f64::total_cmp));
-    put(m, &format!("{name}_last"), times.max_by(f64::total_cmp));
+fn put_range(metrics: &mut Metrics, name: &str, times: impl Iterator<Item = f64> + Clone) {
+    put(metrics, &format!("{name}_first"), times.clone().min_by(f64::total_cmp));
+    put(metrics, &format!("{name}_last"), times.max_by(f64::total_cmp));
 }
 
 /// Returns when each sentinel first logged each event, and all failover attempts. Times are in ms.
@@ -189,40 +195,40 @@ fn sentinels_first(events: &[Line], old: &str) -> (BTreeMap<(String, String), f6
     let mut first: BTreeMap<(String, String), f64> = BTreeMap::new();
     let mut attempts: Vec<Attempt> = Vec::new();
     let mut current: BTreeMap<String, usize> = BTreeMap::new();
-    for e in events.iter().filter(|e| e.by_sentinel()) {
-        let tag = e.tag();
-        let words = e.words();
+    for line in events.iter().filter(|line| line.by_sentinel()) {
+        let tag = line.tag();
+        let words = line.words();
         if ["+sdown", "-sdown", "+odown", "-odown"].contains(&tag)
-            && !(words.get(1) == Some(&"master") && e.text.contains(old))
+            && !(words.get(1) == Some(&"master") && line.text.contains(old))
         {
             continue;
         }
         if tag.starts_with(['+', '-']) {
-            first.entry((e.node.clone(), tag.to_string())).or_insert(e.ms);
+            first.entry((line.node.clone(), tag.to_string())).or_insert(line.ms);
         }
         if tag == "+try-failover" {
-            current.insert(e.node.clone(), attempts.len());
-            let of_new_master = !e.text.contains(old);
+            current.insert(line.node.clone(), attempts.len());
+            let of_new_master = !line.text.contains(old);
             attempts.push(Attempt {
-                by: e.node.clone(),
-                began: e.ms,
+                by: line.node.clone(),
+                began: line.ms,
                 of_new_master,
                 ..Attempt::default()
             });
             continue;
         }
-        let Some(&i) = current.get(&e.node) else { continue };
-        let a = &mut attempts[i];
+        let Some(&i) = current.get(&line.node) else { continue };
+        let attempt = &mut attempts[i];
         let aborts = tag.starts_with("-failover-abort");
         let step = tag.trim_start_matches('+');
         if aborts || step == "failover-end-for-timeout" || LEADER.iter().any(|l| l.0 == step) {
-            a.steps.entry(step.to_string()).or_insert(e.ms);
+            attempt.steps.entry(step.to_string()).or_insert(line.ms);
             if aborts || tag == "+switch-master" {
-                current.remove(&e.node);
+                current.remove(&line.node);
             }
         } else if tag == "+config-update-from" {
-            a.superseded = Some(e.ms);
-            current.remove(&e.node);
+            attempt.superseded = Some(line.ms);
+            current.remove(&line.node);
         }
     }
     (first, attempts)
@@ -230,81 +236,85 @@ fn sentinels_first(events: &[Line], old: &str) -> (BTreeMap<(String, String), f6
 
 /// Adds metrics for when the leader reached each failover step, and for the intervals between
 /// steps.
-fn leader(m: &mut Metrics, win: &Attempt, first: &BTreeMap<(String, String), f64>) {
+fn leader(metrics: &mut Metrics, win: &Attempt, first: &BTreeMap<(String, String), f64>) {
     let at = |tag: &str| first.get(&(win.by.clone(), tag.to_string())).copied();
-    put(m, "leader_sdown", at("+sdown"));
-    put(m, "leader_odown", at("+odown"));
+    put(metrics, "leader_sdown", at("+sdown"));
+    put(metrics, "leader_odown", at("+odown"));
     for (step, short) in LEADER {
         let v = if step == "try" { Some(win.began) } else { win.steps.get(step).copied() };
-        put(m, &format!("leader_{short}"), v);
+        put(metrics, &format!("leader_{short}"), v);
     }
     for (a, b) in BETWEEN {
-        if let (Some(&Some(from)), Some(&Some(to))) = (m.get(a), m.get(b)) {
-            put(m, &between(a, b), round1(to - from));
+        if let (Some(&Some(from)), Some(&Some(to))) = (metrics.get(a), metrics.get(b)) {
+            put(metrics, &between(a, b), round1(to - from));
         }
     }
     let others = first.iter().filter(|((node, tag), _)| *node != win.by && tag == "+switch-master");
     put_range(
-        m,
+        metrics,
         "d_leader_switch_to_others",
         others.map(|(_, ms)| round1(ms - win.steps["switch-master"])),
     );
 }
 
 /// Adds the replica metrics and returns the name of the promoted replica.
-fn replicas(m: &mut Metrics, events: &[Line], old: &str, won_from: Option<f64>) -> Option<String> {
+fn replicas(
+    metrics: &mut Metrics,
+    events: &[Line],
+    old: &str,
+    won_from: Option<f64>,
+) -> Option<String> {
     let mut reconf: BTreeMap<&str, Vec<f64>> = BTreeMap::new();
     let mut mode: Option<(f64, &str)> = None;
-    for e in events {
-        if let Some(step) = e.tag().strip_prefix("+slave-reconf-") {
-            reconf.entry(step).or_default().push(e.ms);
+    for line in events {
+        if let Some(step) = line.tag().strip_prefix("+slave-reconf-") {
+            reconf.entry(step).or_default().push(line.ms);
         }
-        let later = |(at, _): (f64, &str)| won_from.is_some_and(|w| at < w && w <= e.ms);
-        if !e.by_sentinel() && e.text.contains(PROMOTED) && mode.is_none_or(later) {
-            mode = Some((e.ms, &e.node));
+        let later = |(at, _): (f64, &str)| won_from.is_some_and(|w| at < w && w <= line.ms);
+        if !line.by_sentinel() && line.text.contains(PROMOTED) && mode.is_none_or(later) {
+            mode = Some((line.ms, &line.node));
         }
     }
     for (step, times) in reconf {
-        m.insert(format!("slave_reconf_{step}_first"), times.first().copied());
-        m.insert(format!("slave_reconf_{step}_last"), times.last().copied());
+        metrics.insert(format!("slave_reconf_{step}_first"), times.first().copied());
+        metrics.insert(format!("slave_reconf_{step}_last"), times.last().copied());
     }
     let (at, promoted) = mode?;
-    m.insert("replica_master_mode".into(), Some(at));
+    metrics.insert("replica_master_mode".into(), Some(at));
     let mut synced: BTreeMap<&str, f64> = BTreeMap::new();
-    for e in events
-        .iter()
-        .filter(|e| !e.by_sentinel() && e.node != old && e.node != promoted && e.ms > at)
-    {
+    for line in events.iter().filter(|line| {
+        !line.by_sentinel() && line.node != old && line.node != promoted && line.ms > at
+    }) {
         let done =
             ["sync: Finished with success", "Successful partial resynchronization with master"];
-        if done.iter().any(|text| e.text.contains(text)) {
-            synced.entry(&e.node).or_insert(e.ms);
+        if done.iter().any(|text| line.text.contains(text)) {
+            synced.entry(&line.node).or_insert(line.ms);
         }
     }
-    put(m, "replica_resync_last", synced.into_values().max_by(f64::total_cmp));
+    put(metrics, "replica_resync_last", synced.into_values().max_by(f64::total_cmp));
     Some(promoted.to_string())
 }
 
 /// Adds metrics for the old master, which came back at time `since`.
-fn old_master(m: &mut Metrics, events: &[Line], name: &str, addr: &str, since: f64) {
+fn old_master(metrics: &mut Metrics, events: &[Line], name: &str, addr: &str, since: f64) {
     let replica = addr.replace(' ', ":");
     let convert = format!("+convert-to-slave slave {replica} ");
     let cleared = format!("-sdown slave {replica} ");
     let mut back: BTreeMap<&str, f64> = BTreeMap::new();
-    for e in events.iter().filter(|e| e.ms >= since) {
-        if e.node == name {
-            for (key, _) in RETURN.into_iter().filter(|(_, text)| e.text.contains(text)) {
-                back.entry(key).or_insert(e.ms);
+    for line in events.iter().filter(|line| line.ms >= since) {
+        if line.node == name {
+            for (key, _) in RETURN.into_iter().filter(|(_, text)| line.text.contains(text)) {
+                back.entry(key).or_insert(line.ms);
             }
-        } else if e.by_sentinel() && e.text.starts_with(&convert) {
-            back.entry("convert_to_slave").or_insert(e.ms);
-        } else if e.by_sentinel() && e.text.starts_with(&cleared) {
-            back.entry("sdown_cleared_first").or_insert(e.ms);
-            back.insert("sdown_cleared_last", e.ms);
+        } else if line.by_sentinel() && line.text.starts_with(&convert) {
+            back.entry("convert_to_slave").or_insert(line.ms);
+        } else if line.by_sentinel() && line.text.starts_with(&cleared) {
+            back.entry("sdown_cleared_first").or_insert(line.ms);
+            back.insert("sdown_cleared_last", line.ms);
         }
     }
     for (key, at) in back {
-        m.insert(format!("old_{key}"), Some(at));
-        m.insert(format!("d_return_to_old_{key}"), Some(round1(at - since)));
+        metrics.insert(format!("old_{key}"), Some(at));
+        metrics.insert(format!("d_return_to_old_{key}"), Some(round1(at - since)));
     }
 }

@@ -135,7 +135,9 @@ impl<'a> Judge<'a> {
             let Some(old) = successions[i].old else { continue };
             let first = *shard_of.entry(old).or_insert(old);
             shards.entry(first).or_default().last = Some(i);
-            shard_of.extend(successions[i].new.map(|new| (new, first)));
+            if let Some(new) = successions[i].new {
+                shard_of.insert(new, first);
+            }
         }
         let mut nodes: BTreeSet<HostId> = self.servers.all().map(|node| node.host).collect();
         nodes.extend(self.failed.keys().chain(shard_of.keys()));
@@ -365,10 +367,10 @@ impl<'a> Judge<'a> {
     /// Adds the nodes that report `cluster_state:fail`, unless a lost master explains that.
     fn states(&mut self) {
         let failing: Vec<&Quote> = self.witnesses.iter().filter_map(|n| n.says_fail()).collect();
-        let content = self.witnesses.iter().filter(|node| node.says_ok()).count();
+        let healthy = self.witnesses.iter().filter(|node| node.says_ok()).count();
         let is_one_isolated = self.servers.all().any(|node| node.run.is_isolated);
-        let is_unanimous = content == 0 || failing.is_empty() && !is_one_isolated;
-        let stated = failing.len() + content;
+        let is_unanimous = healthy == 0 || failing.is_empty() && !is_one_isolated;
+        let stated = failing.len() + healthy;
         self.verdict.shows_agreement = is_unanimous && stated > 1 && stated == self.witnesses.len();
         let Some(&first) = failing.iter().min_by_key(|line| line.clock) else { return };
         if self.verdict.writable() == Some(false) {
@@ -385,7 +387,7 @@ impl<'a> Judge<'a> {
             self.serving.contains(&line.host)
                 && self.servers.all().any(|node| self.servers.master_of(node) == Some(line.host))
         };
-        let is_everywhere = content == 0 && failing.len() > 1;
+        let is_everywhere = healthy == 0 && failing.len() > 1;
         let refusing = failing.iter().find(is_certain).copied();
         let harm = if refusing.is_some() || is_everywhere { Harm::Outage } else { Harm::Doubt };
         let mut problem = Problem::new(harm, text, refusing.unwrap_or(first));

@@ -56,7 +56,10 @@ pub trait Source {
             };
             if bytes <= MAX_TURNED_BYTES { Ok(()) } else { Err(says()) }
         })?;
-        lines.iter().rev().try_for_each(|(number, line)| hear(*number, line))
+        for (number, line) in lines.iter().rev() {
+            hear(*number, line)?;
+        }
+        Ok(())
     }
 }
 
@@ -66,7 +69,10 @@ impl Source for Log {
     }
 
     fn read(&self, hear: &mut Hearer<'_>) -> Result<(), String> {
-        (1..).zip(self.text.lines()).try_for_each(|(n, line)| hear(n, line))
+        for (number, line) in (1..).zip(self.text.lines()) {
+            hear(number, line)?;
+        }
+        Ok(())
     }
 }
 
@@ -163,9 +169,8 @@ impl LogFile {
         let names: Vec<String> = logs.iter().map(|log| log.name.clone()).collect();
         for log in &mut logs {
             let folder = log.parts[0].path.parent().and_then(Path::file_name);
-            if let Some(folder) =
-                folder.filter(|_| names.iter().filter(|n| **n == log.name).count() > 1)
-            {
+            let is_ambiguous = names.iter().filter(|name| **name == log.name).count() > 1;
+            if is_ambiguous && let Some(folder) = folder {
                 log.name = format!("{}/{}", folder.to_string_lossy(), log.name);
             }
         }
@@ -239,7 +244,10 @@ impl Source for LogFile {
     }
 
     fn read(&self, hear: &mut Hearer<'_>) -> Result<(), String> {
-        self.parts.iter().try_for_each(|part| part.read(hear))
+        for part in &self.parts {
+            part.read(hear)?;
+        }
+        Ok(())
     }
 }
 
@@ -274,11 +282,15 @@ fn split(mut input: impl BufRead, hear: &mut Hearer<'_>) -> Result<(), String> {
             input.skip_until(b'\n').map_err(|e| e.to_string())?;
             continue;
         }
-        let text =
-            line.strip_prefix("\u{feff}".as_bytes()).filter(|_| number == 1).unwrap_or(&line);
+        let text = match line.strip_prefix("\u{feff}".as_bytes()) {
+            Some(rest) if number == 1 => rest,
+            _ => &line[..],
+        };
         // Lines may end with CR LF, or with CR alone.
         let text = String::from_utf8_lossy(text);
-        text.trim_end_matches('\r').split('\r').try_for_each(|line| hear(number, line))?;
+        for line in text.trim_end_matches('\r').split('\r') {
+            hear(number, line)?;
+        }
     }
     Ok(())
 }

@@ -20,7 +20,7 @@ use crate::trace::sentinel::{Detail, Kind, SentinelEvent, SentinelNote, Subject,
 use crate::trace::{Fact, HostId, Trace};
 
 /// Maximum time for other sentinels to learn of a failover, in microseconds.
-const LATE: u64 = 300_000_000;
+const MAX_PROPAGATION: u64 = 300_000_000;
 
 /// The votes for one sentinel in one epoch.
 #[derive(Default)]
@@ -98,7 +98,7 @@ struct Order {
 
 /// A failover attempt that a sentinel aborted at time `given_up`. `at` is the index of the outage
 /// in `Reader::out`.
-struct Failed {
+struct AbortedAttempt {
     group: Arc<str>,
     by: HostId,
     at: usize,
@@ -121,7 +121,7 @@ struct Reader<'a> {
     promotions: BTreeMap<(Arc<str>, String), Vec<u64>>,
     /// The servers that logged their promotion while a sentinel promoted an address.
     promoted: BTreeMap<String, HostId>,
-    failed: Vec<Failed>,
+    failed: Vec<AbortedAttempt>,
     /// Sentinels in TILT, and the lines that say so.
     tilts: BTreeMap<HostId, Quote>,
     /// Host names that could not be resolved.
@@ -159,8 +159,12 @@ pub(super) fn outages(
     for e in &trace.events {
         match &e.fact {
             Fact::Killed | Fact::Crashed | Fact::Paused => reader.faults.push((e.clock, e.host)),
-            Fact::MasterLinkLost => _ = reader.lost.entry(e.host).or_insert(e.clock),
-            Fact::SyncDone | Fact::PartialResync { .. } => drop(reader.lost.remove(&e.host)),
+            Fact::MasterLinkLost => {
+                reader.lost.entry(e.host).or_insert(e.clock);
+            }
+            Fact::SyncDone | Fact::PartialResync { .. } => {
+                reader.lost.remove(&e.host);
+            }
             Fact::Started { .. } => reader.restarted(e.host, false),
             Fact::Exited { .. } => reader.restarted(e.host, true),
             Fact::MasterModeEnabled { .. } => reader.masters.push((e.clock, e.host)),
@@ -187,7 +191,9 @@ pub(super) fn shared_ids(trace: &Trace) -> Vec<String> {
             None => seen.push(place),
             // The id has gone back to an earlier address. A repeat of the latest address only means
             // that another sentinel logged the same change.
-            Some(at) if at + 1 < seen.len() => drop(shared.insert(&**id)),
+            Some(at) if at + 1 < seen.len() => {
+                shared.insert(&**id);
+            }
             Some(_) => {}
         }
     }
@@ -289,7 +295,9 @@ impl Reader<'_> {
                     out.remarks.push(next);
                 }
             }
-            SentinelNote::Unresolved { host } => drop(self.unresolved.insert(host.clone())),
+            SentinelNote::Unresolved { host } => {
+                self.unresolved.insert(host.clone());
+            }
             _ => {}
         }
     }
@@ -310,8 +318,12 @@ impl Reader<'_> {
             return;
         }
         match e.event {
-            Kind::Tilt => drop(self.tilts.insert(host, line())),
-            Kind::TiltOver => drop(self.tilts.remove(&host)),
+            Kind::Tilt => {
+                self.tilts.insert(host, line());
+            }
+            Kind::TiltOver => {
+                self.tilts.remove(&host);
+            }
             _ => {}
         }
         let Some(about) = &e.about else { return };
@@ -352,8 +364,14 @@ impl Reader<'_> {
             Kind::AbortNotElected
             | Kind::AbortNoGoodSlave
             | Kind::AbortSlaveTimeout
-            | Kind::AbortMasterTimeout => return self.given_up(host, now, &about.group, e),
-            Kind::Switch => return self.switched(host, now, about, e, first_down),
+            | Kind::AbortMasterTimeout => {
+                self.given_up(host, now, &about.group, e);
+                return;
+            }
+            Kind::Switch => {
+                self.switched(host, now, about, e, first_down);
+                return;
+            }
             _ => {}
         }
         let is_open = group.attempts.iter().any(|a| a.by == host);
@@ -396,7 +414,9 @@ impl Reader<'_> {
             }
             None => tr!("it was back at {}", "它在 {} 恢复", time_of_day(now)),
         };
-        let is_its = |out: &&mut Incident| out.recap.master == master && out.span().1 >= down.clock;
+        let is_its = |incident: &&mut Incident| {
+            incident.recap.master == master && incident.span().1 >= down.clock
+        };
         if let Some(tried) = self.out.iter_mut().rfind(is_its) {
             if !tried.is_over() {
                 tried.ended = Some(now);
@@ -410,20 +430,21 @@ impl Reader<'_> {
         if !views.is_down() || length < LONG && view.agreed.is_none() {
             return;
         }
-        let mut out = self.incident(&about.group, group, &Attempt::new(host, master, first, now));
-        out.title = Some(tr!(
+        let mut incident =
+            self.incident(&about.group, group, &Attempt::new(host, master, first, now));
+        incident.title = Some(tr!(
             "{} was considered down for {}, and was not replaced",
             "{} 被认为下线了 {}，没有被接替",
-            out.recap.master,
+            incident.recap.master,
             Dur(length).rounded()
         ));
         if view.agreed.is_none() {
-            out.remarks = views.without_agreement(self.names);
+            incident.remarks = views.without_agreement(self.names);
         }
-        out.remarks.push(back);
-        out.lasted_until = Some(now);
-        out.ended = Some(now);
-        self.out.push(out);
+        incident.remarks.push(back);
+        incident.lasted_until = Some(now);
+        incident.ended = Some(now);
+        self.out.push(incident);
     }
 
     /// Returns when the master was lost, and the evidence: a known fault or, failing that, the
@@ -452,8 +473,8 @@ impl Reader<'_> {
     fn incident(&self, name: &str, group: &Group, attempt: &Attempt) -> Incident {
         let command = attempt.milestones.began.map(|at| (at.0, Sign::Command));
         let began = command.or_else(|| self.began(name, group, attempt));
-        let mut out = Incident::new(Some(attempt.master.clone()), began);
-        let recap = &mut out.recap;
+        let mut incident = Incident::new(Some(attempt.master.clone()), began);
+        let recap = &mut incident.recap;
         recap.milestones = Milestones { began: recap.milestones.began, ..attempt.milestones };
         let name = |host: HostId| self.names.host_name(host).to_string();
         recap.first_to_suspect = attempt.first_to_suspect.map(name);
@@ -465,7 +486,7 @@ impl Reader<'_> {
             // With only its own vote in the log, the lines of the others are probably missing.
             recap.votes = self.votes_for(attempt).filter(|votes| *votes > 1).map(|n| n as u32);
         }
-        out
+        incident
     }
 
     fn votes_for(&self, attempt: &Attempt) -> Option<usize> {
@@ -475,7 +496,7 @@ impl Reader<'_> {
         Some(ballot.hosts.len().max(ballot.ids.len() + usize::from(is_own_missing)))
     }
 
-    fn given_up(&mut self, host: HostId, now: u64, name: &Arc<str>, e: &SentinelEvent) {
+    fn given_up(&mut self, host: HostId, now: u64, name: &Arc<str>, event: &SentinelEvent) {
         let Some(group) = self.groups.get_mut(name) else { return };
         let Some(at) = group.attempts.iter().position(|a| a.by == host) else { return };
         let attempt = group.attempts.remove(at);
@@ -484,23 +505,23 @@ impl Reader<'_> {
             return;
         }
         let group = &self.groups[name];
-        let mut out = self.incident(name, group, &attempt);
-        out.lasted_until = Some(now);
+        let mut incident = self.incident(name, group, &attempt);
+        incident.lasted_until = Some(now);
         let view = &group.views.by_host[&host];
         // A command can fail although the master works, and a master can return during an attempt.
         if view.down.is_none() && attempt.milestones.asked.is_some() {
-            out.ended = Some(now);
+            incident.ended = Some(now);
         }
-        let milestones = &mut out.recap.milestones;
+        let milestones = &mut incident.recap.milestones;
         // Giving up ends the phase under way, which is only known if no earlier line is missing.
         if milestones.is_manual || milestones.suspected.and(milestones.failed).is_some() {
             milestones.given_up = Some(SimTime(now));
         }
         let by = self.names.host_name(host);
-        let why = if e.event == Kind::AbortNotElected {
+        let why = if event.event == Kind::AbortNotElected {
             not_elected(by, self.votes_for(&attempt).unwrap_or(0), view, group.views.quorum)
         } else {
-            format!("{by} {}", e.localized(self.names, Lang::current()))
+            format!("{by} {}", event.localized(self.names, Lang::current()))
         };
         // Several sentinels may attempt a failover at the same time and all fail. Report this as
         // one outage.
@@ -508,9 +529,9 @@ impl Reader<'_> {
         let at = other.map_or(self.out.len(), |f| f.at);
         match self.out.get_mut(at) {
             Some(other) => other.remarks.push(why),
-            None => self.out.push(Incident { remarks: vec![why], ..out }),
+            None => self.out.push(Incident { remarks: vec![why], ..incident }),
         }
-        self.failed.push(Failed { group: name.clone(), by: host, at, given_up: now });
+        self.failed.push(AbortedAttempt { group: name.clone(), by: host, at, given_up: now });
     }
 
     /// Records the failover that a `+switch-master` reveals, unless its promotion is in the logs.
@@ -533,7 +554,8 @@ impl Reader<'_> {
             return;
         }
         let promotions = self.promotions.get(&(name.clone(), to.clone()));
-        let is_logged = promotions.is_some_and(|all| all.iter().any(|at| at.abs_diff(now) < LATE));
+        let is_logged =
+            promotions.is_some_and(|all| all.iter().any(|at| at.abs_diff(now) < MAX_PROPAGATION));
         if is_logged || group.successor.as_ref() == Some(&to) {
             return;
         }
@@ -544,13 +566,13 @@ impl Reader<'_> {
 
     /// Records that the server at `to` is the master from `now` on.
     fn replaced(&mut self, name: &Arc<str>, attempt: &Attempt, to: String, now: u64) {
-        let mut out = self.incident(name, &self.groups[name], attempt);
+        let mut incident = self.incident(name, &self.groups[name], attempt);
         // If no log shows the promotion, it was no later than the switch.
-        out.recap.milestones.promoted.get_or_insert(SimTime(now));
+        incident.recap.milestones.promoted.get_or_insert(SimTime(now));
         let Milestones { instructed, promoted, is_manual, .. } = attempt.milestones;
         let has_led = attempt.is_elected() || promoted.is_some();
         if !has_led {
-            out.remarks.push(tr!(
+            incident.remarks.push(tr!(
                 "the log of the sentinel that led the failover is missing",
                 "缺少领头哨兵的日志"
             ));
@@ -563,19 +585,19 @@ impl Reader<'_> {
         let new = self.masters.iter().rfind(is_it);
         let writable = new.map(|(at, _)| *at).or(instructed.map(|at| at.0));
         if !is_manual && let Some((at, named)) = writable.zip(promoted) {
-            out.remarks.push(tr!(
+            incident.remarks.push(tr!(
                 "{to} accepts writes from {}, but clients can learn its address only from {}",
                 "{to} 从 {} 起就接受写入，但客户端要到 {} 才能得知它的地址",
                 time_of_day(at),
                 time_of_day(named.0)
             ));
         }
-        out.recap.successor = Some(to.clone());
+        incident.recap.successor = Some(to.clone());
         if let Some(host) = known.or(new.map(|(_, host)| *host)) {
-            out.recap.successor = Some(format!("{to} ({})", self.names.host_name(host)));
+            incident.recap.successor = Some(format!("{to} ({})", self.names.host_name(host)));
             self.promoted.insert(to.clone(), host);
         }
-        out.ended = Some(now);
+        incident.ended = Some(now);
         if let Some(group) = self.groups.get_mut(name) {
             group.over = now;
             group.successor = Some(to);
@@ -583,7 +605,7 @@ impl Reader<'_> {
                 open.outage = Some(self.out.len());
             }
         }
-        self.out.push(out);
+        self.out.push(incident);
     }
 
     /// Returns the verdicts, and adds the outages that go on when the logs end.
@@ -619,12 +641,12 @@ impl Reader<'_> {
         let mut open = Vec::new();
         for attempt in group.attempts.iter().filter(|a| group.over < a.began) {
             if attempt.outage.is_none() && running.iter().any(|(host, _)| *host == attempt.by) {
-                let mut out = self.incident(name, group, attempt);
-                out.remarks.push(tr!(
+                let mut incident = self.incident(name, group, attempt);
+                incident.remarks.push(tr!(
                     "the logs end before the failover does",
                     "日志结束时，故障转移还没有完成"
                 ));
-                open.push(out);
+                open.push(incident);
             }
         }
         open
@@ -632,7 +654,7 @@ impl Reader<'_> {
 
     /// Returns the outage of a master that is lost, and that no sentinel has tried to replace.
     fn untried(&self, name: &str, group: &Group) -> Option<Incident> {
-        let is_open = |failed: &Failed| {
+        let is_open = |failed: &AbortedAttempt| {
             *failed.group == *name && failed.given_up > group.over && !self.out[failed.at].is_over()
         };
         if self.failed.iter().any(is_open) {
@@ -668,22 +690,22 @@ impl Reader<'_> {
         if self.servers.all().any(|server| !server.run.is_replica && server.run.exit.is_none()) {
             return None;
         }
-        let mut out = Incident::new(Some(name.into()), Some((last.clock, Sign::Command)));
+        let mut incident = Incident::new(Some(name.into()), Some((last.clock, Sign::Command)));
         for (at, order) in &group.orders {
             let master = order.follow.as_ref().filter(|at| group.orders.contains_key(*at))?;
             let by = self.names.host_name(order.line.host);
-            out.remarks.push(tr!(
+            incident.remarks.push(tr!(
                 "{at} follows {master}, which {by} considers the master",
                 "{at} 在复制 {master}，因为 {by} 认为后者是主节点"
             ));
         }
-        out.title = Some(tr!("{name} has no master", "{name} 没有主节点"));
-        out.lasted_until = Some(self.last);
+        incident.title = Some(tr!("{name} has no master", "{name} 没有主节点"));
+        incident.lasted_until = Some(self.last);
         let text = tr!(
             "The sentinels have told every server of {name} to follow another one.",
             "哨兵让 {name} 的每台服务器都去跟随另一台。"
         );
-        Some((out, Problem::new(Harm::Outage, text, last).at(Gate::Suspicion)))
+        Some((incident, Problem::new(Harm::Outage, text, last).at(Gate::Suspicion)))
     }
 
     /// Explains why the sentinels are not acting: they are in TILT, or cannot resolve a host name.

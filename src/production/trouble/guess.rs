@@ -8,7 +8,7 @@ pub(super) struct Guess {
     pub fate: Fate,
     /// Whether the files of stopped masters have more than their replicas, or nothing.
     pub has_files: bool,
-    pub twist: Option<Twist>,
+    pub twist: Option<Complication>,
 }
 
 /// What has become of the nodes that do not reply.
@@ -26,7 +26,7 @@ pub(super) enum Fate {
 
 /// Something else that the evidence does not rule out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Twist {
+pub(super) enum Complication {
     /// The replicas of lost masters have restarted without data.
     ReplicasEmpty,
     /// Of several replicas of a lost master, the last one has the most data.
@@ -72,18 +72,18 @@ impl Guess {
         };
         let heirs: Vec<Vec<&Node>> = picture.heirs().collect();
         if heirs.iter().flatten().any(|heir| heir.keys().is_none()) {
-            add(Twist::ReplicasEmpty);
+            add(Complication::ReplicasEmpty);
         }
         if heirs.iter().any(|all| all.len() > 1 && all.iter().any(|heir| heir.offset().is_none())) {
-            add(Twist::LastReplicaAhead);
+            add(Complication::LastReplicaAhead);
         }
         let is_at_risk =
             |node: &Node| node.master.is_some_and(|master| picture.nodes[master].is_emptied);
         if picture.nodes.iter().any(|node| is_at_risk(node) && node.keys().is_none()) {
-            add(Twist::ReplicasKeptData);
+            add(Complication::ReplicasKeptData);
         }
         if any(|node| node.is_rejecting && node.keys().is_none()) {
-            add(Twist::DiskFull);
+            add(Complication::DiskFull);
         }
         guesses
     }
@@ -92,13 +92,13 @@ impl Guess {
     pub fn supposition(self, picture: &Picture) -> String {
         let lost = picture.all(|node| node.tag.is_some() && !node.runs());
         match (self.twist, self.fate) {
-            (Some(Twist::ReplicasEmpty), _) => {
+            (Some(Complication::ReplicasEmpty), _) => {
                 tr!("a replica has restarted without data", "有从节点重启后没有数据")
             }
-            (Some(Twist::LastReplicaAhead), _) => {
+            (Some(Complication::LastReplicaAhead), _) => {
                 tr!("another replica has more data", "另一个从节点的数据更多")
             }
-            (Some(Twist::ReplicasKeptData), _) => {
+            (Some(Complication::ReplicasKeptData), _) => {
                 tr!("a replica still has the data", "从节点仍存有数据")
             }
             _ if !self.has_files && lost.len() == 1 => {
@@ -121,8 +121,8 @@ impl Guess {
         let has = if unsure.len() == 1 { "has" } else { "have" };
         let is_rejected = picture.nodes.iter().any(|node| node.is_rejecting);
         Some(match (self.twist, self.fate) {
-            (Some(Twist::DiskFull), _) => tr!("the error is MISCONF", "错误是 MISCONF"),
-            (Some(Twist::ReplicasKeptData), _) => self.supposition(picture),
+            (Some(Complication::DiskFull), _) => tr!("the error is MISCONF", "错误是 MISCONF"),
+            (Some(Complication::ReplicasKeptData), _) => self.supposition(picture),
             (Some(_), _) => return None,
             (None, Fate::Moved) => tr!("all addresses have changed", "所有地址都变了"),
             _ if unsure.is_empty() && is_rejected => tr!("the error is NOAUTH", "错误是 NOAUTH"),

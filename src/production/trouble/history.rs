@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::guess::{Fate, Guess, Twist};
+use super::guess::{Complication, Fate, Guess};
 use super::picture::{Node, Opinion, Picture, Presence, hosts, ip};
 use crate::advice::Case;
 use crate::base::{Dur, Id as _, Lang, localized};
@@ -26,12 +26,12 @@ const MOMENT: Dur = Dur::ms(1500);
 const INSTANT: Dur = Dur::ms(100);
 
 /// The healthy deployment.
-pub(super) struct Stage<'a> {
+pub(super) struct HealthyDeployment<'a> {
     picture: &'a Picture,
     world: World,
 }
 
-pub(super) struct Played {
+pub(super) struct Reconstruction {
     pub guess: Guess,
     pub case: Case,
     pub history: Scenario,
@@ -39,9 +39,9 @@ pub(super) struct Played {
     pub fits: bool,
 }
 
-impl<'a> Stage<'a> {
+impl<'a> HealthyDeployment<'a> {
     /// Returns `None` if the deployment does not form.
-    pub fn new(picture: &'a Picture) -> Option<Stage<'a>> {
+    pub fn new(picture: &'a Picture) -> Option<HealthyDeployment<'a>> {
         let title = localized("A rehearsal of the repair", "修复演练");
         let nodes = picture.nodes.iter().map(|node| node.spec.clone()).collect();
         let mut plan = Plan {
@@ -53,17 +53,17 @@ impl<'a> Stage<'a> {
         };
         plan.formations = plan.usual_formations();
         let mut world = World::new(Arc::new(plan), SEED, Level::Headline);
-        world.run_until_formed().then_some(Stage { picture, world })
+        world.run_until_formed().then_some(HealthyDeployment { picture, world })
     }
 
-    pub fn play(&self, guess: &Guess) -> Played {
+    pub fn play(&self, guess: &Guess) -> Reconstruction {
         let played = self.run(guess, false);
         let is_replaced = |opinion: &Opinion| is_agreed(&played.case.world, opinion).is_none();
         // The real master has not been replaced, for a reason that the evidence does not show.
         if self.picture.opinions.iter().any(is_replaced) { self.run(guess, true) } else { played }
     }
 
-    fn run(&self, guess: &Guess, blocks_failovers: bool) -> Played {
+    fn run(&self, guess: &Guess, blocks_failovers: bool) -> Reconstruction {
         let picture = self.picture;
         let mut history = History { picture, guess: *guess, now: Dur::ZERO, steps: Vec::new() };
         history.write(blocks_failovers);
@@ -84,7 +84,7 @@ impl<'a> Stage<'a> {
             finding: guess.finding(picture),
             ..Case::certain(world)
         };
-        Played { guess: *guess, case, history: scenario(plan, history.now), fits }
+        Reconstruction { guess: *guess, case, history: scenario(plan, history.now), fits }
     }
 }
 
@@ -237,7 +237,7 @@ impl History<'_> {
     fn laggards(&self, master: usize) -> Vec<usize> {
         let mut replicas = self.picture.replicas(master);
         replicas.retain(|&replica| self.node(replica).runs());
-        if self.guess.twist != Some(Twist::LastReplicaAhead) {
+        if self.guess.twist != Some(Complication::LastReplicaAhead) {
             replicas.reverse();
         }
         let history = |replica: &usize| self.node(*replica).field("master_replid");
@@ -308,10 +308,11 @@ impl History<'_> {
         let node = &picture.nodes[i];
         let name = picture.name(i);
         let is_orphan = node.master.is_some_and(|master| !picture.nodes[master].runs());
-        let may_be_empty = node.keys().is_none() && self.guess.twist == Some(Twist::ReplicasEmpty);
+        let may_be_empty =
+            node.keys().is_none() && self.guess.twist == Some(Complication::ReplicasEmpty);
         let has_data = |replica: usize| match picture.nodes[replica].keys() {
             Some(keys) => keys > 0,
-            None => self.guess.twist == Some(Twist::ReplicasKeptData),
+            None => self.guess.twist == Some(Complication::ReplicasKeptData),
         };
         if node.is_emptied && picture.replicas(i).into_iter().any(has_data) {
             self.act(Action::Move { node: name, ip: ip(9, i), wipe: true });
@@ -325,7 +326,7 @@ impl History<'_> {
             self.command(i, "SAVE");
             self.act(Action::Restart { node: name, wipe: false });
         } else if node.has_disk_error()
-            || node.is_rejecting && self.guess.twist == Some(Twist::DiskFull)
+            || node.is_rejecting && self.guess.twist == Some(Complication::DiskFull)
         {
             self.command(i, "CONFIG SET appendfsync everysec");
             self.act(Action::DiskFull { node: name, full: true });

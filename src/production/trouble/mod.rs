@@ -19,7 +19,7 @@ use crate::production::evidence::Evidence;
 use crate::redis::rules::Version;
 use crate::scenario::Scenario;
 use guess::{Fate, Guess};
-use history::Stage;
+use history::HealthyDeployment;
 use picture::Picture;
 pub(crate) use question::Question;
 
@@ -72,7 +72,7 @@ impl Trouble {
         {
             return None;
         }
-        let stage = Stage::new(picture)?;
+        let stage = HealthyDeployment::new(picture)?;
         let mut worlds = each(workers, &Guess::all(picture), |guess| stage.play(guess))?;
         if worlds.iter().any(|world| world.fits) {
             worlds.retain(|world| world.fits);

@@ -391,8 +391,9 @@ impl Picture {
                     && master.field("role") != Some("slave")
                     && address.is_some_and(is_there)
             };
-            self.cuts
-                .extend((0..self.nodes.len()).find(is_followed).map(|master| (replica, master)));
+            if let Some(master) = (0..self.nodes.len()).find(is_followed) {
+                self.cuts.insert((replica, master));
+            }
         }
         let is = |presence: Presence| {
             move |node: &Node| node.presence == presence && node.entry.address.is_some()
@@ -406,7 +407,8 @@ impl Picture {
         let is_unsure = |node: &Node| node.presence.is_unsure() && node.entry.address.is_some();
         self.add_fact(is_unsure, |names| tr!("no reply from {names}", "{names} 没有回复"));
         if let Some(&(from, to)) = self.cuts.first() {
-            let [from, to] = [from, to].map(|node| self.names(&[node]));
+            let from = self.names(&[from]);
+            let to = self.names(&[to]);
             let links: BTreeSet<_> = self.cuts.iter().map(|&(a, b)| (a.min(b), a.max(b))).collect();
             self.facts.push(match links.len() {
                 1 => tr!("{from} cannot reach {to}, which runs", "{from} 连不上仍在运行的 {to}"),

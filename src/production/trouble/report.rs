@@ -52,7 +52,9 @@ impl Trouble {
             return sentence(&self.facts().into_iter().next().unwrap_or_default());
         };
         let mildest = self.diagnoses().min_by_key(|diagnosis| diagnosis.unserved.len());
-        match mildest.filter(|_| self.diagnoses().all(|d| d.standing() == worst)) {
+        let is_unanimous = self.diagnoses().all(|diagnosis| diagnosis.standing() == worst);
+        let mildest = if is_unanimous { mildest } else { None };
+        match mildest {
             _ if worst.is_writable() => {
                 tr!(
                     "All keys have a master, but the deployment is not healthy.",
@@ -104,7 +106,10 @@ impl Trouble {
         let ((_, diagnosis), case) = self.histories.iter().zip(&self.cases).next()?;
         // A recent failure is simulated from its start, so its gate is not the real one.
         let is_current = self.picture.citation.is_none() || !self.picture.opinions.is_empty();
-        diagnosis.stall(&case.world).filter(|_| is_current).map(|stall| stall.gate)
+        if !is_current {
+            return None;
+        }
+        diagnosis.stall(&case.world).map(|stall| stall.gate)
     }
 
     fn citation(&self) -> Option<String> {

@@ -235,7 +235,9 @@ fn info_in(record: &Fields) -> Fields {
         ("master-port", "master_port"),
         ("slave-repl-offset", "slave_repl_offset"),
     ] {
-        fields.extend(record.get(name).map(|value| (in_info.into(), value.clone())));
+        if let Some(value) = record.get(name) {
+            fields.insert(in_info.into(), value.clone());
+        }
     }
     if let Some(status) = record.get("master-link-status") {
         let status = if status == "ok" { "up" } else { "down" };
@@ -295,8 +297,10 @@ fn add_links(picture: &mut Picture, roster: &Roster<'_>) {
 
 fn followed(picture: &Picture, roster: &Roster<'_>, replica: usize) -> Option<usize> {
     let node = &picture.nodes[replica];
-    let at = address(&node.fields, "master_host", "master_port");
-    roster.find(at.filter(|_| node.field("role") == Some("slave")))
+    if node.field("role") != Some("slave") {
+        return None;
+    }
+    roster.find(address(&node.fields, "master_host", "master_port"))
 }
 
 fn add_age(picture: &mut Picture, roster: &Roster<'_>) {
@@ -397,8 +401,9 @@ fn add_roles(picture: &mut Picture, roster: &Roster<'_>) {
         };
         let ip = picture.nodes[master].spec.ip.to_string();
         let port = PORT.to_string();
-        let [quorum, down_after, timeout] =
-            [own.quorum, own.down_after_ms, own.failover_timeout_ms].map(|n| n.to_string());
+        let quorum = own.quorum.to_string();
+        let down_after = own.down_after_ms.to_string();
+        let timeout = own.failover_timeout_ms.to_string();
         picture.latest.extend([
             order(sentinel, "REMOVE", &[]),
             order(sentinel, "MONITOR", &[&ip, &port, &quorum]),

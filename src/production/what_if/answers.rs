@@ -15,12 +15,12 @@ use crate::text::paste::clean;
 const FAILOVER_TIMEOUT: i64 = 180_000;
 /// A sentinel counts as running if its last hello message is at most this old, in ms. Sentinels
 /// send one every two seconds.
-const FRESH: i64 = 10_000;
+const MAX_HELLO_AGE_MS: i64 = 10_000;
 /// A replica cannot be promoted if its link to the master had already been down for longer than
 /// this multiple of `down-after-milliseconds` when the sentinel marked the master as down.
 ///
 /// redis: sentinel.c sentinelSelectSlave @7.0.15
-const STALE: i64 = 10;
+const MAX_LINK_DOWN_FACTOR: i64 = 10;
 
 /// Reads the replies to SENTINEL MASTER, REPLICAS and SENTINELS. Of several sentinels, it believes
 /// the first one that has the newest configuration and has given all three replies. Also returns
@@ -80,11 +80,11 @@ fn numbered_records(witness: &Witness) -> Vec<Record> {
 fn watch(file: &str, records: &[Record]) -> Result<Watch, Vec<String>> {
     let mut wrong = Vec::new();
     let masters: Vec<&Record> =
-        records.iter().filter(|(_, r)| part(r) == Some(Part::Master)).collect();
+        records.iter().filter(|(_, record)| part(record) == Some(Part::Master)).collect();
     let Some((at, master)) = masters.first() else {
-        let unknown = records.iter().find(|(_, r)| part(r).is_none());
+        let unknown = records.iter().find(|(_, record)| part(record).is_none());
         return Err(vec![match unknown {
-            Some((line, r)) => no_part(file, *line, r),
+            Some((line, record)) => no_part(file, *line, record),
             None => not_answers(file, ""),
         }]);
     };
@@ -92,7 +92,9 @@ fn watch(file: &str, records: &[Record]) -> Result<Watch, Vec<String>> {
         let a = get(master, "name");
         let b = get(second, "name");
         let ask = |what| format!("sentinel {what} {a}");
-        let [master, replicas, sentinels] = ["master", "replicas", "sentinels"].map(ask);
+        let master = ask("master");
+        let replicas = ask("replicas");
+        let sentinels = ask("sentinels");
         return Err(vec![tr!(
             "{file}:{line}: a second master, {b}: give the replies for one at a time: `{master}`, \
              `{replicas}` and `{sentinels}`",
@@ -102,8 +104,9 @@ fn watch(file: &str, records: &[Record]) -> Result<Watch, Vec<String>> {
     }
     // After a restart or SENTINEL RESET, a sentinel's lists stay empty until it rediscovers the
     // replicas and other sentinels.
-    let is_new = get(master, "role-reported-time").parse().is_ok_and(|ms: i64| ms < FRESH)
-        && ["num-slaves", "num-other-sentinels"].iter().all(|key| get(master, key) == "0");
+    let is_new =
+        get(master, "role-reported-time").parse().is_ok_and(|ms: i64| ms < MAX_HELLO_AGE_MS)
+            && ["num-slaves", "num-other-sentinels"].iter().all(|key| get(master, key) == "0");
     if is_unconnected(master) || is_new {
         let master = format!("{}:{}", get(master, "ip"), get(master, "port"));
         return Err(vec![tr!(
@@ -112,7 +115,7 @@ fn watch(file: &str, records: &[Record]) -> Result<Watch, Vec<String>> {
              again in {} s",
             "{file}:{at}: 被询问的哨兵刚开始监控 {master}（例如刚启动，或刚执行过 \
              SENTINEL RESET），还没有发现全部从节点和哨兵。请 {} 秒后再问一次",
-            FRESH / 1000
+            MAX_HELLO_AGE_MS / 1000
         )]);
     }
     let mut number = |key: &str| {
@@ -137,13 +140,13 @@ fn watch(file: &str, records: &[Record]) -> Result<Watch, Vec<String>> {
     };
     let others = number("num-other-sentinels").max(0) as usize;
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
-    for (line, r) in records {
-        let Some(part) = part(r) else {
-            wrong.push(no_part(file, *line, r));
+    for (line, record) in records {
+        let Some(part) = part(record) else {
+            wrong.push(no_part(file, *line, record));
             continue;
         };
-        let ip = get(r, "ip");
-        let port = get(r, "port");
+        let ip = get(record, "ip");
+        let port = get(record, "port");
         let addr = format!("{ip}:{port}");
         if port.parse::<u16>().is_err() || ip.is_empty() {
             wrong.push(tr!(
@@ -156,7 +159,7 @@ fn watch(file: &str, records: &[Record]) -> Result<Watch, Vec<String>> {
                 "{file}:{line}: {addr} 出现了两次，第一次在第 {first} 行"
             ));
         } else {
-            watch.take(part, addr, r, master);
+            watch.take(part, addr, record, master);
         }
     }
     let have = |part| watch.processes.iter().filter(|p| p.part == part).count();
@@ -191,37 +194,39 @@ fn watch(file: &str, records: &[Record]) -> Result<Watch, Vec<String>> {
     Ok(watch)
 }
 
-fn get<'a>(r: &'a Fields, key: &str) -> &'a str {
-    r.get(key).map_or("", String::as_str)
+fn get<'a>(record: &'a Fields, key: &str) -> &'a str {
+    record.get(key).map_or("", String::as_str)
 }
 
-fn no_part(file: &str, line: usize, r: &Fields) -> String {
+fn no_part(file: &str, line: usize, record: &Fields) -> String {
     tr!(
         "{file}:{line}: flags `{}` are not those of a master, replica or sentinel",
         "{file}:{line}: flags `{}` 不属于主节点、从节点或哨兵",
-        get(r, "flags")
+        get(record, "flags")
     )
 }
 
-fn has_flag(r: &Fields, flag: &str) -> bool {
-    get(r, "flags").split(',').any(|f| f == flag)
+fn has_flag(record: &Fields, flag: &str) -> bool {
+    get(record, "flags").split(',').any(|f| f == flag)
 }
 
-fn is_down(r: &Fields) -> bool {
-    has_flag(r, "s_down") || has_flag(r, "o_down")
+fn is_down(record: &Fields) -> bool {
+    has_flag(record, "s_down") || has_flag(record, "o_down")
 }
 
 /// Returns whether the sentinel has no connection to this process but does not consider it down
 /// yet, because `down-after-milliseconds` has not passed.
-fn is_unconnected(r: &Fields) -> bool {
-    has_flag(r, "disconnected") && !is_down(r)
+fn is_unconnected(record: &Fields) -> bool {
+    has_flag(record, "disconnected") && !is_down(record)
 }
 
 /// Returns the role of the process that the record describes. `None` if it is not a master, replica
 /// or sentinel.
-fn part(r: &Fields) -> Option<Part> {
-    let has = |word: &str| has_flag(r, word);
-    if r.contains_key("num-other-sentinels") || has("master") && !r.contains_key("master-host") {
+fn part(record: &Fields) -> Option<Part> {
+    let has = |word: &str| has_flag(record, word);
+    if record.contains_key("num-other-sentinels")
+        || has("master") && !record.contains_key("master-host")
+    {
         return (has("master") || has("s_down") || has("o_down")).then_some(Part::Master);
     }
     match (has("slave") || has("replica"), has("sentinel")) {
@@ -232,10 +237,10 @@ fn part(r: &Fields) -> Option<Part> {
 }
 
 impl Watch {
-    fn take(&mut self, part: Part, addr: String, r: &Fields, master: &Fields) {
-        let ms = |key: &str| get(r, key).parse::<i64>().ok();
-        let down = is_down(r);
-        if is_unconnected(r) {
+    fn take(&mut self, part: Part, addr: String, record: &Fields, master: &Fields) {
+        let ms = |key: &str| get(record, key).parse::<i64>().ok();
+        let down = is_down(record);
+        if is_unconnected(record) {
             self.notes.push(tr!(
                 "{addr} is `disconnected`, but not marked as down",
                 "{addr} 处于 `disconnected` 状态，但未被标记为下线"
@@ -253,8 +258,8 @@ impl Watch {
         let alone = ms("master-link-down-time").unwrap_or(0);
         let stale = part == Part::Replica
             && !is_down(master)
-            && get(r, "master-link-status") == "err"
-            && alone > STALE * self.down_after_ms;
+            && get(record, "master-link-status") == "err"
+            && alone > MAX_LINK_DOWN_FACTOR * self.down_after_ms;
         if stale {
             self.notes.push(tr!(
                 "{addr} has had no link to its master for {} s, which is too long for a promotion",
@@ -265,11 +270,11 @@ impl Watch {
         self.processes.push(Process {
             part,
             down,
-            priority: get(r, "slave-priority").parse().unwrap_or(100),
-            host: get(r, "ip").into(),
+            priority: get(record, "slave-priority").parse().unwrap_or(100),
+            host: get(record, "ip").into(),
             addr,
             greets,
-            stale: stale || part == Part::Replica && is_unconnected(r),
+            stale: stale || part == Part::Replica && is_unconnected(record),
             ..Process::default()
         });
     }
@@ -277,7 +282,7 @@ impl Watch {
     /// Returns the maximum age, in ms, at which a hello message still counts as evidence that its
     /// sentinel is running.
     fn fresh(&self) -> i64 {
-        (self.down_after_ms - 2000).clamp(2500, FRESH)
+        (self.down_after_ms - 2000).clamp(2500, MAX_HELLO_AGE_MS)
     }
 
     /// Adds the queried sentinel, which does not list itself. If its host is unknown, it could be

@@ -21,11 +21,11 @@ pub struct Extract {
 
 /// Minimum number of masters in an extract, unless the cluster has fewer. Additional masters do not
 /// affect the outages unless their votes are needed.
-const MASTERS: usize = 100;
+const MIN_MASTERS: usize = 100;
 
 /// Several failure scenarios can share an extract only if it has at least this many masters per
 /// replica.
-const ROOM: usize = 4;
+const MASTERS_PER_REPLICA: usize = 4;
 
 /// Returns reduced clusters for simulating the given node failures. Failures that affect the fewest
 /// replicas come first.
@@ -40,7 +40,8 @@ pub fn extracts(layout: &Layout, shards: &Shards, losses: &[BTreeSet<usize>]) ->
     for (k, heirs) in by_size {
         match groups.last_mut() {
             Some((group, all))
-                if all.union(&heirs).count() <= MASTERS.min(shards.size() as usize) / ROOM =>
+                if all.union(&heirs).count()
+                    <= MIN_MASTERS.min(shards.size() as usize) / MASTERS_PER_REPLICA =>
             {
                 group.push(k);
                 all.extend(heirs);
@@ -65,7 +66,7 @@ fn extract(
     let struck: BTreeSet<usize> = group.iter().flat_map(masters).collect();
     let worst = group.iter().map(|k| masters(k).count()).max().unwrap_or(0);
     // Keep enough spare votes, and one master that never fails.
-    let enough = MASTERS.max(2 * (worst + MANY_VOTES as usize + 1)).max(struck.len() + 1);
+    let enough = MIN_MASTERS.max(2 * (worst + MANY_VOTES as usize + 1)).max(struck.len() + 1);
     let mut others: Vec<usize> = shards.voters().filter(|m| !struck.contains(m)).collect();
     let left = others.split_off(others.len().min(enough - struck.len()));
     let kept: BTreeSet<usize> =
@@ -125,7 +126,8 @@ mod tests {
             let mut seen = Vec::new();
             for part in extracts(&l, &shards, &losses) {
                 for (k, lost) in &part.losses {
-                    let (whole, part) = (judge(&l, &losses[*k]), judge(&part.layout, lost));
+                    let whole = judge(&l, &losses[*k]);
+                    let part = judge(&part.layout, lost);
                     prop_assert_eq!((whole.class, whole.votes, whole.needed), (part.class, part.votes, part.needed));
                     prop_assert_eq!((whole.slots, whole.stranded), (part.slots, part.stranded));
                     seen.push(*k);

@@ -11,7 +11,7 @@ use crate::base::tr;
 use crate::slot::SLOTS;
 
 /// Minimum number of masters with slots for an automatic failover.
-pub(super) const MASTERS: usize = 3;
+pub(super) const MIN_MASTERS: usize = 3;
 
 /// Returns commands that grow the cluster to three masters with slots and replicas, and the
 /// resulting layout. `None` if three masters already have slots. Uses masters without slots first,
@@ -23,39 +23,41 @@ pub fn grow(layout: &Layout) -> Option<(Vec<String>, Layout)> {
 
 /// Like [`grow`], but returns tasks.
 pub(crate) fn add_masters(layout: &Layout) -> Option<(Vec<Task>, Layout)> {
-    if layout.voters().count() >= MASTERS || layout.voters().all(|k| layout.members[k].failing) {
+    if layout.voters().count() >= MIN_MASTERS || layout.voters().all(|k| layout.members[k].failing)
+    {
         return None;
     }
-    let mut l = layout.clone();
+    let mut grown = layout.clone();
     let mut tasks = Vec::new();
     // `rebalance` gives slots to all masters that it reaches.
     let takes_slots = |m: &Member| m.master.is_none() && !(m.failing && m.slots.is_empty());
     let mut masters: Vec<usize> =
-        (0..l.members.len()).filter(|&k| takes_slots(&l.members[k])).collect();
-    while masters.len() < MASTERS {
-        if let Some(spare) = spare(&l) {
-            l.members[spare].master = None;
+        (0..grown.members.len()).filter(|&k| takes_slots(&grown.members[k])).collect();
+    while masters.len() < MIN_MASTERS {
+        if let Some(spare) = spare(&grown) {
+            grown.members[spare].master = None;
             tasks.push(Task::Detach(spare));
             masters.push(spare);
         } else {
-            let host = if l.members.len() == layout.members.len() { NEW_HOST } else { THIRD_HOST };
-            masters.push(join(&mut l, &mut tasks, host.into()));
+            let host =
+                if grown.members.len() == layout.members.len() { NEW_HOST } else { THIRD_HOST };
+            masters.push(join(&mut grown, &mut tasks, host.into()));
         }
     }
     tasks.push(Task::Rebalance);
     for (i, &k) in masters.iter().enumerate() {
         let bound = |i: usize| (i * usize::from(SLOTS) / masters.len()) as u16;
-        l.members[k].slots = vec![(bound(i), bound(i + 1) - 1)];
+        grown.members[k].slots = vec![(bound(i), bound(i + 1) - 1)];
     }
     // Add a new replica for each master without one, unless a spare replica can move to it.
     for k in masters {
-        if l.replicas(k).next().is_none() && spare(&l).is_none() {
-            let host = quiet_host(&l, k);
-            let node = join(&mut l, &mut tasks, host);
-            carry_out(&mut l, &mut tasks, Move { node, deed: Deed::Replicate(k) });
+        if grown.replicas(k).next().is_none() && spare(&grown).is_none() {
+            let host = quiet_host(&grown, k);
+            let node = join(&mut grown, &mut tasks, host);
+            carry_out(&mut grown, &mut tasks, Move { node, deed: Deed::Replicate(k) });
         }
     }
-    Some((tasks, l))
+    Some((tasks, grown))
 }
 
 /// Returns the tasks that move masters to a third host, and the resulting layout. With only two
@@ -66,55 +68,60 @@ pub(crate) fn add_host(layout: &Layout) -> Option<(Vec<Task>, Layout)> {
     if hosts.len() != 2 || layout.voters().all(|k| layout.members[k].failing) {
         return None;
     }
-    let mut l = layout.clone();
+    let mut grown = layout.clone();
     let voters = layout.voters().count();
     let mut tasks = Vec::new();
     for host in hosts {
-        let masters: Vec<usize> = l.voters().filter(|&k| l.members[k].host == host).collect();
+        let masters: Vec<usize> =
+            grown.voters().filter(|&k| grown.members[k].host == host).collect();
         // Leave only a minority of the masters on this host, so that the others keep the majority
         // without it.
         for &master in masters.iter().skip(voters - (voters / 2 + 1)) {
-            let node = join(&mut l, &mut tasks, THIRD_HOST.into());
-            carry_out(&mut l, &mut tasks, Move { node, deed: Deed::Replicate(master) });
-            carry_out(&mut l, &mut tasks, Move { node, deed: Deed::Failover });
+            let node = join(&mut grown, &mut tasks, THIRD_HOST.into());
+            carry_out(&mut grown, &mut tasks, Move { node, deed: Deed::Replicate(master) });
+            carry_out(&mut grown, &mut tasks, Move { node, deed: Deed::Failover });
         }
     }
-    (!tasks.is_empty()).then_some((tasks, l))
+    (!tasks.is_empty()).then_some((tasks, grown))
 }
 
 /// Adds an empty master on a host, and returns its index.
-fn join(l: &mut Layout, tasks: &mut Vec<Task>, host: String) -> usize {
+fn join(layout: &mut Layout, tasks: &mut Vec<Task>, host: String) -> usize {
     let number = 1 + tasks.iter().filter(|task| matches!(task, Task::Join(_))).count();
     let id = format!("{number:z>40}");
     let addr = tr!("new node {number}", "新节点 {number}");
     tasks.push(Task::Join(host.clone()));
-    l.members.push(Member { id, addr, host, ..Member::default() });
-    l.members.len() - 1
+    layout.members.push(Member { id, addr, host, ..Member::default() });
+    layout.members.len() - 1
 }
 
-fn carry_out(l: &mut Layout, tasks: &mut Vec<Task>, change: Move) {
-    change.apply(l);
+fn carry_out(layout: &mut Layout, tasks: &mut Vec<Task>, change: Move) {
+    change.apply(layout);
     tasks.push(Task::Move(change));
 }
 
 /// Picks a spare replica from the master with the most healthy replicas. Returns `None` if no
 /// master has more than one.
-fn spare(l: &Layout) -> Option<usize> {
-    let alive = |m: usize| l.replicas(m).filter(|&r| !l.members[r].failing);
-    let richest = l
+fn spare(layout: &Layout) -> Option<usize> {
+    let alive = |m: usize| layout.replicas(m).filter(|&r| !layout.members[r].failing);
+    let richest = layout
         .voters()
         .filter(|&m| alive(m).count() > 1)
         .max_by_key(|&m| (alive(m).count(), usize::MAX - m))?;
     // Prefer the replica whose host has the fewest nodes.
-    let company = |r: usize| l.members.iter().filter(|m| m.host == l.members[r].host).count();
+    let company =
+        |r: usize| layout.members.iter().filter(|m| m.host == layout.members[r].host).count();
     alive(richest).min_by_key(|&r| (company(r), r))
 }
 
 /// Returns the host with the fewest nodes, excluding the one that `master` runs on.
-fn quiet_host(l: &Layout, master: usize) -> String {
-    let nodes = |host: &str| l.members.iter().filter(|m| m.host == host).count();
-    let others =
-        l.members.iter().map(|m| m.host.as_str()).filter(|host| *host != l.members[master].host);
+fn quiet_host(layout: &Layout, master: usize) -> String {
+    let nodes = |host: &str| layout.members.iter().filter(|m| m.host == host).count();
+    let others = layout
+        .members
+        .iter()
+        .map(|m| m.host.as_str())
+        .filter(|host| *host != layout.members[master].host);
     others.min_by_key(|host| nodes(host)).unwrap_or(NEW_HOST).into()
 }
 
@@ -125,8 +132,8 @@ mod tests {
     use super::super::moves::repair;
     use super::*;
 
-    fn fatal(l: &Layout) -> usize {
-        l.units().iter().filter(|u| judge(l, &u.nodes).class == Class::Fatal).count()
+    fn fatal(layout: &Layout) -> usize {
+        layout.units().iter().filter(|u| judge(layout, &u.nodes).class == Class::Fatal).count()
     }
 
     #[test]

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::layout::{Layout, Member};
-use super::shards::{Aftermath, Shards, Toll};
+use super::shards::{Aftermath, LossSummary, Shards};
 use crate::base::tr;
 use crate::report::{counted, grouped};
 
@@ -107,23 +107,23 @@ pub(super) struct Placed<'a> {
 /// Returns every failure domain: each process, each host with several processes, each rack and each
 /// zone.
 pub(super) fn units_of(all: &[Placed<'_>]) -> Vec<Unit> {
-    let node = |(k, p): (usize, &Placed<'_>)| Unit {
+    let node = |(k, process): (usize, &Placed<'_>)| Unit {
         kind: Kind::Node,
-        name: p.addr.into(),
+        name: process.addr.into(),
         nodes: [k].into(),
     };
     let mut out: Vec<Unit> = all.iter().enumerate().map(node).collect();
     for kind in [Kind::Host, Kind::Rack, Kind::Zone] {
         let mut found: BTreeMap<&str, BTreeSet<usize>> = BTreeMap::new();
-        for (k, p) in all.iter().enumerate() {
+        for (k, process) in all.iter().enumerate() {
             let name = match kind {
-                Kind::Rack => p.rack,
-                Kind::Zone => p.zone,
-                _ => Some(p.host),
+                Kind::Rack => process.rack,
+                Kind::Zone => process.zone,
+                _ => Some(process.host),
             };
-            let maybe = p.maybe.iter().map(String::as_str).filter(|_| kind == Kind::Host);
-            for name in name.into_iter().chain(maybe) {
-                _ = found.entry(name).or_default().insert(k);
+            let maybe = if kind == Kind::Host { process.maybe } else { &[] };
+            for name in name.into_iter().chain(maybe.iter().map(String::as_str)) {
+                found.entry(name).or_default().insert(k);
             }
         }
         // Skip hosts with a single node, because losing such a host is the same as losing its node.
@@ -202,7 +202,7 @@ fn orphan(
 
 /// Explains in the reader's language what happens to the cluster when these nodes fail.
 pub(super) fn reason(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>) -> Reason {
-    let Toll { class, masters, slots, stranded, votes, needed, bare } = shards.toll(lost);
+    let LossSummary { class, masters, slots, stranded, votes, needed, bare } = shards.toll(lost);
     let specific = |specific| Reason { specific, ..Reason::default() };
     let all = shards.size();
     match class {
@@ -267,8 +267,8 @@ pub(super) fn reason(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>) -
 }
 
 /// Returns [`Verdict::why`], which programs read in JSON.
-fn why(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>, toll: &Toll) -> String {
-    let Toll { masters, votes, needed, .. } = *toll;
+fn why(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>, toll: &LossSummary) -> String {
+    let LossSummary { masters, votes, needed, .. } = *toll;
     match (toll.class, toll.bare) {
         (Class::Survivable, 0) => return "every master lives and has a replica".into(),
         (Class::Survivable, n) => return format!("no master is lost; {n} without a replica"),
@@ -308,26 +308,26 @@ pub fn judge_loss(layout: &Layout, loss: &Loss) -> Verdict {
     let shards = Shards::of(layout);
     let already = layout.failing();
     let nodes = |u: &Unit| -> BTreeSet<usize> { u.nodes.union(&already).copied().collect() };
-    let mut v = verdict(layout, &shards, &loss.units.iter().flat_map(nodes).collect());
+    let mut result = verdict(layout, &shards, &loss.units.iter().flat_map(nodes).collect());
     if let [a, b] = &loss.units[..] {
         let one_by_one = |a: &Unit, b: &Unit| Aftermath::new(&shards, nodes(a)).then(&b.nodes);
-        v.staggered = Some(one_by_one(a, b).max(one_by_one(b, a)));
+        result.staggered = Some(one_by_one(a, b).max(one_by_one(b, a)));
     }
-    v
+    result
 }
 
 /// Returns the layout after the cluster has recovered. See `Shards::recovered`.
 pub fn recovered(layout: &Layout, lost: &BTreeSet<usize>) -> Layout {
-    let mut l = layout.clone();
-    Shards::of(layout).recovered(lost).put_into(&mut l);
-    l
+    let mut after = layout.clone();
+    Shards::of(layout).recovered(lost).put_into(&mut after);
+    after
 }
 
 /// Swaps the roles of a replica and its master.
-pub fn promote(l: &mut Layout, replica: usize) {
-    let mut shards = Shards::of(l);
+pub fn promote(layout: &mut Layout, replica: usize) {
+    let mut shards = Shards::of(layout);
     shards.promote(replica);
-    shards.put_into(l);
+    shards.put_into(layout);
 }
 
 #[cfg(test)]
@@ -335,10 +335,10 @@ mod tests {
     use super::super::layout::tests::ring;
     use super::*;
 
-    fn of(l: &Layout, names: &[&str]) -> Verdict {
-        let units = l.units();
+    fn of(layout: &Layout, names: &[&str]) -> Verdict {
+        let units = layout.units();
         let pick = |n: &&str| units.iter().find(|u| u.name == *n).unwrap().clone();
-        judge_loss(l, &Loss { units: names.iter().map(pick).collect() })
+        judge_loss(layout, &Loss { units: names.iter().map(pick).collect() })
     }
 
     #[test]

@@ -28,20 +28,20 @@ pub enum Deed {
 
 impl Move {
     /// Returns the `redis-cli` command line for this move.
-    pub fn command(&self, l: &Layout) -> String {
-        let ask = l.members[self.node].ask();
+    pub fn command(&self, layout: &Layout) -> String {
+        let ask = layout.members[self.node].ask();
         match self.deed {
             Deed::Failover => format!("{ask} cluster failover"),
             Deed::Replicate(m) => {
-                format!("{ask} cluster replicate {}", shell_quote(&l.members[m].id))
+                format!("{ask} cluster replicate {}", shell_quote(&layout.members[m].id))
             }
         }
     }
 
-    pub fn apply(&self, l: &mut Layout) {
+    pub fn apply(&self, layout: &mut Layout) {
         match self.deed {
-            Deed::Failover => promote(l, self.node),
-            Deed::Replicate(m) => l.members[self.node].master = Some(m),
+            Deed::Failover => promote(layout, self.node),
+            Deed::Replicate(m) => layout.members[self.node].master = Some(m),
         }
     }
 }
@@ -63,7 +63,7 @@ pub fn repair_while(
     let moves = necessary(&start, greedy(&mut start.clone(), most, wanted));
     let mut exposure = start;
     let mut after = layout.clone();
-    for m in moves.iter() {
+    for m in &moves {
         exposure.apply(m);
     }
     exposure.shards.put_into(&mut after);
@@ -74,8 +74,14 @@ pub fn repair_while(
 /// the number of nodes, hosts, racks and zones whose loss would be fatal.
 fn necessary(start: &Exposure, mut moves: Vec<Move>) -> Vec<Move> {
     let fatal = |moves: &[Move]| {
-        let mut e = start.clone();
-        moves.iter().all(|m| e.accepts(m) && e.carry_out(m).is_some()).then_some(e.fatal)
+        let mut exposure = start.clone();
+        for m in moves {
+            if !exposure.accepts(m) {
+                return None;
+            }
+            exposure.carry_out(m)?;
+        }
+        Some(exposure.fatal)
     };
     let Some(least) = fatal(&moves) else { return moves };
     for i in (0..moves.len()).rev() {
@@ -91,22 +97,22 @@ fn necessary(start: &Exposure, mut moves: Vec<Move>) -> Vec<Move> {
 /// The cost to minimise. The search ends when the first component reaches 0.
 pub(super) type Cost = (usize, u64);
 /// A callback that receives a set of moves and the resulting cost, and returns whether to continue.
-pub(super) type Each<'a, M> = &'a mut dyn FnMut(&[M], Cost) -> bool;
+pub(super) type CandidateVisitor<'a, M> = &'a mut dyn FnMut(&[M], Cost) -> bool;
 /// The reduction in each component of [`Cost`].
-type Saved = (i64, i64);
+type CostReduction = (i64, i64);
 
 /// A problem that [`greedy`] can solve: a state with a cost, and moves that may reduce it.
-pub(super) trait Puzzle {
+pub(super) trait SearchProblem {
     type Move: Clone;
     fn cost(&self) -> Cost;
-    fn candidates(&mut self, each: Each<'_, Self::Move>);
-    fn apply(&mut self, m: &Self::Move);
+    fn candidates(&mut self, each: CandidateVisitor<'_, Self::Move>);
+    fn apply(&mut self, change: &Self::Move);
 }
 
 /// Repeatedly applies the candidate with the largest cost reduction per move, taking the first in a
 /// tie. Stops when the first cost component is 0, no candidate reduces the cost, at least `most`
 /// moves have been applied, or `wanted` returns false. Returns the applied moves.
-pub(super) fn greedy<P: Puzzle>(
+pub(super) fn greedy<P: SearchProblem>(
     puzzle: &mut P,
     most: usize,
     wanted: &dyn Fn() -> bool,
@@ -117,23 +123,26 @@ pub(super) fn greedy<P: Puzzle>(
         if now.0 == 0 {
             break;
         }
-        let mut best: Option<(Saved, Vec<P::Move>)> = None;
-        puzzle.candidates(&mut |moves, then| {
-            let saved = (now.0 as i64 - then.0 as i64, now.1 as i64 - then.1 as i64);
+        let mut best: Option<(CostReduction, Vec<P::Move>)> = None;
+        puzzle.candidates(&mut |moves, new_cost| {
+            let reduction = (now.0 as i64 - new_cost.0 as i64, now.1 as i64 - new_cost.1 as i64);
             let n = moves.len() as i64;
-            // Compare the savings per command: `saved / n > b / m` is the same as
-            // `saved * m > b * n`.
+            // Compare the reductions per command: `reduction / n > b / m` is the same as
+            // `reduction * m > b * n`.
             let better = best.as_ref().is_none_or(|(b, with)| {
                 let m = with.len() as i64;
-                (saved.0 * m, saved.1 * m) > (b.0 * n, b.1 * n)
+                (reduction.0 * m, reduction.1 * m) > (b.0 * n, b.1 * n)
             });
-            if saved > (0, 0) && better {
-                best = Some((saved, moves.to_vec()));
+            if reduction > (0, 0) && better {
+                best = Some((reduction, moves.to_vec()));
             }
             wanted()
         });
-        let Some((_, moves)) = best.filter(|_| wanted()) else { break };
-        for m in moves.iter() {
+        let Some((_, moves)) = best else { break };
+        if !wanted() {
+            break;
+        }
+        for m in &moves {
             puzzle.apply(m);
         }
         done.extend(moves);
@@ -151,7 +160,7 @@ struct Exposure {
     of_node: Vec<SmallVec<[usize; 4]>>,
     /// Nodes that are down and cannot execute commands.
     down: Vec<bool>,
-    units: Vec<Taken>,
+    units: Vec<UnitCounts>,
     fatal: usize,
     stranded: u64,
 }
@@ -159,7 +168,7 @@ struct Exposure {
 /// The number of masters in a unit and the number of slots they own. `orphans` and `orphaned` are
 /// the same counts, restricted to masters with no eligible replica outside the unit.
 #[derive(Clone, Copy, Default)]
-struct Taken {
+struct UnitCounts {
     masters: i64,
     slots: i64,
     orphans: i64,
@@ -167,51 +176,51 @@ struct Taken {
 }
 
 impl Exposure {
-    fn of(l: &Layout) -> Exposure {
-        let units = l.units();
-        let mut of_node = vec![SmallVec::new(); l.members.len()];
+    fn of(layout: &Layout) -> Exposure {
+        let units = layout.units();
+        let mut of_node = vec![SmallVec::new(); layout.members.len()];
         for (i, unit) in units.iter().enumerate() {
-            for &k in unit.nodes.iter() {
+            for &k in &unit.nodes {
                 of_node[k].push(i);
             }
         }
-        let down = l.members.iter().map(|m| m.failing).collect();
-        let shards = Shards::of(l);
-        let units = vec![Taken::default(); units.len()];
-        let mut e = Exposure { shards, of_node, down, units, fatal: 0, stranded: 0 };
-        for m in e.shards.voters().collect::<Vec<_>>() {
-            e.count(m, true);
+        let down = layout.members.iter().map(|m| m.failing).collect();
+        let shards = Shards::of(layout);
+        let units = vec![UnitCounts::default(); units.len()];
+        let mut exposure = Exposure { shards, of_node, down, units, fatal: 0, stranded: 0 };
+        for m in exposure.shards.voters().collect::<Vec<_>>() {
+            exposure.count(m, true);
         }
-        e
+        exposure
     }
 
     /// Returns the number of slots that stay without a master if the unit is lost, or `None` if
     /// that loss is not fatal.
     fn fatal(&self, unit: usize) -> Option<u64> {
-        let t = self.units[unit];
+        let counts = self.units[unit];
         let no_majority =
-            i64::from(self.shards.size()) - t.masters < i64::from(self.shards.needed());
-        let slots = if no_majority { t.slots } else { t.orphaned };
-        (t.masters > 0 && (no_majority || t.orphans > 0)).then_some(slots as u64)
+            i64::from(self.shards.size()) - counts.masters < i64::from(self.shards.needed());
+        let slots = if no_majority { counts.slots } else { counts.orphaned };
+        (counts.masters > 0 && (no_majority || counts.orphans > 0)).then_some(slots as u64)
     }
 
-    /// Adds a master to the counts of all units that contain it, or removes it if `there` is false.
-    fn count(&mut self, master: usize, there: bool) {
+    /// Adds a master to the counts of all units that contain it, or removes it from them.
+    fn count(&mut self, master: usize, is_added: bool) {
         if !self.shards.votes(master) {
             return;
         }
-        let one = if there { 1 } else { -1 };
+        let sign = if is_added { 1 } else { -1 };
         let slots = i64::from(self.shards.slots(master));
         for i in 0..self.of_node[master].len() {
             let unit = self.of_node[master][i];
             let before = self.fatal(unit);
             let orphan = self.shards.heir(master, |r| self.of_node[r].contains(&unit)).is_none();
-            let t = &mut self.units[unit];
-            t.masters = t.masters + one;
-            t.slots = t.slots + one * slots;
+            let counts = &mut self.units[unit];
+            counts.masters += sign;
+            counts.slots += sign * slots;
             if orphan {
-                t.orphans = t.orphans + one;
-                t.orphaned = t.orphaned + one * slots;
+                counts.orphans += sign;
+                counts.orphaned += sign * slots;
             }
             let after = self.fatal(unit);
             self.fatal = self.fatal + usize::from(after.is_some()) - usize::from(before.is_some());
@@ -220,30 +229,31 @@ impl Exposure {
     }
 
     /// Returns whether the nodes have the roles that the command requires.
-    fn accepts(&self, m: &Move) -> bool {
-        let is_replica = self.shards.master(m.node).is_some();
-        match m.deed {
+    fn accepts(&self, change: &Move) -> bool {
+        let is_replica = self.shards.master(change.node).is_some();
+        match change.deed {
             Deed::Failover => is_replica,
             Deed::Replicate(master) => {
-                (is_replica || self.shards.is_idle(m.node)) && self.shards.master(master).is_none()
+                (is_replica || self.shards.is_idle(change.node))
+                    && self.shards.master(master).is_none()
             }
         }
     }
 
     /// Applies a move, and returns the information needed to undo it.
-    fn carry_out(&mut self, m: &Move) -> Option<Undo> {
-        let master = self.shards.master(m.node);
-        match (m.deed, master) {
+    fn carry_out(&mut self, change: &Move) -> Option<Undo> {
+        let master = self.shards.master(change.node);
+        match (change.deed, master) {
             (Deed::Failover, Some(master)) => {
                 self.count(master, false);
-                self.shards.promote(m.node);
-                self.count(m.node, true);
+                self.shards.promote(change.node);
+                self.count(change.node, true);
                 Some(Undo::Failover(master))
             }
             (Deed::Failover, None) => None,
             (Deed::Replicate(other), _) => {
-                self.hand_over(m.node, Some(other));
-                Some(Undo::Follow(m.node, master))
+                self.hand_over(change.node, Some(other));
+                Some(Undo::Follow(change.node, master))
             }
         }
     }
@@ -267,9 +277,11 @@ impl Exposure {
         let cost = self.cost();
         for undo in undo.into_iter().rev().flatten() {
             match undo {
-                Undo::Failover(node) => _ = self.carry_out(&Move { node, deed: Deed::Failover }),
+                Undo::Failover(node) => {
+                    self.carry_out(&Move { node, deed: Deed::Failover });
+                }
                 Undo::Follow(node, master) => self.hand_over(node, master),
-            };
+            }
         }
         cost
     }
@@ -290,7 +302,7 @@ enum Undo {
     Follow(usize, Option<usize>),
 }
 
-impl Puzzle for Exposure {
+impl SearchProblem for Exposure {
     type Move = Move;
 
     /// Returns the number of nodes, hosts, racks and zones whose loss is fatal, and the number of
@@ -301,7 +313,7 @@ impl Puzzle for Exposure {
 
     /// Tries single commands first, then replica swaps in which one of the two replicas shares a
     /// host, rack or zone with its master.
-    fn candidates(&mut self, each: Each<'_, Move>) {
+    fn candidates(&mut self, each: CandidateVisitor<'_, Move>) {
         let all = || (0..self.shards.len()).filter(|&k| !self.down[k]);
         let replicas: Vec<(usize, usize)> =
             all().filter_map(|k| self.shards.master(k).map(|m| (k, m))).collect();
@@ -315,27 +327,40 @@ impl Puzzle for Exposure {
         // Whether two nodes share a host, rack or zone.
         let together = |a: usize, b: usize| of_node[a].iter().any(|unit| of_node[b].contains(unit));
         let helps = |a: usize, b: usize| a != b && (threatened[a] || threatened[b]);
-        let mut promotable = replicas.iter().filter(|(_, m)| threatened[*m] && !down[*m]);
-        let _ = promotable.all(|&(node, _)| ask(self, &[Move { node, deed: Deed::Failover }]))
-            && idle
-                .iter()
-                .all(|&r| masters.iter().all(|&m| !threatened[m] || ask(self, &[to(r, m)])))
-            && replicas.iter().all(|&(r, old)| {
-                masters
-                    .iter()
-                    .filter(|&&m| helps(m, old) && !together(r, m))
-                    .all(|&m| ask(self, &[to(r, m)]))
-            })
-            && replicas.iter().filter(|&&(a, ma)| together(a, ma)).all(|&(a, ma)| {
-                let fits = |&&(b, mb): &&(usize, usize)| {
-                    helps(ma, mb) && !together(a, mb) && !together(b, ma)
-                };
-                replicas.iter().filter(fits).all(|&(b, mb)| ask(self, &[to(a, mb), to(b, ma)]))
-            });
+        for &(node, master) in &replicas {
+            let may_help = threatened[master] && !down[master];
+            if may_help && !ask(self, &[Move { node, deed: Deed::Failover }]) {
+                return;
+            }
+        }
+        for &node in &idle {
+            for &master in &masters {
+                if threatened[master] && !ask(self, &[to(node, master)]) {
+                    return;
+                }
+            }
+        }
+        for &(replica, old) in &replicas {
+            for &master in &masters {
+                let may_help = helps(master, old) && !together(replica, master);
+                if may_help && !ask(self, &[to(replica, master)]) {
+                    return;
+                }
+            }
+        }
+        for &(a, master_a) in replicas.iter().filter(|&&(a, master)| together(a, master)) {
+            for &(b, master_b) in &replicas {
+                let may_help =
+                    helps(master_a, master_b) && !together(a, master_b) && !together(b, master_a);
+                if may_help && !ask(self, &[to(a, master_b), to(b, master_a)]) {
+                    return;
+                }
+            }
+        }
     }
 
-    fn apply(&mut self, m: &Move) {
-        self.carry_out(m);
+    fn apply(&mut self, change: &Move) {
+        self.carry_out(change);
     }
 }
 
@@ -349,15 +374,18 @@ mod tests {
     use super::*;
     use crate::base::fuzz;
 
-    fn fatal(l: &Layout) -> usize {
-        cost(l).0
+    fn fatal(layout: &Layout) -> usize {
+        cost(layout).0
     }
 
     /// Recomputes `Exposure::cost` from scratch, by evaluating the failure of every node, host,
     /// rack and zone.
-    fn cost(l: &Layout) -> (usize, u64) {
-        let fatal =
-            l.units().into_iter().map(|u| judge(l, &u.nodes)).filter(|v| v.class == Class::Fatal);
+    fn cost(layout: &Layout) -> (usize, u64) {
+        let fatal = layout
+            .units()
+            .into_iter()
+            .map(|u| judge(layout, &u.nodes))
+            .filter(|v| v.class == Class::Fatal);
         fatal.fold((0, 0), |(n, slots), v| (n + 1, slots + u64::from(v.stranded)))
     }
 
@@ -373,7 +401,9 @@ mod tests {
                 let mut best: Option<((usize, u64), Vec<Move>)> = None;
                 exposure.candidates(&mut |moves, then| {
                     let mut next = l.clone();
-                    moves.iter().for_each(|m| m.apply(&mut next));
+                    for m in moves {
+                        m.apply(&mut next);
+                    }
                     if then != cost(&next) {
                         wrong = Some(moves.to_vec());
                     }

@@ -27,7 +27,7 @@ pub(super) struct Key {
 }
 
 /// The expected format of a line, for error messages.
-const WANTED: &str = "`NODE HOST [RACK [ZONE]]`";
+const LINE_FORMAT: &str = "`NODE HOST [RACK [ZONE]]`";
 
 /// Parses a host map with lines of the form `NODE HOST [RACK [ZONE]]`. NODE is `ip:port`, a bare
 /// `ip` for all nodes at that address, or a node id prefix. `#` starts a comment. The map may also
@@ -79,16 +79,16 @@ fn match_lines(name: &str, text: &str, keys: &[Key]) -> Result<Matched, Vec<Stri
             let lacks =
                 if word(0).is_some() { tr!("host", "主机") } else { tr!("node", "节点") };
             wrong.push(tr!(
-                "{at}: `{said}` has no {lacks}: write {WANTED}",
-                "{at}: `{said}` 缺少{lacks}：请写成 {WANTED}"
+                "{at}: `{said}` has no {lacks}: write {LINE_FORMAT}",
+                "{at}: `{said}` 缺少{lacks}：请写成 {LINE_FORMAT}"
             ));
             continue;
         };
         if words.len() > 4 {
             wrong.push(tr!(
-                "{at}: too many words: write {WANTED}. If names contain spaces, separate the cells \
-                 with semicolons or tabs",
-                "{at}: 这一行的词太多：请写成 {WANTED}。名字中有空格时，请用分号或制表符分隔"
+                "{at}: too many words: write {LINE_FORMAT}. If names contain spaces, separate \
+                 the cells with semicolons or tabs",
+                "{at}: 这一行的词太多：请写成 {LINE_FORMAT}。名字中有空格时，请用分号或制表符分隔"
             ));
             continue;
         }
@@ -178,8 +178,10 @@ fn complete_hosts(places: &mut [Place]) {
         }
     }
     for p in places.iter_mut().filter(|p| !p.host.contains('.')) {
-        let names = full.get(&folded(&p.host)).filter(|names| names.len() == 1);
-        for name in names.into_iter().flatten() {
+        if let Some(names) = full.get(&folded(&p.host))
+            && names.len() == 1
+            && let Some(name) = names.first()
+        {
             p.host.clone_from(name);
         }
     }

@@ -11,9 +11,9 @@ use crate::slot::SLOTS;
 use crate::text::{NodeFlags, NodeLine, NodeName, NodesText, OpenSlot};
 
 /// The address to assume for a node that does not know its own address yet.
-const HERE: &str = "127.0.0.1";
+const DEFAULT_IP: &str = "127.0.0.1";
 /// Maximum number of open slots to list.
-const SHOWN: usize = 5;
+const MAX_OPEN_SLOTS_SHOWN: usize = 5;
 
 /// Converts parsed nodes to a layout.
 ///
@@ -22,30 +22,33 @@ const SHOWN: usize = 5;
 pub(super) fn read(file: &str, text: &NodesText) -> Result<Layout, Vec<String>> {
     let mut notes = Vec::new();
     let mut all = text.nodes.clone();
-    let alive: BTreeSet<String> = all.iter().filter(|n| !is_failing(n)).map(address).collect();
+    let alive: BTreeSet<String> =
+        all.iter().filter(|node| !is_failing(node)).map(address).collect();
     // If a running node has taken over a failed node's address, treat the failed node as having no
     // address.
-    for n in all.iter_mut().filter(|n| is_failing(n) && alive.contains(&address(n))) {
-        n.flags = n.flags.with(NodeFlags::NOADDR);
+    for node in all.iter_mut().filter(|node| is_failing(node) && alive.contains(&address(node))) {
+        node.flags = node.flags.with(NodeFlags::NOADDR);
     }
-    let followed: BTreeSet<NodeName> = all.iter().filter_map(|n| n.master).collect();
+    let followed: BTreeSet<NodeName> = all.iter().filter_map(|node| node.master).collect();
     // Ignore nodes that have no known address, no slots and no replicas.
-    let belongs = |n: &&NodeLine| !is_lost(n) || !n.slots.is_empty() || followed.contains(&n.name);
+    let belongs = |node: &&NodeLine| {
+        !is_lost(node) || !node.slots.is_empty() || followed.contains(&node.name)
+    };
     let (nodes, left): (Vec<&NodeLine>, Vec<&NodeLine>) = all.iter().partition(belongs);
-    notes.extend(left.iter().map(|n| leftover(n)));
+    notes.extend(left.iter().map(|node| leftover(node)));
     let wrong = mistakes(file, &nodes);
     if !wrong.is_empty() {
         return Err(wrong);
     }
     let index: BTreeMap<NodeName, usize> =
-        nodes.iter().enumerate().map(|(k, n)| (n.name, k)).collect();
-    let master = |n: &NodeLine| n.master.and_then(|m| index.get(&m).copied());
-    let mut members: Vec<Member> = nodes.iter().map(|n| member(n, master(n))).collect();
+        nodes.iter().enumerate().map(|(k, node)| (node.name, k)).collect();
+    let master = |node: &NodeLine| node.master.and_then(|m| index.get(&m).copied());
+    let mut members: Vec<Member> = nodes.iter().map(|node| member(node, master(node))).collect();
     notes.extend(open_slots(&nodes, &members));
     let asked = nodes
         .iter()
         .zip(&members)
-        .find(|(n, _)| n.flags.has(NodeFlags::MYSELF))
+        .find(|(node, _)| node.flags.has(NodeFlags::MYSELF))
         .map(|(_, m)| m.host.clone());
     match asked.filter(|host| !is_loopback(host)) {
         Some(host) => notes.extend(misnamed(&mut members, &host)),
@@ -56,21 +59,21 @@ pub(super) fn read(file: &str, text: &NodesText) -> Result<Layout, Vec<String>> 
 }
 
 /// Returns whether the node has no known address, or has not completed its handshake.
-fn is_lost(n: &NodeLine) -> bool {
-    let is_named = !n.ip.is_empty() || n.flags.has(NodeFlags::MYSELF);
-    n.flags.has(NodeFlags::NOADDR) || n.flags.has(NodeFlags::HANDSHAKE) || !is_named
+fn is_lost(node: &NodeLine) -> bool {
+    let is_named = !node.ip.is_empty() || node.flags.has(NodeFlags::MYSELF);
+    node.flags.has(NodeFlags::NOADDR) || node.flags.has(NodeFlags::HANDSHAKE) || !is_named
 }
 
 /// Returns whether CLUSTER NODES shows the node as PFAIL or FAIL, in a handshake, or without a
 /// known address.
-pub(super) fn is_failing(n: &NodeLine) -> bool {
-    n.flags.has(NodeFlags::PFAIL) || n.flags.has(NodeFlags::FAIL) || is_lost(n)
+pub(super) fn is_failing(node: &NodeLine) -> bool {
+    node.flags.has(NodeFlags::PFAIL) || node.flags.has(NodeFlags::FAIL) || is_lost(node)
 }
 
-fn leftover(n: &NodeLine) -> String {
-    let id = &n.name.as_str()[..8];
-    if n.flags.has(NodeFlags::HANDSHAKE) {
-        let addr = format!("{}:{}", n.ip, n.port);
+fn leftover(node: &NodeLine) -> String {
+    let id = &node.name.as_str()[..8];
+    if node.flags.has(NodeFlags::HANDSHAKE) {
+        let addr = format!("{}:{}", node.ip, node.port);
         return tr!(
             "{addr} is in handshake and no member yet; it is left out",
             "{addr} 还在握手，尚未加入集群，已忽略"
@@ -84,35 +87,35 @@ fn leftover(n: &NodeLine) -> String {
 }
 
 /// Returns a node's address, falling back to a prefix of its id.
-fn address(n: &NodeLine) -> String {
-    if is_lost(n) {
-        let id = &n.name.as_str()[..8];
-        let was = if n.ip.is_empty() {
+fn address(node: &NodeLine) -> String {
+    if is_lost(node) {
+        let id = &node.name.as_str()[..8];
+        let was = if node.ip.is_empty() {
             tr!("no address", "无地址")
         } else {
-            tr!("was {}:{}", "原为 {}:{}", n.ip, n.client_port().0)
+            tr!("was {}:{}", "原为 {}:{}", node.ip, node.client_port().0)
         };
         return format!("{id}... ({was})");
     }
-    format!("{}:{}", if n.ip.is_empty() { HERE } else { &n.ip }, n.client_port().0)
+    format!("{}:{}", if node.ip.is_empty() { DEFAULT_IP } else { &node.ip }, node.client_port().0)
 }
 
-fn member(n: &NodeLine, master: Option<usize>) -> Member {
-    let addr = address(n);
+fn member(node: &NodeLine, master: Option<usize>) -> Member {
+    let addr = address(node);
     Member {
-        id: n.name.to_string(),
+        id: node.name.to_string(),
         master,
-        slots: n.slots.clone(),
-        no_failover: n.flags.has(NodeFlags::NOFAILOVER),
-        failing: is_failing(n),
-        host: if is_lost(n) {
+        slots: node.slots.clone(),
+        no_failover: node.flags.has(NodeFlags::NOFAILOVER),
+        failing: is_failing(node),
+        host: if is_lost(node) {
             addr.clone()
         } else {
             addr.rsplit_once(':').map_or("", |(ip, _)| ip).into()
         },
         addr,
-        hostname: n.hostname.clone(),
-        tls: n.client_port().1,
+        hostname: node.hostname.clone(),
+        tls: node.client_port().1,
         ..Member::default()
     }
 }
@@ -122,21 +125,21 @@ fn mistakes(file: &str, nodes: &[&NodeLine]) -> Vec<String> {
     let mut wrong = Vec::new();
     let mut index: BTreeMap<NodeName, usize> = BTreeMap::new();
     let mut addrs: BTreeMap<String, NodeName> = BTreeMap::new();
-    for (i, n) in nodes.iter().enumerate() {
-        if let Some(first) = index.insert(n.name, i) {
-            let name = n.name;
+    for (i, node) in nodes.iter().enumerate() {
+        if let Some(first) = index.insert(node.name, i) {
+            let name = node.name;
             let first = first + 1;
             let second = i + 1;
             wrong.push(tr!(
                 "{file}: node {name} is there twice, as node {first} and {second}",
                 "{file}: 节点 {name} 出现了两次，分别是第 {first} 个和第 {second} 个"
             ));
-        } else if let Some(other) = addrs.insert(address(n), n.name) {
+        } else if let Some(other) = addrs.insert(address(node), node.name) {
             wrong.push(tr!(
                 "{file}: {} is the address of {other} and of {}",
                 "{file}: {} 同时是 {other} 和 {} 的地址",
-                address(n),
-                n.name
+                address(node),
+                node.name
             ));
         }
     }
@@ -147,21 +150,21 @@ fn mistakes(file: &str, nodes: &[&NodeLine]) -> Vec<String> {
         ));
     }
     let mut owner: Vec<Option<usize>> = vec![None; SLOTS.into()];
-    for (i, n) in nodes.iter().enumerate() {
-        let mut slots = n.slots.iter().flat_map(|&(a, b)| a..=b);
+    for (i, node) in nodes.iter().enumerate() {
+        let mut slots = node.slots.iter().flat_map(|&(a, b)| a..=b);
         if let Some(slot) = slots.find(|&s| owner[usize::from(s)].replace(i).is_some()) {
             wrong.push(tr!(
                 "{file}: slot {slot} has two owners, one is {}",
                 "{file}: 槽 {slot} 属于两个节点，其中一个是 {}",
-                n.name
+                node.name
             ));
         }
     }
     let bare = owner.iter().filter(|o| o.is_none()).count();
-    let is_orphan = |n: &&&NodeLine| {
-        n.flags.has(NodeFlags::SLAVE) && n.master.is_none_or(|m| !index.contains_key(&m))
+    let is_orphan = |node: &&&NodeLine| {
+        node.flags.has(NodeFlags::SLAVE) && node.master.is_none_or(|m| !index.contains_key(&m))
     };
-    let orphans = nodes.iter().filter(is_orphan).map(|n| address(n)).collect::<Vec<_>>();
+    let orphans = nodes.iter().filter(is_orphan).map(|node| address(node)).collect::<Vec<_>>();
     // Don't report unowned slots if there are other errors, which may be what caused them.
     if wrong.is_empty() && bare > 0 {
         let first = owner.iter().position(Option::is_none).unwrap_or(0);
@@ -187,7 +190,7 @@ fn mistakes(file: &str, nodes: &[&NodeLine]) -> Vec<String> {
 /// Returns a note about open slots.
 fn open_slots(nodes: &[&NodeLine], members: &[Member]) -> Option<String> {
     let name = |id: NodeName| {
-        let at = nodes.iter().position(|n| n.name == id);
+        let at = nodes.iter().position(|node| node.name == id);
         at.map_or_else(|| format!("{}...", &id.as_str()[..8]), |k| members[k].addr.clone())
     };
     let one = |me: &str, open: &OpenSlot| match open {
@@ -198,13 +201,15 @@ fn open_slots(nodes: &[&NodeLine], members: &[Member]) -> Option<String> {
             tr!("{slot} (from {} to {me})", "{slot}（从 {} 到 {me}）", name(*from))
         }
     };
-    let all =
-        nodes.iter().zip(members).flat_map(|(n, m)| n.open.iter().map(|open| one(&m.addr, open)));
+    let all = nodes
+        .iter()
+        .zip(members)
+        .flat_map(|(node, m)| node.open.iter().map(|open| one(&m.addr, open)));
     let all: Vec<String> = all.collect();
     let (slot, verb, them) =
         if all.len() == 1 { ("slot", "is", "it") } else { ("slots", "are", "them") };
-    let more = if all.len() > SHOWN { ", ..." } else { "" };
-    let shown = all.iter().take(SHOWN).cloned().collect::<Vec<_>>().join(", ");
+    let more = if all.len() > MAX_OPEN_SLOTS_SHOWN { ", ..." } else { "" };
+    let shown = all.iter().take(MAX_OPEN_SLOTS_SHOWN).cloned().collect::<Vec<_>>().join(", ");
     (!all.is_empty()).then(|| {
         tr!(
             "{} {slot} {verb} open: {shown}{more}: a resharding runs, or was broken off; a \
@@ -220,7 +225,7 @@ fn open_slots(nodes: &[&NodeLine], members: &[Member]) -> Option<String> {
 /// other host can reach such an address. Returns a note about this.
 fn misnamed(members: &mut [Member], asked: &str) -> Option<String> {
     let mut here: Vec<&mut Member> = members.iter_mut().filter(|m| is_loopback(&m.host)).collect();
-    for m in here.iter_mut() {
+    for m in &mut here {
         m.host = asked.into();
     }
     if here.is_empty() {

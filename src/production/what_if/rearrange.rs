@@ -8,7 +8,7 @@
 
 use std::collections::BTreeSet;
 
-use super::moves::{Each, Puzzle, greedy};
+use super::moves::{CandidateVisitor, SearchProblem, greedy};
 use super::procedure::sentinel::procedure;
 use super::sentinels::{ASKED, Part, Process, Watch};
 use super::{Class, layout::Place};
@@ -66,15 +66,15 @@ pub fn repair(watch: &Watch, most: usize) -> (Vec<Change>, Watch) {
 }
 
 /// Returns the deployment after these changes.
-fn changed(w: &Watch, changes: &[Change]) -> Watch {
-    let mut w = w.clone();
-    for c in changes.iter() {
-        c.apply(&mut w);
+fn changed(watch: &Watch, changes: &[Change]) -> Watch {
+    let mut watch = watch.clone();
+    for change in changes {
+        change.apply(&mut watch);
     }
-    w
+    watch
 }
 
-impl Puzzle for Watch {
+impl SearchProblem for Watch {
     type Move = Change;
 
     /// Counts the processes, hosts, racks and zones whose loss is fatal. Includes the state after a
@@ -86,39 +86,47 @@ impl Puzzle for Watch {
         (now + fatal(self) + after_failovers(self).iter().map(fatal).sum::<usize>(), 0)
     }
 
-    fn candidates(&mut self, each: Each<'_, Change>) {
-        candidates(self).into_iter().all(|changes| each(&changes, changed(self, &changes).cost()));
+    fn candidates(&mut self, each: CandidateVisitor<'_, Change>) {
+        for changes in candidates(self) {
+            if !each(&changes, changed(self, &changes).cost()) {
+                return;
+            }
+        }
     }
-    fn apply(&mut self, m: &Change) {
-        Change::apply(m, self);
+    fn apply(&mut self, change: &Change) {
+        Change::apply(change, self);
     }
 }
 
 /// Returns the number of processes, hosts, racks and zones whose loss is fatal. Ignores those that
 /// are already down.
-pub(crate) fn fatal(w: &Watch) -> usize {
-    let down = w.down();
-    let units = w.units().into_iter().filter(|u| !u.nodes.is_subset(&down));
-    units.filter(|u| w.judge(&u.nodes).class == Class::Fatal).count()
+pub(crate) fn fatal(watch: &Watch) -> usize {
+    let down = watch.down();
+    let units = watch.units().into_iter().filter(|u| !u.nodes.is_subset(&down));
+    units.filter(|u| watch.judge(&u.nodes).class == Class::Fatal).count()
 }
 
 /// For each replica that can be promoted, returns the deployment after a failover to it. The old
 /// master is then a replica.
-pub(crate) fn after_failovers(w: &Watch) -> Vec<Watch> {
-    (0..w.processes.len())
-        .filter(|&i| w.is_heir(i))
-        .map(|i| changed(w, &[Change::Failover(i)]))
+pub(crate) fn after_failovers(watch: &Watch) -> Vec<Watch> {
+    (0..watch.processes.len())
+        .filter(|&i| watch.is_heir(i))
+        .map(|i| changed(watch, &[Change::Failover(i)]))
         .collect()
 }
 
 /// Returns all single changes, easiest first. If none of them is sufficient, also returns pairs of
 /// changes.
-fn candidates(w: &Watch) -> Vec<Vec<Change>> {
+fn candidates(watch: &Watch) -> Vec<Vec<Change>> {
     let mut places: Vec<Place> = Vec::new();
     // Without a host map, the host of the sentinel that replied is unknown, so nothing can be moved
     // there.
-    for p in w.processes.iter().filter(|p| p.host != ASKED) {
-        let at = Place { host: p.host.clone(), rack: p.rack.clone(), zone: p.zone.clone() };
+    for process in watch.processes.iter().filter(|process| process.host != ASKED) {
+        let at = Place {
+            host: process.host.clone(),
+            rack: process.rack.clone(),
+            zone: process.zone.clone(),
+        };
         if !places.contains(&at) {
             places.push(at);
         }
@@ -127,36 +135,42 @@ fn candidates(w: &Watch) -> Vec<Vec<Change>> {
     // hosts, one has at least half of the sentinels, so losing it prevents a failover.
     for host in [NEW_HOST, THIRD_HOST] {
         let is_wanted = host == NEW_HOST || places.len() < 3;
-        if is_wanted && !places.iter().any(|p| p.host == host) {
+        if is_wanted && !places.iter().any(|process| process.host == host) {
             places.push(Place { host: host.into(), ..Place::default() });
         }
     }
     let up = |part| {
-        (0..w.processes.len()).filter(move |&i| w.processes[i].part == part && !w.processes[i].down)
+        (0..watch.processes.len())
+            .filter(move |&i| watch.processes[i].part == part && !watch.processes[i].down)
     };
     let mut out: Vec<Vec<Change>> = Vec::new();
-    if w.processes.iter().any(|p| p.greets) {
+    if watch.processes.iter().any(|process| process.greets) {
         out.push(vec![Change::Admit]);
     }
-    if w.processes.iter().any(Process::is_dead_sentinel) {
+    if watch.processes.iter().any(Process::is_dead_sentinel) {
         out.push(vec![Change::Forget]);
     }
-    let dead = |p: &Process| p.part != Part::Sentinel && p.down;
+    let dead = |process: &Process| process.part != Part::Sentinel && process.down;
     out.extend(
-        (0..w.processes.len()).filter(|&i| dead(&w.processes[i])).map(|i| vec![Change::Start(i)]),
+        (0..watch.processes.len())
+            .filter(|&i| dead(&watch.processes[i]))
+            .map(|i| vec![Change::Start(i)]),
     );
-    let majority = w.processes.iter().filter(|p| p.part == Part::Sentinel).count() / 2 + 1;
-    if w.quorum > majority {
+    let majority =
+        watch.processes.iter().filter(|process| process.part == Part::Sentinel).count() / 2 + 1;
+    if watch.quorum > majority {
         out.push(vec![Change::Quorum(majority)]);
     }
     out.extend(
-        up(Part::Replica).filter(|&i| w.processes[i].priority == 0).map(|i| vec![Change::Allow(i)]),
+        up(Part::Replica)
+            .filter(|&i| watch.processes[i].priority == 0)
+            .map(|i| vec![Change::Allow(i)]),
     );
-    let heirs = up(Part::Replica).filter(|&i| w.is_heir(i));
+    let heirs = up(Part::Replica).filter(|&i| watch.is_heir(i));
     out.extend(heirs.map(|i| vec![Change::Failover(i)]));
-    let elsewhere = |i: usize| places.iter().filter(move |at| at.host != w.processes[i].host);
+    let elsewhere = |i: usize| places.iter().filter(move |at| at.host != watch.processes[i].host);
     for part in [Part::Sentinel, Part::Replica] {
-        let movable = up(part).filter(|&i| w.processes[i].maybe.is_empty());
+        let movable = up(part).filter(|&i| watch.processes[i].maybe.is_empty());
         out.extend(
             movable.flat_map(|i| elsewhere(i).map(move |at| vec![Change::Go(i, at.clone())])),
         );
@@ -164,7 +178,7 @@ fn candidates(w: &Watch) -> Vec<Vec<Change>> {
     for part in [Part::Sentinel, Part::Replica] {
         out.extend(places.iter().map(|at| vec![Change::Add(part, at.clone())]));
     }
-    if out.iter().any(|changes| changed(w, changes).cost().0 == 0) {
+    if out.iter().any(|changes| changed(watch, changes).cost().0 == 0) {
         return out;
     }
     let alone: Vec<Change> =
@@ -172,7 +186,7 @@ fn candidates(w: &Watch) -> Vec<Vec<Change>> {
     // Move a replica and make it the master.
     out.extend(alone.iter().filter_map(|c| match c {
         Change::Go(i, _)
-            if w.processes[*i].part == Part::Replica && w.processes[*i].priority > 0 =>
+            if watch.processes[*i].part == Part::Replica && watch.processes[*i].priority > 0 =>
         {
             Some(vec![c.clone(), Change::Failover(*i)])
         }
@@ -199,45 +213,47 @@ impl Change {
         about(self).is_some() && about(self) == about(other)
     }
 
-    pub(super) fn apply(&self, w: &mut Watch) {
+    pub(super) fn apply(&self, watch: &mut Watch) {
         match self {
-            Change::Forget => w.processes.retain(|p| !p.is_dead_sentinel()),
+            Change::Forget => watch.processes.retain(|process| !process.is_dead_sentinel()),
             Change::Admit => {
-                for p in w.processes.iter_mut().filter(|p| p.greets) {
-                    p.greets = false;
-                    p.down = false;
+                for process in watch.processes.iter_mut().filter(|process| process.greets) {
+                    process.greets = false;
+                    process.down = false;
                 }
             }
-            Change::Start(i) => w.processes[*i].down = false,
-            Change::Quorum(n) => w.quorum = *n,
-            Change::Allow(i) => w.processes[*i].priority = USUAL_PRIORITY,
+            Change::Start(i) => watch.processes[*i].down = false,
+            Change::Quorum(n) => watch.quorum = *n,
+            Change::Allow(i) => watch.processes[*i].priority = USUAL_PRIORITY,
             Change::Failover(i) => {
-                for p in w.processes.iter_mut().filter(|p| p.part == Part::Master) {
-                    p.part = Part::Replica;
+                for process in
+                    watch.processes.iter_mut().filter(|process| process.part == Part::Master)
+                {
+                    process.part = Part::Replica;
                 }
-                w.processes[*i].part = Part::Master;
-                w.processes[*i].priority = FIRST_PRIORITY;
+                watch.processes[*i].part = Part::Master;
+                watch.processes[*i].priority = FIRST_PRIORITY;
             }
             Change::Go(i, at) => {
-                let p = &mut w.processes[*i];
+                let process = &mut watch.processes[*i];
                 let host = host_name(&at.host);
-                p.addr = match p.part {
+                process.addr = match process.part {
                     Part::Sentinel => tr!("new sentinel on {host}", "新哨兵（{host}）"),
                     _ => tr!("new replica on {host}", "新从节点（{host}）"),
                 };
-                p.host = at.host.clone();
-                p.rack = at.rack.clone();
-                p.zone = at.zone.clone();
-                p.maybe = Vec::new();
-                p.stale = false;
+                process.host = at.host.clone();
+                process.rack = at.rack.clone();
+                process.zone = at.zone.clone();
+                process.maybe = Vec::new();
+                process.stale = false;
             }
             Change::Add(part, at) => {
-                w.processes.push(Process {
+                watch.processes.push(Process {
                     part: *part,
                     priority: USUAL_PRIORITY,
                     ..Process::default()
                 });
-                Change::Go(w.processes.len() - 1, at.clone()).apply(w);
+                Change::Go(watch.processes.len() - 1, at.clone()).apply(watch);
             }
         }
     }

@@ -217,10 +217,12 @@ impl Watch {
     pub fn judge(&self, lost: &BTreeSet<usize>) -> Judged {
         let Survivors { all, votes, needed, heirs, master } = self.survivors(lost);
         let authorised = votes >= needed && votes >= self.quorum;
-        let class = match master {
-            false => Class::Survivable,
-            true if authorised && heirs > 0 => Class::Degraded,
-            true => Class::Fatal,
+        let class = if !master {
+            Class::Survivable
+        } else if authorised && heirs > 0 {
+            Class::Degraded
+        } else {
+            Class::Fatal
         };
         let why = match (master, authorised) {
             (false, true) => format!("the master lives; {votes} sentinels, {heirs} replicas"),
@@ -309,8 +311,11 @@ impl Watch {
         let limit = at
             + Dur::ms((self.down_after_ms + 2 * self.failover_timeout_ms).max(0) as u64 + 30_000);
         let named = |w: &World, i: usize| {
-            let s = w.sentinel(HostId(i as u32)).filter(|_| !gone(i))?;
-            Some(s.current_address(s.group(&self.name)?))
+            if gone(i) {
+                return None;
+            }
+            let sentinel = w.sentinel(HostId(i as u32))?;
+            Some(sentinel.current_address(sentinel.group(&self.name)?))
         };
         let all = 0..self.processes.len();
         let old = all.clone().find_map(|i| named(&w, i));
@@ -327,32 +332,35 @@ impl Watch {
     /// process.
     pub(super) fn plan(&self) -> Plan {
         let ip = |i: usize| Ipv4Addr::new(10, 0, (i / 250) as u8, (i % 250 + 1) as u8);
-        let master = self.processes.iter().position(|p| p.part == Part::Master).unwrap_or(0);
+        let master =
+            self.processes.iter().position(|process| process.part == Part::Master).unwrap_or(0);
         let rules = Arc::new(Rules::of(self.version));
-        let node = |(i, p): (usize, &Process)| {
+        let node = |(i, process): (usize, &Process)| {
             let mut conf = Config::default();
             conf.save.clear();
-            conf.port = if p.part == Part::Sentinel { 26_379 } else { 6379 };
-            conf.replica_priority = if p.stale { 0 } else { p.priority };
-            if p.part == Part::Replica {
+            conf.port = if process.part == Part::Sentinel { 26_379 } else { 6379 };
+            conf.replica_priority = if process.stale { 0 } else { process.priority };
+            if process.part == Part::Replica {
                 conf.replicaof = Some(ReplicaOf { host: ip(master).to_string(), port: 6379 });
             }
-            let mut n = NodeSpec { ip: ip(i), ..NodeSpec::new(format!("p{i}"), conf) };
-            n.start = Start::Random(Dur::ms(200));
-            n.rules = rules.clone();
-            if p.part == Part::Sentinel {
-                let mut m = MonitorConf::new(
+            let mut spec = NodeSpec { ip: ip(i), ..NodeSpec::new(format!("p{i}"), conf) };
+            spec.start = Start::Random(Dur::ms(200));
+            spec.rules = rules.clone();
+            if process.part == Part::Sentinel {
+                let mut monitor = MonitorConf::new(
                     &self.name,
                     ip(master).to_string(),
                     6379,
                     self.quorum.max(1) as i64,
                 );
-                m.down_after_ms = self.down_after_ms.max(1);
-                m.failover_timeout_ms = self.failover_timeout_ms.max(1);
-                n.sentinel =
-                    Some(Arc::new(SentinelConf { masters: vec![m], ..SentinelConf::default() }));
+                monitor.down_after_ms = self.down_after_ms.max(1);
+                monitor.failover_timeout_ms = self.failover_timeout_ms.max(1);
+                spec.sentinel = Some(Arc::new(SentinelConf {
+                    masters: vec![monitor],
+                    ..SentinelConf::default()
+                }));
             }
-            n
+            spec
         };
         let nodes = self.processes.iter().enumerate().map(node).collect();
         Plan {

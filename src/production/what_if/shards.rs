@@ -33,7 +33,7 @@ struct Node {
 /// A numeric summary of the effect of losing some nodes. Kept small, because a survey can hold a
 /// million of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Toll {
+pub struct LossSummary {
     pub class: Class,
     /// Number of lost masters that own slots.
     pub masters: u32,
@@ -50,9 +50,9 @@ pub struct Toll {
 }
 
 impl Shards {
-    pub fn of(l: &Layout) -> Shards {
-        let mut by_name: Vec<usize> = (0..l.members.len()).collect();
-        by_name.sort_by_key(|&k| &l.members[k].id);
+    pub fn of(layout: &Layout) -> Shards {
+        let mut by_name: Vec<usize> = (0..layout.members.len()).collect();
+        by_name.sort_by_key(|&k| &layout.members[k].id);
         let node = |(k, m): (usize, &super::Member)| Node {
             master: m.master,
             slots: m.owned(),
@@ -60,7 +60,7 @@ impl Shards {
             may_lead: !m.no_failover && !m.failing,
             rank: 0,
         };
-        let mut nodes: Vec<Node> = l.members.iter().enumerate().map(node).collect();
+        let mut nodes: Vec<Node> = layout.members.iter().enumerate().map(node).collect();
         for (rank, &k) in by_name.iter().enumerate() {
             nodes[k].rank = rank;
         }
@@ -81,10 +81,10 @@ impl Shards {
     }
 
     /// Applies these roles and slots to the layout.
-    pub fn put_into(&self, l: &mut Layout) {
+    pub fn put_into(&self, layout: &mut Layout) {
         let mut slots: Vec<_> =
-            l.members.iter_mut().map(|m| std::mem::take(&mut m.slots)).collect();
-        for (m, n) in l.members.iter_mut().zip(&self.nodes) {
+            layout.members.iter_mut().map(|m| std::mem::take(&mut m.slots)).collect();
+        for (m, n) in layout.members.iter_mut().zip(&self.nodes) {
             m.master = n.master;
             m.slots = std::mem::take(&mut slots[n.estate]);
         }
@@ -125,7 +125,7 @@ impl Shards {
     /// Calculates the effect of losing all the nodes in `lost` simultaneously.
     ///
     /// redis: cluster.c clusterUpdateState, clusterHandleSlaveFailover @7.0.15
-    pub fn toll(&self, lost: &BTreeSet<usize>) -> Toll {
+    pub fn toll(&self, lost: &BTreeSet<usize>) -> LossSummary {
         let gone = |k: usize| lost.contains(&k);
         let mut masters = 0;
         let mut slots = 0;
@@ -147,7 +147,7 @@ impl Shards {
             _ => Class::Degraded,
         };
         let stranded = if votes < needed { slots } else { orphaned };
-        Toll { class, masters, slots, stranded, votes, needed, bare: self.bare_after(lost) }
+        LossSummary { class, masters, slots, stranded, votes, needed, bare: self.bare_after(lost) }
     }
 
     /// Returns the number of masters left without a replica once these nodes are lost and the
@@ -172,30 +172,31 @@ impl Shards {
     /// redis: cluster.c clusterFailoverReplaceYourMaster, clusterHandleSlaveMigration @7.0.15
     pub fn recovered(&self, lost: &BTreeSet<usize>) -> Shards {
         let gone = |k: usize| lost.contains(&k);
-        let mut s = self.clone();
+        let mut after = self.clone();
         for &m in lost.iter().filter(|&&m| self.votes(m)) {
             if let Some(heir) = self.heir(m, gone) {
-                s.promote(heir);
+                after.promote(heir);
             }
         }
-        let alive = |s: &Shards, m: usize| s.replicas[m].iter().filter(|&&r| !gone(r)).count();
-        for m in s.voters().filter(|&m| !gone(m)).collect::<Vec<_>>() {
+        let alive =
+            |after: &Shards, m: usize| after.replicas[m].iter().filter(|&&r| !gone(r)).count();
+        for m in after.voters().filter(|&m| !gone(m)).collect::<Vec<_>>() {
             // Replica migration: an orphaned master takes a replica from the master with the most
             // healthy replicas, provided that the donor has at least two.
-            if s.replicas[m].is_empty() || alive(&s, m) > 0 {
+            if after.replicas[m].is_empty() || alive(&after, m) > 0 {
                 continue;
             }
-            let richest = s.voters().filter(|&k| !gone(k)).max_by_key(|&k| alive(&s, k));
-            if let Some(rich) = richest.filter(|&k| alive(&s, k) >= 2) {
-                let spare = s.replicas[rich].iter().copied().filter(|&r| !gone(r));
-                let mover = spare.min_by_key(|&r| s.nodes[r].rank);
+            let richest = after.voters().filter(|&k| !gone(k)).max_by_key(|&k| alive(&after, k));
+            if let Some(rich) = richest.filter(|&k| alive(&after, k) >= 2) {
+                let spare = after.replicas[rich].iter().copied().filter(|&r| !gone(r));
+                let mover = spare.min_by_key(|&r| after.nodes[r].rank);
                 if let Some(r) = mover {
-                    s.follow(r, Some(m));
+                    after.follow(r, Some(m));
                 }
             }
         }
-        s.count();
-        s
+        after.count();
+        after
     }
 
     /// Swaps the roles of a replica and its master.
@@ -307,16 +308,17 @@ pub(super) mod tests {
     }
 
     /// A simple but slow reference implementation of `toll`.
-    fn plainly(l: &Layout, lost: &BTreeSet<usize>) -> Toll {
-        let voters: Vec<usize> = l.voters().collect();
+    fn plainly(layout: &Layout, lost: &BTreeSet<usize>) -> LossSummary {
+        let voters: Vec<usize> = layout.voters().collect();
         let needed = voters.len() / 2 + 1;
         let gone = |k: &usize| lost.contains(k);
-        let left = |m: usize| l.replicas(m).filter(|r| !gone(r)).count();
+        let left = |m: usize| layout.replicas(m).filter(|r| !gone(r)).count();
         let masters: Vec<usize> = voters.iter().copied().filter(gone).collect();
         let votes = voters.len() - masters.len();
-        let orphan = |m: &&usize| !l.replicas(**m).any(|r| !gone(&r) && !l.members[r].no_failover);
-        let slots = masters.iter().map(|&m| l.members[m].owned()).sum();
-        let orphaned: u32 = masters.iter().filter(orphan).map(|&m| l.members[m].owned()).sum();
+        let orphan =
+            |m: &&usize| !layout.replicas(**m).any(|r| !gone(&r) && !layout.members[r].no_failover);
+        let slots = masters.iter().map(|&m| layout.members[m].owned()).sum();
+        let orphaned: u32 = masters.iter().filter(orphan).map(|&m| layout.members[m].owned()).sum();
         let stranded = if votes < needed { slots } else { orphaned };
         let class = match (masters.len(), stranded) {
             (0, _) => Class::Survivable,
@@ -327,7 +329,7 @@ pub(super) mod tests {
         let masters = masters.len() as u32;
         let votes = votes as u32;
         let needed = needed as u32;
-        Toll { class, masters, slots, stranded, votes, needed, bare }
+        LossSummary { class, masters, slots, stranded, votes, needed, bare }
     }
 
     proptest! {

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::layout::Layout;
 use super::loss::{Class, Kind as UnitKind, Reason, Unit, Verdict, are_two, reason, verdict};
-use super::shards::{Aftermath, Shards, Toll};
+use super::shards::{Aftermath, LossSummary, Shards};
 use super::trial::{SMALL, outages};
 use crate::base::listed;
 use crate::lab::parallel::{par_filter_map, par_map};
@@ -18,7 +18,7 @@ use crate::lab::parallel::{par_filter_map, par_map};
 /// because a survey can have a million cases.
 #[derive(Clone, Copy, Debug)]
 pub struct Case {
-    pub toll: Toll,
+    pub toll: LossSummary,
     /// For a pair of units, the effect of losing them one at a time, with time to recover in
     /// between, in whichever order is worse.
     pub staggered: Option<Class>,
@@ -29,7 +29,7 @@ pub struct Case {
 
 /// A class of equivalent losses (see the module documentation). Only its first member is simulated.
 #[derive(Clone, Debug)]
-struct Kind {
+struct LossGroup {
     /// The nodes that are down in the simulation, including any that were down before.
     lost: BTreeSet<usize>,
     /// Outage durations in ms, sorted. `f64::MAX` means that some slots never got a new master.
@@ -68,7 +68,7 @@ pub struct Survey<'a> {
     already: BTreeSet<usize>,
     /// Nodes whose host is unknown.
     unplaced: BTreeSet<usize>,
-    kinds: Vec<Kind>,
+    kinds: Vec<LossGroup>,
     /// Number of unit pairs left unchecked because the job was cancelled.
     untried: u64,
 }
@@ -79,7 +79,7 @@ pub const MOST_NODES: usize = 4_000;
 
 /// The properties that determine how the cluster handles a failure: each lost master's number of
 /// surviving replicas, and the number of spare votes, capped at [`MANY_VOTES`].
-type Likeness = (Vec<usize>, u32);
+type EquivalenceKey = (Vec<usize>, u32);
 /// Cap on the number of spare votes (surviving votes beyond a majority). Any more make no
 /// difference to the outcome.
 pub(super) const MANY_VOTES: u32 = 3;
@@ -93,41 +93,38 @@ impl<'a> Survey<'a> {
         let shards = Shards::of(layout);
         let already = layout.failing();
         let unplaced = layout.unplaced().collect();
-        let singles = vec![];
-        let doubles = vec![];
-        let kinds = vec![];
-        let mut s = Survey {
+        let mut survey = Survey {
             layout,
             units,
             shards,
             already,
             unplaced,
-            singles,
-            doubles,
-            kinds,
+            singles: Vec::new(),
+            doubles: Vec::new(),
+            kinds: Vec::new(),
             untried: 0,
         };
-        let lost_now = (0..s.units.len() as u32).filter(|&a| !s.is_gone(a as usize));
-        s.singles = lost_now.map(|a| s.judged(a, None, None)).collect();
+        let lost_now = (0..survey.units.len() as u32).filter(|&a| !survey.is_gone(a as usize));
+        survey.singles = lost_now.map(|a| survey.judged(a, None, None)).collect();
         // A small cluster is surveyed in milliseconds, so don't check for cancellation.
         let goes_on = || layout.members.len() <= SMALL || watch.goes_on();
         let with_doubles = with_doubles && layout.members.len() <= MOST_NODES;
         if with_doubles {
-            s.doubles = s.pairs(&goes_on);
+            survey.doubles = survey.pairs(&goes_on);
         }
-        s.sort_into_kinds(&goes_on);
+        survey.sort_into_kinds(&goes_on);
         if with_doubles && !goes_on() {
-            s.untried = s.count_pairs().saturating_sub(s.doubles.len() as u64);
+            survey.untried = survey.count_pairs().saturating_sub(survey.doubles.len() as u64);
         }
-        s
+        survey
     }
 
     /// Returns the number of pairs in a complete survey. Every pair of units of the same type
     /// counts, because such units overlap only in nodes whose host is unknown.
     fn count_pairs(&self) -> u64 {
         let mut of_kind: BTreeMap<UnitKind, u64> = BTreeMap::new();
-        for c in self.singles.iter() {
-            *of_kind.entry(self.units[c.first()].kind).or_default() += 1;
+        for case in &self.singles {
+            *of_kind.entry(self.units[case.first()].kind).or_default() += 1;
         }
         of_kind.into_values().map(|n| n * (n - 1) / 2).sum()
     }
@@ -157,7 +154,10 @@ impl<'a> Survey<'a> {
         };
         // For each other unit, the effect of losing it after `a`, once the cluster has recovered.
         let in_turn = |a: usize| -> Option<Vec<Option<Class>>> {
-            let end = goes_on().then(|| Aftermath::new(&self.shards, self.gone(a as u32, None)))?;
+            if !goes_on() {
+                return None;
+            }
+            let end = Aftermath::new(&self.shards, self.gone(a as u32, None));
             Some(all.clone().map(|b| fits(a, b).then(|| end.then(&units[b].nodes))).collect())
         };
         let in_turn: Vec<Vec<Option<Class>>> = par_filter_map(units.len(), in_turn);
@@ -175,25 +175,25 @@ impl<'a> Survey<'a> {
     }
 
     fn sort_into_kinds(&mut self, goes_on: &dyn Fn() -> bool) {
-        let mut known: BTreeMap<Likeness, u32> = BTreeMap::new();
+        let mut known: BTreeMap<EquivalenceKey, u32> = BTreeMap::new();
         let mut singles = std::mem::take(&mut self.singles);
         let mut doubles = std::mem::take(&mut self.doubles);
         let mut sorted = 0;
-        for c in singles.iter_mut().chain(&mut doubles) {
+        for case in singles.iter_mut().chain(&mut doubles) {
             if !goes_on() {
                 break;
             }
             sorted += 1;
-            if c.toll.class != Class::Degraded {
+            if case.toll.class != Class::Degraded {
                 continue;
             }
-            let lost = self.gone(c.first, c.second);
+            let lost = self.gone(case.first, case.second);
             let like = likeness(&self.shards, &lost);
             let kind = *known.entry(like).or_insert_with(|| {
-                self.kinds.push(Kind { lost, outages: Vec::new() });
+                self.kinds.push(LossGroup { lost, outages: Vec::new() });
                 self.kinds.len() as u32 - 1
             });
-            c.kind = Some(kind);
+            case.kind = Some(kind);
         }
         doubles.truncate(usize::saturating_sub(sorted, singles.len()));
         self.singles = singles;
@@ -228,8 +228,8 @@ impl<'a> Survey<'a> {
 
     /// Returns the sorted outage durations in ms for this loss or an equivalent one. `f64::MAX`
     /// means that some slots never got a new master. Empty if nothing was simulated.
-    pub fn outages(&self, c: &Case) -> &[f64] {
-        c.kind.map_or(&[], |k| &self.kinds[k as usize].outages)
+    pub fn outages(&self, case: &Case) -> &[f64] {
+        case.kind.map_or(&[], |k| &self.kinds[k as usize].outages)
     }
 
     /// Returns the nodes that are down, excluding slot-owning masters. The advice treats these
@@ -257,7 +257,7 @@ impl<'a> Survey<'a> {
             units.iter().map(|u| ((u.kind, u.name.as_str()), u)).collect();
         let mut mended = 0;
         let mut kinds = BTreeMap::new();
-        for unit in self.singles.iter().map(|c| &self.units[c.first()]) {
+        for unit in self.singles.iter().map(|case| &self.units[case.first()]) {
             let with_dead = |u: &Unit| -> BTreeSet<usize> {
                 u.nodes.iter().copied().chain(self.dead()).collect()
             };
@@ -294,44 +294,44 @@ impl<'a> Survey<'a> {
     }
 
     /// Returns the effect of this case on the cluster, with the reason.
-    pub fn verdict(&self, c: &Case) -> Verdict {
-        let mut v = verdict(self.layout, &self.shards, &self.gone(c.first, c.second));
-        v.staggered = c.staggered;
-        if let Some(guessed) = self.guessed(c) {
-            v.why += &format!(", if {guessed} runs there");
+    pub fn verdict(&self, case: &Case) -> Verdict {
+        let mut result = verdict(self.layout, &self.shards, &self.gone(case.first, case.second));
+        result.staggered = case.staggered;
+        if let Some(guessed) = self.guessed(case) {
+            result.why += &format!(", if {guessed} runs there");
         }
-        v
+        result
     }
 
-    pub fn reason(&self, c: &Case) -> Reason {
-        reason(self.layout, &self.shards, &self.gone(c.first, c.second))
+    pub fn reason(&self, case: &Case) -> Reason {
+        reason(self.layout, &self.shards, &self.gone(case.first, case.second))
     }
 
     /// If this case is fatal, returns its nodes that are only assumed to run on the failed hosts.
-    pub fn guessed(&self, c: &Case) -> Option<String> {
+    pub fn guessed(&self, case: &Case) -> Option<String> {
         let members = &self.layout.members;
         let is_guess = |&&k: &&usize| {
-            self.lost(c).any(|u| {
+            self.lost(case).any(|u| {
                 u.kind == UnitKind::Host && u.nodes.contains(&k) && u.name != members[k].host
             })
         };
         let guessed = self.unplaced.iter().filter(is_guess).map(|&k| members[k].addr.as_str());
         let guessed: Vec<&str> = guessed.collect();
-        (c.toll.class == Class::Fatal && !guessed.is_empty()).then(|| listed(&guessed))
+        (case.toll.class == Class::Fatal && !guessed.is_empty()).then(|| listed(&guessed))
     }
 
     /// Returns the one or two units that are lost in this case.
-    pub fn lost(&self, c: &Case) -> impl Iterator<Item = &Unit> {
-        [Some(c.first()), c.second()].into_iter().flatten().map(|u| &self.units[u])
+    pub fn lost(&self, case: &Case) -> impl Iterator<Item = &Unit> {
+        [Some(case.first()), case.second()].into_iter().flatten().map(|u| &self.units[u])
     }
 }
 
 /// Finds the node, host, rack or zone whose temporary failure weakens the cluster the most. The
 /// resulting failovers can make the loss of other units fatal. Returns the failed unit, the first
 /// unit whose loss is now fatal, and the number of such units.
-pub(crate) fn relapse(l: &Layout, watch: &impl Observer) -> Option<(Unit, Unit, usize)> {
-    let shards = Shards::of(l);
-    let units = l.units();
+pub(crate) fn relapse(layout: &Layout, watch: &impl Observer) -> Option<(Unit, Unit, usize)> {
+    let shards = Shards::of(layout);
+    let units = layout.units();
     let is_fatal = |s: &Shards, u: &Unit| s.toll(&u.nodes).class == Class::Fatal;
     let before: Vec<bool> = units.iter().map(|u| is_fatal(&shards, u)).collect();
     let after = |i: usize| {
@@ -350,9 +350,9 @@ pub(crate) fn relapse(l: &Layout, watch: &impl Observer) -> Option<(Unit, Unit, 
     Some((units[i].clone(), units[k].clone(), n))
 }
 
-/// Returns the [`Likeness`] of an outage. `lost` contains all nodes that are down, including those
-/// that were down before.
-fn likeness(shards: &Shards, lost: &BTreeSet<usize>) -> Likeness {
+/// Returns the [`EquivalenceKey`] of an outage. `lost` contains all nodes that are down, including
+/// those that were down before.
+fn likeness(shards: &Shards, lost: &BTreeSet<usize>) -> EquivalenceKey {
     let left = |m: usize| shards.replicas(m).iter().filter(|r| !lost.contains(r)).count();
     let mut heirs: Vec<usize> =
         lost.iter().copied().filter(|&k| shards.votes(k)).map(left).collect();
@@ -436,7 +436,7 @@ mod tests {
         let mut runner = TestRunner::deterministic();
         for seed in 1..4 {
             let mut l = layouts().new_tree(&mut runner).unwrap().current();
-            for m in l.members.iter_mut() {
+            for m in &mut l.members {
                 m.no_failover = false;
             }
             let mut s = Survey::new(&l, false, &Counter(AtomicU64::new(0), 1));

@@ -27,7 +27,7 @@ pub struct Base {
 /// then.
 const WARM_UP: Dur = Dur::secs(3);
 /// Number of events to simulate between checks for cancellation.
-const EVENTS: u32 = 10_000;
+const EVENTS_PER_CHECK: u32 = 10_000;
 
 /// Returns a plan of the cluster on a local network, with a separate address for each node.
 pub(super) fn plan(layout: &Layout, node_timeout_ms: u64) -> Plan {
@@ -96,7 +96,11 @@ impl Base {
                     "这个集群在模拟器中无法组建"
                 ));
             }
-            (0..EVENTS).all(|_| world.formed_at.is_none() && world.step());
+            for _ in 0..EVENTS_PER_CHECK {
+                if world.formed_at.is_some() || !world.step() {
+                    break;
+                }
+            }
         }
         let warm = world.now() + WARM_UP;
         while world.now() < warm && wanted() {
@@ -153,10 +157,10 @@ impl Base {
 pub(super) const SMALL: usize = 100;
 /// Number of trials that share one formed cluster, since forming it takes much longer than
 /// simulating a loss.
-const SERIES: u64 = 10;
+const TRIALS_PER_CLUSTER: u64 = 10;
 /// Cap on the total number of node pairs across concurrent simulations of large clusters. A pair
 /// takes about 400 bytes.
-const PAIRS: usize = 1_000_000;
+const MAX_NODE_PAIRS: usize = 1_000_000;
 
 /// Simulates the loss of each set of nodes several times, and returns each set's sorted outage
 /// durations in ms. `f64::MAX` means that some slots never recovered. The lists are incomplete if
@@ -193,14 +197,15 @@ pub(super) fn outages(
         try_par_map(trials as usize, trial)?;
     } else {
         for part in extracts(layout, shards, losses).iter().filter(|part| !part.losses.is_empty()) {
-            for first in (0..trials).step_by(SERIES as usize) {
-                let seed = first / SERIES + 1;
+            for first in (0..trials).step_by(TRIALS_PER_CLUSTER as usize) {
+                let seed = first / TRIALS_PER_CLUSTER + 1;
                 let base = Base::while_wanted(&part.layout, node_timeout_ms, seed, false, &wanted)?;
                 let Some(base) = base else { break };
-                let futures = 0..(trials - first).min(SERIES);
+                let futures = 0..(trials - first).min(TRIALS_PER_CLUSTER);
                 let all: Vec<_> =
                     futures.flat_map(|i| part.losses.iter().map(move |l| (i, l))).collect();
-                let at_once = (PAIRS / part.layout.members.len().pow(2)).clamp(1, all.len());
+                let at_once =
+                    (MAX_NODE_PAIRS / part.layout.members.len().pow(2)).clamp(1, all.len());
                 // Each job simulates one loss at a time, which limits the memory in use.
                 let next = AtomicUsize::new(0);
                 par_map(at_once, |_| {

@@ -217,7 +217,9 @@ impl Shell<'_, '_> {
                     creation.replicas = word.parse().ok();
                 } else if i > start && !is(option, &["-a", "--pass", "-u", "--user"]) {
                     let is_node = word.contains(':') || is_unknown(word);
-                    creation.nodes.extend(is_node.then(|| Address::read(word)));
+                    if is_node {
+                        creation.nodes.push(Address::read(word));
+                    }
                 }
             }
             self.container.creations.push(creation);
@@ -281,7 +283,11 @@ impl Shell<'_, '_> {
         let mut files = Vec::new();
         for (i, word) in arguments.iter().enumerate().filter(|(_, word)| !word.starts_with('-')) {
             let is_script = scripts.is_empty() || arguments[i - 1] == "-e";
-            if is_script { scripts.push(word) } else { files.push(word) }
+            if is_script {
+                scripts.push(word);
+            } else {
+                files.push(word);
+            }
         }
         let mut text = files.first().map_or(input.into(), |path| self.contents(path));
         for command in scripts.iter().flat_map(|script| script.split([';', '\n'])) {

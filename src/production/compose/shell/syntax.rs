@@ -167,7 +167,8 @@ impl<'a> Lexer<'a> {
         if self.open_parentheses > 0 {
             self.open_parentheses -= 1;
             self.finish(Link::None);
-            return self.add_word("}");
+            self.add_word("}");
+            return;
         }
         // The alternatives in `a|b)` were read as a pipe.
         while self.current.link == Link::Pipe

@@ -201,14 +201,13 @@ impl<'a> Roster<'a> {
                     && (self.matters(old) || self.lines(i).count() < self.views.len())
                     && !self.lines(old).any(|(view, line)| view.sees(line))
             };
-            match (0..self.members.len()).find(is_old).filter(|_| is_new) {
-                Some(old) => {
-                    let new = std::mem::take(&mut self.members[i]);
-                    let id = self.members[old].id;
-                    self.members[old] = Member { id, is_replaced: true, new_id: new.id, ..new };
-                    self.members.remove(i);
-                }
-                None => i += 1,
+            if is_new && let Some(old) = (0..self.members.len()).find(is_old) {
+                let new = std::mem::take(&mut self.members[i]);
+                let id = self.members[old].id;
+                self.members[old] = Member { id, is_replaced: true, new_id: new.id, ..new };
+                self.members.remove(i);
+            } else {
+                i += 1;
             }
         }
     }
@@ -218,8 +217,9 @@ impl<'a> Roster<'a> {
         let follows = |&i: &usize| self.own_line(i).is_some_and(|line| line.master == id);
         let replicas = (0..self.members.len()).filter(follows);
         replicas.flat_map(|i| &self.members[i].witnesses).find_map(|witness| {
-            let [host, port] = ["master_host", "master_port"].map(|name| witness.fields.get(name));
-            Address::parse(&format!("{}:{}", host?, port?))
+            let host = witness.fields.get("master_host")?;
+            let port = witness.fields.get("master_port")?;
+            Address::parse(&format!("{host}:{port}"))
         })
     }
 

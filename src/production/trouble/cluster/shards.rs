@@ -74,7 +74,7 @@ impl Shards {
         for (i, line) in claims {
             let wanted = slots_of(line);
             let won = wanted.without(&self.claimed);
-            let winner = self.owner(line.slots[0].0).filter(|_| won.is_empty());
+            let winner = if won.is_empty() { self.owner(line.slots[0].0) } else { None };
             self.claimed.insert_all(&won);
             self.layout[i].slots = won;
             let Some(winner) = winner else { continue };
@@ -191,7 +191,7 @@ impl Shards {
             if roster.members[i].id.is_none() {
                 self.disputed.remove_all(&self.layout[i].slots);
             }
-            for line in roster.own_line(i).iter() {
+            if let Some(line) = roster.own_line(i) {
                 for open in &line.open {
                     self.disputed.insert(open.slot());
                 }

@@ -32,16 +32,19 @@ pub(crate) enum Task {
 
 impl Task {
     /// Changes the roles in a layout. Afterwards it shows which masters have slots, but not which.
-    pub(super) fn apply(&self, l: &mut Layout) {
+    pub(super) fn apply(&self, layout: &mut Layout) {
         match self {
-            Task::Join(host) => l.members.push(Member { host: host.clone(), ..Member::default() }),
-            Task::Detach(node) => l.members[*node].master = None,
+            Task::Join(host) => {
+                layout.members.push(Member { host: host.clone(), ..Member::default() })
+            }
+            Task::Detach(node) => layout.members[*node].master = None,
             Task::Rebalance => {
-                for master in l.members.iter_mut().filter(|m| m.master.is_none() && !m.failing) {
+                for master in layout.members.iter_mut().filter(|m| m.master.is_none() && !m.failing)
+                {
                     master.slots = vec![(0, 0)];
                 }
             }
-            Task::Move(change) => change.apply(l),
+            Task::Move(change) => change.apply(layout),
         }
     }
 }
@@ -214,14 +217,18 @@ impl Writer {
     /// Waits until a node knows a master, if either has not always been one.
     fn introduce(&mut self, node: usize, master: usize) {
         if self.new_masters.contains(&node) || self.new_masters.contains(&master) {
-            let [node, master] = [node, master].map(HostId::new);
+            let node = HostId::new(node);
+            let master = HostId::new(master);
             self.procedure.wait(Condition::KnowsMaster { node, master });
         }
     }
 
     fn wait_until_known(&mut self, node: usize, master: usize, replica: usize) {
-        let [node, master, replica] = [node, master, replica].map(HostId::new);
-        self.procedure.wait(Condition::KnowsReplica { node, master, replica });
+        self.procedure.wait(Condition::KnowsReplica {
+            node: HostId::new(node),
+            master: HostId::new(master),
+            replica: HostId::new(replica),
+        });
     }
 
     fn replicate(&mut self, node: usize, master: usize) {
@@ -310,7 +317,9 @@ impl Writer {
         for (k, member) in self.layout.members.iter().enumerate().filter(|(_, m)| !m.failing) {
             let node = HostId::new(k);
             procedure.goal.signs.push(Condition::ClusterOk(node));
-            procedure.goal.replicas.extend(member.master.map(|m| (node, HostId::new(m))));
+            if let Some(master) = member.master {
+                procedure.goal.replicas.push((node, HostId::new(master)));
+            }
         }
         if !self.exposed.is_empty() {
             let exposed: Vec<HostId> = self.exposed.into_iter().map(HostId::new).collect();

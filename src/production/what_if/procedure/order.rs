@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::super::grow::MASTERS;
+use super::super::grow::MIN_MASTERS;
 use super::super::layout::{Layout, Member};
 use super::super::moves::{Deed, Move};
 use super::cluster::Task;
@@ -15,13 +15,13 @@ const EXTRACT: usize = 40;
 pub(super) fn ordered(layout: &Layout, tasks: &[Task]) -> Vec<Task> {
     let mut ordered = Vec::new();
     let mut moves = Vec::new();
-    let mut l = layout.clone();
+    let mut after = layout.clone();
     for task in tasks {
         match task {
             Task::Move(change) => moves.push(change.clone()),
             Task::Rebalance => {}
             Task::Join(_) | Task::Detach(_) => {
-                task.apply(&mut l);
+                task.apply(&mut after);
                 ordered.push(task.clone());
             }
         }
@@ -30,14 +30,18 @@ pub(super) fn ordered(layout: &Layout, tasks: &[Task]) -> Vec<Task> {
     for run in moves.chunk_by(|a, b| !is_failover(a) && !is_failover(b)) {
         let is_final = |&i: &usize| run[i + 1..].iter().all(|later| later.node != run[i].node);
         let mut left: Vec<&Move> = (0..run.len()).filter(is_final).map(|i| &run[i]).collect();
-        left.retain(|m| l.members[m.node].master.is_none_or(|at| m.deed != Deed::Replicate(at)));
+        left.retain(|m| {
+            after.members[m.node].master.is_none_or(|at| m.deed != Deed::Replicate(at))
+        });
         while !left.is_empty() {
             // A replica that another one has relieved goes first. Only a cycle has none.
             let is_relieved = |change: &&Move| {
-                l.members[change.node].master.is_none_or(|m| running_replicas(&l, m).len() > 1)
+                after.members[change.node]
+                    .master
+                    .is_none_or(|m| running_replicas(&after, m).len() > 1)
             };
             let next = left.remove(left.iter().position(is_relieved).unwrap_or(0));
-            next.apply(&mut l);
+            next.apply(&mut after);
             ordered.push(Task::Move(next.clone()));
         }
     }
@@ -49,26 +53,26 @@ pub(super) fn ordered(layout: &Layout, tasks: &[Task]) -> Vec<Task> {
     ordered
 }
 
-pub(super) fn running_replicas(l: &Layout, master: usize) -> Vec<usize> {
-    l.replicas(master).filter(|&k| !l.members[k].failing).collect()
+pub(super) fn running_replicas(layout: &Layout, master: usize) -> Vec<usize> {
+    layout.replicas(master).filter(|&k| !layout.members[k].failing).collect()
 }
 
 /// Returns the masters with slots that have no running replica.
-pub(super) fn orphans(l: &Layout) -> Vec<usize> {
-    let running = l.members.iter().filter(|m| !m.failing);
+pub(super) fn orphans(layout: &Layout) -> Vec<usize> {
+    let running = layout.members.iter().filter(|m| !m.failing);
     let followed: BTreeSet<usize> = running.filter_map(|m| m.master).collect();
-    l.voters().filter(|master| !followed.contains(master)).collect()
+    layout.voters().filter(|master| !followed.contains(master)).collect()
 }
 
 /// Returns the shards that the first moves affect, with enough other masters for an election, and
 /// the tasks in them. `tasks` are in order, and do not move slots.
 pub(super) fn extract(layout: &Layout, tasks: &[Task]) -> (Layout, Vec<Task>) {
-    let mut l = layout.clone();
+    let mut after = layout.clone();
     let orphans_before = orphans(layout).len();
     let mut kept = BTreeSet::new();
     let mut moves = Vec::new();
     for task in tasks {
-        task.apply(&mut l);
+        task.apply(&mut after);
         let Task::Move(change) = task else { continue };
         moves.push(change);
         let target = match change.deed {
@@ -79,12 +83,12 @@ pub(super) fn extract(layout: &Layout, tasks: &[Task]) -> (Layout, Vec<Task>) {
             let master = layout.members.get(node).and_then(|m| m.master).unwrap_or(node);
             kept.extend(layout.replicas(master).chain([master]));
         }
-        if kept.len() >= EXTRACT && orphans(&l).len() <= orphans_before {
+        if kept.len() >= EXTRACT && orphans(&after).len() <= orphans_before {
             break;
         }
     }
     let others: Vec<usize> = layout.voters().filter(|master| !kept.contains(master)).collect();
-    for &master in others.iter().take(MASTERS) {
+    for &master in others.iter().take(MIN_MASTERS) {
         kept.extend(layout.replicas(master).chain([master]));
     }
 
@@ -95,10 +99,10 @@ pub(super) fn extract(layout: &Layout, tasks: &[Task]) -> (Layout, Vec<Task>) {
     for &node in &kept {
         match layout.members.get(node) {
             Some(m) => members.push(Member { master: m.master.map(place), ..m.clone() }),
-            None => part.push(Task::Join(l.members[node].host.clone())),
+            None => part.push(Task::Join(after.members[node].host.clone())),
         }
     }
-    for &master in others.iter().skip(MASTERS) {
+    for &master in others.iter().skip(MIN_MASTERS) {
         members[place(others[0])].slots.extend(&layout.members[master].slots);
     }
     for change in moves {

@@ -42,11 +42,11 @@ pub(crate) fn procedure(watch: &Watch, asked: Option<&Address>, changes: &[Chang
 
 /// Returns the processes that the changes start. They have no address.
 fn newcomers(watch: &Watch, changes: &[Change]) -> Vec<Process> {
-    let mut w = watch.clone();
+    let mut after = watch.clone();
     let mut newcomers = Vec::new();
     for change in changes {
         let new = match change {
-            Change::Go(i, at) => Some((w.processes[*i].part, at)),
+            Change::Go(i, at) => Some((after.processes[*i].part, at)),
             Change::Add(part, at) => Some((*part, at)),
             _ => None,
         };
@@ -54,7 +54,7 @@ fn newcomers(watch: &Watch, changes: &[Change]) -> Vec<Process> {
             let host = at.host.clone();
             newcomers.push(Process { part, host, priority: USUAL_PRIORITY, ..Process::default() });
         }
-        change.apply(&mut w);
+        change.apply(&mut after);
     }
     newcomers
 }
