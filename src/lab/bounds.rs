@@ -113,12 +113,17 @@ impl Sample {
 
     /// Summarises the sample, which comes from `trials` trials. Statistics that are not exact, and
     /// open ends of intervals, are NaN.
-    pub(crate) fn summary(&self, name: &str, trials: usize, b: Bootstrap) -> Option<Summary> {
-        let low = Summary::of(name, &self.low, trials, b)?;
+    pub(crate) fn summary(
+        &self,
+        name: &str,
+        trials: usize,
+        bootstrap: Bootstrap,
+    ) -> Option<Summary> {
+        let low = Summary::of(name, &self.low, trials, bootstrap)?;
         if self.is_exact() {
             return Some(low);
         }
-        let high = Summary::of(name, &self.high, trials, b)?;
+        let high = Summary::of(name, &self.high, trials, bootstrap)?;
         let n = self.exact.len();
         Some(Summary {
             n,
@@ -188,13 +193,13 @@ impl Differences {
     }
 
     /// Returns the median with its confidence interval, if the median is exact.
-    pub(crate) fn summary(&self, name: &str, b: Bootstrap) -> Option<Difference> {
+    pub(crate) fn summary(&self, name: &str, bootstrap: Bootstrap) -> Option<Difference> {
         let median = self.median()?;
-        let low = Difference::of(name, &self.low, b)?;
+        let low = Difference::of(name, &self.low, bootstrap)?;
         if self.low == self.high {
             return Some(low);
         }
-        let high = Difference::of(name, &self.high, b)?;
+        let high = Difference::of(name, &self.high, bootstrap)?;
         Some(Difference { median, interval: spanning(low.interval, high.interval) })
     }
 }

@@ -14,7 +14,7 @@
 use std::{ops::RangeInclusive, sync::Arc};
 
 use super::bounds::{Sample, Value};
-use super::formed::Formed;
+use super::formed::ClusterCache;
 use super::measure::{Metrics, measure};
 use super::metric::{self, PHASE};
 use super::parallel::par_map_while;
@@ -58,16 +58,16 @@ impl std::str::FromStr for Pauses {
             words.next().and_then(|w| w.parse::<f64>().ok()).filter(|n| *n > 0.0 && n.is_finite());
         let per_week = per_week
             .ok_or_else(|| wrong(tr!("the number of pauses is missing", "缺少暂停次数")))?;
-        let mut q = [None; 5];
+        let mut quantiles = [None; 5];
         for word in words {
             let unknown =
                 || wrong(tr!("`{word}` is not a known quantile", "`{word}` 不是已知的分位数"));
             let (name, value) = word.split_once('=').ok_or_else(unknown)?;
             let k = ["min", "p50", "p90", "p99", "max"].iter().position(|n| *n == name);
             let k = k.ok_or_else(unknown)?;
-            q[k] = Some(Dur::parse(value)?);
+            quantiles[k] = Some(Dur::parse(value)?);
         }
-        let [min, p50, p90, p99, max] = q;
+        let [min, p50, p90, p99, max] = quantiles;
         let p50 = p50.ok_or_else(|| wrong(tr!("p50 is missing", "缺少 p50")))?;
         let p90 = p90.unwrap_or(p50);
         let p99 = p99.unwrap_or(p90);
@@ -174,15 +174,15 @@ impl Detector {
     /// If the scenario is invalid, or has neither a cluster that exists from the start nor
     /// sentinels.
     pub fn of(source: &Source) -> Result<Detector, String> {
-        let s =
+        let scenario =
             scenario::parse(&source.name, &source.text, &source.dir).map_err(|d| d.to_string())?;
-        match masters(&s.plan).len() {
+        match masters(&scenario.plan).len() {
             0 => Err(tr!(
                 "{}: this needs a cluster that exists from the start, or a master with sentinels",
                 "{}：需要一个从一开始就存在的集群，或一个有哨兵监控的主节点",
                 source.shown
             )),
-            _ if s.plan.formation == Formation::Sentinel => Ok(Detector::Sentinels),
+            _ if scenario.plan.formation == Formation::Sentinel => Ok(Detector::Sentinels),
             _ => Ok(Detector::Cluster),
         }
     }
@@ -227,23 +227,26 @@ pub(crate) fn measure_timeouts(
     let mut out = Vec::new();
     for &timeout in timeouts {
         let setting = Setting { key: key.clone(), value: timeout.to_string() };
-        let mut s = vary(&source.name, &source.text, &source.dir, &[setting])?;
-        add_missing_fault(&mut s);
-        let Some(cost) = cost(&s, timeout, pauses, trials, tick) else { break };
+        let mut scenario = vary(&source.name, &source.text, &source.dir, &[setting])?;
+        add_missing_fault(&mut scenario);
+        let Some(cost) = cost(&scenario, timeout, pauses, trials, tick) else { break };
         out.push(cost);
     }
     Ok(out)
 }
 
 /// Kills the first master if the scenario has no fault of its own. Returns the name of that master.
-pub(crate) fn add_missing_fault(s: &mut Scenario) -> Option<String> {
-    if s.plan.scheduled().any(|(_, step, _)| is_fault(&step.action)) {
+pub(crate) fn add_missing_fault(scenario: &mut Scenario) -> Option<String> {
+    if scenario.plan.scheduled().any(|(_, step, _)| is_fault(&step.action)) {
         return None;
     }
-    let node = masters(&s.plan).first()?.to_string();
-    let at = s.plan.steps.iter().map(|step| step.at).max().unwrap_or_default() + Dur::secs(5);
-    Arc::make_mut(&mut s.plan).steps.push(Step { at, action: Action::Kill { node: node.clone() } });
-    s.script.end = at;
+    let node = masters(&scenario.plan).first()?.to_string();
+    let at =
+        scenario.plan.steps.iter().map(|step| step.at).max().unwrap_or_default() + Dur::secs(5);
+    Arc::make_mut(&mut scenario.plan)
+        .steps
+        .push(Step { at, action: Action::Kill { node: node.clone() } });
+    scenario.script.end = at;
     Some(node)
 }
 
@@ -265,20 +268,21 @@ fn masters(plan: &Plan) -> Vec<&str> {
 }
 
 fn cost(
-    s: &Scenario,
+    scenario: &Scenario,
     timeout: u64,
     pauses: Pauses,
     trials: Trials,
     tick: &(dyn Fn() -> bool + Sync),
 ) -> Option<Measured> {
-    let mut s = s.clone();
-    s.script.expectations.clear();
-    let formed = Formed::default();
+    let mut scenario = scenario.clone();
+    scenario.script.expectations.clear();
+    let formed = ClusterCache::default();
     let beyond = pauses.beyond(Dur::ms(timeout / 2));
     let run = |k: usize| {
         let seed = trials.first_seed.wrapping_add(k as u64);
-        let metrics = measure(&formed.run(&s, seed, Level::Notice, RunLength::UntilRecovered));
-        let failed_over = (beyond > 0).then(|| paused(&s, timeout, pauses, beyond, seed));
+        let metrics =
+            measure(&formed.run(&scenario, seed, Level::Notice, RunLength::UntilRecovered));
+        let failed_over = (beyond > 0).then(|| paused(&scenario, timeout, pauses, beyond, seed));
         tick().then_some((metrics, failed_over))
     };
     let (runs, failed_over): (Vec<Metrics>, Vec<Option<bool>>) =
@@ -288,7 +292,7 @@ fn cost(
     }
     let sample =
         |name: &str| -> Sample { runs.iter().filter_map(|run| metric::value(run, name)).collect() };
-    let outage = sample(metric::outage_of(&s));
+    let outage = sample(metric::outage_of(&scenario));
     let mut phases: Vec<(&str, Sample)> = metric::phase_keys()
         .into_iter()
         .map(|name| (name, sample(&format!("{PHASE}{name}"))))
@@ -298,7 +302,7 @@ fn cost(
     let failovers = failed_over.iter().filter(|&&run| run == Some(true)).count();
     let share = beyond as f64 / (1u64 << 32) as f64;
     let chance = failovers as f64 / paused.max(1) as f64;
-    let long_pauses_per_week = pauses.per_week * masters(&s.plan).len() as f64 * share;
+    let long_pauses_per_week = pauses.per_week * masters(&scenario.plan).len() as f64 * share;
     let cost = Cost {
         timeout,
         phases: phases.iter().map(|(name, all)| (name.to_string(), all.exact().to_vec())).collect(),
@@ -321,13 +325,13 @@ fn cost(
 
 /// Pauses a random master and returns whether that caused a failover. `beyond` is the share of
 /// pauses that are long enough to be simulated, multiplied by 2^32. See [`Pauses::beyond`].
-fn paused(s: &Scenario, timeout: u64, pauses: Pauses, beyond: u64, seed: u64) -> bool {
+fn paused(scenario: &Scenario, timeout: u64, pauses: Pauses, beyond: u64, seed: u64) -> bool {
     let mut rng = Rng::named(seed, "pause");
     let u = ((1u64 << 32) - beyond + rng.below64(beyond)).min(u64::from(u32::MAX)) as u32;
     let length = pauses.length.at(u);
     let at = Dur::secs(2) + Dur::us(rng.below64(1_000_000));
-    let mut plan = (*s.plan).clone();
-    let all = masters(&s.plan);
+    let mut plan = (*scenario.plan).clone();
+    let all = masters(&scenario.plan);
     let node = all[rng.below(all.len() as u32) as usize].to_string();
     plan.steps = vec![
         Step { at, action: Action::Pause { node: node.clone() } },

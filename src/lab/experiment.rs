@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::metric::{self, FAILED, RECOVERED};
 use super::recovery::RunLength;
 use super::{
-    formed::Formed, measure::measure, provenance::Provenance, report::rows::TrialRow,
+    formed::ClusterCache, measure::measure, provenance::Provenance, report::rows::TrialRow,
     samples::Samples,
 };
 use crate::base::{Lang, tr};
@@ -46,20 +46,20 @@ impl std::str::FromStr for Sweep {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Sweep, String> {
-        let s: Setting = text.parse()?;
-        let values: Vec<String> = s.value.split(',').map(|v| v.trim().to_string()).collect();
+        let Setting { key, value } = text.parse()?;
+        let values: Vec<String> = value.split(',').map(|v| v.trim().to_string()).collect();
         if values.iter().any(String::is_empty) {
             return Err(tr!(
                 "`{text}` has an empty value; write, for example, {0}=1000,2000",
                 "`{text}` 中有空值，应写成 {0}=1000,2000 这样",
-                s.key
+                key
             ));
         }
         if let Some((_, twice)) = values.iter().enumerate().find(|(i, v)| values[..*i].contains(v))
         {
             return Err(tr!("`{text}` lists {twice} twice", "`{text}` 中 {twice} 出现了两次"));
         }
-        Ok(Sweep { key: s.key, values })
+        Ok(Sweep { key, values })
     }
 }
 
@@ -156,7 +156,7 @@ pub struct Experiment {
     sources: Vec<Source>,
     /// The configuration files that they refer to.
     files: Vec<Named>,
-    formed: Formed,
+    formed: ClusterCache,
 }
 
 impl Grid {
@@ -205,7 +205,7 @@ impl Grid {
     /// Returns the settings that the sweeps vary, with their values at this point of the grid.
     pub(crate) fn swept(&self, point: usize) -> impl Iterator<Item = Setting> + '_ {
         let sweeps = self.identity.sweeps.iter().zip(&self.points[point].at);
-        sweeps.map(|(s, &v)| Setting { key: s.key.clone(), value: s.values[v].clone() })
+        sweeps.map(|(sweep, &v)| Setting { key: sweep.key.clone(), value: sweep.values[v].clone() })
     }
 
     /// Returns the number of scenarios that the experiment compares, or 1.
@@ -290,7 +290,7 @@ impl Experiment {
                 files.push(file);
             }
         }
-        Ok(Experiment { grid, scenarios, lengths, sources, files, formed: Formed::default() })
+        Ok(Experiment { grid, scenarios, lengths, sources, files, formed: ClusterCache::default() })
     }
 
     /// Returns the deduplicated notes produced while parsing the scenarios.
@@ -338,10 +338,10 @@ impl Experiment {
 
     fn trial_of_length(&self, point: usize, i: u64, length: RunLength) -> TrialRow {
         let seed = self.grid.identity.first_seed.wrapping_add(i);
-        let s = &self.scenarios[point];
+        let scenario = &self.scenarios[point];
         // The names of some metrics contain sentences.
         Lang::En.scope(|| {
-            let outcome = self.formed.run(s, seed, s.explained_at(), length);
+            let outcome = self.formed.run(scenario, seed, scenario.explained_at(), length);
             TrialRow {
                 trial: i,
                 seed,
@@ -372,11 +372,11 @@ impl Experiment {
 /// Collects the measured values of all rows. Trials that have not recovered lack some, so use
 /// [`Results`](super::report::experiment::Results) for statistics.
 pub fn samples(rows: &[TrialRow]) -> Samples {
-    let mut s = Samples::default();
-    for r in rows {
-        s.push(&r.variant, r.metrics.iter().map(|(k, v)| (k.clone(), *v)));
+    let mut samples = Samples::default();
+    for row in rows {
+        samples.push(&row.variant, row.metrics.iter().map(|(k, v)| (k.clone(), *v)));
     }
-    s
+    samples
 }
 
 /// The part of an experiment that runs on one machine. Trials are numbered from 0 across all grid

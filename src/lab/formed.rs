@@ -16,24 +16,31 @@ type Cluster = (Arc<Plan>, u64, Arc<OnceLock<Run>>);
 /// A cache of the most recently formed clusters, so that several trials can start from the same
 /// one.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Formed(Arc<Mutex<VecDeque<Cluster>>>);
+pub(crate) struct ClusterCache(Arc<Mutex<VecDeque<Cluster>>>);
 
-impl Formed {
+impl ClusterCache {
     /// Runs a trial. With [`RunLength::Fixed`], the outcome is that of [`Scenario::run`]. Trials
     /// that start from the same formed cluster use copies of it, so it is not formed again for
     /// each.
-    pub(crate) fn run(&self, s: &Scenario, seed: u64, level: Level, length: RunLength) -> Outcome {
-        let mut run = match seed.checked_rem(s.plan.formations) {
-            None => Run::new(&s.plan, seed, level),
+    pub(crate) fn run(
+        &self,
+        scenario: &Scenario,
+        seed: u64,
+        level: Level,
+        length: RunLength,
+    ) -> Outcome {
+        let mut run = match seed.checked_rem(scenario.plan.formations) {
+            None => Run::new(&scenario.plan, seed, level),
             Some(which) => {
-                let cluster = self.find(&s.plan, which);
-                let mut run = cluster.get_or_init(|| Run::shared(&s.plan, which, level)).clone();
+                let cluster = self.find(&scenario.plan, which);
+                let mut run =
+                    cluster.get_or_init(|| Run::shared(&scenario.plan, which, level)).clone();
                 run.continue_as(seed);
                 run
             }
         };
-        run.advance_to_end(&s.script, length);
-        run.finish(&s.script)
+        run.advance_to_end(&scenario.script, length);
+        run.finish(&scenario.script)
     }
 
     fn find(&self, plan: &Arc<Plan>, which: u64) -> Arc<OnceLock<Run>> {
@@ -64,7 +71,7 @@ mod tests {
                     500 }\n[[step]]\nat = \"1s\"\ndo.kill = \"n1\"\n";
         let s = crate::scenario::parse("t", text, "".as_ref()).expect("a scenario");
         assert!(crate::scenario::write(&s).expect("can be written").contains("\nformations = 2\n"));
-        let formed = Formed::default();
+        let formed = ClusterCache::default();
         let digest = |outcome: Outcome| outcome.world.trace.digest;
         let all: Vec<_> = (0..6)
             .map(|seed| digest(formed.run(&s, seed, Level::Headline, RunLength::Fixed)))

@@ -9,7 +9,7 @@ use crate::base::tr;
 use crate::files::lock_within;
 
 /// How long to wait for the lock, since a process that was just killed may still hold it.
-const PATIENCE: Duration = Duration::from_secs(1);
+const LOCK_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A lock on a results file. The lock is held until that file is closed. Dropping this value only
 /// removes the `.pid` file.
@@ -26,7 +26,7 @@ impl Lock {
     /// If another process holds the lock. The message identifies that process.
     pub fn take(file: &File, path: &Path) -> Result<Lock, String> {
         let note = path.with_extension("pid");
-        if !lock_within(file, PATIENCE) {
+        if !lock_within(file, LOCK_TIMEOUT) {
             return Err(refusal(path, &note));
         }
         // Ignore errors, since the only consequence is a less helpful message in other processes.

@@ -32,20 +32,20 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
     let mut count = |name: &str, n: u64| m.insert(name.to_string(), Some(n as f64));
     count("n_failovers", won as u64);
     count("n_elections_without_winner", (tried - won) as u64);
-    let l = check::ledger(w, &outcome.book, None);
-    if l.sent > 0 {
+    let writes = check::ledger(w, &outcome.book, None);
+    if writes.sent > 0 {
         for (name, n) in [
-            ("n_writes_sent", l.sent),
-            ("n_writes_acked", l.acked),
-            ("n_writes_kept", l.kept),
-            ("n_writes_lost", l.lost),
-            ("n_writes_refused", l.refused),
-            ("n_writes_unknown", l.unknown),
-            ("n_stale_reads", l.stale_reads),
+            ("n_writes_sent", writes.sent),
+            ("n_writes_acked", writes.acked),
+            ("n_writes_kept", writes.kept),
+            ("n_writes_lost", writes.lost),
+            ("n_writes_refused", writes.refused),
+            ("n_writes_unknown", writes.unknown),
+            ("n_stale_reads", writes.stale_reads),
         ] {
             count(name, n);
         }
-        for (cause, n) in &l.lost_by_cause {
+        for (cause, n) in &writes.lost_by_cause {
             count(&format!("{LOST_BY}{}", cause.name()), *n);
         }
     }
@@ -93,7 +93,7 @@ pub(super) fn client_groups(plan: &Plan) -> BTreeMap<&str, Vec<&str>> {
 }
 
 /// Adds the lost writes and the longest gap of each client that writes.
-fn clients(m: &mut Metrics, outcome: &check::Outcome) {
+fn clients(metrics: &mut Metrics, outcome: &check::Outcome) {
     let w = &outcome.world;
     let Some(formed) = w.formed_at else { return };
     for (group, names) in client_groups(&w.plan) {
@@ -102,18 +102,18 @@ fn clients(m: &mut Metrics, outcome: &check::Outcome) {
         if writes.sent == 0 {
             continue;
         }
-        m.insert(format!("{LOST_OF}{group}"), Some(writes.lost as f64));
+        metrics.insert(format!("{LOST_OF}{group}"), Some(writes.lost as f64));
         let longest_after = |wait: Dur| {
             let gaps = ledger::longest_gaps_after(w, wait).filter(|(host, _)| hosts.contains(host));
             gaps.map(|(_, gap)| gap.unwrap_or((w.now() + wait).since(formed))).max()
         };
         let gap = longest_after(Dur::ZERO);
         let is_growing = longest_after(Dur(10)) != gap;
-        if is_growing || !metric::has_recovered(m) {
-            m.insert(format!("{GAP_OF}{group}"), None);
-            m.insert(format!("{GAP_AT_LEAST}{group}"), gap.map(ms));
+        if is_growing || !metric::has_recovered(metrics) {
+            metrics.insert(format!("{GAP_OF}{group}"), None);
+            metrics.insert(format!("{GAP_AT_LEAST}{group}"), gap.map(ms));
         } else {
-            m.insert(format!("{GAP_OF}{group}"), gap.map(ms));
+            metrics.insert(format!("{GAP_OF}{group}"), gap.map(ms));
         }
     }
 }
@@ -140,7 +140,7 @@ fn ms(time: Dur) -> f64 {
 
 /// Adds the metrics of a cluster's failovers. Returns how many had a winner, and how many there
 /// were.
-fn cluster_failovers(m: &mut Metrics, w: &World, state: Recovery) -> (usize, usize) {
+fn cluster_failovers(metrics: &mut Metrics, w: &World, state: Recovery) -> (usize, usize) {
     let failovers = explain::failovers(&w.trace, &w.names, &w.plan);
     let last_trouble = last_trouble(w);
     for (i, f) in failovers.iter().enumerate() {
@@ -148,7 +148,7 @@ fn cluster_failovers(m: &mut Metrics, w: &World, state: Recovery) -> (usize, usi
         moments(&mut times, f, i);
         if i == 0 && f.winner.is_some() {
             let bound = metric::get(&times, SLOTS_SERVED).or(metric::get(&times, "won"));
-            m.insert(OUTAGE_AT_LEAST.into(), bound);
+            metrics.insert(OUTAGE_AT_LEAST.into(), bound);
         }
         // What follows the next fault is not part of this failover.
         let is_over = f.times.won.is_some_and(|won| last_trouble > Some(won));
@@ -160,9 +160,9 @@ fn cluster_failovers(m: &mut Metrics, w: &World, state: Recovery) -> (usize, usi
                 }
             }
         }
-        m.extend(times);
+        metrics.extend(times);
         for mechanism in &f.mechanisms {
-            m.insert(format!("{MECHANISM}{}", mechanism.name()), Some(1.0));
+            metrics.insert(format!("{MECHANISM}{}", mechanism.name()), Some(1.0));
         }
     }
     let won = failovers.iter().filter(|f| f.winner.is_some()).count();
@@ -170,20 +170,20 @@ fn cluster_failovers(m: &mut Metrics, w: &World, state: Recovery) -> (usize, usi
         && w.is_cluster()
         && let Some(bound) = down_for(w, state)
     {
-        m.insert(OUTAGE_AT_LEAST.into(), Some(bound));
-        m.insert(SLOTS_SERVED.into(), None);
-        m.insert("won".into(), None);
-    } else if metric::get(m, SLOTS_SERVED).is_some() {
-        m.remove(OUTAGE_AT_LEAST);
+        metrics.insert(OUTAGE_AT_LEAST.into(), Some(bound));
+        metrics.insert(SLOTS_SERVED.into(), None);
+        metrics.insert("won".into(), None);
+    } else if metric::get(metrics, SLOTS_SERVED).is_some() {
+        metrics.remove(OUTAGE_AT_LEAST);
     }
     (won, failovers.len())
 }
 
 /// Returns whether a time of a failover would stay the same if the run went on. `is_only_one` says
 /// that no other master is waiting to be replaced, which could change the order of the failovers.
-fn is_final(w: &World, f: &Failover, name: &str, is_only_one: bool) -> bool {
+fn is_final(w: &World, failover: &Failover, name: &str, is_only_one: bool) -> bool {
     let name = name.strip_prefix(PHASE).unwrap_or(name);
-    if f.winner.is_none() {
+    if failover.winner.is_none() {
         return is_only_one
             && ["pfail_first", "fail_first", "silence", "agreement"].contains(&name);
     }
@@ -191,7 +191,7 @@ fn is_final(w: &World, f: &Failover, name: &str, is_only_one: bool) -> bool {
         "pfail_last" | "fail_last" | "views_converged" | "state_ok_last" | "propagation" => false,
         // Until a client has written, this is when the winner was ready.
         SLOTS_SERVED | "first write" => {
-            match f.chain.last().and_then(|&id| w.trace.get(id)).map(|event| &event.fact) {
+            match failover.chain.last().and_then(|&id| w.trace.get(id)).map(|event| &event.fact) {
                 Some(Fact::WriteAccepted { .. }) => true,
                 Some(Fact::StateChanged { .. }) => w.plan.clients.is_empty(),
                 _ => false,
@@ -203,60 +203,60 @@ fn is_final(w: &World, f: &Failover, name: &str, is_only_one: bool) -> bool {
 
 /// Adds the metrics of the sentinels' first successful failover. Returns how many attempts
 /// succeeded, and how many there were.
-fn sentinel_failovers(m: &mut Metrics, w: &World, state: Recovery) -> (usize, usize) {
+fn sentinel_failovers(metrics: &mut Metrics, w: &World, state: Recovery) -> (usize, usize) {
     let attempts = analyse(&w.trace, &w.names, &w.plan);
     let done: Vec<_> =
         attempts.iter().filter(|(a, _)| matches!(a.outcome, Outcome::Promoted(_))).collect();
     let is_promotion =
         |fact: &Fact| matches!(fact, Fact::Sentinel(e) if e.event == sentinel::Kind::Promoted);
     if let Some((first, recap)) = done.first() {
-        m.insert(NEW_MASTER.into(), first.outage().map(ms));
-        phases(m, &first.phases);
+        metrics.insert(NEW_MASTER.into(), first.outage().map(ms));
+        phases(metrics, &first.phases);
         if !w.plan.clients.is_empty() {
-            first_write(m, &recap.milestones, state);
+            first_write(metrics, &recap.milestones, state);
         }
         if state != Recovery::Complete {
             // These phases end when the last sentinel and the first client have followed.
-            m.remove(&format!("{PHASE}switch"));
-            m.remove(&format!("{PHASE}first write"));
+            metrics.remove(&format!("{PHASE}switch"));
+            metrics.remove(&format!("{PHASE}first write"));
         }
     } else if let Some(bound) = down_for(w, state)
         && !w.trace.events.iter().any(|event| is_promotion(&event.fact))
     {
-        m.insert(OUTAGE_AT_LEAST.into(), Some(bound));
-        m.insert(NEW_MASTER.into(), None);
+        metrics.insert(OUTAGE_AT_LEAST.into(), Some(bound));
+        metrics.insert(NEW_MASTER.into(), None);
     }
     (done.len(), attempts.len())
 }
 
 /// Adds the outage that the clients of sentinels have, and its last phase.
-fn first_write(m: &mut Metrics, milestones: &Milestones, state: Recovery) {
+fn first_write(metrics: &mut Metrics, milestones: &Milestones, state: Recovery) {
     let is_pending = milestones.writable.is_none() && state == Recovery::ClientsWaiting;
-    m.insert(FIRST_WRITE.into(), if is_pending { None } else { milestones.outage().map(ms) });
+    metrics.insert(FIRST_WRITE.into(), if is_pending { None } else { milestones.outage().map(ms) });
     for time in milestones.phases() {
         if time.phase == phase::Phase::FirstWrite {
-            m.insert(format!("{PHASE}{}", time.phase.key(true)), Some(ms(time.length())));
+            metrics.insert(format!("{PHASE}{}", time.phase.key(true)), Some(ms(time.length())));
         }
     }
 }
 
 /// Adds the timings of failover `i`, counting from 0. For the first failover, also adds the phase
 /// durations.
-pub fn moments(m: &mut Metrics, f: &Failover, i: usize) {
+pub fn moments(metrics: &mut Metrics, failover: &Failover, i: usize) {
     let prefix = if i == 0 { String::new() } else { format!("#{} ", i + 1) };
-    for (name, t) in f.times.moments() {
-        m.insert(format!("{prefix}{name}"), t.map(|t| f.since(t) as f64 / 1000.0));
+    for (name, t) in failover.times.moments() {
+        metrics.insert(format!("{prefix}{name}"), t.map(|t| failover.since(t) as f64 / 1000.0));
     }
     if i > 0 {
         return;
     }
-    m.insert("announced_delay".into(), f.times.announced_delay_ms.map(|ms| ms as f64));
-    phases(m, &f.phases);
+    metrics.insert("announced_delay".into(), failover.times.announced_delay_ms.map(|ms| ms as f64));
+    phases(metrics, &failover.phases);
 }
 
-fn phases(m: &mut Metrics, phases: &[Phase]) {
+fn phases(metrics: &mut Metrics, phases: &[Phase]) {
     for (name, length) in explain::lengths(phases) {
-        m.insert(format!("{PHASE}{name}"), Some(ms(length)));
+        metrics.insert(format!("{PHASE}{name}"), Some(ms(length)));
     }
 }
 

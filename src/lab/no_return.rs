@@ -12,7 +12,7 @@ use std::{collections::BTreeMap, fmt, slice, str::FromStr};
 use serde::Serialize;
 
 use super::bounds::Value;
-use super::formed::Formed;
+use super::formed::ClusterCache;
 use super::measure::measure;
 use super::parallel::par_map_while;
 use super::recovery::{Recovery, RunLength, recovery};
@@ -28,21 +28,21 @@ use crate::trace::{Event, Fact, Level};
 use crate::world::World;
 
 /// Minimum change in the outcome's probability, in percentage points, that counts as a jump.
-const LEAP: u32 = 20;
+const MIN_LEAP_PERCENT: u32 = 20;
 /// Significance level: a change with a higher p-value may be due to chance.
-const CHANCE: f64 = 0.05;
+const MAX_P_VALUE: f64 = 0.05;
 /// Maximum number of jumps in the outcome's probability to examine, largest first.
-const LEAPS: usize = 3;
+const MAX_LEAPS: usize = 3;
 /// The outcome counts as certain once its probability reaches this value and never falls below it
 /// again.
 pub(crate) const CERTAIN: f64 = 0.95;
 /// While bisecting an interval, a change counts as gradual if neither half accounts for at least
 /// this fraction of it.
-const STEEP: f64 = 0.6;
+const MIN_STEEPNESS: f64 = 0.6;
 /// Bisection stops once the interval is this short.
 pub(crate) const CLOSE: Dur = Dur::ms(1);
 /// Maximum number of events to list as possible causes of a jump in the outcome's probability.
-const NAMED: usize = 8;
+const MAX_NAMED_EVENTS: usize = 8;
 
 /// A condition on the outcome of a run.
 ///
@@ -197,10 +197,10 @@ impl Moment {
     pub fn share(&self) -> f64 {
         f64::from(self.so) / f64::from(self.of.max(1))
     }
-    /// Returns whether the outcome's probability differs by at least [`LEAP`] percentage points
-    /// between two branch points.
+    /// Returns whether the outcome's probability differs by at least [`MIN_LEAP_PERCENT`]
+    /// percentage points between two branch points.
     fn leaps_from(&self, other: &Moment) -> bool {
-        self.so.abs_diff(other.so) * 100 >= LEAP * self.of
+        self.so.abs_diff(other.so) * 100 >= MIN_LEAP_PERCENT * self.of
     }
     /// Returns the 95% Wilson score interval for the outcome's probability.
     pub fn interval(&self) -> (f64, f64) {
@@ -301,23 +301,23 @@ pub struct Stopped {
 /// If the deployment never forms, if the scenario has no such metric, or if the run does not have
 /// the requested outcome. In the last case, the message lists seeds that have it.
 pub fn examine(
-    q: &Question<'_>,
+    question: &Question<'_>,
     go: &(dyn Fn(u64) -> bool + Sync),
 ) -> Result<Option<Answer>, String> {
-    Ok(examine_runs_of_length(q, RunLength::Fixed, go)?.map(|(answer, _)| answer))
+    Ok(examine_runs_of_length(question, RunLength::Fixed, go)?.map(|(answer, _)| answer))
 }
 
 /// Like [`examine`], for runs of the given length. Also counts the branches that did not recover.
 pub(crate) fn examine_runs_of_length(
-    q: &Question<'_>,
+    question: &Question<'_>,
     length: RunLength,
     go: &(dyn Fn(u64) -> bool + Sync),
 ) -> Result<Option<(Answer, UnfinishedAt)>, String> {
-    if let Ending::Metric { name, .. } | Ending::Never { name } = &q.ending {
-        metric::check(name, slice::from_ref(q.scenario))?;
+    if let Ending::Metric { name, .. } | Ending::Never { name } = &question.ending {
+        metric::check(name, slice::from_ref(question.scenario))?;
     }
-    let script = &q.scenario.script;
-    let formed = Run::new(&q.scenario.plan, q.seed, q.scenario.explained_at());
+    let script = &question.scenario.script;
+    let formed = Run::new(&question.scenario.plan, question.seed, question.scenario.explained_at());
     if formed.world.formed_at.is_none() {
         return Err(tr!(
             "the deployment is never formed with this seed",
@@ -327,12 +327,12 @@ pub(crate) fn examine_runs_of_length(
     let mut whole = formed.clone();
     let end = whole.advance_to_end(script, length);
     let whole = whole.finish(script);
-    let (so, seen) = q.ending.of(&whole);
+    let (so, seen) = question.ending.of(&whole);
     match so {
         Some(true) => {}
-        Some(false) => return not_so(q, length, &seen, go).map_or(Ok(None), Err),
+        Some(false) => return not_so(question, length, &seen, go).map_or(Ok(None), Err),
         None => {
-            let Question { seed, ending, .. } = q;
+            let Question { seed, ending, .. } = question;
             let end = end.rounded();
             return Err(with_help(
                 tr!(
@@ -345,12 +345,12 @@ pub(crate) fn examine_runs_of_length(
         }
     }
     // The answer is also JSON, so it is in English.
-    let (_, seen) = Lang::En.scope(|| q.ending.of(&whole));
+    let (_, seen) = Lang::En.scope(|| question.ending.of(&whole));
     let events = events(&whole);
-    let last = q.moments.max(2) - 1;
+    let last = question.moments.max(2) - 1;
     let times: Vec<Dur> = (0..=last).map(|i| Dur(end.0 * u64::from(i) / u64::from(last))).collect();
     let mut search = Search {
-        q,
+        q: question,
         length,
         events: &events,
         runs: Vec::new(),
@@ -368,7 +368,7 @@ pub(crate) fn examine_runs_of_length(
     if run == 0 {
         return Ok(None);
     }
-    let mut is_stopped = run < q.futures;
+    let mut is_stopped = run < question.futures;
     let mut leaps = Vec::new();
     for i in largest_changes(&moments) {
         let mut before = moments[i].clone();
@@ -376,7 +376,7 @@ pub(crate) fn examine_runs_of_length(
         let mut gradual = false;
         while !is_stopped && after.at_us - before.at_us > CLOSE.0 {
             let middle = search.moments(&[Dur(u64::midpoint(before.at_us, after.at_us))]).remove(0);
-            if middle.of < q.futures {
+            if middle.of < question.futures {
                 is_stopped = true;
                 break;
             }
@@ -386,15 +386,20 @@ pub(crate) fn examine_runs_of_length(
             search.found.push(middle.clone());
             let larger =
                 if first > second { middle.leaps_from(&before) } else { after.leaps_from(&middle) };
-            gradual = !larger || first.max(second) < STEEP * height(&before, &after);
+            gradual = !larger || first.max(second) < MIN_STEEPNESS * height(&before, &after);
             if gradual {
                 break;
             }
-            if first > second { after = middle } else { before = middle }
+            if first > second {
+                after = middle;
+            } else {
+                before = middle;
+            }
         }
-        let mut events: Vec<Named> = search.between(&before, &after).take(NAMED).cloned().collect();
+        let mut events: Vec<Named> =
+            search.between(&before, &after).take(MAX_NAMED_EVENTS).cloned().collect();
         if events.is_empty() && !gradual && !is_stopped {
-            events = packets(q, &before, &after);
+            events = packets(question, &before, &after);
         }
         leaps.push(Leap { before, after, gradual, events });
     }
@@ -407,8 +412,8 @@ pub(crate) fn examine_runs_of_length(
     // If the search was stopped early, there are too few branches to call anything certain.
     // Undecided branches could make it certain sooner.
     let is_decided = search.unfinished.values().all(|branches| branches.undecided == 0);
-    let certain_from_us = if run == q.futures && is_decided { certain } else { None };
-    let stopped = is_stopped.then_some(Stopped { futures_run: run, futures: q.futures });
+    let certain_from_us = if run == question.futures && is_decided { certain } else { None };
+    let stopped = is_stopped.then_some(Stopped { futures_run: run, futures: question.futures });
     let answer = Answer { seen, end_us: end.0, moments, leaps, certain_from_us, stopped };
     Ok(Some((answer, search.unfinished)))
 }
@@ -416,16 +421,20 @@ pub(crate) fn examine_runs_of_length(
 /// Returns the error message for a run without the requested outcome, listing seeds that do have
 /// it. Returns `None` if `go` cancels the search.
 fn not_so(
-    q: &Question<'_>,
+    question: &Question<'_>,
     length: RunLength,
     seen: &str,
     go: &(dyn Fn(u64) -> bool + Sync),
 ) -> Option<String> {
-    const TRIED: usize = 100;
-    let formed = Formed::default();
-    let ends_so =
-        |seed: u64| q.ending.of(&formed.run(q.scenario, seed, q.scenario.explained_at(), length)).0;
-    let answers = par_map_while(TRIED, |i| go(0).then(|| ends_so(i as u64 + 1)));
+    const SEEDS_TRIED: usize = 100;
+    let formed = ClusterCache::default();
+    let ends_so = |seed: u64| {
+        question
+            .ending
+            .of(&formed.run(question.scenario, seed, question.scenario.explained_at(), length))
+            .0
+    };
+    let answers = par_map_while(SEEDS_TRIED, |i| go(0).then(|| ends_so(i as u64 + 1)));
     let others: Vec<u64> =
         (1..).zip(&answers).filter(|(_, so)| **so == Some(true)).map(|(seed, _)| seed).collect();
     let undecided = answers.iter().filter(|so| so.is_none()).count();
@@ -433,20 +442,23 @@ fn not_so(
     let shown = listed(&shown);
     let help = match others.len() {
         0 if undecided > 0 => tr!(
-            "{undecided} of the seeds 1 to {TRIED} end undecided, so try a later `end`",
-            "种子 1 到 {TRIED} 中有 {undecided} 个到结束时仍无定论，请试试更晚的 `end`"
+            "{undecided} of the seeds 1 to {SEEDS_TRIED} end undecided, so try a later `end`",
+            "种子 1 到 {SEEDS_TRIED} 中有 {undecided} 个到结束时仍无定论，请试试更晚的 `end`"
         ),
-        0 => tr!("neither does any seed from 1 to {TRIED}", "种子 1 到 {TRIED} 也都没有这个结果"),
+        0 => tr!(
+            "neither does any seed from 1 to {SEEDS_TRIED}",
+            "种子 1 到 {SEEDS_TRIED} 也都没有这个结果"
+        ),
         1 => tr!(
-            "of the seeds 1 to {TRIED}, only one does: try `--seed {shown}`",
-            "种子 1 到 {TRIED} 中只有一个有这个结果：请试试 `--seed {shown}`"
+            "of the seeds 1 to {SEEDS_TRIED}, only one does: try `--seed {shown}`",
+            "种子 1 到 {SEEDS_TRIED} 中只有一个有这个结果：请试试 `--seed {shown}`"
         ),
         n => tr!(
-            "{n} of the seeds 1 to {TRIED} do: choose one with --seed, such as {shown}",
-            "种子 1 到 {TRIED} 中有 {n} 个有这个结果：请用 --seed 选一个，例如 {shown}"
+            "{n} of the seeds 1 to {SEEDS_TRIED} do: choose one with --seed, such as {shown}",
+            "种子 1 到 {SEEDS_TRIED} 中有 {n} 个有这个结果：请用 --seed 选一个，例如 {shown}"
         ),
     };
-    let Question { seed, ending, .. } = q;
+    let Question { seed, ending, .. } = question;
     let message = tr!(
         "with seed {seed}, the run does not end with `{ending}` ({seen})",
         "使用种子 {seed} 时，运行的结果不是 `{ending}`（{seen}）"
@@ -461,25 +473,25 @@ fn events(whole: &Outcome) -> Vec<Named> {
     shown.filter(|e| w.since_formed(e.at) >= 0).map(|e| named(w, e)).collect()
 }
 
-fn named(w: &World, e: &Event) -> Named {
+fn named(w: &World, event: &Event) -> Named {
     Named {
-        at_us: w.since_formed(e.at),
-        host: w.names.host_name(e.host).to_string(),
-        text: headline_in(&e.fact, &w.names, Lang::En),
+        at_us: w.since_formed(event.at),
+        host: w.names.host_name(event.host).to_string(),
+        text: headline_in(&event.fact, &w.names, Lang::En),
     }
 }
 
 /// Reruns the scenario with full tracing and returns up to eight events, including packets, between
 /// the two branch points.
-fn packets(q: &Question<'_>, before: &Moment, after: &Moment) -> Vec<Named> {
-    let (w, events) = traced(q, before, after);
-    events.iter().take(NAMED).map(|e| named(&w, e)).collect()
+fn packets(question: &Question<'_>, before: &Moment, after: &Moment) -> Vec<Named> {
+    let (w, events) = traced(question, before, after);
+    events.iter().take(MAX_NAMED_EVENTS).map(|e| named(&w, e)).collect()
 }
 
 /// Reruns the scenario with full tracing, and returns the events between two branch points.
-fn traced(q: &Question<'_>, before: &Moment, after: &Moment) -> (World, Vec<Event>) {
-    let mut run = Run::new(&q.scenario.plan, q.seed, Level::Packet);
-    run.advance(&q.scenario.script, Dur(after.at_us));
+fn traced(question: &Question<'_>, before: &Moment, after: &Moment) -> (World, Vec<Event>) {
+    let mut run = Run::new(&question.scenario.plan, question.seed, Level::Packet);
+    run.advance(&question.scenario.script, Dur(after.at_us));
     let w = run.world;
     let meanwhile =
         |e: &&Event| (before.at_us as i64 + 1..=after.at_us as i64).contains(&w.since_formed(e.at));
@@ -489,8 +501,8 @@ fn traced(q: &Question<'_>, before: &Moment, after: &Moment) -> (World, Vec<Even
 
 /// Returns the events of a leap for people, in the current language. Only the most important kind
 /// is kept: headlines, or else decisions of nodes, or else packets.
-pub(crate) fn turning_events(q: &Question<'_>, leap: &Leap) -> Vec<Named> {
-    let (w, mut events) = traced(q, &leap.before, &leap.after);
+pub(crate) fn turning_events(question: &Question<'_>, leap: &Leap) -> Vec<Named> {
+    let (w, mut events) = traced(question, &leap.before, &leap.after);
     let rank = |e: &Event| match e.fact {
         Fact::PacketSent { .. } | Fact::PacketReceived { .. } => 2,
         _ => u8::from(e.fact.level() != Level::Headline),
@@ -508,7 +520,11 @@ pub(crate) fn turning_events(q: &Question<'_>, leap: &Leap) -> Vec<Named> {
         }
         _ => headline_in(fact, &w.names, Lang::current()),
     };
-    events.iter().take(NAMED).map(|e| Named { text: text(&e.fact), ..named(&w, e) }).collect()
+    events
+        .iter()
+        .take(MAX_NAMED_EVENTS)
+        .map(|e| Named { text: text(&e.fact), ..named(&w, e) })
+        .collect()
 }
 
 struct Search<'a> {
@@ -583,10 +599,10 @@ fn largest_changes(moments: &[Moment]) -> Vec<usize> {
     let count = |m: &Moment| (m.so as usize, m.of as usize);
     let mut all: Vec<usize> = (0..moments.len().saturating_sub(1))
         .filter(|&i| moments[i + 1].leaps_from(&moments[i]))
-        .filter(|&i| fisher_exact(count(&moments[i]), count(&moments[i + 1])) < CHANCE)
+        .filter(|&i| fisher_exact(count(&moments[i]), count(&moments[i + 1])) < MAX_P_VALUE)
         .collect();
     all.sort_by(|&a, &b| leap(b).total_cmp(&leap(a)));
-    all.truncate(LEAPS);
+    all.truncate(MAX_LEAPS);
     all
 }
 

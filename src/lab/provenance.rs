@@ -274,17 +274,23 @@ fn lines(text: &str) -> Vec<String> {
 
 /// Formats a setting. A password is replaced by a 16-bit hash, which is enough to notice a change
 /// but too short to recover the password.
-fn line(s: &Setting) -> String {
-    let is_secret =
-        |word: &String| ["auth-pass", "sentinel-pass"].iter().any(|s| word.eq_ignore_ascii_case(s));
-    let sentinels = s.name == "sentinel" && s.words.first().is_some_and(is_secret);
-    if sentinels || s.name == "user" || s.directive.is_some_and(Directive::is_sensitive) {
-        let mark = hash_name(&s.words.join("\0")) >> 48;
-        let shown = if sentinels { format!("{} {}", s.name, s.words[0]) } else { s.name.clone() };
+fn line(setting: &Setting) -> String {
+    let is_secret = |word: &String| {
+        ["auth-pass", "sentinel-pass"].iter().any(|name| word.eq_ignore_ascii_case(name))
+    };
+    let sentinels = setting.name == "sentinel" && setting.words.first().is_some_and(is_secret);
+    if sentinels || setting.name == "user" || setting.directive.is_some_and(Directive::is_sensitive)
+    {
+        let mark = hash_name(&setting.words.join("\0")) >> 48;
+        let shown = if sentinels {
+            format!("{} {}", setting.name, setting.words[0])
+        } else {
+            setting.name.clone()
+        };
         return format!("{shown} (not shown, {mark:04x})");
     }
-    let words = s.words.iter().map(|word| files::shell_quote(word));
-    std::iter::once(s.name.as_str().into()).chain(words).collect::<Vec<_>>().join(" ")
+    let words = setting.words.iter().map(|word| files::shell_quote(word));
+    std::iter::once(setting.name.as_str().into()).chain(words).collect::<Vec<_>>().join(" ")
 }
 
 fn sweeps(all: &[Sweep]) -> Vec<String> {
@@ -320,7 +326,9 @@ fn lines_differ(what: &str, x: &[String], y: &[String], here: &str, there: &str)
         let rest = mine.len().saturating_sub(3);
         let mut shown: Vec<String> =
             mine.iter().take(3).map(|line| format!("`{}`", short(line))).collect();
-        shown.extend((rest > 0).then(|| tr!("{rest} more", "另外 {rest} 行")));
+        if rest > 0 {
+            shown.push(tr!("{rest} more", "另外 {rest} 行"));
+        }
         shown.join(", ")
     };
     let mine = only(x, y);

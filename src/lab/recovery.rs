@@ -281,7 +281,8 @@ fn sentinels(w: &World) -> Recovery {
 }
 
 fn monitored_master(w: &World, watchers: &[Watcher<'_>]) -> Recovery {
-    let newest = watchers.iter().max_by_key(|x| x.sentinel.groups[x.group].config_epoch);
+    let newest =
+        watchers.iter().max_by_key(|watcher| watcher.sentinel.groups[watcher.group].config_epoch);
     let Some(&Watcher { sentinel, group, .. }) = newest else { return Recovery::Complete };
     let address = sentinel.current_address(group);
     let Some(master) = w.host_at(address).filter(|&host| w.hosts[host].is_active()) else {
@@ -290,20 +291,20 @@ fn monitored_master(w: &World, watchers: &[Watcher<'_>]) -> Recovery {
 
     let config = &sentinel.groups[group];
     let (near, cut_off): (Vec<Watcher<'_>>, Vec<Watcher<'_>>) =
-        watchers.iter().partition(|x| are_connected(w, x.host, master));
-    let can_be_elected = |x: &Watcher<'_>| {
-        let voters = watchers.iter().filter(|other| are_connected(w, x.host, other.host));
+        watchers.iter().partition(|watcher| are_connected(w, watcher.host, master));
+    let can_be_elected = |watcher: &Watcher<'_>| {
+        let voters = watchers.iter().filter(|other| are_connected(w, watcher.host, other.host));
         voters.count() > config.sentinels.len().div_ceil(2)
     };
     if cut_off.len() as i64 >= config.quorum && cut_off.iter().any(can_be_elected) {
         return Recovery::MastersDown(1);
     }
 
-    let is_calm = |x: &Watcher<'_>| {
-        let theirs = &x.sentinel.groups[x.group];
-        let seen = x.sentinel.master(x.group);
-        let ping_sent = x.sentinel.link(theirs.me).act_ping.unwrap_or(0);
-        let is_late = is_held_up(w, x.host, ping_sent as u64, seen.down_after as u64);
+    let is_calm = |watcher: &Watcher<'_>| {
+        let theirs = &watcher.sentinel.groups[watcher.group];
+        let seen = watcher.sentinel.master(watcher.group);
+        let ping_sent = watcher.sentinel.link(theirs.me).act_ping.unwrap_or(0);
+        let is_late = is_held_up(w, watcher.host, ping_sent as u64, seen.down_after as u64);
         seen.addr == address
             && theirs.state == FailoverState::None
             && !seen.is(InstanceFlags::S_DOWN)

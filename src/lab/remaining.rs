@@ -21,11 +21,12 @@ pub const RESAMPLES: Bootstrap = Bootstrap { seed: 0, resamples: 2000 };
 /// Returns the shard's trials that aren't in `rows`, as `(point, number)`.
 pub fn missing(grid: &Grid, rows: &[TrialRow], shard: Shard) -> Vec<(usize, u64)> {
     let numbers = grid.numbers();
-    let number = |r: &TrialRow| Some((*numbers.get(r.variant.as_str())?, r.trial));
+    let number = |row: &TrialRow| Some((*numbers.get(row.variant.as_str())?, row.trial));
     let have: BTreeSet<(usize, u64)> = rows.iter().filter_map(number).collect();
     let trials = grid.identity.trials;
-    let all = (0..grid.points.len()).flat_map(|p| (0..trials).map(move |i| (p, i)));
-    all.filter(|&(p, i)| shard.has(p as u64 * trials + i) && !have.contains(&(p, i))).collect()
+    let all = (0..grid.points.len()).flat_map(|point| (0..trials).map(move |i| (point, i)));
+    all.filter(|&(point, i)| shard.has(point as u64 * trials + i) && !have.contains(&(point, i)))
+        .collect()
 }
 
 /// Schedules the trials that still have to run.
@@ -57,20 +58,22 @@ impl<'a> Remaining<'a> {
         let mut todo = missing(self.grid, rows, self.shard);
         let Some((metric, share)) = self.precision else { return todo };
         let mut first = vec![u64::MAX; self.checks.len()];
-        for &(p, i) in &todo {
-            first[p] = first[p].min(i);
+        for &(point, i) in &todo {
+            first[point] = first[point].min(i);
         }
         let most = self.grid.identity.trials;
         let values = self.values(rows, metric);
-        for (p, values) in values.iter().enumerate() {
-            while let Some(check) = self.checks[p].filter(|check| first[p] >= *check) {
+        for (point, values) in values.iter().enumerate() {
+            while let Some(check) = self.checks[point]
+                && first[point] >= check
+            {
                 let seen: Sample =
                     values.iter().filter(|(i, _)| *i < check).map(|(_, x)| *x).collect();
                 let done = check == most || is_median_precise(&seen, share, RESAMPLES);
-                self.checks[p] = (!done).then(|| (2 * check).min(most));
+                self.checks[point] = (!done).then(|| (2 * check).min(most));
             }
         }
-        todo.retain(|&(p, i)| self.checks[p].is_some_and(|check| i < check));
+        todo.retain(|&(point, i)| self.checks[point].is_some_and(|check| i < check));
         todo
     }
 
@@ -80,13 +83,13 @@ impl<'a> Remaining<'a> {
         let name = if name == metric::SLOTS_SERVED { metric::OUTAGE } else { name };
         let numbers = self.grid.numbers();
         let mut values = vec![Vec::new(); self.checks.len()];
-        for r in rows {
-            let value = metric::value(&r.metrics, name);
-            if let (Some(&p), Some(x)) = (numbers.get(r.variant.as_str()), value) {
-                values[p].push((r.trial, x));
+        for row in rows {
+            let value = metric::value(&row.metrics, name);
+            if let (Some(&point), Some(x)) = (numbers.get(row.variant.as_str()), value) {
+                values[point].push((row.trial, x));
             }
         }
-        for v in values.iter_mut() {
+        for v in &mut values {
             v.sort_by_key(|(i, _)| *i);
         }
         values

@@ -484,7 +484,6 @@ impl Draws {
         Draws { count: self.count - zeros, fraction: self.fraction | 1 << bits_left, bits_left }
     }
     /// Returns the half that contains the draw with this rank, and the rank within that half.
-    #[inline]
     fn half_with(self, rank: usize, zeros: usize) -> (Draws, usize) {
         if rank < zeros { (self.low(zeros), rank) } else { (self.high(zeros), rank - zeros) }
     }
@@ -654,7 +653,8 @@ mod tests {
                     .fold(0.0, f64::max)
             };
             let observed = far((1 << a.len()) - 1);
-            let (mut all, mut as_far) = (0.0, 0.0);
+            let mut all = 0.0;
+            let mut as_far = 0.0;
             for mask in 0..1u32 << pool.len() {
                 if mask.count_ones() as usize == a.len() {
                     all += 1.0;

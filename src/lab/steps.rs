@@ -45,7 +45,8 @@ fn action_in_words(plan: &Plan, action: &Action) -> String {
         Action::Pause { node } => tr!("pause {node}", "暂停 {node}"),
         Action::Resume { node } => tr!("resume {node}", "让 {node} 继续运行"),
         Action::Cut { from, to, both } => {
-            let [from, to] = [from, to].map(|names| listed(names));
+            let from = listed(from);
+            let to = listed(to);
             if *both {
                 tr!("cut {from} off from {to}", "断开 {from} 与 {to} 之间的网络")
             } else {
@@ -56,7 +57,8 @@ fn action_in_words(plan: &Plan, action: &Action) -> String {
             tr!("heal the network", "恢复网络")
         }
         Action::Heal { from, to } => {
-            let [from, to] = [from, to].map(|names| listed(names));
+            let from = listed(from);
+            let to = listed(to);
             tr!("reconnect {from} with {to}", "恢复 {from} 与 {to} 之间的网络")
         }
         Action::Slow { from, to, extra } => delay(plan, from, to, *extra),
@@ -108,7 +110,8 @@ fn on_disk(start: String, is_empty: bool) -> String {
 
 fn delay(plan: &Plan, from: &[String], to: &[String], extra: Dur) -> String {
     let is_to_all = are_all_others(plan, from, to);
-    let [from, to] = [from, to].map(listed);
+    let from = listed(from);
+    let to = listed(to);
     let time = extra.rounded();
     if extra == Dur::ZERO && is_to_all {
         tr!("end the delay of {from}", "结束 {from} 的延迟")

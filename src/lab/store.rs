@@ -115,11 +115,11 @@ impl Store {
     /// provenance is incomplete.
     pub fn open_for(
         dir: &Path,
-        e: &Experiment,
+        experiment: &Experiment,
         shard: Shard,
         resume: bool,
     ) -> Result<Opened, String> {
-        let provenance = e.provenance();
+        let provenance = experiment.provenance();
         // Without a saved provenance, `open_with` saves the current one.
         let saved = Provenance::read(&dir.join(PROVENANCE)).ok();
         let is_complete = saved.as_ref().is_none_or(Provenance::is_complete);
@@ -131,9 +131,12 @@ impl Store {
             return Ok(opened);
         }
         let rows = &opened.rows;
-        let ends: Vec<&TrialRow> =
-            rows.first().into_iter().chain(rows.last().filter(|_| rows.len() > 1)).collect();
-        let changed: Vec<&TrialRow> = ends.iter().copied().filter(|r| !e.reproduces(r)).collect();
+        let ends: Vec<&TrialRow> = match &rows[..] {
+            [first, .., last] => vec![first, last],
+            few => few.iter().collect(),
+        };
+        let changed: Vec<&TrialRow> =
+            ends.iter().copied().filter(|r| !experiment.reproduces(r)).collect();
         if is_complete && !changed.is_empty() {
             let message = tr!(
                 "{} was simulated by an older version. Run again, {} gave a different result",
@@ -150,7 +153,8 @@ impl Store {
         }
         // The results are mixed if only the first or only the last trial changed, or if new trials
         // will be added to the old ones.
-        let is_mixed = changed.len() < ends.len() || Progress::of(&e.grid, rows, shard).is_some();
+        let is_mixed =
+            changed.len() < ends.len() || Progress::of(&experiment.grid, rows, shard).is_some();
         if rows.is_empty() {
             return Ok(opened);
         }

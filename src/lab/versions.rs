@@ -15,7 +15,7 @@ use super::measure::{down_for, measure};
 use super::metric::{self, NEW_MASTER, PHASE};
 use super::recovery::{Recovery, RunLength, recovery};
 use super::report::conclusion::SIGNIFICANCE;
-use super::{budget::Trials, formed::Formed, parallel::try_par_map};
+use super::{budget::Trials, formed::ClusterCache, parallel::try_par_map};
 use crate::redis::rules::{Rule, Rules, Version, all};
 use crate::scenario::Scenario;
 use crate::trace::{Fact, Level, phase::Phase};
@@ -139,15 +139,15 @@ pub struct Cause {
 
 /// Returns a copy of the scenario that keeps only its first `most` kills. `None` if it has fewer
 /// than that.
-pub fn killing(s: &Scenario, most: usize) -> Option<Scenario> {
-    let mut s = s.clone();
+pub fn killing(scenario: &Scenario, most: usize) -> Option<Scenario> {
+    let mut scenario = scenario.clone();
     let mut killed = 0;
-    Arc::make_mut(&mut s.plan).steps.retain(|step| {
+    Arc::make_mut(&mut scenario.plan).steps.retain(|step| {
         let is_kill = matches!(step.action, Action::Kill { .. });
         killed += usize::from(is_kill);
         !is_kill || killed <= most
     });
-    (killed >= most).then_some(s)
+    (killed >= most).then_some(scenario)
 }
 
 /// Measurements of one run.
@@ -164,32 +164,32 @@ struct RunFigures {
 /// Measures the scenario under these rules. `tick` is called after each run; if it returns false,
 /// measuring stops and `None` is returned.
 pub fn figures(
-    s: &Scenario,
+    scenario: &Scenario,
     rules: &Rules,
     trials: Trials,
     tick: &(dyn Fn() -> bool + Sync),
 ) -> Option<Figures> {
-    figures_of_length(s, RunLength::Fixed, rules, trials, tick)
+    figures_of_length(scenario, RunLength::Fixed, rules, trials, tick)
 }
 
 /// Like [`figures`], for runs of the given length.
 pub(crate) fn figures_of_length(
-    s: &Scenario,
+    scenario: &Scenario,
     length: RunLength,
     rules: &Rules,
     trials: Trials,
     tick: &(dyn Fn() -> bool + Sync),
 ) -> Option<Figures> {
-    let mut s = s.clone();
+    let mut scenario = scenario.clone();
     let rules = Arc::new(rules.clone());
-    let plan = Arc::make_mut(&mut s.plan);
+    let plan = Arc::make_mut(&mut scenario.plan);
     for node in &mut plan.nodes {
         node.rules = rules.clone();
     }
-    s.script.expectations.clear();
-    let formed = Formed::default();
+    scenario.script.expectations.clear();
+    let formed = ClusterCache::default();
     let run = |k: usize| {
-        let run = run_figures(&formed, &s, trials.first_seed.wrapping_add(k as u64), length);
+        let run = run_figures(&formed, &scenario, trials.first_seed.wrapping_add(k as u64), length);
         tick().then_some(run).ok_or(())
     };
     let all = try_par_map(trials.count as usize, run).ok()?;
@@ -214,8 +214,13 @@ pub(crate) fn figures_of_length(
     })
 }
 
-fn run_figures(formed: &Formed, s: &Scenario, seed: u64, length: RunLength) -> RunFigures {
-    let outcome = formed.run(s, seed, Level::Notice, length);
+fn run_figures(
+    formed: &ClusterCache,
+    scenario: &Scenario,
+    seed: u64,
+    length: RunLength,
+) -> RunFigures {
+    let outcome = formed.run(scenario, seed, Level::Notice, length);
     let w = &outcome.world;
     let metrics = measure(&outcome);
     let is_won = |name: &str| name == "won" || name.starts_with('#') && name.ends_with(" won");
@@ -239,7 +244,9 @@ fn run_figures(formed: &Formed, s: &Scenario, seed: u64, length: RunLength) -> R
     // This outage ends with the promotion.
     for phase in Phase::ALL.into_iter().filter(|&phase| phase <= Phase::Promotion) {
         let name = format!("{PHASE}{}", phase.key(w.plan.has_sentinels()));
-        phases.extend(metric::value(&metrics, &name).map(|length| (phase, length)));
+        if let Some(length) = metric::value(&metrics, &name) {
+            phases.insert(phase, length);
+        }
     }
     RunFigures {
         outage,
@@ -256,14 +263,14 @@ fn run_figures(formed: &Formed, s: &Scenario, seed: u64, length: RunLength) -> R
 /// one rule at a time to its older value and compares the outage with `usual`, the measurement of
 /// the unmodified newer version. Returns `None` if `tick` returns false.
 pub fn causes(
-    s: &Scenario,
+    scenario: &Scenario,
     (older, newer): (Version, Version),
     usual: &Figures,
     least: f64,
     trials: Trials,
     tick: &(dyn Fn() -> bool + Sync),
 ) -> Option<Vec<Cause>> {
-    let upgrade = Upgrade { s, older, newer, usual, trials, tick };
+    let upgrade = Upgrade { s: scenario, older, newer, usual, trials, tick };
     Some(upgrade.causes(least)?.into_iter().map(|effect| effect.cause).collect())
 }
 

@@ -151,7 +151,7 @@ impl Seeds {
 }
 
 /// Maximum number of seeds.
-const MOST_SEEDS: u64 = 10_000_000;
+const MAX_SEEDS: u64 = 10_000_000;
 
 impl FromStr for Seeds {
     type Err = String;
@@ -165,8 +165,8 @@ impl FromStr for Seeds {
         if first > last {
             return Err(tr!("the first seed is larger than the last", "第一个种子比最后一个大"));
         }
-        if last - first >= MOST_SEEDS {
-            let most = grouped(MOST_SEEDS);
+        if last - first >= MAX_SEEDS {
+            let most = grouped(MAX_SEEDS);
             return Err(tr!("the range has more than {most} seeds", "范围超过了 {most} 个种子"));
         }
         Ok(Seeds { first, last })
@@ -185,7 +185,7 @@ pub fn run(args: &HuntArgs) -> ExitCode {
 impl HuntArgs {
     fn seeds(&self) -> Seeds {
         let last = match (self.time, self.orders) {
-            (Some(_), _) => MOST_SEEDS,
+            (Some(_), _) => MAX_SEEDS,
             (None, true) => 10,
             (None, false) => 200,
         };
@@ -305,7 +305,13 @@ fn conclude(
         output::warn(tr!("stopped after {seeds}", "已中止，运行了 {seeds}"));
     }
     saved.transpose().and(shown)?;
-    Ok(ExitCode::from(if is_stopped { 130 } else { 3 * u8::from(summary.has_found()) }))
+    Ok(if is_stopped {
+        ExitCode::from(130)
+    } else if summary.has_found() {
+        ExitCode::from(3)
+    } else {
+        ExitCode::SUCCESS
+    })
 }
 
 fn save(path: &Path, reduced: &Reduced) -> Result<(), String> {
@@ -334,17 +340,17 @@ impl Driver for Terminal<'_> {
         self.bar.inc(1);
     }
 
-    fn shrink(&self, s: &Scenario, broken: &[&'static Invariant]) -> Scenario {
-        self.bar.suspend(|| self.lang.scope(|| shrink_with_progress(s, broken, self.stop).0))
+    fn shrink(&self, scenario: &Scenario, broken: &[&'static Invariant]) -> Scenario {
+        self.bar.suspend(|| self.lang.scope(|| shrink_with_progress(scenario, broken, self.stop).0))
     }
 
     fn write_report(
         &self,
         dir: &Path,
-        s: &Scenario,
+        scenario: &Scenario,
         broken: &[&'static Invariant],
     ) -> Result<bool, String> {
-        folder::write(dir, s, broken, &self.programs, self.trials, self.stop)
+        folder::write(dir, scenario, broken, &self.programs, self.trials, self.stop)
     }
 }
 

@@ -48,9 +48,9 @@ impl Summary<'_> {
 
     pub fn write(&self, report: &mut Report) {
         let mut violated = self.results.tally();
-        violated.retain(|t| t.kind != Kind::Sometimes && t.hits > 0);
-        let is_target = |t: &Tally| self.args.check.iter().any(|name| name == t.invariant);
-        violated.sort_by_key(|t| (!is_target(t), std::cmp::Reverse(t.hits)));
+        violated.retain(|tally| tally.kind != Kind::Sometimes && tally.hits > 0);
+        let is_target = |tally: &Tally| self.args.check.iter().any(|name| name == tally.invariant);
+        violated.sort_by_key(|tally| (!is_target(tally), std::cmp::Reverse(tally.hits)));
         self.verdict(report, &violated);
         self.scope(report);
         report.blank();
@@ -69,8 +69,8 @@ impl Summary<'_> {
         self.next_step(report);
     }
 
-    fn is_expected(&self, t: &Tally) -> bool {
-        self.base.script.breaks.iter().any(|i| i.name == t.invariant)
+    fn is_expected(&self, tally: &Tally) -> bool {
+        self.base.script.breaks.iter().any(|i| i.name == tally.invariant)
     }
 
     fn verdict(&self, report: &mut Report, violated: &[Tally]) {
@@ -170,20 +170,23 @@ impl Summary<'_> {
             Column::right(tr!("first", "首个")),
             Column::left(tr!("example", "例子")),
         ]);
-        for t in shown(report, violated) {
-            let Some((seed, seen)) = &t.first else { continue };
-            let tone = if self.is_expected(t) { Tone::Warning } else { Tone::Bad };
+        for tally in shown(report, violated) {
+            let Some((seed, seen)) = &tally.first else { continue };
+            let tone = if self.is_expected(tally) { Tone::Warning } else { Tone::Bad };
             table.row([
-                Cell::new(tone, t.invariant),
-                grouped(t.hits).into(),
+                Cell::new(tone, tally.invariant),
+                grouped(tally.hits).into(),
                 seed.to_string().into(),
                 reword(seen).into(),
             ]);
         }
         report.table(table);
         say_how_many_more(report, violated.len());
-        let expected: Vec<&str> =
-            violated.iter().filter(|t| self.is_expected(t)).map(|t| t.invariant).collect();
+        let expected: Vec<&str> = violated
+            .iter()
+            .filter(|tally| self.is_expected(tally))
+            .map(|tally| tally.invariant)
+            .collect();
         if !expected.is_empty() {
             report.text(tr!(
                 "The scenario already expects violations of {} (`breaks`).",
@@ -214,12 +217,20 @@ impl Summary<'_> {
             Column::right(tr!("seeds", "种子数")),
             Column::right(tr!("first", "首个")),
         ]);
-        for t in self.results.tally().iter().filter(|t| t.judged > 0) {
-            if t.kind == Kind::Sometimes {
-                let first = t.first.as_ref().map(|(seed, _)| seed.to_string());
-                events.row([t.invariant.into(), grouped(t.hits), first.unwrap_or_default()]);
+        for tally in self.results.tally().iter().filter(|tally| tally.judged > 0) {
+            if tally.kind == Kind::Sometimes {
+                let first = tally.first.as_ref().map(|(seed, _)| seed.to_string());
+                events.row([
+                    tally.invariant.into(),
+                    grouped(tally.hits),
+                    first.unwrap_or_default(),
+                ]);
             } else {
-                invariants.row([t.invariant.into(), grouped(t.judged), grouped(t.hits)]);
+                invariants.row([
+                    tally.invariant.into(),
+                    grouped(tally.judged),
+                    grouped(tally.hits),
+                ]);
             }
         }
         for table in [invariants, events] {
@@ -229,9 +240,9 @@ impl Summary<'_> {
         if !violated.is_empty() {
             report.heading(tr!("Lines for a --known file", "可写入 --known 文件的行"));
         }
-        for t in violated {
-            let Some((_, seen)) = &t.first else { continue };
-            report.item(format!("`{}: {seen}`", t.invariant));
+        for tally in violated {
+            let Some((_, seen)) = &tally.first else { continue };
+            report.item(format!("`{}: {seen}`", tally.invariant));
         }
     }
 
@@ -316,7 +327,7 @@ impl Reduced {
         let mut findings = hunt::run(&self.small).findings;
         if !report.is_verbose() {
             findings.retain(|f| self.broken.iter().any(|i| i.name == f.invariant.name));
-            findings.retain(|f| !examples.iter().any(|t| is_example(t, f)));
+            findings.retain(|f| !examples.iter().any(|tally| is_example(tally, f)));
         }
         for finding in findings.iter().filter(|f| f.is_broken()) {
             report.text(finding.to_string());

@@ -31,12 +31,12 @@ use swarm::Fault;
 pub struct Hunt {
     base: Scenario,
     faults: Vec<&'static Fault>,
-    aim: Option<Arc<Aim>>,
+    aim: Option<Arc<OrderGoal>>,
 }
 
 /// The goal of a search over message [`orders`].
 #[derive(Debug)]
-struct Aim {
+struct OrderGoal {
     /// The invariants that the search tries to violate. Empty means any.
     targets: Vec<&'static Invariant>,
     known: Known,
@@ -67,7 +67,7 @@ pub struct Tally {
 /// Length of the period in which faults are injected.
 pub const WINDOW: Dur = Dur::secs(30);
 /// Time between the scenario's last step and the first fault.
-const CALM: Dur = Dur::secs(1);
+const QUIET_PERIOD: Dur = Dur::secs(1);
 
 impl Hunt {
     /// Creates a hunt from a scenario's deployment, clients and steps, ignoring its expectations
@@ -104,8 +104,10 @@ impl Hunt {
                 "--orders 改变的是集群总线上的消息，而这个部署不是集群"
             ));
         }
-        self.faults.retain(|_| with_faults);
-        self.aim = Some(Arc::new(Aim { targets: targets.to_vec(), known: known.clone() }));
+        if !with_faults {
+            self.faults.clear();
+        }
+        self.aim = Some(Arc::new(OrderGoal { targets: targets.to_vec(), known: known.clone() }));
         Ok(())
     }
 
@@ -129,9 +131,10 @@ impl Hunt {
     }
 
     fn with_faults(&self, seed: u64) -> Scenario {
-        let mut s = self.base.clone();
-        let plan = Arc::make_mut(&mut s.plan);
-        let mut end = plan.steps.iter().map(|step| step.at).max().unwrap_or_default() + CALM;
+        let mut scenario = self.base.clone();
+        let plan = Arc::make_mut(&mut scenario.plan);
+        let mut end =
+            plan.steps.iter().map(|step| step.at).max().unwrap_or_default() + QUIET_PERIOD;
         if !self.faults.is_empty() {
             let drawn = swarm::draw(plan, &self.faults, seed, end, WINDOW);
             end += WINDOW;
@@ -140,23 +143,25 @@ impl Hunt {
             plan.steps.extend(drawn);
             plan.steps.extend(mended);
         }
-        s.seed = seed;
-        s.script.end = end + plan.recovery_time();
-        s
+        scenario.seed = seed;
+        scenario.script.end = end + plan.recovery_time();
+        scenario
     }
 
     /// Runs one seed and returns its scenario, its result and the number of message orders tried.
     /// If an order triggers a target violation, returns that order's scenario and result.
     fn search(&self, seed: u64) -> (Scenario, Verdict, u64) {
-        let s = self.with_faults(seed);
-        let Outcome { world, findings, .. } = run(&s);
+        let scenario = self.with_faults(seed);
+        let Outcome { world, findings, .. } = run(&scenario);
         let plain = Verdict { seed, findings };
         let mut tried = 0;
-        let is_hit = |aim: &Aim, v: &Verdict| {
+        let is_hit = |aim: &OrderGoal, v: &Verdict| {
             !aim.known.has(v) && smallest(std::slice::from_ref(v), &aim.targets).is_some()
         };
-        if let Some(aim) = self.aim.as_ref().filter(|aim| !is_hit(aim, &plain)) {
-            for order in orders::orders(&s, &world) {
+        if let Some(aim) = &self.aim
+            && !is_hit(aim, &plain)
+        {
+            for order in orders::orders(&scenario, &world) {
                 let verdict = Verdict { seed, findings: run(&order).findings };
                 tried += 1;
                 if is_hit(aim, &verdict) {
@@ -164,7 +169,7 @@ impl Hunt {
                 }
             }
         }
-        (s, plain, tried)
+        (scenario, plain, tried)
     }
 }
 
@@ -219,8 +224,8 @@ fn signature(check: &str, seen: &str) -> String {
 }
 
 /// Runs a scenario with the seed that it specifies.
-pub fn run(s: &Scenario) -> Outcome {
-    s.run(s.seed, Level::Headline)
+pub fn run(scenario: &Scenario) -> Outcome {
+    scenario.run(scenario.seed, Level::Headline)
 }
 
 /// Calls `run`, returning `None` if the simulator panics.

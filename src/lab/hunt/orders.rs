@@ -18,10 +18,10 @@ use crate::world::{World, trigger::Trigger};
 /// The events whose propagation order is varied.
 const EVENTS: [&str; 3] = ["promoted", "move-taken", "epoch-taken"];
 /// Maximum number of nodes to permute. Five nodes give 120 orders.
-const MOST: usize = 5;
+const MAX_LISTENERS: usize = 5;
 
 /// An event in a run, and the nodes that learn of it.
-struct News {
+struct Announcement {
     event: Pattern,
     /// The time at which to start waiting for the event. No other matching event occurs between
     /// this time and the event.
@@ -34,22 +34,22 @@ struct News {
 
 /// Returns a scenario for each event of the finished run and each order of its listeners.
 pub(super) fn orders<'a>(
-    s: &'a Scenario,
+    scenario: &'a Scenario,
     finished: &World,
 ) -> impl Iterator<Item = Scenario> + use<'a> {
-    news(s, finished).into_iter().flat_map(move |news| {
+    news(scenario, finished).into_iter().flat_map(move |news| {
         let count = (1..=news.listeners.len()).product();
-        (0..count).map(move |k| news.in_order(s, permutation(&news.listeners, k)))
+        (0..count).map(move |k| news.in_order(scenario, permutation(&news.listeners, k)))
     })
 }
 
-fn news(s: &Scenario, finished: &World) -> Vec<News> {
+fn news(scenario: &Scenario, finished: &World) -> Vec<Announcement> {
     let Some(formed) = finished.formed_at else { return Vec::new() };
     let events = &finished.trace.events;
     let mut all = Vec::new();
     let mut last = None;
     // Replay the run to find each node's role at the time of each event.
-    let mut w = World::new(s.plan.clone(), s.seed, Level::Headline);
+    let mut w = World::new(scenario.plan.clone(), scenario.seed, Level::Headline);
     for e in events.iter().filter(|e| e.at >= formed && e.host != HostId(u32::MAX)) {
         let node = finished.names.host_name(e.host);
         let mut kinds = EVENTS
@@ -65,7 +65,7 @@ fn news(s: &Scenario, finished: &World) -> Vec<News> {
         let before = events
             .iter()
             .rfind(|old| (formed..e.at).contains(&old.at) && event.matches(finished, old));
-        let steps = s.plan.steps.iter().map(|step| step.at).filter(|step| *step <= at);
+        let steps = scenario.plan.steps.iter().map(|step| step.at).filter(|step| *step <= at);
         let from = steps
             .chain(before.map(|old| Dur(old.at.since(formed).0 + 1)))
             .max()
@@ -73,7 +73,9 @@ fn news(s: &Scenario, finished: &World) -> Vec<News> {
         let Some(bus) = w.bus(e.host) else { continue };
         let gap = Dur::ms(bus.conf.cluster_node_timeout / 10);
         let listeners = listeners(&w, e, &event);
-        all.extend((listeners.len() > 1).then_some(News { event, from, listeners, gap }));
+        if listeners.len() > 1 {
+            all.push(Announcement { event, from, listeners, gap });
+        }
     }
     all
 }
@@ -90,7 +92,11 @@ fn listeners(w: &World, e: &Event, event: &Pattern) -> Vec<String> {
     };
     let mut ranked: Vec<(bool, bool, HostId)> = others.filter_map(rank).collect();
     ranked.sort_unstable();
-    ranked.into_iter().take(MOST).map(|(.., host)| w.names.host_name(host).into()).collect()
+    ranked
+        .into_iter()
+        .take(MAX_LISTENERS)
+        .map(|(.., host)| w.names.host_name(host).into())
+        .collect()
 }
 
 /// Returns the permutation of `items` with the zero-based index `number`, in lexicographic order of
@@ -106,17 +112,17 @@ fn permutation(items: &[String], mut number: usize) -> Vec<String> {
     out
 }
 
-impl News {
+impl Announcement {
     /// Returns a scenario in which the first node in `order` learns of the event immediately, and
     /// the others follow one at a time.
-    fn in_order(&self, s: &Scenario, order: Vec<String>) -> Scenario {
+    fn in_order(&self, scenario: &Scenario, order: Vec<String>) -> Scenario {
         let after = |by| Trigger { event: self.event.clone(), by }.to_action();
         let mut hold = vec![after(Dur::ZERO)];
         let mut release = Vec::new();
         for rank in 1..order.len() {
             // Skip the predecessor, and also later listeners, whose own iterations add longer
             // delays to these links.
-            let others = s
+            let others = scenario
                 .plan
                 .nodes
                 .iter()
@@ -131,11 +137,11 @@ impl News {
             hold.push(slow(turn));
             release.extend([after(turn), slow(Dur::ZERO)]);
         }
-        let mut s = s.clone();
-        let steps = &mut Arc::make_mut(&mut s.plan).steps;
+        let mut scenario = scenario.clone();
+        let steps = &mut Arc::make_mut(&mut scenario.plan).steps;
         steps.extend(hold.into_iter().chain(release).map(|action| Step { at: self.from, action }));
         steps.sort_by_key(|step| step.at);
-        s
+        scenario
     }
 }
 

@@ -20,7 +20,7 @@ use crate::world::plan::{Action, Plan, Step};
 /// Number of runs per version.
 pub(crate) const RUNS: u64 = 20;
 /// Minimum number of runs that must reproduce a defect before the report looks for its cause.
-const ENOUGH: usize = 3;
+const MIN_HITS: usize = 3;
 /// Number of runs with fresh seeds that must reproduce a defect before a rule counts as its cause.
 /// A rule that only halves the frequency passes this test less than once in 400 times.
 const FRESH_HITS: usize = 15;
@@ -52,8 +52,8 @@ impl Cost {
     /// Returns the minimum cost at which another run counts as reproducing the defect. If the
     /// scenario has expectations about writes, the cost is part of the defect, and the minimum is
     /// half the cost of the scenario's own run. Otherwise, it is zero.
-    pub(crate) fn least(s: &Scenario, outcome: &Outcome) -> Cost {
-        if !s.script.expectations.iter().any(|e| matches!(e.expect, Expect::Writes(_))) {
+    pub(crate) fn least(scenario: &Scenario, outcome: &Outcome) -> Cost {
+        if !scenario.script.expectations.iter().any(|e| matches!(e.expect, Expect::Writes(_))) {
             return Cost::default();
         }
         let Cost { lost, gap } = Cost::of(outcome);
@@ -82,15 +82,17 @@ impl<'a> Defect<'a> {
     /// Runs the scenario with a different seed and modified rules. Returns the number of lost
     /// writes, or `None` if the defect does not occur.
     fn lost(&self, seed: u64, change: &dyn Fn(&mut Rules)) -> Option<u64> {
-        let mut s = self.scenario.clone();
-        s.seed = seed;
-        let plan = Arc::make_mut(&mut s.plan);
-        for n in plan.nodes.iter_mut() {
+        let mut scenario = self.scenario.clone();
+        scenario.seed = seed;
+        let plan = Arc::make_mut(&mut scenario.plan);
+        for n in &mut plan.nodes {
             change(Arc::make_mut(&mut n.rules));
         }
-        let outcome = guarded(|| run(&s))?;
-        let shows = signatures(&outcome.findings, self.invariants) == self.violations;
-        let cost = shows.then(|| Cost::of(&outcome))?;
+        let outcome = guarded(|| run(&scenario))?;
+        if signatures(&outcome.findings, self.invariants) != self.violations {
+            return None;
+        }
+        let cost = Cost::of(&outcome);
         (cost.lost >= self.least.lost && cost.gap >= self.least.gap).then_some(cost.lost)
     }
 
@@ -150,7 +152,7 @@ impl<'a> Defect<'a> {
     /// seeds that reproduce it. A change that merely shifts the timing can make the defect vanish
     /// from these few seeds by chance, so it must also prevent the defect with fresh seeds.
     fn cause(&self, changes: &[Change], shown: &[u64], runs: u64) -> Cause {
-        if shown.len() < ENOUGH {
+        if shown.len() < MIN_HITS {
             return Cause::TooRare;
         }
         let suspects = self.preventing(changes, shown);
@@ -183,7 +185,7 @@ enum Cause {
 
 impl Cause {
     /// Describes the cause of the defect in a scenario.
-    fn markdown(&self, s: &Scenario) -> String {
+    fn markdown(&self, scenario: &Scenario) -> String {
         let (changes, fresh_seeds) = match self {
             Cause::TooRare => {
                 return "The defect depends on exact timing, so too few runs show it to find the \
@@ -195,7 +197,7 @@ impl Cause {
             }
             Cause::Rules { changes, fresh_seeds } => (changes, fresh_seeds),
         };
-        let own = &s.plan.nodes[0].rules;
+        let own = &scenario.plan.nodes[0].rules;
         let mut out = format!(
             "With {fresh_seeds} fresh seeds, this scenario shows the defect {FRESH_HITS} times, \
              and never after one of these changes:\n"
@@ -221,19 +223,23 @@ impl Cause {
 /// Widens the gaps between steps if that makes more seeds reproduce the defect, so that real
 /// servers are more likely to reproduce it too. The returned scenario uses the seed that loses the
 /// most writes.
-pub(crate) fn steady(s: &Scenario, invariants: &[&'static Invariant], runs: u64) -> Scenario {
-    let outcome = run(s);
+pub(crate) fn steady(
+    original: &Scenario,
+    invariants: &[&'static Invariant],
+    runs: u64,
+) -> Scenario {
+    let outcome = run(original);
     let seeds =
         |scenario: &Scenario| Defect::new(scenario, invariants, &outcome).seeds(runs, &|_| ());
-    let mut best = s.clone();
-    let mut shown = seeds(s);
-    for k in 0..s.plan.steps.len() {
+    let mut best = original.clone();
+    let mut shown = seeds(original);
+    for k in 0..original.plan.steps.len() {
         for pause in [500, 1000, 2000, 4000].map(Dur::ms) {
             if shown.len() as u64 == runs {
                 break;
             }
             let mut slower = best.clone();
-            for step in Arc::make_mut(&mut slower.plan).steps[k..].iter_mut() {
+            for step in &mut Arc::make_mut(&mut slower.plan).steps[k..] {
                 step.at += pause;
             }
             slower.script.end += pause;
@@ -245,16 +251,20 @@ pub(crate) fn steady(s: &Scenario, invariants: &[&'static Invariant], runs: u64)
         }
     }
     let worst = shown.into_iter().rev().max_by_key(|&(_, lost)| lost);
-    best.seed = worst.map_or(s.seed, |(seed, _)| seed);
+    best.seed = worst.map_or(original.seed, |(seed, _)| seed);
     best
 }
 
 /// Returns a Markdown bug report in two parts: summary and details. The scenario must violate
 /// `invariants`. It is run `runs` times per version, with different seeds.
-pub(crate) fn markdown(s: &Scenario, invariants: &[&'static Invariant], runs: u64) -> [String; 2] {
-    let outcome = run(s);
-    let defect = Defect::new(s, invariants, &outcome);
-    let own = s.plan.nodes.first().map_or_else(Version::default, |n| n.rules.version);
+pub(crate) fn markdown(
+    scenario: &Scenario,
+    invariants: &[&'static Invariant],
+    runs: u64,
+) -> [String; 2] {
+    let outcome = run(scenario);
+    let defect = Defect::new(scenario, invariants, &outcome);
+    let own = scenario.plan.nodes.first().map_or_else(Version::default, |n| n.rules.version);
     let usual = defect.seeds(runs, &|_| ());
     let summary = summary(&defect, own, &outcome, &usual, runs);
     let mut out = String::new();
@@ -266,18 +276,19 @@ pub(crate) fn markdown(s: &Scenario, invariants: &[&'static Invariant], runs: u6
         versions.push(own);
     }
     for version in versions {
-        let shown = match version == own {
-            true => usual.len(),
-            false => defect.seeds(runs, &|rules| *rules = rules.in_version(version)).len(),
+        let shown = if version == own {
+            usual.len()
+        } else {
+            defect.seeds(runs, &|rules| *rules = rules.in_version(version)).len()
         };
         line(format!("| {version} | {shown} of {runs} |"));
     }
 
     line("\n## Cause\n".into());
     let shown: Vec<u64> = usual.iter().map(|&(seed, _)| seed).collect();
-    line(defect.cause(&defect.possible_changes(), &shown, runs).markdown(s));
-    line(format!("\n## Timeline\n\n{}\n", setup(s)));
-    let ids = if s.plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
+    line(defect.cause(&defect.possible_changes(), &shown, runs).markdown(scenario));
+    line(format!("\n## Timeline\n\n{}\n", setup(scenario)));
+    let ids = if scenario.plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
         " `<n1>` is the id of n1."
     } else {
         ""
@@ -286,7 +297,7 @@ pub(crate) fn markdown(s: &Scenario, invariants: &[&'static Invariant], runs: u6
         "Seconds, nodes, and the lines of their simulated logs. `==>` marks steps and \
          violations.{ids}"
     ));
-    line(format!("\n{}", timeline(s).trim_end()));
+    line(format!("\n{}", timeline(scenario).trim_end()));
     [summary, out]
 }
 
@@ -299,7 +310,7 @@ fn summary(
     shown: &[(u64, u64)],
     runs: u64,
 ) -> String {
-    let Defect { scenario: s, invariants, .. } = defect;
+    let Defect { scenario, invariants, .. } = defect;
     let seen =
         outcome.findings.iter().filter(|f| invariants.iter().any(|i| i.name == f.invariant.name));
     let seen =
@@ -307,12 +318,13 @@ fn summary(
     let rules: Vec<&str> = invariants.iter().map(|i| i.doc).collect();
     // A generated scenario's description just restates its invariants, whereas a hand-written one
     // has a real title and explanation.
-    let story = s.teaches.iter().filter(|text| !rules.contains(&text.as_str()));
+    let story = scenario.teaches.iter().filter(|text| !rules.contains(&text.as_str()));
     let story: Vec<String> =
         story.zip(1..).map(|(text, n)| format!("{n}. {}\n", plain(text))).collect();
-    let mut out = match story.is_empty() && !seen.is_empty() {
-        true => format!("# {own}: {seen}\n\n"),
-        false => format!("# {own}: {}\n\n{}\n", plain(&s.title), story.concat()),
+    let mut out = if story.is_empty() && !seen.is_empty() {
+        format!("# {own}: {seen}\n\n")
+    } else {
+        format!("# {own}: {}\n\n{}\n", plain(&scenario.title), story.concat())
     };
     // If the scenario expects a cost, that is the defect. A violation only leads to it.
     if !seen.is_empty() && defect.least == Cost::default() {
@@ -325,7 +337,7 @@ fn summary(
         "In the simulator, this happens in {} of {runs} runs with different seeds. ",
         shown.len()
     );
-    if s.plan.clients.is_empty() {
+    if scenario.plan.clients.is_empty() {
         return out + "The scenario has no client, so the cost in writes is unknown.\n";
     }
     out += &match shown.iter().map(|&(_, lost)| lost).max().unwrap_or(lost) {
@@ -338,10 +350,10 @@ fn summary(
 }
 
 /// Returns a table of the nodes with their addresses and their roles before the first step.
-fn setup(s: &Scenario) -> String {
-    let mut w = World::new(s.plan.clone(), s.seed, Level::Headline);
+fn setup(scenario: &Scenario) -> String {
+    let mut w = World::new(scenario.plan.clone(), scenario.seed, Level::Headline);
     w.run_until_formed();
-    let rows = s.plan.nodes.iter().map(|n| {
+    let rows = scenario.plan.nodes.iter().map(|n| {
         let role = match role_of(&w, &n.name) {
             _ if n.sentinel.is_some() => "sentinel".into(),
             Role::ReplicaOf(master) => format!("replica of {}", plain(&master)),
@@ -403,13 +415,13 @@ fn violation(held: &Judgement) -> Option<(SimTime, &str)> {
 /// Lists the steps, the violations and the most important log lines as an indented block. If a node
 /// repeats a line, it is only listed once per step. Nodes that log the same line at almost the same
 /// time share a row.
-fn timeline(s: &Scenario) -> String {
+fn timeline(scenario: &Scenario) -> String {
     // Trace at debug level, because some log lines depend on details that are not recorded
     // otherwise.
-    let outcome = s.run(s.seed, Level::Debug);
+    let outcome = scenario.run(scenario.seed, Level::Debug);
     let w = &outcome.world;
     let formed = w.formed_at.unwrap_or_default();
-    let step = |(at, step): (SimTime, &Step)| (at, "==>", in_words(&s.plan, &step.action));
+    let step = |(at, step): (SimTime, &Step)| (at, "==>", in_words(&scenario.plan, &step.action));
     let mut rows: Vec<(SimTime, &str, String)> = w.step_times().map(step).collect();
     // A node that is down when the run ends has no bus state, so take its id from other nodes'
     // PFAIL events.
@@ -419,13 +431,12 @@ fn timeline(s: &Scenario) -> String {
     });
     let ids: BTreeSet<_> =
         w.node_hosts().filter_map(|h| Some((h, w.node_id(h)?))).chain(suspected).collect();
-    let named = |text: String| {
-        ids.iter().fold(text, |text, &(host, id)| {
-            text.replace(
-                &w.names.node_hex(id).to_string(),
-                &format!("<{}>", w.names.host_name(host)),
-            )
-        })
+    let named = |mut text: String| {
+        for &(host, id) in &ids {
+            let name = format!("<{}>", w.names.host_name(host));
+            text = text.replace(&w.names.node_hex(id).to_string(), &name);
+        }
+        text
     };
     let mut logger = Logger::default();
     let mut lines = Vec::new();
@@ -438,9 +449,11 @@ fn timeline(s: &Scenario) -> String {
         }
     }
     for f in outcome.findings.iter().filter(|f| f.is_broken()) {
-        rows.extend(violation(&f.held).map(|(at, seen)| (at, "==>", format!("VIOLATION: {seen}"))));
+        if let Some((at, seen)) = violation(&f.held) {
+            rows.push((at, "==>", format!("VIOLATION: {seen}")));
+        }
     }
-    let begin = s.plan.steps.first().map_or(formed, |step| formed + step.at);
+    let begin = scenario.plan.steps.first().map_or(formed, |step| formed + step.at);
     rows.retain(|(at, ..)| *at >= begin);
     rows.sort_by_key(|(at, ..)| *at);
     let mut shared = Vec::<(SimTime, Vec<&str>, String)>::new();

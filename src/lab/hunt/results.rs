@@ -48,8 +48,8 @@ impl Outcome {
         }
         let verdicts = std::slice::from_ref(verdict);
         let mut judged = BTreeMap::new();
-        for t in tally(verdicts).into_iter().filter(|t| t.judged > 0) {
-            judged.insert(t.invariant.into(), t.first.map(|(_, seen)| seen));
+        for counts in tally(verdicts).into_iter().filter(|counts| counts.judged > 0) {
+            judged.insert(counts.invariant.into(), counts.first.map(|(_, seen)| seen));
         }
         let to_report = smallest(verdicts, targets).map_or(Vec::new(), |(_, all)| names(&all));
         Outcome::Checked(Checked {
@@ -140,18 +140,18 @@ impl Results {
         self.defects.iter().find(|defect| defect.matches(violations))
     }
 
-    /// Adds a defect, or replaces the one with this name. Runs its reduced scenario `s` to record
+    /// Adds a defect, or replaces the one with this name. Runs its reduced scenario to record
     /// the violations.
     pub(super) fn add_defect(
         &mut self,
         name: String,
-        s: &Scenario,
+        scenario: &Scenario,
         checks: &[&'static Invariant],
         is_repeatable: bool,
     ) {
         let old = self.defects.iter().position(|defect| defect.name == name);
         let seeds = old.map_or(0, |i| self.defects.remove(i).seeds);
-        let violations = signatures(&run(s).findings, &[]);
+        let violations = signatures(&run(scenario).findings, &[]);
         self.defects.push(Found { name, seeds, is_repeatable, checks: names(checks), violations });
     }
 
@@ -187,9 +187,9 @@ impl Found {
     }
 
     /// Returns whether a scenario violates the same invariants as this defect, in the same way.
-    pub(super) fn is_shown_by(&self, s: &Scenario) -> bool {
+    pub(super) fn is_shown_by(&self, scenario: &Scenario) -> bool {
         let checks = invariants(&self.checks);
-        let found = guarded(|| signatures(&run(s).findings, &checks)).unwrap_or_default();
+        let found = guarded(|| signatures(&run(scenario).findings, &checks)).unwrap_or_default();
         found.len() == self.checks.len() && found.iter().all(|v| self.violations.contains(v))
     }
 }

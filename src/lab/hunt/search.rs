@@ -48,13 +48,13 @@ pub(crate) trait Driver: Sync {
     fn seed_finished(&self);
 
     /// Shrinks a scenario that violates these invariants.
-    fn shrink(&self, s: &Scenario, broken: &[&'static Invariant]) -> Scenario;
+    fn shrink(&self, scenario: &Scenario, broken: &[&'static Invariant]) -> Scenario;
 
     /// Writes the folder of a defect. Returns whether its script covers every step.
     fn write_report(
         &self,
         folder: &Path,
-        s: &Scenario,
+        scenario: &Scenario,
         broken: &[&'static Invariant],
     ) -> Result<bool, String>;
 }
@@ -236,9 +236,9 @@ impl Search {
             let mut has_report = false;
             if let Some(hit) = row.hit() {
                 match self.report(row.seed, hit, driver, stop)? {
-                    Report::Stopped => break,
-                    Report::Written => has_report = true,
-                    Report::NotNeeded => {}
+                    ReportStatus::Stopped => break,
+                    ReportStatus::Written => has_report = true,
+                    ReportStatus::NotNeeded => {}
                 }
             }
             self.results.add(&row);
@@ -268,42 +268,42 @@ impl Search {
         hit: &Checked,
         driver: &dyn Driver,
         stop: &AtomicBool,
-    ) -> Result<Report, String> {
+    ) -> Result<ReportStatus, String> {
         let is_stopped = || stop.load(Ordering::Relaxed);
         let Some(store) = &self.store else {
             self.first_hit.get_or_insert_with(|| (seed, invariants(&hit.to_report)));
-            return Ok(Report::NotNeeded);
+            return Ok(ReportStatus::NotNeeded);
         };
-        let (name, s, broken) = match self.results.defect(&hit.violations) {
-            Some(old) if old.is_repeatable => return Ok(Report::NotNeeded),
-            _ if is_stopped() => return Ok(Report::Stopped),
+        let (name, scenario, broken) = match self.results.defect(&hit.violations) {
+            Some(old) if old.is_repeatable => return Ok(ReportStatus::NotNeeded),
+            _ if is_stopped() => return Ok(ReportStatus::Stopped),
             Some(old) => {
-                let s = repeatable(&self.hunt.scenario(seed));
-                if !old.is_shown_by(&s) {
-                    return Ok(Report::NotNeeded);
+                let scenario = repeatable(&self.hunt.scenario(seed));
+                if !old.is_shown_by(&scenario) {
+                    return Ok(ReportStatus::NotNeeded);
                 }
-                (old.name.clone(), s, invariants(&old.checks))
+                (old.name.clone(), scenario, invariants(&old.checks))
             }
             None => {
                 let name = format!("{}-{seed}", hit.to_report[0]);
                 (name, self.hunt.scenario(seed), invariants(&hit.to_report))
             }
         };
-        let small = driver.shrink(&s, &broken);
+        let small = driver.shrink(&scenario, &broken);
         if is_stopped() {
-            return Ok(Report::Stopped);
+            return Ok(ReportStatus::Stopped);
         }
         let small = for_saving(report::steady(&small, &broken, report::RUNS), &broken);
         let is_repeatable = driver.write_report(&store.dir.join(&name), &small, &broken)?;
         if is_stopped() {
-            return Ok(Report::Stopped);
+            return Ok(ReportStatus::Stopped);
         }
         self.results.add_defect(name, &small, &broken, is_repeatable);
-        Ok(Report::Written)
+        Ok(ReportStatus::Written)
     }
 }
 
-enum Report {
+enum ReportStatus {
     Written,
     NotNeeded,
     Stopped,

@@ -20,7 +20,7 @@ use super::{guarded, run, signatures};
 /// Maximum number of runs to spend on shrinking a scenario.
 pub const MOST_RUNS: u64 = 3000;
 
-struct Shrink<'a> {
+struct Shrinker<'a> {
     /// The violations that shrinking must preserve.
     wanted: Vec<String>,
     best: Scenario,
@@ -34,41 +34,41 @@ struct Shrink<'a> {
 /// is called after each run with the best scenario so far and the number of runs. The search stops
 /// if it returns false.
 pub fn shrink(
-    s: &Scenario,
+    scenario: &Scenario,
     targets: &[&'static Invariant],
     go_on: &dyn Fn(&Scenario, u64) -> bool,
 ) -> (Scenario, u64) {
-    let mut best = s.clone();
+    let mut best = scenario.clone();
     best.script.breaks = targets.to_vec();
-    let wanted = signatures(&run(s).findings, targets);
+    let wanted = signatures(&run(scenario).findings, targets);
     if wanted.len() < targets.len() {
-        return (s.clone(), 0);
+        return (scenario.clone(), 0);
     }
-    let mut it = Shrink { wanted, best, runs: 0, go_on, stopped: false };
-    it.try_one(|s| {
-        let steps = s.plan.steps.len();
-        *s = repeatable(s);
-        s.plan.steps.len() < steps
+    let mut shrinker = Shrinker { wanted, best, runs: 0, go_on, stopped: false };
+    shrinker.try_one(|scenario| {
+        let steps = scenario.plan.steps.len();
+        *scenario = repeatable(scenario);
+        scenario.plan.steps.len() < steps
     });
-    it.without_captions();
+    shrinker.without_captions();
     loop {
-        let before = it.size();
-        it.fewer_steps();
-        it.fewer_clients();
-        it.fewer_nodes();
-        it.earlier();
-        it.shorter();
-        if it.stopped || it.size() >= before {
-            return (it.best, it.runs);
+        let before = shrinker.size();
+        shrinker.fewer_steps();
+        shrinker.fewer_clients();
+        shrinker.fewer_nodes();
+        shrinker.earlier();
+        shrinker.shorter();
+        if shrinker.stopped || shrinker.size() >= before {
+            return (shrinker.best, shrinker.runs);
         }
     }
 }
 
 /// Returns the scenario without injected errors and without network, clock and disk faults, because
 /// these are hard to reproduce on real servers.
-pub(crate) fn repeatable(s: &Scenario) -> Scenario {
-    let mut s = s.clone();
-    Arc::make_mut(&mut s.plan).steps.retain(|step| {
+pub(crate) fn repeatable(scenario: &Scenario) -> Scenario {
+    let mut scenario = scenario.clone();
+    Arc::make_mut(&mut scenario.plan).steps.retain(|step| {
         !matches!(
             step.action,
             Action::Cut { .. }
@@ -80,14 +80,14 @@ pub(crate) fn repeatable(s: &Scenario) -> Scenario {
                 | Action::Error { .. }
         )
     });
-    s
+    scenario
 }
 
-impl Shrink<'_> {
+impl Shrinker<'_> {
     /// Returns the quantities to minimise, most important first.
     fn size(&self) -> (usize, usize, usize, u64) {
-        let p = &self.best.plan;
-        (p.steps.len(), p.nodes.len(), p.clients.len(), self.best.script.end.0)
+        let plan = &self.best.plan;
+        (plan.steps.len(), plan.nodes.len(), plan.clients.len(), self.best.script.end.0)
     }
 
     /// Applies `change` to a copy of the best scenario, and keeps the copy if it still violates the
@@ -97,28 +97,28 @@ impl Shrink<'_> {
             self.stopped = true;
             return false;
         }
-        let mut s = self.best.clone();
-        if !change(&mut s) {
+        let mut scenario = self.best.clone();
+        if !change(&mut scenario) {
             return false;
         }
         self.runs += 1;
-        let found = guarded(|| signatures(&run(&s).findings, &s.script.breaks));
+        let found = guarded(|| signatures(&run(&scenario).findings, &scenario.script.breaks));
         let breaks = found.as_ref() == Some(&self.wanted);
         if breaks {
-            self.best = s;
+            self.best = scenario;
         }
         self.stopped |= !(self.go_on)(&self.best, self.runs);
         breaks
     }
 
-    fn plan(s: &mut Scenario) -> &mut Plan {
-        Arc::make_mut(&mut s.plan)
+    fn plan(scenario: &mut Scenario) -> &mut Plan {
+        Arc::make_mut(&mut scenario.plan)
     }
 
     /// Drops steps that only show a caption.
     fn without_captions(&mut self) {
-        self.try_one(|s| {
-            let steps = &mut Self::plan(s).steps;
+        self.try_one(|scenario| {
+            let steps = &mut Self::plan(scenario).steps;
             let before = steps.len();
             steps.retain(|step| !matches!(step.action, Action::Say { .. }));
             steps.len() < before
@@ -136,16 +136,18 @@ impl Shrink<'_> {
             }
             parts = parts.min(n);
             let size = n.div_ceil(parts);
-            let dropped = (0..n).step_by(size).find(|&from| {
-                self.try_one(|s| {
-                    drop_steps(&mut Self::plan(s).steps, from..from + size);
+            let has_dropped = (0..n).step_by(size).any(|from| {
+                self.try_one(|scenario| {
+                    drop_steps(&mut Self::plan(scenario).steps, from..from + size);
                     true
                 })
             });
-            match dropped {
-                Some(_) => parts = (parts - 1).max(2),
-                None if size == 1 => return,
-                None => parts *= 2,
+            if has_dropped {
+                parts = (parts - 1).max(2);
+            } else if size == 1 {
+                return;
+            } else {
+                parts *= 2;
             }
         }
     }
@@ -154,19 +156,21 @@ impl Shrink<'_> {
     /// show the impact.
     fn fewer_clients(&mut self) {
         for k in (1..self.best.plan.clients.len()).rev() {
-            self.try_one(|s| {
-                let name = Self::plan(s).clients.remove(k).name;
-                renamed(Self::plan(s), &|n| (n != name).then(|| n.to_string()))
+            self.try_one(|scenario| {
+                let name = Self::plan(scenario).clients.remove(k).name;
+                renamed(Self::plan(scenario), &|n| (n != name).then(|| n.to_string()))
             });
         }
     }
 
     fn fewer_nodes(&mut self) {
-        while self.try_one(|s| drop_last(Self::plan(s), |n| n.sentinel.is_some())) {}
-        while self.try_one(|s| drop_last(Self::plan(s), |n| !n.start.is_by_itself())) {}
+        while self.try_one(|scenario| drop_last(Self::plan(scenario), |n| n.sentinel.is_some())) {}
+        while self.try_one(|scenario| drop_last(Self::plan(scenario), |n| !n.start.is_by_itself()))
+        {
+        }
         loop {
-            let fewer_replicas = self.try_one(|s| smaller(Self::plan(s), 0, 1));
-            let fewer_masters = self.try_one(|s| smaller(Self::plan(s), 1, 0));
+            let fewer_replicas = self.try_one(|scenario| smaller(Self::plan(scenario), 0, 1));
+            let fewer_masters = self.try_one(|scenario| smaller(Self::plan(scenario), 1, 0));
             if !fewer_replicas && !fewer_masters {
                 return;
             }
@@ -177,39 +181,51 @@ impl Shrink<'_> {
     /// longer reproduces, just rounds the step's time.
     fn earlier(&mut self) {
         for k in 0..self.best.plan.steps.len() {
-            let now = self.best.plan.steps[k].at;
-            let before = k.checked_sub(1).map_or(Dur::ZERO, |j| self.best.plan.steps[j].at);
-            let round = |d: Dur, to: u64| Dur(d.0.div_ceil(to) * to);
-            let after = [0, 1, 2, 5, 10, 15].map(|s| round(before, 1_000_000) + Dur::secs(s));
-            let near = [100, 200, 500].map(|ms| round(before, 100_000) + Dur::ms(ms));
-            let rounder = [round(now, 1_000_000), round(now, 100_000)];
-            let moved = after.into_iter().chain(near).find(|&at| {
-                // Shift the later steps by the same amount.
-                at < now && at >= before && self.try_one(|s| shift(s, k, now.0 - at.0))
-            });
-            if moved.is_none() {
-                let _ = rounder.into_iter().find(|&at| {
-                    let next = self.best.plan.steps.get(k + 1).map_or(Dur::MAX, |s| s.at);
-                    at != now
-                        && at <= next
-                        && self.try_one(|s| {
-                            Self::plan(s).steps[k].at = at;
-                            true
-                        })
-                });
+            if !self.move_earlier(k) {
+                self.round_time(k);
+            }
+        }
+    }
+
+    fn move_earlier(&mut self, k: usize) -> bool {
+        let now = self.best.plan.steps[k].at;
+        let before = k.checked_sub(1).map_or(Dur::ZERO, |j| self.best.plan.steps[j].at);
+        let after = [0, 1, 2, 5, 10, 15].map(|secs| round_up(before, 1_000_000) + Dur::secs(secs));
+        let near = [100, 200, 500].map(|ms| round_up(before, 100_000) + Dur::ms(ms));
+        for at in after.into_iter().chain(near) {
+            // Shift the later steps by the same amount.
+            if (before..now).contains(&at)
+                && self.try_one(|scenario| shift(scenario, k, now.0 - at.0))
+            {
+                return true;
+            }
+        }
+        false
+    }
+
+    fn round_time(&mut self, k: usize) {
+        let now = self.best.plan.steps[k].at;
+        let next = self.best.plan.steps.get(k + 1).map_or(Dur::MAX, |step| step.at);
+        for at in [round_up(now, 1_000_000), round_up(now, 100_000)] {
+            let set_time = |scenario: &mut Scenario| {
+                Self::plan(scenario).steps[k].at = at;
+                true
+            };
+            if at != now && at <= next && self.try_one(set_time) {
+                return;
             }
         }
     }
 
     fn shorter(&mut self) {
-        let last = self.best.plan.steps.iter().map(|s| s.at).max().unwrap_or_default();
+        let last = self.best.plan.steps.iter().map(|step| step.at).max().unwrap_or_default();
         for tail in [5, 10, 20, 30, 45, 60] {
-            let end = Dur(last.0.div_ceil(1_000_000) * 1_000_000) + Dur::secs(tail);
+            let end = round_up(last, 1_000_000) + Dur::secs(tail);
             if end >= self.best.script.end {
                 return;
             }
-            let done = self.try_one(|s| {
-                s.script.end = end;
+            let done = self.try_one(|scenario| {
+                scenario.script.end = end;
                 true
             });
             if done {
@@ -217,6 +233,10 @@ impl Shrink<'_> {
             }
         }
     }
+}
+
+fn round_up(time: Dur, unit_us: u64) -> Dur {
+    Dur(time.0.div_ceil(unit_us) * unit_us)
 }
 
 /// Drops a range of steps, along with any faults that they undo and any steps that only undo
@@ -271,11 +291,11 @@ fn is_undone(fault: &Action, undo: &Action) -> bool {
 }
 
 /// Moves step `k`, all later steps and the end of the run earlier by `by` microseconds.
-fn shift(s: &mut Scenario, k: usize, by: u64) -> bool {
-    for step in &mut Arc::make_mut(&mut s.plan).steps[k..] {
+fn shift(scenario: &mut Scenario, k: usize, by: u64) -> bool {
+    for step in &mut Arc::make_mut(&mut scenario.plan).steps[k..] {
         step.at.0 -= by;
     }
-    s.script.end.0 = s.script.end.0.saturating_sub(by);
+    scenario.script.end.0 = scenario.script.end.0.saturating_sub(by);
     true
 }
 
@@ -298,7 +318,7 @@ fn drop_last(plan: &mut Plan, is: impl Fn(&crate::world::plan::NodeSpec) -> bool
 fn smaller(plan: &mut Plan, masters: usize, replicas: usize) -> bool {
     let deployed =
         plan.nodes.iter().filter(|n| n.sentinel.is_none() && n.start.is_by_itself()).count();
-    let (m, r) = match plan.formation {
+    let (old_masters, old_replicas) = match plan.formation {
         Formation::RedisCli { replicas } => (deployed / (replicas as usize + 1), replicas as usize),
         Formation::NodesConf { masters } => {
             (masters as usize, (deployed / (masters as usize).max(1)).max(1) - 1)
@@ -307,22 +327,23 @@ fn smaller(plan: &mut Plan, masters: usize, replicas: usize) -> bool {
         Formation::None | Formation::Seats(_) => return false,
     };
     let least = if matches!(plan.formation, Formation::RedisCli { .. }) { 3 } else { 1 };
-    let (Some(m2), Some(r2)) =
-        (m.checked_sub(masters).filter(|&m| m >= least), r.checked_sub(replicas))
-    else {
+    if old_masters < masters + least || old_replicas < replicas {
         return false;
-    };
-    let place = |k: usize| match k.checked_sub(m) {
-        None => (k < m2).then_some(k),
-        Some(j) => (j % m < m2 && j / m < r2).then(|| m2 + j / m * m2 + j % m),
+    }
+    let new_masters = old_masters - masters;
+    let new_replicas = old_replicas - replicas;
+    let place = |k: usize| match k.checked_sub(old_masters) {
+        None => (k < new_masters).then_some(k),
+        Some(j) => (j % old_masters < new_masters && j / old_masters < new_replicas)
+            .then(|| new_masters + j / old_masters * new_masters + j % old_masters),
     };
     let names: Vec<String> = plan.nodes[..deployed].iter().map(|n| n.name.clone()).collect();
     match &mut plan.formation {
-        Formation::RedisCli { replicas } => *replicas = r2 as u32,
-        Formation::NodesConf { masters } => *masters = m2 as u32,
+        Formation::RedisCli { replicas } => *replicas = new_replicas as u32,
+        Formation::NodesConf { masters } => *masters = new_masters as u32,
         _ => {}
     }
-    plan.nodes.drain(m2 * (r2 + 1)..deployed);
+    plan.nodes.drain(new_masters * (new_replicas + 1)..deployed);
     renamed(plan, &|name| match names.iter().position(|n| n == name) {
         Some(k) => place(k).map(|k| names[k].clone()),
         None => Some(name.to_string()),
@@ -333,7 +354,7 @@ fn smaller(plan: &mut Plan, masters: usize, replicas: usize) -> bool {
 /// returns true, since renaming cannot fail.
 fn renamed(plan: &mut Plan, to: &dyn Fn(&str) -> Option<String>) -> bool {
     let steps = std::mem::take(&mut plan.steps);
-    let renamed = |s: Step| Some(Step { at: s.at, action: action(s.action, to)? });
+    let renamed = |step: Step| Some(Step { at: step.at, action: action(step.action, to)? });
     plan.steps = steps.into_iter().filter_map(renamed).collect();
     let there: Vec<_> = plan.nodes.iter().map(|n| n.addr()).collect();
     plan.clients.retain_mut(|c| match &mut c.spec {

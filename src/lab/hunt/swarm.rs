@@ -85,12 +85,12 @@ faults! {
 pub const FAULTS: &[Fault] = ROWS;
 
 /// Maximum number of faults per seed.
-const MOST: u32 = 12;
+const MAX_FAULTS: u32 = 12;
 /// Maximum duration of a fault that ends before the final repair.
-const LONGEST_MS: u32 = 15_000;
+const MAX_FAULT_MS: u32 = 15_000;
 /// Time after CLUSTER FORGET until a node can be added again, with a second to spare.
 /// redis: cluster.c CLUSTER_BLACKLIST_TTL @7.0.15
-const BAN: Dur = Dur::secs(61);
+const BLACKLIST_TIME: Dur = Dur::secs(61);
 
 impl Fault {
     /// Returns the description in the current language.
@@ -161,7 +161,7 @@ pub(super) fn draw(
     begin: Dur,
     window: Dur,
 ) -> Vec<Step> {
-    let mut d = Draw {
+    let mut generator = FaultGenerator {
         plan,
         rng: Rng::named(seed, "swarm"),
         begin,
@@ -172,32 +172,33 @@ pub(super) fn draw(
         // FORGET makes runs much longer, so enable it for only one in `faults.len()` seeds.
         Kind::Forget => Rng::named(seed, "forget").below(faults.len() as u32) == 0,
         Kind::Upgrade => true,
-        _ => d.one_in(2),
+        _ => generator.one_in(2),
     };
     let mut kinds: Vec<Kind> = faults.iter().map(|f| f.kind).filter(is_used).collect();
     if kinds.is_empty() {
-        let k = d.rng.below(faults.len() as u32);
+        let k = generator.rng.below(faults.len() as u32);
         kinds.push(faults[k as usize].kind);
     }
     if kinds.contains(&Kind::MoveSlot) && kinds.contains(&Kind::MoveRange) {
         // Never combine these two. After MoveSlot, the repair returns the slot to its original
         // owner, which would be wrong if MoveRange had also moved it.
-        let dropped = if d.one_in(2) { Kind::MoveSlot } else { Kind::MoveRange };
+        let dropped = if generator.one_in(2) { Kind::MoveSlot } else { Kind::MoveRange };
         kinds.retain(|&kind| kind != dropped);
     }
     // Half of the seeds use a shorter window, so that faults hit operations that are still in
     // progress.
-    let span = if d.one_in(2) { window } else { Dur(window.0 / 4) };
-    for _ in 0..=d.rng.below(MOST) {
-        let kind = kinds[d.rng.below(kinds.len() as u32) as usize];
-        let at = begin + Dur::ms(d.rng.below64(span.as_ms()));
-        d.fault(kind, at);
+    let span = if generator.one_in(2) { window } else { Dur(window.0 / 4) };
+    for _ in 0..=generator.rng.below(MAX_FAULTS) {
+        let kind = kinds[generator.rng.below(kinds.len() as u32) as usize];
+        let at = begin + Dur::ms(generator.rng.below64(span.as_ms()));
+        generator.fault(kind, at);
     }
-    let previous = previous_version(d.plan).filter(|_| kinds.contains(&Kind::Upgrade));
+    let previous =
+        if kinds.contains(&Kind::Upgrade) { previous_version(generator.plan) } else { None };
     if previous.is_some() {
-        d.upgrade();
+        generator.upgrade();
     }
-    let Draw { mut steps, mut rng, .. } = d;
+    let FaultGenerator { mut steps, mut rng, .. } = generator;
     if let Some(version) = previous {
         plan.follow(version);
     }
@@ -206,17 +207,20 @@ pub(super) fn draw(
     }
     // Don't combine FORGET or RESET with power failures. A node cannot MEET a machine that stays
     // off, so it would never relearn that machine's slots.
-    let forgets = |s: &Step| matches!(&s.action, Action::Command { words, .. } if words[0] == "CLUSTER" && ["FORGET", "RESET"].contains(&&*words[1]));
+    let forgets = |step: &Step| {
+        let Action::Command { words, .. } = &step.action else { return false };
+        words[0] == "CLUSTER" && matches!(words[1].as_str(), "FORGET" | "RESET")
+    };
     if steps.iter().any(forgets) {
-        steps.retain(|s| !matches!(s.action, Action::Crash { .. }));
+        steps.retain(|step| !matches!(step.action, Action::Crash { .. }));
     }
-    steps.sort_by_key(|s| s.at);
+    steps.sort_by_key(|step| step.at);
     steps
 }
 
 /// Returns steps at time `at` that undo most faults: they restart killed nodes, resume paused ones,
 /// heal partitions, remove delays and undo CLUSTER SETSLOT. CLUSTER FORGET is undone with CLUSTER
-/// MEET after [`BAN`]. Powered-off machines stay off, and clock errors remain.
+/// MEET after [`BLACKLIST_TIME`]. Powered-off machines stay off, and clock errors remain.
 pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
     let mut down = BTreeSet::new();
     let mut paused = BTreeSet::new();
@@ -225,12 +229,20 @@ pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
     let mut slowed = false;
     let mut cut = false;
     let mut forgotten = BTreeSet::new();
-    for s in steps {
-        match &s.action {
-            Action::Kill { node } => drop(down.insert(node.clone())),
-            Action::Start { node, .. } => drop(down.remove(node)),
-            Action::Pause { node } => drop(paused.insert(node.clone())),
-            Action::Resume { node } => drop(paused.remove(node)),
+    for step in steps {
+        match &step.action {
+            Action::Kill { node } => {
+                down.insert(node.clone());
+            }
+            Action::Start { node, .. } => {
+                down.remove(node);
+            }
+            Action::Pause { node } => {
+                paused.insert(node.clone());
+            }
+            Action::Resume { node } => {
+                paused.remove(node);
+            }
             Action::Cut { .. } => cut = true,
             Action::Slow { .. } => slowed = true,
             Action::Command { words, .. } if words[1] == "FORGET" => {
@@ -264,7 +276,7 @@ pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
     let meet = lost.flat_map(|lost| {
         let line = format!("CLUSTER MEET {} {}", address::shown(lost.ip), lost.conf.port);
         let others = plan.nodes.iter().filter(|n| n.name != lost.name && n.start.is_by_itself());
-        others.map(move |n| Step { at: at + BAN, action: command(&n.name, &line) })
+        others.map(move |n| Step { at: at + BLACKLIST_TIME, action: command(&n.name, &line) })
     });
     all.map(|action| Step { at, action }).chain(meet).collect()
 }
@@ -316,7 +328,7 @@ fn command(node: &str, line: &str) -> Action {
     Action::Command { node: node.into(), words: line.split(' ').map(str::to_string).collect() }
 }
 
-struct Draw<'a> {
+struct FaultGenerator<'a> {
     plan: &'a Plan,
     rng: Rng,
     begin: Dur,
@@ -324,7 +336,7 @@ struct Draw<'a> {
     steps: Vec<Step>,
 }
 
-impl Draw<'_> {
+impl FaultGenerator<'_> {
     fn one_in(&mut self, n: u32) -> bool {
         self.rng.below(n) == 0
     }
@@ -349,16 +361,16 @@ impl Draw<'_> {
 
     fn fault(&mut self, kind: Kind, at: Dur) {
         let is_data = |n: &NodeSpec| n.sentinel.is_none();
-        let Some(node) = (match kind {
+        let target = match kind {
             Kind::RestartEmpty | Kind::Proxy | Kind::Failover | Kind::Force | Kind::BumpEpoch => {
                 self.node(is_data)
             }
             Kind::SentinelFailover | Kind::SentinelReset => self.node(|n| n.sentinel.is_some()),
             _ => self.node(|_| true),
-        }) else {
-            return;
         };
-        self.strike(kind, at, node);
+        if let Some(node) = target {
+            self.strike(kind, at, node);
+        }
     }
 
     fn strike(&mut self, kind: Kind, at: Dur, node: String) {
@@ -366,7 +378,7 @@ impl Draw<'_> {
             Kind::Kill | Kind::LostName => {
                 self.push(at, Action::Kill { node: node.clone() });
                 if !self.one_in(4) {
-                    let then = self.later(at, LONGEST_MS);
+                    let then = self.later(at, MAX_FAULT_MS);
                     self.push(then, Action::Start { node, wipe: false });
                 }
             }
@@ -382,7 +394,7 @@ impl Draw<'_> {
             Kind::Slow => {
                 let (from, to) = self.alone(node);
                 let extra = Dur::ms(u64::from(20 + self.rng.below(1980)));
-                self.slow(at, from, to, extra, LONGEST_MS);
+                self.slow(at, from, to, extra, MAX_FAULT_MS);
             }
             Kind::OneNeighbour => self.one_neighbour(at),
             Kind::Clock => {
@@ -420,7 +432,7 @@ impl Draw<'_> {
 
     fn pause(&mut self, at: Dur, node: String) {
         self.push(at, Action::Pause { node: node.clone() });
-        let then = self.later(at, LONGEST_MS);
+        let then = self.later(at, MAX_FAULT_MS);
         self.push(then, Action::Resume { node });
     }
 
@@ -445,7 +457,8 @@ impl Draw<'_> {
         let (node, master) = self.replica();
         let other = self.rng.below(self.plan.nodes.len() as u32) as usize;
         let neighbour = if self.one_in(2) { master } else { other };
-        let [node, neighbour] = [node, neighbour].map(|k| self.plan.nodes[k].name.clone());
+        let node = self.plan.nodes[node].name.clone();
+        let neighbour = self.plan.nodes[neighbour].name.clone();
         let extra = Dur::ms(u64::from(20 + self.rng.below(1980)));
         let others =
             all_hosts(self.plan).filter(|name| *name != node && *name != neighbour).collect();
@@ -480,7 +493,7 @@ impl Draw<'_> {
         let all: Vec<String> = all_hosts(self.plan).collect();
         self.push(at, Action::Cut { from: from.clone(), to, both });
         if !self.one_in(4) {
-            let then = self.later(at, LONGEST_MS);
+            let then = self.later(at, MAX_FAULT_MS);
             // Keep the names in deployment order, as scenario files do.
             let from = all.iter().filter(|name| from.contains(name)).cloned().collect();
             self.push(then, Action::Heal { from, to: all });
@@ -518,12 +531,11 @@ impl Draw<'_> {
         let begin = first + self.rng.below(u32::from(last - first)) as u16;
         let end = begin + self.rng.below(u32::from(last - begin)) as u16;
         let target = &plan.nodes[to].name;
-        match plan.nodes[from].rules.version.release().valkey {
-            false => self.command(at, target, &format!("{command} {begin} {end}")),
-            true => {
-                let line = format!("{command} {begin} {end} NODE {{{target}.id}}");
-                self.command(at, &plan.nodes[from].name, &line);
-            }
+        if plan.nodes[from].rules.version.release().valkey {
+            let line = format!("{command} {begin} {end} NODE {{{target}.id}}");
+            self.command(at, &plan.nodes[from].name, &line);
+        } else {
+            self.command(at, target, &format!("{command} {begin} {end}"));
         }
         if self.one_in(4) {
             return;
@@ -534,14 +546,17 @@ impl Draw<'_> {
         if is_late {
             let (target, others) = self.alone(target.clone());
             let extra = Dur::ms(u64::from(20 + self.rng.below(1980)));
-            self.slow(at, target, others, extra, LONGEST_MS);
+            self.slow(at, target, others, extra, MAX_FAULT_MS);
         }
         let then = self.later(at, if is_late { 8000 } else { 100 });
         let failing = if self.one_in(2) { from } else { to };
         let successor = plan.nodes.get(failing + masters).filter(|n| n.start.is_by_itself());
-        match successor.filter(|_| !self.one_in(3)) {
-            Some(replica) => self.strike(Kind::Force, then, replica.name.clone()),
-            None => self.strike(Kind::Pause, then, plan.nodes[failing].name.clone()),
+        if let Some(replica) = successor
+            && !self.one_in(3)
+        {
+            self.strike(Kind::Force, then, replica.name.clone());
+        } else {
+            self.strike(Kind::Pause, then, plan.nodes[failing].name.clone());
         }
     }
 
@@ -551,8 +566,10 @@ impl Draw<'_> {
         for server in self.plan.nodes.iter().filter(|n| n.sentinel.is_none()) {
             // Set both in one command, so that shrinking cannot drop just the announced address,
             // which would be a misconfiguration in any version.
-            let own = Some(server.conf.replica_announce_ip.clone()).filter(|ip| !ip.is_empty());
-            let own = own.unwrap_or_else(|| address::shown(server.ip));
+            let mut own = server.conf.replica_announce_ip.clone();
+            if own.is_empty() {
+                own = address::shown(server.ip);
+            }
             let line = format!("CONFIG SET bind-source-addr 127.0.0.6 replica-announce-ip {own}");
             self.command(at, &server.name, &line);
         }
@@ -566,7 +583,8 @@ impl Draw<'_> {
     /// Removes a replica from the cluster and adds it again.
     fn reset(&mut self, at: Dur) {
         let (replica, master) = self.replica();
-        let [node, master] = [replica, master].map(|k| &self.plan.nodes[k]);
+        let node = &self.plan.nodes[replica];
+        let master = &self.plan.nodes[master];
         let how = if self.one_in(2) { "HARD" } else { "SOFT" };
         self.command(at, &node.name, &format!("CLUSTER RESET {how}"));
         let met = self.later(at, 2000);
@@ -604,10 +622,12 @@ impl Draw<'_> {
         let each = Dur(self.end.saturating_sub(self.begin).0 / nodes.len() as u64);
         for (turn, (k, node)) in (0..).zip(nodes.iter().enumerate().rev()) {
             let at = self.begin + Dur(each.0 * turn);
-            match nodes.get(k + masters).filter(|_| k < masters) {
-                Some(replica) => self.strike(Kind::Failover, at, replica.name.clone()),
-                None if k == 0 && plan.has_sentinels() => self.fault(Kind::SentinelFailover, at),
-                None => {}
+            if k < masters
+                && let Some(replica) = nodes.get(k + masters)
+            {
+                self.strike(Kind::Failover, at, replica.name.clone());
+            } else if k == 0 && plan.has_sentinels() {
+                self.fault(Kind::SentinelFailover, at);
             }
             let then = self.later(at, each.as_ms() as u32);
             self.push(

@@ -62,11 +62,11 @@ pub(crate) fn mesh<'a, 'b, 'c>(
 
 /// Returns the chart of one metric with the plot that `plot` chooses, if any.
 fn of_metric(
-    r: &Results<'_>,
+    results: &Results<'_>,
     metric: &str,
     plot: impl FnOnce(&Study<'_>) -> Option<chart::Plot>,
 ) -> Option<String> {
-    with_study(r, |study| {
+    with_study(results, |study| {
         if !study.has(metric) {
             return None;
         }
@@ -74,30 +74,33 @@ fn of_metric(
     })
 }
 
-fn with_study(r: &Results<'_>, draw: impl FnOnce(&Study<'_>) -> Option<Chart>) -> Option<String> {
-    let provenance = Provenance::from(r.grid.identity.clone());
-    Some(draw(&Study::new(r, &provenance, &[]))?.svg())
+fn with_study(
+    results: &Results<'_>,
+    draw: impl FnOnce(&Study<'_>) -> Option<Chart>,
+) -> Option<String> {
+    let provenance = Provenance::from(results.grid.identity.clone());
+    Some(draw(&Study::new(results, &provenance, &[]))?.svg())
 }
 
 /// Draws the cumulative distribution of a metric, one line per point. A line stops short of 100%
 /// by the share of trials that were not measured in time. `None` if no point has the metric, or too
 /// many do.
-pub fn distributions(r: &Results<'_>, metric: &str) -> Option<String> {
-    with_study(r, |study| plots::cumulative(study, metric))
+pub fn distributions(results: &Results<'_>, metric: &str) -> Option<String> {
+    with_study(results, |study| plots::cumulative(study, metric))
 }
 
 /// Draws a bar per point, with whiskers at the 5th and 95th percentile.
-pub fn boxes(r: &Results<'_>, metric: &str) -> Option<String> {
-    of_metric(r, metric, |study| Some(plots::bars(study, metric)))
+pub fn boxes(results: &Results<'_>, metric: &str) -> Option<String> {
+    of_metric(results, metric, |study| Some(plots::bars(study, metric)))
 }
 
 /// Draws one bar per point with the median lengths of the first failover's phases.
-pub fn phases(r: &Results<'_>) -> Option<String> {
-    with_study(r, plots::phases)
+pub fn phases(results: &Results<'_>) -> Option<String> {
+    with_study(results, plots::phases)
 }
 
 /// Draws a heat map of a metric over two sweeps. Returns `None` if the experiment does not have
 /// exactly two sweeps, or if no trial has the metric.
-pub fn map(r: &Results<'_>, metric: &str) -> Option<String> {
-    of_metric(r, metric, |study| plots::grid(study, metric))
+pub fn map(results: &Results<'_>, metric: &str) -> Option<String> {
+    of_metric(results, metric, |study| plots::grid(study, metric))
 }

@@ -279,7 +279,8 @@ impl Comparison<'_> {
         };
         let from = along.first()?;
         let to = along.last()?;
-        let [first, last] = [from, to].map(|at| self.study.short_name(at.point));
+        let first = self.study.short_name(from.point);
+        let last = self.study.short_name(to.point);
         let quantity = quantity(self.study, self.metric);
         Some(say(text, &[&quantity, key, &self.value(from), &first, &self.value(to), &last]))
     }

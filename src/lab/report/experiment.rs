@@ -193,11 +193,11 @@ pub(crate) fn older_trials_note(marked: usize) -> Option<String> {
     })
 }
 
-/// Formats the report with all details. The bootstrap argument is unused, because `r` already
+/// Formats the report with all details. The bootstrap argument is unused, because `results` already
 /// contains all confidence intervals.
-pub fn text(r: &Results<'_>, asked: &[String], _: Bootstrap, glyphs: Glyphs) -> String {
-    let provenance = Provenance::from(r.grid.identity.clone());
-    let text = full_text(&Study::new(r, &provenance, asked));
+pub fn text(results: &Results<'_>, asked: &[String], _: Bootstrap, glyphs: Glyphs) -> String {
+    let provenance = Provenance::from(results.grid.identity.clone());
+    let text = full_text(&Study::new(results, &provenance, asked));
     if glyphs == Glyphs::Ascii { ascii(&text) } else { text }
 }
 
@@ -249,16 +249,16 @@ mod tests {
     }
 
     /// Returns 20 trials per grid point, with the metric increasing from one point to the next.
-    fn rows(e: &Grid) -> Vec<TrialRow> {
+    fn rows(grid: &Grid) -> Vec<TrialRow> {
         let row = |p: usize, i: u64| TrialRow {
             trial: i,
             seed: 1 + i,
-            variant: e.points[p].label.clone(),
+            variant: grid.points[p].label.clone(),
             ok: p != 1 || i > 0,
             digest: "0".into(),
             metrics: [("won".to_string(), Some(1000.0 * p as f64 + i as f64))].into(),
         };
-        (0..e.points.len()).flat_map(|p| (0..20).rev().map(move |i| row(p, i))).collect()
+        (0..grid.points.len()).flat_map(|p| (0..20).rev().map(move |i| row(p, i))).collect()
     }
 
     #[test]

@@ -18,10 +18,10 @@ use crate::lab::stats::Bootstrap;
 
 const STYLE: &str = include_str!("report.css");
 
-/// Renders the page. The bootstrap argument is unused, because `r` already contains all confidence
-/// intervals.
-pub fn page(r: &Results<'_>, asked: &[String], _: Bootstrap) -> String {
-    render(&Study::new(r, &Provenance::from(r.grid.identity.clone()), asked))
+/// Renders the page. The bootstrap argument is unused, because `results` already contains all
+/// confidence intervals.
+pub fn page(results: &Results<'_>, asked: &[String], _: Bootstrap) -> String {
+    render(&Study::new(results, &Provenance::from(results.grid.identity.clone()), asked))
 }
 
 pub(crate) fn render(study: &Study<'_>) -> String {

@@ -24,19 +24,19 @@ struct Statistics<'a> {
 ///
 /// # Errors
 /// If writing fails.
-pub(crate) fn write(r: &Results<'_>, out: &mut impl Write) -> io::Result<()> {
+pub(crate) fn write(results: &Results<'_>, out: &mut impl Write) -> io::Result<()> {
     let mut points = BTreeMap::new();
-    for (p, point) in r.grid.points.iter().enumerate() {
-        let Some(summaries) = r.summary.get(&point.label) else { continue };
-        let not_recovered = r.not_recovered(p);
+    for (p, point) in results.grid.points.iter().enumerate() {
+        let Some(summaries) = results.summary.get(&point.label) else { continue };
+        let not_recovered = results.not_recovered(p);
         let mut metrics = BTreeMap::new();
         for (metric, summary) in summaries {
-            let at_least = lower_bounds(&r.sample(p, metric));
+            let at_least = lower_bounds(&results.sample(p, metric));
             metrics.insert(metric, Statistics { summary, not_recovered, at_least });
         }
         points.insert(&point.label, metrics);
     }
-    write_json_with(out, &r.rows, &points, r.stopped_at(), &r.notes)
+    write_json_with(out, &results.rows, &points, results.stopped_at(), &results.notes)
 }
 
 /// Returns the lower bounds of the statistics that are not exact, by the name of their field.

@@ -8,22 +8,22 @@ use crate::lab::no_return::{Answer, Moment};
 
 /// Plots the share of branches that reach `ending` against the time at which they branch off, with
 /// a 95% confidence interval. Marks the events that changed the odds.
-pub fn chances(ending: &str, a: &Answer) -> String {
-    chart(tr!("The chance of `{ending}`", "`{ending}` 的概率"), String::new(), a).svg()
+pub fn chances(ending: &str, answer: &Answer) -> String {
+    chart(tr!("The chance of `{ending}`", "`{ending}` 的概率"), String::new(), answer).svg()
 }
 
-pub(crate) fn chart(title: String, subtitle: String, a: &Answer) -> Chart {
+pub(crate) fn chart(title: String, subtitle: String, answer: &Answer) -> Chart {
     let ms = |m: &Moment| m.at_us as f64 / 1000.0;
     let point = |m: &Moment| {
         let value = Value::Exact(m.share());
         (ms(m), Estimate { spread: Some(m.interval()), ..Estimate::of(value) })
     };
     let mut guides = Vec::new();
-    for leap in a.leaps.iter().filter(|leap| leap.is_sudden()) {
+    for leap in answer.leaps.iter().filter(|leap| leap.is_sudden()) {
         let Some(event) = leap.events.first() else { continue };
         guides.push(Guide::Vertical(ms(&leap.after), event.sentence()));
     }
-    let points = until_settled(&a.moments).iter().map(point).collect();
+    let points = until_settled(&answer.moments).iter().map(point).collect();
     Chart {
         title,
         subtitle,

@@ -246,7 +246,9 @@ pub(super) fn phases(study: &Study<'_>) -> Option<Chart> {
             _ => Bar::new(label, None),
         });
     }
-    bars.iter().find(|bar| bar.estimate.is_some())?;
+    if bars.iter().all(|bar| bar.estimate.is_none()) {
+        return None;
+    }
     let plot = Plot::Bars(Bars {
         axis: Axis {
             title: tr!("Time since the fault", "故障后经过的时间"), scale: Scale::Time

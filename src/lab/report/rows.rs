@@ -107,9 +107,9 @@ pub(crate) fn write_json_with<T: Serialize>(
 ) -> io::Result<()> {
     let out: &mut dyn Write = out;
     write!(out, "{{\"trials\":[")?;
-    for (i, t) in trials.into_iter().enumerate() {
+    for (i, trial) in trials.into_iter().enumerate() {
         write!(out, "{}", if i == 0 { "\n" } else { ",\n" })?;
-        serde_json::to_writer(&mut *out, &t)?;
+        serde_json::to_writer(&mut *out, &trial)?;
     }
     write!(out, "\n],\"summary\":")?;
     serde_json::to_writer(&mut *out, summary)?;
@@ -132,8 +132,8 @@ pub fn write_json_lines<T: Serialize>(
     trials: impl IntoIterator<Item = T>,
 ) -> io::Result<()> {
     let out: &mut dyn Write = out;
-    for t in trials {
-        serde_json::to_writer(&mut *out, &t)?;
+    for trial in trials {
+        serde_json::to_writer(&mut *out, &trial)?;
         writeln!(out)?;
     }
     Ok(())
@@ -144,7 +144,7 @@ pub fn write_json_lines<T: Serialize>(
 /// # Errors
 /// If writing fails.
 pub fn write_csv(out: &mut impl Write, trials: &[TrialRow]) -> io::Result<()> {
-    let metrics: BTreeSet<&String> = trials.iter().flat_map(|t| t.metrics.keys()).collect();
+    let metrics: BTreeSet<&String> = trials.iter().flat_map(|trial| trial.metrics.keys()).collect();
     // The columns of earlier releases keep their positions.
     let mut metrics: Vec<&String> = metrics.into_iter().collect();
     metrics.sort_by_key(|metric| is_recent(metric));
@@ -153,10 +153,18 @@ pub fn write_csv(out: &mut impl Write, trials: &[TrialRow]) -> io::Result<()> {
         write!(out, ",{}", field(metric))?;
     }
     writeln!(out)?;
-    for t in trials {
-        write!(out, "{},{},{},{},{}", t.trial, t.seed, field(&t.variant), t.ok, field(&t.digest))?;
+    for trial in trials {
+        write!(
+            out,
+            "{},{},{},{},{}",
+            trial.trial,
+            trial.seed,
+            field(&trial.variant),
+            trial.ok,
+            field(&trial.digest)
+        )?;
         for m in &metrics {
-            match t.metrics.get(*m) {
+            match trial.metrics.get(*m) {
                 Some(Some(v)) => write!(out, ",{v}")?,
                 _ => write!(out, ",")?,
             }

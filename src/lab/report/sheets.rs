@@ -13,7 +13,7 @@ use crate::report::{Column, Table, grouped};
 use crate::trace::phase::Phase;
 
 /// The width of the picture of a distribution.
-const SPARK: usize = 16;
+const SPARK_WIDTH: usize = 16;
 
 /// A table whose first columns are labels, and whose others are numbers.
 pub(super) struct Sheet {
@@ -83,7 +83,9 @@ pub(super) fn overview(study: &Study<'_>, most: usize, has_sparks: bool) -> Shee
 /// Lists the main metrics of an experiment without sweeps.
 fn distributions(study: &Study<'_>, most: usize, has_sparks: bool) -> Sheet {
     let mut titles = vec![median_title(), "p90".into(), max_title()];
-    titles.extend(has_sparks.then(String::new));
+    if has_sparks {
+        titles.push(String::new());
+    }
     let mut sheet = Sheet::new(vec![String::new()], titles);
     for (label, metric) in main_rows(study, most) {
         let sample = study.sample(0, &metric);
@@ -94,7 +96,7 @@ fn distributions(study: &Study<'_>, most: usize, has_sparks: bool) -> Sheet {
             && low < high
             && !metric.starts_with(PHASE)
         {
-            row.push(spark(sample.exact(), *low, *high, SPARK, Glyphs::Unicode));
+            row.push(spark(sample.exact(), *low, *high, SPARK_WIDTH, Glyphs::Unicode));
         }
         sheet.rows.push(row);
     }
@@ -399,8 +401,12 @@ pub(super) fn detailed(study: &Study<'_>) -> Vec<String> {
         let main = study.results.metrics(&[]);
         metrics.extend(main.iter().map(|metric| metric::canonical(metric, false)));
         metrics.dedup();
-        metrics.extend(study.has(GAP).then(|| GAP.into()));
-        metrics.extend(study.results.rows.iter().any(|row| !row.ok).then(|| FAILED.into()));
+        if study.has(GAP) {
+            metrics.push(GAP.into());
+        }
+        if study.results.rows.iter().any(|row| !row.ok) {
+            metrics.push(FAILED.into());
+        }
     }
     metrics
 }

@@ -60,7 +60,10 @@ pub fn bar(share: f64, width: usize, glyphs: Glyphs) -> String {
         Glyphs::Unicode => {
             let eighths = (share * (width * 8) as f64).round() as usize;
             let mut text = "█".repeat(eighths / 8);
-            text.extend(Some(EIGHTHS[eighths % 8]).filter(|part| *part != ' '));
+            let rest = eighths % 8;
+            if rest > 0 {
+                text.push(EIGHTHS[rest]);
+            }
             format!("{text:<width$}")
         }
     }

@@ -89,9 +89,10 @@ impl Saved {
         if self.results.known > 0 && known.is_empty() {
             found.values("--known", tr!("given", "已设置"), tr!("none", "未设置"));
         }
-        for t in self.results.tally().into_iter().filter(|t| t.kind != Kind::Sometimes) {
-            let Some((_, seen)) = t.first else { continue };
-            let counted = signature(t.invariant, &seen);
+        for tally in self.results.tally().into_iter().filter(|tally| tally.kind != Kind::Sometimes)
+        {
+            let Some((_, seen)) = tally.first else { continue };
+            let counted = signature(tally.invariant, &seen);
             if known.contains(&counted) {
                 found.lines("--known", &[], &[counted]);
             }

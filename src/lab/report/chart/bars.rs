@@ -70,7 +70,12 @@ impl Bars {
             canvas.text(&label, font.right(), (area.left - 16.0, middle));
             for bar in group {
                 let thickness = pitch * if gap > 0.0 { 0.86 } else { 0.62 };
-                self.draw_bar(canvas, &ruler, bar, Row { y: y + pitch / 2.0, thickness, size });
+                self.draw_bar(
+                    canvas,
+                    &ruler,
+                    bar,
+                    BarGeometry { y: y + pitch / 2.0, thickness, size },
+                );
                 y += pitch;
             }
             y += pitch * gap;
@@ -91,10 +96,11 @@ impl Bars {
         Ruler::new(&self.axis, (0.0, high * length / (length - room)), (area.left, area.right))
     }
 
-    fn draw_bar(&self, canvas: &Canvas<'_, '_>, ruler: &Ruler, bar: &Bar, row: Row) {
-        let Row { y, thickness, size } = row;
+    fn draw_bar(&self, canvas: &Canvas<'_, '_>, ruler: &Ruler, bar: &Bar, row: BarGeometry) {
+        let BarGeometry { y, thickness, size } = row;
         let Some(estimate) = bar.estimate else {
-            return canvas.text("-", Font::new(size, SOFT), (ruler.at(0.0) + 14.0, y));
+            canvas.text("-", Font::new(size, SOFT), (ruler.at(0.0) + 14.0, y));
+            return;
         };
         // A pale bar is only a lower bound.
         let opacity = if estimate.value.exact().is_some() { 0.8 } else { 0.3 };
@@ -130,7 +136,7 @@ impl Bars {
 
 /// The middle of a bar, its thickness and the size of its text, in pixels.
 #[derive(Clone, Copy)]
-struct Row {
+struct BarGeometry {
     y: f64,
     thickness: f64,
     size: f64,

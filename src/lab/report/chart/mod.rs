@@ -21,7 +21,7 @@ pub(crate) use histogram::Histogram;
 pub(crate) use lines::{Guide, Line, Lines, MAX_LINES};
 
 /// The width of a line of text.
-const ROOM: f64 = WIDTH - 2.0 * MARGIN;
+const TEXT_WIDTH: f64 = WIDTH - 2.0 * MARGIN;
 /// The usual height of the title and the subtitle.
 const TITLE_HEIGHT: f64 = 140.0;
 
@@ -114,12 +114,12 @@ impl Chart {
     /// Returns where the plot may begin.
     fn draw_title(&self, canvas: &Canvas<'_, '_>) -> f64 {
         let mut font = Font::new(30.0, INK).bold();
-        if wrap(&self.title, font.columns(ROOM)).len() > 2 {
+        if wrap(&self.title, font.columns(TEXT_WIDTH)).len() > 2 {
             font = Font::new(25.0, INK).bold();
         }
         let mut top = 54.0;
         // Lines of similar length look better than a full one and a single word.
-        let most = font.columns(ROOM);
+        let most = font.columns(TEXT_WIDTH);
         let count = wrap(&self.title, most).len();
         let columns =
             (most * 2 / 3..most).find(|&columns| wrap(&self.title, columns).len() == count);
@@ -128,7 +128,7 @@ impl Chart {
             top += font.size * 1.3;
         }
         let font = Font::new(TEXT, SOFT);
-        canvas.text(&fit(&self.subtitle, font, ROOM), font, (MARGIN, top));
+        canvas.text(&fit(&self.subtitle, font, TEXT_WIDTH), font, (MARGIN, top));
         top + 36.0
     }
 
@@ -145,7 +145,7 @@ impl Chart {
         }
         let font = Font::new(SMALL, SOFT);
         let mut bottom = height - 28.0;
-        for line in wrap(caption.trim(), font.columns(ROOM)).iter().rev() {
+        for line in wrap(caption.trim(), font.columns(TEXT_WIDTH)).iter().rev() {
             canvas.text(line, font, (MARGIN, bottom));
             bottom -= font.size * 1.35;
         }
