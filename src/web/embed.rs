@@ -1,16 +1,16 @@
-//! The crate's build script. It collects the web page's scripts and checks whether `book/engine.sh`
-//! has built the page's engine.
+//! The crate's build script. It collects the web page's scripts and checks whether
+//! `src/web/engine.sh` has built the page's engine.
 
 #![allow(clippy::disallowed_methods)] // cargo passes its settings in the environment
 
 use std::{env, fs, path::Path};
 
 fn main() {
-    println!("cargo::rerun-if-changed=book/src/web/index.html");
-    let page = fs::read_to_string("book/src/web/index.html").expect("the page exists");
+    println!("cargo::rerun-if-changed=src/web/page/index.html");
+    let page = fs::read_to_string("src/web/page/index.html").expect("the page exists");
     let script = |line: &str| {
         let name = line.trim().strip_prefix("<script src=\"")?.strip_suffix("\"></script>")?;
-        let path = format!("/book/src/web/{name}");
+        let path = format!("/src/web/page/{name}");
         Some(format!(
             "({line:?}, include_str!(concat!(env!(\"CARGO_MANIFEST_DIR\"), {path:?}))),\n"
         ))
@@ -23,8 +23,8 @@ fn main() {
     // Debug builds leave the engine out. Otherwise, the crate would be rebuilt whenever the engine
     // changes.
     if env::var("PROFILE").is_ok_and(|profile| profile == "release") {
-        println!("cargo::rerun-if-changed=book/src/web");
-        if Path::new("book/src/web/engine.js").exists() {
+        println!("cargo::rerun-if-changed=src/web/page");
+        if Path::new("src/web/page/engine.js").exists() {
             println!("cargo::rustc-cfg=has_engine");
         }
     }

@@ -1,7 +1,7 @@
 //! L6: the engine behind the browser UI.
 //!
-//! The page itself is in `book/src/web`. It only draws, and knows nothing about Redis. It gets all
-//! its data as JSON by sending requests to [`Session::ask`]; `book/src/web/types.d.ts` declares the
+//! The page itself is in `src/web/page`. It only draws, and knows nothing about Redis. It gets all
+//! its data as JSON by sending requests to [`Session::ask`]; `src/web/page/types.d.ts` declares the
 //! requests and replies. `wasm` exposes a session to the browser, and [`page`] exports a run as a
 //! page that needs no engine.
 //!

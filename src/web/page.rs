@@ -15,17 +15,17 @@ use crate::check::Script;
 use crate::scenario::{Scenario, Source, library};
 use crate::world::plan::Plan;
 
-const PAGE: &str = include_str!("../../book/src/web/index.html");
+const PAGE: &str = include_str!("page/index.html");
 const STYLE: (&str, &str) =
-    (r#"<link rel="stylesheet" href="style.css">"#, include_str!("../../book/src/web/style.css"));
+    (r#"<link rel="stylesheet" href="style.css">"#, include_str!("page/style.css"));
 
 /// The page's scripts, as (HTML line that loads the script, its contents).
 const SCRIPTS: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/scripts.rs"));
 
-/// The simulator compiled for browsers, as built by `book/engine.sh`. `None` in debug builds, or if
-/// the script was missing at build time.
+/// The simulator compiled for browsers, as built by `src/web/engine.sh`. `None` in debug builds, or
+/// if the script was missing at build time.
 #[cfg(has_engine)]
-pub(crate) const ENGINE: Option<&str> = Some(include_str!("../../book/src/web/engine.js"));
+pub(crate) const ENGINE: Option<&str> = Some(include_str!("page/engine.js"));
 #[cfg(not(has_engine))]
 pub(crate) const ENGINE: Option<&str> = None;
 
@@ -145,7 +145,7 @@ fn base64(bytes: &[u8]) -> String {
 mod tests {
     use super::*;
 
-    /// `SLOTSCOPE_BLESS=1 cargo test --lib first_picture` updates `book/src/web/first.js`.
+    /// `SLOTSCOPE_BLESS=1 cargo test --lib first_picture` updates `src/web/page/first.js`.
     #[test]
     fn the_first_picture_is_up_to_date() {
         let source =
@@ -153,9 +153,9 @@ mod tests {
         let mut session = Session::open(source, None, Lang::En).expect("it opens");
         let text = first(&mut session).expect("it forms");
         if std::env::var_os("SLOTSCOPE_BLESS").is_some_and(|v| v == "1") {
-            std::fs::write("book/src/web/first.js", &text).expect("written");
+            std::fs::write("src/web/page/first.js", &text).expect("written");
         }
-        let have = std::fs::read_to_string("book/src/web/first.js").unwrap_or_default();
+        let have = std::fs::read_to_string("src/web/page/first.js").unwrap_or_default();
         assert_eq!(text, have, "update it with SLOTSCOPE_BLESS=1");
     }
 

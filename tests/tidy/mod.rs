@@ -29,12 +29,12 @@ pub fn read(path: &str) -> String {
 }
 
 /// Returns all files below a folder, or the file itself, as sorted paths from the package root. A
-/// missing folder has no files.
+/// missing folder has no files. Links to folders are skipped, so that no file is listed twice.
 fn files(below: &str) -> Vec<String> {
     let mut found = Vec::new();
     let mut open: Vec<PathBuf> = vec![root().join(below)];
     while let Some(path) = open.pop() {
-        if path.is_dir() {
+        if path.is_dir() && !path.is_symlink() {
             let entries = fs::read_dir(&path).expect("a folder of the package");
             open.extend(entries.map(|e| e.expect("an entry of a folder").path()));
         } else if path.is_file() {

@@ -172,7 +172,7 @@ fn site(
                 "this program was built without the engine of the page",
                 "这个程序在构建时没有包含网页引擎"
             ),
-            tr!("run book/engine.sh and reinstall", "运行 book/engine.sh，然后重新安装"),
+            tr!("run src/web/engine.sh and reinstall", "运行 src/web/engine.sh，然后重新安装"),
         ));
     };
     fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
@@ -206,8 +206,8 @@ fn explain_missing_engine(source: &Source) {
         ));
     } else if page::ENGINE.is_none() {
         output::note(tr!(
-            "To let readers change the run, run book/engine.sh and reinstall.",
-            "要让读者能修改这次运行，请运行 book/engine.sh 并重新安装。"
+            "To let readers change the run, run src/web/engine.sh and reinstall.",
+            "要让读者能修改这次运行，请运行 src/web/engine.sh 并重新安装。"
         ));
     }
 }

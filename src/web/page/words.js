@@ -109,7 +109,7 @@ const WORDS = {
   unformed: ["This cluster never finished forming.", "这个集群无法组建完成。"],
   broke: ["The engine stopped because of a bug in Slotscope. Reload the page to continue.", "引擎停止了。这是 Slotscope 的缺陷。请重新加载页面。"],
   oldBrowser: ["This browser is too old to run the engine. Use a current version of Chrome, Edge, Firefox or Safari.", "这个浏览器太旧，无法运行引擎。请使用新版 Chrome、Edge、Firefox 或 Safari。"],
-  noEngineFile: ["engine.js is missing next to this page. Build it with book/engine.sh.", "页面旁边没有 engine.js。请用 book/engine.sh 生成。"],
+  noEngineFile: ["engine.js is missing next to this page. Build it with src/web/engine.sh.", "页面旁边没有 engine.js。请用 src/web/engine.sh 生成。"],
   brokenLink: ["This link is damaged, so its scenario cannot be read. It may be incomplete. Copy the whole link again.", "这个链接已损坏，无法读出其中的场景，可能没有复制完整。请重新复制整个链接。"],
   chooseFirst: ["Select a node first, with ↑ ↓ or a click.", "请先选择一个节点：按 ↑ ↓，或点击它。"],
 

@@ -297,7 +297,7 @@ interface Recording {
 }
 
 interface Window {
-  /** The engine from `book/engine.sh`, compressed, in base64. */
+  /** The engine from `src/web/engine.sh`, compressed, in base64. */
   SLOTSCOPE_ENGINE?: string;
   /** The run that opens by itself, in English and Chinese. It contains only the first frame. */
   SLOTSCOPE_FIRST: Omit<Recording, "chart">[];

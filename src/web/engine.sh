@@ -1,0 +1,17 @@
+#!/bin/sh
+# Builds src/web/page/engine.js: the page's engine as compressed WebAssembly, inside a script that a
+# page can load from disk. Later builds of the program include it, for `slotscope export --html`.
+# Needs the standard library for browsers: rustup target add wasm32-unknown-unknown
+set -e
+cd "$(dirname "$0")/../.."
+out=src/web/page/engine.js
+# Removes local paths from the engine.
+export RUSTFLAGS="--remap-path-prefix=${CARGO_HOME:-$HOME/.cargo}=cargo ${RUSTFLAGS:-}"
+cargo rustc --locked --lib --crate-type cdylib --profile web --target wasm32-unknown-unknown --no-default-features --features engine
+{
+    printf 'window.SLOTSCOPE_ENGINE="'
+    gzip -9 -n -c "${CARGO_TARGET_DIR:-target}/wasm32-unknown-unknown/web/slotscope.wasm" | base64 -w 0
+    printf '";\n'
+} >"$out.part"
+mv "$out.part" "$out"
+ls -l "$out"
