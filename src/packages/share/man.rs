@@ -28,7 +28,7 @@ const EXAMPLES: &[(&str, &str)] = &[
 ];
 
 /// Sections for all commands: exit codes, files, colours, language.
-const PROGRAM: &str = include_str!("../../book/src/reference/program.md");
+const PROGRAM: &str = include_str!("../../../book/src/reference/program.md");
 
 /// Returns file names and texts. `date` is the release date.
 pub fn pages(date: &str) -> io::Result<Vec<(String, String)>> {

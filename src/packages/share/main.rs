@@ -10,7 +10,7 @@ use std::io;
 use std::path::Path;
 
 /// The checkout.
-const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../..");
 
 /// Writes a file below `share/`, creating its folder.
 fn write(share: &Path, inside: &str, text: impl AsRef<[u8]>) -> io::Result<()> {
