@@ -126,7 +126,6 @@ fn row_in_a_process_of_its_own(nodes: u32) {
 
 /// Simulates for about two seconds of real time and at least `at_least` simulated seconds, or for
 /// `--seconds`. Returns the simulated seconds and the CPU time in seconds.
-#[inline(never)] // a profiler can limit itself to this function
 fn simulate(w: &mut World, at_least: u64) -> (f64, f64) {
     let limit = numbers("--seconds").and_then(|n| n.first().copied());
     let mut step = Dur::secs(1);
@@ -148,12 +147,12 @@ fn row(nodes: u32, floor: Option<f64>) {
     let before = resident();
     let mut w = formed(nodes, TIMEOUT_MS);
     w.run_for(warm_up(nodes));
-    let e0 = w.dispatched();
-    let m0 = w.net.bus_messages.iter().sum::<u64>();
+    let events_before = w.dispatched();
+    let messages_before = w.net.bus_messages.iter().sum::<u64>();
     let (done, secs) = simulate(&mut w, TIMEOUT_MS / 1000);
     let memory = resident().saturating_sub(before) as f64;
-    let events = (w.dispatched() - e0) as f64;
-    let messages = (w.net.bus_messages.iter().sum::<u64>() - m0) as f64;
+    let events = (w.dispatched() - events_before) as f64;
+    let messages = (w.net.bus_messages.iter().sum::<u64>() - messages_before) as f64;
     let pairs = f64::from(nodes) * f64::from(nodes - 1);
     let per_pair = memory / pairs;
     let of_floor = floor.map_or("-".into(), |f| format!("{:.2} x", done / secs / f));
@@ -198,11 +197,11 @@ fn writes() {
         w.hosts.iter().filter_map(|h| h.client()?.app()).map(|a| a.history.counts.acked).sum()
     };
     let before = resident();
-    let e0 = w.dispatched();
-    let a0 = acked(&w);
+    let events_before = w.dispatched();
+    let acked_before = acked(&w);
     let (simulated, spent) = simulate(&mut w, 60);
-    let events = (w.dispatched() - e0) as f64;
-    let done = (acked(&w) - a0) as f64;
+    let events = (w.dispatched() - events_before) as f64;
+    let done = (acked(&w) - acked_before) as f64;
     let grown = resident().saturating_sub(before) as f64;
     println!(
         "3+3 with 10 clients at 1,000 writes/s: {:.0} sim s per s, floor {:.1} x; {:.2} us and \
@@ -272,15 +271,15 @@ fn trials() {
     }
 }
 
-fn checkpoints(c: &mut Criterion) {
+fn checkpoints(criterion: &mut Criterion) {
     let w = formed(6, 15000);
-    c.bench_function("checkpoint 3+3", |b| {
+    criterion.bench_function("checkpoint 3+3", |b| {
         b.iter_batched(|| (), |()| w.clone(), BatchSize::SmallInput)
     });
     let mut t = Timeline::new(plan(6, 15000), 1, Level::Headline);
     t.seek(SimTime::ZERO + Dur::secs(600));
     let mut rng = Rng::named(2, "seek");
-    c.bench_function("seek in 10 minutes of 3+3", |b| {
+    criterion.bench_function("seek in 10 minutes of 3+3", |b| {
         b.iter(|| t.seek(SimTime(u64::from(rng.below(600_000_000)))));
     });
 }
@@ -348,13 +347,16 @@ fn main() {
     // `cargo bench -p slotscope-benches --bench engine -- writes` prints only these rows, for
     // profiling. Also `sentinels` and `trials`.
     if std::env::args().any(|a| a == "trials") {
-        return trials();
+        trials();
+        return;
     }
     if std::env::args().any(|a| a == "writes") {
-        return writes();
+        writes();
+        return;
     }
     if std::env::args().any(|a| a == "sentinels") {
-        return sentinels();
+        sentinels();
+        return;
     }
     // `cargo test --benches` only checks that it runs.
     if std::env::args().any(|a| a == "--test") {
@@ -363,9 +365,10 @@ fn main() {
         return;
     }
     if let Some(nodes) = numbers("--row") {
-        let own = |&&(n, _): &&(u32, Option<f64>)| nodes.contains(&u64::from(n));
-        for &(n, floor) in CLUSTERS.iter().filter(own) {
-            row(n, floor);
+        for (size, floor) in CLUSTERS {
+            if nodes.contains(&u64::from(size)) {
+                row(size, floor);
+            }
         }
         return;
     }
@@ -379,10 +382,10 @@ fn main() {
     }
     writes();
     trials();
-    let mut c = Criterion::default()
+    let mut criterion = Criterion::default()
         .warm_up_time(Duration::from_millis(300))
         .measurement_time(Duration::from_secs(1))
         .configure_from_args();
-    checkpoints(&mut c);
-    c.final_summary();
+    checkpoints(&mut criterion);
+    criterion.final_summary();
 }

@@ -49,9 +49,14 @@ fn long() -> Scenario {
     scenario::parse("long", text, Path::new("")).expect("a scenario")
 }
 
-fn model(s: &Scenario) -> Model {
-    let mut m =
-        Model::new(s.plan.clone(), s.seed, Some(s.script.end), Theme::new(Depth::True), (120, 40));
+fn model(scenario: &Scenario) -> Model {
+    let mut m = Model::new(
+        scenario.plan.clone(),
+        scenario.seed,
+        Some(scenario.script.end),
+        Theme::new(Depth::True),
+        (120, 40),
+    );
     settle(&mut m);
     m
 }
@@ -112,8 +117,8 @@ fn ms(d: Duration) -> String {
 }
 
 /// A row for each panel: median and longest at each size.
-fn pictures(name: &str, s: &Scenario, floor: Duration) -> bool {
-    let mut m = model(s);
+fn pictures(name: &str, scenario: &Scenario, floor: Duration) -> bool {
+    let mut m = model(scenario);
     m.seek(m.end());
     settle(&mut m);
     println!("\npictures of {name}, ms: median / longest; floor {} ms", floor.as_millis());
@@ -130,7 +135,7 @@ fn pictures(name: &str, s: &Scenario, floor: Duration) -> bool {
         }
         println!("{row}");
     };
-    row("stage", &mut Home::new(model(s), &[]).model);
+    row("stage", &mut Home::new(model(scenario), &[]).model);
     for panel in Panel::of(&m) {
         m.show_panel(panel);
         row(panel.name(), &mut m);
@@ -179,10 +184,11 @@ fn is_at_dial(player: &LessonPlayer) -> bool {
 
 /// Goes through a lesson up to its exercise, and turns its dial all the way to both sides. Returns
 /// the longest frame and the longest turn.
-fn lesson(s: &Scenario) -> (Duration, Duration) {
+fn lesson(scenario: &Scenario) -> (Duration, Duration) {
     const MOST_NOTCHES: usize = 8;
     let theme = Theme::new(Depth::True);
-    let player = LessonPlayer::new(s, s.seed, library::count(), Lang::En, theme, LESSON_SIZE);
+    let player =
+        LessonPlayer::new(scenario, scenario.seed, library::count(), Lang::En, theme, LESSON_SIZE);
     let mut player = player.expect("a lesson");
     let mut longest_frame = Duration::ZERO;
     let mut longest_turn = Duration::ZERO;
@@ -209,8 +215,8 @@ fn lessons() -> bool {
     println!("\nlessons, ms: longest frame, longest turn of the dial");
     let mut longest_frame = Duration::ZERO;
     let mut longest_turn = Duration::ZERO;
-    for (name, s) in library::lessons() {
-        let runs: Vec<(Duration, Duration)> = (0..3).map(|_| lesson(&s)).collect();
+    for (name, scenario) in library::lessons() {
+        let runs: Vec<(Duration, Duration)> = (0..3).map(|_| lesson(&scenario)).collect();
         let frame = runs.iter().map(|run| run.0).min().unwrap_or_default();
         let turn = runs.iter().map(|run| run.1).min().unwrap_or_default();
         let turned = if turn.is_zero() { "no dial".into() } else { ms(turn) };
@@ -238,10 +244,10 @@ fn resident() -> u64 {
 }
 
 /// Goes to places all over the run; whether the floors hold.
-fn seeks(s: &Scenario) -> bool {
+fn seeks(scenario: &Scenario) -> bool {
     let before = resident();
     let begun = Instant::now();
-    let mut m = model(s);
+    let mut m = model(scenario);
     m.seek(m.end());
     settle(&mut m);
     let ran = begun.elapsed();

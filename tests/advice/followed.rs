@@ -21,7 +21,7 @@ use crate::support::program::{optimised, output};
 
 /// What following the advice of one command has led to.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum End {
+enum Ending {
     HealthyAtOnce,
     HealthyAfterQuestion,
     NotHealthy(String),
@@ -40,14 +40,16 @@ fn optimised_advice_holds_when_it_is_followed() {
 
     let mut counts: BTreeMap<&str, [usize; 3]> = BTreeMap::new();
     let mut untrue = Vec::new();
-    for (seed, (tool, end)) in ends.iter().flat_map(|(s, all)| all.iter().map(move |e| (s, e))) {
-        let count = counts.entry(tool).or_default();
-        match end {
-            End::HealthyAtOnce => count[0] += 1,
-            End::HealthyAfterQuestion => count[1] += 1,
-            End::NotHealthy(state) if state.is_empty() => {}
-            End::NotHealthy(state) => println!("seed {seed}, {tool}: not healthy ({state})"),
-            End::Untrue(what) => untrue.push(format!("seed {seed}, {tool}: {what}")),
+    for (seed, ends_of_seed) in &ends {
+        for (tool, end) in ends_of_seed {
+            let count = counts.entry(tool).or_default();
+            match end {
+                Ending::HealthyAtOnce => count[0] += 1,
+                Ending::HealthyAfterQuestion => count[1] += 1,
+                Ending::NotHealthy(state) if state.is_empty() => {}
+                Ending::NotHealthy(state) => println!("seed {seed}, {tool}: not healthy ({state})"),
+                Ending::Untrue(what) => untrue.push(format!("seed {seed}, {tool}: {what}")),
+            }
         }
     }
     println!("{states} broken states; healthy after the first plan, or after one question:");
@@ -59,7 +61,7 @@ fn optimised_advice_holds_when_it_is_followed() {
     assert!(healthy * 100 >= states * counts.len() * 90, "too few plans restore health");
 }
 
-fn follow_all(seed: u64) -> Vec<(&'static str, End)> {
+fn follow_all(seed: u64) -> Vec<(&'static str, Ending)> {
     let folder = tempfile::tempdir().expect("a folder");
     let scenario = broken::scenario(seed);
     let text = scenario::write(&scenario).expect("it can be written");
@@ -105,7 +107,7 @@ impl Case<'_> {
         self.json(&format!("what-if {file} {options}"))
     }
 
-    fn with_the_run(&self) -> End {
+    fn with_the_run(&self) -> Ending {
         let advice = &self.json("explain run.toml")["advice"];
         let mut truth = self.truth.clone();
         let plan = &advice["plans"][0];
@@ -113,7 +115,7 @@ impl Case<'_> {
         let end = judge(advice, plan, "health", followed, &self.truth, &mut truth);
         let lost = truth.lost().saturating_sub(self.truth.lost());
         match plan["lost_writes"].as_u64() {
-            Some(said) if lost > said => End::Untrue(format!("lost {lost} writes, not {said}")),
+            Some(said) if lost > said => Ending::Untrue(format!("lost {lost} writes, not {said}")),
             _ => end,
         }
     }
@@ -137,11 +139,11 @@ impl Case<'_> {
     }
 
     /// Asks every node, follows the plan, and does both again if the answer says so.
-    fn with_all_views(&self, witness: HostId) -> End {
+    fn with_all_views(&self, witness: HostId) -> Ending {
         let mut truth = self.truth.clone();
         let answer = self.what_if("all.txt", &truth.transcript(""));
         let end = self.follow(&answer, &mut truth, witness);
-        if !matches!(end, End::NotHealthy(_)) {
+        if !matches!(end, Ending::NotHealthy(_)) {
             return end;
         }
         let again = self.what_if("again.txt", &truth.transcript(""));
@@ -150,13 +152,13 @@ impl Case<'_> {
 
     /// Follows the plan if there is one. If that is not enough, runs the printed question, and
     /// gives `what-if` its output together with the first text.
-    fn with_one_view(&self, witness: HostId, replies: &str) -> End {
+    fn with_one_view(&self, witness: HostId, replies: &str) -> Ending {
         let mut truth = self.truth.clone();
         let answer = self.what_if("one.txt", replies);
         let mut text = replies.to_string();
         if answer["trouble"]["advice"]["answer"] == "plan" {
             let end = self.follow(&answer, &mut truth, witness);
-            if !matches!(end, End::NotHealthy(_)) {
+            if !matches!(end, Ending::NotHealthy(_)) {
                 return end;
             }
             text = self.view_of(&mut truth, witness);
@@ -167,23 +169,23 @@ impl Case<'_> {
         after_question(self.follow(&self.what_if("more.txt", &text), &mut truth, witness))
     }
 
-    fn with_the_logs(&self, after_asking_all: &End) -> End {
+    fn with_the_logs(&self, after_asking_all: &Ending) -> Ending {
         self.slotscope("run run.toml --log logs");
         if self.slotscope("ingest logs").contains("slotscope what-if redis://") {
             // What is untrue of that answer is counted there.
-            let is_enough = *after_asking_all == End::HealthyAtOnce;
+            let is_enough = *after_asking_all == Ending::HealthyAtOnce;
             return if is_enough {
-                End::HealthyAfterQuestion
+                Ending::HealthyAfterQuestion
             } else {
-                End::NotHealthy(String::new())
+                Ending::NotHealthy(String::new())
             };
         }
         let is_healthy = self.truth.clone().comes_true(Truth::is_healthy);
-        if is_healthy { End::HealthyAtOnce } else { End::NotHealthy(String::new()) }
+        if is_healthy { Ending::HealthyAtOnce } else { Ending::NotHealthy(String::new()) }
     }
 
     /// Follows the plan of `what-if` whose condition is true.
-    fn follow(&self, answer: &Value, truth: &mut Truth, witness: HostId) -> End {
+    fn follow(&self, answer: &Value, truth: &mut Truth, witness: HostId) -> Ending {
         truth.stop_clients();
         let before = truth.clone();
         let advice = &answer["trouble"]["advice"];
@@ -199,14 +201,14 @@ impl Case<'_> {
         let given_up =
             [lines(&plan["discards_data_of"]), lines(&plan["restarts_from_files"])].concat();
         if given_up.is_empty() && truth.lost() > before.lost() {
-            return End::Untrue(format!("lost {} writes, not 0", truth.lost() - before.lost()));
+            return Ending::Untrue(format!("lost {} writes, not 0", truth.lost() - before.lost()));
         }
         let kept = truth.all_keys();
         for node in before.world.node_hosts() {
             let address = before.address(node);
             let lost = before.keys(node).difference(&kept).count();
             if lost > 0 && !given_up.contains(&&*address) {
-                return End::Untrue(format!("{address} lost {lost} keys"));
+                return Ending::Untrue(format!("{address} lost {lost} keys"));
             }
         }
         end
@@ -221,27 +223,27 @@ fn judge(
     followed: Result<(), String>,
     before: &Truth,
     after: &mut Truth,
-) -> End {
+) -> Ending {
     let is_healthy = after.comes_true(Truth::is_healthy);
     let recovers_alone = advice["writable_by_itself_ms"].as_u64() > Some(0);
     let ends_outage = plan["writable_ms"].as_u64() > Some(0);
     if promise != "nothing" && recovers_alone && !before.clone().comes_true(Truth::is_writable) {
-        return End::Untrue("it does not recover by itself".into());
+        return Ending::Untrue("it does not recover by itself".into());
     }
     let state = format!("{followed:?}, {:?}", slotscope::explain::waits_for(&after.world));
     if promise != "nothing" && ends_outage && !after.is_writable() {
-        return End::Untrue(format!("clients cannot write after the plan ({state})"));
+        return Ending::Untrue(format!("clients cannot write after the plan ({state})"));
     }
     if promise == "health" && plan["standing"] == "healthy" && !is_healthy && !after.has_outcasts()
     {
-        return End::Untrue(format!("it is not healthy after the plan ({state})"));
+        return Ending::Untrue(format!("it is not healthy after the plan ({state})"));
     }
     after.pass(Dur::secs(5));
-    if is_healthy && followed.is_ok() { End::HealthyAtOnce } else { End::NotHealthy(state) }
+    if is_healthy && followed.is_ok() { Ending::HealthyAtOnce } else { Ending::NotHealthy(state) }
 }
 
-fn after_question(end: End) -> End {
-    if end == End::HealthyAtOnce { End::HealthyAfterQuestion } else { end }
+fn after_question(end: Ending) -> Ending {
+    if end == Ending::HealthyAtOnce { Ending::HealthyAfterQuestion } else { end }
 }
 
 /// Returns whether an operator who looks at the hosts finds the condition of a plan to be true.

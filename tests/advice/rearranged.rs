@@ -145,7 +145,7 @@ impl Site<'_> {
         let asked = self.witness();
         let mut variables: Vec<(String, String)> = Vec::new();
         let mut named = BTreeMap::new();
-        for line in script.iter() {
+        for line in script {
             if let Some(rest) = line.strip_prefix("# Set HOST") {
                 let (number, _) = rest.split_once(' ').expect("a number");
                 let (_, name) = rest.split_once("address of ").expect("a name");

@@ -134,7 +134,8 @@ impl Truth {
             };
             let key = match &slots {
                 Some(slots) if !slots.is_empty() => keys.find(is_own),
-                _ => keys.next().filter(|_| !self.world.is_cluster()),
+                _ if self.world.is_cluster() => None,
+                _ => keys.next(),
             };
             if key.is_some_and(|key| copy.reply(node, &["SET", &key, "1"]) == "OK\n") {
                 writers.push((node, slots.unwrap_or_default()));

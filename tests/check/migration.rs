@@ -42,10 +42,10 @@ fn run(version: &str, command: &str, steps: &str) -> Outcome {
 }
 
 /// Returns when each phase starts, relative to the formation of the cluster.
-fn phases(o: &Outcome) -> Vec<(String, Dur)> {
-    let formed = o.world.formed_at.expect("formed");
+fn phases(outcome: &Outcome) -> Vec<(String, Dur)> {
+    let formed = outcome.world.formed_at.expect("formed");
     let mut phases = Vec::new();
-    for event in &o.world.trace.events {
+    for event in &outcome.world.trace.events {
         let fact = format!("{:?}", event.fact);
         if fact.starts_with("SlotMove") && !matches!(event.fact, Fact::SlotMoveLog { .. }) {
             let name = fact.split_once([' ', '{']).map_or(&*fact, |(name, _)| name);
@@ -56,9 +56,9 @@ fn phases(o: &Outcome) -> Vec<(String, Dur)> {
 }
 
 /// Counts the masters that have each key.
-fn holders(o: &Outcome) -> BTreeMap<String, u32> {
+fn holders(outcome: &Outcome) -> BTreeMap<String, u32> {
     let mut holders = BTreeMap::<String, u32>::new();
-    for (_, server) in o.world.servers() {
+    for (_, server) in outcome.world.servers() {
         if server.bus.as_ref().is_some_and(|bus| bus.me().is_master()) {
             for (key, _) in server.db.iter() {
                 *holders.entry(String::from_utf8_lossy(key).into()).or_default() += 1;
@@ -68,18 +68,21 @@ fn holders(o: &Outcome) -> BTreeMap<String, u32> {
     holders
 }
 
-fn nothing_is_lost(what: &str, o: &Outcome) {
-    let l = all(o);
-    adds_up(what, &l);
-    assert_eq!(l.lost + l.unserved, 0, "{what}: {l:?}");
-    assert!(l.acked > 6000, "{what}: {l:?}");
-    let shop =
-        o.world.host("shop").and_then(|h| o.world.client(h)?.app()).expect("the application");
+fn nothing_is_lost(what: &str, outcome: &Outcome) {
+    let ledger = all(outcome);
+    adds_up(what, &ledger);
+    assert_eq!(ledger.lost + ledger.unserved, 0, "{what}: {ledger:?}");
+    assert!(ledger.acked > 6000, "{what}: {ledger:?}");
+    let shop = outcome
+        .world
+        .host("shop")
+        .and_then(|h| outcome.world.client(h)?.app())
+        .expect("the application");
     let written = shop.history.registers.iter().filter(|(_, register)| register.acked > 0);
     let written: BTreeMap<String, u32> =
         written.map(|(n, _)| (String::from_utf8_lossy(&shop.key(n)).into(), 1)).collect();
     assert!(written.len() >= 999, "{what}: {} keys", written.len());
-    assert_eq!(holders(o), written, "{what}: one master has each key that was written");
+    assert_eq!(holders(outcome), written, "{what}: one master has each key that was written");
 }
 
 #[test]
@@ -97,8 +100,8 @@ fn no_write_is_lost_if_a_master_dies_during_a_migration() {
                  = \"{node}\"\n",
                 at.0
             );
-            let o = run(version, command, &kill);
-            nothing_is_lost(&format!("{version}, {node} dies at {phase}"), &o);
+            let outcome = run(version, command, &kill);
+            nothing_is_lost(&format!("{version}, {node} dies at {phase}"), &outcome);
         }
     }
 }

@@ -34,48 +34,51 @@ fn parse(text: &str) -> Scenario {
     scenario::parse("a test", text, Path::new("")).unwrap_or_else(|e| panic!("{e}"))
 }
 
-fn all(o: &Outcome) -> Ledger {
-    check::ledger(&o.world, &o.book, None)
+fn all(outcome: &Outcome) -> Ledger {
+    check::ledger(&outcome.world, &outcome.book, None)
 }
 
 /// Checks that the counts add up and every lost write has a cause.
-fn adds_up(name: &str, l: &Ledger) {
-    assert_eq!(l.acked, l.kept + l.lost + l.unserved, "{name}: {l:?}");
-    assert_eq!(l.lost, l.lost_by_cause.values().sum::<u64>(), "{name}");
-    assert_eq!(l.lost_by_cause.get(&Cause::Unexplained), None, "{name}: {l:?}");
-    assert!(l.sent >= l.acked + l.refused + l.unknown, "{name}: {l:?}");
+fn adds_up(name: &str, ledger: &Ledger) {
+    assert_eq!(ledger.acked, ledger.kept + ledger.lost + ledger.unserved, "{name}: {ledger:?}");
+    assert_eq!(ledger.lost, ledger.lost_by_cause.values().sum::<u64>(), "{name}");
+    assert_eq!(ledger.lost_by_cause.get(&Cause::Unexplained), None, "{name}: {ledger:?}");
+    assert!(ledger.sent >= ledger.acked + ledger.refused + ledger.unknown, "{name}: {ledger:?}");
 }
 
 #[test]
 fn incidents_meet_their_expectations_and_explain_every_loss() {
-    for s in incidents() {
-        let o = s.run(s.seed, Level::Headline);
+    for scenario in incidents() {
+        let outcome = scenario.run(scenario.seed, Level::Headline);
         let wrong: Vec<String> =
-            o.verdicts.iter().filter(|v| !v.ok).map(|v| v.to_string()).collect();
-        assert!(wrong.is_empty(), "{}: {wrong:?}", s.name);
-        adds_up(&s.name, &all(&o));
+            outcome.verdicts.iter().filter(|v| !v.ok).map(|v| v.to_string()).collect();
+        assert!(wrong.is_empty(), "{}: {wrong:?}", scenario.name);
+        adds_up(&scenario.name, &all(&outcome));
     }
 }
 
 #[test]
 fn a_writer_continues_when_its_node_returns() {
-    let s = parse(
+    let scenario = parse(
         "title = \"t\"\nend = \"10s\"\n[replication]\nreplicas = 0\n[[client]]\nkind = \
          \"writer\"\nname = \"shop\"\nnode = \"n1\"\nrate = 100\n[[step]]\nat = \"3s\"\ndo.kill = \
          \"n1\"\n[[step]]\nat = \"5s\"\ndo.start = \"n1\"\n",
     );
-    let l = all(&s.run(1, Level::Headline));
-    assert!(l.sent > 980 && l.acked > 750, "{l:?}");
-    assert!(l.refused > 180 && l.refused < 220, "nobody listens for two seconds: {l:?}");
+    let ledger = all(&scenario.run(1, Level::Headline));
+    assert!(ledger.sent > 980 && ledger.acked > 750, "{ledger:?}");
+    assert!(
+        ledger.refused > 180 && ledger.refused < 220,
+        "nobody listens for two seconds: {ledger:?}"
+    );
 }
 
 #[test]
 fn counting_writes_does_not_change_the_run() {
-    let s = incident("takeover-conflict");
-    let watched = s.run(3, Level::Headline).world;
-    let mut alone = World::new(s.plan.clone(), 3, Level::Headline);
+    let scenario = incident("takeover-conflict");
+    let watched = scenario.run(3, Level::Headline).world;
+    let mut alone = World::new(scenario.plan.clone(), 3, Level::Headline);
     alone.run_until_formed();
-    let end = alone.formed_at.expect("formed") + s.script.end;
+    let end = alone.formed_at.expect("formed") + scenario.script.end;
     alone.run_until(end);
     assert_eq!(watched.trace.digest, alone.trace.digest);
 }
@@ -98,9 +101,9 @@ fn a_frozen_master_acknowledges_queued_writes_and_loses_them() {
     // 50 writes a second for seven seconds.
     assert!((345..=355).contains(&late.len()), "{}", late.len());
     assert!(late.iter().all(|o| *o == Answered::Acked));
-    let l = check::ledger(w, &o.book, Some("queued"));
-    assert_eq!(l.lost_by_cause, BTreeMap::from([(Cause::Frozen, l.lost)]));
-    assert!(l.lost >= late.len() as u64, "{l:?}");
+    let ledger = check::ledger(w, &o.book, Some("queued"));
+    assert_eq!(ledger.lost_by_cause, BTreeMap::from([(Cause::Frozen, ledger.lost)]));
+    assert!(ledger.lost >= late.len() as u64, "{ledger:?}");
 }
 
 /// With so many keys, hardly any is written twice, so lost writes can be counted by looking at the
@@ -132,10 +135,10 @@ fn counts_as_many_losses_as_a_search_of_the_data() {
     "#;
     let s = parse(APP);
     for seed in 1..=3 {
-        let o = s.run(seed, Level::Debug);
-        let w = &o.world;
-        let l = all(&o);
-        adds_up("partition", &l);
+        let outcome = s.run(seed, Level::Debug);
+        let w = &outcome.world;
+        let ledger = all(&outcome);
+        adds_up("partition", &ledger);
         let app = w.host("app").and_then(|h| w.client(h)?.app()).expect("the application");
         let mut gone = 0;
         for e in &w.trace.events {
@@ -156,7 +159,10 @@ fn counts_as_many_losses_as_a_search_of_the_data() {
         }
         assert!(gone > 100, "seed {seed}: {gone}");
         // Writing a key again hides an earlier loss.
-        assert!((gone..=gone + gone / 50 + 5).contains(&l.lost), "seed {seed}: {gone} gone, {l:?}");
+        assert!(
+            (gone..=gone + gone / 50 + 5).contains(&ledger.lost),
+            "seed {seed}: {gone} gone, {ledger:?}"
+        );
     }
 }
 
@@ -165,17 +171,19 @@ fn counts_as_many_losses_as_a_search_of_the_data() {
 #[test]
 fn a_claim_with_an_equal_epoch_loses_no_writes() {
     let file = "scenarios/regressions/replaced-target-returns.toml";
-    let s = scenario::load(&Path::new(env!("CARGO_MANIFEST_DIR")).join(file))
+    let scenario = scenario::load(&Path::new(env!("CARGO_MANIFEST_DIR")).join(file))
         .unwrap_or_else(|e| panic!("{e}"));
-    let stays = |o: &Outcome| {
-        let successor = o.world.host("n6").and_then(|h| o.world.bus(h)).expect("runs");
+    let stays = |outcome: &Outcome| {
+        let successor = outcome.world.host("n6").and_then(|h| outcome.world.bus(h)).expect("runs");
         successor.me().is_master()
     };
-    let o =
-        (2..=20).map(|seed| s.run(seed, Level::Headline)).find(stays).expect("one in two seeds");
-    let l = all(&o);
-    adds_up(file, &l);
-    assert_eq!(l.lost_by_cause.get(&Cause::LeftBehind), None, "{l:?}");
+    let outcome = (2..=20)
+        .map(|seed| scenario.run(seed, Level::Headline))
+        .find(stays)
+        .expect("one in two seeds");
+    let ledger = all(&outcome);
+    adds_up(file, &ledger);
+    assert_eq!(ledger.lost_by_cause.get(&Cause::LeftBehind), None, "{ledger:?}");
 }
 
 #[test]
@@ -196,11 +204,11 @@ fn a_flush_loses_only_earlier_writes() {
         at = "5s"
         do.command = { node = "n1", run = "FLUSHALL" }
     "#;
-    let o = parse(FLUSH).run(1, Level::Headline);
-    let l = all(&o);
-    adds_up("flush", &l);
-    assert_eq!(l.lost_by_cause, BTreeMap::from([(Cause::Deleted, l.lost)]));
-    assert!((490..=505).contains(&l.lost) && l.kept >= 490, "{l:?}");
+    let outcome = parse(FLUSH).run(1, Level::Headline);
+    let ledger = all(&outcome);
+    adds_up("flush", &ledger);
+    assert_eq!(ledger.lost_by_cause, BTreeMap::from([(Cause::Deleted, ledger.lost)]));
+    assert!((490..=505).contains(&ledger.lost) && ledger.kept >= 490, "{ledger:?}");
 }
 
 /// A replica is promoted by hand while clients still use the old master, which is then told to copy
@@ -224,11 +232,15 @@ fn replicaof_drops_writes_that_only_the_old_master_had() {
         at = "7s"
         do.command = { node = "n1", run = "REPLICAOF {n2.ip} {n2.port}" }
     "#;
-    let o = parse(DEMOTED).run(1, Level::Headline);
-    let l = all(&o);
-    adds_up("demoted", &l);
-    assert_eq!(l.lost_by_cause, BTreeMap::from([(Cause::Resynced, l.lost)]), "{l:?}");
-    assert!((240..=260).contains(&l.lost), "{l:?}");
+    let outcome = parse(DEMOTED).run(1, Level::Headline);
+    let ledger = all(&outcome);
+    adds_up("demoted", &ledger);
+    assert_eq!(
+        ledger.lost_by_cause,
+        BTreeMap::from([(Cause::Resynced, ledger.lost)]),
+        "{ledger:?}"
+    );
+    assert!((240..=260).contains(&ledger.lost), "{ledger:?}");
 }
 
 /// Runs a cluster of three masters, each with a replica, and returns the ledger.
@@ -237,8 +249,8 @@ fn ledger_after(settings: &str, client: &str, steps: &str) -> Ledger {
         "title = \"t\"\nend = \"40s\"\n[cluster]\nform = \
          \"nodes.conf\"\n{settings}\n[[client]]\nname = \"c\"\n{client}\n{steps}"
     );
-    let s = parse(&text);
-    let ledger = all(&s.run(1, Level::Headline));
+    let scenario = parse(&text);
+    let ledger = all(&scenario.run(1, Level::Headline));
     adds_up("a test", &ledger);
     ledger
 }
@@ -251,12 +263,12 @@ fn a_machine_without_power_sends_nothing() {
                  \"7s\"\ndo.crash = \"n1\"\n[[step]]\nat = \"HEAL\"\ndo.heal = \"n1\"\n";
     let client = "kind = \"writer\"\nnode = \"n1\"\nrate = 100";
     for heal in ["7.1s", "8s", "20s"] {
-        let l = ledger_after(
+        let ledger = ledger_after(
             "config = { cluster-node-timeout = 3000 }",
             client,
             &steps.replace("HEAL", heal),
         );
-        assert_eq!((l.kept, l.lost), (500, 200), "healed at {heal}: {l:?}");
+        assert_eq!((ledger.kept, ledger.lost), (500, 200), "healed at {heal}: {ledger:?}");
     }
 }
 
@@ -269,8 +281,8 @@ fn a_master_that_moves_with_its_disk_loses_nothing() {
     };
     // The second master gets the address that the first one had.
     let steps = step(10, 1, "10.0.9.1") + &step(20, 2, "10.0.0.1");
-    let l = ledger_after(settings, "kind = \"app\"\nrate = 50", &steps);
-    assert!(l.kept > 1500 && l.lost == 0, "{l:?}");
+    let ledger = ledger_after(settings, "kind = \"app\"\nrate = 50", &steps);
+    assert!(ledger.kept > 1500 && ledger.lost == 0, "{ledger:?}");
 }
 
 /// The new master had all writes. They are lost when it becomes a replica of the old one, which has
@@ -299,24 +311,28 @@ fn replicaof_drops_writes_that_a_replica_had_saved() {
         at = "6s"
         do.command = { node = "n2", run = "REPLICAOF {n1.ip} {n1.port}" }
     "#;
-    let o = parse(EMPTIED).run(1, Level::Headline);
-    let l = all(&o);
-    adds_up("emptied", &l);
-    assert_eq!(l.lost_by_cause, BTreeMap::from([(Cause::Resynced, l.lost)]), "{l:?}");
-    assert!((95..=105).contains(&l.lost), "{l:?}");
+    let outcome = parse(EMPTIED).run(1, Level::Headline);
+    let ledger = all(&outcome);
+    adds_up("emptied", &ledger);
+    assert_eq!(
+        ledger.lost_by_cause,
+        BTreeMap::from([(Cause::Resynced, ledger.lost)]),
+        "{ledger:?}"
+    );
+    assert!((95..=105).contains(&ledger.lost), "{ledger:?}");
 }
 
 /// go-redis 9.22 requests the slot map every 60 s, and earlier versions every 10 s.
 #[test]
 fn a_newer_go_redis_notices_a_dead_master_later() {
     let gap = |library: &str| {
-        let s = parse(&format!(
+        let scenario = parse(&format!(
             "title = \"t\"\nend = \"75s\"\n[cluster]\nform = \"nodes.conf\"\nconfig = {{ \
              cluster-node-timeout = 2000 }}\n[[client]]\nkind = \"app\"\nlibrary = \
              \"{library}\"\nworkers = 1\nthink = \"100ms\"\nreads = 0\nnode = \
              \"n1\"\n[[step]]\nat = \"5s\"\ndo.kill = \"n1\"\n"
         ));
-        let w = s.run(1, Level::Headline).world;
+        let w = scenario.run(1, Level::Headline).world;
         w.hosts.iter().find_map(|h| h.client()?.longest_gap(h.clock.read(w.now()))).expect("a gap")
     };
     assert!(gap("go-redis") < Dur::secs(20));
@@ -327,7 +343,7 @@ fn a_newer_go_redis_notices_a_dead_master_later() {
 /// is a replica, and all nodes agree.
 #[test]
 fn a_replica_of_a_replica_breaks_an_invariant() {
-    let s = parse(
+    let scenario = parse(
         "title = \"t\"\nend = \"35s\"\n[cluster]\nform = \"nodes.conf\"\nreplicas-per-master = \
          2\nversion = \"redis-7.2\"\nconfig = { cluster-node-timeout = 5000 }\n[[step]]\nat = \
          \"2s\"\ndo.slow = { from = \"n4\", to = \"n7\", extra = \"2500ms\" }\n[[step]]\nat = \
@@ -335,7 +351,7 @@ fn a_replica_of_a_replica_breaks_an_invariant() {
          \"7s\"\ndo.slow = { from = \"n4\", to = \"n7\", extra = \"0ms\" }\n",
     );
     let broken = |seed| {
-        let findings = s.run(seed, Level::Headline).findings;
+        let findings = scenario.run(seed, Level::Headline).findings;
         findings.iter().filter(|f| f.is_broken()).map(|f| f.invariant.name).collect::<Vec<_>>()
     };
     // It happens with one seed in seven.

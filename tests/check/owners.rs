@@ -34,9 +34,9 @@ fn a_replaced_master_does_not_own_the_data() {
     for steps in faults {
         for client in [APP, JEDIS] {
             for end in ["10s", "25s"] {
-                let l = ledger(SENTINELS, client, end, steps);
-                assert!(l.acked > 60, "{steps:?} {client} {end}: the new master is not used");
-                assert_eq!(l.kept, l.acked, "{steps:?} {client} {end}: {l:?}");
+                let writes = ledger(SENTINELS, client, end, steps);
+                assert!(writes.acked > 60, "{steps:?} {client} {end}: the new master is not used");
+                assert_eq!(writes.kept, writes.acked, "{steps:?} {client} {end}: {writes:?}");
             }
         }
     }
@@ -45,16 +45,20 @@ fn a_replaced_master_does_not_own_the_data() {
 #[test]
 fn a_replaced_master_does_not_own_the_data_while_its_successor_is_down() {
     let steps = [("2s", r#"pause = "n1""#), ("9s", r#"kill = ["n2", "n3"]"#)];
-    let l = ledger(SENTINELS, APP, "10s", &steps);
-    assert_eq!(l.unserved, l.acked, "{l:?}");
+    let writes = ledger(SENTINELS, APP, "10s", &steps);
+    assert_eq!(writes.unserved, writes.acked, "{writes:?}");
 }
 
 #[test]
 fn writes_to_a_replaced_master_are_lost() {
     let steps = [("2s", r#"cut = { from = "n1", to = ["n2", "n3", "s1", "s2", "s3"] }"#)];
-    let l = ledger(SENTINELS, "kind = \"writer\"\nnode = \"n1\"", "10s", &steps);
-    assert!((35..=45).contains(&l.kept), "{l:?}");
-    assert_eq!(l.lost_by_cause.get(&Cause::Partitioned), Some(&(l.acked - l.kept)), "{l:?}");
+    let writes = ledger(SENTINELS, "kind = \"writer\"\nnode = \"n1\"", "10s", &steps);
+    assert!((35..=45).contains(&writes.kept), "{writes:?}");
+    assert_eq!(
+        writes.lost_by_cause.get(&Cause::Partitioned),
+        Some(&(writes.acked - writes.kept)),
+        "{writes:?}"
+    );
 }
 
 #[test]
@@ -72,7 +76,7 @@ fn unserved_writes_are_lost_once_the_last_copy_is_erased() {
 fn writes_to_a_healthy_replaced_master_are_dropped_only_when_it_is_demoted() {
     let steps = [("2s", r#"command = { node = "s1", run = "SENTINEL FAILOVER mymaster" }"#)];
     for (end, cause) in [("6s", Cause::Superseded), ("30s", Cause::Resynced)] {
-        let l = ledger(SENTINELS, "kind = \"writer\"\nnode = \"n1\"", end, &steps);
-        assert_eq!(l.lost_by_cause.keys().collect::<Vec<_>>(), [&cause], "{l:?}");
+        let writes = ledger(SENTINELS, "kind = \"writer\"\nnode = \"n1\"", end, &steps);
+        assert_eq!(writes.lost_by_cause.keys().collect::<Vec<_>>(), [&cause], "{writes:?}");
     }
 }

@@ -51,7 +51,8 @@ fn printing(dir: &Path) -> impl Iterator<Item = Vec<String>> {
 #[test]
 fn every_command_fails_if_stdout_is_full() {
     if !Path::new("/dev/full").exists() {
-        return skip("there is no /dev/full");
+        skip("there is no /dev/full");
+        return;
     }
     let dir = tempfile::tempdir().expect("a folder");
     for words in printing(dir.path()) {
@@ -97,16 +98,16 @@ fn a_closed_stdout_does_not_change_the_exit_code() {
 
 /// Escape sequences, written for TOML, that set the window title, clear the screen and reverse the
 /// writing direction.
-const ACTS: &str = "a\\u001b]0;owned\\u0007\\u001b[2J\\u009b2J\\u202eb";
+const ESCAPES: &str = "a\\u001b]0;owned\\u0007\\u001b[2J\\u009b2J\\u202eb";
 
 #[test]
 fn escapes_control_characters_in_scenarios() {
     let dir = tempfile::tempdir().expect("a folder");
     let path = dir.path().join("hostile\u{1b}[2J.toml");
     let text = format!(
-        "title = \"{ACTS}\"\nteaches = [\"{ACTS}\"]\nend = \"12s\"\n[cluster]\nhosts = \
-         [\"{ACTS}\"]\n[[step]]\nat = \"1s\"\nsay = \"{ACTS}\"\n[[step]]\nat = \"2s\"\ndo.kill = \
-         \"n1\"\n[[step]]\nat = \"3s\"\ndo.command = {{ node = \"n2\", run = \"ECHO '{ACTS}'\" \
+        "title = \"{ESCAPES}\"\nteaches = [\"{ESCAPES}\"]\nend = \"12s\"\n[cluster]\nhosts = \
+         [\"{ESCAPES}\"]\n[[step]]\nat = \"1s\"\nsay = \"{ESCAPES}\"\n[[step]]\nat = \"2s\"\ndo.kill = \
+         \"n1\"\n[[step]]\nat = \"3s\"\ndo.command = {{ node = \"n2\", run = \"ECHO '{ESCAPES}'\" \
          }}\n"
     );
     std::fs::write(&path, &text).expect("a file");
@@ -136,7 +137,7 @@ fn escapes_control_characters_in_scenarios() {
         "the value is as it was"
     );
     // Error messages quote the text, the file name and the arguments.
-    std::fs::write(&path, text.replace("hosts =", &format!("\"{ACTS}\" ="))).expect("a file");
+    std::fs::write(&path, text.replace("hosts =", &format!("\"{ESCAPES}\" ="))).expect("a file");
     escaped(&["run", "x", "--\u{9b}2J\u{202e}"]);
     for words in [&["run", file][..], &["play", file], &["lessons", file]] {
         let (code, printed) = escaped(words);

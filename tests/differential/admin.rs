@@ -48,97 +48,103 @@ struct Pair {
 #[test]
 fn redis_cli_sends_the_same_commands_as_the_real_one() {
     if let Some(why) = real::missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
-    let mut p = Pair::start();
+    let mut pair = Pair::start();
     let six: Vec<String> = (1..=MEMBERS).map(|n| format!("{{n{n}}}")).collect();
-    p.run(&format!("--cluster create {} --cluster-replicas 1 --cluster-yes", six.join(" ")), "");
-    p.settle();
-    p.fill(0, 0..300, 2);
-    p.run("--cluster check {n1}", "");
-    p.run("--cluster info {n2}", "");
-    p.run("--cluster add-node {n7} {n1}", "");
-    p.members = 7;
-    p.settle();
-    p.run(
+    pair.run(&format!("--cluster create {} --cluster-replicas 1 --cluster-yes", six.join(" ")), "");
+    pair.settle();
+    pair.fill(0, 0..300, 2);
+    pair.run("--cluster check {n1}", "");
+    pair.run("--cluster info {n2}", "");
+    pair.run("--cluster add-node {n7} {n1}", "");
+    pair.members = 7;
+    pair.settle();
+    pair.run(
         "--cluster reshard {n1} --cluster-from {n1.id} --cluster-to {n7.id} --cluster-slots 1000 \
          --cluster-yes",
         "",
     );
-    p.settle();
-    half_moved(&mut p);
-    uncovered(&mut p);
-    p.run("--cluster rebalance {n1} --cluster-use-empty-masters --cluster-threshold 1", "");
-    p.settle();
-    p.run("--cluster rebalance {n1}", "");
-    backup(&mut p);
-    p.run("--cluster add-node {n8} {n1} --cluster-slave --cluster-master-id {n7.id}", "");
-    p.members = 8;
-    p.settle();
-    p.run("--cluster call {n1} CLUSTER COUNTKEYSINSLOT 3 --cluster-only-masters", "");
-    p.run("--cluster call {n1} NONSENSE", "");
-    p.run("--cluster del-node {n1} {n1.id}", "");
-    p.run("--cluster del-node {n1} {n8.id}", "");
-    p.members = 7;
-    p.run("--cluster set-timeout {n1} 2500", "");
-    p.views();
-    let shown = p.differences.join("\n");
-    assert!(p.differences.is_empty(), "{} of {} differ:\n{shown}", p.differences.len(), p.compared);
-    println!("{} commands compared", p.compared);
+    pair.settle();
+    half_moved(&mut pair);
+    uncovered(&mut pair);
+    pair.run("--cluster rebalance {n1} --cluster-use-empty-masters --cluster-threshold 1", "");
+    pair.settle();
+    pair.run("--cluster rebalance {n1}", "");
+    backup(&mut pair);
+    pair.run("--cluster add-node {n8} {n1} --cluster-slave --cluster-master-id {n7.id}", "");
+    pair.members = 8;
+    pair.settle();
+    pair.run("--cluster call {n1} CLUSTER COUNTKEYSINSLOT 3 --cluster-only-masters", "");
+    pair.run("--cluster call {n1} NONSENSE", "");
+    pair.run("--cluster del-node {n1} {n1.id}", "");
+    pair.run("--cluster del-node {n1} {n8.id}", "");
+    pair.members = 7;
+    pair.run("--cluster set-timeout {n1} 2500", "");
+    pair.views();
+    let shown = pair.differences.join("\n");
+    assert!(
+        pair.differences.is_empty(),
+        "{} of {} differ:\n{shown}",
+        pair.differences.len(),
+        pair.compared
+    );
+    println!("{} commands compared", pair.compared);
 }
 
 /// An interrupted migration: both nodes still have the slot open, and half of its keys have moved.
-fn half_moved(p: &mut Pair) {
-    let (slot, keys) = p.fill(0, 2_000..2_001, 4).remove(0);
-    p.ask(6, &format!("CLUSTER SETSLOT {slot} IMPORTING {{n1.id}}"));
-    p.ask(0, &format!("CLUSTER SETSLOT {slot} MIGRATING {{n7.id}}"));
-    let port = p.ports[6];
-    p.ask(0, &format!("MIGRATE 127.0.0.1 {port} \"\" 0 5000 KEYS {} {}", keys[0], keys[1]));
-    p.run("--cluster check {n1}", "");
-    p.run(
+fn half_moved(pair: &mut Pair) {
+    let (slot, keys) = pair.fill(0, 2_000..2_001, 4).remove(0);
+    pair.ask(6, &format!("CLUSTER SETSLOT {slot} IMPORTING {{n1.id}}"));
+    pair.ask(0, &format!("CLUSTER SETSLOT {slot} MIGRATING {{n7.id}}"));
+    let port = pair.ports[6];
+    pair.ask(0, &format!("MIGRATE 127.0.0.1 {port} \"\" 0 5000 KEYS {} {}", keys[0], keys[1]));
+    pair.run("--cluster check {n1}", "");
+    pair.run(
         "--cluster reshard {n1} --cluster-from {n1.id} --cluster-to {n7.id} --cluster-slots 1 \
          --cluster-yes",
         "",
     );
-    p.run("--cluster fix {n1}", "");
-    p.settle();
-    p.run("--cluster check {n7}", "");
+    pair.run("--cluster fix {n1}", "");
+    pair.settle();
+    pair.run("--cluster check {n7}", "");
     // The owner migrates a slot that no node imports.
-    p.ask(0, "CLUSTER SETSLOT 2100 MIGRATING {n7.id}");
-    p.run("--cluster fix {n1}", "");
+    pair.ask(0, "CLUSTER SETSLOT 2100 MIGRATING {n7.id}");
+    pair.run("--cluster fix {n1}", "");
     // A node imports a slot and has keys in it, but the owner does not migrate it.
-    let (slot, _) = p.fill(0, 2_200..2_201, 2).remove(0);
-    p.ask(1, &format!("CLUSTER SETSLOT {slot} IMPORTING {{n1.id}}"));
-    p.run("--cluster fix {n1}", "");
-    p.settle();
+    let (slot, _) = pair.fill(0, 2_200..2_201, 2).remove(0);
+    pair.ask(1, &format!("CLUSTER SETSLOT {slot} IMPORTING {{n1.id}}"));
+    pair.run("--cluster fix {n1}", "");
+    pair.settle();
 }
 
 /// Backs up a healthy cluster, and one with an open slot.
-fn backup(p: &mut Pair) {
+fn backup(pair: &mut Pair) {
     for broken in [false, true] {
         if broken {
-            p.ask(0, "CLUSTER SETSLOT 2100 MIGRATING {n7.id}");
+            pair.ask(0, "CLUSTER SETSLOT 2100 MIGRATING {n7.id}");
         }
         let dir = tempfile::tempdir().expect("a temporary folder");
         let path = dir.path().to_str().expect("a plain path").to_string();
-        p.run(&format!("--cluster backup {{n1}} {path}"), "");
+        pair.run(&format!("--cluster backup {{n1}} {path}"), "");
         let files = std::fs::read_dir(&path).expect("a folder");
         let mut real: Vec<String> =
             files.map(|f| f.expect("a file").file_name().to_string_lossy().into_owned()).collect();
-        let names = [true, false].map(|side| p.names(side));
+        let names = [true, false].map(|side| pair.names(side));
         real = real.iter().map(|f| rename(f, &names[0])).collect();
         let prefix = format!("{path}/");
-        let sim = p.sim.world.files.keys().filter_map(|f| f.strip_prefix(&prefix));
+        let sim = pair.sim.world.files.keys().filter_map(|f| f.strip_prefix(&prefix));
         let mut sim: Vec<String> = sim.map(|f| rename(f, &names[1])).collect();
         real.sort();
         sim.sort();
         assert_eq!(real, sim, "the files of the backup");
         let layout = format!("{path}/nodes.json");
         let real = std::fs::read_to_string(&layout).expect("the layout");
-        let Some(File::Text(sim)) = p.sim.world.files.get(&layout) else { panic!("no layout") };
+        let Some(File::Text(sim)) = pair.sim.world.files.get(&layout) else { panic!("no layout") };
         assert_eq!(nodes_json(&real, &names[0]), nodes_json(sim, &names[1]));
         if broken {
-            p.ask(0, "CLUSTER SETSLOT 2100 STABLE");
+            pair.ask(0, "CLUSTER SETSLOT 2100 STABLE");
         }
     }
 }
@@ -164,15 +170,15 @@ fn nodes_json(text: &str, names: &[String]) -> Vec<String> {
 }
 
 /// Removes the owner of a slot, once with keys and once without.
-fn uncovered(p: &mut Pair) {
-    let (slot, _) = p.fill(0, 3_000..3_001, 2).remove(0);
+fn uncovered(pair: &mut Pair) {
+    let (slot, _) = pair.fill(0, 3_000..3_001, 2).remove(0);
     for n in 0..7 {
-        p.ask(n, &format!("CLUSTER DELSLOTS {slot}"));
+        pair.ask(n, &format!("CLUSTER DELSLOTS {slot}"));
     }
-    p.run("--cluster fix {n1}", "");
-    p.run("--cluster fix {n1}", "yes\n");
-    p.settle();
-    p.run("--cluster check {n1}", "");
+    pair.run("--cluster fix {n1}", "");
+    pair.run("--cluster fix {n1}", "yes\n");
+    pair.settle();
+    pair.run("--cluster check {n1}", "");
 }
 
 impl Pair {

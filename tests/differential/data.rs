@@ -824,7 +824,8 @@ fn seed() -> [u8; 32] {
 #[test]
 fn runs_data_commands_like_a_real_cluster() {
     if let Some(why) = real::missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     let both = Both::start();
     let run =

@@ -90,14 +90,15 @@ fn start_with(server: &mut Servers, dump: &RdbFile) -> String {
 #[test]
 fn reads_and_writes_the_files_of_a_real_server() {
     if let Some(why) = real::missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     let mut server = Servers::of_files(&real::free_ports(1), &SETTINGS);
     let send = |server: &mut Servers, line: &str| {
         let reply = server.ask(0, &line.split(' ').collect::<Vec<_>>());
         assert!(!reply.is_error(), "{line}: {reply}");
     };
-    for line in WRITES.iter() {
+    for line in WRITES {
         send(&mut server, line);
     }
     write_large(&mut server);
@@ -187,7 +188,8 @@ fn reads_and_writes_the_files_of_a_real_server() {
 #[test]
 fn reads_and_writes_nodes_conf_of_real_nodes() {
     if let Some(why) = real::missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     let ports = real::free_ports(2);
     let mut nodes = Servers::of_files(

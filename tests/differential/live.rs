@@ -79,7 +79,8 @@ fn calls(servers: &mut Servers, n: usize) -> BTreeMap<String, String> {
 #[test]
 fn asks_every_node_of_a_cluster() {
     if let Some(why) = missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     let ports = free_ports(6);
     let mut servers = Servers::start(&ports.iter().map(|&port| (port, true)).collect::<Vec<_>>());
@@ -127,7 +128,8 @@ fn asks_every_node_of_a_cluster() {
 #[test]
 fn asks_every_sentinel_and_server() {
     if let Some(why) = missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     // A master, two replicas, three sentinels, and the master of another group.
     let ports = free_ports(7);

@@ -41,7 +41,7 @@ const SETTLING: Duration = Duration::from_secs(6);
 /// Total time to wait for views that never match, so that a failing test ends soon.
 const SETTLING_ALL: Duration = Duration::from_secs(24);
 /// Maximum time of the whole comparison, which takes about 20 s.
-const ALL: Duration = Duration::from_secs(150);
+const TOTAL_TIMEOUT: Duration = Duration::from_secs(150);
 const POLL_MS: u64 = 50;
 
 /// A real and a simulated deployment: masters m0 to m2 with replicas r0 to r2, a node that is not
@@ -155,7 +155,7 @@ impl Both {
 
     fn compare(&mut self, role: &str, line: &str, real: &str, sim: &str) {
         assert!(
-            self.begin.elapsed() < ALL,
+            self.begin.elapsed() < TOTAL_TIMEOUT,
             "too slow at {role}> {line}: {}",
             self.differences.join("\n")
         );
@@ -260,7 +260,7 @@ impl Both {
 
     /// From here on, epochs depend on ids and timing.
     fn loosen_epochs(&mut self) {
-        for names in self.names.iter_mut() {
+        for names in &mut self.names {
             names.epochs = Epochs::ByStructure;
         }
     }
@@ -327,7 +327,8 @@ fn is_settled(servers: &mut Servers, n: usize) -> bool {
 #[test]
 fn cluster_commands_match_a_real_cluster() {
     if let Some(why) = real::missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     let mut b = Both::start();
     quiet_views(&mut b);

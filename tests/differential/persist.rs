@@ -168,7 +168,8 @@ fn story(side: &mut Side) -> Vec<Chapter> {
 #[test]
 fn persistence_matches_real_servers() {
     if let Some(why) = real::missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     let ports = real::free_ports(KINDS.len());
     let real = story(&mut Side::Real(Box::new(Servers::of_files(&ports, &SETTINGS))));

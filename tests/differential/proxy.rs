@@ -85,9 +85,11 @@ fn carry(n: usize, client: TcpStream, back: u16, log: &Log) {
 
 fn pump(from: &mut TcpStream, to: &mut TcpStream, mut see: impl FnMut(&[u8])) {
     let mut bytes = [0; 65_536];
-    while let Ok(n @ 1..) = from.read(&mut bytes) {
-        see(&bytes[..n]);
-        if to.write_all(&bytes[..n]).is_err() {
+    while let Ok(count) = from.read(&mut bytes)
+        && count > 0
+    {
+        see(&bytes[..count]);
+        if to.write_all(&bytes[..count]).is_err() {
             break;
         }
     }

@@ -14,7 +14,7 @@ use slotscope::resp::{ReplyReader, Value, encode_command};
 use crate::support::SETTINGS;
 
 /// Maximum time for a reply.
-const REPLY: Duration = Duration::from_secs(10);
+const REPLY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A child process, killed on drop.
 struct Process(Child);
@@ -51,13 +51,13 @@ struct Conn {
 pub type Directives = Vec<(&'static str, Vec<String>)>;
 
 /// Ports that have been handed out.
-static GIVEN: std::sync::Mutex<Vec<u16>> = std::sync::Mutex::new(Vec::new());
+static RESERVED_PORTS: std::sync::Mutex<Vec<u16>> = std::sync::Mutex::new(Vec::new());
 
 /// Returns ports that are free together with their cluster bus ports, below the ephemeral range.
 pub fn free_ports(count: usize) -> Vec<u16> {
     let begin = 20_000 + (std::process::id() % 200) as u16 * 10;
     // Tests run in parallel and must not share ports.
-    let mut given = GIVEN.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+    let mut given = RESERVED_PORTS.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
     let free = |port: &u16| {
         let taken = |p: u16| TcpListener::bind(("127.0.0.1", p)).is_err();
         // Tests replace ports in replies by names, and 20480 is also the default of
@@ -257,7 +257,7 @@ fn spawn(dir: &Path, port: u16, clustered: bool, more: &[(&str, &str)]) -> Proce
 impl Conn {
     /// Connects once the server listens.
     fn open(port: u16) -> Conn {
-        let deadline = Instant::now() + REPLY;
+        let deadline = Instant::now() + REPLY_TIMEOUT;
         let stream = loop {
             match TcpStream::connect(("127.0.0.1", port)) {
                 Ok(stream) => break stream,
@@ -265,7 +265,7 @@ impl Conn {
                 Err(_) => std::thread::sleep(Duration::from_millis(20)),
             }
         };
-        stream.set_read_timeout(Some(REPLY)).expect("a timeout");
+        stream.set_read_timeout(Some(REPLY_TIMEOUT)).expect("a timeout");
         stream.set_nodelay(true).expect("a socket option");
         Conn { stream, reader: ReplyReader::default() }
     }

@@ -251,7 +251,8 @@ fn failovers(side: &mut Side, ports: &[u16], out: &mut Vec<(&'static str, Vec<St
 #[test]
 fn replication_matches_real_servers() {
     if let Some(why) = real::missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     let ports = real::free_ports(NODES);
     let nodes: Vec<(u16, bool)> = ports.iter().map(|&p| (p, false)).collect();

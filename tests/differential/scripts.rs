@@ -151,7 +151,8 @@ type Start<'a> = dyn Fn(&[u16], &[(&str, &str)]) -> Side + 'a;
 #[test]
 fn runs_scripts_like_a_real_server() {
     if let Some(why) = real::missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     let ports = real::free_ports(4);
     let run = |start: &Start<'_>| {

@@ -33,7 +33,7 @@ const SETTLING: Duration = Duration::from_secs(12);
 /// Total time to wait for views that never match, so that a failing test ends soon.
 const SETTLING_ALL: Duration = Duration::from_secs(24);
 /// Maximum time of the whole comparison, which takes about 30 s.
-const ALL: Duration = Duration::from_secs(90);
+const TOTAL_TIMEOUT: Duration = Duration::from_secs(90);
 
 struct Both {
     real: Servers,
@@ -203,7 +203,11 @@ impl Both {
     }
 
     fn record(&mut self, n: usize, line: &str, answers: [String; 2]) {
-        assert!(self.begin.elapsed() < ALL, "too slow at {line}: {}", self.differences.join("\n"));
+        assert!(
+            self.begin.elapsed() < TOTAL_TIMEOUT,
+            "too slow at {line}: {}",
+            self.differences.join("\n")
+        );
         self.compared += 1;
         let [real, sim] = answers;
         if real != sim {
@@ -291,7 +295,7 @@ impl Both {
 // ---- shapes -------------------------------------------------------------------------------------
 
 /// Fields that are times or change with traffic.
-const MOVING: [&str; 11] = [
+const VOLATILE_FIELDS: [&str; 11] = [
     "link-pending-commands",
     "last-ping-sent",
     "last-ok-ping-reply",
@@ -348,7 +352,7 @@ fn instances(names: &Names, v: &Value) -> String {
         .iter()
         .map(|row| {
             let field = |(name, value): &(String, String)| {
-                if MOVING.contains(&name.as_str()) {
+                if VOLATILE_FIELDS.contains(&name.as_str()) {
                     let number: i64 = value.parse().unwrap_or_else(|_| panic!("{name} is {value}"));
                     // Zero has a meaning: no PING is pending, INFO was never received, or the link
                     // is up.
@@ -397,9 +401,10 @@ fn info(names: &Names, v: &Value) -> String {
             }
             let own = OWN.iter().chain(shape::OWN).any(|own| own == name);
             let value = if own { "*".to_string() } else { names.plain(value) };
-            match name.strip_prefix("master").is_some_and(|n| n.parse::<u32>().is_ok()) {
-                true => masters.push(value),
-                false => out += &format!("{name}:{value}\n"),
+            if name.strip_prefix("master").is_some_and(|n| n.parse::<u32>().is_ok()) {
+                masters.push(value);
+            } else {
+                out += &format!("{name}:{value}\n");
             }
         }
     }
@@ -446,14 +451,15 @@ fn cache(_: &Names, v: &Value) -> String {
 #[test]
 fn sentinel_commands_match_real_sentinels() {
     if let Some(why) = real::missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     let mut b = Both::start();
     for n in SENTINELS {
         b.views(n);
     }
     b.same(SENTINELS[1], REFUSED);
-    b.same(SENTINELS[1], REFUSED_IN_A_WAY);
+    b.same(SENTINELS[1], NON_SENTINEL_COMMANDS);
     settings(&mut b);
     a_master_dies(&mut b);
     by_command(&mut b);
@@ -551,7 +557,7 @@ const REFUSED: &[&str] = &[
 ];
 
 /// Commands of data nodes, and commands that sentinels implement differently.
-const REFUSED_IN_A_WAY: &[&str] = &[
+const NON_SENTINEL_COMMANDS: &[&str] = &[
     "GET x",
     "SET x y",
     "SELECT 0",

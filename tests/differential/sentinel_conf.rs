@@ -106,7 +106,8 @@ fn real_one(file: &std::path::Path, text: &str) -> (usize, String) {
 #[test]
 fn sentinel_conf_errors_match_a_real_sentinel() {
     if let Some(why) = real::missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     let dir = tempfile::tempdir().expect("a temporary folder");
     let file = dir.path().join("sentinel.conf");

@@ -324,9 +324,12 @@ pub fn config(names: &Names, value: &Value) -> String {
     let mut pairs: Vec<(&str, &str)> =
         value.as_pairs().expect("pairs").iter().map(|(k, v)| (text(k), text(v))).collect();
     pairs.sort();
-    let line = |(name, value): (&str, &str)| match OWN_CONFIG.contains(&name) {
-        true => format!("{name} *"),
-        false => format!("{name} {}", names.plain(value)),
+    let line = |(name, value): (&str, &str)| {
+        if OWN_CONFIG.contains(&name) {
+            format!("{name} *")
+        } else {
+            format!("{name} {}", names.plain(value))
+        }
     };
     pairs.into_iter().map(line).collect::<Vec<_>>().join("\n")
 }

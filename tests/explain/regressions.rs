@@ -14,8 +14,8 @@ use slotscope::trace::Level;
 const SEEDS: u64 = 1500;
 
 /// Whether the run meets its expectations and `explain` names the mechanisms.
-fn shows(s: &Scenario, seed: u64, mechanisms: &[&str]) -> bool {
-    let outcome = s.run(seed, Level::Headline);
+fn shows(scenario: &Scenario, seed: u64, mechanisms: &[&str]) -> bool {
+    let outcome = scenario.run(seed, Level::Headline);
     let w = &outcome.world;
     let named: Vec<&str> = failovers(&w.trace, &w.names, &w.plan)
         .iter()
@@ -26,13 +26,16 @@ fn shows(s: &Scenario, seed: u64, mechanisms: &[&str]) -> bool {
 
 fn assert_shows(name: &str, mechanisms: &[&str]) {
     let path = format!("scenarios/regressions/{name}.toml");
-    let s = scenario::load(&Path::new(env!("CARGO_MANIFEST_DIR")).join(&path))
+    let scenario = scenario::load(&Path::new(env!("CARGO_MANIFEST_DIR")).join(&path))
         .unwrap_or_else(|e| panic!("{e}"));
-    if shows(&s, s.seed, mechanisms) {
+    if shows(&scenario, scenario.seed, mechanisms) {
         return;
     }
-    let other = (1..=SEEDS).find(|&seed| shows(&s, seed, mechanisms));
-    panic!("{path} with seed {} does not show {mechanisms:?}; a seed that does: {other:?}", s.seed);
+    let other = (1..=SEEDS).find(|&seed| shows(&scenario, seed, mechanisms));
+    panic!(
+        "{path} with seed {} does not show {mechanisms:?}; a seed that does: {other:?}",
+        scenario.seed
+    );
 }
 
 #[test]
@@ -62,7 +65,7 @@ fn a_server_exits_after_its_last_dump() {
 
 #[test]
 fn checks_notice_wrong_successors() {
-    for name in ["empty-master", "needless-takeover", "other-shards-data", "sibling-stays"].iter() {
+    for name in ["empty-master", "needless-takeover", "other-shards-data", "sibling-stays"] {
         assert_shows(name, &[]);
     }
 }
@@ -77,9 +80,7 @@ fn checks_notice_wrong_votes_and_epochs() {
         "replaced-importer-returns",
         "replaced-master-returns",
         "replaced-target-returns",
-    ]
-    .iter()
-    {
+    ] {
         assert_shows(name, &[]);
     }
 }
@@ -91,7 +92,7 @@ fn offsets_of_different_histories_are_compared() {
 
 #[test]
 fn commands_to_sentinels_have_side_effects() {
-    for name in ["coordinated-pause", "reset-keeps-old-master"].iter() {
+    for name in ["coordinated-pause", "reset-keeps-old-master"] {
         assert_shows(name, &[]);
     }
 }
@@ -103,8 +104,8 @@ fn reports_masters_that_were_not_replaced() {
         ("cluster/stale-replica", "n1", Some("n4 did not win: its data is too old")),
     ] {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("scenarios/{file}.toml"));
-        let s = scenario::load(&path).unwrap_or_else(|e| panic!("{e}"));
-        let w = s.run(s.seed, Level::Headline).world;
+        let scenario = scenario::load(&path).unwrap_or_else(|e| panic!("{e}"));
+        let w = scenario.run(scenario.seed, Level::Headline).world;
         let tried = failovers(&w.trace, &w.names, &w.plan);
         let all = unreplaced(&w.trace, &w.names, &w.plan, &tried);
         let [lost] = &all[..] else { panic!("{file}: {} masters", all.len()) };

@@ -109,7 +109,8 @@ impl Drop for Deployment {
 #[test]
 fn starts_and_forms_a_cluster_with_a_password() {
     if let Some(why) = servers::missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     let (d, _) = Deployment::written(
         "title = \"t\"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\nbase-port = PORT\nconfig \
@@ -151,7 +152,8 @@ fn writes_only_directives_that_the_version_supports() {
 #[test]
 fn sentinels_with_a_password_monitor_their_master() {
     if let Some(why) = servers::missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     let (d, printed) = Deployment::written(
         "title = \"t\"\n[replication]\nreplicas = 1\nbase-port = PORT\nconfig = { requirepass = \

@@ -154,7 +154,8 @@ fn every_option_that_changes_the_results_is_compared() {
 #[test]
 fn the_servers_that_verify_reports_are_compared() {
     if let Some(why) = slotscope::fidelity::real::servers::missing() {
-        return crate::support::skip(&why);
+        crate::support::skip(&why);
+        return;
     }
     let dir = Workdir::new();
     let words = format!("{PAIR} --seeds 1..1");
@@ -255,7 +256,8 @@ fn the_heading_names_the_seeds_in_the_table() {
 
 #[test]
 fn an_extended_search_equals_one_that_ran_at_once() {
-    let [extended, whole] = [(); 2].map(|()| Workdir::new());
+    let extended = Workdir::new();
+    let whole = Workdir::new();
     let words = |seeds: &str| format!("{PAIR} --known known.txt --seeds {seeds}");
     let expected = whole.hunt(&words("1..8")).text();
     extended.hunt(&words("1..3 --threads 1")).has(&["3 seeds run:"]);
@@ -265,7 +267,8 @@ fn an_extended_search_equals_one_that_ran_at_once() {
 
 #[test]
 fn a_folder_does_not_depend_on_the_language() {
-    let [mixed, english] = [(); 2].map(|()| Workdir::new());
+    let mixed = Workdir::new();
+    let english = Workdir::new();
     let words = |seeds: &str| format!("{PAIR} --seeds {seeds}");
     mixed.hunt(&words("7..7 --lang zh")).has(&["不变量"]);
     assert_eq!(mixed.hunt(&words("7..8")).text(), english.hunt(&words("7..8")).text());
@@ -335,7 +338,8 @@ fn a_folder_in_format_1_is_continued() {
     let old = Workdir::format1("with-known");
     let words = format!("{PAIR} --seeds 3..12 --known known.txt");
     if MODEL != FORMAT1_MODEL {
-        return old.refuses(&words, &["the version of the model: 9 then"]);
+        old.refuses(&words, &["the version of the model: 9 then"]);
+        return;
     }
     let opened = old.hunt(&format!("{words} --for 1us"));
     opened.has(&["seeds 3 to 10)", "older version, which did not save --known"]);

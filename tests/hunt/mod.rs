@@ -111,8 +111,8 @@ const DEFECTS: [Defect; 5] = [
 const SMALL: usize = 5;
 
 /// Whether the run meets its expectations and breaks the checks.
-fn shows(s: &Scenario, checks: &[&str]) -> bool {
-    let outcome = hunt::run(s);
+fn shows(scenario: &Scenario, checks: &[&str]) -> bool {
+    let outcome = hunt::run(scenario);
     let broken =
         |name: &&str| outcome.findings.iter().any(|f| f.is_broken() && f.invariant.name == *name);
     outcome.ok() && checks.iter().all(broken)
@@ -120,10 +120,15 @@ fn shows(s: &Scenario, checks: &[&str]) -> bool {
 
 #[test]
 fn saved_defects_are_small_and_still_occur() {
-    for d in &DEFECTS {
-        let s = load(&root().join(format!("scenarios/regressions/{}.toml", d.file)));
-        assert!(s.plan.steps.len() <= SMALL, "{}: {} steps", d.file, s.plan.steps.len());
-        assert!(shows(&s, d.checks), "{}", d.file);
+    for defect in &DEFECTS {
+        let scenario = load(&root().join(format!("scenarios/regressions/{}.toml", defect.file)));
+        assert!(
+            scenario.plan.steps.len() <= SMALL,
+            "{}: {} steps",
+            defect.file,
+            scenario.plan.steps.len()
+        );
+        assert!(shows(&scenario, defect.checks), "{}", defect.file);
     }
 }
 
@@ -140,25 +145,25 @@ fn finds_each_known_defect_and_shrinks_it() {
 
 fn finds_and_shrinks(defects: &[Defect]) {
     let dir = tempfile::tempdir().expect("a folder");
-    for d in defects {
-        let base = format!("scenarios/hunt/{}.toml", d.base);
+    for defect in defects {
+        let base = format!("scenarios/hunt/{}.toml", defect.base);
         // The base scenario has no steps of its own.
         assert!(load(&root().join(&base)).plan.steps.is_empty(), "{base}");
-        let kept = dir.path().join(format!("{}.toml", d.file));
+        let kept = dir.path().join(format!("{}.toml", defect.file));
         let kept_text = kept.display().to_string();
-        let seeds = format!("{}..{}", d.seeds.start(), d.seeds.end());
-        let faults = d.faults.join(",");
-        let checks = d.checks.join(",");
+        let seeds = format!("{}..{}", defect.seeds.start(), defect.seeds.end());
+        let faults = defect.faults.join(",");
+        let checks = defect.checks.join(",");
         let mut words =
             vec!["hunt", &base, "--seeds", &seeds, "--check", &checks, "--save", &kept_text];
         if !faults.is_empty() {
             words.extend(["--faults", &faults]);
         }
         let (code, text) = slotscope(&words);
-        assert_eq!(code, Some(3), "{}: {text}", d.file);
-        let s = load(&kept);
-        assert!(s.plan.steps.len() <= SMALL, "{}: {text}", d.file);
-        assert!(shows(&s, d.checks), "{}: {text}", d.file);
+        assert_eq!(code, Some(3), "{}: {text}", defect.file);
+        let scenario = load(&kept);
+        assert!(scenario.plan.steps.len() <= SMALL, "{}: {text}", defect.file);
+        assert!(shows(&scenario, defect.checks), "{}: {text}", defect.file);
     }
 }
 

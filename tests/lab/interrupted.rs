@@ -16,7 +16,7 @@ const TRIALS: &str = "60";
 
 /// How a run is interrupted.
 #[derive(Clone, Copy, Debug)]
-enum By {
+enum Interruption {
     Kill,
     Term,
     FullDisk,
@@ -49,8 +49,8 @@ impl Run {
     }
 
     /// Interrupts it once the rows file has `at` bytes, unless it ends before.
-    fn disturb(&self, by: By, at: u64) -> ExitStatus {
-        if let By::FullDisk = by {
+    fn disturb(&self, by: Interruption, at: u64) -> ExitStatus {
+        if let Interruption::FullDisk = by {
             return self.start(&(at / 512).to_string()).wait().expect("it ends");
         }
         let mut child = self.start("unlimited");
@@ -58,7 +58,7 @@ impl Run {
         while length() < at && child.try_wait().expect("a child").is_none() {
             std::thread::sleep(Duration::from_micros(300));
         }
-        let signal = if let By::Kill = by { Signal::KILL } else { Signal::TERM };
+        let signal = if let Interruption::Kill = by { Signal::KILL } else { Signal::TERM };
         // It may have ended already.
         let _ = kill_process(Pid::from_child(&child), signal);
         child.wait().expect("it ends")
@@ -106,7 +106,8 @@ fn interrupted_runs_keep_each_finished_trial_once() {
     let mut done = 0;
     for round in 0..rounds {
         let draw = mix(round + 1);
-        let by = [By::Kill, By::Term, By::FullDisk][(draw % 3) as usize];
+        let by =
+            [Interruption::Kill, Interruption::Term, Interruption::FullDisk][(draw % 3) as usize];
         // Some interruptions come at the start, others while reports are written.
         let at = (draw >> 8) % (length * 5 / 4);
         let status = run.disturb(by, at);

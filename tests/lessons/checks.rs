@@ -136,7 +136,8 @@ fn in_python(scripts: &Output) -> Option<(bool, String)> {
 #[test]
 fn scripts_do_in_python_what_their_lessons_list() {
     let Some((ok, report)) = in_python(&lessons(&["--scripts"])) else {
-        return skip("python3 is not installed");
+        skip("python3 is not installed");
+        return;
     };
     assert!(ok && report.contains("ok   06-hash-slots, bug 1, fix 3"), "{report}");
     let run = |text: &str| in_python(&on_text(text, &["--scripts"])).expect("Python");

@@ -26,19 +26,19 @@ pub fn changed(changes: &[(&str, &str)]) -> String {
 }
 
 /// A lesson and the answers that its run gives.
-pub struct Taught {
+pub struct AnsweredLesson {
     pub name: String,
     pub scenario: Scenario,
     pub truths: Vec<Option<Truth>>,
 }
 
 /// Returns all lessons. They are run once for all tests.
-pub fn taught() -> &'static [Taught] {
-    static ALL: OnceLock<Vec<Taught>> = OnceLock::new();
+pub fn taught() -> &'static [AnsweredLesson] {
+    static ALL: OnceLock<Vec<AnsweredLesson>> = OnceLock::new();
     ALL.get_or_init(|| {
         let run = |(name, scenario): (String, Scenario)| {
             let truths = of(&scenario).truths(&scenario.plan, scenario.seed);
-            Taught { name, scenario, truths }
+            AnsweredLesson { name, scenario, truths }
         };
         lessons().into_par_iter().map(run).collect()
     })
@@ -52,24 +52,24 @@ fn lessons() -> Vec<(String, Scenario)> {
     found
 }
 
-fn of(s: &Scenario) -> &Lesson {
-    s.lesson.as_deref().expect("a lesson")
+fn of(scenario: &Scenario) -> &Lesson {
+    scenario.lesson.as_deref().expect("a lesson")
 }
 
 #[test]
 fn lessons_are_numbered_without_a_gap() {
-    for (i, (name, s)) in lessons().iter().enumerate() {
-        assert_eq!(of(s).order as usize, i + 1, "{name}");
+    for (i, (name, scenario)) in lessons().iter().enumerate() {
+        assert_eq!(of(scenario).order as usize, i + 1, "{name}");
         assert!(name.starts_with(&format!("{:02}-", i + 1)), "{name}");
-        assert!(!of(s).chapter.is_empty(), "{name}");
-        assert!(!of(s).commands.is_empty(), "{name}");
-        assert!(!of(s).exercise.hints.is_empty(), "{name}");
+        assert!(!of(scenario).chapter.is_empty(), "{name}");
+        assert!(!of(scenario).commands.is_empty(), "{name}");
+        assert!(!of(scenario).exercise.hints.is_empty(), "{name}");
     }
 }
 
 #[test]
 fn every_question_has_an_answer_in_the_run() {
-    for Taught { name, scenario, truths } in taught() {
+    for AnsweredLesson { name, scenario, truths } in taught() {
         assert!(!truths.is_empty(), "{name}");
         for (p, &truth) in of(scenario).predictions.iter().zip(truths) {
             let question = &p.question.en;
@@ -88,15 +88,15 @@ fn every_question_has_an_answer_in_the_run() {
 /// The run's narration is the lesson's text, and can be translated.
 #[test]
 fn lesson_texts_are_narrated_in_the_run() {
-    for (name, s) in lessons() {
-        let says = &of(&s).says;
+    for (name, scenario) in lessons() {
+        let says = &of(&scenario).says;
         // The goal is on screen until the first text is due.
         assert!(says.first().is_some_and(|say| say.at <= Dur::secs(4)), "{name} begins too late");
         for (i, say) in says.iter().enumerate() {
             // Several texts may share a moment.
-            let last = of(&s).saying(say.at).expect("a text");
+            let last = of(&scenario).saying(say.at).expect("a text");
             assert!(last >= i && says[last].at == say.at, "{name}");
-            assert_eq!(of(&s).translate(&say.text.en, Lang::Zh), say.text.zh, "{name}");
+            assert_eq!(of(&scenario).translate(&say.text.en, Lang::Zh), say.text.zh, "{name}");
         }
     }
 }
@@ -120,15 +120,16 @@ fn validates_what_a_text_shows() {
     };
     let say = "[[lesson.say]]\nat = \"6s\"\ntext = { en = \"so\", zh = \"是\" }\n";
     let note = "[[lesson.note]]\nsection = \"5.6.1\"\ntext = { en = \"so\", zh = \"是\" }\n";
-    let s = parse(&format!("{say}panel = \"writes\"\nnode = \"n1\"\nspeed = \"1/100\"\n{note}"));
-    let s = s.unwrap_or_else(|e| panic!("{e}"));
-    let shown = of(&s).says.last().expect("it").shown;
+    let scenario =
+        parse(&format!("{say}panel = \"writes\"\nnode = \"n1\"\nspeed = \"1/100\"\n{note}"));
+    let scenario = scenario.unwrap_or_else(|e| panic!("{e}"));
+    let shown = of(&scenario).says.last().expect("it").shown;
     let speed = shown.speed.map(|i| SPEEDS[i]);
     assert_eq!(
         (shown.panel.map(|p| p.name()), shown.node, speed),
         (Some("Writes"), Some(0), Some((1, 100)))
     );
-    assert_eq!(of(&s).notes.last().map(|n| n.section.as_str()), Some("5.6.1"));
+    assert_eq!(of(&scenario).notes.last().map(|n| n.section.as_str()), Some("5.6.1"));
     for (more, wanted) in [
         (format!("{say}panel = \"vots\""), ["no panel `vots`", "did you mean `Votes`?"]),
         (format!("{say}node = \"n99\""), ["no node `n99`", "n1"]),
@@ -180,7 +181,7 @@ fn no_position_of_the_right_answer_dominates() {
     words.extend(taught().iter().map(|t| t.name.as_str()));
     let (printed, _) = slotscope(&words);
     let mut counts = [0; 9];
-    for Taught { scenario, truths, .. } in taught() {
+    for AnsweredLesson { scenario, truths, .. } in taught() {
         for (p, truth) in of(scenario).predictions.iter().zip(truths) {
             let (Answer::Choice(choices), Some(Truth::Choice(i))) = (&p.answer, truth) else {
                 continue;

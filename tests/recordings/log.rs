@@ -135,9 +135,14 @@ fn simulated(w: &World) -> (Vec<String>, usize) {
     for i in 0..w.trace.events.len() {
         logger.lines(&w.trace.events, i, &w.names, &mut lines);
         let host = w.trace.events[i].host;
-        for line in lines.drain(..).filter(|_| i > killed && host.index() < w.plan.nodes.len()) {
-            logs[host.index()].push_str(&format!("{line}\n"));
+        if i > killed
+            && let Some(log) = logs.get_mut(host.index())
+        {
+            for line in &lines {
+                log.push_str(&format!("{line}\n"));
+            }
         }
+        lines.clear();
     }
     (logs, won.host.index())
 }

@@ -71,7 +71,9 @@ fn simulated(w: &World, from: usize) -> Vec<String> {
         logger.lines(&w.trace.events, i, &w.names, &mut lines);
         let log = logs.get_mut(w.trace.events[i].host.0 as usize);
         let kept: Vec<String> = lines.drain(..).map(|l| format!("{l}\n")).collect();
-        if let (true, Some(log)) = (i >= from, log) {
+        if i >= from
+            && let Some(log) = log
+        {
             log.extend(kept);
         }
     }
@@ -95,13 +97,18 @@ fn replica_of(w: &World, master: &str) -> String {
 /// Returns the role of a node in the failover, judging by its log.
 fn part(log: &str) -> &'static str {
     let has = |words: &str| log.contains(words);
-    match () {
-        () if has("Failover election won") || has("Taking over the master") => "winner",
-        () if has("Redis is starting") => "returner",
-        () if has("Manual failover requested by") => "victim",
-        () if has("Failover auth granted") => "voter",
-        () if has("Start of election delayed") => "rival",
-        () => "other",
+    if has("Failover election won") || has("Taking over the master") {
+        "winner"
+    } else if has("Redis is starting") {
+        "returner"
+    } else if has("Manual failover requested by") {
+        "victim"
+    } else if has("Failover auth granted") {
+        "voter"
+    } else if has("Start of election delayed") {
+        "rival"
+    } else {
+        "other"
     }
 }
 

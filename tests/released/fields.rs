@@ -51,12 +51,12 @@ fn below(value: &Value, at: &str, found: &mut Fields) {
     match value {
         Value::Object(map) => {
             let dot = if at.is_empty() { "" } else { "." };
-            for (key, value) in map.iter() {
+            for (key, value) in map {
                 below(value, &format!("{at}{dot}{key}"), found);
             }
         }
         Value::Array(list) => {
-            for value in list.iter() {
+            for value in list {
                 below(value, &format!("{at}[]"), found);
             }
         }

@@ -34,24 +34,24 @@ const PAUSE: &str = "[[step]]\nafter = { what = \"promoted\", about = \"n1\", by
 
 #[test]
 fn a_step_follows_its_event_in_every_seed_and_at_every_level() {
-    let s = with(PAUSE);
+    let scenario = with(PAUSE);
     for seed in 1..=3 {
-        let outcome = s.run(seed, Level::Headline);
+        let outcome = scenario.run(seed, Level::Headline);
         let w = &outcome.world;
         assert!(outcome.ok() && outcome.verdicts.len() == 1, "{:?}", outcome.verdicts);
         assert_eq!(times(w, "paused", "n6"), [times(w, "promoted", "n4")[0] + Dur::ms(5)]);
         assert_eq!(times(w, "busy", "n2"), times(w, "killed", "n1"), "other steps do not wait");
-        assert_eq!(s.run(seed, Level::Packet).world.trace.digest, w.trace.digest);
+        assert_eq!(scenario.run(seed, Level::Packet).world.trace.digest, w.trace.digest);
     }
 }
 
 #[test]
 fn a_step_waits_from_its_own_time_and_only_once() {
-    let s = with(
+    let scenario = with(
         "[[step]]\nat = \"2s\"\nafter = { what = \"killed\" }\ndo.restart = { node = \"n6\" \
          }\n[[step]]\nat = \"3s\"\ndo.kill = \"n5\"\n",
     );
-    let w = s.run(1, Level::Headline).world;
+    let w = scenario.run(1, Level::Headline).world;
     assert_eq!(times(&w, "killed", "n6"), times(&w, "killed", "n5"));
 }
 
@@ -71,39 +71,40 @@ fn a_cut_without_delay_stops_the_news_of_the_event() {
 
 #[test]
 fn the_player_can_go_back_and_act_before_the_event() {
-    let s = with(PAUSE);
-    let straight = s.run(1, Level::Headline).world;
+    let scenario = with(PAUSE);
+    let straight = scenario.run(1, Level::Headline).world;
     let end = straight.now();
     let paused = times(&straight, "paused", "n6")[0];
-    let mut t = Timeline::spaced(s.plan.clone(), 1, Level::Headline, 50);
+    let mut timeline = Timeline::spaced(scenario.plan.clone(), 1, Level::Headline, 50);
     for back in [SimTime(paused.0 - 1000), SimTime(paused.0 - 6000)] {
-        t.seek(end);
-        assert_eq!(t.world().trace.digest, straight.trace.digest);
-        t.seek(back);
-        assert_eq!(times(t.world(), "paused", "n6"), []);
+        timeline.seek(end);
+        assert_eq!(timeline.world().trace.digest, straight.trace.digest);
+        timeline.seek(back);
+        assert_eq!(times(timeline.world(), "paused", "n6"), []);
     }
     // The user's action has the same time as the waiting step, but does not wait.
     let at = straight.formed_at.expect("formed") + Dur::ms(1500);
-    let s = with("[[step]]\nat = \"1500ms\"\nafter = { what = \"promoted\" }\ndo.pause = \"n6\"\n");
-    let mut t = Timeline::new(s.plan, 1, Level::Headline);
-    t.seek(SimTime(at.0 - 1));
-    t.act(Action::Kill { node: "n5".into() });
-    t.seek(end);
-    let mut again = World::new(t.plan(), 1, Level::Headline);
+    let scenario =
+        with("[[step]]\nat = \"1500ms\"\nafter = { what = \"promoted\" }\ndo.pause = \"n6\"\n");
+    let mut timeline = Timeline::new(scenario.plan, 1, Level::Headline);
+    timeline.seek(SimTime(at.0 - 1));
+    timeline.act(Action::Kill { node: "n5".into() });
+    timeline.seek(end);
+    let mut again = World::new(timeline.plan(), 1, Level::Headline);
     again.run_until(end);
-    assert_eq!(again.trace.digest, t.world().trace.digest);
+    assert_eq!(again.trace.digest, timeline.world().trace.digest);
     assert_eq!(times(&again, "killed", "n5"), [at]);
     assert_eq!(times(&again, "paused", "n6"), times(&again, "promoted", "n4"));
 }
 
 #[test]
 fn waiting_steps_are_written_back() {
-    let s = with(&format!(
+    let scenario = with(&format!(
         "{PAUSE}[[step]]\nafter = {{ what = \"fail\", on = \"n2\" }}\nsay = \"failed\"\n"
     ));
-    let text = scenario::write(&s).unwrap_or_else(|e| panic!("{e}"));
+    let text = scenario::write(&scenario).unwrap_or_else(|e| panic!("{e}"));
     let again = scenario::parse("t", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
-    assert_eq!(format!("{:?}", again.plan.steps), format!("{:?}", s.plan.steps), "{text}");
+    assert_eq!(format!("{:?}", again.plan.steps), format!("{:?}", scenario.plan.steps), "{text}");
 }
 
 #[test]

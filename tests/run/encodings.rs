@@ -58,7 +58,7 @@ const CONFS: [(&str, &str); 3] = [
 fn reads_scenarios_and_configurations_in_every_encoding() {
     let dir = tempfile::tempdir().expect("a folder");
     let files: Vec<(&str, &str)> = CONFS.into_iter().chain([("s.toml", SCENARIO)]).collect();
-    for (name, text) in files.iter() {
+    for (name, text) in &files {
         fs::write(dir.path().join(name), text).expect("written");
     }
     let (code, plain, errors) = slotscope(dir.path(), &["run", "-v", "s.toml"]);
@@ -81,7 +81,10 @@ fn reads_scenarios_and_configurations_in_every_encoding() {
             if encoding.is_empty() { 0 } else { files.len() },
             "{way}: {notes:?}"
         );
-        for (name, _) in files.iter().filter(|_| !encoding.is_empty()) {
+        if encoding.is_empty() {
+            continue;
+        }
+        for (name, _) in &files {
             assert!(
                 notes.iter().any(|n| n.contains(name) && n.contains(encoding)),
                 "{name}: {notes:?}"
@@ -102,7 +105,7 @@ fn shows_where_an_unclosed_quote_starts() {
             "port 26379\nsentinel monitor 'm 127.0.0.1 7000 1\nsentinel down-after-milliseconds m 1000\n",
         ),
     ] {
-        for (name, text) in CONFS.iter() {
+        for (name, text) in CONFS {
             fs::write(dir.path().join(name), text).expect("written");
         }
         fs::write(dir.path().join(file), text).expect("written");

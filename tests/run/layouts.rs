@@ -13,22 +13,22 @@ pub(super) fn parse(text: &str) -> Result<Scenario, String> {
 /// Checks that the scenario meets its expectations, and that its written form gives the same run.
 #[track_caller]
 pub(super) fn check(text: &str) -> Scenario {
-    let s = parse(text).unwrap_or_else(|e| panic!("{e}"));
-    let outcome = s.run(1, Level::Headline);
+    let scenario = parse(text).unwrap_or_else(|e| panic!("{e}"));
+    let outcome = scenario.run(1, Level::Headline);
     assert!(outcome.world.formed_at.is_some(), "{text}");
     for verdict in &outcome.verdicts {
         assert!(verdict.ok, "{text}\n{verdict}");
     }
-    let written = scenario::write(&s).unwrap_or_else(|e| panic!("{e}"));
+    let written = scenario::write(&scenario).unwrap_or_else(|e| panic!("{e}"));
     let again = scenario::parse("t", &written, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
     let world = again.run(1, Level::Headline).world;
     assert_eq!(world.dispatched(), outcome.world.dispatched(), "{written}");
-    s
+    scenario
 }
 
 #[test]
 fn masters_have_any_slots_and_replicas() {
-    let s = check(
+    let scenario = check(
         r#"
         end = "1s"
         cluster = { nodes = 6, config.repl-diskless-sync-delay = 0 }
@@ -40,7 +40,7 @@ fn masters_have_any_slots_and_replicas() {
         ]
         "#,
     );
-    let Formation::Seats(layout) = &s.plan.formation else { panic!("a regular layout") };
+    let Formation::Seats(layout) = &scenario.plan.formation else { panic!("a regular layout") };
     let slots: Vec<String> = layout.iter().map(|node| node.slots.to_string()).collect();
     assert_eq!(slots, ["", "0-99 16383", "100-8240", "", "8241-16382", ""]);
     let masters: Vec<Option<u32>> = layout.iter().map(|node| node.master).collect();
@@ -49,7 +49,7 @@ fn masters_have_any_slots_and_replicas() {
 
 #[test]
 fn sentinels_have_their_own_settings() {
-    let s = check(
+    let scenario = check(
         r#"
         end = "1s"
         [replication]
@@ -79,14 +79,14 @@ fn sentinels_have_their_own_settings() {
         conf-lines = ["sentinel monitor mymaster 10.2.0.9 6400 3"]
         "#,
     );
-    let master = &s.plan.nodes[3].sentinel.as_ref().expect("s2").masters[0];
+    let master = &scenario.plan.nodes[3].sentinel.as_ref().expect("s2").masters[0];
     assert_eq!((master.quorum, master.down_after_ms), (1, 30000));
     assert_eq!(master.auth_pass.as_deref(), Some("a b"));
 }
 
 #[test]
 fn a_placeholder_follows_a_node_to_its_new_address() {
-    let s = check(
+    let scenario = check(
         r#"
         end = "3s"
         replication = { ips = "10.0.0.N", config.repl-diskless-sync-delay = 0 }
@@ -98,7 +98,7 @@ fn a_placeholder_follows_a_node_to_its_new_address() {
         ]
         "#,
     );
-    let world = s.run(1, Level::Headline).world;
+    let world = scenario.run(1, Level::Headline).world;
     assert!(world.replies[0].2.contains("10.0.0.1") && world.replies[1].2.contains("10.0.1.1"));
     assert!(format!("{:?}", world.trace.events).contains("--cluster info 10.0.1.1:7000"));
 }
@@ -146,8 +146,8 @@ fn incidents_are_written_without_their_files() {
     files.retain(|f| f.extension().is_some_and(|e| e == "toml") && !f.ends_with("by-name.toml"));
     assert!(files.len() > 20);
     for file in files {
-        let s = scenario::load(&file).unwrap_or_else(|e| panic!("{e}"));
-        let text = scenario::write(&s).unwrap_or_else(|e| panic!("{}: {e}", file.display()));
+        let scenario = scenario::load(&file).unwrap_or_else(|e| panic!("{e}"));
+        let text = scenario::write(&scenario).unwrap_or_else(|e| panic!("{}: {e}", file.display()));
         assert!(!text.contains("conf-files"), "{text}");
     }
 }

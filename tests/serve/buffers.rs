@@ -9,15 +9,15 @@ use slotscope::resp::encode_command;
 use super::Served;
 
 /// A blocking client that reads only when it is told to.
-pub(super) struct Raw(BufReader<TcpStream>);
+pub(super) struct RawClient(BufReader<TcpStream>);
 
-impl Raw {
-    pub(super) fn connect(port: u16) -> Raw {
+impl RawClient {
+    pub(super) fn connect(port: u16) -> RawClient {
         let stream = TcpStream::connect(("127.0.0.1", port)).expect("it listens");
         let patience = Some(Duration::from_secs(120));
         stream.set_read_timeout(patience).expect("a timeout");
         stream.set_write_timeout(patience).expect("a timeout");
-        Raw(BufReader::new(stream))
+        RawClient(BufReader::new(stream))
     }
 
     fn send(&mut self, commands: &[&[&str]], times: usize) {
@@ -47,7 +47,7 @@ impl Raw {
 /// Sends 20 MB in each direction, which is more than the buffers of a socket hold, before it reads.
 pub(super) fn send_large_pipeline(port: u16) {
     let value = "x".repeat(100_000);
-    let mut client = Raw::connect(port);
+    let mut client = RawClient::connect(port);
     client.send(&[&["PING", &value], &["PING"]], 200);
     for _ in 0..200 {
         assert_eq!(client.line(), "$100000");
@@ -67,10 +67,10 @@ fn servers_sentinels_and_the_control_port_read_a_whole_pipeline() {
 #[test]
 fn a_blocked_client_can_finish_sending_its_pipeline() {
     let served = Served::start(&["--masters", "1"]);
-    let mut client = Raw::connect(served.port);
+    let mut client = RawClient::connect(served.port);
     client.send(&[&["BLPOP", "queue", "0"]], 1);
     client.send(&[&["SET", "key", &"x".repeat(1000)]], 30_000);
-    assert_eq!(Raw::connect(served.port).ask("RPUSH queue job"), ":1");
+    assert_eq!(RawClient::connect(served.port).ask("RPUSH queue job"), ":1");
     assert_eq!([(); 5].map(|()| client.line()), ["*2", "$5", "queue", "$3", "job"]);
     for _ in 0..30_000 {
         assert_eq!(client.line(), "+OK");
@@ -80,24 +80,30 @@ fn a_blocked_client_can_finish_sending_its_pipeline() {
 #[test]
 fn pipelined_control_commands_wait_for_a_step() {
     let served = Served::start(&["--masters", "1", "--speed", "stop"]);
-    let mut control = Raw::connect(served.control);
+    let mut control = RawClient::connect(served.control);
     control.send(&[&["step", "1000s"], &["time"]], 1);
     assert_eq!(control.line(), "+OK");
     control.line();
     assert!(control.line().starts_with("1000."));
 }
 
-fn subscribe(port: u16) -> Raw {
-    let mut subscriber = Raw::connect(port);
+fn subscribe(port: u16) -> RawClient {
+    let mut subscriber = RawClient::connect(port);
     assert_eq!(subscriber.ask("SUBSCRIBE news"), "*3");
     subscriber
 }
 
 /// Publishes messages of 100 kB, and returns how many had a recipient.
 fn publish(port: u16, count: usize) -> usize {
-    let mut publisher = Raw::connect(port);
+    let mut publisher = RawClient::connect(port);
     let command = format!("PUBLISH news {}", "x".repeat(100_000));
-    (0..count).filter(|_| publisher.ask(&command) == ":1").count()
+    let mut received = 0;
+    for _ in 0..count {
+        if publisher.ask(&command) == ":1" {
+            received += 1;
+        }
+    }
+    received
 }
 
 #[test]
@@ -126,7 +132,7 @@ fn the_soft_limit_closes_a_subscriber_after_its_seconds() {
 #[test]
 fn config_set_changes_the_limit_of_one_class() {
     let served = Served::start(&["--masters", "1"]);
-    let mut client = Raw::connect(served.port);
+    let mut client = RawClient::connect(served.port);
     client.send(&[&["CONFIG", "SET", "client-output-buffer-limit", "normal 1mb 0 0"]], 1);
     assert_eq!(client.line(), "+OK");
     let _subscriber = subscribe(served.port);
@@ -138,7 +144,7 @@ fn config_set_changes_the_limit_of_one_class() {
 #[test]
 fn large_replies_arrive_while_the_clock_is_stopped() {
     let served = Served::start(&["--masters", "1", "--speed", "stop"]);
-    let mut client = Raw::connect(served.port);
+    let mut client = RawClient::connect(served.port);
     assert_eq!(client.ask("SETRANGE large 20000000 x"), ":20000001");
     assert_eq!(client.ask("GET large"), "$20000001");
 }
@@ -146,7 +152,7 @@ fn large_replies_arrive_while_the_clock_is_stopped() {
 #[test]
 fn a_request_for_the_replication_stream_gets_an_error() {
     let served = Served::start(&["--masters", "1"]);
-    let mut client = Raw::connect(served.port);
+    let mut client = RawClient::connect(served.port);
     for request in ["SYNC", "PSYNC ? -1"] {
         assert!(client.ask(request).contains("does not support SYNC and PSYNC"));
     }

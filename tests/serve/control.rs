@@ -1,11 +1,11 @@
 //! The control port replies OK only to what it has done.
 
-use super::{Served, buffers::Raw};
+use super::{Served, buffers::RawClient};
 
 /// Sends each line, and checks the start of its reply.
 #[track_caller]
 fn check(served: &Served, dialogue: &[(&str, &str)]) {
-    let mut control = Raw::connect(served.control);
+    let mut control = RawClient::connect(served.control);
     for (line, expected) in dialogue {
         let reply = control.ask(line);
         assert!(reply.starts_with(expected), "{line}: {reply}");

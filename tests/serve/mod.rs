@@ -176,7 +176,7 @@ fn options_choose_the_version_and_directives() {
 #[test]
 fn directives_without_effect_get_one_note_each() {
     let served = Served::start(&["--masters", "1", "--config", "tcp-backlog=100"]);
-    let mut client = buffers::Raw::connect(served.port);
+    let mut client = buffers::RawClient::connect(served.port);
     for _ in 0..2 {
         assert_eq!(client.ask("CONFIG SET hz 20 maxclients 5"), "+OK");
         assert_eq!(served.order("n1> config set timeout 5"), Value::Okay);
@@ -202,7 +202,8 @@ fn a_read_from_a_replica_does_not_overtake_a_write_on_loopback() {
 #[test]
 fn requests_of_two_clients_run_in_the_order_of_their_arrival() {
     let served = Served::start(&["--masters", "1"]);
-    let [mut first, mut second] = [0, 1].map(|_| served.to(served.port).expect("it answers"));
+    let mut first = served.to(served.port).expect("it answers");
+    let mut second = served.to(served.port).expect("it answers");
     let count = redis::cmd("INCR").arg("a").get_packed_command();
     // Both requests are waiting when the program goes on.
     programs::signal(&served.program, "-STOP");

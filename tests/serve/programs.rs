@@ -14,17 +14,17 @@ use slotscope::fidelity::real::servers::Ports;
 use crate::support::program::slotscope;
 
 /// A folder with the programs and their own deployment.
-struct Place {
+struct Installation {
     dir: tempfile::TempDir,
     ports: Ports,
 }
 
-impl Place {
-    fn new() -> Place {
+impl Installation {
+    fn new() -> Installation {
         let dir = tempfile::tempdir().expect("a folder");
         let (_, printed) = slotscope(["serve".as_ref(), "--install-shims".as_ref(), dir.path()]);
         assert!(printed.contains("export PATH="), "{printed}");
-        Place { dir, ports: Ports::free(12).expect("free ports") }
+        Installation { dir, ports: Ports::free(12).expect("free ports") }
     }
 
     fn path(&self, name: &str) -> PathBuf {
@@ -81,7 +81,7 @@ fn universe_of(dir: &Path) -> Option<u32> {
 
 #[test]
 fn data_survives_every_kind_of_exit() {
-    let place = Place::new();
+    let place = Installation::new();
     let port = place.ports.0[0];
     fs::write(place.path("a.conf"), format!("# mine\nport {port}\nappendonly yes\nlogfile log\n"))
         .expect("a file");
@@ -148,7 +148,7 @@ fn data_survives_every_kind_of_exit() {
 
 #[test]
 fn a_program_answers_and_shuts_down_as_soon_as_its_port_is_open() {
-    let place = Place::new();
+    let place = Installation::new();
     let port = place.ports.0[0];
     for _ in 0..10 {
         let mut program = place.run("redis-server", &["--port", &port.to_string(), "--save", ""]);
@@ -164,7 +164,7 @@ fn a_program_answers_and_shuts_down_as_soon_as_its_port_is_open() {
 
 #[test]
 fn reports_configuration_errors_and_used_ports() {
-    let place = Place::new();
+    let place = Installation::new();
     let port = place.ports.0[0].to_string();
     let printed = |words: &[&str]| {
         let out = place.run("redis-server", words).wait_with_output().expect("it ends");
@@ -185,7 +185,7 @@ fn reports_configuration_errors_and_used_ports() {
 
 #[test]
 fn programs_read_users_and_simulate_the_requested_version() {
-    let place = Place::new();
+    let place = Installation::new();
     let port = place.ports.0[0].to_string();
     fs::write(
         place.path("users.acl"),
@@ -228,7 +228,7 @@ fn programs_read_users_and_simulate_the_requested_version() {
 
 #[test]
 fn a_cluster_node_refuses_data_from_other_databases() {
-    let place = Place::new();
+    let place = Installation::new();
     let port = place.ports.0[0].to_string();
     let mut alone = place.run("redis-server", &["--port", &port]);
     let mut conn = until("it answers", || to(place.ports.0[0]).ok());
@@ -245,7 +245,7 @@ fn a_cluster_node_refuses_data_from_other_databases() {
 
 #[test]
 fn a_program_reads_a_whole_pipeline_and_logs_directives_without_effect() {
-    let place = Place::new();
+    let place = Installation::new();
     let port = place.ports.0[0];
     let conf = format!("port {port}\nlogfile log\npidfile pid\nmaxclients 99\n");
     fs::write(place.path("a.conf"), conf).expect("a file");
@@ -266,8 +266,9 @@ fn a_program_reads_a_whole_pipeline_and_logs_directives_without_effect() {
 
 #[test]
 fn a_sentinel_notes_that_its_scripts_are_not_run() {
-    let place = Place::new();
-    let [port, master] = [0, 1].map(|i| place.ports.0[i]);
+    let place = Installation::new();
+    let port = place.ports.0[0];
+    let master = place.ports.0[1];
     let conf = format!(
         "port {port}\ndaemonize yes\npidfile pid\nsentinel monitor m 127.0.0.1 {master} 1\n\
          sentinel notification-script m /bin/true\n"

@@ -133,8 +133,11 @@ fn with_endless_input(args: &[&str], unit: &[u8], most: usize) -> (Output, usize
     let mut child = piped(args);
     let mut stdin = child.stdin.take().unwrap();
     let feeder = std::thread::spawn(move || {
-        let blocks = 0..most / block.len();
-        blocks.take_while(|_| stdin.write_all(&block).is_ok()).count() * block.len()
+        let mut accepted = 0;
+        while accepted + block.len() <= most && stdin.write_all(&block).is_ok() {
+            accepted += block.len();
+        }
+        accepted
     });
     let out = child.wait_with_output().unwrap();
     (out, feeder.join().unwrap())

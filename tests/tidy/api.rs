@@ -260,7 +260,7 @@ impl<'a> Listing<'a> {
                 syn::Item::Macro(m) if !m.mac.path.is_ident("macro_rules") => {
                     let mut names = Vec::new();
                     declared(m.mac.tokens.clone(), &mut names);
-                    for name in names.iter() {
+                    for name in &names {
                         self.add(module, format!("made {}", join(shown, name)));
                     }
                 }

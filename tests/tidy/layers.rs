@@ -10,19 +10,19 @@ const DEPRECATED: &str = "deprecated";
 
 /// One row of the layer table.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Row {
+pub struct Layer {
     pub layer: String,
     pub module: String,
     pub what: String,
 }
 
 /// Reads the table from the doc comment of `src/lib.rs`.
-pub fn table() -> Vec<Row> {
+pub fn table() -> Vec<Layer> {
     let rows = read("src/lib.rs");
     let rows = rows.lines().filter_map(|line| {
         let cells: Vec<&str> = line.strip_prefix("//! | L")?.split('|').map(str::trim).collect();
         let module = cells[1].trim_matches(['[', ']', '`']).to_string();
-        Some(Row { layer: format!("L{}", cells[0]), module, what: cells[2].to_string() })
+        Some(Layer { layer: format!("L{}", cells[0]), module, what: cells[2].to_string() })
     });
     rows.collect()
 }
@@ -107,7 +107,7 @@ fn name_after(tokens: &[TokenTree], found: &mut Vec<Mention>) {
 }
 
 /// Returns the imports of a file that point to a lower layer.
-fn edges_down(path: &str, code: &str, table: &[Row]) -> Vec<String> {
+fn edges_down(path: &str, code: &str, table: &[Layer]) -> Vec<String> {
     let Some(from) = module_of(path) else { return Vec::new() };
     if from == DEPRECATED {
         return Vec::new();
@@ -146,7 +146,7 @@ fn modules_import_only_from_modules_above_them() {
 
 #[test]
 fn finds_every_kind_of_import() {
-    let row = |layer: &str, module: &str| Row {
+    let row = |layer: &str, module: &str| Layer {
         layer: layer.into(),
         module: module.into(),
         what: String::new(),

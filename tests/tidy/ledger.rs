@@ -116,10 +116,10 @@ fn source(text: &str, names: &Names) -> Result<Source, String> {
         }
         found.push(word.to_string());
     }
-    match found.is_empty() {
-        true => Err(format!("`{text}` names no function of {}", names.title)),
-        false => Ok(Source { text: out.join(" "), names: found }),
+    if found.is_empty() {
+        return Err(format!("`{text}` names no function of {}", names.title));
     }
+    Ok(Source { text: out.join(" "), names: found })
 }
 
 /// The remarks on one item.

@@ -67,9 +67,15 @@ pub fn is_public(visibility: &syn::Visibility) -> bool {
 fn imports(tree: &syn::UseTree, path: &[String], public: bool, found: &mut Vec<Import>) {
     let with = |name: &syn::Ident| [path, &[name.to_string()]].concat();
     let (name, path) = match tree {
-        syn::UseTree::Path(p) => return imports(&p.tree, &with(&p.ident), public, found),
+        syn::UseTree::Path(p) => {
+            imports(&p.tree, &with(&p.ident), public, found);
+            return;
+        }
         syn::UseTree::Group(g) => {
-            return g.items.iter().for_each(|t| imports(t, path, public, found));
+            for tree in &g.items {
+                imports(tree, path, public, found);
+            }
+            return;
         }
         syn::UseTree::Glob(_) => ("*".to_string(), path.to_vec()),
         syn::UseTree::Rename(r) => (r.rename.to_string(), with(&r.ident)),

@@ -65,7 +65,8 @@ fn page(path: &str, text: &str) {
     if std::env::var_os("SLOTSCOPE_BLESS").is_some_and(|v| v == "1") {
         fs::create_dir_all(full.parent().expect("a file has a folder"))
             .expect("can make the folder");
-        return fs::write(full, text).expect("can write the page");
+        fs::write(full, text).expect("can write the page");
+        return;
     }
     let have = fs::read_to_string(full).unwrap_or_default();
     if have != text {

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use syn::visit::{self, Visit};
 
 use super::library::Library;
-use super::shape::{Reader, Row};
+use super::shape::{Field, Reader};
 use super::{no_mistakes, page, read};
 use crate::released::fields::{Fields, of_output};
 use crate::released::{lists::fields_of, versions};
@@ -49,13 +49,13 @@ fn reader<'a>(library: &'a Library, all: &Outputs) -> Reader<'a> {
 
 impl Output {
     /// Returns the fields. If a path is described twice, the later description wins.
-    fn rows(&self, reader: &mut Reader<'_>) -> Vec<Row> {
+    fn rows(&self, reader: &mut Reader<'_>) -> Vec<Field> {
         for part in &self.parts {
             match &part[..] {
                 [path, name] => reader.named(name, path),
                 [path, kind, meaning, rare @ ..] if rare.is_empty() || rare == ["rare"] => {
                     let rare = !rare.is_empty();
-                    let row = Row {
+                    let row = Field {
                         path: path.clone(),
                         kind: kind.clone(),
                         meaning: meaning.clone(),
@@ -85,7 +85,7 @@ fn fits(pattern: &str, path: &str) -> bool {
 }
 
 /// Returns the types that a field and its elements may have. `array of string` has strings at `[]`.
-fn allowed(row: &Row) -> Vec<(String, BTreeSet<&str>)> {
+fn allowed(row: &Field) -> Vec<(String, BTreeSet<&str>)> {
     let mut found = Vec::new();
     let mut path = row.path.clone();
     let mut kind = row.kind.as_str();
@@ -104,7 +104,7 @@ fn allowed(row: &Row) -> Vec<(String, BTreeSet<&str>)> {
 
 /// Returns fields that are missing or wrong in the description, and described fields that no output
 /// has.
-fn differences(rows: &[Row], seen: &Fields) -> Vec<String> {
+fn differences(rows: &[Field], seen: &Fields) -> Vec<String> {
     let described: Vec<_> = rows.iter().flat_map(allowed).collect();
     let holds_others = |path: &str| {
         rows.iter().any(|r| {
@@ -123,9 +123,10 @@ fn differences(rows: &[Row], seen: &Fields) -> Vec<String> {
         if kinds.is_subset(&allowed) || (kinds.contains("object") && holds_others(path)) {
             continue;
         }
-        found.push(match allowed.is_empty() {
-            true => format!("`{path}` ({kinds:?}) is not described"),
-            false => format!("`{path}` is {kinds:?}, not {allowed:?}"),
+        found.push(if allowed.is_empty() {
+            format!("`{path}` ({kinds:?}) is not described")
+        } else {
+            format!("`{path}` is {kinds:?}, not {allowed:?}")
         });
     }
     let missing = rows.iter().filter(|r| !r.rare && !seen.keys().any(|path| fits(&r.path, path)));
@@ -144,12 +145,11 @@ fn printed_fields_are_described() {
         let mut rows = o.rows(&mut reader);
         if o.columns {
             // A map becomes one column per name.
-            for r in rows.iter_mut() {
-                r.kind = "column".into();
-            }
-            let metrics = rows.iter_mut().filter(|r| r.path == "metrics");
-            for r in metrics {
-                r.path = "<metric>".into();
+            for row in &mut rows {
+                row.kind = "column".into();
+                if row.path == "metrics" {
+                    row.path = "<metric>".into();
+                }
             }
         }
         for name in &o.also {
@@ -158,7 +158,7 @@ fn printed_fields_are_described() {
                 None if name == "facts" => facts(&library, &mut reader),
                 None => panic!("outputs.toml: there is no `{name}`"),
             };
-            rows.extend(others.into_iter().map(|r| Row { rare: true, ..r }));
+            rows.extend(others.into_iter().map(|r| Field { rare: true, ..r }));
         }
         let mut seen = Fields::new();
         for run in &o.runs {
@@ -188,7 +188,7 @@ fn printed_fields_are_described() {
 #[test]
 fn finds_undescribed_fields() {
     let row =
-        |path: &str, kind: &str| Row { path: path.into(), kind: kind.into(), ..Row::default() };
+        |path: &str, kind: &str| Field { path: path.into(), kind: kind.into(), ..Field::default() };
     let rows = [
         row("a", "integer"),
         row("b", "array"),
@@ -214,7 +214,7 @@ fn finds_undescribed_fields() {
 
 // ---- the page -----------------------------------------------------------------------------------
 
-fn table(rows: &[Row]) -> String {
+fn table(rows: &[Field]) -> String {
     let mut out = String::from("| field | type | meaning |\n| --- | --- | --- |\n");
     for r in rows {
         out.push_str(&format!(
@@ -228,10 +228,10 @@ fn table(rows: &[Row]) -> String {
 }
 
 /// Returns the types of each field of a fact, by field name.
-fn facts<'a>(library: &'a Library, reader: &mut Reader<'a>) -> Vec<Row> {
+fn facts<'a>(library: &'a Library, reader: &mut Reader<'a>) -> Vec<Field> {
     let code = library.modules["trace::fact"].items.iter();
     let fact = code.filter_map(|i| if let syn::Item::Enum(e) = i { Some(e) } else { None });
-    let mut all: BTreeMap<String, Row> = BTreeMap::new();
+    let mut all: BTreeMap<String, Field> = BTreeMap::new();
     for f in fact.filter(|e| e.ident == "Fact").flat_map(|e| &e.variants).flat_map(|v| &v.fields) {
         let Some(name) = f.ident.as_ref().map(ToString::to_string) else { continue };
         let Some(meaning) = reader.glossary.get(&name).cloned() else {
@@ -244,7 +244,7 @@ fn facts<'a>(library: &'a Library, reader: &mut Reader<'a>) -> Vec<Row> {
         let mut rows = std::mem::take(&mut reader.rows).into_iter();
         let Some(row) = rows.next() else { continue };
         for below in rows {
-            _ = all.entry(below.path.clone()).or_insert(below);
+            all.entry(below.path.clone()).or_insert(below);
         }
         let have = all.entry(name).or_insert_with(|| row.clone());
         for kind in row.kind.split(" or ") {

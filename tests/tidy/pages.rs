@@ -10,7 +10,7 @@ use slotscope::world::plan::Step;
 use super::layers::table;
 use super::source::doc;
 use super::{page, read};
-use crate::lessons::{Taught, taught};
+use crate::lessons::{AnsweredLesson, taught};
 use crate::support::program::{output, program};
 
 /// Returns the first line of a generated page.
@@ -225,7 +225,7 @@ fn the_pictures_of_the_readme_are_up_to_date() {
 
 #[test]
 fn the_pages_of_lessons_are_up_to_date() {
-    for Taught { name, scenario, truths } in taught() {
+    for AnsweredLesson { name, scenario, truths } in taught() {
         let lesson = scenario.lesson.as_ref().expect("a lesson");
         let file = format!("scenarios/lessons/{name}.toml");
         let step = |s: &Step| format!("{:<6} {}\n", s.at.to_string(), steps::line(&s.action));
@@ -261,7 +261,7 @@ fn the_glossary_is_up_to_date() {
 #[test]
 fn the_summary_has_the_lessons() {
     for lang in Lang::ALL {
-        let row = |t: &Taught| {
+        let row = |t: &AnsweredLesson| {
             let lesson = t.scenario.lesson.as_ref().expect("a lesson");
             let title = lesson.title.get(lang);
             let folder = lang.name();
@@ -274,7 +274,7 @@ fn the_summary_has_the_lessons() {
 
 #[test]
 fn the_pictures_of_lessons_are_up_to_date() {
-    for Taught { name, scenario, .. } in taught() {
+    for AnsweredLesson { name, scenario, .. } in taught() {
         if scenario.lesson.as_ref().expect("a lesson").picture.is_none() {
             continue;
         }

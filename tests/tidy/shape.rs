@@ -7,7 +7,7 @@ use super::source::doc;
 
 /// One field of an output.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Row {
+pub struct Field {
     /// For example `rows[].simulated.n`. `<name>` is any name.
     pub path: String,
     /// The JSON type: `integer`, `array of string`, `number or null`.
@@ -34,7 +34,7 @@ pub struct Reader<'a> {
     pub library: &'a Library,
     /// Descriptions of fields without a doc comment, by name. Only for the module `trace`.
     pub glossary: BTreeMap<String, String>,
-    pub rows: Vec<Row>,
+    pub rows: Vec<Field>,
     pub mistakes: Vec<String>,
     /// Nesting depth. Fields inside lists and optional values may be missing from an output.
     pub depth: usize,
@@ -139,7 +139,7 @@ fn choices(e: &syn::ItemEnum) -> String {
 
 impl<'a> Reader<'a> {
     fn add(&mut self, path: &str, kind: &str, meaning: &str) {
-        self.rows.push(Row {
+        self.rows.push(Field {
             path: path.into(),
             kind: kind.into(),
             meaning: meaning.trim().into(),
@@ -218,13 +218,14 @@ impl<'a> Reader<'a> {
         if !text.is_empty() {
             return text;
         }
-        let known = self.glossary.get(name).filter(|_| module.starts_with("trace"));
-        known.cloned().unwrap_or_else(|| {
-            let file = &self.library.modules[module].file;
-            self.mistakes
-                .push(format!("{file}: `{whole}` is printed as JSON and has no doc comment"));
-            String::new()
-        })
+        if module.starts_with("trace")
+            && let Some(known) = self.glossary.get(name)
+        {
+            return known.clone();
+        }
+        let file = &self.library.modules[module].file;
+        self.mistakes.push(format!("{file}: `{whole}` is printed as JSON and has no doc comment"));
+        String::new()
     }
 
     /// Adds a field and any nested fields.
@@ -234,7 +235,8 @@ impl<'a> Reader<'a> {
             self.mistakes.push(format!(
                 "{file}: tests/tidy/shape.rs does not know the JSON type of `{path}`"
             ));
-            return self.add(path, "", meaning);
+            self.add(path, "", meaning);
+            return;
         };
         self.add(path, &kind.word, &format!("{meaning} {}", kind.choices));
         if let Some((step, module, item)) = kind.inside {

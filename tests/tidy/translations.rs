@@ -67,19 +67,26 @@ fn is_english(text: &str) -> bool {
     words.windows(2).any(|w| w.iter().all(|w| is_word(w)))
 }
 
+fn has_chinese(text: &str) -> bool {
+    text.chars().any(|c| c > '\u{2e80}')
+}
+
 /// Returns what is wrong with a translation.
 fn mistake(en: &str, zh: &str) -> Option<&'static str> {
     let places =
         |t: &str| (0..6).map(|i| t.matches(&format!("{{{i}}}")).count()).collect::<Vec<_>>();
-    match () {
-        () if en.trim().is_empty() || zh.trim().is_empty() => Some("one of the texts is empty"),
-        // A translation may consist of placeholders alone.
-        () if zh.chars().any(char::is_alphabetic) && !zh.chars().any(|c| c > '\u{2e80}') => {
-            Some("the translation is not Chinese")
-        }
-        () if en.chars().any(|c| c > '\u{2e80}') => Some("the original is not English"),
-        () if places(en) != places(zh) => Some("the placeholders differ"),
-        () => None,
+    // A translation may consist of placeholders alone.
+    let has_words = zh.chars().any(char::is_alphabetic);
+    if en.trim().is_empty() || zh.trim().is_empty() {
+        Some("one of the texts is empty")
+    } else if has_words && !has_chinese(zh) {
+        Some("the translation is not Chinese")
+    } else if has_chinese(en) {
+        Some("the original is not English")
+    } else if places(en) != places(zh) {
+        Some("the placeholders differ")
+    } else {
+        None
     }
 }
 
@@ -131,7 +138,7 @@ fn walk(path: &str, tokens: TokenStream, mistakes: &mut Vec<String>) -> usize {
             TokenTree::Group(g) if name == "tr" || name == "either" => {
                 let mut texts = Vec::new();
                 literals(g.stream(), &mut texts);
-                if texts.iter().any(|text| text.contains(|c: char| c > '\u{2e80}')) {
+                if texts.iter().any(|text| has_chinese(text)) {
                     found += 1;
                 } else if name == "tr" && texts.iter().any(|text| is_english(text)) {
                     mistakes.push(format!("{path}: the translation is not Chinese: {texts:?}"));
@@ -198,7 +205,7 @@ fn finds_missing_translations() {
 }
 
 /// Functions of other files that make texts for the screens.
-const MADE: [(&str, &[&str]); 9] = [
+const TEXT_FUNCTIONS: [(&str, &[&str]); 9] = [
     ("src/world/probe/view.rs", &["health", "view_of", "true_view", "no_view"]),
     ("src/world/probe/no_cluster.rs", &["watched_health"]),
     ("src/world/probe/health.rs", &["described_in", "text"]),
@@ -265,7 +272,7 @@ fn literals(tokens: TokenStream, found: &mut Vec<String>) {
 fn texts_about_a_run_are_translated() {
     let mut mistakes = Vec::new();
     let mut found = 0;
-    for (path, functions) in MADE {
+    for (path, functions) in TEXT_FUNCTIONS {
         found += walk_functions(path, tokens(path, &read(path)), functions, &mut mistakes);
     }
     no_mistakes("Texts about a run without a valid translation:", &mistakes);
@@ -281,7 +288,7 @@ fn events_are_translated() {
     {
         let mut all = Vec::new();
         literals(tokens(&path, &read(&path)), &mut all);
-        for pair in all.windows(2).filter(|pair| pair[1].chars().any(|c| c > '\u{2e80}')) {
+        for pair in all.windows(2).filter(|pair| has_chinese(&pair[1])) {
             count += 1;
             if let Some(what) = mistake(&pair[0], &pair[1]) {
                 mistakes.push(format!("{path}: {what}: “{}”, “{}”", pair[0], pair[1]));

@@ -22,9 +22,15 @@ use super::{draw, rows, settle, type_keys};
 const CHAPTER: &str = "@/cluster/chapter-cluster.toml";
 
 pub fn play(file: &str) -> Model {
-    let s = load(Path::new(file)).expect("a scenario of the program");
+    let scenario = load(Path::new(file)).expect("a scenario of the program");
     let theme = Theme::new(Depth::Sixteen);
-    let mut m = Model::new(Arc::clone(&s.plan), s.seed, Some(s.script.end), theme, (120, 40));
+    let mut m = Model::new(
+        Arc::clone(&scenario.plan),
+        scenario.seed,
+        Some(scenario.script.end),
+        theme,
+        (120, 40),
+    );
     m.source = scenario::source(Path::new(file)).ok();
     settle(&mut m);
     m
@@ -140,7 +146,7 @@ fn a_saved_branch_includes_its_files_and_overwrites_none() {
     );
     put(&at("mine/plan.toml"), &text);
     let theirs = ["theirs/deep/redis.conf", "theirs/deep/conf/redis.conf"].map(at);
-    for place in theirs.iter() {
+    for place in &theirs {
         put(place, &conf(7777, 9000));
     }
     let (m, branch) = saved(&at("mine/plan.toml"), "n2", &at("theirs/deep/branch.toml"));
@@ -200,61 +206,62 @@ fn a_saved_branch_has_its_files_as_they_were_at_the_start() {
 #[test]
 fn branches_of_a_lesson_save_the_same_run() {
     for (name, victim) in [("13-sentinel", "n2"), ("18-automatic-failover", "n5")] {
-        let s = scenario::load(Path::new(name)).expect("a lesson");
+        let scenario = scenario::load(Path::new(name)).expect("a lesson");
         let file = scenario::library::find(name).expect("a lesson of the program");
         let theme = Theme::new(Depth::Sixteen);
-        let mut c =
-            LessonPlayer::new(&s, s.seed, 23, Lang::En, theme, (120, 40)).expect("a lesson");
-        c.model.source = scenario::source(Path::new(&file)).ok();
-        let finish = |c: &mut LessonPlayer| {
-            while c.model.is_working() {
-                c.update(Msg::Work(10_000));
+        let mut player =
+            LessonPlayer::new(&scenario, scenario.seed, 23, Lang::En, theme, (120, 40))
+                .expect("a lesson");
+        player.model.source = scenario::source(Path::new(&file)).ok();
+        let finish = |player: &mut LessonPlayer| {
+            while player.model.is_working() {
+                player.update(Msg::Work(10_000));
             }
-            c.update(Msg::Present);
+            player.update(Msg::Present);
         };
-        let press = |c: &mut LessonPlayer, code: KeyCode| {
-            c.update(Msg::Term(TermEvent::Key(KeyEvent::from(code))));
-            finish(c);
+        let press = |player: &mut LessonPlayer, code: KeyCode| {
+            player.update(Msg::Term(TermEvent::Key(KeyEvent::from(code))));
+            finish(player);
         };
-        let write = |c: &mut LessonPlayer, text: &str| {
+        let write = |player: &mut LessonPlayer, text: &str| {
             for x in text.chars() {
-                press(c, KeyCode::Char(x));
+                press(player, KeyCode::Char(x));
             }
         };
-        finish(&mut c);
-        press(&mut c, KeyCode::Enter);
-        write(&mut c, "$");
-        assert_eq!(c.stage, Stage::Watch, "{name}");
-        write(&mut c, "g11");
-        press(&mut c, KeyCode::Enter);
-        assert_eq!(c.now(), Dur::secs(11));
-        write(&mut c, &format!(":kill {victim}"));
-        press(&mut c, KeyCode::Enter);
-        press(&mut c, KeyCode::Esc);
-        write(&mut c, "g14");
-        press(&mut c, KeyCode::Enter);
-        press(&mut c, KeyCode::Char('|'));
+        finish(&mut player);
+        press(&mut player, KeyCode::Enter);
+        write(&mut player, "$");
+        assert_eq!(player.stage, Stage::Watch, "{name}");
+        write(&mut player, "g11");
+        press(&mut player, KeyCode::Enter);
+        assert_eq!(player.now(), Dur::secs(11));
+        write(&mut player, &format!(":kill {victim}"));
+        press(&mut player, KeyCode::Enter);
+        press(&mut player, KeyCode::Esc);
+        write(&mut player, "g14");
+        press(&mut player, KeyCode::Enter);
+        press(&mut player, KeyCode::Char('|'));
         let mut terminal =
             ratatui::Terminal::new(ratatui::backend::TestBackend::new(120, 40)).expect("memory");
-        terminal.draw(|frame| c.draw(frame)).expect("memory");
+        terminal.draw(|frame| player.draw(frame)).expect("memory");
         let text = rows(terminal.backend().buffer()).join("\n");
         let parted =
             text.contains("the original run") && text.contains("first difference at +11.0000");
         assert!(parted && text.contains(&format!("kill {victim}")), "{name}:\n{text}");
-        let other = c.model.compared().expect("the other future");
-        assert_eq!(other.now(), c.model.now(), "{name}: aligned on time");
-        let host = c.model.timeline().world().plan.nodes.iter().position(|n| n.name == victim);
+        let other = player.model.compared().expect("the other future");
+        assert_eq!(other.now(), player.model.now(), "{name}: aligned on time");
+        let host = player.model.timeline().world().plan.nodes.iter().position(|n| n.name == victim);
         let host = HostId(host.expect("the node") as u32);
         assert_eq!(other.world().process(host), Process::Up, "{name}");
-        assert_eq!(c.model.timeline().world().process(host), Process::Stopped, "{name}");
+        assert_eq!(player.model.timeline().world().process(host), Process::Stopped, "{name}");
 
         let dir = tempfile::tempdir().expect("a folder");
         let saved = dir.path().join("forked.toml");
-        c.update(Msg::Line(format!("save {}", saved.display())));
-        let saved = load(&saved).unwrap_or_else(|e| panic!("{name}: {:?}: {e}", c.model.note));
+        player.update(Msg::Line(format!("save {}", saved.display())));
+        let saved = load(&saved).unwrap_or_else(|e| panic!("{name}: {:?}: {e}", player.model.note));
         let mut straight = World::new(Arc::clone(&saved.plan), saved.seed, Level::Headline);
-        straight.run_until(c.model.now());
-        assert_eq!(straight.trace.digest, c.model.timeline().world().trace.digest, "{name}");
+        straight.run_until(player.model.now());
+        assert_eq!(straight.trace.digest, player.model.timeline().world().trace.digest, "{name}");
     }
 }
 
@@ -337,8 +344,8 @@ fn jumps_to_lost_writes() {
     // The whole run is known, but its writes have not been counted yet.
     type_keys(&mut m, "$0u");
     let at = m.now();
-    let l = m.accounts.at(at).expect("a ledger");
-    assert!(l.lost > 0, "{l:?}");
+    let ledger = m.accounts.at(at).expect("a ledger");
+    assert!(ledger.lost > 0, "{ledger:?}");
     m.show_panel(Panel::Writes);
     settle(&mut m);
     let text = rows(&draw(&m)).join("\n");

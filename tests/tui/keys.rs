@@ -21,9 +21,15 @@ fn chapter() -> Model {
     open(&load(Path::new("@/cluster/chapter-cluster.toml")).expect("a scenario of the program"))
 }
 
-fn open(s: &Scenario) -> Model {
+fn open(scenario: &Scenario) -> Model {
     let theme = Theme::new(Depth::Sixteen);
-    let mut m = Model::new(Arc::clone(&s.plan), s.seed, Some(s.script.end), theme, (120, 40));
+    let mut m = Model::new(
+        Arc::clone(&scenario.plan),
+        scenario.seed,
+        Some(scenario.script.end),
+        theme,
+        (120, 40),
+    );
     settle(&mut m);
     m
 }

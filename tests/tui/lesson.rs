@@ -32,9 +32,9 @@ impl Learner {
         let dir = tempfile::tempdir().expect("a folder");
         let file = dir.path().join("small.toml");
         std::fs::write(&file, text).expect("written");
-        let s = slotscope::scenario::load(&file).unwrap_or_else(|e| panic!("{e}"));
+        let scenario = slotscope::scenario::load(&file).unwrap_or_else(|e| panic!("{e}"));
         let library = Library::new(Lang::En, Theme::new(Depth::True), None);
-        let AnyScreen::Lesson(mut player) = library.screen(&s, &file, s.seed) else {
+        let AnyScreen::Lesson(mut player) = library.screen(&scenario, &file, scenario.seed) else {
             panic!("no lesson")
         };
         player.keeper = None;
@@ -44,8 +44,15 @@ impl Learner {
     }
 
     fn built_in(number: &str) -> Learner {
-        let s = slotscope::scenario::load(Path::new(number)).expect("a lesson");
-        let player = LessonPlayer::new(&s, s.seed, 23, Lang::En, Theme::new(Depth::True), (80, 24));
+        let scenario = slotscope::scenario::load(Path::new(number)).expect("a lesson");
+        let player = LessonPlayer::new(
+            &scenario,
+            scenario.seed,
+            23,
+            Lang::En,
+            Theme::new(Depth::True),
+            (80, 24),
+        );
         let mut learner = Learner { player: player.expect("a lesson") };
         learner.send(Msg::Present);
         learner
@@ -134,59 +141,67 @@ impl Learner {
 
 #[test]
 fn enter_alone_leads_through_every_kind_of_stop() {
-    let mut l = Learner::of(SMALL);
+    let mut learner = Learner::of(SMALL);
     let mut panels = Vec::new();
-    while !l.player.has_quit() {
+    while !learner.player.has_quit() {
         assert!(panels.len() < 40, "{}", panels.join("\n"));
-        let panel = l.panel();
+        let panel = learner.panel();
         let rows: Vec<&str> = panel.lines().filter(|row| !row.is_empty()).collect();
-        panels.push(format!("{:?} at {}\n{}", l.player.stage, l.player.now(), rows.join("\n")));
-        if l.press(Enter).player.model.playing {
-            l.press(Enter);
+        panels.push(format!(
+            "{:?} at {}\n{}",
+            learner.player.stage,
+            learner.player.now(),
+            rows.join("\n")
+        ));
+        if learner.press(Enter).player.model.playing {
+            learner.press(Enter);
         }
     }
-    assert!(!l.player.passed);
+    assert!(!learner.player.passed);
     insta::assert_snapshot!(panels.join("\n\n"));
 }
 
 #[test]
 fn the_run_plays_to_the_next_stop_and_waits_there() {
-    let mut l = Learner::of(SMALL);
-    l.press(Enter).sees("First, code.").sees("Small (§1.2)").press(Enter).sees("skip ahead");
-    assert_eq!(l.watch(), 10, "one second at the speed of real time");
+    let mut learner = Learner::of(SMALL);
+    learner.press(Enter).sees("First, code.").sees("Small (§1.2)").press(Enter).sees("skip ahead");
+    assert_eq!(learner.watch(), 10, "one second at the speed of real time");
     // An Enter that was meant to skip the way does not dismiss the new text.
-    l.press(Enter).sees("Second.").read().read();
-    assert_eq!(l.player.now(), Dur::secs(1));
-    l.press(Left).sees("First, code.");
-    assert!(l.player.now() < Dur::ms(500));
+    learner.press(Enter).sees("Second.").read().read();
+    assert_eq!(learner.player.now(), Dur::secs(1));
+    learner.press(Left).sees("First, code.");
+    assert!(learner.player.now() < Dur::ms(500));
 }
 
 #[test]
 fn a_long_way_takes_a_few_seconds() {
-    let mut l = Learner::of(&changed(&[
+    let mut learner = Learner::of(&changed(&[
         ("end = \"6s\"", "end = \"60s\""),
         ("at = \"1s\"\ndo.kill = \"n1\"", "at = \"60s\"\ndo.kill = \"n1\""),
         ("until = \"5s\"", "until = \"40s\""),
         ("at = \"5s\"\nuntil = \"5s\"", "at = \"40s\"\nuntil = \"40s\""),
     ]));
-    l.go_to("Who takes over?").press(Enter);
-    assert!((30..=45).contains(&l.watch()));
-    l.sees("This run does not answer the question.");
+    learner.go_to("Who takes over?").press(Enter);
+    assert!((30..=45).contains(&learner.watch()));
+    learner.sees("This run does not answer the question.");
 }
 
 #[test]
 fn an_answer_is_marked_when_it_happens() {
-    let mut l = Learner::of(SMALL);
-    let wrong = l.go_to("Who takes over?").digit_of("n5 does");
-    l.type_in("K").type_in(&wrong).sees("You said “n5 does”.").sees_no("The answer is");
-    assert!(l.player.model.timeline().actions().is_empty(), "a question cannot be tampered with");
-    l.read().sees("✗ You said “n5 does”. The answer is “n4 does”.").sees_no("Second.");
-    assert_eq!((l.player.stage, l.player.now()), (Stage::Known(0), Dur::secs(5)));
-    let reply = l.player.replies[0];
+    let mut learner = Learner::of(SMALL);
+    let wrong = learner.go_to("Who takes over?").digit_of("n5 does");
+    learner.type_in("K").type_in(&wrong).sees("You said “n5 does”.").sees_no("The answer is");
+    assert!(
+        learner.player.model.timeline().actions().is_empty(),
+        "a question cannot be tampered with"
+    );
+    learner.read().sees("✗ You said “n5 does”. The answer is “n4 does”.").sees_no("Second.");
+    assert_eq!((learner.player.stage, learner.player.now()), (Stage::Known(0), Dur::secs(5)));
+    let reply = learner.player.replies[0];
     assert_eq!((reply.given, reply.truth), (Some(Truth::Choice(1)), Some(Truth::Choice(0))));
     // Going back does not offer the question again.
-    l.press(Left).sees("Second.").press(Enter).press(Enter).sees("The answer is");
-    assert_eq!(l.player.score(), 0);
+    learner.press(Left).sees("Second.").press(Enter).press(Enter).sees("The answer is");
+    assert_eq!(learner.player.score(), 0);
 }
 
 #[test]
@@ -198,110 +213,132 @@ fn judges_numbers_as_right_close_or_wrong() {
         ("7", "✗ You said 7. The answer is 5461."),
         ("", " The answer is 5461."),
     ] {
-        let mut l = Learner::of(SMALL);
-        l.go_to("How many slots?").sees("within 100").type_in(typed).press(Enter).sees(verdict);
+        let mut learner = Learner::of(SMALL);
+        learner
+            .go_to("How many slots?")
+            .sees("within 100")
+            .type_in(typed)
+            .press(Enter)
+            .sees(verdict);
     }
 }
 
 #[test]
 fn enter_returns_from_an_experiment_to_the_lesson() {
-    let mut l = Learner::of(SMALL);
-    l.go_to("Second.").type_in(":kill n4\n").press(Esc).type_in(" ");
-    assert!(l.player.model.playing && !l.player.model.timeline().actions().is_empty());
-    l.press(Enter).sees("Who takes over?");
-    assert!(l.player.model.timeline().actions().is_empty());
-    assert_eq!(l.player.now(), Dur::secs(1));
+    let mut learner = Learner::of(SMALL);
+    learner.go_to("Second.").type_in(":kill n4\n").press(Esc).type_in(" ");
+    assert!(learner.player.model.playing && !learner.player.model.timeline().actions().is_empty());
+    learner.press(Enter).sees("Who takes over?");
+    assert!(learner.player.model.timeline().actions().is_empty());
+    assert_eq!(learner.player.now(), Dur::secs(1));
 }
 
 #[test]
 fn shows_the_slot_of_a_key_as_it_is_typed() {
-    let mut l = Learner::built_in("6");
-    l.go_to("Try a key name");
-    l.send(Msg::Term(Event::Key(KeyEvent::new(KeyCode::Char('u'), KeyModifiers::CONTROL))));
-    l.type_in("q{bar}").sees("5061").type_in(" more").sees("5061");
+    let mut learner = Learner::built_in("6");
+    learner.go_to("Try a key name");
+    learner.send(Msg::Term(Event::Key(KeyEvent::new(KeyCode::Char('u'), KeyModifiers::CONTROL))));
+    learner.type_in("q{bar}").sees("5061").type_in(" more").sees("5061");
     for _ in 0.." more}".len() {
-        l.press(Backspace);
+        learner.press(Backspace);
     }
-    l.sees("> q{bar▏").sees_no("5061");
+    learner.sees("> q{bar▏").sees_no("5061");
 }
 
 #[test]
 fn the_dial_shows_before_and_after() {
-    let mut l = Learner::of(SMALL);
-    l.go_to("Turn the dial").sees("timeout 1000 ").sees_no("timeout 60000 ").sees("● n4");
-    l.press(Right).sees("timeout 1000 ").sees("timeout 60000 ").sees("no failover").sees("○ n4");
-    l.press(Right).sees("● 60000").press(Left).sees("● 1000").sees("● n4");
-    l.press(Enter).sees("Spot the bug (§1.4)");
+    let mut learner = Learner::of(SMALL);
+    learner.go_to("Turn the dial").sees("timeout 1000 ").sees_no("timeout 60000 ").sees("● n4");
+    learner
+        .press(Right)
+        .sees("timeout 1000 ")
+        .sees("timeout 60000 ")
+        .sees("no failover")
+        .sees("○ n4");
+    learner.press(Right).sees("● 60000").press(Left).sees("● 1000").sees("● n4");
+    learner.press(Enter).sees("Spot the bug (§1.4)");
 }
 
 #[test]
 fn a_script_and_its_fixes_run_on_the_cluster() {
-    let mut l = Learner::of(SMALL);
-    l.go_to("It promotes n4.").sees("except ConnectionError:").press(Enter).read();
-    l.sees("n4> CLUSTER FAILOVER").sees("It prints: n4 says OK").sees("✗ Not yet: n4 is a master");
-    let wrong = l.press(Enter).digit_of("cluster_size");
-    l.type_in(&wrong).read().sees("n4> CLUSTER INFO").sees("This only asks.");
-    l.press(Enter).sees(&format!("✗ {wrong}")).press(Enter).read().sees("✓ n4 is a master");
-    l.press(Enter).sees("▶     redis(\"n4\", \"CLUSTER FAILOVER TAKEOVER\")").sees("does not wait");
+    let mut learner = Learner::of(SMALL);
+    learner.go_to("It promotes n4.").sees("except ConnectionError:").press(Enter).read();
+    learner
+        .sees("n4> CLUSTER FAILOVER")
+        .sees("It prints: n4 says OK")
+        .sees("✗ Not yet: n4 is a master");
+    let wrong = learner.press(Enter).digit_of("cluster_size");
+    learner.type_in(&wrong).read().sees("n4> CLUSTER INFO").sees("This only asks.");
+    learner.press(Enter).sees(&format!("✗ {wrong}")).press(Enter).read().sees("✓ n4 is a master");
+    learner
+        .press(Enter)
+        .sees("▶     redis(\"n4\", \"CLUSTER FAILOVER TAKEOVER\")")
+        .sees("does not wait");
 }
 
 #[test]
 fn the_learner_chooses_the_keys_of_an_exercise() {
-    let mut l = Learner::of(SMALL);
-    l.type_in("L");
-    assert_eq!((l.player.stage, l.player.now()), (Stage::Exercise, Dur::secs(1)));
-    l.type_in("mset b x f y\n").sees("CROSSSLOT").press(Enter).read();
-    l.sees("✗ Not yet: One MSET stores two keys").sees("They are in two slots.");
-    assert_eq!(l.player.stage, Stage::Advice);
-    l.press(Enter).sees("enter get a hint").press(Enter).sees("Hint 1 of 1: Use a tag.");
-    l.send(Msg::Term(Event::Key(KeyEvent::new(KeyCode::Char('r'), KeyModifiers::CONTROL))));
-    l.sees_no("CROSSSLOT").type_in("MSET b x\n\n").read().sees("✗").sees_no("in two slots");
-    l.press(Enter).type_in("redis-cli -c -p 7000 mset {q}a 1 {q}b 2\n\n").read().sees("✓ One MSET");
-    assert!(l.player.passed && l.player.stage == Stage::Proof);
-    l.press(Enter).sees("The exercise is solved.");
+    let mut learner = Learner::of(SMALL);
+    learner.type_in("L");
+    assert_eq!((learner.player.stage, learner.player.now()), (Stage::Exercise, Dur::secs(1)));
+    learner.type_in("mset b x f y\n").sees("CROSSSLOT").press(Enter).read();
+    learner.sees("✗ Not yet: One MSET stores two keys").sees("They are in two slots.");
+    assert_eq!(learner.player.stage, Stage::Advice);
+    learner.press(Enter).sees("enter get a hint").press(Enter).sees("Hint 1 of 1: Use a tag.");
+    learner.send(Msg::Term(Event::Key(KeyEvent::new(KeyCode::Char('r'), KeyModifiers::CONTROL))));
+    learner.sees_no("CROSSSLOT").type_in("MSET b x\n\n").read().sees("✗").sees_no("in two slots");
+    learner
+        .press(Enter)
+        .type_in("redis-cli -c -p 7000 mset {q}a 1 {q}b 2\n\n")
+        .read()
+        .sees("✓ One MSET");
+    assert!(learner.player.passed && learner.player.stage == Stage::Proof);
+    learner.press(Enter).sees("The exercise is solved.");
 }
 
 #[test]
 fn replies_look_as_redis_cli_prints_them() {
-    let mut l = Learner::of(SMALL);
-    l.type_in("LCONFIG GET appendonly\n").sees("1) \"appendonly\"").sees("2) \"no\"");
-    l.type_in("CLUSTER INFO\n").sees("\n cluster_stats_messages_sent:").sees_no("\\r\\n");
+    let mut learner = Learner::of(SMALL);
+    learner.type_in("LCONFIG GET appendonly\n").sees("1) \"appendonly\"").sees("2) \"no\"");
+    learner.type_in("CLUSTER INFO\n").sees("\n cluster_stats_messages_sent:").sees_no("\\r\\n");
 }
 
 #[test]
 fn a_solved_exercise_shows_its_effect() {
-    let mut l = Learner::built_in("20");
-    l.type_in("LCONFIG SET min-replicas-to-write 1\nCONFIG SET min-replicas-max-lag 1\n\n\n");
-    l.sees("✓ Lost writes of shop (at most 250): ").sees("without your changes");
-    let Change::Number { before, after, .. } = l.player.changes[0] else { panic!("a number") };
+    let mut learner = Learner::built_in("20");
+    learner.type_in("LCONFIG SET min-replicas-to-write 1\nCONFIG SET min-replicas-max-lag 1\n\n\n");
+    learner.sees("✓ Lost writes of shop (at most 250): ").sees("without your changes");
+    let Change::Number { before, after, .. } = learner.player.changes[0] else {
+        panic!("a number")
+    };
     assert!(before > 500 && after <= 250, "{before} {after}");
 }
 
 #[test]
 fn a_blind_exercise_shows_only_what_was_asked() {
-    let mut l = Learner::of(SMALL);
-    l.type_in("L").sees("✗ n6");
-    let mut l = Learner::of(&changed(&[("blind = false", "blind = true")]));
-    l.type_in("L").sees_no("✗ n6").type_in("when n1 n6\n").sees("you have to ask the nodes");
-    let before = l.press(Esc).press(Down).screen();
-    assert_eq!(l.press(Tab).type_in("vi]wK!|").screen(), before);
-    l.sees_no("tab details").type_in(":help\n").sees_no("✗ n6");
+    let mut learner = Learner::of(SMALL);
+    learner.type_in("L").sees("✗ n6");
+    let mut learner = Learner::of(&changed(&[("blind = false", "blind = true")]));
+    learner.type_in("L").sees_no("✗ n6").type_in("when n1 n6\n").sees("you have to ask the nodes");
+    let before = learner.press(Esc).press(Down).screen();
+    assert_eq!(learner.press(Tab).type_in("vi]wK!|").screen(), before);
+    learner.sees_no("tab details").type_in(":help\n").sees_no("✗ n6");
 }
 
 #[test]
 fn saves_progress_immediately_or_shows_the_error() {
-    let mut l = Learner::of(SMALL);
+    let mut learner = Learner::of(SMALL);
     let kept = Arc::new(Mutex::new(Vec::new()));
     let log = kept.clone();
-    l.player.keeper = Some(Box::new(move |_, mark| {
+    learner.player.keeper = Some(Box::new(move |_, mark| {
         log.lock().expect("a lock").push(mark);
         if mark.passed { Err("the disk is full".into()) } else { Ok(()) }
     }));
-    l.go_to("How many slots?").type_in("5461\n");
-    let right = l.player.score();
+    learner.go_to("How many slots?").type_in("5461\n");
+    let right = learner.player.score();
     let last = || kept.lock().expect("a lock").last().copied();
     assert!(right > 0 && last() == Some(Mark { right, questions: 2, passed: false }));
-    l.type_in("LMSET {b}1 x {b}2 y\n\n").read().sees("not saved: the disk is full");
+    learner.type_in("LMSET {b}1 x {b}2 y\n\n").read().sees("not saved: the disk is full");
     assert_eq!(last(), Some(Mark { right, questions: 2, passed: true }));
 }
 
@@ -312,29 +349,32 @@ fn clicks_answer_and_continue() {
         let modifiers = KeyModifiers::NONE;
         Msg::Term(Event::Mouse(MouseEvent { kind, column: 8, row: row as u16, modifiers }))
     };
-    let mut l = Learner::of(SMALL);
-    l.send(click(20)).sees("First, code.").go_to("Who takes over?");
-    let row = l.screen().lines().position(|row| row.contains("n4 does")).expect("a choice");
-    l.send(click(23)).sees("n5 does").send(click(row)).read().sees("✓ Correct: “n4 does”.");
+    let mut learner = Learner::of(SMALL);
+    learner.send(click(20)).sees("First, code.").go_to("Who takes over?");
+    let row = learner.screen().lines().position(|row| row.contains("n4 does")).expect("a choice");
+    learner.send(click(23)).sees("n5 does").send(click(row)).read().sees("✓ Correct: “n4 does”.");
 }
 
 #[test]
 fn enter_pages_through_a_long_summary() {
     let long = format!("Start. {}End.", "Many words. ".repeat(150));
-    let mut l = Learner::of(&changed(&[("The summary.", &long)]));
-    l.type_in("L").go_to("Start.").sees("enter more").sees_no("End.");
-    l.press(Enter).sees("End.").press(Left).sees("Start.");
-    l.press(Enter).press(Enter).sees("§1.3 A note.");
+    let mut learner = Learner::of(&changed(&[("The summary.", &long)]));
+    learner.type_in("L").go_to("Start.").sees("enter more").sees_no("End.");
+    learner.press(Enter).sees("End.").press(Left).sees("Start.");
+    learner.press(Enter).press(Enter).sees("§1.3 A note.");
 }
 
 #[test]
 fn every_stop_draws_at_every_size() {
-    let mut l = Learner::of(SMALL);
-    while !l.player.has_quit() {
+    let mut learner = Learner::of(SMALL);
+    while !learner.player.has_quit() {
         for (w, h) in [(1, 1), (79, 24), (400, 23), (260, 100), (80, 24)] {
-            l.send(Msg::Term(Event::Resize(w, h)));
-            assert_eq!(l.screen().contains("Lessons need 80 x 24"), w > 1 && (w < 80 || h < 24));
+            learner.send(Msg::Term(Event::Resize(w, h)));
+            assert_eq!(
+                learner.screen().contains("Lessons need 80 x 24"),
+                w > 1 && (w < 80 || h < 24)
+            );
         }
-        l.press(Enter);
+        learner.press(Enter);
     }
 }

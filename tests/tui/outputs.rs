@@ -14,9 +14,16 @@ use super::settle;
 use crate::support::skip;
 
 fn chapter(size: (u16, u16)) -> Model {
-    let s = load(Path::new("@/cluster/chapter-cluster.toml")).expect("a scenario of the program");
+    let scenario =
+        load(Path::new("@/cluster/chapter-cluster.toml")).expect("a scenario of the program");
     let theme = Theme::new(Depth::True);
-    let mut m = Model::new(Arc::clone(&s.plan), s.seed, Some(s.script.end), theme, size);
+    let mut m = Model::new(
+        Arc::clone(&scenario.plan),
+        scenario.seed,
+        Some(scenario.script.end),
+        theme,
+        size,
+    );
     settle(&mut m);
     m
 }
@@ -103,7 +110,8 @@ fn the_exported_page_plays_offline() {
         fetched.map(|(i, p)| &page[i + p.len()..(i + 40).min(page.len())]).collect();
     assert!(others.iter().all(|u| u.starts_with("data:")), "{others:?}");
     let Some(browser) = chromium() else {
-        return skip("chromium is not installed");
+        skip("chromium is not installed");
+        return;
     };
     let dir = tempfile::tempdir().expect("a folder");
     let file = dir.path().join("run.html");

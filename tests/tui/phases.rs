@@ -44,8 +44,8 @@ const SENTINEL: &[Names] = &[
 
 /// Checks a scenario with one failover. `outage` is the metric that stores its outage.
 fn assert_same_numbers(name: &str, names: &[Names], outage: &str) {
-    let s = scenario::load(Path::new(name)).unwrap_or_else(|e| panic!("{e}"));
-    let metrics = measure(&s.run(s.seed, s.explained_at()));
+    let scenario = scenario::load(Path::new(name)).unwrap_or_else(|e| panic!("{e}"));
+    let metrics = measure(&scenario.run(scenario.seed, scenario.explained_at()));
     let time = |metric: &str| Some(Dur((metrics.get(metric).copied()?? * 1000.0).round() as u64));
     let outage = time(outage).expect("an outage");
 
@@ -71,7 +71,7 @@ fn assert_same_numbers(name: &str, names: &[Names], outage: &str) {
     let mut m = built_in(name);
     // The chart leaves out labels that have no room.
     resize(&mut m, (420, 60));
-    go(&mut m, s.script.end.0 / 1000);
+    go(&mut m, scenario.script.end.0 / 1000);
     let stage = screen(&m);
     key(&mut m, KeyCode::Tab);
     let details = screen(&m);

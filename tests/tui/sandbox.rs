@@ -198,13 +198,14 @@ fn saved(file: &str, lang: Lang, keys: &str, place: &Path) -> String {
     go(&mut m, 3_000);
     type_keys(&mut m, keys);
     line(&mut m, &format!("save {}", place.display()));
-    let s = load(place).unwrap_or_else(|e| panic!("{file}: {:?}: {e}", m.note));
-    let outcome = s.run(s.seed, Level::Headline);
+    let scenario = load(place).unwrap_or_else(|e| panic!("{file}: {:?}: {e}", m.note));
+    let outcome = scenario.run(scenario.seed, Level::Headline);
     let wrong: Vec<String> =
         outcome.verdicts.iter().filter(|v| !v.ok).map(|v| v.to_string()).collect();
     assert!(outcome.ok(), "{file}: {wrong:?}");
     // The saved run is the one that was played.
-    let mut alone = slotscope::world::World::new(Arc::clone(&s.plan), s.seed, Level::Headline);
+    let mut alone =
+        slotscope::world::World::new(Arc::clone(&scenario.plan), scenario.seed, Level::Headline);
     alone.run_until(SimTime::ZERO + m.now().since(SimTime::ZERO));
     assert_eq!(alone.trace.digest, m.timeline().world().trace.digest, "{file}");
     std::fs::read_to_string(place).expect("it was written")

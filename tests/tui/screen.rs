@@ -142,13 +142,12 @@ fn the_main_panels_in_every_colour_mode() {
 #[test]
 fn t_cycles_through_the_palettes() {
     let mut m = suspected((120, 40), Depth::True);
-    let palettes: Vec<Palette> = (0..3)
-        .map(|_| {
-            press(&mut m, 'T');
-            assert!(m.note.as_ref().is_some_and(|n| n.starts_with("colours")), "{:?}", m.note);
-            m.theme.palette
-        })
-        .collect();
+    let mut palettes = Vec::new();
+    for _ in 0..3 {
+        press(&mut m, 'T');
+        assert!(m.note.as_ref().is_some_and(|n| n.starts_with("colours")), "{:?}", m.note);
+        palettes.push(m.theme.palette);
+    }
     assert_eq!(palettes, [Palette::Brightness, Palette::Plain, Palette::OkabeIto]);
 }
 

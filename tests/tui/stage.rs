@@ -17,9 +17,10 @@ use super::{draw, rows, settle, type_keys};
 const SMALL: (u16, u16) = (80, 24);
 const LARGE: (u16, u16) = (120, 36);
 
-fn stage(s: &Scenario) -> Model {
+fn stage(scenario: &Scenario) -> Model {
     let theme = Theme::new(Depth::True);
-    let model = Model::new(s.plan.clone(), s.seed, Some(s.script.end), theme, SMALL);
+    let model =
+        Model::new(scenario.plan.clone(), scenario.seed, Some(scenario.script.end), theme, SMALL);
     let mut m = Home::new(model, &[]).model;
     settle(&mut m);
     m

@@ -36,11 +36,11 @@ fn plan() -> Plan {
     Plan::new("A master dies", nodes.collect())
 }
 
-struct Teller {
+struct TraceBuilder {
     world: World,
 }
 
-impl Teller {
+impl TraceBuilder {
     /// Adds an event at a time in ms. Nodes are numbered from 1; 0 is the world.
     fn tell(&mut self, ms: u64, node: u32, cause: FactId, fact: Fact) -> FactId {
         let host = HostId(node.wrapping_sub(1));
@@ -57,7 +57,7 @@ fn id(node: u32) -> NodeId {
 
 /// n1 is killed at 3 s, and n5 takes over by 6 s. n2 is paused later.
 fn world() -> World {
-    let mut t = Teller { world: World::new(Arc::new(plan()), 1, Level::Debug) };
+    let mut t = TraceBuilder { world: World::new(Arc::new(plan()), 1, Level::Debug) };
     for i in 0..6 {
         let node = t.world.names.node(NodeName([i as u8 + 0xa0; 20]));
         t.world.names.set_owner(node, HostId(i));
@@ -215,7 +215,7 @@ pub fn details() -> Details {
         kind,
         bytes: 2256,
         sent: at(sent).map(|t| SimTime(t.0 - 900)),
-        read: at(sent).filter(|_| to != 1).map(|t| SimTime(t.0 - 700)),
+        read: if to == 1 { None } else { at(sent).map(|t| SimTime(t.0 - 700)) },
     };
     let watched = |name: &str, down: bool| WatchedView {
         name: name.into(),

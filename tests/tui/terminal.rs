@@ -18,8 +18,8 @@ use crate::support::program::PROGRAM;
 use crate::support::skip;
 
 /// Escape sequences that enter and leave the player's screen.
-const TAKES: &str = "\u{1b}[?1049h";
-const GIVES: [&str; 3] = ["\u{1b}[?1049l", "\u{1b}[?1000l", "\u{1b}[?25h"];
+const ENTER_SCREEN: &str = "\u{1b}[?1049h";
+const LEAVE_SCREEN: [&str; 3] = ["\u{1b}[?1049l", "\u{1b}[?1000l", "\u{1b}[?25h"];
 
 fn has_script() -> bool {
     Command::new("script")
@@ -90,13 +90,14 @@ fn ends(script: &mut Child) -> bool {
 #[test]
 fn restores_the_terminal_however_the_player_ends() {
     if !has_script() || !Path::new("/proc/self/task").exists() {
-        return skip("script is not installed");
+        skip("script is not installed");
+        return;
     }
     for how in ["q", "\u{3}", "TERM"] {
         let dir = tempfile::tempdir().expect("a folder");
         let out = dir.path().join("typescript");
         let mut script = play(&out);
-        let drawn = wait_for(|| text(&out).contains(TAKES) && text(&out).contains("copy"));
+        let drawn = wait_for(|| text(&out).contains(ENTER_SCREEN) && text(&out).contains("copy"));
         assert!(drawn, "{how:?}: {}", text(&out));
         if how == "TERM" {
             let pid = child_of(script.id()).expect("the player runs");
@@ -109,10 +110,10 @@ fn restores_the_terminal_however_the_player_ends() {
         let ended = ends(&mut script);
         assert!(ended, "{how:?} does not end it");
         let screen = text(&out);
-        for gives in GIVES {
-            let taken = screen.find(TAKES);
-            let given = screen.rfind(gives);
-            assert!(given > taken, "{how:?}: {gives:?} is missing");
+        for sequence in LEAVE_SCREEN {
+            let taken = screen.find(ENTER_SCREEN);
+            let given = screen.rfind(sequence);
+            assert!(given > taken, "{how:?}: {sequence:?} is missing");
         }
     }
 }
@@ -122,7 +123,8 @@ fn restores_the_terminal_however_the_player_ends() {
 #[test]
 fn ends_with_its_terminal_even_if_sighup_is_ignored() {
     if !has_script() || !Path::new("/proc/self/task").exists() {
-        return skip("script is not installed");
+        skip("script is not installed");
+        return;
     }
     let dir = tempfile::tempdir().expect("a folder");
     let out = dir.path().join("typescript");
@@ -146,7 +148,8 @@ fn ends_with_its_terminal_even_if_sighup_is_ignored() {
 #[test]
 fn ctrl_c_ends_the_program_from_a_lesson() {
     if !has_script() {
-        return skip("script is not installed");
+        skip("script is not installed");
+        return;
     }
     let dir = tempfile::tempdir().expect("a folder");
     let out = dir.path().join("typescript");
@@ -164,7 +167,8 @@ fn ctrl_c_ends_the_program_from_a_lesson() {
 #[test]
 fn a_solved_exercise_survives_a_kill() {
     if !has_script() || !Path::new("/proc/self/task").exists() {
-        return skip("script is not installed");
+        skip("script is not installed");
+        return;
     }
     let dir = tempfile::tempdir().expect("a folder");
     let out = dir.path().join("typescript");
@@ -193,9 +197,16 @@ fn panics_in_the_player() {
     if std::env::var_os(CHILD).is_none() {
         return;
     }
-    let s = load(Path::new("@/cluster/chapter-cluster.toml")).expect("a scenario of the program");
+    let scenario =
+        load(Path::new("@/cluster/chapter-cluster.toml")).expect("a scenario of the program");
     let theme = Theme::new(Depth::Sixteen);
-    let mut m = Model::new(Arc::clone(&s.plan), s.seed, Some(s.script.end), theme, (80, 24));
+    let mut m = Model::new(
+        Arc::clone(&scenario.plan),
+        scenario.seed,
+        Some(scenario.script.end),
+        theme,
+        (80, 24),
+    );
     m.node = 1000;
     slotscope::tui::run(m).expect("a terminal");
 }
@@ -204,23 +215,28 @@ fn panics_in_the_player() {
 #[test]
 fn restores_the_terminal_after_a_panic() {
     if !has_script() {
-        return skip("script is not installed");
+        skip("script is not installed");
+        return;
     }
     let dir = tempfile::tempdir().expect("a folder");
     let out = dir.path().join("typescript");
     let me = std::env::current_exe().expect("this program");
     let test = "tui::terminal::panics_in_the_player --exact --ignored --nocapture";
     let mut script = on_terminal(&format!("env {CHILD}=1 {} {test}", me.display()), &out);
-    let drawn = wait_for(|| text(&out).contains(TAKES) && text(&out).contains("Nodes and time"));
+    let drawn =
+        wait_for(|| text(&out).contains(ENTER_SCREEN) && text(&out).contains("Nodes and time"));
     assert!(drawn, "{}", text(&out));
     press(&mut script, "!");
     let ended = ends(&mut script);
     let screen = text(&out);
     assert!(ended, "it does not end: {screen}");
     let panicked = screen.find("panicked at").unwrap_or_else(|| panic!("no panic: {screen}"));
-    for gives in GIVES {
-        let before = screen[..panicked].rfind(gives);
-        assert!(before > screen.find(TAKES), "{gives:?} does not come before the message");
+    for sequence in LEAVE_SCREEN {
+        let before = screen[..panicked].rfind(sequence);
+        assert!(
+            before > screen.find(ENTER_SCREEN),
+            "{sequence:?} does not come before the message"
+        );
     }
-    assert!(!screen[panicked..].contains(TAKES));
+    assert!(!screen[panicked..].contains(ENTER_SCREEN));
 }

@@ -103,7 +103,8 @@ fn reports_missing_redis() {
 #[test]
 fn real_and_simulated_trials_have_the_same_metrics() {
     if let Some(why) = servers::missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     let s = subject(KILL).expect("possible");
     let simulated = trial::simulated(&s, 0, 1).expect("a trial");
@@ -129,7 +130,8 @@ fn real_and_simulated_trials_have_the_same_metrics() {
 #[test]
 fn writes_behind_a_cut_link_are_lost_on_both_sides() {
     if let Some(why) = servers::missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     let cut = r#"
         title = "t"
@@ -195,7 +197,8 @@ fn uses_only_the_given_ports() {
         assert!(code == Some(2) && text.contains(reason), "{ports}: {text}");
     }
     if let Some(why) = servers::missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     // One of the six ports is taken, and the trial must not look for another one.
     let port = servers::Ports::free(1).expect("a port");
@@ -236,7 +239,8 @@ fn measures_both_manual_failovers_in_every_version() {
 #[test]
 fn a_stopped_trial_ends_with_an_error() {
     if let Some(why) = servers::missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     let s = subject(KILL).expect("possible");
     let stop = AtomicBool::new(false);
@@ -257,10 +261,13 @@ fn working_in(dir: &Path) -> usize {
 
 /// Polls until `is` accepts the number of processes.
 fn until(dir: &Path, is: impl Fn(usize) -> bool) -> bool {
-    (0..400).any(|_| {
+    for _ in 0..400 {
         std::thread::sleep(std::time::Duration::from_millis(50));
-        is(working_in(dir))
-    })
+        if is(working_in(dir)) {
+            return true;
+        }
+    }
+    false
 }
 
 /// Starts `verify` with a scenario whose servers keep their files below `dir`.
@@ -299,7 +306,8 @@ fn a_stopped_run_has_no_verdict() {
     use rustix::process::{Pid, Signal, kill_process};
 
     if let Some(why) = servers::missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     for signal in [Signal::INT, Signal::TERM] {
         let dir = tempfile::tempdir().expect("a folder");
@@ -344,10 +352,12 @@ fn the_next_run_removes_the_folder_of_a_dead_run_but_not_of_a_live_one() {
     use rustix::process::{Pid, Signal, kill_process};
 
     if let Some(why) = servers::missing() {
-        return skip(&why);
+        skip(&why);
+        return;
     }
     if Command::new("setpriv").arg("--version").output().is_err() {
-        return skip("setpriv is not installed");
+        skip("setpriv is not installed");
+        return;
     }
     let dir = tempfile::tempdir().expect("a folder");
     let within = dir.path().canonicalize().expect("a path");

@@ -28,9 +28,10 @@ fn cluster(masters: usize, replicas: usize, hosts: usize) -> (String, String) {
         let m = i % masters;
         let a = m * 16_384 / masters;
         let b = (m + 1) * 16_384 / masters - 1;
-        let (role, slots) = match i < masters {
-            true => ("master -".to_string(), format!(" {a}-{b}")),
-            false => (format!("slave {}", id(m)), String::new()),
+        let (role, slots) = if i < masters {
+            ("master -".to_string(), format!(" {a}-{b}"))
+        } else {
+            (format!("slave {}", id(m)), String::new())
         };
         nodes += &format!("{} {}:7000@17000 {role} 0 0 {} connected{slots}\n", id(i), ip(i), m + 1);
         // The first two shards are on one host each, the others are spread.

@@ -27,10 +27,10 @@ const NODES: &str = "\
 fn says(input: &str, code: i32, has: &[&str], lacks: &[&str]) {
     let (found, text) = what_if(&quick(&["-", "--single"]), input);
     assert_eq!(found, Some(code), "{text}");
-    for part in has.iter() {
+    for part in has {
         assert!(text.contains(part), "lacks `{part}`:\n{text}");
     }
-    for part in lacks.iter() {
+    for part in lacks {
         assert!(!text.contains(part), "has `{part}`:\n{text}");
     }
 }

@@ -68,18 +68,17 @@ fn every_run_of_a_scenario_is_identical() {
 /// Compares a straight run with one that has another trace level and is cloned half way, and with
 /// seeking to and fro.
 fn compare_runs(file: &Path) {
-    let s = load(file);
+    let scenario = load(file);
     let name = file.display().to_string();
-    let run = |seed: u64, level: Level| World::new(s.plan.clone(), seed, level);
-    let mut straight = run(s.seed, Level::Headline);
-    let states: Vec<_> = (0..MOMENTS.len())
-        .map(|moment| {
-            straight.run_until(at(moment));
-            state(&straight)
-        })
-        .collect();
+    let run = |seed: u64, level: Level| World::new(scenario.plan.clone(), seed, level);
+    let mut straight = run(scenario.seed, Level::Headline);
+    let mut states = Vec::new();
+    for moment in 0..MOMENTS.len() {
+        straight.run_until(at(moment));
+        states.push(state(&straight));
+    }
 
-    let mut traced = run(s.seed, Level::Packet);
+    let mut traced = run(scenario.seed, Level::Packet);
     traced.run_until(at(2));
     let copy = traced.clone();
     for mut w in [traced, copy] {
@@ -88,13 +87,14 @@ fn compare_runs(file: &Path) {
         engine::assert_same_data(&name, &w, &straight);
     }
 
-    let mut timeline = Timeline::spaced(s.plan.clone(), s.seed, Level::Headline, 20_000);
+    let mut timeline =
+        Timeline::spaced(scenario.plan.clone(), scenario.seed, Level::Headline, 20_000);
     for moment in [2, 0, 3] {
         timeline.seek(at(moment));
         assert_eq!(state(timeline.world()), states[moment], "{name}, after seeking");
     }
 
-    let mut other = run(s.seed + 1, Level::Headline);
+    let mut other = run(scenario.seed + 1, Level::Headline);
     other.run_until(at(1));
     assert_ne!(state(&other), states[1], "{name}: the seed has no effect");
 }
@@ -103,8 +103,8 @@ fn compare_runs(file: &Path) {
 fn another_process_gives_the_same_run() {
     for name in ["chapter-cluster", "two-replicas", "minority-partition"] {
         let file = format!("scenarios/cluster/{name}.toml");
-        let s = load(&Path::new(env!("CARGO_MANIFEST_DIR")).join(&file));
-        let here = s.run(s.seed, Level::Headline).world.trace.digest.to_string();
+        let scenario = load(&Path::new(env!("CARGO_MANIFEST_DIR")).join(&file));
+        let here = scenario.run(scenario.seed, Level::Headline).world.trace.digest.to_string();
         let there = output(&mut program(["run", &file, "--format", "json"])).out;
         assert!(there.contains(&here), "{file}: {here} here, elsewhere {there}");
     }

@@ -72,7 +72,7 @@ fn add(
     match above {
         None => {
             more.control("SH", ["EXAMPLES"]);
-            for (line, what) in EXAMPLES.iter() {
+            for (line, what) in EXAMPLES {
                 row(&mut more, line, what);
             }
             sections(&mut more, PROGRAM);
@@ -85,9 +85,10 @@ fn add(
     more.to_writer(&mut text)?;
     pages.push((man.get_filename(), code_in_bold(&String::from_utf8_lossy(&text))));
     let name = of.get_display_name().unwrap_or_else(|| of.get_name());
-    of.get_subcommands()
-        .filter(|c| !c.is_hide_set())
-        .try_for_each(|below| add(pages, below, Some(name), date))
+    for below in of.get_subcommands().filter(|below| !below.is_hide_set()) {
+        add(pages, below, Some(name), date)?;
+    }
+    Ok(())
 }
 
 /// Possible values go into the sentence instead of a separate list.
