@@ -1,6 +1,6 @@
 //! Rules for all files: module docs, width of comments, `unsafe`, scenarios.
 
-use super::{files_ending, no_mistakes, read};
+use super::{files_ending, no_mistakes, read, rust_files};
 
 #[test]
 fn every_module_file_has_a_header() {
@@ -20,10 +20,7 @@ fn comments_are_no_wider_than_code() {
     let rustfmt: toml::Table = read("rustfmt.toml").parse().expect("valid TOML");
     let max_width = rustfmt["max_width"].as_integer().expect("a number") as usize;
     let mut mistakes = Vec::new();
-    for path in ["benches", "src", "tests"].iter().flat_map(|folder| files_ending(folder, ".rs")) {
-        if path.starts_with("tests/fixtures/") {
-            continue;
-        }
+    for path in rust_files() {
         for (i, line) in read(&path).lines().enumerate() {
             if line.trim_start().starts_with("//") && line.chars().count() > max_width {
                 mistakes.push(format!("{path}:{}", i + 1));

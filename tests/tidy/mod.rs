@@ -13,6 +13,7 @@ mod outputs;
 mod pages;
 mod shape;
 mod source;
+mod style;
 mod translations;
 
 use std::fs;
@@ -50,6 +51,16 @@ fn files(below: &str) -> Vec<String> {
 /// Returns the files with this ending.
 pub fn files_ending(below: &str, ending: &str) -> Vec<String> {
     files(below).into_iter().filter(|f| f.ends_with(ending)).collect()
+}
+
+/// Returns all Rust files except the fixtures.
+fn rust_files() -> Vec<String> {
+    let mut paths = Vec::new();
+    for folder in ["benches", "src", "tests"] {
+        paths.extend(files_ending(folder, ".rs"));
+    }
+    paths.retain(|path| !path.starts_with("tests/fixtures/"));
+    paths
 }
 
 /// Returns the README and all pages of the book.
