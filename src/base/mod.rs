@@ -5,7 +5,6 @@
 //! [`time`], then [`rng`].
 
 pub mod address;
-mod bits;
 pub mod bytes;
 pub mod dist;
 #[cfg(test)]
@@ -13,7 +12,6 @@ pub(crate) mod fuzz;
 pub mod hex;
 pub mod id;
 pub mod lang;
-mod prefetch;
 pub mod release;
 pub mod rng;
 mod sparse;
@@ -21,14 +19,12 @@ pub mod time;
 
 #[doc(hidden)]
 pub use crate::deprecated::base::*;
-pub(crate) use bits::BitSet;
 pub use bytes::Bytes;
 pub use dist::{Quantiles, exponential};
 pub use hex::Hex;
 pub use id::{Id, IdVec};
 pub use lang::{Lang, Localized, localized};
 pub(crate) use lang::{listed, tr};
-pub(crate) use prefetch::{prefetch, prefetch_after, prefetch_all, prefetch_index, prefetch_line};
 pub use release::Release;
 pub use rng::Rng;
 pub(crate) use sparse::SparseVec;

@@ -6,7 +6,7 @@ use super::expect::{
 use super::ledger::{Book, ledger};
 use super::{Expectation, Verdict, Wording, happening::Pattern};
 use crate::base::{Dur, Lang, Localized, SimTime, localized};
-use crate::redis::bus::node::{NO_ROW, flag};
+use crate::redis::bus::node::Flags;
 use crate::redis::{bus::Bus, data::keyspace::Object, repl::LinkState, server::Server};
 use crate::trace::{Event, Fact, HostId, NodeId};
 use crate::world::World;
@@ -343,7 +343,7 @@ fn tool(w: &World, exit: Option<u8>, prints: Option<&str>, lang: Lang) -> Answer
 pub(crate) fn role_of(w: &World, node: &str) -> Role {
     let Some(s) = server(w, node) else { return Role::Down };
     match &s.bus {
-        Some(bus) if bus.me().is(flag::SLAVE) => {
+        Some(bus) if bus.me().is_replica() => {
             let master = bus.me().slaveof;
             Role::ReplicaOf(if master == NO_ROW {
                 "nobody".into()

@@ -3,7 +3,7 @@
 use crate::base::{Dur, Id, Lang, SimTime};
 use crate::redis::data::keyspace::Object;
 use crate::redis::tools::clients::session::{ClientAction, Received};
-use crate::trace::HostId;
+use crate::trace::{ConnId, HostId};
 use crate::world::host::Host;
 use crate::world::net::{Flight, InFlight, Network};
 use crate::world::plan::Action;
@@ -31,12 +31,30 @@ impl Ev {
 }
 
 impl Host {
+    #[deprecated(note = "renamed to `reads_at_once`")]
+    pub fn takes(&self, conn: Option<ConnId>, now: SimTime) -> bool {
+        self.reads_at_once(conn, now)
+    }
+
     pub fn next_look(&self, now: SimTime) -> SimTime {
         self.next_run().max(now)
     }
 }
 
 impl Network {
+    #[deprecated(note = "renamed to `transmit`")]
+    pub fn carry(
+        &mut self,
+        id: ConnId,
+        side: usize,
+        bytes: u32,
+        write: u32,
+        idle: Dur,
+        at: SimTime,
+    ) -> SimTime {
+        self.transmit(id, side, bytes, write, idle, at)
+    }
+
     pub fn flight_mut(&mut self, i: Flight) -> &mut InFlight {
         &mut self.flights[i as usize]
     }

@@ -169,7 +169,7 @@ pub(crate) fn cluster_holders(
     observer: Option<&Bus>,
 ) -> Vec<Holder> {
     let replicas: Vec<NodeId> = match observer.and_then(|bus| Some((bus, bus.find(node)?))) {
-        Some((bus, row)) => bus.replicas_of(row).map(|replica| bus.row(replica).id).collect(),
+        Some((bus, row)) => bus.nodes.replicas_of(row).map(|replica| bus.row(replica).id).collect(),
         None => Vec::new(),
     };
     let claims = claims(w, master, observer);

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::copies::{self, Relation};
 use super::obstacle::{LostMaster, MasterState, Replica};
 use crate::base::Id as _;
-use crate::redis::bus::node::{Row, flag};
+use crate::redis::bus::node::{Flags, Row};
 use crate::redis::{Addr, bus::Bus, bus::failover::is_too_old, registry::ClaimId};
 use crate::slot::{SLOTS, SlotSet};
 use crate::trace::{HostId, NodeId};
@@ -70,7 +70,7 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
     lost.voters = may_vote().count();
     let voters: Vec<HostId> = may_vote().filter_map(|n| connectivity.host(n)).collect();
     let row = bus.find(node)?;
-    let unmarked = bus.row(row).is(flag::NOADDR) && !bus.row(row).failed();
+    let unmarked = bus.row(row).is(Flags::NOADDR) && !bus.row(row).failed();
     let reached = |by: HostId| {
         voters
             .iter()

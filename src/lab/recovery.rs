@@ -11,7 +11,7 @@ use crate::base::{Dur, SimTime};
 use crate::check::{Run, Script, running};
 use crate::explain::is_trouble;
 use crate::redis::ClusterShape as _;
-use crate::redis::bus::{Bus, node::RowIdx};
+use crate::redis::bus::{Bus, node::Node};
 use crate::redis::sentinel::Sentinel;
 use crate::redis::sentinel::state::{FailoverState, GroupId, InstanceFlags};
 use crate::redis::server::Server;
@@ -177,7 +177,7 @@ fn cluster(w: &World) -> Recovery {
         voters.iter().filter(|&&voter| answers_in_time(voter)).count() as u32 > bus.size / 2
     };
     // A node that knows no master with slots is not part of a cluster.
-    let members = running(w).filter(|(_, bus)| bus.rows().iter().any(|row| row.may_vote()));
+    let members = running(w).filter(|(_, bus)| bus.rows().any(|row| row.may_vote()));
     let (majority, minority): (Vec<_>, Vec<_>) = members.partition(reaches_majority);
     let Some(&(_, reference)) = majority.first().or(minority.first()) else {
         return Recovery::Complete;
@@ -187,7 +187,7 @@ fn cluster(w: &World) -> Recovery {
     for slots in majority.iter().filter_map(|&(host, _)| w.claimed(host)) {
         served.insert_all(slots);
     }
-    let masters = reference.rows().iter().filter(|row| row.may_vote());
+    let masters = reference.rows().filter(|row| row.may_vote());
     let down = masters.filter(|row| !w.names.slots(row.slots).without(&served).is_empty()).count();
     if down > 0 {
         // Without a cut or a stopped node, only the news of a change is missing.
@@ -203,7 +203,7 @@ fn cluster(w: &World) -> Recovery {
         let has_failed = |&node: &NodeId| bus.find(node).is_none_or(|row| bus.row(row).failed());
         bus.state_ok
             && dead.iter().all(has_failed)
-            && bus.manual.end == 0
+            && !bus.manual.is_running()
             && bus.owners.same_as(&reference.owners)
             && !doubts_a_master(w, host, bus)
     };
@@ -228,12 +228,12 @@ fn replaced_since_last_fault(w: &World) -> Vec<NodeId> {
 
 /// Returns whether a node suspects a master that it could reach, or is about to.
 fn doubts_a_master(w: &World, host: HostId, bus: &Bus) -> bool {
-    for (i, row) in bus.rows().iter().enumerate().filter(|(_, row)| row.may_vote()) {
+    for (i, row) in bus.rows().enumerate().filter(|(_, row)| row.may_vote()) {
         if row.failed() {
             return true;
         }
         // As in Redis, any data from the node is a sign of life.
-        let ping_sent = bus.ping_sent(i as RowIdx);
+        let ping_sent = bus.ping_sent(i as Node);
         let silent_since = if ping_sent == 0 { 0 } else { ping_sent.max(row.data_received) };
         let is_late = is_held_up(w, host, silent_since, bus.conf.cluster_node_timeout);
         let is_reachable = w.names.owner(row.id).is_some_and(|at| are_connected(w, host, at));

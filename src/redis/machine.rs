@@ -20,6 +20,9 @@ use crate::base::Dur;
 /// A host's performance model. Most fields give the cost of one operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Machine {
+    /// Whether the simulation of the host may skip work that cannot change the run: cron runs
+    /// without a duty, and loops over all nodes of a cluster.
+    pub shortcuts: bool,
     /// Time that fork takes to copy the page tables, per GB of memory.
     pub fork_per_gb: Dur,
     /// Time to write a dump, per key and per byte.
@@ -73,6 +76,7 @@ pub struct Machine {
 impl Default for Machine {
     fn default() -> Self {
         Machine {
+            shortcuts: true,
             fork_per_gb: Dur::ms(28),
             dump_key_ns: 500,
             dump_byte_ns: 9,

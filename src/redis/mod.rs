@@ -403,7 +403,6 @@ pub struct Cx<'a> {
     /// The nodes.conf on the host's disk.
     pub(crate) nodes_conf: &'a mut Option<NodesFile>,
     pub out: &'a mut Vec<Effect>,
-    pub(crate) spare_packets: &'a mut SparePackets,
     pub conns: &'a mut ConnIds,
     pub(crate) at: SimTime,
     /// The distribution of the time taken to rewrite a configuration file.
@@ -411,9 +410,6 @@ pub struct Cx<'a> {
     /// Simulated processing time since `now`. It is added to the timestamps of log lines.
     pub(crate) spent: Dur,
 }
-
-/// Heartbeats that have been read, and whose memory can be used again.
-pub(crate) type SparePackets = Vec<Box<Packet>>;
 
 /// Allocates connection ids.
 #[derive(Clone, Debug, Default)]

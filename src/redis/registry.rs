@@ -1,4 +1,4 @@
-//! Interned node ids, endpoints, profiles and slot sets, with small handles that are cheap to
+//! Interned node ids, endpoints and slot sets, with small handles that are cheap to
 //! compare. Also holds host names and addresses.
 //!
 //! Interning does not leak knowledge between nodes: two nodes hold the same handle only if they
@@ -22,14 +22,6 @@ id_type! {
     EndpointId, "endpoint"
 }
 
-id_type! {
-    /// An interned [`Profile`].
-    ProfileId, "profile"
-}
-
-impl ProfileId {
-    pub const NONE: ProfileId = ProfileId(u32::MAX);
-}
 impl ClaimId {
     pub const EMPTY: ClaimId = ClaimId(0);
 }
@@ -45,15 +37,6 @@ pub struct Endpoint {
     pub ip: Option<Ipv4Addr>,
     pub port: u16,
     pub cport: u16,
-}
-
-/// What gossip says about a node, apart from the time of its last PONG. Most nodes say the same
-/// about a node, so they share one profile.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Profile {
-    pub node: NodeId,
-    pub endpoint: EndpointId,
-    pub flags: u16,
 }
 
 /// The 160 bits of a node id.
@@ -103,8 +86,6 @@ pub struct Registry {
     claims: Vec<std::sync::Arc<SlotSet>>,
     by_claim: BTreeMap<std::sync::Arc<SlotSet>, ClaimId>,
     claim_len: Vec<u16>,
-    profiles: Vec<Profile>,
-    by_profile: BTreeMap<Profile, ProfileId>,
     hosts: Vec<(String, Ipv4Addr)>,
     /// Additional names of hosts.
     aliases: Vec<(String, HostId)>,
@@ -135,8 +116,6 @@ impl Default for Registry {
             claims: Vec::new(),
             by_claim: BTreeMap::new(),
             claim_len: Vec::new(),
-            profiles: Vec::new(),
-            by_profile: BTreeMap::new(),
             hosts: Vec::new(),
             aliases: Vec::new(),
             lost: BTreeSet::new(),
@@ -178,16 +157,6 @@ impl Registry {
     }
     pub fn endpoint_of(&self, id: EndpointId) -> Endpoint {
         self.endpoints[id.0 as usize]
-    }
-
-    pub fn profile(&mut self, profile: Profile) -> ProfileId {
-        *self.by_profile.entry(profile).or_insert_with(|| {
-            self.profiles.push(profile);
-            ProfileId(self.profiles.len() as u32 - 1)
-        })
-    }
-    pub fn profile_of(&self, id: ProfileId) -> Profile {
-        self.profiles[id.0 as usize]
     }
 
     pub fn claim(&mut self, slots: &SlotSet) -> ClaimId {
@@ -256,7 +225,6 @@ impl Registry {
     }
     /// Resolves `ip` to the host's real address if it is a placeholder for a host name. Otherwise
     /// returns it unchanged.
-    #[inline]
     pub fn located(&self, ip: Ipv4Addr) -> Ipv4Addr {
         address::name(ip).and_then(|name| self.resolve(&name)).unwrap_or(ip)
     }

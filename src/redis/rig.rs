@@ -21,7 +21,6 @@ pub struct Rig {
     pub host: usize,
     pub names: Registry,
     pub out: Vec<Effect>,
-    spare_packets: super::SparePackets,
     nodes_conf: Option<super::NodesFile>,
     trace: Trace,
     /// The number of trace events already consumed by `news`.
@@ -46,7 +45,6 @@ impl Rig {
             names,
             out: Vec::new(),
             nodes_conf: None,
-            spare_packets: Default::default(),
             trace: Trace::new(Level::Debug),
             reported: 0,
             conns: ConnIds { free: Vec::new(), next: 1 },
@@ -72,7 +70,6 @@ impl Rig {
             refused: Default::default(),
             nodes_conf: &mut self.nodes_conf,
             out: &mut self.out,
-            spare_packets: &mut self.spare_packets,
             conns: &mut self.conns,
             at: SimTime(self.now.0),
             rewrite: &self.rewrite,

@@ -216,6 +216,7 @@ impl Lower {
             steps: std::mem::take(&mut self.steps),
             epoch_us: unix.map_or(EPOCH_US, |secs| secs as u64 * 1_000_000),
         };
+        plan.host.machine.shortcuts = file.shortcuts.unwrap_or(true);
         plan.formations = formations.map_or(plan.usual_formations(), |n| n as u64);
         if plan.has_random_pairs() {
             let names = |i: usize| &plan.nodes[i].name;

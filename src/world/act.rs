@@ -34,7 +34,7 @@ impl World {
 
     /// Applies an action immediately. Does nothing if the target node does not exist.
     pub fn act(&mut self, action: &Action) {
-        self.all_rest();
+        self.catch_up_all();
         self.carry_out(action);
     }
 
@@ -112,7 +112,7 @@ impl World {
             Action::ClockJump { node, by_us } => {
                 if let Some(h) = self.host(node) {
                     self.hosts[h].clock.jump(self.now, *by_us);
-                    self.await_cron(h);
+                    self.schedule_cron(h);
                     self.emit(h, FactId::NONE, Fact::ClockJumped { by_ms: by_us / 1000 });
                 }
             }
@@ -187,7 +187,7 @@ impl World {
             Action::Move { node, ip, wipe } => self.restart(node, *wipe, |w, h| {
                 w.former.insert(w.plan.nodes[h.index()].addr(), h);
                 Arc::make_mut(&mut w.plan).nodes[h.index()].ip = *ip;
-                w.machines = Arc::new(super::machines(&w.plan));
+                w.machines = Arc::new(super::build::planned_addresses(&w.plan));
                 w.hosts[h].ip = *ip;
                 w.names.move_host(h, *ip);
                 w.emit(h, FactId::NONE, Fact::Moved { ip: *ip });
@@ -325,7 +325,6 @@ impl World {
     }
 
     /// Sends a command of the redis-cli on host `tool`, and records it like an operator's command.
-    #[cold]
     pub(super) fn issue(&mut self, tool: HostId, conn: ConnId, words: Command, at: SimTime) {
         let server = self.net.conn(conn).hosts[net::SERVER];
         let text: Vec<_> = words.iter().map(|word| String::from_utf8_lossy(word)).collect();
@@ -338,7 +337,6 @@ impl World {
     }
 
     /// Records the reply to a command from [`World::issue`].
-    #[cold]
     pub(super) fn answered(&mut self, conn: ConnId, message: Message) {
         let server = self.net.conn(conn).hosts[net::SERVER];
         self.tell_operator(server, conn, message, FactId::NONE);

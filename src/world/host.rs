@@ -10,7 +10,7 @@ use crate::redis::tools::clients::{
 };
 use crate::redis::{
     Cx, Disk, Effect, Input, Refused, Timer, bus::Bus, machine::Machine, rules::Rules,
-    sentinel::Sentinel, server::Server, tools::cli::Admin,
+    sentinel::Sentinel, server::IdleRuns, server::Server, tools::cli::Admin,
 };
 use crate::trace::{ConnId, FactId};
 
@@ -30,48 +30,46 @@ pub enum Program {
 
 impl Program {
     /// Passes an input to the program.
-    #[inline(always)] // the caller usually knows the kind of input
     pub(super) fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         match self {
-            Program::Server(s) => s.handle(cx, input),
-            Program::Client(c) => c.handle(cx, input),
-            Program::Admin(a) => a.handle(cx, input),
-            Program::Sentinel(s) => s.handle(cx, input),
-            Program::SentinelClient(c) => c.handle(cx, input),
-            Program::Setter(s) => s.handle(cx, input),
-            Program::Outside(o) => o.handle(cx, input),
+            Program::Server(server) => server.handle(cx, input),
+            Program::Client(client) => client.handle(cx, input),
+            Program::Admin(admin) => admin.handle(cx, input),
+            Program::Sentinel(sentinel) => sentinel.handle(cx, input),
+            Program::SentinelClient(client) => client.handle(cx, input),
+            Program::Setter(setter) => setter.handle(cx, input),
+            Program::Outside(outside) => outside.handle(cx, input),
         }
     }
     /// Returns the CPU time in ns that a server needs for an input, or 0 for other programs. The
     /// caller ignores it unless several inputs are waiting.
     pub(super) fn work_of(&self, machine: &Machine, input: &Input) -> u64 {
         match self {
-            Program::Server(s) => s.work_of(machine, input),
+            Program::Server(server) => server.work_of(machine, input),
             _ => 0,
         }
     }
     pub(super) fn branch(&mut self, salt: u64) {
         match self {
-            Program::Server(s) => s.branch(salt),
-            Program::Client(c) => c.branch(salt),
-            Program::Sentinel(s) => s.branch(salt),
-            Program::Setter(s) => s.branch(salt),
+            Program::Server(server) => server.branch(salt),
+            Program::Client(client) => client.branch(salt),
+            Program::Sentinel(sentinel) => sentinel.branch(salt),
+            Program::Setter(setter) => setter.branch(salt),
             // These programs use no random numbers, or create a new generator whenever they need
             // one.
             Program::Admin(_) | Program::SentinelClient(_) | Program::Outside(_) => {}
         }
     }
-    #[inline(always)] // once in every turn
     pub(super) fn before_sleep(&mut self, cx: &mut Cx<'_>) {
-        if let Program::Server(s) = self {
-            s.before_sleep(cx);
+        if let Program::Server(server) = self {
+            server.before_sleep(cx);
         }
     }
     /// Returns the connection that the process is blocked on, if any. All other input waits until
     /// the blocking call returns.
     pub(super) fn waits_for(&self) -> Option<ConnId> {
         match self {
-            Program::Server(s) => s.waits_for(),
+            Program::Server(server) => server.waits_for(),
             _ => None,
         }
     }
@@ -126,10 +124,10 @@ pub struct CronTimer {
     period: Dur,
     /// The earliest time at which the timer wakes the process for the next cron run. Other input
     /// can wake it sooner.
-    pub(super) look: SimTime,
+    pub(super) wakes_at: SimTime,
     /// When the timer's queued event is due. Any cron runs before that are idle, so they need no
     /// event.
-    pub(super) event: SimTime,
+    pub(super) event_at: SimTime,
     /// Number of upcoming cron runs known to be idle. Only valid until `idle_until`.
     pub(super) idle_runs: u32,
     idle_until: SimTime,
@@ -142,14 +140,13 @@ impl CronTimer {
     /// ended.
     ///
     /// redis: ae.c processTimeEvents @7.0.15
-    #[inline(always)] // in the loop of `Host::rest`
     fn arm(&mut self, from: SimTime, period: Dur, random: u64, model: &HostModel) -> SimTime {
         // The timer is re-armed when the handler returns, so add the handler's run time.
         let end = SimTime(from.0 + model.cron.at(random as u32).0);
         self.at = SimTime(end.0 + period.0);
         self.period = period;
         self.wake = model.wake.at((random >> 32) as u32);
-        self.look = self.fires(end, period);
+        self.wakes_at = self.fires(end, period);
         self.armed = true;
         self.runs = self.runs + 1;
         end
@@ -159,7 +156,6 @@ impl CronTimer {
     pub fn due(&self, last_poll: SimTime) -> SimTime {
         self.fires(last_poll, self.at.since(last_poll))
     }
-    #[inline]
     fn fires(&self, last_poll: SimTime, timeout: Dur) -> SimTime {
         SimTime(last_poll.0 + timeout.ceil_ms().0 + self.wake.0)
     }
@@ -188,7 +184,7 @@ impl Clock {
         }
     }
     /// Returns a lower bound on the simulation time at which this clock reaches `t`.
-    fn before(&self, t: NodeTime) -> SimTime {
+    fn earliest_time_at(&self, t: NodeTime) -> SimTime {
         let left = t.0.saturating_sub(self.base_clock);
         let drift = if self.drift_ppm > 0 {
             (left / 1_000_000 + 1).saturating_mul(self.drift_ppm as u64)
@@ -197,7 +193,6 @@ impl Clock {
         };
         SimTime(self.base.0.saturating_add(left.saturating_sub(drift)))
     }
-    #[inline(always)] // once in every turn
     pub fn read(&self, now: SimTime) -> NodeTime {
         let passed = now.since(self.base).0;
         if self.drift_ppm == 0 {
@@ -212,9 +207,8 @@ impl Clock {
     }
 }
 
-/// One host. The fields read on every event come first, so that they share cache lines.
+/// One host.
 #[derive(Clone, Debug)]
-#[repr(C, align(64))]
 pub struct Host {
     pub power: Power,
     pub paused: bool,
@@ -240,8 +234,8 @@ pub struct Host {
     pub inbox: Inbox,
     pub ip: Ipv4Addr,
     pub boots: u32,
-    /// Whether every cron run gets its own event. If not, idle runs are coalesced.
-    pub(super) shows_ticks: bool,
+    /// Whether cron runs that have nothing to do are counted instead of run.
+    pub(super) skips_idle_runs: bool,
     pub rng: Rng,
     pub pid: u32,
     /// Incremented when the process starts or ends. Events that were scheduled with an older value
@@ -265,7 +259,7 @@ pub struct Host {
 impl Host {
     pub fn server(&self) -> Option<&Server> {
         match &self.program {
-            Some(Program::Server(s)) => Some(s),
+            Some(Program::Server(server)) => Some(server),
             _ => None,
         }
     }
@@ -274,13 +268,13 @@ impl Host {
     }
     pub fn sentinel(&self) -> Option<&Sentinel> {
         match &self.program {
-            Some(Program::Sentinel(s)) => Some(s),
+            Some(Program::Sentinel(sentinel)) => Some(sentinel),
             _ => None,
         }
     }
     pub fn client(&self) -> Option<&Client> {
         match &self.program {
-            Some(Program::Client(c)) => Some(c),
+            Some(Program::Client(client)) => Some(client),
             _ => None,
         }
     }
@@ -293,8 +287,7 @@ impl Host {
         self.power == Power::Up && !self.paused && self.busy_until <= now
     }
     /// Returns whether input on this connection is read immediately.
-    #[inline(always)] // on the hot path of `World::receive`
-    pub fn takes(&self, conn: Option<ConnId>, now: SimTime) -> bool {
+    pub fn reads_at_once(&self, conn: Option<ConnId>, now: SimTime) -> bool {
         let awaited = self.waits_for.is_some() && conn == self.waits_for;
         self.is_running(now) && (awaited || (self.waits_for.is_none() && self.inbox.is_empty()))
     }
@@ -308,57 +301,55 @@ impl Host {
     }
 
     /// Re-arms the cron timer after a cron run that began at `from`.
-    #[inline]
     pub fn set_cron(&mut self, from: SimTime, period: Dur, model: &HostModel) {
         let random = self.rng.u64();
         self.last_poll = self.cron.arm(from, period, random, model);
-        self.cron.event = SimTime::MAX;
+        self.cron.event_at = SimTime::MAX;
     }
 
     /// Returns the time of the next cron run, assuming nothing else wakes the process first. Each
     /// wake-up can shift this time in either direction.
-    #[inline]
     pub(crate) fn next_run(&self) -> SimTime {
         let has_woken = self.last_poll.0 + self.cron.period.0 != self.cron.at.0;
-        if has_woken { self.cron.look.max(self.cron.due(self.last_poll)) } else { self.cron.look }
+        if has_woken {
+            self.cron.wakes_at.max(self.cron.due(self.last_poll))
+        } else {
+            self.cron.wakes_at
+        }
     }
 
-    /// Catches up on the idle cron runs that were skipped, up to `now`.
-    #[inline(never)]
-    pub(super) fn rest(&mut self, now: SimTime, model: &HostModel) {
-        let mut at = self.next_run();
-        let mut last = now;
-        let mut runs = 0;
-        if !self.cron.armed || !self.is_reading(at) {
+    /// Counts the idle cron runs up to `now` as done. They still take their random times.
+    pub(super) fn skip_idle_runs(&mut self, now: SimTime, model: &HostModel) {
+        let mut next_run = self.next_run();
+        if !self.cron.armed || !self.is_reading(next_run) {
             return;
         }
-        // Working on a copy lets the compiler keep the timer in registers.
-        let mut cron = self.cron;
-        let mut last_poll = self.last_poll;
-        let end = cron.idle_until.min(SimTime(now.0.saturating_add(1)));
-        while at < end && runs < cron.idle_runs {
-            last_poll = cron.arm(at, cron.period, self.rng.u64(), model);
-            last = at;
-            at = cron.look;
-            runs = runs + 1;
+        let Some(Program::Server(server)) = &mut self.program else { return };
+        let cron = &mut self.cron;
+        let mut last_run = now;
+        let mut runs = 0;
+        while next_run <= now && next_run < cron.idle_until && runs < cron.idle_runs {
+            self.last_poll = cron.arm(next_run, cron.period, self.rng.u64(), model);
+            last_run = next_run;
+            next_run = cron.wakes_at;
+            runs += 1;
         }
-        if let Some(Program::Server(server)) = self.program.as_mut().filter(|_| runs > 0) {
-            self.cron = CronTimer { idle_runs: cron.idle_runs - runs, ..cron };
-            self.last_poll = last_poll;
-            server.rest(runs, self.clock.read(last));
+        if runs > 0 {
+            cron.idle_runs -= runs;
+            server.skip_cron_runs(runs, self.clock.read(last_run));
         }
     }
 
     /// Returns a time before which the cron has no work to do, assuming nothing else happens first.
-    #[inline(always)] // on the hot path, with a single caller
-    pub(super) fn next_duty(&mut self) -> SimTime {
-        let (runs, until) = match &mut self.program {
-            Some(Program::Server(server)) if !self.shows_ticks => server.next_duty(&self.rules),
-            _ => (0, NodeTime(0)),
+    pub(super) fn predict_idle_runs(&mut self) -> SimTime {
+        let idle = match &mut self.program {
+            Some(Program::Server(server)) if self.skips_idle_runs => server.idle_runs(&self.rules),
+            _ => IdleRuns::default(),
         };
-        (self.cron.idle_runs, self.cron.idle_until) = (runs, self.clock.before(until));
-        let after = self.cron.at + self.cron.period * u64::from(runs);
-        after.min(self.cron.idle_until)
+        self.cron.idle_runs = idle.count;
+        self.cron.idle_until = self.clock.earliest_time_at(idle.until);
+        let after_runs = self.cron.at + self.cron.period * u64::from(idle.count);
+        after_runs.min(self.cron.idle_until)
     }
 
     /// Returns the index of a timer in `timers`, adding it if necessary.

@@ -89,7 +89,7 @@ pub struct Rounds {
 impl Rounds {
     /// Adds `ns` of CPU time to the current round. Returns how far this advances the clock, in
     /// whole microseconds.
-    pub fn work(&mut self, ns: u64) -> Dur {
+    pub fn add_work(&mut self, ns: u64) -> Dur {
         if self.left.is_empty() {
             return Dur::ZERO;
         }
@@ -99,17 +99,17 @@ impl Rounds {
     }
     /// Marks one input as read. If that completes a round and another round follows, returns the
     /// completed round's CPU time.
-    pub fn read(&mut self) -> Option<Dur> {
+    pub fn finish_input(&mut self) -> Option<Dur> {
         let left = self.left.last_mut()?;
         *left = left.saturating_sub(1);
         if *left > 0 || self.left.len() == 1 {
             return None;
         }
         self.left.pop();
-        Some(self.rest())
+        Some(self.take_work())
     }
     /// Returns the CPU time of the current round so far, and resets it.
-    pub fn rest(&mut self) -> Dur {
+    pub fn take_work(&mut self) -> Dur {
         Dur(std::mem::take(&mut self.work_ns) / 1000)
     }
 }

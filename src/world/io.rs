@@ -5,15 +5,12 @@ use super::net::{Attempt, CLIENT, ConnState, DELAYED_ACK, Flight, SERVER, Waitin
 use super::resend::{Resend, gives_up, next_syn};
 use super::{Ev, World};
 use crate::base::{Dur, SimTime, address};
-use crate::redis::{
-    Addr, Input, Message, access::is_loopback_only, bus::links::LinkTag, pubsub::published,
-};
+use crate::redis::{Addr, Input, Message, access::is_loopback_only, pubsub::published};
 use crate::trace::{ConnId, FactId, HostId};
 
 impl World {
     // ---- opening --------------------------------------------------------------------------------
 
-    #[inline(never)]
     pub(super) fn connect(&mut self, host: HostId, id: ConnId, addr: Addr, tag: u32, at: SimTime) {
         let addr = Addr { ip: self.names.located(addr.ip), ..addr };
         if let Some(time) = address::name(addr.ip).and_then(|name| self.names.lost_lookup(&name))
@@ -30,14 +27,6 @@ impl World {
             .or_else(|| self.machines.get(&addr.number()))
             .copied();
         let (server, bus) = found.unwrap_or((host, false));
-        let is_link = || {
-            self.hosts[host].bus().is_some()
-                && matches!(LinkTag::unpack(tag), Some(LinkTag::Out(_)))
-        };
-        if bus && self.is_large && self.is_sure_to_refuse(server, host) && is_link() {
-            self.refusals.push((id, tag));
-            return self.net.skip(id);
-        }
         let zones_differ = self.hosts[host].place.zone != self.hosts[server].place.zone;
         let real = matches!(self.hosts[host].program, Some(Program::Outside(_)));
         self.net.open(id, Attempt { client: host, server, bus, zones_differ, real, tag, at });
@@ -155,7 +144,6 @@ impl World {
     // ---- sending --------------------------------------------------------------------------------
 
     /// Sends a message, unless the host has closed its end.
-    #[inline(always)] // saves copying the message twice
     pub(super) fn send(
         &mut self,
         host: HostId,
@@ -167,14 +155,11 @@ impl World {
         let c = self.net.conn(id);
         let side = c.side_of(host);
         if !c.open(side) {
-            // A packet counts as sent even if its link is then refused.
-            if !self.refusals.is_empty() && matches!(message, Message::Bus(_)) {
-                self.net.count_packet(host, message.wire_len());
-            }
             return;
         }
         if c.hosts[1 - side] == HostId(u32::MAX) {
-            return self.tell_operator(host, id, message, cause);
+            self.tell_operator(host, id, message, cause);
+            return;
         }
         let bus = c.is_bus();
         let flows = c.flows(side, at);
@@ -190,7 +175,6 @@ impl World {
         }
     }
 
-    #[cold]
     pub(super) fn tell_operator(
         &mut self,
         host: HostId,
@@ -216,20 +200,21 @@ impl World {
     /// Queues a message that cannot be sent yet, because the connection is cut or not open, earlier
     /// messages are queued, or Nagle's algorithm is waiting for an ACK. If the same write has
     /// already sent a segment, appends the message to that segment instead.
-    #[cold]
     fn hold_back(&mut self, id: ConnId, side: usize, flight: Flight, bytes: u32, at: SimTime) {
         let c = self.net.conn(id);
         let connecting = c.state() == ConnState::Connecting;
         let generation = c.generation;
         if c.stuck(side) && !connecting {
-            return self.send_on_cut_link(id, side, flight, at);
+            self.send_on_cut_link(id, side, flight, at);
+            return;
         }
         if connecting || c.waiting(side) {
             self.net.waiting_mut(id, side).messages.push(flight);
             return;
         }
         if let Some(arrival) = self.net.goes_with(id, side, self.write) {
-            return self.add_to_segment(id, side, flight, bytes, arrival);
+            self.add_to_segment(id, side, flight, bytes, arrival);
+            return;
         }
         let when = c.acked_at();
         self.net.waiting_mut(id, side).messages.push(flight);
@@ -249,7 +234,6 @@ impl World {
     }
 
     /// Puts a message of `bytes` bytes on the wire.
-    #[inline(always)] // on the hot path of `send`
     fn transmit(&mut self, id: ConnId, side: usize, flight: Flight, bytes: u32, at: SimTime) {
         let c = self.net.conn(id);
         let from = c.hosts[side];
@@ -263,10 +247,10 @@ impl World {
         }
         let mut idle = Dur::MAX;
         if self.net.model.wakes && !bus && self.hosts.get(to).is_some() {
-            self.rest(to);
+            self.catch_up(to);
             idle = at.since(self.hosts[to].last_poll.min(at));
         }
-        let arrival = self.net.carry(id, side, bytes, self.write, idle, at);
+        let arrival = self.net.transmit(id, side, bytes, self.write, idle, at);
         if bus && side == SERVER {
             self.flush_when_acked(id);
         }
@@ -294,13 +278,12 @@ impl World {
         self.begin_write();
         for flight in w.messages {
             let bytes = self.net.flight(flight).message.wire_len();
-            match self
-                .net
-                .goes_with(id, side, self.write)
-                .filter(|_| !self.net.conn(id).stuck(side))
+            if let Some(arrival) = self.net.goes_with(id, side, self.write)
+                && !self.net.conn(id).stuck(side)
             {
-                Some(arrival) => self.add_to_segment(id, side, flight, bytes, arrival),
-                None => self.transmit(id, side, flight, bytes, self.now),
+                self.add_to_segment(id, side, flight, bytes, arrival);
+            } else {
+                self.transmit(id, side, flight, bytes, self.now);
             }
         }
         if w.fin {
@@ -314,7 +297,6 @@ impl World {
     }
 
     /// If data is waiting for an ACK whose arrival time is known, schedules a flush for that time.
-    #[inline(always)] // nearly always returns immediately
     fn flush_when_acked(&mut self, id: ConnId) {
         let c = self.net.conn(id);
         if c.waiting(CLIENT) && c.acked_at() != SimTime::MAX && !c.stuck(CLIENT) {
@@ -370,7 +352,6 @@ impl World {
 
     // ---- closing --------------------------------------------------------------------------------
 
-    #[cold]
     pub(super) fn close(&mut self, host: HostId, id: ConnId, at: SimTime) {
         let c = self.net.conn(id);
         let side = c.side_of(host);

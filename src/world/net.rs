@@ -11,10 +11,10 @@ mod model;
 
 use std::collections::BTreeMap;
 
-use self::conn::{LOCAL_ACK, UNUSED, bit};
+use self::conn::{LOCAL_ACK, UNUSED};
 use super::resend::Resend;
 use crate::base::rng::{Counter, mix};
-use crate::base::{Dur, SimTime, prefetch};
+use crate::base::{Dur, SimTime};
 use crate::redis::Message;
 use crate::trace::{ConnId, FactId, HostId};
 
@@ -67,9 +67,8 @@ const REAL_WAY: Dur = Dur::us(1);
 pub struct Network {
     pub model: NetModel,
     pub conns: Vec<Conn>,
-    /// The low bits of each connection's hosts. They are compact, so `ends_of` need not read all of
-    /// `conns`.
-    ends: Vec<[u16; 2]>,
+    /// A copy of each connection's hosts, so that `ends_of` need not read all of `conns`.
+    hosts: Vec<[HostId; 2]>,
     pub(crate) flights: Vec<InFlight>,
     free_flights: Vec<Flight>,
     /// Messages waiting to be sent or retransmitted, keyed by connection and side.
@@ -103,7 +102,7 @@ impl Network {
         Network {
             model,
             conns: Vec::new(),
-            ends: Vec::new(),
+            hosts: Vec::new(),
             flights: Vec::new(),
             free_flights: Vec::new(),
             waiting: BTreeMap::new(),
@@ -121,50 +120,41 @@ impl Network {
     }
 
     /// Starts a connection attempt using `id`, which must be free.
-    pub fn open(&mut self, id: ConnId, a: Attempt) {
-        let i = id.0 as usize;
-        let name = u64::from(a.client.0) << 32 | u64::from(a.server.0);
-        let rng = Counter::named(self.key, u64::from(a.bus), name, a.at.0);
-        let bit = |on: bool, bit: u16| if on { bit } else { 0 };
-        self.skip(id);
-        self.ends[i] = [a.client.0 as u16, a.server.0 as u16];
-        self.conns[i] = Conn {
-            hosts: [a.client, a.server],
-            tags: [a.tag, 0],
-            rng,
-            generation: self.conns[i].generation,
-            bits: bit::USED
-                | bit::OPEN << CLIENT
-                | bit(a.bus, bit::BUS)
-                | bit(a.zones_differ, bit::ZONES)
-                | bit(a.real, bit::REAL),
+    pub fn open(&mut self, id: ConnId, attempt: Attempt) {
+        let Attempt { client, server, bus, zones_differ, real, tag, at } = attempt;
+        let index = id.0 as usize;
+        // Ids are handed out in order.
+        if index == self.conns.len() {
+            self.conns.push(UNUSED);
+            self.hosts.push(UNUSED.hosts);
+        }
+        let name = u64::from(client.0) << 32 | u64::from(server.0);
+        self.hosts[index] = [client, server];
+        self.conns[index] = Conn {
+            hosts: [client, server],
+            tags: [tag, 0],
+            rng: Counter::named(self.key, u64::from(bus), name, at.0),
+            generation: self.conns[index].generation,
+            state: ConnState::Connecting,
+            is_bus: bus,
+            crosses_zones: zones_differ,
+            is_real: real && !bus,
+            is_open: [true, false],
             ..UNUSED
         };
     }
 
-    /// Makes room for an id without opening its connection. Ids are handed out in order.
-    #[inline]
-    pub(super) fn skip(&mut self, id: ConnId) {
-        if id.0 as usize == self.conns.len() {
-            self.conns.push(UNUSED);
-            self.ends.push([0; 2]);
-        }
-    }
-
     /// Returns the ends of connections that a host has, as the connection and the side.
     pub(super) fn ends_of(&self, host: HostId) -> Vec<(ConnId, usize)> {
-        const LANES: usize = 64;
-        let all = self.ends.as_flattened();
-        let low = host.0 as u16;
-        // `fold` does not stop early, so the compiler can use vector instructions.
-        let has_host = |chunk: &[u16]| chunk.iter().fold(false, |has, &end| has | (end == low));
-        let chunks =
-            all.chunks(LANES).zip((0..).step_by(LANES)).filter(|(chunk, _)| has_host(chunk));
-        let places = chunks
-            .flat_map(|(chunk, first)| (first..first + chunk.len()).filter(|&i| all[i] == low));
-        let ends = places.map(|i| (ConnId(i as u32 / 2), i % 2));
-        ends.filter(|&(id, side)| self.conn(id).is(bit::USED) && self.conn(id).hosts[side] == host)
-            .collect()
+        let mut ends = Vec::new();
+        for (index, hosts) in self.hosts.iter().enumerate() {
+            for side in [CLIENT, SERVER] {
+                if hosts[side] == host && self.conns[index].state != ConnState::Free {
+                    ends.push((ConnId(index as u32), side));
+                }
+            }
+        }
+        ends
     }
 
     /// Reseeds the latencies of existing and future connections.
@@ -184,7 +174,9 @@ impl Network {
 
     /// Returns the connection, unless its id has been freed since `generation`.
     pub fn current(&self, id: ConnId, generation: u16) -> Option<&Conn> {
-        self.conns.get(id.0 as usize).filter(|c| c.generation == generation && c.is(bit::USED))
+        self.conns
+            .get(id.0 as usize)
+            .filter(|c| c.generation == generation && c.state != ConnState::Free)
     }
 
     /// Frees a connection's id and drops its unsent messages.
@@ -193,7 +185,10 @@ impl Network {
             self.drop_waiting(id, side);
         }
         let c = self.conn_mut(id);
-        c.bits = 0;
+        c.state = ConnState::Free;
+        c.is_bus = false;
+        c.is_open = [false; 2];
+        c.is_stuck = [false; 2];
         c.wire_busy = [SimTime::ZERO; 2];
         c.generation = c.generation.wrapping_add(1);
     }
@@ -201,14 +196,10 @@ impl Network {
     // ---- messages -------------------------------------------------------------------------------
 
     /// Stores an outgoing message and returns its id.
-    #[inline(always)] // saves copying the message
     pub fn put(&mut self, message: Message, cause: FactId) -> Flight {
         match self.free_flights.pop() {
             Some(i) => {
-                let flight = &mut self.flights[i as usize];
-                // A free entry holds `Message::Newline`, which doesn't need dropping.
-                std::mem::forget(std::mem::replace(&mut flight.message, message));
-                flight.cause = cause;
+                self.flights[i as usize] = InFlight { message, cause };
                 i
             }
             None => {
@@ -218,7 +209,6 @@ impl Network {
         }
     }
 
-    #[inline(always)] // once for every packet
     pub(super) fn count_packet(&mut self, sender: HostId, bytes: u32) {
         self.bus_bytes[sender.0 as usize] += u64::from(bytes);
         self.bus_messages[sender.0 as usize] += 1;
@@ -229,7 +219,6 @@ impl Network {
     }
 
     /// Removes a message that was read or discarded, and frees its id.
-    #[inline(always)] // saves copying the message
     pub fn take(&mut self, i: Flight) -> Message {
         self.free_flights.push(i);
         std::mem::replace(&mut self.flights[i as usize].message, Message::Newline)
@@ -237,7 +226,7 @@ impl Network {
 
     /// Returns `side`'s queue of unsent messages, creating it if necessary.
     pub fn waiting_mut(&mut self, id: ConnId, side: usize) -> &mut Waiting {
-        self.conn_mut(id).set(bit::WAITING << side, true);
+        self.conn_mut(id).has_waiting[side] = true;
         self.waiting.entry((id, side)).or_default()
     }
     /// Returns `side`'s queue of unsent messages, if there is one.
@@ -251,7 +240,7 @@ impl Network {
         if !self.conn(id).waiting(side) {
             return None;
         }
-        self.conn_mut(id).set(bit::WAITING << side, false);
+        self.conn_mut(id).has_waiting[side] = false;
         self.waiting.remove(&(id, side))
     }
 
@@ -267,20 +256,6 @@ impl Network {
         !self.cuts.is_empty() && self.cuts.contains_key(&(from, to))
     }
 
-    /// Returns whether the link is cut or slowed down.
-    #[inline]
-    pub(super) fn is_disturbed(&self, from: HostId, to: HostId) -> bool {
-        self.is_cut(from, to) || !self.slow.is_empty() && self.slow.contains_key(&(from, to))
-    }
-
-    /// Asks the processor to load a connection.
-    #[inline]
-    pub(super) fn prefetch(&self, id: ConnId) {
-        if let Some(c) = self.conns.get(id.0 as usize) {
-            prefetch!(*c, c.hosts, c.bits);
-        }
-    }
-
     /// Returns the time at which the host finishes transmitting everything it has written to the
     /// connection so far.
     pub fn sent_by(&self, id: ConnId, host: HostId) -> SimTime {
@@ -290,13 +265,11 @@ impl Network {
 
     /// Returns a random one-way latency for data from `side`. Assumes that the receiver has been
     /// idle for a long time.
-    #[inline(never)]
     pub fn latency(&mut self, id: ConnId, side: usize, bytes: u32, at: SimTime) -> Dur {
         self.latency_to(id, side, bytes, Dur::MAX, at)
     }
 
     /// Like [`Network::latency`], for a reader that has been idle for `idle`.
-    #[inline(always)] // on the hot path of `carry`
     fn latency_to(&mut self, id: ConnId, side: usize, bytes: u32, idle: Dur, at: SimTime) -> Dur {
         let c = &mut self.conns[id.0 as usize];
         let model = &self.model;
@@ -304,7 +277,7 @@ impl Network {
             return REAL_WAY
                 + self.slow.get(&(c.hosts[side], c.hosts[1 - side])).copied().unwrap_or_default();
         }
-        let q = if c.is(bit::ZONES) { &model.latency_zones } else { &model.latency };
+        let q = if c.crosses_zones { &model.latency_zones } else { &model.latency };
         // The upper half of the random number determines the latency, and the lower half determines
         // whether the packet is lost.
         let draw = c.rng.u64();
@@ -329,8 +302,7 @@ impl Network {
 
     /// Sends `bytes` bytes from `side` to a reader that has been idle for `idle`. Returns the
     /// arrival time, which is never earlier than that of the previous data.
-    #[inline(always)]
-    pub fn carry(
+    pub fn transmit(
         &mut self,
         id: ConnId,
         side: usize,
@@ -375,7 +347,6 @@ impl Network {
     /// Records that data from `side` has reached the peer's kernel, which acknowledges it either
     /// immediately or after a delay. Anything more than one full segment is acknowledged
     /// immediately. linux: tcp_event_data_recv, __tcp_ack_snd_check
-    #[inline]
     pub fn received(&mut self, id: ConnId, side: usize, now: SimTime) {
         let latency = self.ack_latency();
         let mss = self.model.mss;
@@ -394,26 +365,25 @@ impl Network {
         a.measure();
         let paused = a.last_received == SimTime::ZERO || now.since(a.last_received) > RTO;
         a.last_received = now;
-        let mut quick = c.count();
         if paused {
-            quick = quick.max(c.acks.quick());
+            c.quick_acks = c.quick_acks.max(c.acks.quick_acks_after_pause());
         }
-        let is_quick = quick > 0 && !c.is(bit::INTERACTIVE);
-        quick -= u16::from(is_quick);
+        let is_quick = c.quick_acks > 0 && !c.is_interactive;
+        if is_quick {
+            c.quick_acks -= 1;
+        }
         if is_quick || is_long {
             c.acks.delay = 0;
             c.acks.acked_at = now + latency;
         } else {
             c.acks.delay = (DELAYED_ACK.0 + jitter) as u16;
         }
-        c.set_count(quick);
     }
 
     /// Records that the server has read data from the client. The server's kernel acknowledges it
     /// immediately, unless it is in interactive mode or expects more data, in which case it waits
     /// until the server sends data or the delayed-ACK timer fires. Returns whether an immediate ACK
     /// lets the client send queued data. linux: tcp_cleanup_rbuf
-    #[inline(always)] // once for every message
     pub fn read(&mut self, id: ConnId, reader: HostId, now: SimTime) -> bool {
         let latency = self.ack_latency();
         let c = self.conn_mut(id);
@@ -421,7 +391,7 @@ impl Network {
             return false;
         }
         let Some(delayed) = c.acks.delayed().filter(|&at| at > now) else { return false };
-        let at_once = c.acks.is_pushed() && !c.is(bit::INTERACTIVE);
+        let at_once = c.acks.is_pushed() && !c.is_interactive;
         if at_once {
             c.acks.acked_at = now + latency;
             c.acks.delay = 0;

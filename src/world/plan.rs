@@ -9,12 +9,13 @@ use crate::base::{Dur, Lang, Quantiles, address};
 use crate::params::{Config, MonitorConf, SentinelConf};
 use crate::redis::rules::{Rules, Version};
 use crate::redis::server::command;
-use crate::redis::{
-    Addr, Disk, access::Access, bus::LARGE_CLUSTER, machine::Machine, tools::clients::ClientSpec,
-};
+use crate::redis::{Addr, Disk, access::Access, machine::Machine, tools::clients::ClientSpec};
 
 #[doc(hidden)]
 pub use crate::deprecated::world::plan::*;
+
+/// The numbers of nodes with which trials share their formed clusters by default.
+const SHARED_SIZES: std::ops::RangeInclusive<usize> = 200..=1000;
 
 /// A deployment with its clients, and the steps of the scenario. Together with a seed, it
 /// determines a run.
@@ -45,7 +46,7 @@ impl Plan {
             self.formation,
             Formation::RedisCli { .. } | Formation::NodesConf { .. } | Formation::Seats(_)
         );
-        if is_cluster && (LARGE_CLUSTER..=1000).contains(&self.nodes.len()) { 2 } else { 0 }
+        if is_cluster && SHARED_SIZES.contains(&self.nodes.len()) { 2 } else { 0 }
     }
 
     /// Creates a plan with a loopback network, no clients and no steps.
@@ -199,7 +200,7 @@ impl NodeSpec {
     /// Creates a node at 127.0.0.1 with an empty disk and a correct clock. It does not run until a
     /// step starts it.
     pub fn new(name: impl Into<String>, conf: Config) -> NodeSpec {
-        // Every turn reads the rules. A thousand copies would not fit in the processor's cache.
+        // Nodes share the default rules.
         static RULES: LazyLock<Arc<Rules>> = LazyLock::new(Arc::default);
         NodeSpec {
             name: name.into(),

@@ -34,7 +34,6 @@ impl World {
         self.queue.push(self.now + after, Ev::Boot { host, life });
     }
 
-    #[cold]
     pub(super) fn boot(&mut self, host: HostId, life: u32) {
         let now = self.now;
         if self.hosts[host].life != life {
@@ -80,7 +79,7 @@ impl World {
         h.last_poll = now;
         h.fault = FactId::NONE;
         self.apply(host);
-        self.await_cron(host);
+        self.schedule_cron(host);
     }
 
     /// Terminates the process. The kernel closes its connections.
@@ -128,7 +127,6 @@ impl World {
         self.listeners.retain(|_, &mut (at, _)| at != host);
     }
 
-    #[cold]
     pub(super) fn persist(&mut self, host: HostId, write: DiskWrite) {
         self.copy(host, &write);
         let disk = &mut self.hosts[host].disk;

@@ -8,7 +8,7 @@ use std::cmp::Ordering;
 use dary_heap::QuaternaryHeap;
 
 use super::Ev;
-use crate::base::{Dur, SimTime};
+use crate::base::SimTime;
 use crate::trace::HostId;
 
 /// Cron ticks have ranks below this number. All other events have higher ranks.
@@ -47,141 +47,54 @@ impl PartialEq for Item {
 }
 impl Eq for Item {}
 
-/// [`Queue::soon`] takes this many events, whenever they are due.
-const SOON: usize = 16;
-/// It takes up to this many if they are due within [`HORIZON`] of the first. A large cluster has
-/// many packets in flight.
-const MAX_SOON: usize = 256;
-const HORIZON: Dur = Dur::ms(10);
-
 #[derive(Clone, Debug, Default)]
 pub struct Queue {
-    /// Some events, sorted with the earliest last. Most events are messages that arrive before
-    /// nearly everything else, so they need not pass through the heap.
-    soon: Vec<Item>,
     heap: QuaternaryHeap<Item>,
     /// Number of events pushed so far, excluding cron ticks.
     pushed: u64,
 }
 
 impl Queue {
-    #[inline]
     pub fn push(&mut self, at: SimTime, ev: Ev) {
         self.pushed += 1;
-        let item = Item { at, rank: AFTER_TICKS + self.pushed, ev };
-        if self.soon.len() < SOON { self.insert(item) } else { self.insert_among_many(item) }
+        self.heap.push(Item { at, rank: AFTER_TICKS + self.pushed, ev });
     }
 
     /// Schedules a cron tick for the host. Simultaneous ticks are ordered by host id, so the order
     /// does not depend on how often a cron timer was re-armed.
-    #[inline(always)] // once for every cron run
     pub fn push_tick(&mut self, at: SimTime, host: HostId, ev: Ev) {
-        let item = Item { at, rank: host.0.into(), ev };
-        // The ticks of a large cluster would fill `soon`.
-        if (host.0 as usize) < SOON / 2 && self.soon.len() < SOON {
-            self.insert(item)
-        } else {
-            self.heap.push(item)
-        }
-    }
-
-    /// Inserts an item into `soon`, searching from the earliest.
-    #[inline]
-    fn insert(&mut self, item: Item) {
-        let mut free = self.soon.len();
-        self.soon.push(item);
-        let soon = &mut self.soon[..=free];
-        while free > 0 && soon[free - 1].key() < item.key() {
-            soon[free] = soon[free - 1];
-            free -= 1;
-        }
-        soon[free] = item;
-    }
-
-    /// Inserts an item that has the highest rank so far.
-    #[inline(never)]
-    fn insert_among_many(&mut self, item: Item) {
-        let first = item.at.min(self.soon[self.soon.len() - 1].at);
-        if item.at.since(first) > HORIZON || self.soon.len() >= MAX_SOON {
-            return self.heap.push(item);
-        }
-        if self.soon[0].at.since(first) > HORIZON {
-            self.heap.push(self.soon.remove(0));
-        }
-        self.soon.insert(self.soon.partition_point(|later| later.at > item.at), item);
-    }
-
-    /// Returns the next event, and whether it is in `soon`.
-    #[inline]
-    fn next(&self) -> Option<(&Item, bool)> {
-        match (self.soon.last(), self.heap.peek()) {
-            (Some(soon), later) if later.is_none_or(|later| soon.key() < later.key()) => {
-                Some((soon, true))
-            }
-            (_, later) => Some((later?, false)),
-        }
+        self.heap.push(Item { at, rank: host.0.into(), ev });
     }
 
     /// Returns the time of the next event.
-    #[inline]
     pub fn next_time(&self) -> Option<SimTime> {
-        self.next().map(|(item, _)| item.at)
-    }
-
-    /// Returns the next `N` events without removing them, the earliest last. `None` if there are
-    /// fewer.
-    #[inline(always)]
-    pub(super) fn upcoming<const N: usize>(&mut self) -> Option<[Ev; N]> {
-        while let Some(&item) = self.heap.peek()
-            && self.soon.last_chunk::<N>().is_none_or(|next| item.key() < next[0].key())
-        {
-            self.pop_heap();
-            self.insert(item);
-        }
-        // `map` would not be inlined.
-        let items = self.soon.last_chunk::<N>()?;
-        let mut events = [Ev::Watch; N];
-        for i in 0..N {
-            events[i] = items[i].ev;
-        }
-        Some(events)
+        self.heap.peek().map(|item| item.at)
     }
 
     /// Calls `f` with every event, in no particular order. `f` cannot change the times of events.
     pub fn each_mut(&mut self, mut f: impl FnMut(&mut Ev)) {
         let mut items = std::mem::take(&mut self.heap).into_vec();
-        for item in items.iter_mut().chain(&mut self.soon) {
+        for item in &mut items {
             f(&mut item.ev);
         }
         self.heap = items.into();
     }
 
     pub fn pop(&mut self) -> Option<(SimTime, Ev)> {
-        self.pop_until(SimTime::MAX)
+        self.heap.pop().map(|item| (item.at, item.ev))
     }
 
     /// Pops the next event if it is due at or before `limit`.
-    #[inline(always)] // returning the event through memory would cost as much as finding it
     pub fn pop_until(&mut self, limit: SimTime) -> Option<(SimTime, Ev)> {
-        let (&item, is_soon) = self.next().filter(|(item, _)| item.at <= limit)?;
-        if is_soon {
-            self.soon.pop();
-        } else {
-            self.pop_heap();
-        }
-        Some((item.at, item.ev))
-    }
-
-    #[inline(never)]
-    fn pop_heap(&mut self) {
-        self.heap.pop();
+        if self.next_time()? <= limit { self.pop() } else { None }
     }
 
     pub fn len(&self) -> usize {
-        self.soon.len() + self.heap.len()
+        self.heap.len()
     }
+
     pub fn is_empty(&self) -> bool {
-        self.len() == 0
+        self.heap.is_empty()
     }
 }
 
@@ -250,12 +163,6 @@ mod tests {
                 now = at;
             }
             assert_eq!(q.len(), model.len());
-            if round % 1000 < 300 {
-                let next = model.values().take(3).copied().collect::<Vec<_>>();
-                let upcoming =
-                    q.upcoming().map(|[third, second, first]| [first, second, third].map(number));
-                assert_eq!(upcoming, next.try_into().ok());
-            }
             if round % 50_000 == 0 {
                 q = q.clone();
             }

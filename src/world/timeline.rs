@@ -76,7 +76,7 @@ impl Replay {
             }
             self.world.trace.events.clear();
             self.world.trace.level = self.level;
-            self.world.show_ticks();
+            self.world.stop_skipping_crons();
             self.has_begun = true;
         }
         self.run(self.to, &mut left, &mut step)

@@ -119,7 +119,6 @@ impl World {
 
     /// Schedules the steps that are waiting for this event. Network changes with no delay are
     /// applied immediately, so they affect messages that the host sends in the same turn.
-    #[cold]
     pub(super) fn trigger_steps(&mut self, event: FactId) {
         let (Some(e), Some(formed)) = (self.trace.get(event).cloned(), self.formed_at) else {
             return;

@@ -41,7 +41,7 @@ impl Weight {
     }
 
     fn add_server(&mut self, s: &Server) {
-        self.own += s.bus.as_ref().map_or(0, |b| b.table_bytes()) as u64;
+        self.own += s.bus.as_ref().map_or(0, |b| b.nodes.heap_bytes()) as u64;
         // The factors below are estimates. A command of 50 bytes takes 16 bytes in each server's
         // backlog, and 112 bytes that all servers share.
         let backlog = s.repl.backlog.as_ref().map_or(0, |b| b.memory());

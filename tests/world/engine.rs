@@ -87,7 +87,7 @@ fn memory_per_pair_of_nodes_is_small() {
     assert!(size_of::<Conn>() <= 88, "{}", size_of::<Conn>());
     let w = idle(60);
     let bytes: usize =
-        w.servers().filter_map(|(_, s)| s.bus.as_ref()).map(|b| b.table_bytes()).sum();
+        w.servers().filter_map(|(_, s)| s.bus.as_ref()).map(|b| b.nodes.heap_bytes()).sum();
     assert!(bytes / (60 * 60) <= 150, "{}", bytes / (60 * 60));
 }
 

@@ -10,7 +10,7 @@ use crate::advice::diagnosis::{
 use crate::explain::last_owners;
 use crate::redis::Addr;
 use crate::redis::bus::Bus;
-use crate::redis::bus::node::flag;
+use crate::redis::bus::node::Flags;
 use crate::redis::repl::LinkState;
 use crate::slot::{SLOTS, SlotSet};
 use crate::trace::{HostId, NodeId};
@@ -189,7 +189,7 @@ pub(in crate::advice) fn knows(w: &World, bus: &Bus, node: HostId) -> bool {
     let at = w.names.endpoint_of(row.endpoint);
     let found = at.ip.and_then(|ip| w.host_at(Addr { ip, port: at.port }));
     // An announced address may belong to a gateway.
-    !row.is(flag::NOADDR) && (found == Some(node) || is_announced(w, node))
+    !row.is(Flags::NOADDR) && (found == Some(node) || is_announced(w, node))
 }
 
 fn is_announced(w: &World, node: HostId) -> bool {
@@ -200,9 +200,7 @@ fn is_announced(w: &World, node: HostId) -> bool {
 fn agrees(bus: &Bus, own: &Bus) -> bool {
     let me = own.me();
     bus.find(me.id).map(|row| bus.row(row)).is_some_and(|row| {
-        !row.is(flag::PFAIL | flag::FAIL)
-            && row.slots == me.slots
-            && bus.master_of(row) == own.master_of(me)
+        !row.is(Flags::FAILING) && row.slots == me.slots && bus.master_of(row) == own.master_of(me)
     })
 }
 

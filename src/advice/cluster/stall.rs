@@ -7,7 +7,7 @@ use crate::advice::diagnosis::{Diagnosis, ProblemKind, Stall};
 use crate::explain::gate::Gate;
 use crate::explain::last_owners;
 use crate::redis::bus::Bus;
-use crate::redis::bus::node::{Row, flag};
+use crate::redis::bus::node::{Flags, Row};
 use crate::redis::bus::nodes_conf::flags_text;
 use crate::trace::{HostId, NodeId};
 use crate::world::World;
@@ -33,7 +33,7 @@ fn row(bus: &Bus, id: NodeId) -> Option<&Row> {
 }
 
 fn is_flagged(row: &Row) -> bool {
-    row.is(flag::PFAIL | flag::FAIL)
+    row.is(Flags::FAILING)
 }
 
 fn stall_of(w: &World, diagnosis: &Diagnosis, master: HostId, id: NodeId) -> Option<Stall> {

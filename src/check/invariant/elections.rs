@@ -3,7 +3,7 @@
 use super::{InvariantId, Monitor, served_by};
 use crate::base::Dur;
 use crate::check::{judge::running, violation};
-use crate::redis::bus::node::{NO_ROW, flag};
+use crate::redis::bus::node::Flags;
 use crate::trace::{Event, Fact, FailoverKind, NodeId};
 use crate::world::{World, plan::Action};
 
@@ -34,7 +34,7 @@ impl Monitor {
     pub(super) fn vote(&mut self, w: &World, e: &Event, to: NodeId, epoch: u64) {
         let Some(bus) = w.bus(e.host) else { return };
         let master = bus.find(to).map(|r| bus.row(r).slaveof).filter(|&master| master != NO_ROW);
-        let is_down = master.is_some_and(|master| bus.row(master).is(flag::PFAIL | flag::FAIL));
+        let is_down = master.is_some_and(|master| bus.row(master).is(Flags::FAILING));
         if let Some(before) = self.votes.insert((bus.me().id, epoch), Vote { to, is_down }) {
             let who = w.names.host_name(e.host);
             let a = w.names.nick(before.to);

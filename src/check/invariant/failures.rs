@@ -3,7 +3,7 @@
 use super::{InvariantId, Monitor};
 use crate::base::{Dur, SimTime};
 use crate::check::violation;
-use crate::redis::bus::node::flag;
+use crate::redis::bus::node::Flags;
 use crate::trace::{Event, HostId, NodeId};
 use crate::world::World;
 
@@ -30,7 +30,7 @@ impl Monitor {
     /// Records which nodes a starting process suspects according to its nodes.conf.
     pub(super) fn suspicions_of(&mut self, w: &World, host: HostId) {
         let Some(bus) = w.bus(host) else { return };
-        for row in bus.in_order().filter(|r| r.is(flag::PFAIL | flag::FAIL)) {
+        for row in bus.in_order().filter(|r| r.is(Flags::FAILING)) {
             self.suspect(host, row.id, SimTime::MAX);
         }
     }
@@ -38,7 +38,7 @@ impl Monitor {
     pub(super) fn fail(&mut self, w: &World, e: &Event, node: NodeId, needed: u32) {
         self.suspect(e.host, node, SimTime::MAX);
         let Some(bus) = w.bus(e.host) else { return };
-        if bus.me().is(flag::SLAVE) {
+        if bus.me().is_replica() {
             self.met.insert(InvariantId::FailByReplica);
         }
         let window = Dur::ms(bus.conf.cluster_node_timeout * REPORT_VALIDITY) + REPORT_SLACK;
@@ -64,5 +64,5 @@ fn is_or_was_master(w: &World, host: HostId) -> bool {
         return bus.me().is_master();
     }
     let file = w.hosts.get(host).and_then(|h| h.disk.nodes_conf.as_ref());
-    file.and_then(|f| f.myself()).is_some_and(|(_, flags)| flags & flag::MASTER != 0)
+    file.and_then(|f| f.myself()).is_some_and(|(_, flags)| flags & Flags::MASTER != 0)
 }

@@ -205,7 +205,7 @@ impl Monitor {
                 if !self.asked.insert(e.host) {
                     self.met.insert(InvariantId::ElectionRepeated);
                 }
-                if w.bus(e.host).is_some_and(|bus| bus.manual.end != 0) {
+                if w.bus(e.host).is_some_and(|bus| bus.manual.is_running()) {
                     self.ordered.insert(e.host);
                 } else {
                     self.ordered.remove(&e.host);

@@ -3,7 +3,7 @@
 use super::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
 use crate::base::{Id as _, Lang, SimTime, tr};
 use crate::explain::{self, Ballot, Failover};
-use crate::redis::bus::node::flag;
+use crate::redis::bus::node::Flags;
 use crate::report::{Cell, Column, Report, Table, Tone};
 use crate::trace::text::{denied_in, headline_in};
 use crate::trace::{Event, Fact, FailoverKind};
@@ -106,7 +106,7 @@ fn add_ballot(report: &mut Report, w: &World, failover: &Failover, ballot: &Ball
     }
     for &host in &ballot.silent {
         let is_empty =
-            w.bus(host).is_some_and(|bus| bus.me().is(flag::MASTER) && bus.me().numslots == 0);
+            w.bus(host).is_some_and(|bus| bus.me().is_master() && bus.me().numslots == 0);
         let why = if is_empty {
             tr!("has no slots, so it has no vote", "没有槽，所以没有投票权")
         } else {

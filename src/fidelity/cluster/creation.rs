@@ -48,7 +48,7 @@ impl Recorder<'_> {
                 self.takes(VIEW);
                 let now = self.now();
                 let Some(bus) = self.w.bus(h) else { continue };
-                let real = bus.in_order().filter(|r| !r.is(flag::HANDSHAKE)).count();
+                let real = bus.in_order().filter(|r| !r.is(Flags::HANDSHAKE)).count();
                 if bus.nodes.len() > 1 && meet.is_none() {
                     meet = Some(now);
                 }
@@ -108,7 +108,7 @@ impl Recorder<'_> {
         let count = |r: &Self| -> [u64; 4] {
             let sent = || r.w.servers().filter_map(|(_, s)| Some(&s.bus.as_ref()?.stats_sent));
             let of = |k: u16| sent().map(|sent| sent[usize::from(k)]).sum();
-            [of(kind::PING), of(kind::PONG), sent().flatten().sum(), r.w.net.bus_bytes.iter().sum()]
+            [of(Kind::Ping), of(Kind::Pong), sent().flatten().sum(), r.w.net.bus_bytes.iter().sum()]
         };
         let before = count(self);
         self.w.run_for(Dur::secs(self.o.idle_s));

@@ -20,7 +20,7 @@ use std::{collections::BTreeMap, net::Ipv4Addr, sync::Arc};
 use super::script::{Script as _, script};
 use crate::base::{Dur, Quantiles, Rng, SimTime};
 use crate::lab::measure::round1;
-use crate::redis::bus::{node::flag, packet::kind};
+use crate::redis::bus::{node::Flags, packet::Kind};
 use crate::redis::tools::clients::{Answer, Client, ClientSpec, Outcome, Write};
 use crate::redis::{data::keyspace::Object, tools::cli::Admin};
 use crate::slot::key_slot;
@@ -396,7 +396,7 @@ impl<'a> Recorder<'a> {
         let Some(bus) = self.w.bus(self.nodes[0]) else { return Vec::new() };
         let Some(m) = self.w.node_id(master).and_then(|id| bus.find(id)) else { return Vec::new() };
         let mut v: Vec<HostId> =
-            bus.replicas_of(m).filter_map(|r| self.w.names.owner(bus.row(r).id)).collect();
+            bus.nodes.replicas_of(m).filter_map(|r| self.w.names.owner(bus.row(r).id)).collect();
         v.sort();
         v
     }

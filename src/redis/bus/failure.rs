@@ -1,11 +1,11 @@
 //! Failure detection: PFAIL (this node's own opinion), failure reports (other nodes' opinions),
 //! FAIL (agreed by a majority of the masters), and the cluster state.
 
-use super::super::Cx;
-use super::super::rules::{PfailCheck, ReportEnds};
-use super::node::{ME, RowIdx, flag};
-use super::packet::{Body, kind};
-use super::{Bus, Host, todo};
+use super::node::{Flags, ME, Node};
+use super::packet::{Body, Kind};
+use super::{Bus, Host, Todo, time::Mstime};
+use crate::redis::Cx;
+use crate::redis::rules::{PfailCheck, ReportEnds};
 use crate::trace::{Fact, FactId, FailClearReason, Level, NodeId};
 
 /// A report older than this many node timeouts is dropped. redis:
@@ -20,26 +20,131 @@ const FAIL_UNDO_TIME_MULT: u64 = 2;
 const WRITABLE_DELAY_MS: u64 = 2000;
 /// Bounds on how long a master waits after leaving a minority partition before it accepts queries
 /// again. redis: CLUSTER_MIN_REJOIN_DELAY, CLUSTER_MAX_REJOIN_DELAY @7.0.15
-const REJOIN_DELAY_MS: std::ops::RangeInclusive<u64> = 500..=5000;
+const MIN_REJOIN_DELAY_MS: u64 = 500;
+const MAX_REJOIN_DELAY_MS: u64 = 5000;
 
 impl Bus {
+    // ---- PFAIL ----------------------------------------------------------------------------------
+
     /// Marks an unresponsive node as PFAIL. Some versions escalate to FAIL at once if enough
     /// masters have reported it.
-    pub(super) fn mark_pfail(&mut self, cx: &mut Cx<'_>, host: &Host, r: RowIdx) {
-        assert!(!self.row(r).is(flag::PFAIL | flag::FAIL), "PFAIL is set once");
-        self.set_flags(r, flag::PFAIL, 0);
-        let node = self.row(r).id;
-        let fact = cx.emit(Fact::Pfail { node });
-        self.row_mut(r).rare_mut().because = fact;
+    pub(super) fn mark_pfail(&mut self, cx: &mut Cx<'_>, host: &Host, node: Node) {
+        assert!(!self.row(node).is(Flags::FAILING), "PFAIL is set once");
+        self.row_mut(node).flags.insert(Flags::PFAIL);
+        let because = cx.emit(Fact::Pfail { node: self.id(node) });
+        self.row_mut(node).rare_mut().because = because;
         let me = self.me();
-        let counts = match cx.rules.cluster.pfail_checks_quorum {
+        let checks_quorum = match cx.rules.cluster.pfail_checks_quorum {
             PfailCheck::Nobody => false,
             PfailCheck::SoleMaster => me.may_vote() && self.size == 1,
             PfailCheck::IfSoleVoter => me.is_master() && self.size == 1,
             PfailCheck::Masters => me.may_vote(),
         };
-        if counts {
-            self.mark_as_failing_if_needed(cx, host, r);
+        if checks_quorum {
+            self.mark_as_failing_if_needed(cx, host, node);
+        }
+    }
+
+    // ---- failure reports ------------------------------------------------------------------------
+
+    /// Adds or renews a failure report. Returns true if it is new.
+    ///
+    /// redis: clusterNodeAddFailureReport @7.0.15
+    pub(super) fn add_failure_report(&mut self, cx: &Cx<'_>, failing: Node, sender: Node) -> bool {
+        let mut time_ms = cx.now.ms();
+        if cx.rules.cluster.report_rounded {
+            if self.nodes.summary(failing).is(Flags::FAIL) {
+                return false;
+            }
+            time_ms = time_ms / 1000 * 1000 + 999;
+        }
+        self.nodes.add_report(failing, sender, time_ms)
+    }
+
+    /// Returns true if there was such a report. redis: clusterNodeDelFailureReport @7.0.15
+    pub(super) fn remove_failure_report(&mut self, cx: &Cx<'_>, node: Node, sender: Node) -> bool {
+        let existed = self.nodes.remove_report(node, sender);
+        if existed {
+            self.clean_up_failure_reports(cx, node);
+        }
+        existed
+    }
+
+    /// redis: clusterNodeFailureReportsCount @7.0.15
+    pub fn count_failure_reports(&mut self, cx: &Cx<'_>, node: Node) -> u32 {
+        self.clean_up_failure_reports(cx, node);
+        self.nodes.report_count(node)
+    }
+
+    /// redis: clusterNodeCleanupFailureReports @7.0.15
+    fn clean_up_failure_reports(&mut self, cx: &Cx<'_>, node: Node) {
+        if self.nodes.report_count(node) == 0 {
+            return;
+        }
+        let validity = self.node_timeout() * REPORT_VALIDITY_MULT;
+        self.nodes.remove_reports_before(node, cx.now.ms().saturating_sub(validity));
+        if cx.rules.cluster.report_ends == ReportEnds::WithVote {
+            self.nodes.remove_reports_without_vote();
+        }
+    }
+
+    // ---- FAIL -----------------------------------------------------------------------------------
+
+    /// Marks a PFAIL node as FAIL if a majority of the masters report it. This node's own PFAIL
+    /// counts as a report if it is a master (since Valkey 7.2.6, only if it has slots). Replicas
+    /// also mark nodes and broadcast FAIL.
+    ///
+    /// redis: markNodeAsFailingIfNeeded @7.0.15
+    pub(super) fn mark_as_failing_if_needed(&mut self, cx: &mut Cx<'_>, host: &Host, node: Node) {
+        let summary = self.nodes.summary(node);
+        if !summary.is(Flags::PFAIL) || summary.is(Flags::FAIL) {
+            return;
+        }
+        let needed = self.quorum();
+        let mut reports = self.count_failure_reports(cx, node);
+        if self.may_report(cx, ME) {
+            reports += 1;
+        }
+        if reports < needed {
+            return;
+        }
+        cx.cause = self.row(node).rare().because.or(cx.cause);
+        let because = cx.emit(Fact::FailQuorum { node: self.id(node), reports, needed });
+        self.mark_fail(cx, node, because);
+        self.broadcast_fail(cx, host, node);
+        self.todo |= Todo::UPDATE_STATE | Todo::SAVE_CONFIG;
+    }
+
+    /// redis: clusterSendFail @7.0.15
+    pub(super) fn broadcast_fail(&mut self, cx: &mut Cx<'_>, host: &Host, node: Node) {
+        let packet = self.build_packet(cx, host, Kind::Fail, Body::Fail(self.id(node)));
+        self.broadcast(cx, &packet);
+    }
+
+    /// redis: the FAIL branch of clusterProcessPacket @7.0.15
+    pub(super) fn receive_fail(&mut self, cx: &mut Cx<'_>, from: NodeId, about: NodeId) {
+        let Some(failing) = self.find(about) else { return };
+        if self.row(failing).is(Flags::FAIL | Flags::MYSELF) {
+            return;
+        }
+        let because = cx.emit(Fact::FailMessage { from, node: about });
+        self.mark_fail(cx, failing, because);
+        self.todo |= Todo::SAVE_CONFIG | Todo::UPDATE_STATE;
+    }
+
+    pub(super) fn mark_fail(&mut self, cx: &Cx<'_>, node: Node, because: FactId) {
+        assert!(node != ME && !self.row(node).failed(), "FAIL is set once, and never about myself");
+        self.change_flags(node, Flags::FAIL, Flags::PFAIL);
+        self.row_mut(node).rare_mut().fail_time = Some(cx.now.into());
+        self.row_mut(node).rare_mut().because = because;
+        // Keep the cause, because the resulting failover is only scheduled later, in the cron or at
+        // the end of this event loop iteration.
+        self.because = because;
+        if self.me().slaveof == Some(node) {
+            self.me_mut().master_failed = cx.rules.cluster.best_replica_does_not_wait;
+            if cx.rules.cluster.fail_schedules_failover {
+                self.todo |= Todo::HANDLE_FAILOVER;
+            }
         }
     }
 
@@ -47,181 +152,71 @@ impl Bus {
     /// master that has no slots or was not replaced in time.
     ///
     /// redis: the PONG part of clusterProcessPacket, clearNodeFailureIfNeeded @7.0.15
-    #[inline]
-    pub(super) fn clear_failure(&mut self, cx: &mut Cx<'_>, r: RowIdx, now: u64) {
-        let row = self.row(r);
-        let node = row.id;
+    pub(super) fn clear_failure_if_needed(&mut self, cx: &mut Cx<'_>, node: Node) {
+        let row = self.row(node);
+        let id = row.id;
         if row.timed_out() {
-            self.set_flags(r, 0, flag::PFAIL);
-            self.todo |= todo::SAVE_CONFIG | todo::UPDATE_STATE;
-            cx.note(Level::Headline, || Fact::PfailCleared { node });
+            self.row_mut(node).flags.remove(Flags::PFAIL);
+            self.todo |= Todo::SAVE_CONFIG | Todo::UPDATE_STATE;
+            cx.note(Level::Headline, || Fact::PfailCleared { node: id });
         } else if row.failed() {
-            let why = if row.is(flag::SLAVE) {
+            let failed_for = Mstime::from(cx.now).since(row.rare().fail_time);
+            let why = if row.is_replica() {
                 FailClearReason::ReplicaReachable
             } else if row.numslots == 0 {
                 FailClearReason::MasterWithoutSlots
-            } else if now.saturating_sub(row.rare().fail_time)
-                > self.node_timeout * FAIL_UNDO_TIME_MULT
-            {
+            } else if failed_for > self.node_timeout() * FAIL_UNDO_TIME_MULT {
                 FailClearReason::NobodyServesItsSlots
             } else {
                 return;
             };
-            self.set_flags(r, 0, flag::FAIL);
-            self.todo |= todo::SAVE_CONFIG | todo::UPDATE_STATE;
-            cx.emit(Fact::FailCleared { node, why });
+            self.row_mut(node).flags.remove(Flags::FAIL);
+            self.todo |= Todo::SAVE_CONFIG | Todo::UPDATE_STATE;
+            cx.emit(Fact::FailCleared { node: id, why });
         }
     }
 
-    /// Adds or renews a failure report. Returns true if the reporter is new. redis:
-    /// clusterNodeAddFailureReport @7.0.15
-    pub(super) fn add_failure_report(&mut self, cx: &mut Cx<'_>, r: RowIdx, by: RowIdx) -> bool {
-        let mut now = cx.now.ms();
-        if cx.rules.cluster.report_rounded {
-            if self.nodes.is(r, flag::FAIL) {
-                return false;
-            }
-            now = now / 1000 * 1000 + 999;
-        }
-        self.nodes.add_report(r, by, now)
-    }
+    // ---- the cluster state ----------------------------------------------------------------------
 
-    /// Removes a failure report. Returns true if there was one. redis:
-    /// clusterNodeDelFailureReport @7.0.15
-    pub(super) fn remove_failure_report(&mut self, cx: &mut Cx<'_>, r: RowIdx, by: RowIdx) -> bool {
-        let had = self.nodes.reports.remove(r, by);
-        if had {
-            self.drop_old_reports(cx, r);
-        }
-        had
-    }
-
-    /// redis: clusterNodeFailureReportsCount @7.0.15
-    pub fn failure_reports(&mut self, cx: &Cx<'_>, r: RowIdx) -> u32 {
-        self.drop_old_reports(cx, r);
-        self.nodes.reports_of(r)
-    }
-
-    fn drop_old_reports(&mut self, cx: &Cx<'_>, r: RowIdx) {
-        if self.nodes.reports_of(r) == 0 {
-            return;
-        }
-        let oldest = cx.now.ms().saturating_sub(self.node_timeout * REPORT_VALIDITY_MULT);
-        self.nodes.reports.drop_before(r, oldest);
-        if cx.rules.cluster.report_ends == ReportEnds::WithVote {
-            self.nodes.drop_reports_without_vote();
-        }
-    }
-
-    /// Marks a PFAIL node as FAIL if a majority of the masters report it. This node's own PFAIL
-    /// counts as a report if it is a master (since Valkey 7.2.6, only if it has slots). Replicas
-    /// also mark nodes and broadcast FAIL.
-    ///
-    /// redis: markNodeAsFailingIfNeeded @7.0.15
-    pub(super) fn mark_as_failing_if_needed(&mut self, cx: &mut Cx<'_>, host: &Host, r: RowIdx) {
-        if !self.nodes.is(r, flag::PFAIL) || self.nodes.is(r, flag::FAIL) {
-            return;
-        }
-        let needed = self.size / 2 + 1;
-        let mut reports = self.failure_reports(cx, r);
-        let me = self.me();
-        if me.is_master() && (me.numslots > 0 || !cx.rules.cluster.only_voters_count) {
-            reports += 1;
-        }
-        if reports < needed {
-            return;
-        }
-        let node = self.row(r).id;
-        let own = self.row(r).rare().because;
-        let cause = own.or(cx.cause);
-        cx.cause = cause;
-        let fact = cx.emit(Fact::FailQuorum { node, reports, needed });
-        self.declare_fail(cx, host, r, fact);
-        self.todo |= todo::UPDATE_STATE | todo::SAVE_CONFIG;
-    }
-
-    /// Marks the node as FAIL and broadcasts it.
-    pub(super) fn declare_fail(
-        &mut self,
-        cx: &mut Cx<'_>,
-        host: &Host,
-        r: RowIdx,
-        because: FactId,
-    ) {
-        self.mark_fail(cx, r, because);
-        let packet = self.packet(cx, host, kind::FAIL, Body::Fail(self.row(r).id));
-        self.broadcast(cx, &packet);
-    }
-
-    /// redis: the FAIL branch of clusterProcessPacket @7.0.15
-    pub(super) fn receive_fail(&mut self, cx: &mut Cx<'_>, from: NodeId, about: NodeId) {
-        let Some(r) = self.find(about) else { return };
-        if self.row(r).is(flag::FAIL | flag::MYSELF) {
-            return;
-        }
-        let fact = cx.emit(Fact::FailMessage { from, node: about });
-        self.mark_fail(cx, r, fact);
-        self.todo |= todo::SAVE_CONFIG | todo::UPDATE_STATE;
-    }
-
-    fn mark_fail(&mut self, cx: &Cx<'_>, r: RowIdx, because: FactId) {
-        assert!(r != ME && !self.row(r).failed(), "FAIL is set once, and never about myself");
-        self.set_flags(r, flag::FAIL, flag::PFAIL);
-        let now = cx.now.ms();
-        let mut row = self.row_mut(r);
-        let rare = row.rare_mut();
-        rare.fail_time = now;
-        rare.because = because;
-        drop(row);
-        // Keep the cause, because the resulting failover is only scheduled later, in the cron or at
-        // the end of this event loop iteration.
-        self.because = because;
-        if self.me().slaveof == r {
-            self.me_mut().master_failed = cx.rules.cluster.best_replica_does_not_wait;
-            if cx.rules.cluster.fail_schedules_failover {
-                self.todo |= todo::HANDLE_FAILOVER;
-            }
-        }
+    /// Returns the number of masters that make a majority.
+    pub(super) fn quorum(&self) -> u32 {
+        self.size / 2 + 1
     }
 
     /// Returns whether this node is a master that started less than two seconds ago and whose
     /// cluster state is still `fail`. The delay gives other nodes time to tell it that it has been
     /// replaced.
-    pub(super) fn has_just_started(&self, now: u64) -> bool {
-        let may_serve = self.first_call_time + WRITABLE_DELAY_MS;
-        self.me().is_master() && !self.state_ok && (self.first_call_time == 0 || now < may_serve)
+    pub(super) fn has_just_started(&self, now: Mstime) -> bool {
+        let is_early = self.first_call_time.is_none_or(|start| now < start + WRITABLE_DELAY_MS);
+        self.me().is_master() && !self.state_ok && is_early
     }
 
     /// Recomputes the cluster state as this node sees it.
     ///
     /// redis: clusterUpdateState @7.0.15
     pub fn update_state(&mut self, cx: &mut Cx<'_>) {
-        let now = cx.now.ms();
-        self.todo &= !todo::UPDATE_STATE;
-        if self.first_call_time == 0 {
-            self.first_call_time = now;
-        }
+        let now = Mstime::from(cx.now);
+        self.todo.remove(Todo::UPDATE_STATE);
+        self.first_call_time.get_or_insert(now);
         // Until the startup delay has passed, `size` keeps its initial value of 1.
         if self.has_just_started(now) {
             return;
         }
+
         let voters = self.nodes.voters();
-        let mut ok = true;
-        if self.conf.cluster_require_full_coverage
-            && (self.owners.unowned() > 0 || voters.failed > 0)
-        {
-            ok = false;
-        }
+        let is_covered = self.owners.unowned() == 0 && voters.failed == 0;
+        let mut ok = is_covered || !self.conf.cluster_require_full_coverage;
         self.size = voters.all;
-        if voters.reachable < voters.all / 2 + 1 {
+        if voters.reachable < self.quorum() {
             ok = false;
-            self.among_minority_time = now;
+            self.among_minority_time = Some(now);
         }
         if ok == self.state_ok {
             return;
         }
-        let rejoin = self.node_timeout.clamp(*REJOIN_DELAY_MS.start(), *REJOIN_DELAY_MS.end());
-        if ok && self.me().is_master() && now.saturating_sub(self.among_minority_time) < rejoin {
+
+        let rejoin_delay = self.node_timeout().clamp(MIN_REJOIN_DELAY_MS, MAX_REJOIN_DELAY_MS);
+        if ok && self.me().is_master() && now.since(self.among_minority_time) < rejoin_delay {
             return;
         }
         self.state_ok = ok;

@@ -1,24 +1,20 @@
 //! The gossip section of PING, PONG and MEET, which contains the sender's view of some other nodes.
 //!
-//! To add a field, declare it in [`Profile`], fill it in `table::profile_of` and read it in
-//! `Bus::process_news`.
+//! To add a field, declare it in [`Gossip`], fill it in `Bus::gossip_about` and read it in
+//! `Bus::process_entry`. If it says something about healthy nodes, `NodeTable::absorb` must leave
+//! such entries alone.
 
-use super::super::registry::{Profile, ProfileId, Registry};
-use super::super::{Cx, rules::ReportEnds};
-use super::node::{ME, Row, RowIdx, flag};
-use super::packet::{Body, Packet};
-use super::{Bus, Host, LARGE_CLUSTER, recent::Block, table::NodeTable};
+use super::node::{Flags, Heartbeat, ME, Node, Row};
+use super::table::NodeSet;
+use super::{Bus, Host, time::Mstime};
 use crate::base::rng::{Counter, scale};
+use crate::redis::{Cx, registry::EndpointId, rules::ReportEnds};
 use crate::trace::{Fact, Level, NodeId};
 
-/// Redis gives up on a section after this many draws per entry that it wants.
-const TRIES_PER_ENTRY: usize = 3;
-/// In 256ths, how likely these draws are to hit a bucket, for each percent of the nodes wanted.
-/// There are about 0.6 buckets per node.
-const ODDS_PER_PERCENT: u32 = 13;
-/// Nodes are drawn in rounds of at most this many. A round ends with a whole random number, so this
-/// affects the results.
-const ROUND: usize = 16;
+/// Redis gives up on a section after this many draws for each entry that it wants.
+const DRAWS_PER_ENTRY: usize = 3;
+/// The most nodes that are drawn from one [`Halves`]. Changing it changes the run of a seed.
+const MAX_BATCH: usize = 16;
 /// A gossiped PONG time more than this far in the future is ignored.
 const FUTURE_TOLERANCE_MS: u64 = 500;
 /// In a cluster with more masters than this, only the first failure report about a node is traced
@@ -26,374 +22,276 @@ const FUTURE_TOLERANCE_MS: u64 = 500;
 const MAX_HEADLINE_REPORTERS: u32 = 100;
 
 /// One entry of a packet's gossip section. redis: cluster.h clusterMsgDataGossip @7.0.15
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Gossip {
-    pub about: ProfileId,
-    /// Time of the node's latest PONG that the sender knows of, in Unix seconds. Zero if there is
-    /// none, or if the node is failing, because receivers ignore the time in that case.
-    pub pong_received: u32,
+    pub id: NodeId,
+    pub endpoint: EndpointId,
+    pub flags: Flags,
+    /// The node's latest PONG that the sender knows of, in Unix seconds as on the wire.
+    pub pong_second: u32,
 }
 
-/// The gossip section of a packet.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Section {
-    pub entries: Vec<Gossip>,
-    /// In a large cluster, the entries about healthy nodes, with times that count from `base`.
-    pub(crate) blocks: Vec<Block>,
-    pub(super) base: u32,
-    /// The number of entries on the wire.
-    pub len: u32,
-}
-
-impl NodeTable {
-    /// Returns the number of entries that a section should have.
-    #[inline]
-    pub(super) fn wanted(&self) -> usize {
-        (self.len() * self.percent as usize / 100).max(3).min(self.len().saturating_sub(2))
+impl Gossip {
+    pub fn is_failing(&self) -> bool {
+        self.flags.intersects(Flags::FAILING)
     }
 
-    /// Fills `section` with different nodes, each drawn at random. Returns the number of entries,
-    /// which have no times yet.
-    #[inline(never)] // its loop needs all the registers
-    fn draw(&self, rng: &mut Counter, skipped: Option<RowIdx>, section: &mut [Gossip]) -> usize {
-        const WORDS: usize = LARGE_CLUSTER.div_ceil(64);
-        // `mentioned` has the nodes that are already in the section, and the one to skip.
-        let mut mentioned = [0u64; WORDS];
-        let ineligible = self.ineligible.words();
-        let bit = |r: RowIdx| (usize::from(r) / 64 % WORDS, 1 << (r % 64));
-        if let Some((word, bit)) = skipped.map(bit) {
-            mentioned[word] |= bit;
+    pub fn pong_received(&self) -> Option<Mstime> {
+        Mstime::read(u64::from(self.pong_second) * 1000)
+    }
+}
+
+/// Makes two random 32-bit numbers of each 64-bit one.
+struct Halves<'a> {
+    rng: &'a mut Counter,
+    upper: Option<u32>,
+}
+
+impl Halves<'_> {
+    fn next(&mut self) -> u32 {
+        if let Some(upper) = self.upper.take() {
+            return upper;
         }
-        // Number of nodes that can still be picked: initially all but the sender and the receiver.
-        let mut fresh = self.len().saturating_sub(2);
-        let mut tries = section.len() * TRIES_PER_ENTRY;
-        let mut filled = 0;
-        while let mut left @ 1.. = (section.len() - filled).min(fresh).min(tries).min(ROUND) {
-            tries -= left;
-            while left > 0 {
-                let random = rng.u64();
-                for half in 0..2 {
-                    let (r, true) = self.dict.pick((random >> (32 * half)) as u32) else {
-                        continue;
-                    };
-                    let (word, bit) = bit(r);
-                    if ineligible[word] & bit != 0 {
-                        fresh -= usize::from(r != ME && !self.is(r, flag::PFAIL));
-                    } else if mentioned[word] & bit == 0 {
-                        mentioned[word] |= bit;
-                        section[filled].about = self.profiles[usize::from(r)];
-                        filled = filled + 1;
-                        fresh = fresh - 1;
-                    }
-                    left -= 1;
-                    if left == 0 {
-                        break;
-                    }
+        let both = self.rng.u64();
+        self.upper = Some((both >> 32) as u32);
+        both as u32
+    }
+}
+
+// ---- sending ------------------------------------------------------------------------------------
+
+impl Bus {
+    /// Returns the section for one packet. By default, it covers a tenth of the nodes (at least
+    /// three), followed by the PFAIL nodes.
+    ///
+    /// redis: the gossip part of clusterSendPing @7.0.15
+    pub(super) fn build_gossip(&mut self, cx: &Cx<'_>, receiver: Option<Node>) -> Vec<Gossip> {
+        let rules = &cx.rules.cluster;
+        // The sender and the receiver are no news to the receiver.
+        let fresh_nodes = self.nodes.len().saturating_sub(2);
+        let wanted = (self.nodes.len() * self.gossip_percent / 100).max(3).min(fresh_nodes);
+        let left_out = if rules.gossips_about_receiver { None } else { receiver };
+
+        let mut section = Vec::with_capacity(wanted + self.stats_pfail_nodes);
+        if rules.gossip_consecutive {
+            self.add_consecutive_nodes(&mut section, wanted, left_out);
+        } else {
+            self.add_random_nodes(&mut section, wanted, fresh_nodes, left_out);
+        }
+        self.add_suspected_nodes(&mut section);
+        section
+    }
+
+    fn add_random_nodes(
+        &mut self,
+        section: &mut Vec<Gossip>,
+        wanted: usize,
+        mut fresh_nodes: usize,
+        left_out: Option<Node>,
+    ) {
+        let mut mentioned = NodeSet::default();
+        let mut draws_left = wanted * DRAWS_PER_ENTRY;
+        let mut rng = self.rng_gossip.clone();
+        while fresh_nodes > 0 && section.len() < wanted && draws_left > 0 {
+            // All three conditions of the loop hold for at least this many draws.
+            let batch = fresh_nodes.min(wanted - section.len()).min(draws_left).min(MAX_BATCH);
+            draws_left -= batch;
+            let mut halves = Halves { rng: &mut rng, upper: None };
+            for _ in 0..batch {
+                let node = self.nodes.random(|| halves.next());
+                // PFAIL nodes are added at the end.
+                if node == ME || self.nodes.summary(node).is(Flags::PFAIL) {
+                    continue;
+                }
+                if !self.is_worth_mentioning(node) {
+                    fresh_nodes -= 1;
+                    continue;
+                }
+                if Some(node) != left_out && mentioned.insert(node) {
+                    section.push(self.gossip_about(node));
+                    fresh_nodes -= 1;
                 }
             }
         }
-        filled
+        self.rng_gossip = rng;
     }
 
-    /// Like [`NodeTable::draw`], but takes consecutive nodes from a random position on.
-    fn take_consecutive(
-        &self,
-        rng: &mut Counter,
-        skipped: Option<RowIdx>,
-        section: &mut [Gossip],
-    ) -> usize {
-        let (before, after) = self.order().split_at(scale(rng.u32(), self.len()));
-        let rows =
-            after.iter().chain(before).filter(|&&r| Some(r) != skipped && !self.ineligible.has(r));
-        section.iter_mut().zip(rows).map(|(g, &r)| g.about = self.profiles[usize::from(r)]).count()
-    }
-
-    /// Fills a section in a large cluster.
-    #[inline(never)]
-    fn sample(
+    /// Adds the nodes that follow a random position in the table.
+    fn add_consecutive_nodes(
         &mut self,
-        names: &Registry,
-        rng: &mut Counter,
-        skipped: Option<RowIdx>,
-        s: &mut Section,
+        section: &mut Vec<Gossip>,
+        wanted: usize,
+        left_out: Option<Node>,
     ) {
-        if !std::mem::replace(&mut self.has_odds, true) {
-            for r in 0..self.profiles.len() {
-                self.update_odds(r as RowIdx);
+        let start = scale(self.rng_gossip.u32(), self.nodes.len());
+        let (before, after) = self.nodes.order().split_at(start);
+        for &node in after.iter().chain(before) {
+            if section.len() == wanted {
+                break;
+            }
+            if node == ME || Some(node) == left_out || self.nodes.summary(node).is(Flags::PFAIL) {
+                continue;
+            }
+            if self.is_worth_mentioning(node) {
+                section.push(self.gossip_about(node));
             }
         }
-        if let Some(r) = skipped {
-            self.sampler.set(self.profiles[usize::from(r)], 0);
-        }
-        s.entries.clear();
-        s.base = self.recent.base;
-        s.len = self.sampler.pick(rng, self.wanted(), |block, picked| {
-            let entry = |about| Gossip { about, pong_received: self.unlisted_time(names, about) };
-            s.blocks.push(self.recent.tell(block, picked, |node| s.entries.push(entry(node))));
-        });
-        if let Some(r) = skipped {
-            self.update_odds(r);
+    }
+
+    fn is_worth_mentioning(&self, node: Node) -> bool {
+        let node = self.nodes.summary(node);
+        !node.is(Flags::HANDSHAKE | Flags::NOADDR) && (node.has_link || node.has_slots)
+    }
+
+    /// Adds the PFAIL nodes, but no more than the last run of the cron has counted.
+    fn add_suspected_nodes(&self, section: &mut Vec<Gossip>) {
+        let mut wanted = self.stats_pfail_nodes;
+        for &node in self.nodes.suspected() {
+            if wanted == 0 {
+                break;
+            }
+            if !self.nodes.summary(node).is(Flags::HANDSHAKE | Flags::NOADDR) {
+                section.push(self.gossip_about(node));
+                wanted -= 1;
+            }
         }
     }
 
-    /// Gives a node its [odds](super::sampler). All blocks together then yield about as many nodes
-    /// as all of Redis's draws.
-    #[inline]
-    pub(super) fn update_odds(&mut self, r: RowIdx) {
-        let profile = self.profiles[usize::from(r)];
-        if self.has_odds && profile != ProfileId::NONE {
-            // A section of more than half the nodes takes nearly all that it finds, whatever their
-            // buckets.
-            let sharing = if self.is_consecutive || self.percent > 50 {
-                1
-            } else {
-                self.dict.sharing(r).max(1)
-            };
-            let odds = (self.percent * ODDS_PER_PERCENT).min(255) as u8 / sharing;
-            self.sampler.set(profile, if self.ineligible.has(r) { 0 } else { odds });
+    /// redis: clusterSetGossipEntry @7.0.15
+    pub(super) fn gossip_about(&self, node: Node) -> Gossip {
+        let summary = self.nodes.summary(node);
+        let pong_received = self.nodes.heartbeat(node).pong_received;
+        Gossip {
+            id: summary.id,
+            endpoint: summary.endpoint,
+            flags: summary.flags,
+            pong_second: (Mstime::or_zero(pong_received) / 1000) as u32,
         }
-    }
-
-    /// Returns the time to report for a node that is not in `recent`.
-    #[cold]
-    fn unlisted_time(&self, names: &Registry, about: ProfileId) -> u32 {
-        let Profile { node, flags, .. } = names.profile_of(about);
-        let row = self.find(node).filter(|_| flags & flag::FAIL == 0);
-        row.map_or(0, |r| self.heartbeat(r).second())
     }
 }
 
-impl Bus {
-    /// Replaces the content of `section` with the entries for one packet. By default, they cover a
-    /// tenth of the nodes (at least three), followed by the PFAIL nodes.
-    ///
-    /// redis: the gossip part of clusterSendPing, clusterSetGossipEntry @7.0.15
-    /// deviates: in a large cluster, all versions pick entries from random blocks of 32 nodes;
-    /// their number is right on average.
-    #[inline(always)] // on the hot path, with a single caller
-    pub(super) fn fill_gossip(
-        &mut self,
-        cx: &mut Cx<'_>,
-        receiver: Option<RowIdx>,
-        section: &mut Section,
-    ) {
-        let rules = &cx.rules.cluster;
-        let nodes = &mut self.nodes;
-        let rng = &mut self.rng_gossip;
-        if !nodes.changed.is_empty() {
-            nodes.intern_profiles(cx.names);
-        }
-        let skipped = receiver.filter(|_| !rules.gossips_about_receiver);
-        section.blocks.clear();
-        if nodes.is_large() {
-            nodes.sample(cx.names, rng, skipped, section);
-        } else {
-            let entries = &mut section.entries;
-            let wanted = nodes.wanted();
-            // A reused packet usually has the right length already.
-            if entries.len() != wanted {
-                entries.resize(wanted, Gossip::default());
-            }
-            let pick =
-                if nodes.is_consecutive { NodeTable::take_consecutive } else { NodeTable::draw };
-            let filled = pick(nodes, rng, skipped, entries);
-            entries.truncate(filled);
-            for g in entries {
-                g.pong_received = nodes
-                    .recent
-                    .get(g.about)
-                    .unwrap_or_else(|| nodes.unlisted_time(cx.names, g.about));
-            }
-            section.len = filled as u32;
-        }
-        if self.stats_pfail_nodes > 0 {
-            let before = section.entries.len();
-            section.entries.reserve_exact(nodes.pfail().len());
-            let suspects =
-                nodes.pfail().iter().filter(|&&r| !nodes.is(r, flag::HANDSHAKE | flag::NOADDR));
-            let entries = suspects
-                .map(|&r| Gossip { about: nodes.profiles[usize::from(r)], pong_received: 0 });
-            section.entries.extend(entries.take(self.stats_pfail_nodes as usize));
-            section.len += (section.entries.len() - before) as u32;
-        }
-    }
+// ---- receiving ----------------------------------------------------------------------------------
 
-    /// Processes the gossip section of a received packet. `sender` is `None` for a MEET from an
-    /// unknown node, whose gossip is not allowed to add nodes.
+impl Bus {
+    /// `sender` is `None` for a MEET from an unknown node.
     ///
     /// redis: clusterProcessGossipSection @7.0.15
-    #[inline(always)] // on the hot path of `receive`
     pub(super) fn process_gossip(
         &mut self,
         cx: &mut Cx<'_>,
         host: &Host,
-        sender: Option<RowIdx>,
-        p: &Packet,
-    ) {
-        let Body::Gossip(section) = &p.body else { return };
-        let latest = ((host.mstime + FUTURE_TOLERANCE_MS) / 1000) as u32;
-        if !section.blocks.is_empty() {
-            self.process_blocks(cx, host, sender, latest, section);
-        }
-        let rest = self.nodes.recent.advance(&section.entries, latest);
-        if !rest.is_empty() {
-            self.process_news(cx, host, sender, latest, rest);
-        }
-    }
-
-    #[inline(never)]
-    fn process_blocks(
-        &mut self,
-        cx: &mut Cx<'_>,
-        host: &Host,
-        by: Option<RowIdx>,
-        latest: u32,
-        s: &Section,
-    ) {
-        let mut news = Vec::new();
-        for block in s.blocks.iter() {
-            self.nodes.recent.hear(block, s.base, latest, &mut news);
-        }
-        if !news.is_empty() {
-            self.process_news(cx, host, by, latest, &news);
-        }
-    }
-
-    /// Processes the rest of a gossip section, from the first entry that does more than advance a
-    /// healthy node's PONG time. Times after `latest` are ignored.
-    #[inline(never)]
-    fn process_news(
-        &mut self,
-        cx: &mut Cx<'_>,
-        host: &Host,
-        sender: Option<RowIdx>,
-        latest: u32,
+        sender: Option<Node>,
         mut section: &[Gossip],
     ) {
-        let rules = &cx.rules.cluster;
-        let has_say = |row: &Row| row.is_master() && (row.numslots > 0 || !rules.only_voters_count);
-        let may_report = sender.is_some_and(|s| has_say(self.row(s)));
-        // The sender, if it may at least take its reports back.
-        let reporter =
-            sender.filter(|_| may_report || rules.report_ends != ReportEnds::WhenTakenBack);
-        let by = sender.map_or(NodeId::NONE, |s| self.row(s).id);
-        // Gossip does not update the PONG times of nodes with one of these flags.
-        let excluded = if rules.pong_time_if_healthy { flag::UNHEALTHY } else { 0 };
-        while let [entry, rest @ ..] = self.nodes.recent.advance(section, latest) {
+        // Most entries only advance a PONG time. The table does that for `process_entry`.
+        while let [entry, rest @ ..] = self.nodes.absorb(section, latest_pong_ms(host)) {
+            self.process_entry(cx, host, sender, entry);
             section = rest;
-            let g = cx.names.profile_of(entry.about);
-            let is_failing = g.flags & (flag::PFAIL | flag::FAIL) != 0;
-            let has_address = g.flags & flag::NOADDR == 0;
-            let Some(r) = self.find(g.node) else {
-                if sender.is_some() && has_address && !self.blacklisted(host, g.node) {
-                    let name = cx.names.node_name(g.node);
-                    let r = self.add_row(g.node, name, g.flags, cx.now.ms());
-                    self.row_mut(r).endpoint = g.endpoint;
-                    cx.note(Level::Headline, || Fact::NodeDiscovered { node: g.node, from: by });
-                }
-                continue;
-            };
-            if is_failing {
-                if let Some(s) = reporter.filter(|_| r != ME) {
-                    if may_report && self.add_failure_report(cx, r, s) {
-                        let is_headline =
-                            self.size <= MAX_HEADLINE_REPORTERS || self.nodes.reports_of(r) == 1;
-                        let level = if is_headline { Level::Headline } else { Level::Debug };
-                        cx.note(level, || Fact::Reported { by, node: g.node });
-                    }
-                    self.mark_as_failing_if_needed(cx, host, r);
-                }
-                continue;
+        }
+    }
+
+    fn process_entry(
+        &mut self,
+        cx: &mut Cx<'_>,
+        host: &Host,
+        sender: Option<Node>,
+        entry: &Gossip,
+    ) {
+        let Some(node) = self.find(entry.id) else {
+            if let Some(sender) = sender {
+                self.discover(cx, host, sender, entry);
             }
-            // If the sender merely sees another role or address, a healthy node's time advances as
-            // usual.
-            let as_known = [Gossip { about: self.nodes.profiles[usize::from(r)], ..*entry }];
-            if self.nodes.recent.advance(&as_known, latest).is_empty() {
-                continue;
-            }
-            let mut is_reported = self.nodes.reports_of(r) > 0;
-            if is_reported {
-                if r != ME && reporter.is_some_and(|s| self.remove_failure_report(cx, r, s)) {
-                    cx.note(Level::Debug, || Fact::ReportedBack { by, node: g.node });
-                }
-                is_reported = self.failure_reports(cx, r) > 0;
-            }
-            let is_pinged = || self.nodes.heartbeats[usize::from(r)].ping_sent != 0;
-            if !is_reported
-                && !is_pinged()
-                && !self.nodes.is(r, excluded)
-                && entry.pong_received <= latest
-            {
-                let heartbeat = self.nodes.heartbeat(r).with_gossip(Some(entry.pong_received));
-                self.nodes.set_heartbeat(r, 0, heartbeat.pong_received);
-            }
-            let is_suspect = self.nodes.is(r, flag::FAIL | flag::PFAIL);
-            if is_suspect && has_address && self.row(r).endpoint != g.endpoint {
-                self.free_link(cx, r);
-                self.row_mut(r).endpoint = g.endpoint;
-                self.set_flags(r, 0, flag::NOADDR);
+            return;
+        };
+        if let Some(sender) = sender
+            && node != ME
+        {
+            if entry.is_failing() {
+                self.process_failure_report(cx, host, sender, node);
+            } else {
+                self.process_recovery_report(cx, sender, node);
             }
         }
+        if !entry.is_failing() {
+            self.accept_pong_time(cx, host, node, entry);
+            self.update_address_if_failing(cx, node, entry);
+        }
+    }
+
+    /// Returns whether the sender's failure reports count.
+    pub(super) fn may_report(&self, cx: &Cx<'_>, sender: Node) -> bool {
+        let sender = self.nodes.summary(sender);
+        sender.is(Flags::MASTER) && (sender.has_slots || !cx.rules.cluster.only_voters_count)
+    }
+
+    /// Returns whether the sender's opinion of other nodes is looked at. In some versions, a node
+    /// that may not report failures can still withdraw its reports.
+    fn has_a_say(&self, cx: &Cx<'_>, sender: Node) -> bool {
+        self.may_report(cx, sender) || cx.rules.cluster.report_ends != ReportEnds::WhenTakenBack
+    }
+
+    fn process_failure_report(&mut self, cx: &mut Cx<'_>, host: &Host, sender: Node, node: Node) {
+        if !self.has_a_say(cx, sender) {
+            return;
+        }
+        if self.may_report(cx, sender) && self.add_failure_report(cx, node, sender) {
+            let is_first = self.nodes.report_count(node) == 1;
+            let is_headline = is_first || self.size <= MAX_HEADLINE_REPORTERS;
+            let level = if is_headline { Level::Headline } else { Level::Debug };
+            cx.note(level, || Fact::Reported { by: self.id(sender), node: self.id(node) });
+        }
+        self.mark_as_failing_if_needed(cx, host, node);
+    }
+
+    fn process_recovery_report(&mut self, cx: &mut Cx<'_>, sender: Node, node: Node) {
+        if self.has_a_say(cx, sender) && self.remove_failure_report(cx, node, sender) {
+            cx.note(Level::Debug, || Fact::ReportedBack {
+                by: self.id(sender),
+                node: self.id(node),
+            });
+        }
+    }
+
+    /// If nobody doubts the node, takes over the sender's later PONG time, which saves a ping.
+    fn accept_pong_time(&mut self, cx: &Cx<'_>, host: &Host, node: Node, entry: &Gossip) {
+        let heartbeat = self.nodes.heartbeat(node);
+        if self.count_failure_reports(cx, node) > 0 || heartbeat.ping_sent.is_some() {
+            return;
+        }
+        if cx.rules.cluster.pong_time_if_healthy && self.row(node).is(Flags::UNHEALTHY) {
+            return;
+        }
+        let pong_received = entry.pong_received();
+        let is_plausible = Mstime::or_zero(pong_received) <= latest_pong_ms(host);
+        if is_plausible && pong_received > heartbeat.pong_received {
+            self.nodes.set_heartbeat(node, Heartbeat { pong_received, ..heartbeat });
+        }
+    }
+
+    /// If the sender reaches a node that this one cannot reach, tries the sender's address for it.
+    fn update_address_if_failing(&mut self, cx: &mut Cx<'_>, node: Node, entry: &Gossip) {
+        let row = self.row(node);
+        let has_address = !entry.flags.contains(Flags::NOADDR);
+        if row.is(Flags::FAILING) && has_address && row.endpoint != entry.endpoint {
+            self.free_link(cx, node);
+            let mut row = self.row_mut(node);
+            row.endpoint = entry.endpoint;
+            row.flags.remove(Flags::NOADDR);
+        }
+    }
+
+    /// Adds a node that a known sender has mentioned.
+    fn discover(&mut self, cx: &mut Cx<'_>, host: &Host, sender: Node, entry: &Gossip) {
+        if entry.flags.contains(Flags::NOADDR) || self.is_blacklisted(host, entry.id) {
+            return;
+        }
+        let mut row = Row::new(entry.id, entry.flags, cx.now.into());
+        row.endpoint = entry.endpoint;
+        self.nodes.insert(cx.names.node_name(entry.id), row);
+        cx.note(Level::Headline, || Fact::NodeDiscovered { node: entry.id, from: self.id(sender) });
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::base::Rng;
-    use crate::redis::{registry::NodeName, rig::Rig};
-
-    #[test]
-    fn a_large_cluster_mentions_each_node_about_as_often_as_redis_draws_it() {
-        const NODES: usize = 250;
-        const SECTIONS: usize = 6000;
-        let mut rig = Rig::new(&["n1"]);
-        let mut rng = Rng::named(1, "names");
-        let mut bus = Bus::new(&mut rig.cx(), Default::default());
-        for i in 1..NODES {
-            let name = NodeName::random(&mut rng);
-            let r = bus.add_row(rig.names.node(name), name, flag::MASTER, 0);
-            // Nodes without slots or a link may not be mentioned. These fill the first block and a
-            // part of the second.
-            bus.row_mut(r).numslots = u16::from(i >= 50);
-            bus.nodes.set_heartbeat(r, 0, 1_000_000);
-        }
-        let nodes = &mut bus.nodes;
-        let mut rng = Counter::named(1, 0, 0, 0);
-        nodes.intern_profiles(&mut rig.names);
-        let mut sampled = [0u32; NODES];
-        let mut drawn = [0u32; NODES];
-        for _ in 0..SECTIONS {
-            let mut section = Section::default();
-            let mut entries = [Gossip::default(); NODES / 10];
-            nodes.sample(&rig.names, &mut rng, Some(60), &mut section);
-            assert_eq!(section.len as usize, entries.len());
-            // Everything is news to an empty list.
-            let mut empty = crate::redis::bus::recent::RecentPongs::default();
-            for b in section.blocks.iter() {
-                empty.hear(b, section.base, u32::MAX, &mut section.entries);
-            }
-            for g in section.entries.iter() {
-                sampled[g.about.0 as usize] += 1;
-            }
-            let filled = nodes.draw(&mut rng, Some(60), &mut entries);
-            for g in entries[..filled].iter() {
-                drawn[g.about.0 as usize] += 1;
-            }
-        }
-        assert_eq!(sampled.map(|times| times > 0), std::array::from_fn(|r| r >= 50 && r != 60));
-        let is_close = |(a, b): (u32, u32), percent: u32| a.abs_diff(b) * 100 <= b * percent;
-        let sums = |has: &dyn Fn(usize) -> bool| {
-            (0..NODES).filter(|&r| has(r)).fold((0, 0), |(a, b), r| (a + sampled[r], b + drawn[r]))
-        };
-        assert!(is_close(sums(&|_| true), 1), "{:?}", sums(&|_| true));
-        for sharing in 1..=3 {
-            let times = sums(&|r| nodes.dict.sharing(r as RowIdx) == sharing);
-            assert!(is_close(times, 7), "buckets of {sharing}: {times:?}");
-        }
-        for block in 1..NODES / 32 {
-            let times = sums(&|r| r / 32 == block);
-            assert!(is_close(times, 5), "block {block}: {times:?}");
-        }
-    }
+fn latest_pong_ms(host: &Host) -> u64 {
+    host.mstime + FUTURE_TOLERANCE_MS
 }

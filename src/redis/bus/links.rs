@@ -1,4 +1,4 @@
-//! Connections between nodes, CLUSTER MEET and FORGET, and addresses.
+//! Connections between nodes, and sending packets on them.
 //!
 //! Each pair of nodes has two links, one opened by each side. A node sends on its outbound link,
 //! with two exceptions: a PONG in reply to PING or MEET, and a PING in reply to MFSTART, use the
@@ -6,28 +6,19 @@
 
 use std::net::Ipv4Addr;
 
-use super::super::registry::{Endpoint, EndpointId, NodeName, Registry};
-use super::super::{Addr, Cx, Message, rules::MeetRetry};
-use super::node::{ME, NO_ROW, RowIdx, flag};
-use super::packet::{Body, Packet, kind};
-use super::{Bus, Host, Order, todo};
-use crate::redis::request::Command;
+use super::node::{Flags, Heartbeat, Node};
+use super::packet::{Body, Kind, Packet};
+use super::{Bus, Host};
+use crate::redis::{Addr, Cx, Message, request::Command, rules::MeetRetry};
 use crate::trace::{ConnId, Fact, Level, NodeId};
 
-/// How long a node stays blacklisted after CLUSTER FORGET. redis: CLUSTER_BLACKLIST_TTL @7.0.15
-pub const BLACKLIST_TTL_MS: u64 = 60_000;
-
-/// Indices into `Bus::bytes`.
-pub const SENT: usize = 0;
-pub const RECEIVED: usize = 1;
-
-/// The purpose of a bus connection, packed into the connection's numeric tag.
+/// What a bus connection is for, like `clusterLink.node` and `clusterLink.inbound`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LinkTag {
-    /// The outbound link to the node in this row.
-    Out(RowIdx),
-    /// An inbound link from the node in this row.
-    In(RowIdx),
+    /// The outbound link to this node.
+    Out(Node),
+    /// An inbound link from this node.
+    In(Node),
     /// An inbound link from an unknown node.
     Stranger,
 }
@@ -35,165 +26,196 @@ pub enum LinkTag {
 impl LinkTag {
     const OUT: u32 = 0x8000_0000;
     const IN: u32 = 0x4000_0000;
-    pub const STRANGER: u32 = 0x2000_0000;
+    const STRANGER: u32 = 0x2000_0000;
 
+    /// Returns the number that the world keeps with the connection.
     pub fn pack(self) -> u32 {
         match self {
-            LinkTag::Out(r) => LinkTag::OUT | u32::from(r),
-            LinkTag::In(r) => LinkTag::IN | u32::from(r),
+            LinkTag::Out(node) => LinkTag::OUT | node.index() as u32,
+            LinkTag::In(node) => LinkTag::IN | node.index() as u32,
             LinkTag::Stranger => LinkTag::STRANGER,
         }
     }
-    /// Decodes the tag of a connection. Returns `None` if the connection does not belong to the
-    /// cluster bus.
+
+    /// Returns `None` if the connection does not belong to the cluster bus.
     pub fn unpack(tag: u32) -> Option<LinkTag> {
-        match tag & 0xE000_0000 {
-            LinkTag::OUT => Some(LinkTag::Out(tag as u16)),
-            LinkTag::IN => Some(LinkTag::In(tag as u16)),
+        let node = Node::at(usize::from(tag as u16));
+        match tag & (LinkTag::OUT | LinkTag::IN | LinkTag::STRANGER) {
+            LinkTag::OUT => Some(LinkTag::Out(node)),
+            LinkTag::IN => Some(LinkTag::In(node)),
             LinkTag::STRANGER => Some(LinkTag::Stranger),
             _ => None,
         }
     }
 }
 
-impl Bus {
-    // ---- my own links ---------------------------------------------------------------------------
+/// The packets in one direction, for CLUSTER INFO.
+#[derive(Clone, Debug, Default)]
+pub struct Traffic {
+    packets: [u64; Kind::ALL.len()],
+    pub bytes: u64,
+    pub pubsub_bytes: u64,
+}
 
-    /// Opens an outbound link to the node. Packets can be queued on it immediately.
-    ///
+impl Traffic {
+    pub fn packets(&self, kind: Kind) -> u64 {
+        self.packets[usize::from(kind.number())]
+    }
+
+    pub fn all_packets(&self) -> u64 {
+        self.packets.iter().sum()
+    }
+
+    pub(super) fn count(&mut self, packet: &Packet) {
+        self.packets[usize::from(packet.kind.number())] += 1;
+        let bytes = u64::from(packet.wire_len());
+        self.bytes += bytes;
+        if matches!(packet.body, Body::Publish(_)) {
+            self.pubsub_bytes += bytes;
+        }
+    }
+}
+
+impl Bus {
+    // ---- opening and closing --------------------------------------------------------------------
+
     /// redis: clusterNodeCronHandleReconnect @7.0.15
-    #[inline]
-    pub(super) fn open_link(&mut self, cx: &mut Cx<'_>, r: RowIdx) {
-        let e = cx.names.endpoint_of(self.row(r).endpoint);
-        let Some(ip) = e.ip else { return };
-        let conn = cx.connect(Addr { ip, port: e.cport }, LinkTag::Out(r).pack());
-        self.set_link(r, conn);
-        self.nodes.plain_row_mut(r).link_ctime = cx.now.ms();
+    pub(super) fn open_link(&mut self, cx: &mut Cx<'_>, node: Node) {
+        let endpoint = cx.names.endpoint_of(self.row(node).endpoint);
+        let Some(ip) = endpoint.ip else { return };
+        let conn = cx.connect(Addr { ip, port: endpoint.cport }, LinkTag::Out(node).pack());
+        let mut row = self.row_mut(node);
+        row.link = Some(conn);
+        row.link_created = Some(cx.now.into());
     }
 
     /// redis: clusterLinkConnectHandler @7.0.15
-    pub fn link_connected(&mut self, cx: &mut Cx<'_>, host: &Host, r: RowIdx) {
-        let pinged = self.nodes.heartbeat(r).ping_sent;
-        self.row_mut(r).link_up = true;
-        let meet = self.row(r).is(flag::MEET);
-        let id = self.row(r).id;
-        let endpoint = self.row(r).endpoint;
+    pub fn link_connected(&mut self, cx: &mut Cx<'_>, host: &Host, node: Node) {
+        self.row_mut(node).link_up = true;
+        let old_ping_sent = self.nodes.heartbeat(node).ping_sent;
+        let kind = if self.row(node).is(Flags::MEET) { Kind::Meet } else { Kind::Ping };
+        self.send_ping(cx, host, node, kind);
         // A reconnection never resets the failure timer of a ping that is still unanswered.
-        self.send_ping(cx, host, r, if meet { kind::MEET } else { kind::PING });
-        if pinged != 0 {
-            self.nodes.set_heartbeat(r, pinged, self.pong_received(r));
+        if old_ping_sent.is_some() {
+            let heartbeat = Heartbeat { ping_sent: old_ping_sent, ..self.nodes.heartbeat(node) };
+            self.nodes.set_heartbeat(node, heartbeat);
         }
         if cx.rules.cluster.meet_retry == MeetRetry::Once {
-            self.set_flags(r, 0, flag::MEET);
+            self.row_mut(node).flags.remove(Flags::MEET);
         }
-        let e = cx.names.endpoint_of(endpoint);
+        let endpoint = cx.names.endpoint_of(self.row(node).endpoint);
         cx.note(Level::Debug, || Fact::LinkConnected {
-            node: id,
-            ip: e.ip.unwrap_or(Ipv4Addr::UNSPECIFIED),
-            cport: e.cport,
+            node: self.id(node),
+            ip: endpoint.ip.unwrap_or(Ipv4Addr::UNSPECIFIED),
+            cport: endpoint.cport,
         });
     }
 
     /// redis: clusterLinkConnectHandler, the error branch @7.0.15: `ping_sent` is not touched.
-    #[inline]
-    pub fn link_failed(&mut self, cx: &mut Cx<'_>, r: RowIdx, conn: ConnId) {
-        // The node may have abandoned the connection in the meantime.
-        if self.row(r).link != conn {
+    pub fn link_failed(&mut self, cx: &mut Cx<'_>, node: Node, conn: ConnId) {
+        // This node may have abandoned the connection in the meantime.
+        if self.row(node).link != Some(conn) {
             return;
         }
-        self.set_link(r, ConnId::NONE);
-        let node = self.row(r).id;
-        let Endpoint { ip, cport, .. } = cx.names.endpoint_of(self.row(r).endpoint);
+        self.clear_link(node);
+        let endpoint = cx.names.endpoint_of(self.row(node).endpoint);
         cx.note(Level::Debug, || Fact::LinkRefused {
-            node,
-            ip: ip.unwrap_or(Ipv4Addr::UNSPECIFIED),
-            cport,
+            node: self.id(node),
+            ip: endpoint.ip.unwrap_or(Ipv4Addr::UNSPECIFIED),
+            cport: endpoint.cport,
         });
     }
 
-    /// Handles a link that the other side closed.
+    /// Handles a link that the other side has closed.
+    ///
     /// redis: handleLinkIOError @7.0.15
     pub fn link_closed(&mut self, cx: &mut Cx<'_>, tag: LinkTag) {
-        let (LinkTag::Out(r) | LinkTag::In(r)) = tag else { return };
-        match tag {
-            LinkTag::Out(_) => self.set_link(r, ConnId::NONE),
-            _ => self.set_inbound(cx, r, ConnId::NONE),
+        let (LinkTag::Out(node) | LinkTag::In(node)) = tag else { return };
+        if tag == LinkTag::Out(node) {
+            self.clear_link(node);
+        } else {
+            self.set_inbound(cx, node, None);
         }
-        let node = self.row(r).id;
-        cx.note(Level::Debug, || Fact::LinkLost { node });
+        cx.note(Level::Debug, || Fact::LinkLost { node: self.id(node) });
     }
 
-    /// Closes the outbound link to the node. The cron will open a new one. redis:
-    /// freeClusterLink @7.0.15
-    pub(super) fn free_link(&mut self, cx: &mut Cx<'_>, r: RowIdx) {
-        let link = self.row(r).link;
-        if link.is_some() {
+    /// Closes the outbound link to the node, if there is one. The cron will open a new one.
+    ///
+    /// redis: freeClusterLink @7.0.15
+    pub fn free_link(&mut self, cx: &mut Cx<'_>, node: Node) {
+        if let Some(link) = self.row(node).link {
             cx.close(link);
-            self.set_link(r, ConnId::NONE);
+            self.clear_link(node);
         }
     }
 
-    /// Records the node's inbound connection, or `NONE` if it was closed.
-    fn set_inbound(&mut self, cx: &Cx<'_>, r: RowIdx, conn: ConnId) {
-        let mut row = self.row_mut(r);
-        row.inbound = conn;
-        row.inbound_ctime = cx.now.ms();
+    /// redis: freeClusterLink @7.0.15
+    pub fn free_inbound_link(&mut self, cx: &mut Cx<'_>, node: Node) {
+        if let Some(link) = self.row(node).inbound {
+            cx.close(link);
+            self.set_inbound(cx, node, None);
+        }
     }
 
-    /// Binds an inbound link to the node that opened it, and closes that node's previous inbound
-    /// link, if any.
+    fn clear_link(&mut self, node: Node) {
+        let mut row = self.row_mut(node);
+        row.link = None;
+        row.link_up = false;
+    }
+
+    fn set_inbound(&mut self, cx: &Cx<'_>, node: Node, link: Option<ConnId>) {
+        let mut row = self.row_mut(node);
+        row.inbound = link;
+        row.inbound_changed = Some(cx.now.into());
+    }
+
+    /// Binds an inbound link to the node that opened it, and closes that node's previous one.
     ///
     /// redis: setClusterNodeToInboundClusterLink @7.0.15
-    pub(super) fn bind_inbound(&mut self, cx: &mut Cx<'_>, r: RowIdx, conn: ConnId) {
-        let old = self.row(r).inbound;
-        if old.is_some() && old != conn {
-            cx.close(old);
+    pub(super) fn bind_inbound(&mut self, cx: &mut Cx<'_>, node: Node, link: ConnId) {
+        if self.row(node).inbound != Some(link) {
+            self.free_inbound_link(cx, node);
         }
-        self.set_inbound(cx, r, conn);
-        cx.tag(conn, LinkTag::In(r).pack());
+        self.set_inbound(cx, node, Some(link));
+        cx.tag(link, LinkTag::In(node).pack());
     }
 
     // ---- sending --------------------------------------------------------------------------------
 
-    /// redis: clusterSendMessage @7.0.15
-    #[inline(always)] // on the hot path of `send_ping_on`
-    pub(super) fn post(&mut self, cx: &mut Cx<'_>, conn: ConnId, to: NodeId, packet: Box<Packet>) {
-        self.stats_sent[usize::from(packet.kind)] += 1;
-        if cx.rules.texts.counts_bytes {
-            self.count_bytes(SENT, &packet);
+    /// Sends a packet on the outbound link to the node. Without a link, the packet is lost.
+    pub(super) fn send(&mut self, cx: &mut Cx<'_>, node: Node, packet: Box<Packet>) {
+        if let Some(link) = self.row(node).link {
+            self.send_on(cx, link, Some(node), packet);
         }
+    }
+
+    /// redis: clusterSendMessage @7.0.15
+    pub(super) fn send_on(
+        &mut self,
+        cx: &mut Cx<'_>,
+        link: ConnId,
+        receiver: Option<Node>,
+        packet: Box<Packet>,
+    ) {
+        self.sent.count(&packet);
         cx.note(Level::Packet, || Fact::PacketSent {
-            to,
-            kind: packet.kind,
+            to: receiver.map_or(NodeId::NONE, |node| self.id(node)),
+            kind: packet.kind.number(),
             len: packet.wire_len(),
         });
-        cx.send(conn, Message::Bus(packet));
+        cx.send(link, Message::Bus(packet));
     }
 
-    /// Adds the packet's length to the byte counters shown in CLUSTER INFO.
-    pub(super) fn count_bytes(&mut self, way: usize, packet: &Packet) {
-        let [all, published] = &mut self.bytes[way];
-        *all += u64::from(packet.wire_len());
-        if matches!(packet.body, Body::Publish(_)) {
-            *published += u64::from(packet.wire_len());
-        }
-    }
-
-    /// Sends the same packet on every outbound link, except to nodes in handshake. The packet must
-    /// not contain gossip, which differs for each receiver.
-    /// redis: clusterBroadcastMessage @7.0.15
+    /// Sends a packet without gossip to all nodes. redis: clusterBroadcastMessage @7.0.15
     pub(super) fn broadcast(&mut self, cx: &mut Cx<'_>, packet: &Packet) {
-        for i in 0..self.nodes.len() {
-            self.send_copy(cx, self.nodes.order()[i], packet);
-        }
+        self.send_to_each(cx, self.nodes.order().to_vec(), packet);
     }
 
-    fn send_copy(&mut self, cx: &mut Cx<'_>, r: RowIdx, packet: &Packet) {
-        let row = self.row(r);
-        if row.link.is_some() && !row.is(flag::MYSELF | flag::HANDSHAKE) {
-            let link = row.link;
-            let id = row.id;
-            self.post(cx, link, id, Box::new(packet.clone()));
+    fn send_to_each(&mut self, cx: &mut Cx<'_>, nodes: Vec<Node>, packet: &Packet) {
+        for node in nodes {
+            if !self.row(node).is(Flags::MYSELF | Flags::HANDSHAKE) {
+                self.send(cx, node, Box::new(packet.clone()));
+            }
         }
     }
 
@@ -201,208 +223,15 @@ impl Bus {
     ///
     /// redis: clusterPropagatePublish @7.0.15
     pub fn publish(&mut self, cx: &mut Cx<'_>, host: &Host, words: &Command, shard: bool) {
-        let kind = if shard { kind::PUBLISHSHARD } else { kind::PUBLISH };
-        let packet = self.packet(cx, host, kind, Body::Publish(words.clone()));
-        if !shard {
-            return self.broadcast(cx, &packet);
-        }
-        let master = self.my_master_or_me();
-        for r in std::iter::once(master).chain(self.replicas_as_attached(master)) {
-            self.send_copy(cx, r, &packet);
-        }
-    }
-
-    /// Implements DEBUG CLUSTERLINK KILL: closes the outbound link to the node, the inbound link
-    /// from it, or both.
-    ///
-    /// redis: freeClusterLink @7.0.15
-    pub fn cut_links(&mut self, cx: &mut Cx<'_>, r: RowIdx, (to, from): (bool, bool)) {
-        if to {
-            self.free_link(cx, r);
-        }
-        let inbound = self.row(r).inbound;
-        if from && inbound.is_some() {
-            cx.close(inbound);
-            self.set_inbound(cx, r, ConnId::NONE);
+        let kind = if shard { Kind::PublishShard } else { Kind::Publish };
+        let packet = self.build_packet(cx, host, kind, Body::Publish(words.clone()));
+        if shard {
+            let master = self.my_master_or_me();
+            let mut nodes = self.replicas_as_attached(master);
+            nodes.insert(0, master);
+            self.send_to_each(cx, nodes, &packet);
+        } else {
+            self.broadcast(cx, &packet);
         }
     }
-
-    // ---- membership -----------------------------------------------------------------------------
-
-    /// Executes a valid CLUSTER MEET. Does nothing if a handshake with this address is already
-    /// running.
-    ///
-    /// redis: clusterStartHandshake @7.0.15
-    pub fn start_handshake(&mut self, cx: &mut Cx<'_>, ip: Ipv4Addr, port: u16, cport: u16) {
-        let endpoint = cx.names.endpoint(Endpoint { ip: Some(ip), port, cport });
-        if self.in_order().any(|n| n.in_handshake() && n.endpoint == endpoint) {
-            return;
-        }
-        let r = self.add_handshake_node(cx, endpoint, flag::HANDSHAKE | flag::MEET);
-        let node = self.row(r).id;
-        cx.emit(Fact::HandshakeStarted { node, ip, port });
-    }
-
-    /// Adds a node under a random id, which the handshake replaces with its real one.
-    pub(super) fn add_handshake_node(
-        &mut self,
-        cx: &mut Cx<'_>,
-        endpoint: EndpointId,
-        flags: u16,
-    ) -> RowIdx {
-        let name = NodeName::random(&mut self.rng_name);
-        let id = cx.names.node(name);
-        let r = self.add_row(id, name, flags, cx.now.ms());
-        self.row_mut(r).endpoint = endpoint;
-        r
-    }
-
-    /// Removes a node from the table, along with its slots, failure reports and links. Its replicas
-    /// are left without a master.
-    ///
-    /// redis: clusterDelNode @7.0.15
-    pub(super) fn delete_node(&mut self, cx: &mut Cx<'_>, r: RowIdx) {
-        let id = self.row(r).id;
-        self.importing_from.retain(|_, node| *node != id);
-        self.migrating_to.retain(|_, node| *node != id);
-        self.delete_slots_of(cx, r);
-        self.nodes.reports.forget_reporter(r);
-        let replicas: Vec<RowIdx> = self.replicas_of(r).collect();
-        for s in replicas {
-            self.row_mut(s).slaveof = NO_ROW;
-        }
-        self.detach_from_master(r);
-        let link = self.row(r).link;
-        let inbound = self.row(r).inbound;
-        if link.is_some() {
-            cx.close(link);
-        }
-        if inbound.is_some() {
-            cx.close(inbound);
-        }
-        self.drop_row(r);
-    }
-
-    /// Executes a valid CLUSTER FORGET. redis: clusterCommand FORGET,
-    /// clusterBlacklistAddNode @7.0.15
-    pub fn forget(&mut self, cx: &mut Cx<'_>, r: RowIdx) {
-        self.forget_until(cx, r, cx.now.ms() + BLACKLIST_TTL_MS);
-    }
-
-    /// The blacklisted nodes, each with the number of seconds until it can be added again.
-    pub(super) fn forgotten(&self, host: &Host) -> impl Iterator<Item = (NodeId, u64)> {
-        let left = |expire: u64| (expire / 1000).checked_sub(host.unixtime);
-        self.blacklist.iter().filter_map(move |&(node, expire)| Some((node, left(expire)?)))
-    }
-
-    /// Applies a blacklist received from another node, forgetting every node on it except this node
-    /// and its master.
-    pub(super) fn learn_forgotten(
-        &mut self,
-        cx: &mut Cx<'_>,
-        host: &Host,
-        forgotten: &[(NodeId, u64)],
-    ) {
-        for &(node, seconds) in forgotten {
-            let known = self.find(node).filter(|&r| r != ME && self.me().slaveof != r);
-            if let Some(r) = known {
-                self.forget_until(cx, r, (host.unixtime + seconds) * 1000);
-            }
-        }
-    }
-
-    fn forget_until(&mut self, cx: &mut Cx<'_>, r: RowIdx, expire: u64) {
-        let id = self.row(r).id;
-        self.blacklist.retain(|&(n, _)| n != id);
-        self.blacklist.push((id, expire));
-        self.delete_node(cx, r);
-        cx.emit(Fact::NodeForgotten { node: id });
-        self.todo |= todo::UPDATE_STATE | todo::SAVE_CONFIG;
-    }
-
-    /// Whether the node with this id is blacklisted by CLUSTER FORGET.
-    pub fn has_forgotten(&mut self, cx: &Cx<'_>, host: &Host, id: &[u8]) -> bool {
-        let name = std::str::from_utf8(id).ok().and_then(NodeName::from_hex);
-        name.and_then(|name| cx.names.find_node(name)).is_some_and(|id| self.blacklisted(host, id))
-    }
-
-    /// redis: clusterBlacklistExists @7.0.15
-    pub(super) fn blacklisted(&mut self, host: &Host, id: NodeId) -> bool {
-        self.blacklist.retain(|&(_, expire)| expire >= host.unixtime * 1000);
-        self.blacklist.iter().any(|&(n, _)| n == id)
-    }
-
-    /// Returns the sender's address as announced in the packet.
-    pub(super) fn announced(&self, cx: &mut Cx<'_>, p: &Packet) -> EndpointId {
-        cx.names.endpoint(Endpoint {
-            ip: Some(announced_ip(cx.names, p)),
-            port: p.port,
-            cport: p.cport,
-        })
-    }
-
-    /// Updates a node's address from a packet, unless the packet arrived on the outbound link.
-    /// Returns true if the address changed.
-    ///
-    /// redis: nodeUpdateAddressIfNeeded @7.0.15
-    #[inline(always)] // for each ping
-    pub(super) fn update_address(
-        &mut self,
-        cx: &mut Cx<'_>,
-        r: RowIdx,
-        conn: ConnId,
-        p: &Packet,
-    ) -> bool {
-        let has_moved = self.row(r).link != conn && !self.has_known_address(cx.names, r, p);
-        if has_moved {
-            self.move_node(cx, r, p);
-        }
-        has_moved
-    }
-
-    #[cold]
-    fn move_node(&mut self, cx: &mut Cx<'_>, r: RowIdx, p: &Packet) {
-        let endpoint = self.announced(cx, p);
-        self.row_mut(r).endpoint = endpoint;
-        self.free_link(cx, r);
-        self.set_flags(r, 0, flag::NOADDR);
-        let node = self.row(r).id;
-        let e = cx.names.endpoint_of(endpoint);
-        let ip = e.ip.unwrap_or(Ipv4Addr::UNSPECIFIED);
-        cx.emit(Fact::AddressUpdated { node, ip, port: e.port });
-        if self.me().is(flag::SLAVE) && self.me().slaveof == r {
-            self.orders.push(Order::Follow { ip, port: e.port });
-        }
-    }
-
-    /// Returns whether the sender's address still matches the one in the node table.
-    #[inline(always)] // for each ping
-    pub(super) fn has_known_address(&self, names: &Registry, r: RowIdx, p: &Packet) -> bool {
-        let known = names.endpoint_of(self.row(r).endpoint);
-        known.ip == Some(announced_ip(names, p)) && (known.port, known.cport) == (p.port, p.cport)
-    }
-
-    /// Learns this node's own address from the local end of an incoming connection.
-    #[inline]
-    pub(super) fn learn_my_ip(&mut self, cx: &mut Cx<'_>, meet: bool) {
-        let mine = cx.names.endpoint_of(self.me().endpoint);
-        if self.announced.ip.is_some() || !(meet || mine.ip.is_none()) || mine.ip == Some(cx.ip) {
-            return;
-        }
-        let ip = cx.ip;
-        self.me_mut().endpoint = cx.names.endpoint(Endpoint { ip: Some(ip), ..mine });
-        cx.emit(Fact::IpLearned { ip });
-        self.todo |= todo::SAVE_CONFIG;
-    }
-}
-
-/// Returns the packet's `myip`, falling back to the connection's peer address. redis:
-/// nodeIp2String @7.0.15
-///
-/// deviates: Redis gets the peer address from the socket; the model looks up the host that owns the
-/// node id.
-#[inline]
-fn announced_ip(names: &Registry, p: &Packet) -> Ipv4Addr {
-    let peer = || names.owner(p.sender).map_or(Ipv4Addr::LOCALHOST, |h| names.host_ip(h));
-    p.myip.unwrap_or_else(peer)
 }

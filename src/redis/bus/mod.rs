@@ -1,47 +1,52 @@
 //! The cluster bus, which is `cluster.c` in Redis. [`Bus`] is the state of one node, which is
 //! `server.cluster` in Redis.
 //!
-//! Read these modules first:
+//! | module | in `cluster.c` |
+//! | --- | --- |
+//! | [`node`], [`table`] | `clusterNode`, and the questions that are asked of all nodes |
+//! | [`packet`] | `clusterMsg`, `clusterBuildMessageHdr` |
+//! | `cron` | `clusterCron` |
+//! | `ping`, [`gossip`] | `clusterSendPing`, `clusterProcessGossipSection` |
+//! | [`receive`] | `clusterProcessPacket` |
+//! | `failure` | PFAIL, failure reports, FAIL, `clusterUpdateState` |
+//! | [`failover`], `rank`, `vote` | `clusterHandleSlaveFailover`, and the masters' votes |
+//! | [`manual`] | CLUSTER FAILOVER |
+//! | `slots`, [`owners`], `open_slots` | `clusterUpdateSlotsConfigWith`, epochs, moving slots |
+//! | `roles`, `migration` | `clusterSetMaster`, shards, `clusterHandleSlaveMigration` |
+//! | [`links`], [`members`] | `clusterLink`; CLUSTER MEET, FORGET and RESET |
+//! | [`nodes_conf`] | `clusterSaveConfig`, `clusterLoadConfig` |
 //!
-//! - [`node`], [`table`]: `clusterNode`, and the node table (its order is in `dict`, failure
-//!   reports in `fail_reports`, PONG times of healthy nodes in `recent`)
-//! - [`packet`], [`gossip`]: the header and the gossip section of a packet, and how they are filled
-//!   and read (`sampler` picks the nodes in large clusters)
-//! - [`ping`], [`receive`]: `clusterCron` and `clusterProcessPacket`
-//! - [`failure`]: PFAIL, failure reports, FAIL, the cluster state
-//! - [`failover`], `rank`: elections, votes, promotion, manual failover; which replica starts first
-//!
-//! The other modules are [`links`] (connections, MEET, FORGET), `roles` (masters, replicas,
-//! shards), [`slots`] (claims, epochs, replica migration), [`owners`] (the owner of each slot),
-//! `open_slots` (slots being moved) and [`nodes_conf`] (`saved_table` is the table as it was last
-//! saved). `prefetch` only makes large clusters faster.
+//! Three things have no counterpart there. `cx.rules` has the [differences](super::rules) between
+//! versions. `cx.emit` and `cx.note` record events, as `serverLog` would, and the fields `because`
+//! and `cx.cause` link each event to its cause. `idle` lets the world skip runs of the cron.
 //!
 //! The bus has no access to the keyspace or to replication. The server passes the necessary values
 //! in [`Host`], and carries out the [`Order`]s that the bus returns.
 
-mod dict;
-mod fail_reports;
+mod cron;
 pub mod failover;
-pub mod failure;
+mod failure;
 pub mod gossip;
+mod idle;
 pub mod links;
+pub mod manual;
+pub mod members;
+mod migration;
 pub mod node;
 pub mod nodes_conf;
 mod open_slots;
 pub mod owners;
 pub mod packet;
-pub mod ping;
-mod prefetch;
+mod ping;
 mod rank;
 pub mod receive;
-mod recent;
 mod roles;
-mod sampler;
-mod saved_table;
-pub mod slots;
+mod slots;
 #[cfg(test)]
 mod steps;
 pub mod table;
+pub mod time;
+mod vote;
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -52,16 +57,15 @@ use crate::params::{Config, GOSSIP_SHARE};
 use crate::redis::request::Command;
 use crate::slot::SlotSet;
 use crate::trace::{FactId, NodeId};
-use failover::{Election, ManualFailover};
-use node::{ME, flag};
+use failover::Election;
+use links::Traffic;
+use manual::ManualFailover;
+use node::{Flags, ME, Node, Row};
 use owners::SlotOwners;
-use packet::kind;
-use ping::Pongs;
-use table::NodeTable;
-
-/// The number of nodes from which the simulation takes shortcuts that leave the times of failovers
-/// unchanged.
-pub const LARGE_CLUSTER: usize = 200;
+use packet::Kind;
+use ping::Receivers;
+use table::{NodeTable, RowMut};
+use time::Mstime;
 
 /// Server state that callers pass to the bus.
 #[derive(Clone, Copy, Debug, Default)]
@@ -110,81 +114,77 @@ pub enum Order {
     Exit { code: i32 },
 }
 
-/// Work deferred to `before_sleep`. redis: CLUSTER_TODO_* @7.0.15
-pub mod todo {
-    pub const HANDLE_FAILOVER: u8 = 1;
-    pub const UPDATE_STATE: u8 = 2;
-    pub const SAVE_CONFIG: u8 = 4;
-    pub const FSYNC_CONFIG: u8 = 8;
-    pub const HANDLE_MANUALFAILOVER: u8 = 16;
-    /// Broadcast this node's role and epoch in a PONG.
-    pub const BROADCAST: u8 = 32;
+bitflags::bitflags! {
+    /// Work deferred to [`Bus::before_sleep`]. redis: CLUSTER_TODO_* @7.0.15
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+    pub struct Todo: u8 {
+        const HANDLE_FAILOVER = 1;
+        const UPDATE_STATE = 2;
+        const SAVE_CONFIG = 4;
+        const FSYNC_CONFIG = 8;
+        const HANDLE_MANUALFAILOVER = 16;
+        /// Broadcast this node's role and epoch in a PONG.
+        const BROADCAST = 32;
+    }
 }
 
-/// `server.cluster` and the static variables of cluster.c. Times are the host's `mstime()`, 0 if
-/// never.
-///
-/// The fields that every heartbeat uses come first, so that they share cache lines.
+/// `server.cluster` and the static variables of cluster.c.
 #[derive(Clone, Debug)]
-#[repr(C, align(64))]
 pub struct Bus {
-    pub current_epoch: u64,
-    rng_gossip: Counter,
-    iteration: u64,
-    /// Number of PFAIL nodes at the last run of clusterCron. At most this many of them are appended
-    /// to a gossip section.
-    pub stats_pfail_nodes: u32,
-    pub todo: u8,
-    pub state_ok: bool,
-    /// Whether this node has moved to another shard and does not have that shard's data yet.
-    has_foreign_data: bool,
-    /// The type of incoming packets to drop. Set by DEBUG DROP-CLUSTER-PACKET-FILTER.
-    pub dropped_kind: u8,
-    /// A copy of `cluster-node-timeout` in ms, so that a heartbeat does not have to load `conf`.
-    node_timeout: u64,
-    pub manual: ManualFailover,
-    pub nodes: NodeTable,
     /// The server's redis.conf.
     pub conf: Arc<Config>,
     /// The announced address and ports from redis.conf. If no address is configured, the node
     /// discovers its own.
     announced: Endpoint,
-    pub orders: Vec<Order>,
-    pub stats_sent: [u64; kind::COUNT],
-    pub stats_received: [u64; kind::COUNT],
-    /// Bytes sent and received, each as a pair of total and Pub/Sub bytes. Counted only in versions
-    /// that report them.
-    pub bytes: [[u64; 2]; 2],
-    rng_ping: Rng,
-    pub election: Election,
+    /// The share of the nodes that a gossip section covers.
+    gossip_percent: usize,
+
+    pub nodes: NodeTable,
+    /// Nodes removed by CLUSTER FORGET, each with the time in ms at which its ban expires.
+    pub blacklist: Vec<(NodeId, u64)>,
     /// The number of times a replica has been attached to a master.
     attachments: u32,
-    /// The shard id that each node announced, indexed by row. See [`Bus::shard`].
-    shards: Vec<NodeId>,
-    /// The node table as it was last saved to nodes.conf.
-    saved: Option<Arc<saved_table::SavedTable>>,
-    pub last_vote_epoch: u64,
-    /// The number of masters with slots at the last `clusterUpdateState`.
-    pub size: u32,
+    /// Whether this node has moved to another shard and does not have that shard's data yet.
+    has_foreign_data: bool,
+
     pub owners: SlotOwners,
     pub migrating_to: BTreeMap<u16, NodeId>,
     pub importing_from: BTreeMap<u16, NodeId>,
     pub owner_not_claiming: Option<Box<SlotSet>>,
-    /// Nodes removed by CLUSTER FORGET, each with the time in ms at which its ban expires.
-    pub blacklist: Vec<(NodeId, u64)>,
-    among_minority_time: u64,
-    first_call_time: u64,
-    rng_election: Rng,
-    rng_name: Rng,
+
+    pub state_ok: bool,
+    /// The number of masters with slots at the last `clusterUpdateState`.
+    pub size: u32,
+    among_minority_time: Option<Mstime>,
+    first_call_time: Option<Mstime>,
+
+    pub current_epoch: u64,
+    pub last_vote_epoch: u64,
+    pub election: Election,
+    pub manual: ManualFailover,
+
+    /// The number of runs of the cron.
+    iteration: u64,
+    /// The number of PFAIL nodes at the last run of the cron.
+    pub stats_pfail_nodes: usize,
+    pub sent: Traffic,
+    pub received: Traffic,
+    /// The type of incoming packets to drop. Set by DEBUG DROP-CLUSTER-PACKET-FILTER.
+    pub dropped_kind: Option<Kind>,
+
+    pub todo: Todo,
+    pub orders: Vec<Order>,
     /// The latest failure or failover trace event. Later events emitted by the cron cite it as
     /// their cause.
     because: FactId,
+
+    rng_ping: Rng,
+    rng_gossip: Counter,
+    rng_election: Rng,
+    rng_name: Rng,
 }
 
 impl Bus {
-    /// The size in bytes of the fields that every heartbeat uses.
-    pub(in crate::redis) const HOT_BYTES: usize = std::mem::offset_of!(Bus, bytes);
-
     /// Creates the state of a new node, which has a random id and knows no other nodes.
     ///
     /// redis: clusterInit @7.0.15
@@ -198,138 +198,175 @@ impl Bus {
         let id = cx.names.node(name);
         cx.names.set_owner(id, cx.host);
         let meets_again = cx.rules.cluster.meet_retry == MeetRetry::Again;
+        let mut nodes =
+            NodeTable::new(cx.stream("node table").u64(), meets_again, cx.machine.shortcuts);
+        nodes.insert(name, Row::new(id, Flags::MYSELF | Flags::MASTER, cx.now.into()));
         let mut bus = Bus {
             announced: announced(&conf),
-            node_timeout: conf.cluster_node_timeout,
             conf,
-            nodes: NodeTable::new(cx.stream("node table").u64(), meets_again),
-            current_epoch: 0,
-            last_vote_epoch: 0,
-            state_ok: false,
-            size: 1,
+            gossip_percent: 0,
+            nodes,
+            blacklist: Vec::new(),
+            attachments: 0,
+            has_foreign_data: false,
             owners: SlotOwners::default(),
             migrating_to: BTreeMap::new(),
             importing_from: BTreeMap::new(),
             owner_not_claiming: None,
+            state_ok: false,
+            size: 1,
+            among_minority_time: None,
+            first_call_time: None,
+            current_epoch: 0,
+            last_vote_epoch: 0,
             election: Election::default(),
             manual: ManualFailover::default(),
-            todo: 0,
-            stats_sent: [0; kind::COUNT],
-            stats_received: [0; kind::COUNT],
-            bytes: [[0; 2]; 2],
-            stats_pfail_nodes: 0,
-            blacklist: Vec::new(),
-            orders: Vec::new(),
-            among_minority_time: 0,
-            first_call_time: 0,
             iteration: 0,
-            dropped_kind: kind::NONE,
-            attachments: 0,
-            has_foreign_data: false,
-            shards: Vec::new(),
-            saved: None,
+            stats_pfail_nodes: 0,
+            sent: Traffic::default(),
+            received: Traffic::default(),
+            dropped_kind: None,
+            todo: Todo::empty(),
+            orders: Vec::new(),
+            because: FactId::NONE,
             rng_ping: cx.stream("random ping"),
             rng_gossip: Counter::named(cx.stream("gossip").u64(), 0, 0, 0),
             rng_election: cx.stream("election"),
             rng_name,
-            because: FactId::NONE,
         };
-        bus.add_row(id, name, flag::MYSELF | flag::MASTER, cx.now.ms());
         bus.update_myself(cx);
         bus
     }
 
     /// Reseeds the random generators so that a cloned run can diverge from the original.
     pub(in crate::redis) fn branch(&mut self, salt: u64) {
-        let all = [&mut self.rng_ping, &mut self.rng_election, &mut self.rng_name];
-        for rng in all {
-            rng.branch(salt);
-        }
+        self.rng_ping.branch(salt);
+        self.rng_election.branch(salt);
+        self.rng_name.branch(salt);
         self.rng_gossip.branch(salt);
     }
 
     pub fn reconfigure(&mut self, cx: &mut Cx<'_>, conf: Arc<Config>) {
         self.announced = announced(&conf);
-        self.node_timeout = conf.cluster_node_timeout;
+
         self.conf = conf;
         self.update_myself(cx);
     }
 
-    /// Updates the node table's settings and this node's own entry from the configuration.
+    /// Updates this node's own row from the configuration.
     ///
     /// redis: deriveAnnouncedPorts, clusterUpdateMyselfIp, clusterUpdateMyselfFlags,
     /// clusterUpdateMyselfHostname @7.0.15
     fn update_myself(&mut self, cx: &mut Cx<'_>) {
-        let rules = &cx.rules.cluster;
-        let nodes = &mut self.nodes;
-        nodes.percent = self.conf.set_number(GOSSIP_SHARE).unwrap_or(rules.gossip_percent);
-        nodes.is_consecutive = rules.gossip_consecutive;
-        nodes.has_odds = false;
-        self.derive_my_endpoint(cx);
-        let (set, clear) = if self.conf.cluster_replica_no_failover {
-            (flag::NOFAILOVER, 0)
-        } else {
-            (0, flag::NOFAILOVER)
-        };
-        let old = self.me().flags;
-        self.set_flags(ME, set, clear);
-        if self.me().flags != old {
-            self.todo |= todo::SAVE_CONFIG;
+        let percent = self.conf.set_number(GOSSIP_SHARE).unwrap_or(cx.rules.cluster.gossip_percent);
+        self.gossip_percent = percent as usize;
+
+        let ip = self.announced.ip.or(cx.names.endpoint_of(self.me().endpoint).ip);
+        self.me_mut().endpoint = cx.names.endpoint(Endpoint { ip, ..self.announced });
+
+        let no_failover = self.conf.cluster_replica_no_failover;
+        if self.me().is(Flags::NOFAILOVER) != no_failover {
+            self.me_mut().flags.set(Flags::NOFAILOVER, no_failover);
+            self.todo |= Todo::SAVE_CONFIG;
         }
-        let hostname =
-            Some(self.conf.cluster_announce_hostname.as_str()).filter(|name| !name.is_empty());
-        if self.me().rare().hostname.as_deref() != hostname {
-            let hostname = hostname.map(Arc::from);
+
+        let configured = &self.conf.cluster_announce_hostname;
+        let hostname = if configured.is_empty() { None } else { Some(Arc::from(&**configured)) };
+        if self.me().rare().hostname != hostname {
             self.me_mut().rare_mut().hostname = hostname;
         }
-    }
-
-    fn derive_my_endpoint(&mut self, cx: &mut Cx<'_>) {
-        let old = cx.names.endpoint_of(self.me().endpoint);
-        let ip = self.announced.ip.or(old.ip);
-        self.me_mut().endpoint = cx.names.endpoint(Endpoint { ip, ..self.announced });
     }
 
     /// Runs the work deferred to the end of this turn, before the turn's packets are sent.
     ///
     /// redis: clusterBeforeSleep @7.0.15
     pub fn before_sleep(&mut self, cx: &mut Cx<'_>, host: &Host) {
-        let flags = std::mem::take(&mut self.todo);
-        if flags == 0 {
-            return;
-        }
+        let todo = std::mem::take(&mut self.todo);
         // Versions with the rule `fail.starts-failover-at-once` update the cluster state before a
         // failover, others after it.
         let state_first = cx.rules.cluster.fail_schedules_failover;
-        if flags & todo::UPDATE_STATE != 0 && state_first {
+        if todo.contains(Todo::UPDATE_STATE) && state_first {
             self.update_state(cx);
         }
-        if flags & todo::HANDLE_MANUALFAILOVER != 0 {
-            if self.me().is(flag::SLAVE) {
+        if todo.contains(Todo::HANDLE_MANUALFAILOVER) {
+            if self.me().is_replica() {
                 self.handle_manual_failover(cx, host);
                 self.handle_slave_failover(cx, host);
             }
-        } else if flags & todo::HANDLE_FAILOVER != 0 {
+        } else if todo.contains(Todo::HANDLE_FAILOVER) {
             self.handle_slave_failover(cx, host);
         }
-        if flags & todo::UPDATE_STATE != 0 && !state_first {
+        if todo.contains(Todo::UPDATE_STATE) && !state_first {
             self.update_state(cx);
         }
-        if flags & todo::SAVE_CONFIG != 0 {
-            self.save(cx, flags & todo::FSYNC_CONFIG != 0);
+        if todo.contains(Todo::SAVE_CONFIG) {
+            self.save(cx, todo.contains(Todo::FSYNC_CONFIG));
         }
-        if flags & todo::BROADCAST != 0 {
-            self.broadcast_pong(cx, host, Pongs::All);
+        if todo.contains(Todo::BROADCAST) {
+            self.broadcast_pong(cx, host, Receivers::All);
         }
     }
 }
 
+/// Short forms of what the protocol asks most often.
+impl Bus {
+    pub fn me(&self) -> &Row {
+        self.row(ME)
+    }
+
+    pub fn me_mut(&mut self) -> RowMut<'_> {
+        self.row_mut(ME)
+    }
+
+    pub fn row(&self, node: Node) -> &Row {
+        self.nodes.get(node)
+    }
+
+    pub fn row_mut(&mut self, node: Node) -> RowMut<'_> {
+        self.nodes.update(node)
+    }
+
+    /// Returns all rows, in no particular order.
+    pub fn rows(&self) -> impl Iterator<Item = &Row> {
+        self.nodes.all().map(|(_, row)| row)
+    }
+
+    /// Returns all rows in table order.
+    pub fn in_order(&self) -> impl Iterator<Item = &Row> {
+        self.nodes.order().iter().map(|&node| self.row(node))
+    }
+
+    pub fn find(&self, id: NodeId) -> Option<Node> {
+        self.nodes.find(id)
+    }
+
+    pub fn id(&self, node: Node) -> NodeId {
+        self.row(node).id
+    }
+
+    /// Returns the 40 digits of a node's id, by which some ties are broken.
+    fn name(&self, cx: &Cx<'_>, node: Node) -> NodeName {
+        cx.names.node_name(self.id(node))
+    }
+
+    fn change_flags(&mut self, node: Node, add: Flags, remove: Flags) {
+        let mut row = self.row_mut(node);
+        row.flags.remove(remove);
+        row.flags.insert(add);
+    }
+
+    /// Returns `cluster-node-timeout` in ms.
+    fn node_timeout(&self) -> u64 {
+        self.conf.cluster_node_timeout
+    }
+}
+
 /// redis: deriveAnnouncedPorts @7.0.15
-fn announced(c: &Config) -> Endpoint {
-    let or = |announced: u16, own: u16| if announced != 0 { announced } else { own };
+fn announced(conf: &Config) -> Endpoint {
+    let unless_zero = |announced: u16, own: u16| if announced != 0 { announced } else { own };
     Endpoint {
-        ip: address::read(&c.cluster_announce_ip),
-        port: or(c.cluster_announce_port, c.port),
-        cport: or(c.cluster_announce_bus_port, c.bus_port() as u16),
+        ip: address::read(&conf.cluster_announce_ip),
+        port: unless_zero(conf.cluster_announce_port, conf.port),
+        cport: unless_zero(conf.cluster_announce_bus_port, conf.bus_port() as u16),
     }
 }

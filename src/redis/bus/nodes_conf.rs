@@ -6,12 +6,12 @@
 use std::fmt::Write as _;
 use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
 
-use super::super::registry::{ClaimId, Endpoint, EndpointId, NodeName, Registry};
-use super::super::{Cx, DiskWrite};
-use super::node::{ME, flag};
-use super::{Bus, saved_table::SavedTable};
+use super::node::{Flags, Heartbeat, ME, Node, Row};
+use super::{Bus, Todo, table::SavedTable, time::Mstime};
 use crate::base::address;
 use crate::params::Config;
+use crate::redis::registry::{ClaimId, Endpoint, EndpointId, NodeName, Registry};
+use crate::redis::{Cx, DiskWrite};
 use crate::slot::SlotSet;
 use crate::text::{self, OpenSlot, parse_nodes};
 use crate::trace::{Fact, NodeId};
@@ -25,15 +25,14 @@ pub struct NodeLine {
     pub id: NodeId,
     pub endpoint: EndpointId,
     pub hostname: Option<Arc<str>>,
-    pub flags: u16,
-    pub master: NodeId,
-    pub ping_sent: u64,
-    pub pong_received: u64,
+    pub flags: Flags,
+    pub master: Option<NodeId>,
+    pub heartbeat: Heartbeat,
     pub config_epoch: u64,
     pub connected: bool,
     pub slots: ClaimId,
-    /// The shard id that the node announced, or `NONE`. See `Bus::shard`.
-    pub shard: NodeId,
+    /// The shard id that the node announced. See `Bus::shard`.
+    pub shard: Option<NodeId>,
 }
 
 /// The content of a nodes.conf.
@@ -68,42 +67,41 @@ impl NodesFile {
             NodesFile::Image(image) => Cow::Borrowed(image),
             NodesFile::Shared(image, me) => {
                 let mut image = NodesImage::clone(image);
-                image.nodes[*me].flags |= flag::MYSELF;
+                image.nodes[*me].flags |= Flags::MYSELF;
                 Cow::Owned(image)
             }
             NodesFile::Saved(table) => Cow::Owned(table.image()),
         }
     }
-    /// Returns the id and flags of the file's `myself` node.
-    pub fn myself(&self) -> Option<(NodeId, u16)> {
-        let me = match self {
-            NodesFile::Image(image) => image.nodes.iter().find(|n| n.flags & flag::MYSELF != 0)?,
-            NodesFile::Shared(image, me) => &image.nodes[*me],
-            NodesFile::Saved(table) => return Some(table.myself()),
-        };
-        Some((me.id, me.flags | flag::MYSELF))
-    }
-    /// Returns the master of the file's `myself` node, or `NONE`.
-    pub fn my_master(&self) -> NodeId {
+
+    /// Returns the line of the node that the file belongs to.
+    pub fn myself(&self) -> Option<NodeLine> {
         match self {
-            NodesFile::Image(image) => {
-                let me = image.nodes.iter().find(|n| n.flags & flag::MYSELF != 0);
-                me.map_or(NodeId::NONE, |me| me.master)
+            NodesFile::Image(image) => image.myself().cloned(),
+            NodesFile::Shared(image, me) => {
+                let mut line = image.nodes[*me].clone();
+                line.flags |= Flags::MYSELF;
+                Some(line)
             }
-            NodesFile::Shared(image, me) => image.nodes[*me].master,
-            NodesFile::Saved(table) => table.my_master(),
+            NodesFile::Saved(table) => Some(table.myself()),
         }
     }
 }
 
 impl NodesImage {
+    fn myself(&self) -> Option<&NodeLine> {
+        self.nodes.iter().find(|line| line.flags.contains(Flags::MYSELF))
+    }
+
     /// Returns the content of the file, exactly as Redis writes it.
     ///
     /// redis: clusterGenNodesDescription, clusterSaveConfig @7.0.15
     pub fn text(&self, names: &Registry) -> String {
         let mut out = String::new();
         for line in &self.nodes {
-            let open = (line.flags & flag::MYSELF != 0)
+            let open = line
+                .flags
+                .contains(Flags::MYSELF)
                 .then_some((&self.migrating[..], &self.importing[..]));
             let shard = self.tells_shards.then(|| self.shard_of(line));
             out.push_str(&line.text(names, open, shard));
@@ -118,12 +116,9 @@ impl NodesImage {
 
     /// Returns the id of the node's shard. See `Bus::shard`.
     fn shard_of(&self, line: &NodeLine) -> NodeId {
-        let master =
-            self.nodes.iter().find(|other| line.master.is_some() && other.id == line.master);
-        let told = [line.shard, master.map_or(NodeId::NONE, |m| m.shard)]
-            .into_iter()
-            .find(|s| s.is_some());
-        told.unwrap_or(if line.master.is_some() { line.master } else { line.id })
+        let master = self.nodes.iter().find(|other| Some(other.id) == line.master);
+        let announced = line.shard.or(master.and_then(|master| master.shard));
+        announced.or(line.master).unwrap_or(line.id)
     }
 
     /// Parses a nodes.conf written by a simulated or real server.
@@ -147,7 +142,7 @@ impl NodesImage {
         let mut image = NodesImage::default();
         let mut ids = Vec::new();
         for line in &found.nodes {
-            ids.push((node(line.name)?, line.master.map_or(Ok(NodeId::NONE), &mut node)?));
+            ids.push((node(line.name)?, line.master.map(&mut node).transpose()?));
             for open in &line.open {
                 match *open {
                     OpenSlot::Migrating(slot, to) => image.migrating.push((slot, node(to)?)),
@@ -164,25 +159,27 @@ impl NodesImage {
             for &(first, last) in line.slots.iter() {
                 slots.insert_range(first..=last);
             }
-            let flags = line.flags.to_string();
-            let has = |name: &str| flags.split(',').any(|flag| flag == name);
+            let mut flags = Flags::empty();
+            for word in line.flags.to_string().split(',') {
+                flags
+                    .extend(Flags::printed().find(|(_, name)| *name == word).map(|(flag, _)| flag));
+            }
             image.nodes.push(NodeLine {
                 id,
                 endpoint: names.endpoint(Endpoint { ip, port: line.port, cport: line.cport }),
                 hostname: Some(line.hostname.as_str())
                     .filter(|host| !host.is_empty())
                     .map(Arc::from),
-                flags: flag::NAMES
-                    .iter()
-                    .filter(|(_, name)| has(name))
-                    .fold(0, |all, (bit, _)| all | bit),
+                flags,
                 master,
-                ping_sent: line.ping_sent.max(0) as u64,
-                pong_received: line.pong_received.max(0) as u64,
+                heartbeat: Heartbeat {
+                    ping_sent: Mstime::read(line.ping_sent.max(0) as u64),
+                    pong_received: Mstime::read(line.pong_received.max(0) as u64),
+                },
                 config_epoch: line.epoch,
                 connected: line.connected,
                 slots: names.claim(&slots),
-                shard: shard.map_or(NodeId::NONE, |shard| names.node(shard.of_shard())),
+                shard: shard.map(|shard| names.node(shard.of_shard())),
             });
         }
         if let Some(vars) = found.vars {
@@ -194,9 +191,9 @@ impl NodesImage {
 }
 
 /// Formats node flags like CLUSTER NODES. redis: representClusterNodeFlags @7.0.15
-pub fn flags_text(flags: u16) -> String {
-    let names: Vec<&str> =
-        flag::NAMES.iter().filter(|(bit, _)| flags & bit != 0).map(|&(_, n)| n).collect();
+pub fn flags_text(flags: Flags) -> String {
+    let set = Flags::printed().filter(|&(flag, _)| flags.contains(flag));
+    let names = Vec::from_iter(set.map(|(_, name)| name));
     if names.is_empty() { "noflags".to_string() } else { names.join(",") }
 }
 
@@ -211,13 +208,9 @@ impl NodeLine {
         open: Option<OpenSlots<'_>>,
         shard: Option<NodeId>,
     ) -> String {
-        let e = names.endpoint_of(self.endpoint);
-        let ip = e.ip.map_or(String::new(), address::shown);
-        let master = if self.master.is_some() {
-            names.node_name(self.master).to_string()
-        } else {
-            "-".to_string()
-        };
+        let endpoint = names.endpoint_of(self.endpoint);
+        let ip = endpoint.ip.map_or(String::new(), address::shown);
+        let master = self.master.map_or("-".into(), |id| names.node_name(id).to_string());
         let mut host = self.hostname.as_deref().map_or(String::new(), |h| format!(",{h}"));
         if let Some(shard) = shard {
             let comma = if host.is_empty() { "," } else { "" };
@@ -226,10 +219,10 @@ impl NodeLine {
         let flags = flags_text(self.flags);
         let link = if self.connected { "connected" } else { "disconnected" };
         let id = names.node_name(self.id);
-        let sent = self.ping_sent;
-        let received = self.pong_received;
-        let port = e.port;
-        let cport = e.cport;
+        let sent = Mstime::or_zero(self.heartbeat.ping_sent);
+        let received = Mstime::or_zero(self.heartbeat.pong_received);
+        let port = endpoint.port;
+        let cport = endpoint.cport;
         let epoch = self.config_epoch;
         let mut out = String::with_capacity(192);
         // Writing to a string never fails.
@@ -241,18 +234,12 @@ impl NodeLine {
             let _ = write!(out, " {}", names.slots(self.slots));
         }
         if let Some((migrating, importing)) = open {
-            let mut items: Vec<(u16, String)> = migrating
-                .iter()
-                .map(|&(s, n)| (s, format!(" [{s}->-{}]", names.node_name(n))))
-                .chain(
-                    importing.iter().map(|&(s, n)| (s, format!(" [{s}-<-{}]", names.node_name(n)))),
-                )
-                .collect();
             // A slot that is both migrating and importing is shown as migrating.
-            items.sort_by_key(|(s, _)| *s);
-            items.dedup_by_key(|(s, _)| *s);
-            for (_, t) in items.iter() {
-                out.push_str(t);
+            let mut open = BTreeMap::new();
+            open.extend(importing.iter().map(|&(slot, node)| (slot, ("-<-", node))));
+            open.extend(migrating.iter().map(|&(slot, node)| (slot, ("->-", node))));
+            for (slot, (arrow, node)) in open {
+                let _ = write!(out, " [{slot}{arrow}{}]", names.node_name(node));
             }
         }
         out
@@ -269,14 +256,24 @@ impl Bus {
 
     /// redis: clusterSaveConfig @7.0.15
     pub fn save(&mut self, cx: &mut Cx<'_>, sync: bool) {
-        self.todo &= !(super::todo::SAVE_CONFIG | super::todo::FSYNC_CONFIG);
+        self.todo.remove(Todo::SAVE_CONFIG | Todo::FSYNC_CONFIG);
         let tells_shards = cx.rules.texts.tells_shards;
         if tells_shards {
-            cx.names.set_shard(self.me().id, self.shard(ME));
+            cx.names.set_shard(self.id(ME), self.shard(ME));
         }
-        // Removing the old file first lets the table be updated in place.
+        let (migrating, importing) = self.open_slots();
+        let rest = NodesImage {
+            nodes: Vec::new(),
+            migrating,
+            importing,
+            current_epoch: self.current_epoch,
+            last_vote_epoch: self.last_vote_epoch,
+            tells_shards,
+        };
+        // Removing the old file first lets the table update its snapshot in place.
         *cx.nodes_conf = None;
-        let file = cx.nodes_conf.insert(NodesFile::Saved(self.save_table(tells_shards))).clone();
+        let file = NodesFile::Saved(self.nodes.snapshot(rest));
+        *cx.nodes_conf = Some(file.clone());
         cx.persist(DiskWrite::NodesConf { file, sync });
     }
 
@@ -284,66 +281,67 @@ impl Bus {
     ///
     /// redis: clusterLoadConfig @7.0.15
     pub fn load(cx: &mut Cx<'_>, conf: Arc<Config>, image: &NodesImage) -> Bus {
-        let now = cx.now.ms();
-        let mine = image
-            .nodes
-            .iter()
-            .find(|n| n.flags & flag::MYSELF != 0)
-            .expect("the parser checks that there is a myself line");
+        let myself = image.myself().expect("the parser checks that there is a myself line");
         let rng_name = cx.stream("node id");
-        let mut bus = Bus::named(cx, conf, cx.names.node_name(mine.id), rng_name);
+        let mut bus = Bus::named(cx, conf, cx.names.node_name(myself.id), rng_name);
         for line in &image.nodes {
-            let r = match bus.find(line.id) {
-                Some(r) => r,
-                None => bus.add_row(line.id, cx.names.node_name(line.id), 0, now),
-            };
-            // Flags that CLUSTER NODES does not print are not saved.
-            let printed = flag::NAMES.iter().fold(0, |all, (bit, _)| all | bit);
-            let flags = line.flags & printed;
-            bus.set_flags(r, flags, !flags);
-            let now_if_set = |ms: u64| if ms > 0 { now } else { 0 };
-            bus.nodes.set_heartbeat(r, now_if_set(line.ping_sent), now_if_set(line.pong_received));
-            let mut row = bus.row_mut(r);
-            row.endpoint = line.endpoint;
-            if line.hostname.is_some() || row.rare().hostname.is_some() {
-                row.rare_mut().hostname = line.hostname.clone();
-            }
-            if flags & flag::FAIL != 0 {
-                row.rare_mut().fail_time = now;
-            }
-            // A replica's line contains its master's epoch, not its own.
-            let is_own = !line.master.is_some() || cx.rules.cluster.loads_replica_epoch;
-            row.config_epoch = if is_own { line.config_epoch } else { 0 };
-            drop(row);
-            bus.set_shard(r, line.shard);
+            bus.load_row(cx, line);
         }
         for line in &image.nodes {
-            let r = bus.find(line.id).expect("added above");
-            if line.master.is_some() {
-                let m = match bus.find(line.master) {
-                    Some(m) => m,
-                    None => {
-                        let name: NodeName = cx.names.node_name(line.master);
-                        bus.add_row(line.master, name, 0, now)
-                    }
-                };
-                bus.attach_to_master(r, m);
+            let node = bus.find_or_add(cx, line.id);
+            if let Some(master) = line.master {
+                let master = bus.find_or_add(cx, master);
+                bus.attach_to_master(node, master);
             }
             if line.slots != ClaimId::EMPTY {
-                let slots: Arc<SlotSet> = cx.names.slots(line.slots).clone();
+                let slots = cx.names.slots(line.slots).clone();
                 // Ignore the returned processing time, which is already part of the measured
                 // startup time.
-                bus.claim_slots(cx, &slots, Some(line.slots), Some(r));
+                bus.claim_slots(cx, &slots, Some(line.slots), Some(node));
             }
         }
         bus.migrating_to = image.migrating.iter().copied().collect();
         bus.importing_from = image.importing.iter().copied().collect();
-        let max = bus.rows().iter().map(|r| r.config_epoch).max().unwrap_or(0);
-        bus.current_epoch = image.current_epoch.max(max);
+        let config_epochs = bus.rows().map(|row| row.config_epoch);
+        bus.current_epoch = config_epochs.fold(image.current_epoch, u64::max);
         bus.last_vote_epoch = image.last_vote_epoch;
         bus.update_myself(cx);
-        cx.emit(Fact::NodeConfigLoaded { node: bus.row(ME).id });
+        cx.emit(Fact::NodeConfigLoaded { node: bus.id(ME) });
         bus
+    }
+
+    fn find_or_add(&mut self, cx: &Cx<'_>, id: NodeId) -> Node {
+        self.find(id).unwrap_or_else(|| {
+            let row = Row::new(id, Flags::empty(), cx.now.into());
+            self.nodes.insert(cx.names.node_name(id), row)
+        })
+    }
+
+    /// Loads all of a line but the node's master and slots.
+    fn load_row(&mut self, cx: &Cx<'_>, line: &NodeLine) {
+        let now = Mstime::from(cx.now);
+        let node = self.find_or_add(cx, line.id);
+        // Saved times only tell whether something has happened at all.
+        let heartbeat = Heartbeat {
+            ping_sent: line.heartbeat.ping_sent.and(Some(now)),
+            pong_received: line.heartbeat.pong_received.and(Some(now)),
+        };
+        self.nodes.set_heartbeat(node, heartbeat);
+
+        let mut row = self.row_mut(node);
+        // Flags that CLUSTER NODES does not print are not saved.
+        row.flags = line.flags & Flags::printed().map(|(flag, _)| flag).collect();
+        row.endpoint = line.endpoint;
+        row.shard = line.shard;
+        if row.rare().hostname != line.hostname {
+            row.rare_mut().hostname = line.hostname.clone();
+        }
+        if row.failed() {
+            row.rare_mut().fail_time = Some(now);
+        }
+        // A replica's line contains its master's epoch, not its own.
+        let has_own_epoch = line.master.is_none() || cx.rules.cluster.loads_replica_epoch;
+        row.config_epoch = if has_own_epoch { line.config_epoch } else { 0 };
     }
 }
 
@@ -368,7 +366,7 @@ mod tests {
         let mut names = Registry::default();
         let image = NodesImage::read(FILE.as_bytes(), &mut names).unwrap();
         assert_eq!(image.text(&names), FILE);
-        assert_eq!((image.nodes[0].master, image.migrating[0].0), (image.nodes[1].id, 77));
+        assert_eq!((image.nodes[0].master, image.migrating[0].0), (Some(image.nodes[1].id), 77));
         let later = FILE.replace(
             ",host-4",
             ",host-4,tls-port=0,shard-id=e7d1eece301ef2944a147a6600accae26d284635",

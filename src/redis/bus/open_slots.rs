@@ -4,15 +4,15 @@
 //! This requires the rule `setslot.replicated`. Without it, only the two masters know about a
 //! migration, so it ends if either fails.
 
-use super::super::Cx;
-use super::node::{ME, RowIdx, flag};
-use super::{Bus, todo};
+use super::node::{ME, Node};
+use super::{Bus, Todo};
+use crate::redis::Cx;
 use crate::slot::SlotSet;
 use crate::trace::{Fact, NodeId};
 
 /// A master's slot claim that has just been applied to the node table.
 pub(super) struct Claim<'a> {
-    pub sender: RowIdx,
+    pub sender: Node,
     pub epoch: u64,
     pub slots: &'a SlotSet,
     /// The claimed slots that the sender did not own before.
@@ -31,17 +31,18 @@ impl Bus {
                 if !self.same_shard(claim.sender, ME) {
                     self.migrating_to.remove(&slot);
                 }
-            } else if !claim.slots.contains(slot) && self.succeeds(claim, to) {
+            } else if !claim.slots.contains(slot) && self.has_replaced(claim, to) {
                 self.migrating_to.insert(slot, from);
-                self.todo |= todo::SAVE_CONFIG | todo::UPDATE_STATE | todo::FSYNC_CONFIG;
+                self.todo |= Todo::SAVE_CONFIG | Todo::UPDATE_STATE | Todo::FSYNC_CONFIG;
             }
         }
         for (slot, source) in self.importing_from.clone() {
             if claim.taken.contains(slot) && source != from {
-                match self.find(source).is_some_and(|old| self.same_shard(old, claim.sender)) {
-                    true => self.importing_from.insert(slot, from),
-                    false => self.importing_from.remove(&slot),
-                };
+                if self.find(source).is_some_and(|old| self.same_shard(old, claim.sender)) {
+                    self.importing_from.insert(slot, from);
+                } else {
+                    self.importing_from.remove(&slot);
+                }
             } else if !claim.slots.contains(slot) && source == from && self.me().is_master() {
                 self.importing_from.remove(&slot);
                 self.take_unclaimed(cx, slot, from);
@@ -50,11 +51,10 @@ impl Bus {
     }
 
     /// Whether the sender of the claim has replaced `old`, the target of a migration.
-    fn succeeds(&self, claim: &Claim<'_>, old: NodeId) -> bool {
+    fn has_replaced(&self, claim: &Claim<'_>, old: NodeId) -> bool {
         let Some(old) = self.find(old).filter(|&old| old != claim.sender) else { return false };
         let row = self.row(old);
-        (row.config_epoch < claim.epoch || row.is(flag::SLAVE))
-            && self.same_shard(old, claim.sender)
+        (row.config_epoch < claim.epoch || row.is_replica()) && self.same_shard(old, claim.sender)
     }
 
     /// Takes over an importing slot that the source no longer claims. This happens if the command
@@ -65,7 +65,7 @@ impl Bus {
             self.assign_slots(cx, &SlotSet::from_range(slot..=slot), Some(ME));
             cx.emit(Fact::SlotsMoved { to: me, from, count: 1 });
             self.bump_epoch(cx);
-            self.todo |= todo::SAVE_CONFIG | todo::UPDATE_STATE | todo::FSYNC_CONFIG;
+            self.todo |= Todo::SAVE_CONFIG | Todo::UPDATE_STATE | Todo::FSYNC_CONFIG;
         }
     }
 
@@ -73,8 +73,8 @@ impl Bus {
     ///
     /// valkey: clusterMoveNodeSlots @9.0.0
     pub(super) fn replace_in_open_slots(&mut self, old: NodeId, new: NodeId) {
-        for open in [&mut self.migrating_to, &mut self.importing_from] {
-            for (_, node) in open.iter_mut().filter(|(_, node)| **node == old) {
+        for node in self.migrating_to.values_mut().chain(self.importing_from.values_mut()) {
+            if *node == old {
                 *node = new;
             }
         }

@@ -10,16 +10,16 @@ use crate::trace::NodeId;
 pub struct SlotOwners {
     /// The first slot and the owner of each run of consecutive slots. Adjacent runs have different
     /// owners.
-    runs: Vec<(u16, NodeId)>,
+    runs: Vec<(u16, Option<NodeId>)>,
     unowned: u16,
 }
 
 /// A range of consecutive slots and their common owner, if any.
-type Run = (RangeInclusive<u16>, Option<NodeId>);
+pub(super) type Run = (RangeInclusive<u16>, Option<NodeId>);
 
 impl Default for SlotOwners {
     fn default() -> Self {
-        SlotOwners { runs: vec![(0, NodeId::NONE)], unowned: SLOTS }
+        SlotOwners { runs: vec![(0, None)], unowned: SLOTS }
     }
 }
 
@@ -29,7 +29,7 @@ impl SlotOwners {
         self.runs.partition_point(|&(first, _)| first <= slot) - 1
     }
     pub fn get(&self, slot: u16) -> Option<NodeId> {
-        Some(self.runs[self.index(slot)].1).filter(|n| n.is_some())
+        self.runs[self.index(slot)].1
     }
     /// Returns the number of slots without an owner.
     pub fn unowned(&self) -> u16 {
@@ -43,50 +43,44 @@ impl SlotOwners {
     pub fn runs_of(&self, range: RangeInclusive<u16>) -> impl Iterator<Item = Run> + '_ {
         let runs = &self.runs[self.index(*range.start())..=self.index(*range.end())];
         let ends = runs.iter().skip(1).map(|&(next, _)| next - 1).chain([*range.end()]);
-        let owner = |id: NodeId| Some(id).filter(|n| n.is_some());
+
         runs.iter()
             .zip(ends)
-            .map(move |(&(first, id), end)| (first.max(*range.start())..=end, owner(id)))
+            .map(move |(&(first, owner), end)| (first.max(*range.start())..=end, owner))
     }
-    /// Assigns the slots to a node, or unassigns them. Calls `changed` with each affected range and
-    /// its previous owner.
-    pub(super) fn assign(
-        &mut self,
-        slots: &SlotSet,
-        to: Option<NodeId>,
-        mut changed: impl FnMut(RangeInclusive<u16>, Option<NodeId>),
-    ) {
-        for range in slots.ranges() {
-            let mut gained = 0;
-            let mut left = 0;
-            for (run, old) in self.runs_of(range.clone()).filter(|&(_, old)| old != to) {
-                let count = run.end() - run.start() + 1;
-                (gained, left) =
-                    if old.is_none() { (gained + count, left) } else { (gained, left + count) };
-                changed(run, old);
+    /// Returns the runs of slots with the same owner within a set, in ascending order.
+    pub fn runs_in(&self, slots: &SlotSet) -> impl Iterator<Item = Run> + use<'_> {
+        slots.ranges().into_iter().flat_map(|range| self.runs_of(range))
+    }
+    /// Assigns the slots to a node, or unassigns them. Returns the slots that have changed hands,
+    /// with their previous owners.
+    pub(super) fn assign(&mut self, slots: &SlotSet, to: Option<NodeId>) -> Vec<Run> {
+        let changed = Vec::from_iter(self.runs_in(slots).filter(|&(_, old)| old != to));
+        for (run, old) in &changed {
+            let count = run.end() - run.start() + 1;
+            if old.is_none() {
+                self.unowned -= count;
+            } else if to.is_none() {
+                self.unowned += count;
             }
-            if gained + left > 0 {
-                self.unowned =
-                    if to.is_none() { self.unowned + left } else { self.unowned - gained };
-                self.set(range, to.unwrap_or(NodeId::NONE));
-            }
+            self.set(run.clone(), to);
         }
+        changed
     }
     /// Assigns a range of slots to one node, as a single run.
-    fn set(&mut self, range: RangeInclusive<u16>, to: NodeId) {
+    fn set(&mut self, range: RangeInclusive<u16>, to: Option<NodeId>) {
         let first = *range.start();
         let next = range.end() + 1;
-        let from = self.runs.partition_point(|run| run.0 < first);
-        let mut until = self.runs.partition_point(|run| run.0 < next);
-        let mut rest = Some((next, self.runs[until - 1].1)).filter(|_| next < SLOTS);
-        if let Some(&(_, owner)) = self.runs.get(until).filter(|run| run.0 == next) {
-            rest = Some((next, owner));
-            until += 1;
+        let mut new_runs = Vec::new();
+        if first == 0 || self.get(first - 1) != to {
+            new_runs.push((first, to));
         }
-        let begins = from == 0 || self.runs[from - 1].1 != to;
-        let new =
-            begins.then_some((first, to)).into_iter().chain(rest.filter(|&(_, owner)| owner != to));
-        self.runs.splice(from..until, new);
+        if next < SLOTS && self.get(next) != to {
+            new_runs.push((next, self.get(next)));
+        }
+        let from = self.runs.partition_point(|&(start, _)| start < first);
+        let until = self.runs.partition_point(|&(start, _)| start <= next);
+        self.runs.splice(from..until, new_runs);
     }
     pub fn same_as(&self, other: &SlotOwners) -> bool {
         self.runs == other.runs
@@ -108,11 +102,11 @@ mod tests {
             let last = first.saturating_add(rng.below(2000) as u16).min(SLOTS - 1);
             let to = Some(NodeId(rng.below(4))).filter(|n| n.0 < 3);
             let mut lost = vec![None; usize::from(SLOTS)];
-            owners.assign(&SlotSet::from_range(first..=last), to, |run, old| {
+            for (run, old) in owners.assign(&SlotSet::from_range(first..=last), to) {
                 for slot in run {
                     lost[usize::from(slot)] = Some(old);
                 }
-            });
+            }
             for slot in first..=last {
                 let owner = &mut table[usize::from(slot)];
                 assert_eq!(lost[usize::from(slot)], (*owner != to).then_some(*owner));

@@ -1,16 +1,16 @@
 //! Cluster bus packets. They all begin with the same header, which describes the sender.
 //!
-//! To add a header field, declare it in [`Packet`], fill it in `Bus::fill_header` and read it in
+//! To add a header field, declare it in [`Packet`], fill it in `Bus::build_packet` and read it in
 //! `Bus::process_header`.
 //!
 //! redis: cluster.h clusterMsg @7.0.15; sizes in bytes as measured on the wire.
 
 use std::{net::Ipv4Addr, sync::Arc};
 
-use super::node::{ME, NO_ROW, RowIdx, flag};
-use super::{Bus, Host, gossip::Section, todo};
-use crate::redis::{Cx, registry::ClaimId, request::Command, rules::Demotion};
-use crate::trace::{Fact, NodeId};
+use super::node::{Flags, ME};
+use super::{Bus, Host, gossip::Gossip};
+use crate::redis::{Cx, registry::ClaimId, request::Command};
+use crate::trace::NodeId;
 
 /// Length of the header in bytes. New fields use its reserved bytes, so the length stays the same.
 pub const HEADER_LEN: u32 = 2256;
@@ -19,47 +19,78 @@ pub const GOSSIP_LEN: u32 = 104;
 /// Length of the ping extension for one forgotten node.
 pub const FORGOTTEN_LEN: u32 = 56;
 
-/// Packet types, with their numeric values on the wire.
-pub mod kind {
-    pub const PING: u16 = 0;
-    pub const PONG: u16 = 1;
-    pub const MEET: u16 = 2;
-    pub const FAIL: u16 = 3;
-    pub const PUBLISH: u16 = 4;
-    pub const AUTH_REQUEST: u16 = 5;
-    pub const AUTH_ACK: u16 = 6;
-    pub const UPDATE: u16 = 7;
-    pub const MFSTART: u16 = 8;
-    pub const MODULE: u16 = 9;
-    pub const PUBLISHSHARD: u16 = 10;
-    pub const AUTH_NACK: u16 = 11;
-    pub const NONE: u8 = u8::MAX;
-    pub const COUNT: usize = 12;
+/// The type of a packet. redis: cluster.h CLUSTERMSG_TYPE_* @7.0.15
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    Ping,
+    Pong,
+    Meet,
+    Fail,
+    Publish,
+    AuthRequest,
+    AuthAck,
+    Update,
+    MfStart,
+    Module,
+    PublishShard,
+    AuthNack,
+}
 
-    /// Returns whether packets of this type have a gossip section: PING, PONG and MEET.
-    pub(crate) fn is_heartbeat(kind: u16) -> bool {
-        kind <= MEET
+impl Kind {
+    /// In the order of their numbers.
+    pub const ALL: [Kind; 12] = [
+        Kind::Ping,
+        Kind::Pong,
+        Kind::Meet,
+        Kind::Fail,
+        Kind::Publish,
+        Kind::AuthRequest,
+        Kind::AuthAck,
+        Kind::Update,
+        Kind::MfStart,
+        Kind::Module,
+        Kind::PublishShard,
+        Kind::AuthNack,
+    ];
+
+    /// Returns the value on the wire and in traces.
+    pub const fn number(self) -> u16 {
+        self as u16
     }
 
-    /// Returns the names of the packet types in CLUSTER INFO, for example in
-    /// `cluster_stats_messages_ping_sent`.
-    pub fn names() -> impl Iterator<Item = &'static str> {
-        (0..COUNT as u16).map(crate::trace::text::packet_kind)
+    pub fn with_number(number: u16) -> Option<Kind> {
+        Kind::ALL.get(usize::from(number)).copied()
+    }
+
+    /// Returns the name in CLUSTER INFO, as in `cluster_stats_messages_ping_sent`.
+    pub fn name(self) -> &'static str {
+        crate::trace::text::packet_kind(self.number())
+    }
+
+    /// Returns whether packets of this type have a gossip section.
+    pub fn is_heartbeat(self) -> bool {
+        matches!(self, Kind::Ping | Kind::Pong | Kind::Meet)
     }
 }
 
-/// Bits of `Packet::mflags`.
-pub mod mflag {
-    pub const PAUSED: u8 = 1;
-    pub const FORCEACK: u8 = 2;
-    pub const EXT_DATA: u8 = 4;
+bitflags::bitflags! {
+    /// redis: cluster.h CLUSTERMSG_FLAG0_* @7.0.15
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+    pub struct MessageFlags: u8 {
+        /// The sender has paused writes for a manual failover.
+        const PAUSED = 1;
+        /// The sender wants a vote even if its master is not FAIL.
+        const FORCEACK = 2;
+        /// The packet has extensions.
+        const EXT_DATA = 4;
+    }
 }
 
-/// The data after the header.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// The data after the header. redis: cluster.h clusterMsgData @7.0.15
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Body {
     /// The gossip section of a PING, PONG or MEET.
-    Gossip(Section),
+    Gossip(Vec<Gossip>),
     Fail(NodeId),
     Update {
         node: NodeId,
@@ -74,22 +105,21 @@ pub enum Body {
         epoch: u64,
         of_epoch: bool,
     },
-    #[default]
     Empty,
 }
 
 /// A cluster bus packet. The fields up to `myip` form the header, and `hostname` to `forgotten` are
 /// ping extensions.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct Packet {
-    pub kind: u16,
-    pub mflags: u8,
-    pub flags: u16,
+    pub kind: Kind,
+    pub mflags: MessageFlags,
+    pub flags: Flags,
     pub port: u16,
     pub cport: u16,
     pub sender: NodeId,
-    /// The sender's master, or `NodeId::NONE`.
-    pub slaveof: NodeId,
+    /// The sender's master.
+    pub slaveof: Option<NodeId>,
     /// The slots of the sender or, if it is a replica, of its master.
     pub slots: ClaimId,
     pub current_epoch: u64,
@@ -100,124 +130,97 @@ pub struct Packet {
     pub hostname: Option<Arc<str>>,
     /// Length in bytes of the ping extensions other than `hostname` and `forgotten`.
     pub extensions: u32,
-    /// The sender's shard, identified by its first master; `NodeId::NONE` if the sender's version
-    /// has no shard ids.
-    pub shard: NodeId,
+    /// The sender's shard, identified by its first master, if the sender's version has shard ids.
+    pub shard: Option<NodeId>,
     /// The sender's CLUSTER FORGET blacklist, with the seconds remaining for each node.
     pub forgotten: Vec<(NodeId, u64)>,
     pub body: Body,
 }
 
 impl Packet {
-    /// Returns a packet whose header has yet to be filled.
-    pub fn new(body: Body) -> Box<Packet> {
-        Box::new(Packet { body, ..Packet::default() })
+    pub fn gossip(&self) -> &[Gossip] {
+        match &self.body {
+            Body::Gossip(section) => section,
+            _ => &[],
+        }
     }
-    pub fn gossip(&self) -> Option<&Section> {
-        if let Body::Gossip(section) = &self.body { Some(section) } else { None }
-    }
+
     /// Length on the wire in bytes.
-    #[inline(always)] // on the hot path of `World::send`
     pub fn wire_len(&self) -> u32 {
-        HEADER_LEN
-            + match &self.body {
-                Body::Gossip(section) => {
-                    let name = self
-                        .hostname
-                        .as_ref()
-                        .map_or(0, |h| 8 + 8 * (h.len() as u32 + 1).div_ceil(8));
-                    let forgotten = FORGOTTEN_LEN * self.forgotten.len() as u32;
-                    GOSSIP_LEN * section.len + name + self.extensions + forgotten
-                }
-                Body::Fail(_) => 40,
-                Body::Update { .. } => 8 + 40 + 2048,
-                Body::Publish(words) => 8 + (words[1].len() + words[2].len()) as u32,
-                Body::Refusal { .. } => 16,
-                Body::Empty => 0,
-            }
+        let body = match &self.body {
+            Body::Gossip(section) => GOSSIP_LEN * section.len() as u32 + self.extensions_len(),
+            Body::Fail(_) => 40,
+            Body::Update { .. } => 8 + 40 + 2048,
+            Body::Publish(words) => 8 + (words[1].len() + words[2].len()) as u32,
+            Body::Refusal { .. } => 16,
+            Body::Empty => 0,
+        };
+        HEADER_LEN + body
+    }
+
+    fn extensions_len(&self) -> u32 {
+        let hostname = match &self.hostname {
+            Some(name) => 8 + (name.len() as u32 + 1).next_multiple_of(8),
+            None => 0,
+        };
+        hostname + self.extensions + FORGOTTEN_LEN * self.forgotten.len() as u32
     }
 }
 
 impl Bus {
-    /// Builds a packet with this node's header.
-    pub(super) fn packet(&self, cx: &Cx<'_>, host: &Host, kind: u16, body: Body) -> Box<Packet> {
-        let mut packet = Packet::new(body);
-        self.fill_header(cx, host, kind, &mut packet);
+    /// redis: clusterBuildMessageHdr @7.0.15
+    pub(super) fn build_packet(
+        &self,
+        cx: &Cx<'_>,
+        host: &Host,
+        kind: Kind,
+        body: Body,
+    ) -> Box<Packet> {
+        let me = self.me();
+        // A replica announces the slots and the epoch of its master.
+        let master = self.row(self.my_master_or_me());
+        let mut packet = Box::new(Packet {
+            kind,
+            mflags: MessageFlags::empty(),
+            flags: me.flags,
+            port: self.announced.port,
+            cport: self.announced.cport,
+            sender: me.id,
+            slaveof: me.slaveof.map(|master| self.row(master).id),
+            slots: master.slots,
+            current_epoch: self.current_epoch,
+            config_epoch: master.config_epoch,
+            offset: self.offset(host),
+            myip: self.announced.ip,
+            hostname: me.rare().hostname.clone(),
+            extensions: 0,
+            shard: None,
+            forgotten: Vec::new(),
+            body,
+        });
+        if me.master_failed {
+            packet.flags |= Flags::MASTER_FAILED;
+        }
+        if me.is_master() && self.manual.is_running() {
+            packet.mflags |= MessageFlags::PAUSED;
+        }
+        if kind.is_heartbeat() {
+            self.add_extensions(cx, host, &mut packet);
+        }
         packet
     }
 
-    /// Overwrites everything in a packet but its body. Packets are reused, so no field may be left
-    /// as it is.
-    ///
-    /// redis: clusterBuildMessageHdr @7.0.15
-    #[inline(always)] // on the hot path of `send_ping_on`
-    pub(super) fn fill_header(&self, cx: &Cx<'_>, host: &Host, kind: u16, p: &mut Packet) {
+    fn add_extensions(&self, cx: &Cx<'_>, host: &Host, packet: &mut Packet) {
         let rules = &cx.rules.cluster;
-        let me = self.me();
-        let my_master = self.row(self.my_master_or_me());
-        let is_heartbeat = kind::is_heartbeat(kind);
-        p.kind = kind;
-        p.sender = me.id;
-        p.current_epoch = self.current_epoch;
-        p.offset = self.offset(host);
-        p.flags = me.flags | if me.master_failed { flag::MASTER_FAILED } else { 0 };
-        p.myip = self.announced.ip;
-        p.port = self.announced.port;
-        p.cport = self.announced.cport;
-        p.slaveof = if me.slaveof == NO_ROW { NodeId::NONE } else { self.row(me.slaveof).id };
-        p.slots = my_master.slots;
-        p.config_epoch = my_master.config_epoch;
-        if me.rare.is_some() || p.hostname.is_some() {
-            p.hostname.clone_from(&me.rare().hostname);
+        packet.extensions = rules.extensions;
+        if packet.extensions > 0 {
+            packet.shard = Some(self.shard(ME));
         }
-        p.extensions = if is_heartbeat { rules.extensions } else { 0 };
-        p.shard = if p.extensions > 0 { self.shard(ME) } else { NodeId::NONE };
-        p.forgotten.clear();
-        if rules.forget_gossiped && is_heartbeat {
-            p.forgotten.extend(self.forgotten(host));
+        if rules.forget_gossiped {
+            packet.forgotten = self.forgotten(host);
         }
-        p.mflags = if me.is_master() && self.manual.end != 0 { mflag::PAUSED } else { 0 };
-        if p.extensions > 0 || p.hostname.is_some() && is_heartbeat {
-            p.mflags |= mflag::EXT_DATA;
-        }
-    }
-
-    /// Updates the sender's row from the packet header. redis: clusterProcessPacket @7.0.15
-    #[inline]
-    pub(super) fn process_header(&mut self, cx: &mut Cx<'_>, sender: RowIdx, p: &Packet) {
-        let row = self.nodes.plain_row_mut(sender);
-        row.data_received = cx.now.ms();
-        row.master_failed = p.flags & flag::MASTER_FAILED != 0;
-        if row.in_handshake() {
-            return;
-        }
-        row.repl_offset = p.offset;
-        // A replica announces the epoch of its master. With `Demotion::Old`, a demoted master still
-        // owns its slots, so its row must keep its own epoch.
-        let is_own = !p.slaveof.is_some() || cx.rules.cluster.demotion != Demotion::Old;
-        if p.config_epoch > row.config_epoch && is_own {
-            row.config_epoch = p.config_epoch;
-            self.nodes.mark_unsaved(sender);
-            self.todo |= todo::SAVE_CONFIG | todo::FSYNC_CONFIG;
-            if !p.slaveof.is_some() {
-                self.check_rival_epoch(cx, p.config_epoch);
-            }
-        }
-        self.current_epoch = self.current_epoch.max(p.current_epoch);
-        self.take_paused_offset(cx, sender, p);
-    }
-
-    /// redis: the manual-failover part of step 3 of clusterProcessPacket @7.0.15
-    fn take_paused_offset(&mut self, cx: &mut Cx<'_>, sender: RowIdx, p: &Packet) {
-        if self.manual.end != 0
-            && self.me().is(flag::SLAVE)
-            && self.me().slaveof == sender
-            && p.mflags & mflag::PAUSED != 0
-            && self.manual.master_offset == -1
-        {
-            self.manual.master_offset = p.offset;
-            self.todo |= todo::HANDLE_MANUALFAILOVER;
-            cx.emit(Fact::ManualOffset { offset: p.offset });
+        if packet.extensions > 0 || packet.hostname.is_some() {
+            packet.mflags |= MessageFlags::EXT_DATA;
         }
     }
 }
@@ -225,24 +228,34 @@ impl Bus {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::redis::rig::Rig;
 
     #[test]
     fn has_the_length_of_real_packets() {
-        let mut p = Packet::new(Body::Gossip(Section::default()));
-        assert_eq!(p.wire_len(), 2256);
-        for (entries, expected) in [(1, 2360), (2, 2464), (3, 2568)] {
-            p.body = Body::Gossip(Section { len: entries, ..Section::default() });
-            assert_eq!(p.wire_len(), expected);
+        let mut rig = Rig::new(&["n1"]);
+        let bus = Bus::new(&mut rig.cx(), Default::default());
+        let entry = bus.gossip_about(ME);
+        let mut packet = bus.build_packet(&rig.cx(), &Host::default(), Kind::Ping, Body::Empty);
+        assert_eq!(packet.wire_len(), 2256);
+        for (entries, expected) in [(0, 2256), (1, 2360), (2, 2464), (3, 2568)] {
+            packet.body = Body::Gossip(vec![entry; entries]);
+            assert_eq!(packet.wire_len(), expected);
         }
-        p.hostname = Some("redis-1.example".into());
-        assert_eq!(p.wire_len(), 2568 + 8 + 16);
-        p.body = Body::Fail(NodeId(0));
-        assert_eq!(p.wire_len(), 2296);
-        p.body = Body::Update { node: NodeId(0), config_epoch: 1, slots: ClaimId::EMPTY };
-        assert_eq!(p.wire_len(), 4352);
-        p.body = Body::Publish([b"PUBLISH".into(), b"news".into(), b"hello".into()].into());
-        assert_eq!(p.wire_len(), 2256 + 8 + 9);
-        p.body = Body::Empty;
-        assert_eq!(p.wire_len(), 2256);
+        packet.hostname = Some("redis-1.example".into());
+        assert_eq!(packet.wire_len(), 2568 + 8 + 16);
+        packet.body = Body::Fail(NodeId(0));
+        assert_eq!(packet.wire_len(), 2296);
+        packet.body = Body::Update { node: NodeId(0), config_epoch: 1, slots: ClaimId::EMPTY };
+        assert_eq!(packet.wire_len(), 4352);
+        packet.body = Body::Publish([b"PUBLISH".into(), b"news".into(), b"hello".into()].into());
+        assert_eq!(packet.wire_len(), 2256 + 8 + 9);
+    }
+
+    #[test]
+    fn kinds_have_their_numbers_on_the_wire() {
+        for kind in Kind::ALL {
+            assert_eq!(Kind::with_number(kind.number()), Some(kind));
+        }
+        assert_eq!((Kind::AuthRequest.number(), Kind::AuthRequest.name()), (5, "auth-req"));
     }
 }

@@ -1,31 +1,32 @@
 //! The ranks that delay an election: among the replicas of one master, and among the shards of
 //! several failed masters.
 
-use super::super::{Cx, rules::RankTie};
-use super::node::{ME, NO_ROW, RowIdx, flag};
-use super::{Bus, Host};
+use super::node::{Flags, ME, Node};
+use super::{Bus, Host, time::Mstime};
+use crate::redis::{Cx, rules::RankTie};
 use crate::trace::Fact;
 
 impl Bus {
-    /// Returns how many sibling replicas are eligible for failover and have a higher replication
-    /// offset than this one. In some versions, a replica with the same offset and a smaller node id
-    /// also counts.
+    /// Returns how many other replicas of `master` are eligible for failover and have a higher
+    /// replication offset than this one. In some versions, a replica with the same offset and a
+    /// smaller node id also counts.
     ///
     /// redis: clusterGetSlaveRank @7.0.15
-    pub(super) fn replica_rank(&self, cx: &Cx<'_>, host: &Host) -> u32 {
-        let me = self.me();
-        let mine = self.offset(host);
-        if me.slaveof == NO_ROW {
-            return 0;
+    pub(super) fn replica_rank(&self, cx: &Cx<'_>, host: &Host, master: Node) -> u32 {
+        let my_offset = self.offset(host);
+        let mut rank = 0;
+        for replica in self.nodes.replicas_of(master) {
+            let row = self.row(replica);
+            if replica == ME || row.is(Flags::NOFAILOVER) {
+                continue;
+            }
+            let wins_tie = cx.rules.cluster.rank_tie == RankTie::NodeId
+                && self.name(cx, replica) < self.name(cx, ME);
+            if row.repl_offset > my_offset || row.repl_offset == my_offset && wins_tie {
+                rank += 1;
+            }
         }
-        let by_id = cx.rules.cluster.rank_tie == RankTie::NodeId;
-        let better = |r: &RowIdx| {
-            let row = self.row(*r);
-            let is_first = || by_id && cx.names.node_name(row.id) < cx.names.node_name(me.id);
-            let has_more = row.repl_offset > mine || row.repl_offset == mine && is_first();
-            *r != ME && !row.is(flag::NOFAILOVER) && has_more
-        };
-        self.replicas_of(me.slaveof).filter(better).count() as u32
+        rank
     }
 
     /// Returns the number of other shards with a failed master whose elections start before this
@@ -34,62 +35,66 @@ impl Bus {
         if !cx.rules.cluster.ranks_failed_masters {
             return 0;
         }
-        let now = cx.now.ms();
-        let valid = self.node_timeout * u64::from(self.conf.cluster_replica_validity_factor);
-        let mine = cx.names.node_name(self.shard(ME));
-        let goes_first = |r: &RowIdx| {
-            let row = self.row(*r);
-            row.failed()
-                && row.may_vote()
-                && (valid == 0 || now.saturating_sub(row.rare().fail_time) <= valid)
-                && self.count_replicas(*r) > 0
-                && cx.names.node_name(self.shard(*r)) < mine
-        };
-        (0..self.rows().len() as RowIdx).filter(goes_first).count() as u32
+        let now = Mstime::from(cx.now);
+        let validity = self.node_timeout() * u64::from(self.conf.cluster_replica_validity_factor);
+        let my_shard = cx.names.node_name(self.shard(ME));
+        let mut rank = 0;
+        for (node, row) in self.nodes.all() {
+            if !row.failed() || !row.may_vote() || self.nodes.replica_count(node) == 0 {
+                continue;
+            }
+            let can_be_replaced = validity == 0 || now.since(row.rare().fail_time) <= validity;
+            if can_be_replaced && cx.names.node_name(self.shard(node)) < my_shard {
+                rank += 1;
+            }
+        }
+        rank
     }
 
     /// Returns whether this replica can start its election immediately. Its replica rank and shard
     /// rank must both be 0, and all of its master's replicas must have seen the master fail,
     /// because only then are their offsets final.
-    pub(super) fn is_best(&self, cx: &Cx<'_>, host: &Host) -> bool {
-        let mut replicas = self.replicas_of(self.me().slaveof);
+    pub(super) fn is_best_candidate(&self, cx: &Cx<'_>, host: &Host, master: Node) -> bool {
         cx.rules.cluster.best_replica_does_not_wait
-            && self.manual.end == 0
+            && !self.manual.is_running()
             && self.offset(host) != 0
-            && (self.election.rank, self.election.shard_rank) == (0, 0)
-            && replicas.all(|r| self.row(r).master_failed)
+            && self.election.rank == 0
+            && self.election.shard_rank == 0
+            && self.nodes.replicas_of(master).all(|replica| self.row(replica).master_failed)
     }
 
     /// Updates the ranks of a scheduled election, and adjusts its time accordingly.
-    pub(super) fn update_ranks(&mut self, cx: &mut Cx<'_>, host: &Host, now: u64) {
+    pub(super) fn update_ranks(&mut self, cx: &mut Cx<'_>, host: &Host, master: Node) {
         let rules = &cx.rules.cluster;
-        let delay = rules.election_delay_ms(self.node_timeout);
-        let added = |new: u32, old: u32, each: u64| (i64::from(new) - i64::from(old)) * each as i64;
+        let delay = rules.election_delay_ms(self.node_timeout());
 
-        let old = self.election.rank;
-        let rank = self.replica_rank(cx, host);
-        if rank > old || rank < old && rules.rank_tie == RankTie::NodeId {
+        let rank = self.replica_rank(cx, host, master);
+        let change = i64::from(rank) - i64::from(self.election.rank);
+        if change > 0 || change < 0 && rules.rank_tie == RankTie::NodeId {
             self.election.rank = rank;
-            let added_ms = added(rank, old, delay.per_rank);
+            let added_ms = change * delay.per_rank as i64;
             self.postpone(cx, added_ms, Fact::RankUpdated { rank, added_ms });
         }
-        let old = self.election.shard_rank;
+
         let rank = self.shard_rank(cx);
-        if rank != old {
+        let change = i64::from(rank) - i64::from(self.election.shard_rank);
+        if change != 0 {
             self.election.shard_rank = rank;
-            let added_ms = added(rank, old, delay.per_master);
+            let added_ms = change * delay.per_master as i64;
             self.postpone(cx, added_ms, Fact::ShardRankUpdated { rank, added_ms });
         }
-        if self.election.time > now && self.is_best(cx, host) {
-            let added_ms = now as i64 - self.election.time as i64;
+
+        let remaining_ms = self.election.time.map_or(0, |time| time.since(Mstime::from(cx.now)));
+        if remaining_ms > 0 && self.is_best_candidate(cx, host, master) {
+            let added_ms = -(remaining_ms as i64);
             self.postpone(cx, added_ms, Fact::RankUpdated { rank: 0, added_ms });
         }
     }
 
     /// Postpones the scheduled election by `added_ms`, or brings it forward if that is negative.
     fn postpone(&mut self, cx: &mut Cx<'_>, added_ms: i64, why: Fact) {
-        self.election.time = self.election.time.saturating_add_signed(added_ms);
-        let because = self.election.because;
-        self.election.because = cx.emit_because(why, because);
+        let time_ms = Mstime::or_zero(self.election.time).saturating_add_signed(added_ms);
+        self.election.time = Mstime::read(time_ms);
+        self.election.because = cx.emit_because(why, self.election.because);
     }
 }

@@ -1,11 +1,13 @@
 //! Which nodes are masters, which master each replica follows, and which nodes form a shard.
 
-use super::super::rules::{
+use std::ops::ControlFlow;
+
+use super::node::{Flags, ME, Node, Row};
+use super::{Bus, Host, Order, Todo};
+use crate::redis::rules::{
     Demotion, MovedOffset, ResetsElection, RoleBroadcast, StaleDemotion, SubReplica,
 };
-use super::super::{ABORTED, Cx, registry::NodeName};
-use super::node::{ME, NO_ROW, RowIdx, flag};
-use super::{Bus, Host, Order, packet::Packet, todo};
+use crate::redis::{ABORTED, Cx, registry::NodeName};
 use crate::trace::{Fact, Level, NodeId};
 
 impl Bus {
@@ -13,101 +15,111 @@ impl Bus {
 
     /// Returns the id of a node's shard (a master and its replicas). This is the shard id that the
     /// node announces or, in versions without shard ids, the master's node id.
-    pub(in crate::redis) fn shard(&self, r: RowIdx) -> NodeId {
-        let master = self.row(r).slaveof;
-        let first = if master == NO_ROW { r } else { master };
-        let announced = self.announced_shard(r).or_else(|| self.announced_shard(first));
-        announced.unwrap_or(self.row(first).id)
+    pub(in crate::redis) fn shard(&self, node: Node) -> NodeId {
+        let row = self.row(node);
+        let master = self.row(row.slaveof.unwrap_or(node));
+        row.shard.or(master.shard).unwrap_or(master.id)
     }
 
-    pub(super) fn same_shard(&self, one: RowIdx, other: RowIdx) -> bool {
+    pub(super) fn same_shard(&self, one: Node, other: Node) -> bool {
         self.shard(one) == self.shard(other)
     }
 
-    /// Returns the shard id that the node announced, if any.
-    pub(super) fn announced_shard(&self, r: RowIdx) -> Option<NodeId> {
-        self.shards.get(usize::from(r)).copied().filter(|shard| shard.is_some())
-    }
-
-    pub(super) fn set_shard(&mut self, r: RowIdx, shard: NodeId) {
-        self.nodes.mark_unsaved(r);
-        let r = usize::from(r);
-        if shard.is_some() && self.shards.len() <= r {
-            self.shards.resize(r + 1, NodeId::NONE);
+    /// Moves this node to a new shard.
+    pub(super) fn start_shard(&mut self, cx: &mut Cx<'_>) {
+        let mut shard = None;
+        if cx.rules.texts.tells_shards {
+            shard = Some(cx.names.node(NodeName::random(&mut self.rng_name)));
         }
-        if let Some(known) = self.shards.get_mut(r) {
-            *known = shard;
-        }
-    }
-
-    /// Records the shard id that a node announces.
-    #[inline]
-    pub(super) fn learn_shard(&mut self, r: RowIdx, shard: NodeId) {
-        if shard.is_some() && shard != self.shard(r) {
-            self.set_shard(r, shard);
-        }
+        self.me_mut().shard = shard;
     }
 
     // ---- masters and replicas -------------------------------------------------------------------
 
+    /// Returns this node's master, if it is a replica and knows its master.
+    pub fn my_master(&self) -> Option<Node> {
+        if self.me().is_replica() { self.me().slaveof } else { None }
+    }
+
+    pub fn my_master_or_me(&self) -> Node {
+        self.my_master().unwrap_or(ME)
+    }
+
+    /// Returns the row of a replica's master, if it is known.
+    pub fn master_row(&self, row: &Row) -> Option<&Row> {
+        if row.is_replica() { Some(self.row(row.slaveof?)) } else { None }
+    }
+
+    /// Returns the id of a replica's master, if it is known.
+    pub fn master_of(&self, row: &Row) -> Option<NodeId> {
+        self.master_row(row).map(|master| master.id)
+    }
+
+    /// Returns the config epoch to display for a node. Replicas show their master's epoch.
+    pub fn shown_epoch(&self, row: &Row) -> u64 {
+        self.master_row(row).unwrap_or(row).config_epoch
+    }
+
+    /// Returns the replicas of a master, in the order in which they were attached to it.
+    ///
+    /// redis: cluster.h clusterNode slaves @7.0.15
+    pub fn replicas_as_attached(&self, master: Node) -> Vec<Node> {
+        let mut replicas = Vec::from_iter(self.nodes.replicas_of(master));
+        replicas.sort_by_key(|&replica| self.row(replica).attached);
+        replicas
+    }
+
     /// redis: clusterSetNodeAsMaster @7.0.15
-    #[inline(always)] // nearly always returns immediately
-    pub(super) fn set_node_as_master(&mut self, cx: &mut Cx<'_>, r: RowIdx) {
-        if self.row(r).is_master() {
+    pub(super) fn set_node_as_master(&mut self, cx: &mut Cx<'_>, node: Node) {
+        if self.row(node).is_master() {
             return;
         }
-        let had_master = self.row(r).slaveof != NO_ROW;
-        if had_master {
-            self.set_shard(r, self.shard(r));
+        if self.row(node).slaveof.is_some() {
+            self.row_mut(node).shard = Some(self.shard(node));
+            self.detach_from_master(node);
+            if node != ME {
+                self.row_mut(node).flags.insert(Flags::MIGRATE_TO);
+            }
         }
-        self.detach_from_master(r);
-        self.set_flags(r, flag::MASTER, flag::SLAVE);
-        if had_master && r != ME {
-            self.set_flags(r, flag::MIGRATE_TO, 0);
-        }
-        self.todo |= todo::SAVE_CONFIG | todo::UPDATE_STATE;
-        let node = self.row(r).id;
-        cx.note(Level::Debug, || Fact::RoleSeen { node, master: true });
+        self.change_flags(node, Flags::MASTER, Flags::SLAVE);
+        self.todo |= Todo::SAVE_CONFIG | Todo::UPDATE_STATE;
+        cx.note(Level::Debug, || Fact::RoleSeen { node: self.id(node), master: true });
     }
 
     /// redis: clusterNodeRemoveSlave @7.0.15
-    pub(super) fn detach_from_master(&mut self, r: RowIdx) {
-        let master = self.row(r).slaveof;
-        if master == NO_ROW {
-            return;
-        }
-        self.row_mut(r).slaveof = NO_ROW;
-        if self.count_replicas(master) == 0 {
-            self.set_flags(master, 0, flag::MIGRATE_TO);
+    pub(super) fn detach_from_master(&mut self, replica: Node) {
+        let Some(master) = self.row(replica).slaveof else { return };
+        self.row_mut(replica).slaveof = None;
+        if self.nodes.replica_count(master) == 0 {
+            self.row_mut(master).flags.remove(Flags::MIGRATE_TO);
         }
     }
 
     /// redis: clusterNodeAddSlave @7.0.15
-    pub(super) fn attach_to_master(&mut self, r: RowIdx, master: RowIdx) {
-        if self.announced_shard(r).is_some() {
-            self.set_shard(r, self.shard(master));
+    pub(super) fn attach_to_master(&mut self, replica: Node, master: Node) {
+        if self.row(replica).shard.is_some() {
+            self.row_mut(replica).shard = Some(self.shard(master));
         }
-        let attached = self.attachments;
+        self.row_mut(replica).slaveof = Some(master);
+        self.row_mut(replica).attached = self.attachments;
         self.attachments += 1;
-        let mut row = self.row_mut(r);
-        row.slaveof = master;
-        row.attached = attached;
-        drop(row);
-        self.set_flags(master, flag::MIGRATE_TO, 0);
+        self.row_mut(master).flags.insert(Flags::MIGRATE_TO);
     }
+
+    // ---- this node's role -----------------------------------------------------------------------
 
     /// Executes a valid CLUSTER REPLICATE. Returns false if the process crashes: Redis asserts that
     /// a replica has no slots, even though CLUSTER ADDSLOTS can give it some.
-    pub fn set_my_master(&mut self, cx: &mut Cx<'_>, r: RowIdx) -> bool {
-        self.follow(cx, r, RoleBroadcast::Command)
+    pub fn set_my_master(&mut self, cx: &mut Cx<'_>, master: Node) -> bool {
+        self.follow(cx, master, RoleBroadcast::Command)
     }
 
-    /// Makes this node a replica of the node in row `r`. `reason` determines whether the new role
+    /// Makes this node a replica of `master`. `reason` determines whether the new role
     /// is broadcast. Returns false if the process crashes.
     ///
     /// redis: clusterSetMaster @7.0.15
-    pub(super) fn follow(&mut self, cx: &mut Cx<'_>, r: RowIdx, reason: RoleBroadcast) -> bool {
-        assert!(r != ME, "nobody replicates itself");
+    pub(super) fn follow(&mut self, cx: &mut Cx<'_>, master: Node, reason: RoleBroadcast) -> bool {
+        assert!(master != ME, "nobody replicates itself");
         if self.me().numslots > 0 {
             self.orders.push(Order::Exit { code: ABORTED });
             return false;
@@ -116,30 +128,36 @@ impl Bus {
         // The old master's successor continues its slot migrations.
         let keeps_open = rules.setslot_replicated
             && reason == RoleBroadcast::NewMaster
-            && self.same_shard(ME, r);
-        self.has_foreign_data |=
-            rules.moved_replica_offset == MovedOffset::Zero && !self.same_shard(ME, r);
+            && self.same_shard(ME, master);
+        if rules.moved_replica_offset == MovedOffset::Zero && !self.same_shard(ME, master) {
+            self.has_foreign_data = true;
+        }
         if self.me().is_master() {
-            self.set_flags(ME, flag::SLAVE, flag::MASTER | flag::MIGRATE_TO);
+            self.change_flags(ME, Flags::SLAVE, Flags::MASTER | Flags::MIGRATE_TO);
         } else {
             self.detach_from_master(ME);
         }
         if !keeps_open {
             self.close_all_slots();
         }
-        self.attach_to_master(ME, r);
-        let e = cx.names.endpoint_of(self.row(r).endpoint);
-        if let Some(ip) = e.ip {
-            self.orders.push(Order::Follow { ip, port: e.port });
-        }
+        self.attach_to_master(ME, master);
+        self.order_replication_of(cx, master);
         self.reset_manual_failover();
         if rules.new_master_resets_election != ResetsElection::Never {
-            self.election.time = 0;
+            self.election.time = None;
         }
         if rules.broadcasts_role >= reason {
-            self.todo |= todo::BROADCAST;
+            self.todo |= Todo::BROADCAST;
         }
         true
+    }
+
+    /// Tells the server to replicate `master`, if its address is known.
+    pub(super) fn order_replication_of(&mut self, cx: &Cx<'_>, master: Node) {
+        let endpoint = cx.names.endpoint_of(self.row(master).endpoint);
+        if let Some(ip) = endpoint.ip {
+            self.orders.push(Order::Follow { ip, port: endpoint.port });
+        }
     }
 
     /// Implements CLUSTER REPLICATE NO ONE: makes this node a master with no slots or data, in a
@@ -153,78 +171,74 @@ impl Bus {
         self.reset_manual_failover();
         self.orders.extend([Order::Lead, Order::FlushAll]);
         if cx.rules.cluster.broadcasts_role >= RoleBroadcast::Command {
-            self.todo |= todo::BROADCAST;
+            self.todo |= Todo::BROADCAST;
         }
-    }
-
-    /// Moves this node to a new shard.
-    pub(super) fn start_shard(&mut self, cx: &mut Cx<'_>) {
-        let new = if cx.rules.texts.tells_shards {
-            let name = NodeName::random(&mut self.rng_name);
-            cx.names.node(name)
-        } else {
-            NodeId::NONE
-        };
-        self.set_shard(ME, new);
     }
 
     /// If this node's master has itself become a replica, switches to that replica's master.
     /// Returns true if it switched.
     pub(super) fn fix_sub_replica(&mut self, cx: &mut Cx<'_>) -> bool {
-        let master = self.me().slaveof;
-        if master == NO_ROW || [NO_ROW, ME].contains(&self.row(master).slaveof) {
+        let Some(master) = self.me().slaveof else { return false };
+        let Some(grandmaster) = self.row(master).slaveof else { return false };
+        if grandmaster == ME {
             return false;
         }
-        let grand = self.row(master).slaveof;
-        let id = self.row(grand).id;
-        cx.emit(Fact::SubReplica { master: id });
-        self.follow(cx, grand, RoleBroadcast::Always);
-        self.todo |= todo::SAVE_CONFIG | todo::UPDATE_STATE | todo::FSYNC_CONFIG;
+        cx.emit(Fact::SubReplica { master: self.id(grandmaster) });
+        self.follow(cx, grandmaster, RoleBroadcast::Always);
+        self.todo |= Todo::SAVE_CONFIG | Todo::UPDATE_STATE | Todo::FSYNC_CONFIG;
         true
     }
 
     // ---- the roles of other nodes ---------------------------------------------------------------
 
-    /// Processes a packet from a sender that claims to be a replica. Returns false if the packet is
-    /// stale and must be ignored.
-    #[inline]
-    pub(super) fn update_replica(&mut self, cx: &mut Cx<'_>, s: RowIdx, p: &Packet) -> bool {
-        // The master rarely changes, so checking the current one first usually saves a lookup.
-        let known = self.row(s).slaveof;
-        let is_known = known != NO_ROW && self.row(known).id == p.slaveof;
-        let master = if is_known { Some(known) } else { self.find(p.slaveof) };
-        if self.row(s).is_master() {
-            let stays = cx.rules.cluster.demotion != Demotion::Nobody;
-            match master.filter(|&m| stays && self.same_shard(m, s)) {
+    /// Records that the sender of a packet with this config epoch replicates `master_id`. Breaks if
+    /// the packet is stale and must be ignored.
+    ///
+    /// redis: the role switch in clusterProcessPacket @7.0.15
+    pub(super) fn set_node_as_replica(
+        &mut self,
+        cx: &mut Cx<'_>,
+        sender: Node,
+        master_id: NodeId,
+        epoch: u64,
+    ) -> ControlFlow<()> {
+        let master = self.find(master_id);
+        if self.row(sender).is_master() {
+            if let Some(master) = master
+                && cx.rules.cluster.demotion != Demotion::Nobody
+                && self.same_shard(master, sender)
+            {
+                if self.is_stale_demotion(cx, sender, master, epoch) {
+                    return ControlFlow::Break(());
+                }
+                self.accept_successor(cx, sender, master, epoch);
+            } else {
                 // Nobody owns the slots now, unless the new master has already claimed them.
-                None => self.delete_slots_of(cx, s),
-                Some(m) if self.is_stale_demotion(cx, s, m, p.config_epoch) => return false,
-                Some(m) => self.accept_successor(cx, s, m, p.config_epoch),
+                self.delete_slots_of(cx, sender);
             }
-            self.set_flags(s, flag::SLAVE, flag::MASTER | flag::MIGRATE_TO);
-            self.todo |= todo::SAVE_CONFIG | todo::UPDATE_STATE;
-            let node = self.row(s).id;
-            cx.note(Level::Debug, || Fact::RoleSeen { node, master: false });
+            self.change_flags(sender, Flags::SLAVE, Flags::MASTER | Flags::MIGRATE_TO);
+            self.todo |= Todo::SAVE_CONFIG | Todo::UPDATE_STATE;
+            cx.note(Level::Debug, || Fact::RoleSeen { node: self.id(sender), master: false });
         }
-        if let Some(m) = master
-            && self.row(s).slaveof != m
+        if let Some(master) = master
+            && self.row(sender).slaveof != Some(master)
         {
-            self.detach_from_master(s);
-            self.attach_to_master(s, m);
-            if m == ME && self.me().slaveof == s {
-                cx.emit(Fact::FollowedByMaster { master: self.row(s).id });
+            self.detach_from_master(sender);
+            self.attach_to_master(sender, master);
+            if master == ME && self.me().slaveof == Some(sender) {
+                cx.emit(Fact::FollowedByMaster { master: self.id(sender) });
             }
             if cx.rules.cluster.sub_replica == SubReplica::MasterChanges {
                 self.fix_sub_replica(cx);
             }
-            self.todo |= todo::SAVE_CONFIG;
+            self.todo |= Todo::SAVE_CONFIG;
         }
-        true
+        ControlFlow::Continue(())
     }
 
     /// Whether to ignore a packet in which the master `old` says that it now replicates `new`,
     /// because the packet's epoch is too old.
-    fn is_stale_demotion(&self, cx: &Cx<'_>, old: RowIdx, new: RowIdx, epoch: u64) -> bool {
+    fn is_stale_demotion(&self, cx: &Cx<'_>, old: Node, new: Node, epoch: u64) -> bool {
         let newer = self.shown_epoch(self.row(new)) > epoch;
         match cx.rules.cluster.stale_demotion {
             StaleDemotion::Nothing => false,
@@ -239,19 +253,19 @@ impl Bus {
 
     /// Accepts `new`, from the same shard, as the successor of the master `old`, unless `epoch` is
     /// lower than `old`'s config epoch.
-    fn accept_successor(&mut self, cx: &mut Cx<'_>, old: RowIdx, new: RowIdx, epoch: u64) {
+    fn accept_successor(&mut self, cx: &mut Cx<'_>, old: Node, new: Node, epoch: u64) {
         if self.row(old).config_epoch > epoch {
             return;
         }
         if cx.rules.cluster.demotion == Demotion::New && self.row(old).numslots > 0 {
             let slots = cx.names.slots(self.row(old).slots).clone();
             self.assign_slots(cx, &slots, Some(new));
-            let to = self.row(new).id;
-            let from = self.row(old).id;
+            let to = self.id(new);
+            let from = self.id(old);
             cx.emit(Fact::SlotsMoved { to, from, count: slots.len() });
         }
         if cx.rules.cluster.setslot_replicated && cx.rules.cluster.demotion == Demotion::New {
-            self.replace_in_open_slots(self.row(old).id, self.row(new).id);
+            self.replace_in_open_slots(self.id(old), self.id(new));
         }
         self.set_node_as_master(cx, new);
         let mut row = self.row_mut(new);

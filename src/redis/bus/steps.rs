@@ -33,17 +33,14 @@
 
 use std::net::Ipv4Addr;
 
-use super::node::{ME, RowIdx, flag};
+use super::node::{Flags, Heartbeat, ME, Node};
 use super::nodes_conf::{NodeLine, NodesImage, flags_text};
-use super::packet::{Body, Packet, kind, mflag};
-use super::{
-    Bus, Host, Order,
-    gossip::{Gossip, Section},
-    links::LinkTag,
-};
+use super::packet::{Body, Kind, MessageFlags, Packet};
+use super::{Bus, Host, Order, gossip::Gossip, links::LinkTag, manual::FailoverOption};
+use super::{receive::Link, time::Mstime};
 use crate::base::Dur;
 use crate::params::{Config, Source};
-use crate::redis::registry::{Endpoint, NodeName, Profile};
+use crate::redis::registry::{Endpoint, NodeName};
 use crate::redis::rig::{Rig, address, play, sections};
 use crate::redis::{DiskWrite, Effect, Message, rules::Rules};
 use crate::slot::SlotSet;
@@ -67,7 +64,7 @@ struct Peer {
     forgotten: Option<NodeId>,
     /// The link that this peer opened to the tested node. Set when the peer first sends something
     /// on it.
-    inbound: ConnId,
+    inbound: Option<ConnId>,
 }
 
 struct Steps {
@@ -123,14 +120,16 @@ impl Steps {
     }
     /// Returns the row of a peer. During the handshake, finds it by the peer's address, because its
     /// id is not known yet.
-    fn row(&self, peer: usize) -> RowIdx {
+    fn row(&self, peer: usize) -> Node {
         let bus = self.bus.as_ref().expect("a script begins with a cluster");
-        let is_met = |r: &RowIdx| {
-            let row = bus.row(*r);
-            row.in_handshake() && self.rig.names.endpoint_of(row.endpoint).ip == Some(address(peer))
-        };
-        let met = || (0..bus.rows().len() as RowIdx).find(is_met);
-        bus.find(self.peers[peer].id).or_else(met).expect("it is known")
+        let ip = Some(address(peer));
+        let mut handshakes = bus.nodes.all().filter(|(_, row)| row.in_handshake());
+        let met = handshakes.find(|(_, row)| self.rig.names.endpoint_of(row.endpoint).ip == ip);
+        bus.find(self.peers[peer].id).or(met.map(|(node, _)| node)).expect("it is known")
+    }
+
+    fn link_to(&self, node: Node) -> Option<ConnId> {
+        self.bus.as_ref()?.row(node).link
     }
 
     /// Runs one turn of the event loop. Passes an input to the bus, applies the bus's orders to the
@@ -228,12 +227,11 @@ impl Steps {
             image.nodes.push(NodeLine {
                 id,
                 endpoint: self.rig.names.endpoint(endpoint),
-                flags: if of.is_some() { flag::SLAVE } else { flag::MASTER }
-                    | if i == 0 { flag::MYSELF } else { 0 },
-                pong_received: 1,
+                flags: if of.is_some() { Flags::SLAVE } else { Flags::MASTER }
+                    | if i == 0 { Flags::MYSELF } else { Flags::empty() },
+                heartbeat: Heartbeat { ping_sent: None, pong_received: Mstime::read(1) },
                 config_epoch: 1 + i as u64,
                 slots: self.rig.names.claim(&own),
-                shard: NodeId::NONE,
                 ..NodeLine::default()
             });
             let epoch = 1 + i as u64;
@@ -248,12 +246,12 @@ impl Steps {
                 silent: false,
                 master_failed: false,
                 forgotten: None,
-                inbound: ConnId::NONE,
+                inbound: None,
             });
         }
         for i in 0..nodes.len() {
             let master = self.peers[i].of.as_ref().map(|m| self.peer(m));
-            image.nodes[i].master = master.map_or(NodeId::NONE, |m| self.peers[m].id);
+            image.nodes[i].master = master.map(|master| self.peers[master].id);
             self.peers[i].epoch = 1 + master.unwrap_or(i) as u64;
         }
         let mut conf = Config::default();
@@ -266,7 +264,7 @@ impl Steps {
         // Open links in both directions, and wait out the master's startup delay.
         self.run(Dur::secs(3));
         for i in 1..self.peers.len() {
-            self.packet(i, "ping", &[]);
+            self.build_packet(i, "ping", &[]);
             self.rig.out.clear();
         }
         let ok = self.bus.as_ref().is_some_and(|b| b.state_ok);
@@ -295,7 +293,7 @@ impl Steps {
                     for i in whom.into_iter().filter(|&i| !self.peers[i].silent).collect::<Vec<_>>()
                     {
                         seen.extend(match what.split(' ').next() {
-                            Some("ping" | "meet") => self.packet(i, "pong", &[]),
+                            Some("ping" | "meet") => self.build_packet(i, "pong", &[]),
                             Some("connects") => self.accepts(i),
                             _ => Vec::new(),
                         });
@@ -316,16 +314,16 @@ impl Steps {
         self.turn(|bus, cx, host| bus.link_connected(cx, host, row))
     }
 
-    fn packet_of(&mut self, from: usize, kind: u16, mflags: u8, body: Body) -> Packet {
+    fn packet_of(&mut self, from: usize, kind: Kind, mflags: MessageFlags, body: Body) -> Packet {
         let master = self.peers[from].of.as_ref().map(|m| self.peer(m));
         let peer = &self.peers[from];
-        let role = if master.is_some() { flag::SLAVE } else { flag::MASTER };
+        let role = if master.is_some() { Flags::SLAVE } else { Flags::MASTER };
         Packet {
             mflags,
-            flags: role | if peer.master_failed { flag::MASTER_FAILED } else { 0 },
+            flags: role | if peer.master_failed { Flags::MASTER_FAILED } else { Flags::empty() },
             port: PORT,
             cport: CPORT,
-            slaveof: master.map_or(NodeId::NONE, |m| self.peers[m].id),
+            slaveof: master.map(|master| self.peers[master].id),
             slots: self.rig.names.claim(&self.peers[master.unwrap_or(from)].slots),
             current_epoch: peer.current,
             config_epoch: peer.epoch,
@@ -334,19 +332,22 @@ impl Steps {
             body,
             kind,
             sender: peer.id,
-            shard: NodeId::NONE,
-            ..Packet::default()
+            myip: None,
+            hostname: None,
+            extensions: 0,
+            shard: None,
         }
     }
 
     /// Delivers a packet from a peer. Header fields such as `epoch=7` persist for that peer's later
     /// packets.
     fn packet(&mut self, from: usize, what: &str, words: &[&str]) -> Vec<String> {
-        let number = kind::names().position(|name| name == what).expect("a kind of packet") as u16;
+        let kind =
+            Kind::ALL.into_iter().find(|kind| kind.name() == what).expect("a kind of packet");
         let mut about = None;
         let mut body_epoch = 0;
         let mut body_slots = SlotSet::EMPTY;
-        let mut mflags = 0;
+        let mut mflags = MessageFlags::empty();
         let mut gossip = Vec::new();
         let mut of_epoch = false;
         for word in words {
@@ -354,8 +355,8 @@ impl Steps {
                 match *word {
                     "master-failed" => self.peers[from].master_failed = true,
                     "voted" => of_epoch = true,
-                    "force" => mflags |= mflag::FORCEACK,
-                    "paused" => mflags |= mflag::PAUSED,
+                    "force" => mflags |= MessageFlags::FORCEACK,
+                    "paused" => mflags |= MessageFlags::PAUSED,
                     node => about = Some(self.peers[self.peer(node)].id),
                 }
                 continue;
@@ -378,50 +379,39 @@ impl Steps {
                 node => {
                     let other = self.peer(node);
                     let now = self.rig.cx().now.unix() as u32;
-                    let failing =
-                        flag::NAMES.iter().find(|(_, name)| *name == value).map_or(0, |f| f.0);
+                    let failing = Flags::printed().find(|(_, name)| *name == value);
                     let endpoint = Endpoint { ip: Some(address(other)), port: PORT, cport: CPORT };
-                    let node = self.peers[other].id;
-                    let endpoint = self.rig.names.endpoint(endpoint);
                     gossip.push(Gossip {
-                        about: self.rig.names.profile(Profile {
-                            node,
-                            endpoint,
-                            flags: flag::MASTER | failing,
-                        }),
-                        pong_received: if value == "heard" { now } else { 0 },
+                        id: self.peers[other].id,
+                        endpoint: self.rig.names.endpoint(endpoint),
+                        flags: Flags::MASTER | failing.map_or(Flags::empty(), |(flag, _)| flag),
+                        pong_second: if value == "heard" { now } else { 0 },
                     });
                 }
             }
         }
-        let body = match (number, about) {
-            (kind::FAIL, Some(node)) => Body::Fail(node),
-            (kind::UPDATE, Some(node)) => {
+        let body = match (kind, about) {
+            (Kind::Fail, Some(node)) => Body::Fail(node),
+            (Kind::Update, Some(node)) => {
                 let slots = self.rig.names.claim(&body_slots);
                 Body::Update { node, config_epoch: body_epoch, slots }
             }
-            (kind::AUTH_NACK, _) => Body::Refusal { epoch: body_epoch, of_epoch },
-            (kind::PING | kind::PONG | kind::MEET, _) => Body::Gossip(Section {
-                len: gossip.len() as u32,
-                entries: gossip,
-                ..Section::default()
-            }),
+            (Kind::AuthNack, _) => Body::Refusal { epoch: body_epoch, of_epoch },
+            (Kind::Ping | Kind::Pong | Kind::Meet, _) => Body::Gossip(gossip),
             _ => Body::Empty,
         };
-        let p = self.packet_of(from, number, mflags, body);
-        let row = self.row(from);
-        let mine = self.bus.as_ref().map_or(ConnId::NONE, |b| b.row(row).link);
-        if number == kind::PONG && mine.is_some() {
-            return self.turn(|bus, cx, host| bus.receive(cx, host, mine, LinkTag::Out(row), &p));
-        }
-        if !self.peers[from].inbound.is_some() {
-            self.peers[from].inbound = ConnId(1000 + from as u32);
-        }
-        let conn = self.peers[from].inbound;
-        let tag =
-            self.inbound_tags.iter().find(|(c, _)| *c == conn).map_or(LinkTag::STRANGER, |t| t.1);
-        let tag = LinkTag::unpack(tag).expect("a tag of the bus");
-        self.turn(|bus, cx, host| bus.receive(cx, host, conn, tag, &p))
+        let packet = self.packet_of(from, kind, mflags, body);
+        let node = self.row(from);
+        let link = match self.link_to(node) {
+            Some(conn) if kind == Kind::Pong => Link { conn, tag: LinkTag::Out(node) },
+            _ => {
+                let conn = *self.peers[from].inbound.get_or_insert(ConnId(1000 + from as u32));
+                let tag = self.inbound_tags.iter().find(|(other, _)| *other == conn);
+                let tag = tag.and_then(|&(_, tag)| LinkTag::unpack(tag));
+                Link { conn, tag: tag.unwrap_or(LinkTag::Stranger) }
+            }
+        };
+        self.turn(|bus, cx, host| bus.receive(cx, host, link, &packet))
     }
 
     fn table(&self) -> Vec<String> {
@@ -493,9 +483,9 @@ impl Steps {
             }
             ["FAILOVER", ref how @ ..] => {
                 let how = match how {
-                    ["FORCE"] => super::failover::FailoverOption::Force,
-                    ["TAKEOVER"] => super::failover::FailoverOption::Takeover,
-                    _ => super::failover::FailoverOption::Plain,
+                    ["FORCE"] => FailoverOption::Force,
+                    ["TAKEOVER"] => FailoverOption::Takeover,
+                    _ => FailoverOption::Plain,
                 };
                 self.turn(|bus, cx, host| bus.start_manual_failover(cx, host, how))
             }
@@ -533,8 +523,10 @@ impl Steps {
                 return Vec::new();
             }
             ["started"] => {
-                let now = self.rig.cx().now.ms();
-                self.turn(|bus, _, _| (bus.state_ok, bus.first_call_time) = (false, now));
+                self.turn(|bus, cx, _| {
+                    bus.state_ok = false;
+                    bus.first_call_time = Some(cx.now.into());
+                });
                 return Vec::new();
             }
             ["gossip"] => {
@@ -548,30 +540,29 @@ impl Steps {
             ["reports", who] => {
                 let row = self.row(self.peer(who));
                 let mut count = 0;
-                self.turn(|bus, cx, _| count = bus.failure_reports(cx, row));
+                self.turn(|bus, cx, _| count = bus.count_failure_reports(cx, row));
                 return vec![count.to_string()];
             }
             [who, "drops", "its", "link"] => {
                 let who = self.peer(who);
                 let row = self.row(who);
-                self.peers[who].inbound = ConnId::NONE;
+                self.peers[who].inbound = None;
                 self.turn(|bus, cx, _| bus.link_closed(cx, LinkTag::In(row)))
             }
             [who, "is", "replaced", "by", other] => {
                 let row = self.row(self.peer(who));
-                let link = self.bus.as_ref().map_or(ConnId::NONE, |b| b.row(row).link);
-                let p = self.packet_of(
-                    self.peer(other),
-                    kind::PONG,
-                    0,
-                    Body::Gossip(Section::default()),
-                );
-                self.turn(|bus, cx, host| bus.receive(cx, host, link, LinkTag::Out(row), &p))
+                let link =
+                    Link { conn: self.link_to(row).expect("a link"), tag: LinkTag::Out(row) };
+                let body = Body::Gossip(Vec::new());
+                let pong =
+                    self.packet_of(self.peer(other), Kind::Pong, MessageFlags::empty(), body);
+                self.turn(|bus, cx, host| bus.receive(cx, host, link, &pong))
             }
             [who, "accepts"] => self.accepts(self.peer(who)),
             [who, "refuses"] => {
                 let row = self.row(self.peer(who));
-                self.turn(|bus, cx, _| bus.link_failed(cx, row, bus.row(row).link))
+                let link = self.link_to(row).expect("a link");
+                self.turn(|bus, cx, _| bus.link_failed(cx, row, link))
             }
             [who, "hangs", "up"] => {
                 let row = self.row(self.peer(who));
@@ -579,7 +570,7 @@ impl Steps {
             }
             [who, what, ref words @ ..] if who.ends_with(':') => {
                 let from = self.peer(who.trim_end_matches(':'));
-                self.packet(from, what, words)
+                self.build_packet(from, what, words)
             }
             _ => panic!("no such step: {input}"),
         };
@@ -589,11 +580,11 @@ impl Steps {
     /// The index of the peer at the other end of a connection.
     fn at(&self, conn: ConnId) -> Option<usize> {
         let mine = self.links.iter().find(|(c, _)| *c == conn).map(|(_, peer)| *peer);
-        mine.or_else(|| self.peers.iter().position(|p| p.inbound == conn))
+        mine.or_else(|| self.peers.iter().position(|p| p.inbound == Some(conn)))
     }
 
     fn format(&self, packet: &Packet) -> String {
-        let mut text = crate::trace::text::packet_kind(packet.kind).to_string();
+        let mut text = packet.kind.name().to_string();
         match &packet.body {
             Body::Fail(node) => text += &format!(" {}", self.rig.names.nick(*node)),
             Body::Update { node, config_epoch, slots } => {
@@ -602,27 +593,25 @@ impl Steps {
                 text += &format!(" {node} epoch={config_epoch} slots={slots}");
             }
             Body::Gossip(section) => {
-                let profiles = section.entries.iter().map(|g| self.rig.names.profile_of(g.about));
-                for gossip in profiles.filter(|g| g.flags & (flag::PFAIL | flag::FAIL) != 0) {
-                    let state = flags_text(gossip.flags & (flag::PFAIL | flag::FAIL));
-                    text += &format!(" {}={state}", self.rig.names.nick(gossip.node));
+                for entry in section.iter().filter(|entry| entry.is_failing()) {
+                    let state = flags_text(entry.flags & Flags::FAILING);
+                    text += &format!(" {}={state}", self.rig.names.nick(entry.id));
                 }
             }
             Body::Refusal { epoch, of_epoch } => {
                 text += &format!(" for={epoch}{}", if *of_epoch { " voted" } else { "" })
             }
-            _ if packet.kind == kind::AUTH_REQUEST => {
+            _ if packet.kind == Kind::AuthRequest => {
                 text += &format!(" current={}", packet.current_epoch)
             }
             _ => {}
         }
-        for (bit, word) in [(mflag::PAUSED, " paused"), (mflag::FORCEACK, " force")] {
-            text += if packet.mflags & bit != 0 { word } else { "" };
+        for (bit, word) in [(MessageFlags::PAUSED, " paused"), (MessageFlags::FORCEACK, " force")] {
+            text += if packet.mflags.contains(bit) { word } else { "" };
         }
         if self.shows_gossip {
-            for g in packet.gossip().into_iter().flat_map(|section| &section.entries) {
-                text +=
-                    &format!(" {}", self.rig.names.nick(self.rig.names.profile_of(g.about).node))
+            for entry in packet.gossip() {
+                text += &format!(" {}", self.rig.names.nick(entry.id));
             }
         }
         if self.shows_lengths {
@@ -671,7 +660,8 @@ fn play_steps(of: &str) {
     let mut steps = Steps::new();
     play(&format!("bus/steps/{of}.txt"), |input| steps.step(input));
     if let Some(bus) = &steps.bus {
-        assert!(bus.row(ME).is(flag::MYSELF));
+        assert!(bus.row(ME).is(Flags::MYSELF));
+        bus.nodes.check_caches();
     }
 }
 

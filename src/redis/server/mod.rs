@@ -10,6 +10,7 @@ pub mod command;
 pub mod commands;
 pub(crate) mod dispatch;
 mod failover;
+mod idle;
 pub(crate) mod memory;
 mod migrate;
 #[cfg(test)]
@@ -23,22 +24,19 @@ pub mod stats;
 #[cfg(test)]
 mod steps;
 
-use std::mem::offset_of;
 use std::{collections::BTreeMap, net::Ipv4Addr, sync::Arc};
 
+use self::idle::Duty;
+pub use self::idle::IdleRuns;
 use self::migrate::{MIGRATE_TAG, Migration, Sockets};
 pub use self::sessions::{Client, Sessions};
 use self::slot_migration::{SLOTS_TAG, SlotMigrations};
 use self::{commands::client::control::Pause, persist::Persist, shutdown::Shutdown, stats::Stats};
-use super::bus::{
-    Bus, Host, Order,
-    links::LinkTag,
-    packet::{Body, Packet},
-};
+use super::bus::{Bus, Host, Order, links::LinkTag, packet::Packet, receive::Link};
 use super::repl::replica::{Apply, MASTER_TAG};
 use super::repl::{LinkState, Repl};
-use super::{Addr, Cx, Effect, Input, Message, Timer, pubsub::Table, rules::Rules};
-use crate::base::{Bytes, Dur, NodeTime, address, prefetch, prefetch_after};
+use super::{Addr, Cx, Effect, Input, Message, Timer, pubsub::Table};
+use crate::base::{Bytes, Dur, address};
 use crate::params::Config;
 use crate::redis::data::{keyspace::Databases, script::Scripts};
 use crate::redis::request::Command;
@@ -50,17 +48,11 @@ use crate::trace::{ConnId, Fact, HostId, Level};
 const CLIENT_TAG: u32 = 0x0800_0000;
 /// Time from the start of the event loop to the first serverCron. redis: initServer @7.0.15
 const FIRST_CRON: Dur = Dur::ms(1);
-/// Maximum number of packets that are kept for reuse.
-const SPARE_PACKETS: usize = 4096;
 const GETACK: &[u8] = b"GETACK";
 const LAZY_DELETION: &str = "lazyfree-lazy-server-del";
 
 /// A running redis-server process.
-///
-/// The fields that an idle cron tick or a heartbeat touches come first, so that they share cache
-/// lines.
 #[derive(Clone, Debug)]
-#[repr(C, align(64))]
 pub struct Server {
     cron_loops: u64,
     /// The time of the last cron run, in ms. redis: updateCachedTime @7.0.15
@@ -70,7 +62,7 @@ pub struct Server {
     pub loading: bool,
     /// Whether to send REPLCONF GETACK to replicas at the end of the turn.
     ask_for_acks: bool,
-    /// The result of [`Server::own_duty`]. `None` once anything but the cluster bus may have
+    /// Known while the server is idle, and forgotten once anything but the cluster bus may have
     /// changed.
     duty: Option<Duty>,
     pub(crate) migration: Option<Box<Migration>>,
@@ -118,14 +110,6 @@ pub struct Server {
     pub(crate) scripts: Scripts,
 }
 
-/// When the server's cron next has work to do apart from the cluster bus: in the run with this
-/// number, or at this time in ms, whichever comes first.
-#[derive(Clone, Copy, Debug)]
-struct Duty {
-    run: u64,
-    at: u64,
-}
-
 impl Server {
     /// Returns whether this node is a master. In a cluster, a node can count as a replica before
     /// replication has started.
@@ -146,7 +130,6 @@ impl Server {
     }
 
     /// The parts of the server's state that the cluster bus needs.
-    #[inline]
     fn host(&self) -> Host {
         Host {
             repl_offset: self.repl.announced_offset(),
@@ -161,7 +144,6 @@ impl Server {
 
     /// Calls `f` with the cluster bus, then performs any actions that the bus requested, such as
     /// following a new master. Returns `None` if there is no cluster bus.
-    #[inline(always)] // lets the compiler skip the parts of `Host` that are not needed
     pub fn with_bus<T>(
         &mut self,
         cx: &mut Cx<'_>,
@@ -177,7 +159,6 @@ impl Server {
         Some(out)
     }
 
-    #[cold]
     fn obey_all(&mut self, cx: &mut Cx<'_>, orders: Vec<Order>) {
         self.duty = None;
         for order in orders {
@@ -199,7 +180,7 @@ impl Server {
                 self.slot_migrations_after_promotion(cx);
             }
             Order::UpdateState => {
-                self.with_bus(cx, |b, cx, _| b.update_state(cx));
+                self.with_bus(cx, |bus, cx, _| bus.update_state(cx));
             }
             Order::PauseWrites { ms } => {
                 self.sessions.paused_until = self.sessions.paused_until.max(Some(cx.now.ms() + ms))
@@ -269,25 +250,24 @@ impl Server {
 
     // ---- inputs ---------------------------------------------------------------------------------
 
-    #[inline(always)] // the caller usually knows the kind of input
     pub fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         if self.migration.is_some() {
-            return self.hear_target(cx, input);
+            self.hear_target(cx, input);
+            return;
         }
         if !self.is_idle() && self.slot_migrations.under_way {
             self.announce_taken_slots();
         }
         match input {
             Input::Message { conn, tag, message: Message::Bus(packet) } => {
-                self.packet(cx, conn, tag, packet)
+                self.receive_packet(cx, conn, tag, &packet);
             }
             Input::Timer(Timer::Cron) => self.cron(cx),
             Input::ConnectFailed { conn, tag, .. }
-                if let Some(LinkTag::Out(r)) = LinkTag::unpack(tag) =>
+                if let Some(LinkTag::Out(node)) = LinkTag::unpack(tag)
+                    && let Some(bus) = &mut self.bus =>
             {
-                for b in self.bus.iter_mut() {
-                    b.link_failed(cx, r, conn);
-                }
+                bus.link_failed(cx, node, conn);
             }
             input => self.handle_other(cx, input),
         }
@@ -306,23 +286,21 @@ impl Server {
             Input::Timer(Timer::Load) => self.load_step(cx),
             Input::Timer(Timer::FsyncDone) => self.fsync_done(cx),
             Input::Timer(Timer::Cron | Timer::Tick(_) | Timer::SyncIo) | Input::Boot(_) => {}
-            Input::Accepted { conn, bus, peer, trusted } => match bus {
-                true => {
-                    cx.tag(conn, LinkTag::Stranger.pack());
-                    cx.note(Level::Debug, || Fact::LinkAccepted { ip: peer.ip, port: peer.port });
-                }
-                false => self.accepted(cx, conn, peer, trusted),
-            },
+            Input::Accepted { conn, bus: true, peer, .. } => {
+                cx.tag(conn, LinkTag::Stranger.pack());
+                cx.note(Level::Debug, || Fact::LinkAccepted { ip: peer.ip, port: peer.port });
+            }
+            Input::Accepted { conn, peer, trusted, .. } => self.accepted(cx, conn, peer, trusted),
             Input::Connected { conn, tag: SLOTS_TAG } => self.migration_connected(cx, conn, None),
             Input::ConnectFailed { conn, tag: SLOTS_TAG, error } => {
                 self.migration_connected(cx, conn, Some(error))
             }
             // The server may have abandoned the connection while it was still being established.
             Input::Connected { conn, tag } => match LinkTag::unpack(tag) {
-                Some(LinkTag::Out(r)) => {
-                    self.with_bus(cx, |b, cx, h| {
-                        if b.row(r).link == conn {
-                            b.link_connected(cx, h, r);
+                Some(LinkTag::Out(node)) => {
+                    self.with_bus(cx, |bus, cx, host| {
+                        if bus.row(node).link == Some(conn) {
+                            bus.link_connected(cx, host, node);
                         }
                     });
                 }
@@ -338,16 +316,6 @@ impl Server {
         }
     }
 
-    /// Asks the processor to load the fields that a turn of an idle server needs.
-    #[inline]
-    pub(crate) fn prefetch(&self) {
-        prefetch!(*self, self.conf, self.repl, self.repl.offset);
-        self.db.prefetch();
-        // Asking whether there is a bus would wait for memory.
-        let bus = offset_of!(Server, bus) - offset_of!(Server, loading);
-        prefetch_after(&self.loading, bus..bus + Bus::HOT_BYTES);
-    }
-
     /// Iterates over all clients and their connection ids.
     pub fn each_client(&self) -> impl Iterator<Item = (&ConnId, &Client)> {
         self.sessions.clients.iter()
@@ -358,11 +326,9 @@ impl Server {
         self.each_client().find(|(_, c)| c.id == id).map(|(&conn, _)| conn)
     }
 
-    fn packet(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32, packet: Box<Packet>) {
-        let Some(link) = LinkTag::unpack(tag) else { return };
-        self.with_bus(cx, |b, cx, h| b.receive(cx, h, conn, link, &packet));
-        if matches!(packet.body, Body::Gossip(_)) && cx.spare_packets.len() < SPARE_PACKETS {
-            cx.spare_packets.push(packet);
+    fn receive_packet(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32, packet: &Packet) {
+        if let Some(tag) = LinkTag::unpack(tag) {
+            self.with_bus(cx, |bus, cx, host| bus.receive(cx, host, Link { conn, tag }, packet));
         }
     }
 
@@ -400,7 +366,7 @@ impl Server {
 
     fn closed(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32) {
         if let Some(link) = LinkTag::unpack(tag) {
-            self.with_bus(cx, |b, cx, _| b.link_closed(cx, link));
+            self.with_bus(cx, |bus, cx, _| bus.link_closed(cx, link));
         } else if tag == MASTER_TAG {
             if self.repl.uses(conn) {
                 let apply = self.repl.closed(cx, conn);
@@ -434,14 +400,14 @@ impl Server {
             return;
         }
         cx.arm(Timer::Cron, Dur::us((1_000_000 / self.conf.hz.clamp(1, 500)).into()));
-        if self.duty.is_some_and(|duty| self.cron_loops < duty.run && now < duty.at) {
+        if self.is_before_duty(now) {
             self.repl.cron_loops += u64::from(self.cron_runs(1));
         } else {
             self.duty = None;
             self.cron_before_bus(cx, now);
         }
         if self.cron_runs(10) {
-            self.with_bus(cx, |b, cx, h| b.cron(cx, h));
+            self.with_bus(cx, Bus::cron);
         }
         if self.duty.is_none() {
             self.cron_after_bus(cx);
@@ -449,7 +415,6 @@ impl Server {
         self.cron_loops += 1;
     }
 
-    #[inline(never)]
     fn cron_before_bus(&mut self, cx: &mut Cx<'_>, now: u64) {
         if self.shutdown.is_some() {
             self.check_shutdown(cx);
@@ -469,7 +434,7 @@ impl Server {
             self.update_failover(cx);
             let apply = self.repl.replica_cron(cx, &conf);
             self.obey_master(cx, apply);
-            let manual = self.bus.as_ref().is_some_and(|b| b.manual.end != 0)
+            let manual = self.bus.as_ref().is_some_and(|bus| bus.manual.is_running())
                 || self.repl.failover.as_ref().is_some_and(|f| f.deadline_ms.is_some());
             let paused = manual && self.is_paused(now);
             let job = self.persist.job();
@@ -500,92 +465,20 @@ impl Server {
         }
     }
 
-    /// Returns how many cron runs can be skipped if no input arrives, and the time at which
-    /// skipping must stop.
-    #[inline(always)] // on the hot path, with a single caller
-    pub fn next_duty(&mut self, rules: &Rules) -> (u32, NodeTime) {
-        let Duty { run, mut at } = self.duty.unwrap_or_else(|| self.own_duty(rules));
-        self.duty = Some(Duty { run, at });
-        let mut runs = run.saturating_sub(self.cron_loops);
-        if let Some(bus) = &mut self.bus {
-            runs = runs.min(bus.runs_to_ping());
-            if runs > 0 && at > 0 {
-                at = at.min(bus.next_duty(self.repl.is_replica()));
-            }
-        }
-        if at == 0 { (0, NodeTime(0)) } else { (runs as u32, NodeTime(at.saturating_mul(1000))) }
-    }
-
-    /// Returns the next duty apart from the cluster bus.
-    ///
-    /// Each task reports when it is next due, in ms. `u64::MAX` means only after new input, and 0
-    /// means on every run.
-    fn own_duty(&self, rules: &Rules) -> Duty {
-        // Check persistence first. On a server that receives writes it is nearly always due, so the
-        // other checks can be skipped.
-        let persist_due = self.persist_due();
-        if persist_due == 0 || self.conf.hz != 10 || self.is_engaged() {
-            return Duty { run: 0, at: 0 };
-        }
-        let mut duty = Duty {
-            run: self.cron_loops.next_multiple_of(10),
-            at: self.sessions.due().min(self.expire_due()).min(persist_due),
-        };
-        if self.good_replicas == self.repl.replicas.len() && self.migrate_sockets.0.is_empty() {
-            let (seconds, until) = self.repl.idle_runs(rules, &self.conf);
-            if seconds > 0 {
-                duty = Duty { run: duty.run + 10 * seconds, at: duty.at.min(until * 1000) };
-            }
-        }
-        duty
-    }
-
-    /// Returns whether only the cluster bus has had anything to do since the end of the last turn.
-    fn is_idle(&self) -> bool {
-        self.duty.is_some_and(|duty| duty.at > 0)
-    }
-
-    /// Returns whether an operation in progress requires the event loop to run on every turn.
-    fn is_engaged(&self) -> bool {
-        self.shutdown.is_some()
-            || self.migration.is_some()
-            || self.slot_migrations.under_way
-            || !self.slot_migrations.is_idle()
-            || self.ask_for_acks
-            || self.repl.failover.is_some()
-            || self.repl.replicas.iter().any(|replica| !replica.state.is_online())
-    }
-
-    /// Fast-forwards over `runs` idle cron runs, the last of them at `now`.
-    #[inline]
-    pub fn rest(&mut self, runs: u32, now: NodeTime) {
-        // Every tenth run is also a run of the replication cron.
-        self.repl.cron_loops += ((self.cron_loops + 9) % 10 + u64::from(runs)) / 10;
-        self.cron_loops += u64::from(runs);
-        self.mstime = now.ms();
-        self.unixtime = now.unix();
-        for bus in self.bus.iter_mut() {
-            bus.rest(runs);
-        }
-    }
-
     /// Returns whether a task that runs `per_second` times a second is due in this cron run.
-    #[inline(always)] // `per_second` is usually a constant
     fn cron_runs(&self, per_second: u64) -> bool {
-        match (self.conf.hz, per_second) {
-            (10, 1) => self.cron_loops.is_multiple_of(10),
-            (10, 10) => true,
-            (hz, _) => {
-                self.cron_loops.is_multiple_of((u64::from(hz.clamp(1, 500)) / per_second).max(1))
-            }
-        }
+        let period = u64::from(self.conf.hz.clamp(1, 500)) / per_second;
+        self.cron_loops.is_multiple_of(period.max(1))
+    }
+
+    fn bus_has_deferred_work(&self) -> bool {
+        self.bus.as_ref().is_some_and(|bus| !bus.todo.is_empty())
     }
 
     /// Ends a turn of the event loop, before the turn's messages are sent. redis:
     /// beforeSleep @7.0.15
-    #[inline(always)] // usually three comparisons
     pub fn before_sleep(&mut self, cx: &mut Cx<'_>) {
-        if !self.is_idle() || self.bus.as_ref().is_some_and(|b| b.todo != 0) {
+        if !self.is_idle() || self.bus_has_deferred_work() {
             self.end_turn(cx);
         }
     }
@@ -598,11 +491,11 @@ impl Server {
         // immediately and runs the bus's deferred work. Otherwise that work waits for the next
         // event.
         let mut written = 0;
-        while self.bus.as_ref().is_some_and(|b| b.todo != 0) {
+        while self.bus_has_deferred_work() {
             if written > 0 {
                 cx.out.push(Effect::NextTurn);
             }
-            self.with_bus(cx, |b, cx, h| b.before_sleep(cx, h));
+            self.with_bus(cx, Bus::before_sleep);
             let queued =
                 cx.out.iter().filter(|e| matches!(e, Effect::Send(_, Message::Bus(_), _))).count();
             if queued == written {

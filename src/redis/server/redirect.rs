@@ -3,7 +3,7 @@
 use super::command::{CommandFlags, Spec};
 use super::{Bytes, Cx, Server, Value, address, dispatch::CombinedFlags, key_slot};
 use crate::params::EndpointType;
-use crate::redis::bus::node::{NO_ROW, flag};
+use crate::redis::bus::node::Flags;
 use crate::redis::data::keyspace::Keyspace;
 use crate::resp::integer;
 use crate::trace::NodeId;
@@ -118,7 +118,7 @@ impl Server {
         }
         let master = bus.me().slaveof;
         let follows_owner =
-            || bus.me().is(flag::SLAVE) && master != NO_ROW && bus.row(master).id == owner;
+            || bus.me().is_replica() && master != NO_ROW && bus.row(master).id == owner;
         let serves = owner == me || ((readonly || channel) && !write && follows_owner());
         (!serves).then(|| self.redirection(cx, "MOVED", slot, owner))
     }

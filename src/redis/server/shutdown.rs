@@ -3,7 +3,7 @@
 use super::command::Caller;
 use super::commands::cluster::setslot;
 use super::{Bytes, Command, ConnId, Cx, Effect, Fact, Message, Server, Value, get_ack};
-use crate::redis::bus::failover::FailoverOption;
+use crate::redis::bus::manual::FailoverOption;
 use crate::redis::repl::{ReplicaLink, master::Job};
 use crate::trace::NodeId;
 

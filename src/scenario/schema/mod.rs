@@ -53,6 +53,8 @@ table! {
         "The version of the model that saved this run, as `slotscope --version` prints it. With another version, a note says that the run may differ.";
     unix_time: Option<Spanned<i64>> = "unix seconds", "1767225600, which is 2026-01-01",
         "The wall clock of all machines at the start.";
+    shortcuts: Option<bool> = "true or false", "true",
+        "With `false`, every cron runs and loops over all nodes as in Redis, and the simulator checks its caches. The run is the same, but slower.";
     end: Option<Spanned<Time>> = TIME, "10s after the last step",
         "The length of the run, counted from the moment the cluster is formed. Without it, the \
          trials of `lab` go on until the deployment has recovered.";

@@ -39,6 +39,7 @@ pub fn write(scenario: &Scenario) -> Result<String, String> {
         "unix-time",
         scenario.plan.epoch_us / 1_000_000,
     );
+    put_if(&mut out, !scenario.plan.host.machine.shortcuts, "shortcuts", false);
     deploy::write(&mut out, &scenario.plan)?;
     if let Some(o) = &scenario.oracle {
         out.push_str("\n[oracle]\n");

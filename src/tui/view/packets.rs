@@ -5,7 +5,7 @@ use ratatui::{Frame, layout::Rect, style::Modifier, text::Span};
 
 use super::put;
 use crate::base::Id;
-use crate::redis::bus::packet::kind;
+use crate::redis::bus::packet::Kind;
 use crate::trace::{HostId, text::packet_kind};
 use crate::tui::text::{about, seconds};
 use crate::tui::{model::Model, theme::Ink, words::localized};
@@ -105,10 +105,10 @@ fn lifelines(m: &Model, frame: &mut Frame<'_>, area: Rect, y: u16, nodes: &[Host
 
 fn ink_of(kind: u16) -> Ink {
     match kind {
-        kind::PING | kind::PONG => Ink::Faint,
-        kind::FAIL => Ink::Bad,
-        kind::AUTH_REQUEST | kind::AUTH_ACK => Ink::Accent,
-        kind::UPDATE => Ink::Warn,
+        Kind::Ping | Kind::Pong => Ink::Faint,
+        Kind::Fail => Ink::Bad,
+        Kind::AuthRequest | Kind::AuthAck => Ink::Accent,
+        Kind::Update => Ink::Warn,
         _ => Ink::Text,
     }
 }

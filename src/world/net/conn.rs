@@ -69,8 +69,8 @@ impl Acks {
 
     /// Returns how many segments the receiver acknowledges immediately after a long pause, because
     /// the sender may be in slow start. linux: tcp_event_data_recv, tcp_incr_quickack
-    pub(super) fn quick(&self) -> u16 {
-        (WINDOW / (2 * u32::from(self.full).max(1))).clamp(2, QUICK_ACKS) as u16
+    pub(super) fn quick_acks_after_pause(&self) -> u8 {
+        (WINDOW / (2 * u32::from(self.full).max(1))).clamp(2, QUICK_ACKS) as u8
     }
 
     /// Returns the time at which the delayed-ACK timer fires, if there is anything to acknowledge.
@@ -79,7 +79,7 @@ impl Acks {
     }
 }
 
-/// One connection. The struct is kept small because each pair of nodes has two connections.
+/// One connection. Arrays have an element for each side.
 #[derive(Clone, Debug)]
 pub struct Conn {
     pub hosts: [HostId; 2],
@@ -95,7 +95,23 @@ pub struct Conn {
     pub(super) write: u32,
     /// Incremented when the id is freed, so that pending events of the old connection are ignored.
     pub generation: u16,
-    pub(super) bits: u16,
+    pub(super) state: ConnState,
+    /// Whether this is a cluster bus link, so that Nagle's algorithm applies to its client end.
+    pub(super) is_bus: bool,
+    pub(super) crosses_zones: bool,
+    /// Whether the client is a real program outside the simulation.
+    pub(super) is_real: bool,
+    pub(super) is_open: [bool; 2],
+    /// Whether data was lost and has to be retransmitted.
+    pub(super) is_stuck: [bool; 2],
+    /// Whether messages are waiting to be sent or retransmitted.
+    pub(super) has_waiting: [bool; 2],
+    pub(super) syn_tries: u8,
+    /// How many more segments the server's kernel acknowledges at once.
+    pub(super) quick_acks: u8,
+    /// Whether the server replies quickly, so that its kernel delays ACKs to piggyback them on
+    /// data. linux: inet_csk_in_pingpong_mode
+    pub(super) is_interactive: bool,
 }
 
 /// A connection whose id is free.
@@ -108,90 +124,54 @@ pub(super) const UNUSED: Conn = Conn {
     rng: Counter::UNSEEDED,
     write: 0,
     generation: 0,
-    bits: 0,
+    state: ConnState::Free,
+    is_bus: false,
+    crosses_zones: false,
+    is_real: false,
+    is_open: [false; 2],
+    is_stuck: [false; 2],
+    has_waiting: [false; 2],
+    syn_tries: 0,
+    quick_acks: 0,
+    is_interactive: false,
 };
 
-/// Flags in `Conn::bits`.
-pub(super) mod bit {
-    /// The connection exists, so its id is in use.
-    pub const USED: u16 = 1;
-    pub const ESTABLISHED: u16 = 1 << 1;
-    /// The connection is a cluster bus link, so Nagle's algorithm applies to its client end.
-    pub const BUS: u16 = 1 << 2;
-    /// The two ends are in different zones.
-    pub const ZONES: u16 = 1 << 3;
-    /// Interactive mode: the server end replies quickly, so its kernel delays ACKs to piggyback
-    /// them on data. linux: inet_csk_in_pingpong_mode
-    pub const INTERACTIVE: u16 = 1 << 4;
-    /// The client is a real program outside the simulation. Shares its bit with `INTERACTIVE`,
-    /// which only bus links use.
-    pub const REAL: u16 = 1 << 4;
-    /// This side has not closed the connection. This flag and the next two take two bits each, one
-    /// per side.
-    pub const OPEN: u16 = 1 << 5;
-    /// Data that this side sent was lost and has to be retransmitted.
-    pub const STUCK: u16 = 1 << 7;
-    /// This side has messages waiting to be sent or retransmitted.
-    pub const WAITING: u16 = 1 << 9;
-    /// The lowest bit of a 5-bit counter. While connecting, it counts SYN retransmissions. After
-    /// that, it holds the number of quick ACKs that the server's kernel has left.
-    pub const COUNT: u16 = 1 << 11;
-}
-
 impl Conn {
-    pub(super) fn is(&self, bit: u16) -> bool {
-        self.bits & bit != 0
-    }
-    pub(super) fn set(&mut self, bit: u16, on: bool) {
-        self.bits = if on { self.bits | bit } else { self.bits & !bit };
-    }
-
     pub fn state(&self) -> ConnState {
-        match (self.is(bit::USED), self.is(bit::ESTABLISHED)) {
-            (false, _) => ConnState::Free,
-            (true, false) => ConnState::Connecting,
-            (true, true) => ConnState::Established,
-        }
+        self.state
     }
     pub fn establish(&mut self) {
-        self.set_count(0);
-        self.set(bit::ESTABLISHED, true);
-    }
-    pub(super) fn count(&self) -> u16 {
-        self.bits / bit::COUNT
-    }
-    pub(super) fn set_count(&mut self, n: u16) {
-        self.bits = self.bits % bit::COUNT + n * bit::COUNT;
+        self.state = ConnState::Established;
     }
     pub fn is_bus(&self) -> bool {
-        self.is(bit::BUS)
+        self.is_bus
     }
     pub fn is_real(&self) -> bool {
-        self.bits & (bit::BUS | bit::REAL) == bit::REAL
+        self.is_real
     }
     /// Returns whether `side` still has its end of the connection open.
     pub fn open(&self, side: usize) -> bool {
-        self.is(bit::OPEN << side)
+        self.is_open[side]
     }
     pub fn set_open(&mut self, side: usize, open: bool) {
-        self.set(bit::OPEN << side, open);
+        self.is_open[side] = open;
     }
     pub fn stuck(&self, side: usize) -> bool {
-        self.is(bit::STUCK << side)
+        self.is_stuck[side]
     }
     pub fn set_stuck(&mut self, side: usize, stuck: bool) {
-        self.set(bit::STUCK << side, stuck);
+        self.is_stuck[side] = stuck;
     }
     pub fn waiting(&self, side: usize) -> bool {
-        self.is(bit::WAITING << side)
+        self.has_waiting[side]
     }
     /// Number of SYNs retransmitted so far.
     pub fn syn_tries(&self) -> u8 {
-        self.count() as u8
+        self.syn_tries
     }
     pub fn try_syn_again(&mut self) -> u8 {
-        self.set_count(self.count() + 1);
-        self.syn_tries()
+        self.syn_tries += 1;
+        self.syn_tries
     }
     pub fn side_of(&self, host: HostId) -> usize {
         usize::from(self.hosts[CLIENT] != host)
@@ -204,8 +184,8 @@ impl Conn {
     /// Returns whether `side` can send now: the connection is established, and neither earlier
     /// messages nor Nagle's algorithm hold data back.
     pub fn flows(&self, side: usize, now: SimTime) -> bool {
-        let held = (bit::STUCK | bit::WAITING) << side;
-        self.bits & (bit::ESTABLISHED | held) == bit::ESTABLISHED && !self.holds(side, now)
+        let is_blocked = self.is_stuck[side] || self.has_waiting[side] || self.holds(side, now);
+        self.state == ConnState::Established && !is_blocked
     }
     /// Returns whether Nagle's algorithm would currently hold back a small segment from `side`.
     pub fn holds(&self, side: usize, now: SimTime) -> bool {
@@ -217,7 +197,6 @@ impl Conn {
         self.acks.acked_at
     }
     /// Records that `side` has sent `bytes` bytes, which arrive at `arrival`.
-    #[inline]
     pub fn sent(&mut self, side: usize, bytes: u32, write: u32, arrival: SimTime) {
         self.last_arrival[side] = arrival;
         if self.has_nagle(side) {
@@ -232,21 +211,18 @@ impl Conn {
     pub(super) fn piggyback(&mut self, now: SimTime, arrival: SimTime) {
         self.see_delayed_ack(now);
         if now.since(self.acks.last_received) < DELAYED_ACK {
-            self.set(bit::INTERACTIVE, true);
+            self.is_interactive = true;
         }
         if self.acks.delay > 0 {
             self.acks.acked_at = arrival;
             self.acks.delay = 0;
-            self.set_count(self.count().saturating_sub(1));
+            self.quick_acks = self.quick_acks.saturating_sub(1);
         }
     }
     /// Returns the time needed to transmit `bytes` bytes, including the time spent queued behind
     /// earlier data.
-    #[inline(always)] // on the hot path of `Network::carry`
     pub(super) fn queueing(&mut self, side: usize, bytes: u32, bandwidth: u64, at: SimTime) -> Dur {
-        let size = u64::from(bytes) * 1_000_000;
-        // Anything under 1 us rounds down to zero, so skip the division.
-        let on_wire = Dur(if size < bandwidth { 0 } else { size / bandwidth });
+        let on_wire = Dur(u64::from(bytes) * 1_000_000 / bandwidth);
         let busy = &mut self.wire_busy[side];
         if on_wire == Dur::ZERO && *busy <= at {
             return Dur::ZERO;
@@ -259,8 +235,8 @@ impl Conn {
     pub(super) fn see_delayed_ack(&mut self, now: SimTime) {
         if self.acks.delayed().is_some_and(|at| at <= now) {
             self.acks.delay = 0;
-            self.set_count(self.count().saturating_sub(1));
-            self.set(bit::INTERACTIVE, false);
+            self.quick_acks = self.quick_acks.saturating_sub(1);
+            self.is_interactive = false;
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::view::{Opinion, Role, opinion, role};
 use crate::base::{Dur, Id};
-use crate::redis::bus::node::flag;
+use crate::redis::bus::node::Flags;
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -69,14 +69,14 @@ impl World {
             for &r in bus.nodes.order() {
                 let seen = bus.row(r);
                 let Some(about) = self.node_with_id(seen.id) else { continue };
-                let is_self = seen.is(flag::MYSELF);
+                let is_self = seen.is(Flags::MYSELF);
                 let pong = bus.pong_received(r);
                 row[about.index()] = Some(Belief {
                     opinion: opinion(seen),
                     role: role(seen.flags),
                     epoch: bus.shown_epoch(seen),
                     master: self.names.owner(bus.master_of(seen)),
-                    reports: bus.nodes.reports_of(r),
+                    reports: bus.nodes.report_count(r),
                     pong_age: (!is_self && pong > 0).then(|| Dur::ms(now_ms.saturating_sub(pong))),
                     is_self,
                 });

@@ -4,7 +4,7 @@ use std::fmt::Display;
 
 use super::view::{HealthLevel, Process, Role, role};
 use crate::base::{Dur, Id, Lang, Localized, address, localized};
-use crate::redis::bus::{Bus, node::flag, packet::kind};
+use crate::redis::bus::{Bus, node::Flags, packet::Kind};
 use crate::redis::{repl::LinkState, server::Server};
 use crate::trace::{HostId, text::cannot_said};
 use crate::world::{World, net::ConnState};
@@ -238,7 +238,7 @@ impl World {
         out.add(localized("masters with slots", "有槽的主节点数"), bus.size);
         out.field("cluster-node-timeout", format!("{} ms", bus.conf.cluster_node_timeout));
         let election = &bus.election;
-        if election.time > 0 && me.is(flag::SLAVE) {
+        if election.time > 0 && me.is_replica() {
             let left = election.time as i64 - now_ms as i64;
             let when = if left > 0 {
                 localized("in {0} ms", "{0} ms 之后")

@@ -17,7 +17,7 @@ pub struct Flight {
     pub from: HostId,
     /// The destination host, or `None` if the destination node id no longer exists.
     pub to: Option<HostId>,
-    /// The message type, from `redis::bus::packet::kind`.
+    /// The message type, from `redis::bus::packet::Kind`.
     pub kind: u16,
     pub bytes: u32,
     /// When the packet was sent, or `None` if that was before the replayed window.

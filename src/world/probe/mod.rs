@@ -24,7 +24,7 @@ pub use crate::deprecated::world::probe::*;
 use super::plan::{Formation, NodeLayout};
 use super::{World, host::Program};
 use crate::base::{Id, Rng};
-use crate::redis::bus::node::{Row, flag};
+use crate::redis::bus::node::{Flags, Row};
 use crate::redis::bus::{Bus, nodes_conf::NodeLine};
 use crate::redis::registry::{Endpoint, NodeName};
 use crate::redis::tools::clients::{Client, sentinel::SentinelClient};
@@ -136,7 +136,7 @@ fn is_settled(server: &Server, count: usize, first: Option<&Bus>) -> bool {
         return false;
     }
     let Some(bus) = &server.bus else { return first.is_none() };
-    let bad = flag::PFAIL | flag::FAIL | flag::HANDSHAKE | flag::NOADDR;
+    let bad = Flags::FAILING | Flags::HANDSHAKE | Flags::NOADDR;
     let agrees = |row: &Row| {
         let known = first.and_then(|first| Some((first, first.row(first.find(row.id)?))));
         known.is_some_and(|(first, other)| {
@@ -144,7 +144,7 @@ fn is_settled(server: &Server, count: usize, first: Option<&Bus>) -> bool {
         })
     };
     let is_fine =
-        |row: &Row| !row.is(bad) && (row.link.is_some() || row.is(flag::MYSELF)) && agrees(row);
+        |row: &Row| !row.is(bad) && (row.link.is_some() || row.is(Flags::MYSELF)) && agrees(row);
     bus.state_ok
         && bus.nodes.len() == count
         && (bus.me().is_master() || server.repl.is_replica())
@@ -182,7 +182,7 @@ pub fn write_nodes_conf(w: &mut World, layout: &[NodeLayout]) {
         nodes.push(NodeLine {
             id,
             endpoint: w.names.endpoint(endpoint),
-            flags: if node_layout.master.is_none() { flag::MASTER } else { flag::SLAVE },
+            flags: if node_layout.master.is_none() { Flags::MASTER } else { Flags::SLAVE },
             config_epoch: u64::from(node_layout.master.unwrap_or(nodes.len() as u32) + 1),
             connected: true,
             slots: w.names.claim(&node_layout.slots),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::base::{Dur, Id, Lang, Localized, SimTime, localized};
-use crate::redis::bus::node::{Row, RowIdx, flag};
+use crate::redis::bus::node::{Flags, Node, Row};
 use crate::redis::bus::{Bus, nodes_conf::flags_text};
 use crate::slot::SLOTS;
 use crate::trace::{HostId, NodeId};
@@ -345,10 +345,10 @@ impl World {
     }
 
     /// Builds the view of the node in row `r` of the observer's node table.
-    fn seen(&self, bus: &Bus, r: RowIdx, now_ms: u64) -> NodeView {
+    fn seen(&self, bus: &Bus, r: Node, now_ms: u64) -> NodeView {
         let row = bus.row(r);
         let pong_received = bus.pong_received(r);
-        let myself = row.is(flag::MYSELF);
+        let myself = row.is(Flags::MYSELF);
         let master = bus.master_row(row);
         let offset = if myself {
             self.names
@@ -365,7 +365,7 @@ impl World {
             master: master.map(|m| self.names.nick(m.id)),
             process: Process::Off,
             opinion: opinion(row),
-            doubts: bus.nodes.reports_of(r),
+            doubts: bus.nodes.report_count(r),
             is_observer: myself,
             flags: flags_text(row.flags),
             epoch: bus.shown_epoch(row),
@@ -492,7 +492,7 @@ pub(super) fn opinion(row: &Row) -> Opinion {
         Opinion::Failed
     } else if row.timed_out() {
         Opinion::Suspected
-    } else if row.is(flag::HANDSHAKE | flag::NOADDR) {
+    } else if row.is(Flags::HANDSHAKE | Flags::NOADDR) {
         Opinion::Stranger
     } else {
         Opinion::Fine
@@ -500,9 +500,9 @@ pub(super) fn opinion(row: &Row) -> Opinion {
 }
 
 pub(super) fn role(flags: u16) -> Role {
-    if flags & flag::MASTER != 0 {
+    if flags & Flags::MASTER != 0 {
         Role::Master
-    } else if flags & flag::SLAVE != 0 {
+    } else if flags & Flags::SLAVE != 0 {
         Role::Replica
     } else {
         Role::Unknown

@@ -98,7 +98,6 @@ impl Env {
             refused: Default::default(),
             nodes_conf: &mut None,
             out: &mut Vec::new(),
-            spare_packets: &mut Default::default(),
             conns: &mut self.conns,
             at: SimTime::ZERO,
             rewrite: &self.rewrite,

@@ -105,11 +105,6 @@ impl Databases {
         self.any(|db| !db.is_empty())
     }
 
-    /// Asks the processor to load what [`Databases::has_keys`] needs.
-    pub fn prefetch(&self) {
-        crate::base::prefetch!(self.selected, self.others);
-    }
-
     /// Returns whether the condition holds for any database.
     pub fn any(&self, holds: impl Fn(&Keyspace) -> bool) -> bool {
         holds(&self.selected) || self.others.values().any(holds)

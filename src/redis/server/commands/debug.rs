@@ -88,7 +88,7 @@ fn sleep(cx: &mut Cx<'_>, seconds: &[u8]) {
 fn drop_packets(server: &mut Server, args: &Command) -> Reply {
     let kind = granted!(int(&args[2]));
     if let Some(bus) = &mut server.bus {
-        bus.dropped_kind = u8::try_from(kind).unwrap_or(packet::kind::NONE);
+        bus.dropped_kind = u8::try_from(kind).ok().and_then(Kind::with_number);
     }
     Some(Value::ok())
 }

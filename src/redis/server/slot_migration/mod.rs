@@ -48,7 +48,7 @@ use valkey::Job;
 use super::Server;
 use super::command::{Caller, CommandFlags, Reply, lookup};
 use crate::base::Bytes;
-use crate::redis::bus::{node::ME, todo};
+use crate::redis::bus::{Todo, node::ME};
 use crate::redis::{
     Addr, Cx, Message, data::keyspace::Keyspace, repl::stream::StreamChunk, request::Command,
 };
@@ -177,7 +177,7 @@ impl Server {
             bus.bump_epoch(cx);
             bus.assign_slots(cx, slots, Some(ME));
             bus.update_state(cx);
-            bus.todo |= todo::SAVE_CONFIG | todo::FSYNC_CONFIG | todo::BROADCAST;
+            bus.todo |= Todo::SAVE_CONFIG | Todo::FSYNC_CONFIG | Todo::BROADCAST;
         });
     }
 

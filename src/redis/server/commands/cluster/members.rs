@@ -6,8 +6,8 @@ use super::super::{
 };
 use super::{lookup_node, unknown_node};
 use crate::base::address;
-use crate::redis::bus::node::{ME, NO_ROW, flag};
-use crate::redis::bus::{failover::FailoverOption, todo};
+use crate::redis::bus::node::{Flags, ME};
+use crate::redis::bus::{Todo, manual::FailoverOption};
 use crate::trace::EpochCause;
 
 /// The default offset of the cluster bus port from the client port. redis:
@@ -59,7 +59,7 @@ pub fn forget(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Rep
         if r == ME {
             return refuse("I tried hard but I can't forget myself...");
         }
-        if bus.me().is(flag::SLAVE) && bus.me().slaveof == r {
+        if bus.me().is_replica() && bus.me().slaveof == r {
             return refuse("Can't forget my master!");
         }
         bus.forget(cx, r);
@@ -83,7 +83,7 @@ pub fn replicate(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> 
         if r == ME {
             return refuse("Can't replicate myself");
         }
-        if bus.row(r).is(flag::SLAVE) {
+        if bus.row(r).is_replica() {
             return refuse("I can only replicate a master, not a replica.");
         }
         if bus.me().is_master() && (bus.me().numslots > 0 || has_keys) {
@@ -93,7 +93,7 @@ pub fn replicate(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> 
         if !bus.set_my_master(cx, r) {
             return None;
         }
-        bus.todo |= todo::UPDATE_STATE | todo::SAVE_CONFIG;
+        bus.todo |= Todo::UPDATE_STATE | Todo::SAVE_CONFIG;
         ok()
     })?
 }
@@ -149,7 +149,7 @@ pub fn set_config_epoch(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Comma
         bus.me_mut().config_epoch = epoch;
         cx.emit(Fact::EpochSet { epoch, cause: EpochCause::Command });
         bus.current_epoch = bus.current_epoch.max(epoch);
-        bus.todo |= todo::UPDATE_STATE | todo::SAVE_CONFIG;
+        bus.todo |= Todo::UPDATE_STATE | Todo::SAVE_CONFIG;
         ok()
     })?
 }

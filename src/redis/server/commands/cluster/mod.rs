@@ -11,7 +11,7 @@ pub use view::info_text;
 
 use super::super::command::flags;
 use super::{Cx, Reply, Spec, Value, help_sub, refuse, shown, sub};
-use crate::redis::bus::node::{ME, RowIdx};
+use crate::redis::bus::node::{ME, Node};
 use crate::redis::{bus::Bus, registry::NodeName, server::slot_migration::commands as moves};
 use crate::slot::key_slot;
 
@@ -150,7 +150,7 @@ pub const SUBS: &[Spec] = &[
 ];
 
 /// Finds a node by its ID, 40 lower-case hex digits. redis: clusterLookupNode @7.0.15
-pub(super) fn lookup_node(bus: &Bus, cx: &Cx<'_>, word: &[u8]) -> Option<RowIdx> {
+pub(super) fn lookup_node(bus: &Bus, cx: &Cx<'_>, word: &[u8]) -> Option<Node> {
     let name = NodeName::from_hex(std::str::from_utf8(word).ok()?)?;
     bus.find(cx.names.find_node(name)?)
 }

@@ -4,8 +4,8 @@ use super::super::super::sessions::ReplicaWait;
 use super::super::wait::deadline;
 use super::super::{Caller, Command, Cx, Reply, Server, Value, error, granted, shown};
 use super::{BAD_SLOT, lookup_node, slot};
-use crate::redis::bus::node::{ME, RowIdx, flag};
-use crate::redis::{ABORTED, Effect, bus::todo, repl::ReplicaLink};
+use crate::redis::bus::node::{Flags, ME, Node};
+use crate::redis::{ABORTED, Effect, bus::Todo, repl::ReplicaLink};
 
 /// The default time in ms to wait for replicas. valkey: CLUSTER_OPERATION_TIMEOUT @8.0.0
 const TIMEOUT: u64 = 2000;
@@ -13,10 +13,10 @@ const TIMEOUT: u64 = 2000;
 /// The requested state of the slot.
 #[derive(Clone, Copy)]
 enum SlotState {
-    Migrating(RowIdx),
-    Importing(RowIdx),
+    Migrating(Node),
+    Importing(Node),
     Stable,
-    Node(RowIdx),
+    Node(Node),
 }
 
 /// CLUSTER SETSLOT slot MIGRATING id | IMPORTING id | STABLE | NODE id \[TIMEOUT ms\]
@@ -48,7 +48,7 @@ fn parse(
     args: &Command,
 ) -> Result<(u16, SlotState, Option<u64>), Value> {
     let bus = s.bus.as_ref().expect("CLUSTER commands need cluster mode");
-    if bus.me().is(flag::SLAVE) && !caller.master {
+    if bus.me().is_replica() && !caller.master {
         return Err(error("Please use SETSLOT only with masters."));
     }
     let slot = slot(&args[2]).ok_or_else(|| error(BAD_SLOT))?;
@@ -60,7 +60,7 @@ fn parse(
     let mine = bus.owners.get(slot) == Some(bus.me().id);
     let node = |unknown: &str| match lookup_node(bus, cx, &args[4]) {
         None => Err(error(&format!("{unknown} {}", shown(&args[4])))),
-        Some(r) if bus.row(r).is(flag::SLAVE) => Err(error("Target node is not a master")),
+        Some(r) if bus.row(r).is_replica() => Err(error("Target node is not a master")),
         Some(r) => Ok(r),
     };
     let action = args[3].to_ascii_lowercase();
@@ -112,7 +112,7 @@ fn replicate_first(
     let leads = s
         .bus
         .as_ref()
-        .is_some_and(|bus| bus.me().is_master() && bus.replicas_of(ME).next().is_some());
+        .is_some_and(|bus| bus.me().is_master() && bus.nodes.replicas_of(ME).next().is_some());
     let hears = |r: &&ReplicaLink| r.state.is_online() && r.supports_setslot;
     let replicas = s.repl.replicas.iter().filter(hears).count() as i64;
     if !leads || replicas == 0 {
@@ -146,7 +146,7 @@ fn set_state(s: &mut Server, cx: &mut Cx<'_>, slot: u16, state: SlotState) -> Re
             }
             SlotState::Node(r) => bus.assign_slot(cx, host, slot, r, has_keys),
         }
-        bus.todo |= todo::UPDATE_STATE | todo::SAVE_CONFIG;
+        bus.todo |= Todo::UPDATE_STATE | Todo::SAVE_CONFIG;
         Value::ok()
     })
 }

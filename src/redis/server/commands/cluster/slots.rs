@@ -4,7 +4,7 @@ use super::super::{
     Caller, Command, Cx, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, integer, refuse, shown,
     too_many_words, wrong_arity,
 };
-use crate::redis::bus::{Bus, node::RowIdx, todo};
+use crate::redis::bus::{Bus, Todo, node::Node};
 use crate::redis::slot_words::slots_of;
 use crate::slot::{SLOTS, SlotSet};
 
@@ -16,7 +16,7 @@ pub(crate) fn slot(word: &[u8]) -> Option<u16> {
 }
 
 /// CLUSTER ADDSLOTS slot..., CLUSTER DELSLOTS slot...
-pub fn each_slot(s: &mut Server, cx: &mut Cx<'_>, args: &Command, to: Option<RowIdx>) -> Reply {
+pub fn each_slot(s: &mut Server, cx: &mut Cx<'_>, args: &Command, to: Option<Node>) -> Reply {
     let named = slots_of(args);
     if let (Some(slots), Some(_)) = (&named, to) {
         let free = |bus: &Bus| {
@@ -44,7 +44,7 @@ pub fn each_slot(s: &mut Server, cx: &mut Cx<'_>, args: &Command, to: Option<Row
 }
 
 /// CLUSTER ADDSLOTSRANGE first last..., CLUSTER DELSLOTSRANGE first last...
-pub fn each_range(s: &mut Server, cx: &mut Cx<'_>, args: &Command, to: Option<RowIdx>) -> Reply {
+pub fn each_range(s: &mut Server, cx: &mut Cx<'_>, args: &Command, to: Option<Node>) -> Reply {
     if !args.len().is_multiple_of(2) {
         return wrong_arity(&format!("cluster|{}", shown(&args[1])));
     }
@@ -70,7 +70,7 @@ pub fn each_range(s: &mut Server, cx: &mut Cx<'_>, args: &Command, to: Option<Ro
 }
 
 /// redis: checkSlotAssignmentsOrReply @7.0.15
-fn choose(bus: &Bus, chosen: &mut SlotSet, slot: u16, to: Option<RowIdx>) -> Result<(), String> {
+fn choose(bus: &Bus, chosen: &mut SlotSet, slot: u16, to: Option<Node>) -> Result<(), String> {
     match (to, bus.owners.get(slot)) {
         (None, None) => Err(format!("Slot {slot} is already unassigned")),
         (Some(_), Some(_)) => Err(format!("Slot {slot} is already busy")),
@@ -80,10 +80,10 @@ fn choose(bus: &Bus, chosen: &mut SlotSet, slot: u16, to: Option<RowIdx>) -> Res
 }
 
 /// redis: clusterUpdateSlots @7.0.15
-fn bind(bus: &mut Bus, cx: &mut Cx<'_>, slots: &SlotSet, to: Option<RowIdx>) -> Reply {
+fn bind(bus: &mut Bus, cx: &mut Cx<'_>, slots: &SlotSet, to: Option<Node>) -> Reply {
     bus.importing_from.retain(|&slot, _| !slots.contains(slot));
     bus.assign_slots(cx, slots, to);
-    bus.todo |= todo::UPDATE_STATE | todo::SAVE_CONFIG;
+    bus.todo |= Todo::UPDATE_STATE | Todo::SAVE_CONFIG;
     Some(Value::ok())
 }
 
@@ -94,7 +94,7 @@ pub fn flushslots(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Re
     s.with_bus(cx, |bus, cx, _| {
         let mine = cx.names.slots(bus.me().slots).clone();
         bus.assign_slots(cx, &mine, None);
-        bus.todo |= todo::UPDATE_STATE | todo::SAVE_CONFIG;
+        bus.todo |= Todo::UPDATE_STATE | Todo::SAVE_CONFIG;
         Value::ok()
     })
 }

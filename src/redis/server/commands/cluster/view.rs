@@ -4,8 +4,8 @@ use super::super::{Caller, Command, Cx, Reply, Server, Value, refuse};
 use super::{lookup_node, unknown_node};
 use crate::base::{Hex, address};
 use crate::params::EndpointType;
-use crate::redis::bus::node::{ME, Row, RowIdx, flag};
-use crate::redis::bus::{Bus, Host, packet::kind};
+use crate::redis::bus::node::{Flags, ME, Node, Row};
+use crate::redis::bus::{Bus, Host, packet::Kind};
 use crate::redis::registry::Endpoint;
 use crate::redis::rules::{Rules, Texts};
 use crate::trace::NodeId;
@@ -30,16 +30,16 @@ pub fn nodes(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
 }
 
 /// redis: clusterGenNodeDescription @7.0.15
-fn node_line(bus: &Bus, cx: &Cx<'_>, r: RowIdx) -> String {
-    let open = bus.row(r).is(flag::MYSELF).then(|| bus.open_slots());
-    bus.line(r).text(cx.names, open.as_ref().map(|(to, from)| (&to[..], &from[..])), None)
+fn node_line(bus: &Bus, cx: &Cx<'_>, r: Node) -> String {
+    let open = bus.row(r).is(Flags::MYSELF).then(|| bus.open_slots());
+    bus.nodes.line(r).text(cx.names, open.as_ref().map(|(to, from)| (&to[..], &from[..])), None)
 }
 
 /// CLUSTER REPLICAS id, CLUSTER SLAVES id
 pub fn replicas(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     s.with_bus(cx, |bus, cx, _| match lookup_node(bus, cx, &args[2]) {
         None => unknown_node(&args[2]),
-        Some(r) if bus.row(r).is(flag::SLAVE) => refuse("The specified node is not a master"),
+        Some(r) if bus.row(r).is_replica() => refuse("The specified node is not a master"),
         Some(r) => Some(Value::bulks(
             bus.replicas_as_attached(r).into_iter().map(|s| node_line(bus, cx, s)),
         )),
@@ -50,7 +50,7 @@ pub fn replicas(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> R
 pub fn count_failure_reports(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     s.with_bus(cx, |bus, cx, _| match lookup_node(bus, cx, &args[2]) {
         None => unknown_node(&args[2]),
-        Some(r) => Some(Value::Int(bus.failure_reports(cx, r).into())),
+        Some(r) => Some(Value::Int(bus.count_failure_reports(cx, r).into())),
     })?
 }
 
@@ -160,16 +160,16 @@ struct View<'a, 'b> {
 }
 
 impl View<'_, '_> {
-    fn shown(&self, r: RowIdx) -> Shown<'_> {
+    fn shown(&self, r: Node) -> Shown<'_> {
         let row = self.bus.row(r);
         Shown { row, at: self.cx.names.endpoint_of(row.endpoint), prefer: self.prefer }
     }
-    fn id(&self, r: RowIdx) -> Value {
+    fn id(&self, r: Node) -> Value {
         Value::Bulk(Hex(&self.cx.names.node_name(self.bus.row(r).id).0).digits().to_vec())
     }
     /// redis: replicationGetSlaveOffset @7.0.15
-    fn offset(&self, r: RowIdx) -> i64 {
-        let replica = self.bus.row(r).is(flag::SLAVE);
+    fn offset(&self, r: Node) -> i64 {
+        let replica = self.bus.row(r).is_replica();
         match (r, replica) {
             (ME, true) if !self.host.has_masterhost => 0,
             (ME, _) => self.host.repl_offset,
@@ -178,7 +178,7 @@ impl View<'_, '_> {
     }
 
     /// redis: addNodeToNodeReply @7.0.15
-    fn slots_node(&self, r: RowIdx) -> Value {
+    fn slots_node(&self, r: Node) -> Value {
         let shown = self.shown(r);
         let mut others = Vec::new();
         if self.prefer != EndpointType::Ip {
@@ -196,10 +196,10 @@ impl View<'_, '_> {
     }
 
     /// redis: addNodeDetailsToShardReply @7.0.15
-    fn shard_node(&self, r: RowIdx) -> Value {
+    fn shard_node(&self, r: Node) -> Value {
         let shown = self.shown(r);
         let row = shown.row;
-        let replica = row.is(flag::SLAVE);
+        let replica = row.is_replica();
         let health = match self.offset(r) {
             _ if row.failed() => "fail",
             0 if replica => "loading",
@@ -229,7 +229,7 @@ pub fn slots(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
         let rows = owned.map(|(run, r)| {
             let bounds = [Value::Int((*run.start()).into()), Value::Int((*run.end()).into())];
             // redis: isReplicaAvailable @7.0.15
-            let is_available = |&r: &RowIdx| !v.bus.row(r).failed() && v.offset(r) != 0;
+            let is_available = |&r: &Node| !v.bus.row(r).failed() && v.offset(r) != 0;
             let replicas = v.bus.replicas_as_attached(r).into_iter().filter(is_available);
             let nodes = std::iter::once(r).chain(replicas).map(|n| v.slots_node(n));
             Value::Array(bounds.into_iter().chain(nodes).collect())
@@ -239,7 +239,7 @@ pub fn slots(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
 }
 
 impl View<'_, '_> {
-    fn by_master(&self) -> Vec<Vec<RowIdx>> {
+    fn by_master(&self) -> Vec<Vec<Node>> {
         let masters = self.bus.nodes.order().iter().filter(|&&r| self.bus.row(r).is_master());
         masters
             .map(|&r| std::iter::once(r).chain(self.bus.replicas_as_attached(r)).collect())
@@ -248,8 +248,8 @@ impl View<'_, '_> {
 
     /// Groups the nodes by shard. Shards are in node table order, and the nodes within a shard are
     /// in order of discovery.
-    fn by_shard(&self) -> Vec<Vec<RowIdx>> {
-        let mut shards: Vec<(NodeId, Vec<RowIdx>)> = Vec::new();
+    fn by_shard(&self) -> Vec<Vec<Node>> {
+        let mut shards: Vec<(NodeId, Vec<Node>)> = Vec::new();
         for &r in self.bus.nodes.order().iter().filter(|&&r| !self.bus.row(r).in_handshake()) {
             let shard = self.bus.shard(r);
             match shards.iter_mut().find(|(known, _)| *known == shard) {

@@ -1,0 +1,110 @@
+//! The events of a run, and who handles each.
+
+use super::World;
+use crate::base::SimTime;
+use crate::trace::{ConnId, FactId, HostId};
+
+/// An event in the queue.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ev {
+    /// A message sent by `side` reaches the peer's kernel.
+    Deliver { conn: ConnId, generation: u16, side: u8, flight: u32 },
+    /// A SYN reaches the server.
+    Syn { conn: ConnId, generation: u16 },
+    /// The server's SYN-ACK reaches the client.
+    SynAck { conn: ConnId, generation: u16 },
+    /// The client learns that its connection was refused.
+    Refused { conn: ConnId, generation: u16 },
+    /// A FIN sent by `side` reaches the peer.
+    Fin { conn: ConnId, generation: u16, side: u8 },
+    /// An acknowledgement arrives, so data held back by Nagle's algorithm can be sent.
+    Flush { conn: ConnId, generation: u16 },
+    /// A retransmission timer expires.
+    Retry { conn: ConnId, generation: u16, side: u8 },
+    /// A process timer expires. Ignored if the timer has since been re-armed or cancelled.
+    Timer { host: HostId, index: u8, generation: u32 },
+    /// A process's cron timer may be due. Ignored if a newer event has superseded this one.
+    Cron { host: HostId, generation: u32 },
+    /// The event loop is no longer busy.
+    Free { host: HostId, life: u32 },
+    /// A process has finished starting up.
+    Boot { host: HostId, life: u32 },
+    /// A host's process is launched.
+    Start { host: HostId },
+    /// Time to check whether the deployment has formed.
+    Watch,
+    /// The plan step with this index is due.
+    Step(u32),
+    /// The host's kernel flushes its page cache to disk.
+    Writeback { host: HostId, life: u32 },
+}
+
+impl World {
+    /// Dispatches the next event if it is due by `t`. Sets `self.limit` to `limit` first.
+    pub(super) fn dispatch_next(&mut self, t: SimTime, limit: SimTime) -> bool {
+        let Some((at, ev)) = self.queue.pop_until(t) else { return false };
+        self.limit = limit;
+        debug_assert!(at >= self.now, "time never goes back");
+        self.now = at;
+        self.ticking = if let Ev::Cron { host, .. } = ev { host } else { HostId(u32::MAX) };
+        if let Some(what) = digest_of(ev) {
+            self.trace.digest.event(self.now.0, what);
+        }
+        match ev {
+            Ev::Cron { host, generation } => self.tick(host, generation),
+            Ev::Timer { host, index, generation } => self.fire_timer(host, index, generation),
+            Ev::Deliver { conn, generation, side, flight } => {
+                self.deliver(conn, generation, side, flight)
+            }
+            Ev::Syn { conn, generation } => self.syn(conn, generation),
+            Ev::SynAck { conn, generation } => self.syn_ack(conn, generation),
+            Ev::Refused { conn, generation } => {
+                self.refused(conn, generation, "Connection refused")
+            }
+            Ev::Fin { conn, generation, side } => self.fin(conn, generation, side),
+            Ev::Flush { conn, generation } => self.flush(conn, generation),
+            Ev::Retry { conn, generation, side } => self.retry(conn, generation, side),
+            Ev::Free { host, life } => {
+                if self.hosts[host].life == life {
+                    self.wake(host);
+                }
+            }
+            Ev::Boot { host, life } => self.boot(host, life),
+            Ev::Start { host } => self.start(host, FactId::NONE),
+            Ev::Watch => self.check_formation(),
+            Ev::Writeback { host, life: _ } => self.writeback(host),
+            Ev::Step(i) => self.act(&self.plan.clone().steps[i as usize].action),
+        }
+        true
+    }
+}
+
+/// Encodes an event for the run's digest, or returns `None` if the digest excludes it.
+fn digest_of(ev: Ev) -> Option<u64> {
+    let pack = |kind: u64, a: u32, b: u32| kind << 56 ^ u64::from(a) << 24 ^ u64::from(b);
+    Some(match ev {
+        Ev::Deliver { conn, generation, side, .. } => {
+            pack(1 + u64::from(side), conn.0, u32::from(generation))
+        }
+        Ev::Syn { conn, generation } => pack(3, conn.0, u32::from(generation)),
+        Ev::SynAck { conn, generation } => pack(4, conn.0, u32::from(generation)),
+        Ev::Refused { conn, generation } => pack(5, conn.0, u32::from(generation)),
+        Ev::Fin { conn, generation, side } => {
+            pack(6 + u64::from(side), conn.0, u32::from(generation))
+        }
+        Ev::Flush { conn, generation } => pack(8, conn.0, u32::from(generation)),
+        Ev::Retry { conn, generation, side } => {
+            pack(9 + u64::from(side), conn.0, u32::from(generation))
+        }
+        Ev::Timer { host, index, .. } => pack(11, host.0, u32::from(index)),
+        // This event only checks whether a host's cron is due, and the number of checks does not
+        // matter. The effects of the cron itself are in the digest.
+        Ev::Cron { .. } => return None,
+        Ev::Free { host, .. } => pack(12, host.0, 0),
+        Ev::Boot { host, .. } => pack(13, host.0, 0),
+        Ev::Start { host } => pack(14, host.0, 0),
+        Ev::Watch => pack(15, 0, 0),
+        Ev::Step(i) => pack(16, i, 0),
+        Ev::Writeback { host, .. } => pack(17, host.0, 0),
+    })
+}

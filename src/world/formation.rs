@@ -1,0 +1,109 @@
+//! Decides when a deployment is formed, which is time zero of its plan.
+
+use super::host::Program;
+use super::plan::Formation;
+use super::{Ev, World, probe};
+use crate::base::{Dur, Rng, SimTime};
+use crate::redis::{Input, Timer};
+use crate::trace::{Fact, FactId, HostId};
+
+/// How often to check whether the deployment is formed.
+pub(super) const CHECK_PERIOD: Dur = Dur::ms(10);
+/// How long a copy of a shared cluster runs with its own seed before the steps begin, plus a random
+/// part of a ping cycle.
+///
+/// The time to detect a failure depends on when the other nodes last heard of the victim, which
+/// must not be the same in all copies. Gossip renews that within three seconds, but the nodes also
+/// tend to ping the victim together, every half node timeout.
+const DIVERGENCE: Dur = Dur::secs(3);
+/// Timeout for forming a deployment, in simulated time.
+pub const FORMATION_LIMIT: Dur = Dur::secs(600);
+
+impl World {
+    /// Runs until the deployment is formed. Returns false if it is not formed by
+    /// [`FORMATION_LIMIT`].
+    pub fn run_until_formed(&mut self) -> bool {
+        while self.formed_at.is_none() && self.now < SimTime::ZERO + FORMATION_LIMIT {
+            if !self.step() {
+                break;
+            }
+        }
+        self.formed_at.is_some()
+    }
+
+    pub(super) fn check_formation(&mut self) {
+        if self.formed_at.is_some() {
+            return;
+        }
+        if let Some(agreed_at) = self.agreed_at {
+            let end = agreed_at + self.divergence();
+            if self.now < end {
+                self.queue.push(end, Ev::Watch);
+                return;
+            }
+        }
+        if !self.is_ready() {
+            if self.now < SimTime::ZERO + FORMATION_LIMIT {
+                self.queue.push(self.now + CHECK_PERIOD, Ev::Watch);
+            }
+            return;
+        }
+        // Clusters that could be shared diverge even if they are not, so that sharing changes no
+        // distribution.
+        let diverges = self.plan.formations.max(self.plan.usual_formations()) > 0;
+        if diverges && self.agreed_at.is_none() {
+            self.agreed_at = Some(self.now);
+            self.queue.push(self.now + DIVERGENCE, Ev::Watch);
+            self.continue_as(self.seed);
+        } else {
+            self.begin_plan();
+        }
+    }
+
+    fn is_ready(&mut self) -> bool {
+        if self.plan.formation == Formation::None {
+            return true;
+        }
+        if let Some(host) = self.admin
+            && let Some(Program::Admin(admin)) = &self.hosts[host].program
+            && !admin.is_done()
+        {
+            return false;
+        }
+        if self.agreed_at.is_none() {
+            self.unsettled = probe::unsettled(self, self.unsettled);
+        }
+        self.unsettled.is_none() && probe::sentinels_are_ready(self)
+    }
+
+    /// Returns [`DIVERGENCE`] plus this run's part of a ping cycle.
+    fn divergence(&self) -> Dur {
+        let cycle_ms = self.plan.nodes[0].conf.cluster_node_timeout.div_ceil(2000).min(30) * 1000;
+        DIVERGENCE + Dur::ms(Rng::named(self.key, "divergence").below64(cycle_ms))
+    }
+
+    /// Turns a shared deployment whose nodes have just come to agree into the run for `seed`. See
+    /// [`Plan::formations`](super::plan::Plan::formations).
+    pub(crate) fn continue_as(&mut self, seed: u64) {
+        if seed != self.key {
+            self.branch(seed);
+            self.seed = seed;
+            self.key = seed;
+        }
+    }
+
+    /// Schedules the steps, and starts the clients.
+    fn begin_plan(&mut self) {
+        self.formed_at = Some(self.now);
+        let fact = if self.plan.formation == Formation::None { Fact::Begun } else { Fact::Formed };
+        self.emit(HostId(u32::MAX), FactId::NONE, fact);
+        self.schedule_steps();
+        for host in self.hosts.ids() {
+            if let Some(Program::Client(_) | Program::SentinelClient(_) | Program::Outside(_)) =
+                self.hosts[host].program
+            {
+                self.input(host, Input::Timer(Timer::Tick(0)), FactId::NONE);
+            }
+        }
+    }
+}
