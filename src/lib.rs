@@ -111,7 +111,7 @@
 //!
 //! | layer | module | contents |
 //! | --- | --- | --- |
-//! | L0 | [`base`] | time, random streams, distributions, typed ids |
+//! | L0 | [`base`] | time, random streams, distributions, typed ids, addresses |
 //! | L0 | [`files`] | reading and writing users' files, and escaping text for terminals |
 //! | L0 | `report` | reports and errors for people: width, colour, tables and plurals |
 //! | L1 | [`slot`] | hash slots of keys, and sets of slots |

@@ -1,7 +1,7 @@
 //! What the operator calls the nodes of a rehearsal, and how to connect to them.
 
 use super::remedy::password;
-use crate::base::{Id as _, address};
+use crate::base::Id as _;
 use crate::explain::summary::some_names;
 use crate::trace::HostId;
 use crate::world::World;
@@ -43,7 +43,7 @@ impl Directory {
             let at = w.plan.nodes[node.index()].addr();
             entries.push(Contact {
                 name: w.names.host_name(node).into(),
-                address: Some((address::shown(at.ip), at.port)),
+                address: Some((at.ip.to_string(), at.port)),
                 is_tls: false,
                 id: w.node_id(node).map(|id| w.names.node_name(id).to_string()),
                 former_id: None,

@@ -83,7 +83,8 @@ fn continues(w: &World, node: HostId, earlier: Dataset<'_>) -> bool {
         return false;
     }
     let is_in_current_history = id == repl.replid && offset <= repl.offset;
-    let is_in_previous_history = id == repl.replid2 && repl.second_offset.is_some_and(|end| offset < end);
+    let is_in_previous_history =
+        id == repl.replid2 && repl.second_offset.is_some_and(|end| offset < end);
     is_in_current_history || is_in_previous_history
 }
 

@@ -2,7 +2,7 @@
 
 use super::cluster;
 use super::diagnosis::{broken_links, is_responsive};
-use crate::base::{Dur, Id as _, address};
+use crate::base::{Dur, Id as _};
 use crate::redis::repl::LinkState;
 use crate::redis::sentinel::state::InstanceFlags;
 use crate::trace::HostId;
@@ -129,7 +129,7 @@ impl Word {
         match self {
             Word::Text(text) | Word::FormerId(_, text) => text.clone(),
             Word::Id(node) => format!("{{{}.id}}", w.names.host_name(*node)),
-            Word::Host(node) => address::shown(address(node).ip),
+            Word::Host(node) => address(node).ip.to_string(),
             Word::Port(node) => address(node).port.to_string(),
             Word::Address(node) => address(node).to_string(),
             Word::Password(node) => password(w, *node).to_string(),
@@ -291,7 +291,10 @@ impl Condition {
             }
             Condition::Counts { sentinel, group, count } => {
                 let Some((sentinel, group)) = watcher(*sentinel, group) else { return false };
-                let others = group.sentinels.iter().filter(|&&i| !sentinel.instances[i].is(InstanceFlags::S_DOWN));
+                let others = group
+                    .sentinels
+                    .iter()
+                    .filter(|&&i| !sentinel.instances[i].is(InstanceFlags::S_DOWN));
                 others.count() + 1 == *count
             }
             Condition::Monitors { sentinel, group, master } => {

@@ -1,112 +1,130 @@
-//! Host addresses: IPv4, IPv6 or a host name, each in four bytes.
-//!
-//! The engine stores every address as an [`Ipv4Addr`]. An IPv6 address or a host name gets a
-//! placeholder in 240.0.0.0/4, a range that no machine uses. A process-wide table maps placeholders
-//! back to their text. The placeholder is a hash of the text, so runs stay deterministic.
+//! The address of a host: IPv4, IPv6 or a host name.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
+use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Mutex, PoisonError};
 
-use super::rng::mix;
+#[doc(hidden)]
+pub use crate::deprecated::base::address::*;
 
-/// The first placeholder, 240.0.0.0.
-const FIRST: u32 = 0xf000_0000;
+/// The address of a host, without a port. It is displayed and serialised as Redis prints it.
+///
+/// Some public fields, such as `NodeSpec::ip`, are an [`Ipv4Addr`] but can hold any address. Read
+/// them with `Address::from`, and write them with `into`.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Address {
+    V4(Ipv4Addr),
+    V6(Ipv6Addr),
+    /// A host name, or any other text that was given in place of an IP address.
+    Name(&'static str),
+}
 
-static TEXTS: RwLock<BTreeMap<u32, Arc<str>>> = RwLock::new(BTreeMap::new());
+impl Address {
+    /// 127.0.0.1
+    pub const LOCALHOST: Address = Address::V4(Ipv4Addr::LOCALHOST);
+    /// 0.0.0.0
+    pub const UNSPECIFIED: Address = Address::V4(Ipv4Addr::UNSPECIFIED);
 
-/// Returns the placeholder for an IPv6 address or a host name.
-fn placeholder(text: &str) -> Ipv4Addr {
-    let hash = text.bytes().fold(text.len() as u64, |hash, byte| mix(hash ^ u64::from(byte)));
-    let mut number = FIRST | (hash >> 36) as u32;
-    let mut texts = TEXTS.write().unwrap_or_else(PoisonError::into_inner);
-    // Skip 255.255.255.255, which is a real address, and placeholders that are already taken.
-    // Collisions are unlikely unless there are thousands of placeholders.
-    while number == u32::MAX || texts.get(&number).is_some_and(|other| **other != *text) {
-        number = FIRST | number.wrapping_add(1);
+    /// Parses an IP address, and treats any other text as a host name.
+    pub fn parse(text: &str) -> Address {
+        Address::parse_ip(text).unwrap_or_else(|| Address::Name(intern(text)))
     }
-    texts.entry(number).or_insert_with(|| text.into());
-    Ipv4Addr::from(number)
-}
 
-/// Returns the IPv6 address or host name behind a placeholder, or `None` for a real IPv4 address.
-#[inline]
-fn text_of(ip: Ipv4Addr) -> Option<Arc<str>> {
-    let number = u32::from(ip);
-    if number < FIRST {
-        return None;
+    /// Parses an IPv4 or IPv6 address.
+    pub(crate) fn parse_ip(text: &str) -> Option<Address> {
+        text.parse::<IpAddr>().ok().map(Address::from_ip)
     }
-    TEXTS.read().unwrap_or_else(PoisonError::into_inner).get(&number).cloned()
-}
 
-/// Parses an IPv4 or IPv6 address.
-pub fn read(text: &str) -> Option<Ipv4Addr> {
-    Some(match text.parse().ok()? {
-        IpAddr::V4(ip) => ip,
-        IpAddr::V6(ip) => v6(ip),
-    })
-}
-
-fn v6(ip: Ipv6Addr) -> Ipv4Addr {
-    ip.to_ipv4_mapped().unwrap_or_else(|| placeholder(&ip.to_string()))
-}
-
-/// Parses an IP address. Anything else is treated as a host name and gets a placeholder address.
-pub fn host(text: &str) -> Ipv4Addr {
-    read(text).unwrap_or_else(|| placeholder(text))
-}
-
-/// Parses the host in a Redis reply such as MOVED. Returns `None` for an empty host or `?`, which
-/// mean "unknown".
-pub fn told(text: &str) -> Option<Ipv4Addr> {
-    (!matches!(text, "" | "?")).then(|| host(text))
-}
-
-/// Returns the host name behind a placeholder, or `None` if `ip` is an IPv4 address or an IPv6
-/// placeholder.
-#[inline]
-pub fn name(ip: Ipv4Addr) -> Option<Arc<str>> {
-    text_of(ip).filter(|text| !text.contains(':'))
-}
-
-/// Formats the address as Redis prints it.
-pub fn shown(ip: Ipv4Addr) -> String {
-    let mut text = String::with_capacity("255.255.255.255".len());
-    show(ip, &mut text);
-    text
-}
-
-/// Serialises the address as Redis prints it. Every serialised address field needs this, or it
-/// would show the placeholder.
-#[cfg(feature = "engine")]
-pub(crate) fn serialize<S: serde::Serializer>(ip: &Ipv4Addr, s: S) -> Result<S::Ok, S::Error> {
-    s.serialize_str(&shown(*ip))
-}
-
-/// Appends the address to `out`. Ten times as fast as `write!`.
-pub fn show(ip: Ipv4Addr, out: &mut String) {
-    if let Some(text) = text_of(ip) {
-        return out.push_str(&text);
+    /// Parses the host in a Redis reply such as MOVED. Returns `None` for an empty host or `?`,
+    /// which mean "unknown".
+    pub(crate) fn from_reply(text: &str) -> Option<Address> {
+        match text {
+            "" | "?" => None,
+            _ => Some(Address::parse(text)),
+        }
     }
-    let mut digits = itoa::Buffer::new();
-    for (i, part) in ip.octets().into_iter().enumerate() {
-        out.push_str(if i > 0 { "." } else { "" });
-        out.push_str(digits.format(part));
-    }
-}
 
-/// Returns the address plus `n`. The placeholder of a host name is returned unchanged.
-pub fn after(ip: Ipv4Addr, n: u32) -> Ipv4Addr {
-    match text_of(ip).map(|text| text.parse::<Ipv6Addr>()) {
-        None => Ipv4Addr::from(u32::from(ip).wrapping_add(n)),
-        Some(Ok(ip)) => v6(Ipv6Addr::from(u128::from(ip).wrapping_add(n.into()))),
-        Some(Err(_)) => ip,
+    /// Converts an IP address. An IPv4-mapped IPv6 address becomes an IPv4 address.
+    pub(crate) fn from_ip(ip: IpAddr) -> Address {
+        match ip.to_canonical() {
+            IpAddr::V4(ip) => Address::V4(ip),
+            IpAddr::V6(ip) => Address::V6(ip),
+        }
+    }
+
+    /// Returns the IP address, or `None` for a name.
+    pub fn ip(self) -> Option<IpAddr> {
+        match self {
+            Address::V4(ip) => Some(ip.into()),
+            Address::V6(ip) => Some(ip.into()),
+            Address::Name(_) => None,
+        }
+    }
+
+    /// Returns the name to look up, or `None` for an IP address. Text with a colon, such as
+    /// `fe80::1%eth0`, is never looked up.
+    pub(crate) fn host_name(self) -> Option<&'static str> {
+        match self {
+            Address::Name(name) if !name.contains(':') => Some(name),
+            _ => None,
+        }
+    }
+
+    /// Returns the IP address plus `n`. A name is returned unchanged.
+    pub(crate) fn after(self, n: u32) -> Address {
+        match self {
+            Address::V4(ip) => Address::V4(Ipv4Addr::from_bits(ip.to_bits().wrapping_add(n))),
+            Address::V6(ip) => {
+                Address::from_ip(Ipv6Addr::from_bits(ip.to_bits().wrapping_add(n.into())).into())
+            }
+            Address::Name(_) => self,
+        }
+    }
+
+    /// Returns whether only processes on the same machine can reach the address.
+    pub(crate) fn is_loopback(self) -> bool {
+        match self {
+            Address::V4(ip) => ip.is_loopback(),
+            Address::V6(ip) => ip.is_loopback(),
+            Address::Name(name) => name == "localhost",
+        }
     }
 }
 
-/// Returns whether only processes on the same machine can reach the address.
-pub fn is_loopback(ip: Ipv4Addr) -> bool {
-    ip.is_loopback() || text_of(ip).is_some_and(|text| &*text == "::1" || &*text == "localhost")
+/// Returns a copy of the name that is never freed, so that an [`Address`] can be `Copy`. Each
+/// distinct name is stored once.
+fn intern(name: &str) -> &'static str {
+    static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
+    let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some(known) = names.get(name) {
+        return known;
+    }
+    let copy: &'static str = String::from(name).leak();
+    names.insert(copy);
+    copy
+}
+
+impl fmt::Display for Address {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Address::V4(ip) => fmt::Display::fmt(ip, f),
+            Address::V6(ip) => fmt::Display::fmt(ip, f),
+            Address::Name(name) => f.pad(name),
+        }
+    }
+}
+
+impl fmt::Debug for Address {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
+impl serde::Serialize for Address {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
 }
 
 #[cfg(test)]
@@ -114,34 +132,47 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_print_as_they_were_parsed() {
+    fn ip_addresses_print_as_they_were_parsed() {
         for text in ["10.0.0.1", "0.0.0.0", "255.255.255.255", "fd00::1", "2001:db8::ff", "::1"] {
-            let ip = read(text).expect("an address");
-            assert_eq!(shown(ip), text);
-            assert_eq!(name(ip), None);
-            assert_eq!(read(text), Some(ip), "parsing again gives the same placeholder");
+            let address = Address::parse_ip(text).expect("an address");
+            assert_eq!(address.to_string(), text);
+            assert_eq!(address.host_name(), None);
         }
-        assert_eq!(read("fd00:0:0::1"), read("fd00::1"));
-        assert_eq!(read("redis-0"), None);
-        assert_eq!(read("fd00::1::2"), None);
+        assert_eq!(Address::parse("fd00:0:0::1"), Address::parse("fd00::1"));
+        assert_eq!(Address::parse("::ffff:127.0.0.1"), Address::LOCALHOST);
+        assert_eq!(Address::parse_ip("redis-0"), None);
+        assert_eq!(Address::parse_ip("fd00::1::2"), None);
     }
 
     #[test]
     fn host_names_print_as_they_were_parsed() {
-        let ip = host("redis-0.redis.svc");
-        assert_eq!(name(ip).as_deref(), Some("redis-0.redis.svc"));
-        assert_eq!(shown(ip), "redis-0.redis.svc");
-        assert_ne!(ip, host("redis-1.redis.svc"));
-        assert_eq!(host("10.0.0.1"), Ipv4Addr::new(10, 0, 0, 1));
+        let address = Address::parse("redis-0.redis.svc");
+        assert_eq!(address.host_name(), Some("redis-0.redis.svc"));
+        assert_eq!(address.to_string(), "redis-0.redis.svc");
+        assert_eq!(serde_json::json!(address), "redis-0.redis.svc");
+        assert_eq!(address, Address::Name("redis-0.redis.svc"));
+        assert_eq!(Address::parse("fe80::1%eth0").host_name(), None);
+    }
+
+    #[test]
+    fn the_order_depends_only_on_the_addresses() {
+        let texts = ["b.example", "a.example", "fd00::10", "fd00::9", "10.0.1.0", "9.0.0.255"];
+        assert!(texts.map(Address::parse).is_sorted_by(|a, b| a > b));
     }
 
     #[test]
     fn after_carries_over_to_the_next_byte() {
-        let of = |text| read(text).expect("an address");
-        assert_eq!(shown(after(of("10.0.0.255"), 1)), "10.0.1.0");
-        assert_eq!(shown(after(of("fd00::9"), 1)), "fd00::a");
-        assert!(
-            is_loopback(of("::1")) && is_loopback(of("127.0.0.1")) && !is_loopback(of("fd00::1"))
-        );
+        assert_eq!(Address::parse("10.0.0.255").after(1).to_string(), "10.0.1.0");
+        assert_eq!(Address::parse("fd00::9").after(1).to_string(), "fd00::a");
+    }
+
+    #[test]
+    fn every_kind_of_address_has_a_loopback() {
+        for text in ["127.0.0.1", "::1", "localhost"] {
+            assert!(Address::parse(text).is_loopback(), "{text}");
+        }
+        for text in ["10.0.0.1", "fd00::1", "redis-0"] {
+            assert!(!Address::parse(text).is_loopback(), "{text}");
+        }
     }
 }

@@ -6,16 +6,16 @@ use std::{borrow::Borrow, cmp::Ordering, fmt, num::NonZeroU64, ops::Deref, sync:
 use zerocopy::{Immutable, IntoBytes};
 
 /// Maximum length of an inline string.
-const SHORT: usize = 23;
+const MAX_INLINE: usize = 23;
 
 /// An immutable byte string, cheap to clone. Up to 23 bytes are stored inline.
 #[derive(Clone)]
-pub struct Bytes(Held);
+pub struct Bytes(Repr);
 
 #[derive(Clone)]
-enum Held {
-    Short(Short),
-    Long(Arc<[u8]>),
+enum Repr {
+    Inline(Inline),
+    Shared(Arc<[u8]>),
 }
 
 /// An inline string, padded with zeros. The last byte holds its length plus one.
@@ -24,31 +24,30 @@ enum Held {
 /// its bytes one by one stalls the processor.
 #[derive(Clone, Copy, PartialEq, Eq, IntoBytes, Immutable)]
 #[repr(C)]
-struct Short {
+struct Inline {
     text: [u64; 2],
-    /// Never zero, which leaves a niche for the discriminant of [`Held`].
+    /// Never zero, which leaves a niche for the discriminant of [`Repr`].
     last: NonZeroU64,
 }
 
-impl Short {
+impl Inline {
     /// Creates an inline string from the first `len` bytes of `text`. The other bytes must be zero.
-    #[inline]
-    const fn new(len: usize, mut text: [u8; SHORT + 1]) -> Short {
-        assert!(len <= SHORT);
-        text[SHORT] = len as u8 + 1;
+    const fn new(len: usize, mut text: [u8; MAX_INLINE + 1]) -> Inline {
+        assert!(len <= MAX_INLINE);
+        text[MAX_INLINE] = len as u8 + 1;
         let (&[a, b, c], _) = text.as_chunks::<8>() else { unreachable!() };
         let last = NonZeroU64::new(u64::from_ne_bytes(c)).expect("a length plus one");
-        Short { text: [u64::from_ne_bytes(a), u64::from_ne_bytes(b)], last }
+        Inline { text: [u64::from_ne_bytes(a), u64::from_ne_bytes(b)], last }
     }
     #[inline]
     fn text(&self) -> &[u8] {
         let bytes = self.as_bytes();
-        &bytes[..usize::from(bytes[SHORT]) - 1]
+        &bytes[..usize::from(bytes[MAX_INLINE]) - 1]
     }
 }
 
 impl Bytes {
-    pub const EMPTY: Bytes = Bytes(Held::Short(Short::new(0, [0; SHORT + 1])));
+    pub const EMPTY: Bytes = Bytes(Repr::Inline(Inline::new(0, [0; MAX_INLINE + 1])));
 
     pub fn as_slice(&self) -> &[u8] {
         self
@@ -62,28 +61,29 @@ impl Bytes {
     /// Formats `text` followed by a number, such as `key:17`.
     pub fn numbered(text: &[u8], n: u32) -> Bytes {
         let len = text.len() + n.checked_ilog10().map_or(1, |more| 1 + more as usize);
-        if len > SHORT {
-            return long_numbered(text, n);
+        if len > MAX_INLINE {
+            return Bytes::from([text, n.to_string().as_bytes()].concat());
         }
-        let mut held = [0; SHORT + 1];
-        let room = &mut held[..len];
+        let mut buffer = [0; MAX_INLINE + 1];
+        let room = &mut buffer[..len];
         let (name, digits) = room.split_at_mut(text.len());
         // For strings this short, a loop is faster than calling `memcpy`.
         for (to, from) in name.iter_mut().zip(text) {
             *to = *from;
         }
-        digits.iter_mut().rfold(n, |left, digit| {
+        let mut left = n;
+        for digit in digits.iter_mut().rev() {
             *digit = b'0' + (left % 10) as u8;
-            left / 10
-        });
-        Bytes(Held::Short(Short::new(len, held)))
+            left /= 10;
+        }
+        Bytes(Repr::Inline(Inline::new(len, buffer)))
     }
 
-    /// Formats a number and pads it on the right with the byte `with`, up to `len` bytes.
-    pub fn padded(n: u32, len: usize, with: u8) -> Bytes {
-        if len > SHORT {
+    /// Formats a number and pads it on the right with the byte `filler`, up to `len` bytes.
+    pub fn padded(n: u32, len: usize, filler: u8) -> Bytes {
+        if len > MAX_INLINE {
             let mut long = n.to_string().into_bytes();
-            long.resize(len, with);
+            long.resize(len, filler);
             return Bytes::from(long);
         }
         // Build the text as an integer whose least significant byte is the first character.
@@ -92,23 +92,18 @@ impl Bytes {
         let mut left = n;
         while left > 0 || digits == 0 {
             text = text << 8 | u128::from(b'0' + (left % 10) as u8);
-            digits = digits + 1;
-            left = left / 10;
+            digits += 1;
+            left /= 10;
         }
         let len = len.max(digits);
-        let first = |bytes: usize| if bytes < 16 { (1u128 << (8 * bytes)) - 1 } else { u128::MAX };
-        text |= u128::from_le_bytes([with; 16]) & first(len) & !first(digits);
-        let rest = u64::from_le_bytes([with; 8]) & first(len.saturating_sub(16)) as u64;
+        let mask = |bytes: usize| if bytes < 16 { (1u128 << (8 * bytes)) - 1 } else { u128::MAX };
+        text |= u128::from_le_bytes([filler; 16]) & mask(len) & !mask(digits);
+        let rest = u64::from_le_bytes([filler; 8]) & mask(len.saturating_sub(16)) as u64;
         let last = NonZeroU64::new(u64::from_le(rest | (len as u64 + 1) << 56))
             .expect("a length plus one");
         let words = [text as u64, (text >> 64) as u64];
-        Bytes(Held::Short(Short { text: words.map(u64::from_le), last }))
+        Bytes(Repr::Inline(Inline { text: words.map(u64::from_le), last }))
     }
-}
-
-#[cold]
-fn long_numbered(text: &[u8], n: u32) -> Bytes {
-    Bytes::from([text, n.to_string().as_bytes()].concat())
 }
 
 impl Deref for Bytes {
@@ -116,20 +111,20 @@ impl Deref for Bytes {
     #[inline]
     fn deref(&self) -> &[u8] {
         match &self.0 {
-            Held::Short(short) => short.text(),
-            Held::Long(shared) => shared,
+            Repr::Inline(inline) => inline.text(),
+            Repr::Shared(shared) => shared,
         }
     }
 }
 
 impl From<&[u8]> for Bytes {
     fn from(text: &[u8]) -> Bytes {
-        if text.len() > SHORT {
-            return Bytes(Held::Long(text.into()));
+        if text.len() > MAX_INLINE {
+            return Bytes(Repr::Shared(text.into()));
         }
-        let mut held = [0; SHORT + 1];
-        held[..text.len()].copy_from_slice(text);
-        Bytes(Held::Short(Short::new(text.len(), held)))
+        let mut buffer = [0; MAX_INLINE + 1];
+        buffer[..text.len()].copy_from_slice(text);
+        Bytes(Repr::Inline(Inline::new(text.len(), buffer)))
     }
 }
 
@@ -174,8 +169,10 @@ impl Borrow<[u8]> for Bytes {
 impl PartialEq for Bytes {
     fn eq(&self, other: &Bytes) -> bool {
         match (&self.0, &other.0) {
-            (Held::Short(mine), Held::Short(theirs)) => mine == theirs,
-            (Held::Long(mine), Held::Long(theirs)) => Arc::ptr_eq(mine, theirs) || mine == theirs,
+            (Repr::Inline(mine), Repr::Inline(theirs)) => mine == theirs,
+            (Repr::Shared(mine), Repr::Shared(theirs)) => {
+                Arc::ptr_eq(mine, theirs) || mine == theirs
+            }
             _ => false,
         }
     }
@@ -233,8 +230,12 @@ mod tests {
 
     proptest! {
         #[test]
-        fn compares_like_a_slice(a in prop::collection::vec(0..3u8, 0..40), b in prop::collection::vec(0..3u8, 0..40)) {
-            let (x, y) = (Bytes::from(&a[..]), Bytes::from(&b[..]));
+        fn compares_like_a_slice(
+            a in prop::collection::vec(0..3u8, 0..40),
+            b in prop::collection::vec(0..3u8, 0..40),
+        ) {
+            let x = Bytes::from(&a[..]);
+            let y = Bytes::from(&b[..]);
             prop_assert_eq!(x.as_slice(), &a[..]);
             prop_assert_eq!(x == y, a == b);
             prop_assert_eq!(x.cmp(&y), a.cmp(&b));
@@ -250,14 +251,14 @@ mod tests {
                 assert_eq!(Bytes::numbered(text.as_bytes(), n), format!("{text}{n}").as_bytes());
             }
         }
-        for (n, len) in
-            [0, 7, 12345, u32::MAX].into_iter().flat_map(|n| (0..30).map(move |len| (n, len)))
-        {
-            // `==` also compares the unused trailing bytes, so this checks the zero padding too.
-            assert!(
-                Bytes::padded(n, len, b'.') == Bytes::from(format!("{n:.<len$}")),
-                "{n} of {len}"
-            );
+        for n in [0, 7, 12345, u32::MAX] {
+            for len in 0..30 {
+                // `==` also compares the unused bytes, so this checks the zero padding too.
+                assert!(
+                    Bytes::padded(n, len, b'.') == Bytes::from(format!("{n:.<len$}")),
+                    "{n} of {len}"
+                );
+            }
         }
     }
 

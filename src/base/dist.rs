@@ -22,11 +22,11 @@ const STEEP: u64 = u64::MAX;
 /// Returns a number just above `span / width` of an interval, with 64 fractional bits, or [`STEEP`]
 /// if it does not fit.
 ///
-/// Multiplying by it is exact: the upper half of `place * slope` equals `span * place / width`
+/// Multiplying by it is exact: the upper half of `offset * slope` equals `span * offset / width`
 /// rounded down (Granlund, Montgomery 1994).
-const fn slope(part: usize, bounds: &[Dur; 5]) -> u64 {
-    let width = ENDS[part + 1] - ENDS[part];
-    let span = bounds[part + 1].0.saturating_sub(bounds[part].0);
+const fn slope(interval: usize, bounds: &[Dur; 5]) -> u64 {
+    let width = ENDS[interval + 1] - ENDS[interval];
+    let span = bounds[interval + 1].0.saturating_sub(bounds[interval].0);
     if span >= width { STEEP } else { (((span as u128) << 64) / width as u128) as u64 + 1 }
 }
 
@@ -46,17 +46,17 @@ impl Quantiles {
         let slopes = [slope(0, &bounds), slope(1, &bounds), slope(2, &bounds), slope(3, &bounds)];
         // The intervals contain 50%, 40%, 9% and 1% of the samples. The mean of the samples in an
         // interval is its midpoint.
-        let [a, b, c, d, e] = bounds;
-        let sum = 50 * (a.0 as u128 + b.0 as u128)
-            + 40 * (b.0 as u128 + c.0 as u128)
-            + 9 * (c.0 as u128 + d.0 as u128)
-            + (d.0 as u128 + e.0 as u128);
+        let [min, p50, p90, p99, max] = bounds;
+        let sum = 50 * (min.0 as u128 + p50.0 as u128)
+            + 40 * (p50.0 as u128 + p90.0 as u128)
+            + 9 * (p90.0 as u128 + p99.0 as u128)
+            + (p99.0 as u128 + max.0 as u128);
         Quantiles { bounds, slopes, mean: Dur((sum / 200) as u64) }
     }
 
-    /// Returns a distribution whose samples are all `d`.
-    pub const fn constant(d: Dur) -> Quantiles {
-        Quantiles::of([d; 5])
+    /// Returns a distribution whose samples are all `value`.
+    pub const fn constant(value: Dur) -> Quantiles {
+        Quantiles::of([value; 5])
     }
 
     pub fn min(&self) -> Dur {
@@ -80,7 +80,6 @@ impl Quantiles {
     }
 
     /// Returns the quantile `u / 2^32`.
-    #[inline]
     pub fn at(&self, u: u32) -> Dur {
         // No branch chooses between the first two intervals, because it would be mispredicted half
         // of the time.
@@ -88,27 +87,27 @@ impl Quantiles {
         if u < ENDS[2] {
             return self.within((u / ENDS[1]) as usize, u % ENDS[1]);
         }
-        let part = 2 + usize::from(u >= ENDS[3]);
-        self.within(part, u - ENDS[part])
+        let interval = 2 + usize::from(u >= ENDS[3]);
+        self.within(interval, u - ENDS[interval])
     }
 
-    #[inline]
-    fn within(&self, part: usize, place: u64) -> Dur {
-        match self.slopes[part] {
-            STEEP => self.at_steep(part, place),
+    fn within(&self, interval: usize, offset: u64) -> Dur {
+        match self.slopes[interval] {
+            STEEP => self.at_steep(interval, offset),
             slope => {
-                Dur(self.bounds[part].0 + ((u128::from(place) * u128::from(slope)) >> 64) as u64)
+                Dur(self.bounds[interval].0
+                    + ((u128::from(offset) * u128::from(slope)) >> 64) as u64)
             }
         }
     }
 
-    #[cold]
-    fn at_steep(&self, part: usize, place: u64) -> Dur {
-        let low = self.bounds[part].0;
-        let high = self.bounds[part + 1].0;
-        let width = ENDS[part + 1] - ENDS[part];
+    fn at_steep(&self, interval: usize, offset: u64) -> Dur {
+        let low = self.bounds[interval].0;
+        let high = self.bounds[interval + 1].0;
+        let width = ENDS[interval + 1] - ENDS[interval];
         Dur(low
-            + (u128::from(high.saturating_sub(low)) * u128::from(place) / u128::from(width)) as u64)
+            + (u128::from(high.saturating_sub(low)) * u128::from(offset) / u128::from(width))
+                as u64)
     }
 
     #[inline]
@@ -156,34 +155,39 @@ mod tests {
 
     #[test]
     fn slopes_interpolate_exactly() {
-        let mut r = Rng::named(2, "q");
+        let mut rng = Rng::named(2, "q");
         for round in 0..200_000u32 {
-            let span = u64::from(if round % 3 == 0 { u32::MAX } else { r.u32() >> r.below(32) });
-            for part in 0..4 {
-                let width = ENDS[part + 1] - ENDS[part];
-                let place = if round % 2 == 0 { width - 1 } else { r.below64(width) };
+            let span =
+                u64::from(if round % 3 == 0 { u32::MAX } else { rng.u32() >> rng.below(32) });
+            for interval in 0..4 {
+                let width = ENDS[interval + 1] - ENDS[interval];
+                let offset = if round % 2 == 0 { width - 1 } else { rng.below64(width) };
                 let mut bounds = [Dur::ZERO; 5];
-                bounds[part + 1] = Dur(span);
-                let exact = u128::from(span) * u128::from(place) / u128::from(width);
-                let got = Quantiles::from(bounds).at((ENDS[part] + place) as u32);
-                assert_eq!(u128::from(got.0), exact, "{span} {part} {place}");
+                bounds[interval + 1] = Dur(span);
+                let exact = u128::from(span) * u128::from(offset) / u128::from(width);
+                let got = Quantiles::from(bounds).at((ENDS[interval] + offset) as u32);
+                assert_eq!(u128::from(got.0), exact, "{span} {interval} {offset}");
             }
         }
     }
 
     #[test]
     fn samples_have_the_given_quantiles() {
-        let q = Quantiles::new(10, 100, 200, 1000, 5000);
-        assert_eq!(q.at(0), Dur(10));
-        assert_eq!(q.at(1 << 31), Dur(100));
-        assert_eq!(q.at(u32::MAX), Dur(4999));
-        let mut r = Rng::named(1, "q");
-        let mut v: Vec<u64> = (0..10_000).map(|_| q.draw(&mut r).0).collect();
-        v.sort_unstable();
-        assert!((95..=105).contains(&v[5000]), "{}", v[5000]);
-        assert!((900..=1100).contains(&v[9900]), "{}", v[9900]);
-        let mean = v.iter().sum::<u64>() / 10_000;
-        assert!(q.mean() == Dur(171) && mean.abs_diff(171) < 10, "{mean} and {}", q.mean());
-        assert!(q.is_ordered() && !Quantiles::new(2, 1, 1, 1, 1).is_ordered());
+        let quantiles = Quantiles::new(10, 100, 200, 1000, 5000);
+        assert_eq!(quantiles.at(0), Dur(10));
+        assert_eq!(quantiles.at(1 << 31), Dur(100));
+        assert_eq!(quantiles.at(u32::MAX), Dur(4999));
+        let mut rng = Rng::named(1, "q");
+        let mut samples: Vec<u64> = (0..10_000).map(|_| quantiles.draw(&mut rng).0).collect();
+        samples.sort_unstable();
+        assert!((95..=105).contains(&samples[5000]), "{}", samples[5000]);
+        assert!((900..=1100).contains(&samples[9900]), "{}", samples[9900]);
+        let mean = samples.iter().sum::<u64>() / 10_000;
+        assert!(
+            quantiles.mean() == Dur(171) && mean.abs_diff(171) < 10,
+            "{mean} and {}",
+            quantiles.mean()
+        );
+        assert!(quantiles.is_ordered() && !Quantiles::new(2, 1, 1, 1, 1).is_ordered());
     }
 }

@@ -71,7 +71,7 @@ impl<I: Id, T> IdVec<I, T> {
         (0..self.items.len()).map(I::new)
     }
     pub fn enumerate(&self) -> impl Iterator<Item = (I, &T)> {
-        self.items.iter().enumerate().map(|(i, t)| (I::new(i), t))
+        self.items.iter().enumerate().map(|(i, item)| (I::new(i), item))
     }
 }
 

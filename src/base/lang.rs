@@ -68,13 +68,13 @@ impl Lang {
     /// Parses the name of a language, or a locale such as `zh_CN.UTF-8`.
     pub fn of(name: &str) -> Option<Lang> {
         let word = name.split(['_', '-', '.', '@']).next().unwrap_or(name);
-        Lang::ALL.into_iter().find(|l| l.name() == word.to_lowercase())
+        Lang::ALL.into_iter().find(|lang| lang.name() == word.to_lowercase())
     }
 
     /// Picks the language from the first of `LC_ALL`, `LC_MESSAGES` and `LANG` that is set.
     pub fn detect(values: [Option<String>; 3]) -> Lang {
-        let set = values.into_iter().flatten().find(|v| !v.is_empty());
-        set.and_then(|v| Lang::of(&v)).unwrap_or_default()
+        let locale = values.into_iter().flatten().find(|value| !value.is_empty());
+        locale.and_then(|locale| Lang::of(&locale)).unwrap_or_default()
     }
 }
 
@@ -140,12 +140,12 @@ pub(crate) fn listed(names: &[impl AsRef<str>]) -> String {
 /// Appends a piece of Chinese text. A single space between two Chinese characters is dropped.
 fn add_chinese(out: &mut String, piece: &str) {
     let is_chinese = |c: Option<char>| c.is_some_and(|c| c > '\u{2e80}');
-    let begins = |text: &str| is_chinese(text.chars().next());
-    let ends = |text: &str| is_chinese(text.chars().next_back());
-    if begins(piece) && out.strip_suffix(' ').is_some_and(ends) {
+    let starts_chinese = |text: &str| is_chinese(text.chars().next());
+    let ends_chinese = |text: &str| is_chinese(text.chars().next_back());
+    if starts_chinese(piece) && out.strip_suffix(' ').is_some_and(ends_chinese) {
         out.pop();
     }
-    let bare = piece.strip_prefix(' ').filter(|bare| begins(bare) && ends(out));
+    let bare = piece.strip_prefix(' ').filter(|bare| starts_chinese(bare) && ends_chinese(out));
     out.push_str(bare.unwrap_or(piece));
 }
 

@@ -1,5 +1,5 @@
-//! L0: shared types. Simulated time, random streams, distributions, typed ids, and strings in
-//! English and Chinese.
+//! L0: shared types. Simulated time, random streams, distributions, typed ids, addresses, and
+//! strings in English and Chinese.
 //!
 //! Nothing here uses wall clocks, floats or hash maps, so runs are deterministic. Start with
 //! [`time`], then [`rng`].
@@ -12,6 +12,7 @@ pub(crate) mod fuzz;
 pub mod hex;
 pub mod id;
 pub mod lang;
+pub(crate) mod placeholder;
 pub mod release;
 pub mod rng;
 mod sparse;
@@ -19,6 +20,7 @@ pub mod time;
 
 #[doc(hidden)]
 pub use crate::deprecated::base::*;
+pub use address::Address;
 pub use bytes::Bytes;
 pub use dist::{Quantiles, exponential};
 pub use hex::Hex;

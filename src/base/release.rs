@@ -41,9 +41,9 @@ impl Release {
         since.split(',').map(str::trim).any(|first| {
             let (name, number) = first.split_once([' ', '-']).unwrap_or(("Redis", first));
             let Some(number) = number_of(number) else { return false };
-            let of_valkey = name.eq_ignore_ascii_case("valkey");
-            let is_shared = !of_valkey && number <= LAST_SHARED;
-            self.number >= number && (self.valkey == of_valkey || self.valkey && is_shared)
+            let is_valkey = name.eq_ignore_ascii_case("valkey");
+            let is_shared = !is_valkey && number <= LAST_SHARED;
+            self.number >= number && (self.valkey == is_valkey || self.valkey && is_shared)
         })
     }
 

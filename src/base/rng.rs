@@ -44,16 +44,15 @@ impl Rng {
 
     /// Returns a uniform number in `0..n`, or 0 if `n` is 0. Uses Lemire's multiply-shift with
     /// rejection.
-    #[inline]
     pub fn below(&mut self, n: u32) -> u32 {
-        let mut m = u64::from(self.u32()) * u64::from(n);
-        if (m as u32) < n {
+        let mut product = u64::from(self.u32()) * u64::from(n);
+        if (product as u32) < n {
             let floor = n.wrapping_neg() % n.max(1);
-            while (m as u32) < floor {
-                m = u64::from(self.u32()) * u64::from(n);
+            while (product as u32) < floor {
+                product = u64::from(self.u32()) * u64::from(n);
             }
         }
-        (m >> 32) as u32
+        (product >> 32) as u32
     }
 
     /// Like [`Rng::below`], for 64-bit ranges.
@@ -63,9 +62,9 @@ impl Rng {
         }
         let mask = u64::MAX >> n.leading_zeros();
         loop {
-            let v = self.u64() & mask;
-            if v < n {
-                return v;
+            let value = self.u64() & mask;
+            if value < n {
+                return value;
             }
         }
     }
@@ -126,11 +125,11 @@ pub fn mix(mut z: u64) -> u64 {
 /// Hashes a name with FNV-1a and [`mix`]. The result is the same on all platforms and in all
 /// versions.
 pub fn hash_name(name: &str) -> u64 {
-    let mut h: u64 = 0xCBF2_9CE4_8422_2325;
-    for b in name.bytes() {
-        h = (h ^ u64::from(b)).wrapping_mul(0x0000_0100_0000_01B3);
+    let mut hash: u64 = 0xCBF2_9CE4_8422_2325;
+    for byte in name.bytes() {
+        hash = (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01B3);
     }
-    mix(h)
+    mix(hash)
 }
 
 #[cfg(test)]
@@ -170,14 +169,14 @@ mod tests {
 
     #[test]
     fn below_is_uniform() {
-        let mut r = Rng::named(7, "below");
+        let mut rng = Rng::named(7, "below");
         let mut seen = [0u32; 6];
         for _ in 0..60_000 {
-            seen[r.below(6) as usize] += 1;
+            seen[rng.below(6) as usize] += 1;
         }
         assert!(seen.iter().all(|&n| (9_600..10_400).contains(&n)), "{seen:?}");
-        assert_eq!(r.below(0), 0);
-        assert_eq!(r.below64(1), 0);
-        assert!(r.below64(1 << 40) < 1 << 40);
+        assert_eq!(rng.below(0), 0);
+        assert_eq!(rng.below64(1), 0);
+        assert!(rng.below64(1 << 40) < 1 << 40);
     }
 }

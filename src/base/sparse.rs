@@ -30,7 +30,6 @@ impl<T> SparseVec<T> {
     }
 
     /// Returns the entry, after adding the default value if there is none.
-    #[inline]
     pub fn entry(&mut self, index: u32) -> &mut T
     where
         T: Default,

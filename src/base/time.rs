@@ -25,14 +25,14 @@ impl Dur {
     pub const ZERO: Dur = Dur(0);
     pub const MAX: Dur = Dur(u64::MAX);
 
-    pub const fn us(v: u64) -> Dur {
-        Dur(v)
+    pub const fn us(us: u64) -> Dur {
+        Dur(us)
     }
-    pub const fn ms(v: u64) -> Dur {
-        Dur(v * 1000)
+    pub const fn ms(ms: u64) -> Dur {
+        Dur(ms * 1000)
     }
-    pub const fn secs(v: u64) -> Dur {
-        Dur(v * 1_000_000)
+    pub const fn secs(secs: u64) -> Dur {
+        Dur(secs * 1_000_000)
     }
     /// Returns the duration in whole milliseconds, rounded down.
     pub const fn as_ms(self) -> u64 {
@@ -53,8 +53,8 @@ impl Dur {
     pub const fn ceil_ms(self) -> Dur {
         Dur(self.0.div_ceil(1000) * 1000)
     }
-    pub const fn saturating_sub(self, o: Dur) -> Dur {
-        Dur(self.0.saturating_sub(o.0))
+    pub const fn saturating_sub(self, other: Dur) -> Dur {
+        Dur(self.0.saturating_sub(other.0))
     }
 
     /// Rounds the duration to three digits, and writes it with its unit: `85 µs`, `1.25 ms`,
@@ -84,9 +84,10 @@ impl Dur {
     /// # Errors
     /// Returns a message that describes the expected format.
     pub fn parse(text: &str) -> Result<Dur, String> {
-        let t = text.trim();
-        let digits = t.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(t.len());
-        let (num, unit) = t.split_at(digits);
+        let trimmed = text.trim();
+        let digits =
+            trimmed.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(trimmed.len());
+        let (num, unit) = trimmed.split_at(digits);
         let bad = || {
             tr!(
                 "`{text}` is not a duration such as `250ms` or `1.5s`",
@@ -105,14 +106,14 @@ impl Dur {
             "d" => 86_400_000_000,
             "" => {
                 return Err(tr!(
-                    "`{text}` has no unit: write `{t}ms` or `{t}s`",
-                    "`{text}` 缺少单位，请写成 `{t}ms` 或 `{t}s`"
+                    "`{text}` has no unit: write `{trimmed}ms` or `{trimmed}s`",
+                    "`{text}` 缺少单位，请写成 `{trimmed}ms` 或 `{trimmed}s`"
                 ));
             }
-            u => {
+            unit => {
                 return Err(tr!(
-                    "unknown unit `{u}`: use us, ms, s, m, h or d",
-                    "未知的单位 `{u}`，可用的单位有 us、ms、s、m、h、d"
+                    "unknown unit `{unit}`: use us, ms, s, m, h or d",
+                    "未知的单位 `{unit}`，可用的单位有 us、ms、s、m、h、d"
                 ));
             }
         };
@@ -124,8 +125,8 @@ impl Dur {
         let whole: u64 = if whole.is_empty() { 0 } else { whole.parse().map_err(|_| bad())? };
         let mut us = whole.checked_mul(scale).ok_or_else(bad)?;
         if !frac.is_empty() {
-            let f: u64 = frac.parse().map_err(|_| bad())?;
-            let part = u128::from(f) * u128::from(scale) / 10u128.pow(frac.len() as u32);
+            let fraction: u64 = frac.parse().map_err(|_| bad())?;
+            let part = u128::from(fraction) * u128::from(scale) / 10u128.pow(frac.len() as u32);
             us = us.checked_add(part as u64).ok_or_else(bad)?;
         }
         Ok(Dur(us))
@@ -156,35 +157,35 @@ impl NodeTime {
     }
 }
 
-macro_rules! arith {
+macro_rules! impl_add_dur {
     ($t:ty) => {
         impl Add<Dur> for $t {
             type Output = $t;
-            fn add(self, d: Dur) -> $t {
-                Self(self.0.saturating_add(d.0))
+            fn add(self, duration: Dur) -> $t {
+                Self(self.0.saturating_add(duration.0))
             }
         }
         impl AddAssign<Dur> for $t {
-            fn add_assign(&mut self, d: Dur) {
-                *self = *self + d;
+            fn add_assign(&mut self, duration: Dur) {
+                *self = *self + duration;
             }
         }
     };
 }
-arith!(SimTime);
-arith!(NodeTime);
-arith!(Dur);
+impl_add_dur!(SimTime);
+impl_add_dur!(NodeTime);
+impl_add_dur!(Dur);
 
 impl Sub for Dur {
     type Output = Dur;
-    fn sub(self, o: Dur) -> Dur {
-        Dur(self.0 - o.0)
+    fn sub(self, other: Dur) -> Dur {
+        Dur(self.0 - other.0)
     }
 }
 impl Mul<u64> for Dur {
     type Output = Dur;
-    fn mul(self, k: u64) -> Dur {
-        Dur(self.0 * k)
+    fn mul(self, factor: u64) -> Dur {
+        Dur(self.0 * factor)
     }
 }
 

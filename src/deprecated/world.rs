@@ -1,12 +1,15 @@
 //! Deprecated aliases for items in `world`.
 
+use std::net::Ipv4Addr;
+
 use crate::base::{Dur, Id, Lang, SimTime};
+use crate::redis::Addr;
 use crate::redis::data::keyspace::Object;
 use crate::redis::tools::clients::session::{ClientAction, Received};
 use crate::trace::{ConnId, HostId};
 use crate::world::host::Host;
 use crate::world::net::{Flight, InFlight, Network};
-use crate::world::plan::Action;
+use crate::world::plan::{Action, NodeSpec};
 use crate::world::probe::inspect::{Entry, entry};
 use crate::world::queue::Queue;
 use crate::world::timeline::Timeline;
@@ -38,6 +41,13 @@ impl Host {
 
     pub fn next_look(&self, now: SimTime) -> SimTime {
         self.next_run().max(now)
+    }
+}
+
+impl NodeSpec {
+    /// Returns whether the node listens at this address.
+    pub fn is_at(&self, ip: Ipv4Addr, port: u16) -> bool {
+        self.listens_at(Addr { ip: ip.into(), port })
     }
 }
 

@@ -3,7 +3,7 @@
 
 use super::recap::Recap;
 use super::story::{Index, Story};
-use crate::base::{Id as _, SimTime, address, tr};
+use crate::base::{Address, Id as _, SimTime, tr};
 use crate::redis::Addr;
 use crate::trace::phase::Milestones;
 use crate::trace::{Event, Fact, HostId};
@@ -60,11 +60,11 @@ fn last_master(w: &World, story: Story<'_>, promotion: &Event) -> Option<HostId>
     let mut own =
         story.events(SimTime::ZERO, promotion.at).rev().filter(|e| e.host == promotion.host);
     let told = own.find_map(|e| match e.fact {
-        Fact::ReplicaofEnabled { ip, port, .. } => Some(Addr { ip, port }),
+        Fact::ReplicaofEnabled { ip, port, .. } => Some(Addr { ip: ip.into(), port }),
         _ => None,
     });
     let configured = w.plan.nodes.get(promotion.host.index())?.conf.replicaof.as_ref();
-    let at = told.or(configured.map(|of| Addr { ip: address::host(&of.host), port: of.port }))?;
+    let at = told.or(configured.map(|of| Addr { ip: Address::parse(&of.host), port: of.port }))?;
     w.host_at(at).or_else(|| w.last_host_at(at))
 }
 

@@ -4,7 +4,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use crate::base::{Id as _, address};
+use crate::base::{Address, Id as _};
 use crate::params::Config;
 use crate::redis::Addr;
 use crate::redis::bus::Bus;
@@ -91,7 +91,7 @@ fn sort_by_data(w: &World, holders: &mut [Holder]) {
 /// before.
 fn upstream(w: &World, host: HostId) -> Option<HostId> {
     let configured = |conf: &Config| {
-        conf.replicaof.as_ref().map(|of| Addr { ip: address::host(&of.host), port: of.port })
+        conf.replicaof.as_ref().map(|of| Addr { ip: Address::parse(&of.host), port: of.port })
     };
     let at = w.server(host).and_then(|s| s.repl.masterhost);
     let at = at.or_else(|| configured(w.saved_config(host)));

@@ -1,6 +1,6 @@
 //! Says what the steps of a scenario do.
 
-use crate::base::{Dur, address, listed, tr};
+use crate::base::{Address, Dur, listed, tr};
 use crate::scenario::command_line;
 use crate::world::plan::{Action, Plan};
 use crate::world::trigger::Trigger;
@@ -34,7 +34,7 @@ fn action_in_words(plan: &Plan, action: &Action) -> String {
         Action::Start { node, wipe } => on_disk(tr!("start {node}", "启动 {node}"), *wipe),
         Action::Restart { node, wipe } => on_disk(tr!("restart {node}", "重启 {node}"), *wipe),
         Action::Move { node, ip, wipe } => {
-            let ip = address::shown(*ip);
+            let ip = Address::from(*ip);
             on_disk(tr!("restart {node} at {ip}", "在 {ip} 上重启 {node}"), *wipe)
         }
         Action::Upgrade { node, version, wipe } => {

@@ -10,7 +10,7 @@
 //! Menus and keys produce the same lines.
 
 use super::files;
-use crate::base::{Dur, Localized, address, localized};
+use crate::base::{Dur, Localized, localized};
 #[doc(hidden)]
 pub use crate::deprecated::player::console::*;
 use crate::files::lookalike;
@@ -411,7 +411,7 @@ fn with_ip_and_port(word: &str, plan: &Plan) -> String {
     let mut out = word.to_string();
     for node in plan.nodes.iter().filter(|node| word.contains(&node.name)) {
         let addr: Addr = node.addr();
-        out = out.replace(&format!("{{{}.ip}}", node.name), &address::shown(addr.ip));
+        out = out.replace(&format!("{{{}.ip}}", node.name), &addr.ip.to_string());
         out = out.replace(&format!("{{{}.port}}", node.name), &addr.port.to_string());
     }
     out

@@ -35,7 +35,7 @@ pub(super) fn blocker(world: &World, tool: &Admin) -> Option<Blocker> {
         return Some(Blocker::at(world, node));
     }
     // A running machine refuses the connection.
-    let has_machine = world.plan.nodes.iter().any(|node| node.ip == addr.ip);
+    let has_machine = world.plan.nodes.iter().any(|node| node.address() == addr.ip);
     Some(if has_machine { Blocker::Working(addr) } else { Blocker::Silent(addr) })
 }
 

@@ -1,7 +1,7 @@
 //! Formats actions as console commands and as scenario steps.
 
 use super::text::seconds;
-use crate::base::{Dur, Lang, localized};
+use crate::base::{Address, Dur, Lang, localized};
 use crate::redis::request::request;
 use crate::redis::server::command::{self, CommandFlags};
 use crate::scenario;
@@ -15,7 +15,7 @@ pub fn line(action: &Action) -> String {
         Action::Start { node, wipe: true } => format!("start-empty {node}"),
         Action::Restart { node, .. } => format!("restart {node}"),
         Action::Move { node, ip, .. } => {
-            format!("restart {node} at {}", crate::base::address::shown(*ip))
+            format!("restart {node} at {}", Address::from(*ip))
         }
         Action::Upgrade { node, version, .. } => format!("restart {node} as {version}"),
         Action::Terminate { node } => format!("stop {node}"),

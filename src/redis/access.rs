@@ -1,13 +1,11 @@
 //! Access control for servers and sentinels: protected mode, passwords, permissions and renamed
 //! commands.
 
-use std::net::Ipv4Addr;
-
 use super::renamed::Renamed;
 use super::request::request;
 use super::server::command::{CommandFlags, find};
 use super::users::{DEFAULT, Users};
-use crate::base::{Bytes, Release, address};
+use crate::base::{Address, Bytes, Release};
 use crate::params::{Config, Setting};
 use crate::resp::Value;
 
@@ -123,8 +121,8 @@ impl Access {
     /// `at`.
     ///
     /// redis: networking.c clientAcceptHandler, islocalClient @7.0.15
-    fn denies(&self, conf: &Config, at: Ipv4Addr, from: Ipv4Addr) -> bool {
-        let local = at == from || (address::is_loopback(at) && address::is_loopback(from));
+    fn denies(&self, conf: &Config, at: Address, from: Address) -> bool {
+        let local = at == from || (at.is_loopback() && from.is_loopback());
         !local && self.protected && conf.protected_mode && conf.requirepass.is_empty()
     }
 
@@ -133,8 +131,8 @@ impl Access {
     pub fn is_authenticated(
         &self,
         conf: &Config,
-        at: Ipv4Addr,
-        from: Ipv4Addr,
+        at: Address,
+        from: Address,
         trusted: bool,
     ) -> bool {
         (trusted || self.users.is_open(conf)) && !self.denies(conf, at, from)
@@ -148,8 +146,8 @@ impl Access {
     pub fn rejection(
         &self,
         conf: &Config,
-        at: Ipv4Addr,
-        from: Ipv4Addr,
+        at: Address,
+        from: Address,
         command: &str,
     ) -> Option<(Value, bool)> {
         if self.denies(conf, at, from) {

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
-use crate::base::{Dur, Hex, Id as _, Release, Rng, address};
+use crate::base::{Address, Dur, Hex, Id as _, Release, Rng};
 use crate::id_type;
 use crate::redis::repl::random_replid;
 use crate::slot::SlotSet;
@@ -34,7 +34,7 @@ impl EndpointId {
 /// string.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Endpoint {
-    pub ip: Option<Ipv4Addr>,
+    pub ip: Option<Address>,
     pub port: u16,
     pub cport: u16,
 }
@@ -86,7 +86,7 @@ pub struct Registry {
     claims: Vec<std::sync::Arc<SlotSet>>,
     by_claim: BTreeMap<std::sync::Arc<SlotSet>, ClaimId>,
     claim_len: Vec<u16>,
-    hosts: Vec<(String, Ipv4Addr)>,
+    hosts: Vec<(String, Address)>,
     /// Additional names of hosts.
     aliases: Vec<(String, HostId)>,
     /// Hosts whose names currently fail to resolve.
@@ -178,7 +178,7 @@ impl Registry {
         self.claim_len[id.0 as usize]
     }
 
-    pub fn add_host(&mut self, name: &str, ip: Ipv4Addr) -> HostId {
+    pub fn add_host(&mut self, name: &str, ip: Address) -> HostId {
         self.hosts.push((name.to_string(), ip));
         HostId(self.hosts.len() as u32 - 1)
     }
@@ -195,9 +195,9 @@ impl Registry {
     /// Resolves an address or a host name.
     ///
     /// redis: anet.c anetResolve @7.0.15
-    pub fn resolve(&self, host: &str) -> Option<Ipv4Addr> {
-        match address::read(host) {
-            None if host == "localhost" => Some(Ipv4Addr::LOCALHOST),
+    pub fn resolve(&self, host: &str) -> Option<Address> {
+        match Address::parse_ip(host) {
+            None if host == "localhost" => Some(Address::LOCALHOST),
             None => self.called(host).find(|id| !self.lost.contains(id)).map(|id| self.host_ip(id)),
             found => found,
         }
@@ -223,21 +223,20 @@ impl Registry {
             self.lost.remove(&host);
         }
     }
-    /// Resolves `ip` to the host's real address if it is a placeholder for a host name. Otherwise
-    /// returns it unchanged.
-    pub fn located(&self, ip: Ipv4Addr) -> Ipv4Addr {
-        address::name(ip).and_then(|name| self.resolve(&name)).unwrap_or(ip)
+    /// Resolves a host name. An IP address, or a name that does not resolve, is returned unchanged.
+    pub fn located(&self, ip: Address) -> Address {
+        ip.host_name().and_then(|name| self.resolve(name)).unwrap_or(ip)
     }
 
     pub fn rename_host(&mut self, id: HostId, name: &str) {
         self.hosts[id.0 as usize].0 = name.into();
     }
     /// Changes the address of a host.
-    pub fn move_host(&mut self, id: HostId, ip: Ipv4Addr) {
+    pub fn move_host(&mut self, id: HostId, ip: Address) {
         self.hosts[id.0 as usize].1 = ip;
     }
     /// The source address of the host's outgoing connections.
-    pub fn host_ip(&self, id: HostId) -> Ipv4Addr {
+    pub fn host_ip(&self, id: HostId) -> Address {
         self.hosts[id.0 as usize].1
     }
     pub fn set_owner(&mut self, node: NodeId, host: HostId) {
@@ -290,7 +289,7 @@ impl crate::trace::Names for Registry {
         self.shards.get(&node).map(|&shard| self.node_name(shard).of_shard().to_string())
     }
     fn ip(&self, host: HostId) -> Option<Ipv4Addr> {
-        self.hosts.get(host.index()).map(|(_, ip)| *ip)
+        self.hosts.get(host.index()).map(|&(_, ip)| ip.into())
     }
     fn release(&self, host: HostId, pid: u32) -> Release {
         self.releases.get(&(host, pid)).copied().unwrap_or_default()

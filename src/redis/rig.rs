@@ -7,8 +7,8 @@
 
 use std::{net::Ipv4Addr, path::Path};
 
-use super::{ConnIds, Cx, Effect, machine::Machine, registry::Registry, rules::Rules};
-use crate::base::{Dur, NodeTime, Quantiles, SimTime};
+use super::{ConnIds, Cx, Effect, Recorder, machine::Machine, registry::Registry, rules::Rules};
+use crate::base::{Address, Dur, NodeTime, Quantiles, SimTime};
 use crate::trace::{Event, FactId, HostId, Level, Trace};
 
 /// The host's clock at the start of a script, in microseconds since 1970.
@@ -62,7 +62,7 @@ impl Rig {
             seed: 1,
             boot: 1,
             names: &mut self.names,
-            trace: &mut self.trace,
+            trace: Recorder::new(&mut self.trace, SimTime(self.now.0)),
             cause: FactId::NONE,
             rules: &self.rules,
             machine: &self.machine,
@@ -71,7 +71,6 @@ impl Rig {
             nodes_conf: &mut self.nodes_conf,
             out: &mut self.out,
             conns: &mut self.conns,
-            at: SimTime(self.now.0),
             rewrite: &self.rewrite,
             spent: Dur::ZERO,
         }
@@ -93,8 +92,8 @@ impl Rig {
 }
 
 /// Returns the IP address of the host with index `host`.
-pub fn address(host: usize) -> Ipv4Addr {
-    Ipv4Addr::new(10, 0, 0, host as u8 + 1)
+pub fn address(host: usize) -> Address {
+    Address::V4(Ipv4Addr::new(10, 0, 0, host as u8 + 1))
 }
 
 /// Runs the script at this path, relative to `src/redis`. `step` executes one input and returns its

@@ -1,7 +1,7 @@
 //! Reads command lines as a person types them: with a comment at the end, and with node names in
 //! place of addresses and ids. Scenario steps and the console share these rules.
 
-use crate::base::address;
+use crate::base::Address;
 use crate::redis::tools::cli::{DEFAULT_PORT, has_subcommand};
 use crate::world::plan::NodeSpec;
 
@@ -57,7 +57,7 @@ pub(crate) fn command_with_nodes(words: &[String], nodes: &[NodeSpec]) -> Vec<St
         ["cluster", "replicate" | "forget" | "replicas" | "slaves" | "count-failure-reports"]
         | ["cluster", "setslot", _, _] => out.push(id(nodes, last)),
         ["cluster", "meet"] | ["replicaof" | "slaveof"] => {
-            out.extend([address::shown(node.ip), node.conf.port.to_string()]);
+            out.extend([node.address().to_string(), node.conf.port.to_string()]);
         }
         _ => out.push(last.clone()),
     }
@@ -108,9 +108,9 @@ fn options_with_nodes(options: &[String], nodes: &[NodeSpec]) -> Vec<String> {
         _ => {}
     }
     match host {
-        Some(host) if out[host] == node.name => out[host] = address::shown(node.ip),
-        None if node.ip != nodes[0].ip || address::is_loopback(node.ip) && !is_localhost(node) => {
-            out = [vec!["-h".into(), address::shown(node.ip)], out].concat();
+        Some(host) if out[host] == node.name => out[host] = node.address().to_string(),
+        None if node.ip != nodes[0].ip || node.address().is_loopback() && !is_localhost(node) => {
+            out = [vec!["-h".into(), node.address().to_string()], out].concat();
         }
         _ => {}
     }
@@ -118,7 +118,7 @@ fn options_with_nodes(options: &[String], nodes: &[NodeSpec]) -> Vec<String> {
 }
 
 fn is_localhost(node: &NodeSpec) -> bool {
-    node.ip == std::net::Ipv4Addr::LOCALHOST
+    node.address() == Address::LOCALHOST
 }
 
 fn subcommand_with_nodes(words: &[String], nodes: &[NodeSpec]) -> Vec<String> {

@@ -12,7 +12,7 @@ use crate::params::{Config, SentinelConf, rewrite};
 use crate::redis::bus::nodes_conf::{NodesFile, NodesImage};
 use crate::redis::data::files::manifest::{Manifest, file_name};
 use crate::redis::data::files::{rdb::RdbFile, replay};
-use crate::redis::{AofImage, Disk, DiskWrite, Held, Refused, registry::Registry};
+use crate::redis::{AofImage, Disk, DiskWrite, Refused, StoredData, registry::Registry};
 
 /// The directory that holds a node's files.
 #[derive(Debug)]

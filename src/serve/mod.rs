@@ -38,7 +38,7 @@ use self::output::Overflow;
 use self::record::{OUTSIDE, Record};
 pub use self::{client::send_command, clock::Pace, record::MAX_RECORD};
 use self::{clock::Clock, control::PendingStep, programs::Programs};
-use crate::base::{Dur, Id as _, Lang, SimTime, address, tr};
+use crate::base::{Dur, Id as _, Lang, SimTime, tr};
 #[doc(hidden)]
 pub use crate::deprecated::serve::*;
 use crate::files::size;
@@ -49,7 +49,7 @@ use crate::report::with_help;
 use crate::resp::Value;
 use crate::scenario::{Scenario, Source};
 use crate::trace::{HostId, Level};
-use crate::world::plan::{ClientPlan, Place, Plan};
+use crate::world::plan::{ClientPlan, NodeSpec, Place, Plan};
 use crate::world::{World, host::Power, probe::view::Process};
 
 /// How far simulated time may run ahead of real time, so that replies are not held up by the clock.
@@ -160,7 +160,7 @@ impl Server {
             Poll::new().map_err(|e| tr!("cannot poll sockets: {e}", "无法轮询套接字：{e}"))?;
         let mut listeners = Vec::new();
         for (i, node) in world.plan.nodes.iter().enumerate() {
-            let at = SocketAddr::new(node.ip.into(), node.conf.port);
+            let at = socket_address(node)?;
             if node.name.is_empty() {
                 listeners.push(Listener::closed(at, Token(i)));
                 continue;
@@ -682,14 +682,8 @@ fn check_sockets(conf: &Config) -> Result<(), String> {
 fn check_addresses(plan: &Plan) -> Result<(), String> {
     for node in &plan.nodes {
         check_sockets(&node.conf).map_err(|why| format!("{}: {why}", node.name))?;
-        if address::name(node.ip).is_some() {
-            return Err(tr!(
-                "{} has a host name instead of an IP address: set one with `ips`",
-                "{} 用的是主机名而不是 IP 地址：请用 `ips` 设置地址",
-                node.name
-            ));
-        }
-        if !node.ip.is_loopback() && node.conf.requirepass.is_empty() {
+        let ip = socket_address(node)?.ip();
+        if !ip.is_loopback() && node.conf.requirepass.is_empty() {
             return Err(tr!(
                 "{} would be reachable at {} without a password: set one (config = {{ requirepass \
                  = \"...\" }}), or leave out its address",
@@ -697,11 +691,23 @@ fn check_addresses(plan: &Plan) -> Result<(), String> {
                  请设置密码（config = {{ requirepass = \"...\" }}），\
          或去掉它的地址",
                 node.name,
-                node.ip
+                ip
             ));
         }
     }
     Ok(())
+}
+
+/// Returns the real address at which clients reach the node.
+fn socket_address(node: &NodeSpec) -> Result<SocketAddr, String> {
+    match node.address().ip() {
+        Some(ip) => Ok(SocketAddr::new(ip, node.conf.port)),
+        None => Err(tr!(
+            "{} has a host name instead of an IP address: set one with `ips`",
+            "{} 用的是主机名而不是 IP 地址：请用 `ips` 设置地址",
+            node.name
+        )),
+    }
 }
 
 fn bind_error(who: &str, at: SocketAddr, why: &io::Error) -> String {

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::sentinel::{SentinelEvent, SentinelNote};
 use super::{HostId, NodeId, thought::SentinelThought};
-use crate::base::{Dur, address};
+use crate::base::{Dur, placeholder};
 
 fn is_none(number: &u64) -> bool {
     *number == 0
@@ -139,7 +139,7 @@ pub enum Fact {
     Crashed,
     /// The machine's address changed.
     Moved {
-        #[serde(serialize_with = "address::serialize")]
+        #[serde(serialize_with = "placeholder::serialize")]
         ip: Ipv4Addr,
     },
     /// The node was restarted with a different server version.
@@ -179,20 +179,20 @@ pub enum Fact {
     // ---- links and membership ------------------------------------------------------------------
     /// This node learned its own address from the socket of a MEET or PING.
     IpLearned {
-        #[serde(serialize_with = "address::serialize")]
+        #[serde(serialize_with = "placeholder::serialize")]
         ip: Ipv4Addr,
     },
     /// Another node's address changed.
     AddressUpdated {
         node: NodeId,
-        #[serde(serialize_with = "address::serialize")]
+        #[serde(serialize_with = "placeholder::serialize")]
         ip: Ipv4Addr,
         port: u16,
     },
     /// This node added a placeholder with a random id for an address it wants to meet.
     HandshakeStarted {
         node: NodeId,
-        #[serde(serialize_with = "address::serialize")]
+        #[serde(serialize_with = "placeholder::serialize")]
         ip: Ipv4Addr,
         port: u16,
     },
@@ -214,14 +214,14 @@ pub enum Fact {
     /// The link to another node's bus port is up.
     LinkConnected {
         node: NodeId,
-        #[serde(serialize_with = "address::serialize")]
+        #[serde(serialize_with = "placeholder::serialize")]
         ip: Ipv4Addr,
         cport: u16,
     },
     /// The other node's bus port refused the connection.
     LinkRefused {
         node: NodeId,
-        #[serde(serialize_with = "address::serialize")]
+        #[serde(serialize_with = "placeholder::serialize")]
         ip: Ipv4Addr,
         cport: u16,
     },
@@ -231,7 +231,7 @@ pub enum Fact {
     LinkDropped { node: NodeId },
     /// Another node connected to this node's bus port.
     LinkAccepted {
-        #[serde(serialize_with = "address::serialize")]
+        #[serde(serialize_with = "placeholder::serialize")]
         ip: Ipv4Addr,
         port: u16,
     },
@@ -381,7 +381,7 @@ pub enum Fact {
     MasterCached,
     /// This replica is about to connect to its master.
     ConnectingToMaster {
-        #[serde(serialize_with = "address::serialize")]
+        #[serde(serialize_with = "placeholder::serialize")]
         ip: Ipv4Addr,
         port: u16,
         again: bool,
@@ -468,7 +468,7 @@ pub enum Fact {
     ReplicaOverfull { addr: Arc<str> },
     /// The synchronisation failed, and this replica reconnects to its master immediately.
     ReconnectingToMaster {
-        #[serde(serialize_with = "address::serialize")]
+        #[serde(serialize_with = "placeholder::serialize")]
         ip: Ipv4Addr,
         port: u16,
     },
@@ -486,7 +486,7 @@ pub enum Fact {
     SecondaryReplid { old: [u8; 20], offset: i64, new: [u8; 20] },
     /// An operator or a sentinel made this node a replica of the given address.
     ReplicaofEnabled {
-        #[serde(serialize_with = "address::serialize")]
+        #[serde(serialize_with = "placeholder::serialize")]
         ip: Ipv4Addr,
         port: u16,
         by: Arc<str>,
@@ -594,7 +594,7 @@ pub enum Fact {
     ToolEnded { code: u8 },
     /// This node received a command.
     CommandRead {
-        #[serde(serialize_with = "address::serialize")]
+        #[serde(serialize_with = "placeholder::serialize")]
         from: Ipv4Addr,
         text: Arc<str>,
     },

@@ -6,19 +6,25 @@ use serde::Serialize;
 
 use super::text::{Names, Topic, sentences};
 use super::{Level, LogLevel, read::is_id};
-use crate::base::{Lang, Localized, address, address::shown, localized};
+use crate::base::{Address, Lang, Localized, localized, placeholder};
 
 /// Address and port of an instance. Port 0 means that the address is unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Place {
-    #[serde(serialize_with = "address::serialize")]
+    #[serde(serialize_with = "placeholder::serialize")]
     pub ip: Ipv4Addr,
     pub port: u16,
 }
 
+impl Place {
+    pub(crate) fn address(self) -> Address {
+        self.ip.into()
+    }
+}
+
 impl fmt::Display for Place {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", shown(self.ip), self.port)
+        write!(f, "{} {}", self.address(), self.port)
     }
 }
 
@@ -58,7 +64,7 @@ pub struct Subject {
 impl Subject {
     /// Returns the host's name, or its address.
     pub fn host(&self) -> String {
-        self.host.as_ref().map_or_else(|| shown(self.at.ip), |host| host.to_string())
+        self.host.as_ref().map_or_else(|| self.at.address().to_string(), |host| host.to_string())
     }
 }
 
@@ -336,7 +342,7 @@ sentences! { Detail, lang names;
     Vote { leader, epoch } => "votes for {0} in epoch {1}", "在纪元 {1} 投票给 {0}" [called(leader, names), epoch];
     Agree { count, quorum } => "agreed by {0}, quorum {1}", "{0} 个哨兵同意，quorum 是 {1}" [count, quorum];
     Switch { from, to } =>
-        "from {0}:{1} to {2}:{3}", "从 {0}:{1} 到 {2}:{3}" [shown(from.ip), from.port, shown(to.ip), to.port];
+        "from {0}:{1} to {2}:{3}", "从 {0}:{1} 到 {2}:{3}" [from.address(), from.port, to.address(), to.port];
     Moved { ip, port, id } => "{0} is now at {1}:{2}", "{0} 现在的地址是 {1}:{2}" [called(id, names), ip, port];
     Epoch(epoch) => "{0}", "{0}" [epoch];
     Words(words) => "{0}", "{0}" [words];

@@ -10,7 +10,7 @@ use super::text::{
     Topic, brief, cannot_log, cannot_said, denied_in, denied_log, packet_kind, short, write_error,
 };
 use super::{EpochCause, Fact, FailClearReason, FailoverKind, HostId, Job, Level, LogLevel, Names};
-use crate::base::{Hex, Lang, Localized, address::shown, localized};
+use crate::base::{Address, Hex, Lang, Localized, localized};
 
 /// Declares the fact table. Each row is `Pattern => Level Topic, log Severity "log line"
 /// [arguments], "sentence", "句子" [arguments];` Omit `log` for facts that Redis does not log, or
@@ -134,7 +134,7 @@ facts! { names, lang;
     Killed => Headline Action, "is killed (kill -9)", "被杀死（kill -9）";
     Exited { code } => Headline Process, "exits with code {0}", "退出，退出码 {0}" [code];
     Crashed => Headline Action, "loses power", "断电";
-    Moved { ip } => Headline Action, "now has the address {0}", "地址变为 {0}" [shown(*ip)];
+    Moved { ip } => Headline Action, "now has the address {0}", "地址变为 {0}" [Address::from(*ip)];
     Upgraded { release } => Headline Action, "now runs {0}", "从现在起是 {0}" [release];
     Paused => Headline Action, "is paused: it neither reads nor answers", "被暂停：既不读取也不响应";
     Resumed => Headline Action, "runs again after the pause", "暂停结束，继续运行";
@@ -181,13 +181,13 @@ facts! { names, lang;
         "有槽 {0} 的键，而这个槽由别的节点负责，于是标记为 importing" [slot];
 
     // ---- links and membership
-    IpLearned { ip } => Notice Process, log Warning "IP address for this node updated to {}" [shown(*ip)],
-        "learns its own address, {0}", "得知自己的地址 {0}" [shown(*ip)];
+    IpLearned { ip } => Notice Process, log Warning "IP address for this node updated to {}" [Address::from(*ip)],
+        "learns its own address, {0}", "得知自己的地址 {0}" [Address::from(*ip)];
     AddressUpdated { node, ip, port } => Notice Process,
-        log Warning "Address updated for node {}, now {}:{port}" [names.node_hex(*node), shown(*ip)],
-        "learns that {0} is now at {1}:{2}", "得知 {0} 现在的地址是 {1}:{2}" [names.nick(*node), shown(*ip), port];
+        log Warning "Address updated for node {}, now {}:{port}" [names.node_hex(*node), Address::from(*ip)],
+        "learns that {0} is now at {1}:{2}", "得知 {0} 现在的地址是 {1}:{2}" [names.nick(*node), Address::from(*ip), port];
     HandshakeStarted { ip, port, .. } => Headline Process,
-        "starts a handshake with {0}:{1}", "开始与 {0}:{1} 握手" [shown(*ip), port];
+        "starts a handshake with {0}:{1}", "开始与 {0}:{1} 握手" [Address::from(*ip), port];
     Renamed { from, to } => Debug Process,
         log Debug "Renaming node {} into {}" [names.node_hex(*from), names.node_hex(*to)],
         "learns that the node it met is {0}", "得知握手的对方是 {0}" [names.nick(*to)];
@@ -207,19 +207,19 @@ facts! { names, lang;
             [names.node_hex(*node)],
         "finds another node where {0} should be", "在 {0} 的地址上遇到的是别的节点" [names.nick(*node)];
     LinkConnected { node, ip, cport } => Debug Process,
-        log Debug "Connecting with Node {} at {}:{cport}" [names.node_hex(*node), shown(*ip)],
+        log Debug "Connecting with Node {} at {}:{cport}" [names.node_hex(*node), Address::from(*ip)],
         "connects to {0}", "连接到 {0}" [names.nick(*node)];
     LinkRefused { node, ip, cport } => Debug Process,
         log Verbose "Connection with Node {} at {}:{cport} failed: Connection refused"
-            [names.node_hex(*node), shown(*ip)],
+            [names.node_hex(*node), Address::from(*ip)],
         "cannot connect to {0}: refused", "连不上 {0}：被拒绝" [names.nick(*node)];
     LinkLost { node } => Debug Process, log Debug "I/O error reading from node link: connection closed",
         "loses a bus connection with {0}", "与 {0} 的总线连接断开" [names.nick(*node)];
     LinkDropped { node } => Debug Process,
         "drops its silent connection to {0} and will open a new one", "断开与 {0} 之间没有响应的连接，准备重连"
         [names.nick(*node)];
-    LinkAccepted { ip, port } => Debug Process, log Verbose "Accepting cluster node connection from {}:{port}" [shown(*ip)],
-        "accepts a bus connection from {0}:{1}", "接受来自 {0}:{1} 的总线连接" [shown(*ip), port];
+    LinkAccepted { ip, port } => Debug Process, log Verbose "Accepting cluster node connection from {}:{port}" [Address::from(*ip)],
+        "accepts a bus connection from {0}:{1}", "接受来自 {0}:{1} 的总线连接" [Address::from(*ip), port];
     Pinged { node } => Debug Process, log Debug "Pinging node {}" [names.node_hex(*node)],
         "pings {0}, picked at random", "随机选中 {0}，向它发 PING" [names.nick(*node)];
     PacketSent { to, kind, len } => Packet Process,
@@ -447,8 +447,8 @@ facts! { names, lang;
         "remembers how far it had followed its master, to resume from there",
         "记住跟随主节点的进度，以便从那里继续";
     ConnectingToMaster { ip, port, again } => Notice Replication,
-        log Notice "{} to MASTER {}:{port}" [if *again { "Reconnecting" } else { "Connecting" }, shown(*ip)],
-        "connects to its master at {0}:{1}", "连接主节点 {0}:{1}" [shown(*ip), port];
+        log Notice "{} to MASTER {}:{port}" [if *again { "Reconnecting" } else { "Connecting" }, Address::from(*ip)],
+        "connects to its master at {0}:{1}", "连接主节点 {0}:{1}" [Address::from(*ip), port];
     SyncStarted => Notice Replication, log Notice "MASTER <-> REPLICA sync started",
         "starts a synchronisation", "开始同步";
     SyncConnected => Notice Replication, log Notice "Non blocking connect for SYNC fired the event.",
@@ -566,8 +566,8 @@ facts! { names, lang;
         "断开 {0}：积压给它的数据太多（输出缓冲区限制）"
         [addr];
     ReconnectingToMaster { ip, port } => Notice Replication,
-        log Notice "Reconnecting to MASTER {}:{port} after failure" [shown(*ip)],
-        "reconnects to {0}:{1} immediately", "马上重连 {0}:{1}" [shown(*ip), port];
+        log Notice "Reconnecting to MASTER {}:{port} after failure" [Address::from(*ip)],
+        "reconnects to {0}:{1} immediately", "马上重连 {0}:{1}" [Address::from(*ip), port];
     SyncBroken { error } => Notice Replication, log Warning "I/O error trying to sync with MASTER: {error}",
         "loses its master in the middle of the transfer", "传输数据的中途与主节点断开";
     HandshakeBroken => Notice Replication,
@@ -587,8 +587,8 @@ facts! { names, lang;
         "starts a new replication history; the old one is valid up to offset {0}",
         "开始新的复制历史；旧的历史到偏移量 {0} 为止有效" [offset];
     ReplicaofEnabled { ip, port, by } => Headline Replication,
-        log Notice "REPLICAOF {}:{port} enabled (user request from '{by}')" [shown(*ip)],
-        "is told to follow {0}:{1}", "被要求跟随 {0}:{1}" [shown(*ip), port];
+        log Notice "REPLICAOF {}:{port} enabled (user request from '{by}')" [Address::from(*ip)],
+        "is told to follow {0}:{1}", "被要求跟随 {0}:{1}" [Address::from(*ip), port];
     MasterModeEnabled { request, by } => Headline Replication,
         log Notice "MASTER MODE enabled ({request} request from '{by}')",
         "is told to be a master", "被要求成为主节点";

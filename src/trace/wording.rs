@@ -7,7 +7,7 @@
 //! epoch of a denied vote, are omitted.
 
 use super::{CantFailover, Fact, LogLevel, Names, NodeId, log::LogLine, read::is_id};
-use crate::base::{Release, address::shown};
+use crate::base::{Address, Release};
 
 /// Declares changed log lines: `"first release with the change" { "start of the line in 7.0.15" =>
 /// "new start"; ... }`. The first matching row applies. `@` is a node id, `#` a node id with the
@@ -201,7 +201,7 @@ impl<N: Names> Writer<'_, N> {
         }
         let address = self.names.node_of(id).and_then(|node| {
             let ip = self.names.ip(self.names.owner(node)?)?;
-            Some(format!("{}:{}", shown(ip), (self.port_of)(node)?))
+            Some(format!("{}:{}", Address::from(ip), (self.port_of)(node)?))
         });
         address.unwrap_or_default()
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::host::{Host, Power, Program};
 use super::plan::Action;
 use super::{Ev, World, net};
-use crate::base::{Dur, Id, SimTime};
+use crate::base::{Address, Dur, Id, SimTime};
 use crate::redis::request::{Command, request};
 use crate::redis::{Addr, Disk, Input, Message, tools::cli::Admin};
 use crate::trace::{ConnId, Fact, FactId, HostId};
@@ -189,7 +189,7 @@ impl World {
                 Arc::make_mut(&mut w.plan).nodes[h.index()].ip = *ip;
                 w.machines = Arc::new(super::build::planned_addresses(&w.plan));
                 w.hosts[h].ip = *ip;
-                w.names.move_host(h, *ip);
+                w.names.move_host(h, Address::from(*ip));
                 w.emit(h, FactId::NONE, Fact::Moved { ip: *ip });
             }),
             Action::Upgrade { node, version, wipe } => self.restart(node, *wipe, |w, h| {
@@ -243,7 +243,7 @@ impl World {
     fn with_ids(&self, word: &str) -> String {
         let name = word.strip_prefix('{').and_then(|w| w.strip_suffix(".ip}"));
         if let Some(host) = name.and_then(|name| self.host(name)) {
-            return crate::base::address::shown(self.hosts[host].ip);
+            return self.hosts[host].address().to_string();
         }
         let name = word.strip_prefix('{').and_then(|w| w.strip_suffix(".id}"));
         let id = name.and_then(|n| self.host(n)).and_then(|h| self.node_id(h));
@@ -292,7 +292,7 @@ impl World {
             self.net.conn_mut(conn).establish();
             self.net.conn_mut(conn).set_open(net::SERVER, true);
             self.operator_conns.insert(host, conn);
-            let peer = Addr { ip: self.hosts[host].ip, port: 40000 };
+            let peer = Addr { ip: self.hosts[host].address(), port: 40000 };
             self.input(
                 host,
                 Input::Accepted { conn, bus: false, peer, trusted: true },

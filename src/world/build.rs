@@ -59,7 +59,7 @@ impl World {
     }
 
     fn add_host(&mut self, name: &str, ip: std::net::Ipv4Addr, spec: plan::ClockSpec) -> HostId {
-        let id = self.names.add_host(name, ip);
+        let id = self.names.add_host(name, ip.into());
         let rng = Rng::named(self.key, &format!("{name} host"));
         let made = self.hosts.push(Host {
             name: name.to_string(),
@@ -167,14 +167,14 @@ pub(super) fn planned_addresses(plan: &Plan) -> Addresses {
     let mut addresses = Addresses::default();
     for (index, node) in plan.nodes.iter().enumerate() {
         let address = Addr { ip: node.ip, port: node.conf.port };
-        addresses.entry(address.number()).or_insert((HostId(index as u32), false));
+        addresses.entry(address).or_insert((HostId(index as u32), false));
     }
     // On the same machine, one node's bus port can clash with another's client port. The client
     // port takes precedence.
     for (index, node) in plan.nodes.iter().enumerate() {
         if node.conf.cluster_enabled && node.sentinel.is_none() {
             let address = Addr { ip: node.ip, port: node.cport() };
-            addresses.entry(address.number()).or_insert((HostId(index as u32), true));
+            addresses.entry(address).or_insert((HostId(index as u32), true));
         }
     }
     addresses
@@ -182,7 +182,7 @@ pub(super) fn planned_addresses(plan: &Plan) -> Addresses {
 
 #[cfg(test)]
 mod tests {
-    use std::net::Ipv4Addr;
+    use crate::base::Address;
 
     use super::plan::NodeSpec;
     use super::*;
@@ -200,7 +200,7 @@ mod tests {
             "t",
             vec![node(20000, true), node(30000, true), node(21000, false)],
         ));
-        let at = |port| all.get(&Addr { ip: Ipv4Addr::LOCALHOST, port }.number()).copied();
+        let at = |port| all.get(&Addr { ip: Address::LOCALHOST, port }).copied();
         assert_eq!(at(30000), Some((HostId(1), false)));
         assert_eq!(at(40000), Some((HostId(1), true)));
         assert_eq!(at(31000), None, "only cluster nodes have a bus port");

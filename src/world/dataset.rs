@@ -4,7 +4,7 @@ use super::World;
 use crate::base::Id as _;
 use crate::params::Config;
 use crate::redis::data::keyspace::Databases;
-use crate::redis::{Held, ReplId};
+use crate::redis::{ReplId, StoredData};
 use crate::trace::HostId;
 
 /// The data of a running node, or the data that a stopped node would load.
@@ -30,7 +30,7 @@ impl World {
         // With `appendonly yes`, Redis ignores the dump file.
         if self.saved_config(host).appendonly {
             let data = match disk.aof.as_ref().map(|aof| &aof.written) {
-                Some(Held::Data(data)) => Some(&**data),
+                Some(StoredData::Data(data)) => Some(&**data),
                 _ => None,
             };
             return Dataset { data, position: None };

@@ -125,7 +125,7 @@ impl World {
         h.disk = node.disk.clone();
         h.rules = node.rules.clone();
         self.names.rename_host(host, &node.name);
-        self.names.move_host(host, node.ip);
+        self.names.move_host(host, node.address());
         for name in node.aliases() {
             self.names.add_alias(name, host);
         }

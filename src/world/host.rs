@@ -4,7 +4,7 @@ use std::{net::Ipv4Addr, sync::Arc};
 
 use super::inbox::Inbox;
 use super::plan::{ClockSpec, HostModel, Place};
-use crate::base::{Dur, NodeTime, Rng, SimTime};
+use crate::base::{Address, Dur, NodeTime, Rng, SimTime};
 use crate::redis::tools::clients::{
     Client, sentinel::SentinelClient, session::Outside, setter::Setter,
 };
@@ -257,6 +257,10 @@ pub struct Host {
 }
 
 impl Host {
+    pub(crate) fn address(&self) -> Address {
+        self.ip.into()
+    }
+
     pub fn server(&self) -> Option<&Server> {
         match &self.program {
             Some(Program::Server(server)) => Some(server),

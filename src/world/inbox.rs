@@ -171,7 +171,6 @@ pub fn sort_by_read(inbox: &mut Inbox, reuses_buffer: bool) -> Rounds {
 
 #[cfg(test)]
 mod tests {
-    use std::net::Ipv4Addr;
 
     use super::*;
     use crate::redis::Addr;
@@ -185,7 +184,7 @@ mod tests {
         (Input::Closed { conn: ConnId(conn), tag: 0 }, FactId::NONE)
     }
     fn accepted(conn: u32) -> (Input, FactId) {
-        let peer = Addr { ip: Ipv4Addr::LOCALHOST, port: 1 };
+        let peer = Addr { ip: crate::base::Address::LOCALHOST, port: 1 };
         (Input::Accepted { conn: ConnId(conn), bus: true, peer, trusted: false }, FactId::NONE)
     }
     fn order(list: Vec<(Input, FactId)>) -> Vec<String> {

@@ -4,7 +4,7 @@ use super::host::{Power, Program};
 use super::net::{Attempt, CLIENT, ConnState, DELAYED_ACK, Flight, SERVER, Waiting};
 use super::resend::{Resend, gives_up, next_syn};
 use super::{Ev, World};
-use crate::base::{Dur, SimTime, address};
+use crate::base::{Address, Dur, SimTime};
 use crate::redis::{Addr, Input, Message, access::is_loopback_only, pubsub::published};
 use crate::trace::{ConnId, FactId, HostId};
 
@@ -13,7 +13,7 @@ impl World {
 
     pub(super) fn connect(&mut self, host: HostId, id: ConnId, addr: Addr, tag: u32, at: SimTime) {
         let addr = Addr { ip: self.names.located(addr.ip), ..addr };
-        if let Some(time) = address::name(addr.ip).and_then(|name| self.names.lost_lookup(&name))
+        if let Some(time) = addr.ip.host_name().and_then(|name| self.names.lost_lookup(name))
             && self.hosts[host].server().is_some()
         {
             // The name does not resolve, so a server blocks until the lookup fails. Sentinels have
@@ -21,19 +21,15 @@ impl World {
             self.hold(host, time);
         }
         // The process may be down, but its machine is still at that address.
-        let found = self
-            .listeners
-            .get(&addr.number())
-            .or_else(|| self.machines.get(&addr.number()))
-            .copied();
+        let found = self.listeners.get(&addr).or_else(|| self.machines.get(&addr)).copied();
         let (server, bus) = found.unwrap_or((host, false));
         let zones_differ = self.hosts[host].place.zone != self.hosts[server].place.zone;
         let real = matches!(self.hosts[host].program, Some(Program::Outside(_)));
         self.net.open(id, Attempt { client: host, server, bus, zones_differ, real, tag, at });
         if found.is_some() {
             self.send_syn(id, at);
-        } else if address::name(addr.ip).is_some()
-            || self.hosts.iter().any(|h| h.ip == addr.ip && h.power != Power::Off)
+        } else if addr.ip.host_name().is_some()
+            || self.hosts.iter().any(|h| h.address() == addr.ip && h.power != Power::Off)
         {
             // The name does not resolve, or the machine is running but none of its nodes uses this
             // port.
@@ -79,7 +75,7 @@ impl World {
         self.queue.push(self.now + back, Ev::SynAck { conn: id, generation });
         let source =
             self.hosts[from].server().map(|s| &s.conf.bind_source_addr).filter(|ip| !ip.is_empty());
-        let ip = source.and_then(|ip| address::read(ip)).unwrap_or(self.hosts[from].ip);
+        let ip = source.and_then(|ip| Address::parse_ip(ip)).unwrap_or(self.hosts[from].address());
         let peer = Addr { ip, port: 40000 + (id.0 % 20000) as u16 };
         // Simulated clients are trusted. Servers, sentinels and real programs have to authenticate.
         let stranger = |p: &Program| {
@@ -99,7 +95,7 @@ impl World {
             Some(Program::Sentinel(s)) => &s.conf,
             _ => return true,
         };
-        let same_machine = address::is_loopback(to.ip)
+        let same_machine = to.address().is_loopback()
             || to.ip == from.ip
             || (to.place.host.is_some() && to.place.host == from.place.host);
         same_machine || !is_loopback_only(conf)

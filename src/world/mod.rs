@@ -68,10 +68,10 @@ use net::Network;
 use plan::Plan;
 use queue::Queue;
 
-/// The host at each [address](Addr::number), and whether the address is its cluster bus port. Every
+/// The host at each address, and whether the address is its cluster bus port. Every
 /// node tries to reconnect to each stopped node ten times a second, so lookups must be fast. The
 /// order of the map is never used.
-type Addresses = rustc_hash::FxHashMap<u64, (HostId, bool)>;
+type Addresses = rustc_hash::FxHashMap<Addr, (HostId, bool)>;
 
 /// The complete state of a simulated deployment at one point in its run.
 #[derive(Clone, Debug)]

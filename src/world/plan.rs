@@ -5,7 +5,7 @@ use std::sync::{Arc, LazyLock};
 use std::{collections::BTreeSet, net::Ipv4Addr};
 
 use super::net::NetModel;
-use crate::base::{Dur, Lang, Quantiles, address};
+use crate::base::{Address, Dur, Lang, Quantiles};
 use crate::params::{Config, MonitorConf, SentinelConf};
 use crate::redis::rules::{Rules, Version};
 use crate::redis::server::command;
@@ -99,7 +99,7 @@ impl Plan {
     /// redis: redis-cli.c clusterManagerOptimizeAntiAffinity @7.0.15
     pub fn has_random_pairs(&self) -> bool {
         let Formation::RedisCli { replicas } = self.formation else { return false };
-        let ips: BTreeSet<Ipv4Addr> = self.nodes.iter().map(|n| n.ip).collect();
+        let ips: BTreeSet<Address> = self.nodes.iter().map(NodeSpec::address).collect();
         let mut named: BTreeSet<&str> = BTreeSet::new();
         for step in &self.steps {
             match &step.action {
@@ -216,19 +216,23 @@ impl NodeSpec {
             rules: RULES.clone(),
         }
     }
+    pub(crate) fn address(&self) -> Address {
+        self.ip.into()
+    }
     pub fn addr(&self) -> Addr {
-        Addr { ip: self.ip, port: self.conf.port }
+        Addr { ip: self.address(), port: self.conf.port }
     }
     /// Returns whether the node listens at this address, which may be a host name.
-    pub fn is_at(&self, ip: Ipv4Addr, port: u16) -> bool {
+    pub(crate) fn listens_at(&self, Addr { ip, port }: Addr) -> bool {
         self.conf.port == port
-            && (self.ip == ip || address::name(ip).is_some_and(|name| self.is_called(&name)))
+            && (self.address() == ip || ip.host_name().is_some_and(|name| self.is_called(name)))
     }
     /// Returns the host names of the node's machine, including the announced ones.
     pub fn aliases(&self) -> impl Iterator<Item = &str> {
         let announced = [&self.conf.cluster_announce_hostname, &self.conf.replica_announce_ip];
-        let announced =
-            announced.into_iter().filter(|name| !name.is_empty() && address::read(name).is_none());
+        let announced = announced
+            .into_iter()
+            .filter(|name| !name.is_empty() && Address::parse_ip(name).is_none());
         announced.chain(&self.place.host).chain(&self.names).map(String::as_str)
     }
     /// Returns whether the node or its machine has this name.

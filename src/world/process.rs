@@ -53,19 +53,17 @@ impl World {
                     let mut sentinel = Sentinel::boot(&mut cx, conf, watched, &disk, h.pid);
                     sentinel.access = access;
                     h.program = Some(Program::Sentinel(Box::new(sentinel)));
-                    self.listeners.insert(spec.addr().number(), (host, false));
+                    self.listeners.insert(spec.addr(), (host, false));
                 } else {
                     let mut server = Server::boot(&mut cx, conf, &disk, h.pid);
                     server.sessions.access = access;
                     if self.copies.is_some() {
                         server.persist.aof.keep_commands();
                     }
-                    self.listeners.insert(spec.addr().number(), (host, false));
+                    self.listeners.insert(spec.addr(), (host, false));
                     if server.cluster_enabled {
-                        self.listeners.insert(
-                            Addr { ip: spec.ip, port: spec.cport() }.number(),
-                            (host, true),
-                        );
+                        self.listeners
+                            .insert(Addr { ip: spec.address(), port: spec.cport() }, (host, true));
                     }
                     h.program = Some(Program::Server(Box::new(server)));
                 }

@@ -90,7 +90,7 @@ impl Pattern {
             About::Node(id) => w.names.owner(id),
             About::Host(id) => Some(id),
             About::Address(at) => {
-                let here = |n: &NodeSpec| n.is_at(at.ip, at.port);
+                let here = |n: &NodeSpec| n.listens_at(at.into());
                 w.plan.nodes.iter().position(here).map(|i| HostId(i as u32))
             }
         })

@@ -31,11 +31,11 @@ macro_rules! context {
         $crate::redis::Cx {
             now: $host.clock.read($world.now),
             host: $id,
-            ip: $host.ip,
+            ip: $host.address(),
             seed: $world.key,
             boot: $host.boots,
             names: &mut $world.names,
-            trace: &mut $world.trace,
+            trace: $crate::redis::Recorder::new(&mut $world.trace, $world.now),
             cause: $crate::trace::FactId::NONE,
             rules: &$host.rules,
             machine: &$world.plan.host.machine,
@@ -44,7 +44,6 @@ macro_rules! context {
             nodes_conf: &mut $host.disk.nodes_conf,
             out: &mut $world.outbox,
             conns: &mut $world.conns,
-            at: $world.now,
             rewrite: &$world.plan.host.rewrite,
             spent: $crate::base::Dur::ZERO,
         }
@@ -200,7 +199,7 @@ impl World {
         }
         let mut ended = Vec::new();
         if reads && !h.inbox.is_empty() {
-            ended = read_all(program, &mut cx, &mut h.inbox, &mut self.net, &mut self.queue);
+            ended = read_all(program, &mut cx, &mut h.inbox, &mut self.net, &mut self.queue, now);
         }
         if program.waits_for().is_none() {
             for t in &mut h.timers {
@@ -356,9 +355,9 @@ fn read_all(
     inbox: &mut Inbox,
     net: &mut Network,
     queue: &mut Queue,
+    now: SimTime,
 ) -> Vec<ConnId> {
     let host = cx.host;
-    let now = cx.at;
     let mut rounds = sort_by_read(inbox, cx.rules.replication.reuses_buffer);
     let mut ended = Vec::new();
     while let Some((mut input, cause)) = next_input(inbox, program.waits_for()) {

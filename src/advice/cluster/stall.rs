@@ -56,7 +56,7 @@ fn stall_of(w: &World, diagnosis: &Diagnosis, master: HostId, id: NodeId) -> Opt
         Gate::Suspicion
     };
     let at = w.names.endpoint_of(row.endpoint);
-    let ip = at.ip.map(crate::base::address::shown).unwrap_or_default();
+    let ip = at.ip.map(|ip| ip.to_string()).unwrap_or_default();
     let line = format!("{ip}:{}@{} {}", at.port, at.cport, flags_text(row.flags));
     Some(Stall { gate, witness, line })
 }

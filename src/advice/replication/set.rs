@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::advice::diagnosis::has_run;
-use crate::base::{Id as _, address};
+use crate::base::{Address, Id as _};
 use crate::params::{Config, MonitorConf};
 use crate::redis::Addr;
 use crate::redis::sentinel::Sentinel;
@@ -116,7 +116,7 @@ pub(super) fn master_of(w: &World, replica: HostId) -> Option<Addr> {
 }
 
 fn configured_master(conf: &Config) -> Option<Addr> {
-    conf.replicaof.as_ref().map(|of| Addr { ip: address::host(&of.host), port: of.port })
+    conf.replicaof.as_ref().map(|of| Addr { ip: Address::parse(&of.host), port: of.port })
 }
 
 /// Returns the node that a server follows, or would follow if it started.
@@ -139,7 +139,7 @@ fn upstreams(w: &World, server: HostId) -> impl Iterator<Item = HostId> {
 fn monitored(w: &World, sentinel: HostId) -> Vec<(String, Addr)> {
     let mut masters = Vec::new();
     for monitor in w.plan.nodes[sentinel.index()].sentinel.iter().flat_map(|conf| &conf.masters) {
-        let at = Addr { ip: address::host(&monitor.host), port: monitor.port };
+        let at = Addr { ip: Address::parse(&monitor.host), port: monitor.port };
         masters.push((monitor.name.clone(), at));
     }
     if let Some(running) = w.sentinel(sentinel) {

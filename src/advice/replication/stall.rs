@@ -2,7 +2,6 @@
 
 use super::set::ReplicationSet;
 use crate::advice::diagnosis::{Diagnosis, ProblemKind, Stall};
-use crate::base::address;
 use crate::explain::gate::Gate;
 use crate::redis::sentinel::state::{FailoverState, InstanceFlags};
 use crate::trace::Fact;
@@ -20,7 +19,7 @@ pub(in crate::advice) fn stall(w: &World, diagnosis: &Diagnosis) -> Option<Stall
         if has(&set, ProblemKind::OutOfReach) {
             let (witness, sentinel, group) = set.watchers(w).next()?;
             let at = sentinel.current_address(group);
-            let line = format!("address={}:{}", address::shown(at.ip), at.port);
+            let line = format!("address={}:{}", at.ip, at.port);
             return Some(Stall { gate: Gate::Clients, witness, line });
         }
     }

@@ -30,7 +30,7 @@ impl Monitor {
                 }
             }
             sentinel::Kind::Selected => {
-                let here = |n: &NodeSpec| n.is_at(about.at.ip, about.at.port);
+                let here = |n: &NodeSpec| n.listens_at(about.at.into());
                 let chosen = w.plan.nodes.iter().position(here).map(|i| HostId(i as u32));
                 if let Some(chosen) = chosen.filter(|h| self.unsynced.contains(h)) {
                     let who = w.names.host_name(e.host);
@@ -74,8 +74,7 @@ impl Monitor {
             for &g in &observer.order {
                 let mut known = observer.groups[g].replicas.iter().map(|&r| &observer.instances[r]);
                 let exists = |at: Addr| {
-                    w.last_host_at(at).is_some()
-                        || w.plan.nodes.iter().any(|n| n.is_at(at.ip, at.port))
+                    w.last_host_at(at).is_some() || w.plan.nodes.iter().any(|n| n.listens_at(at))
                 };
                 if let Some(phantom) = known.find(|r| !exists(r.addr)) {
                     let seen = violation::PHANTOM.of(&[&w.names.host_name(host), &phantom.name]);

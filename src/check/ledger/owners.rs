@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use crate::base::{Id as _, address};
+use crate::base::{Address, Id as _};
 use crate::redis::{Addr, registry::ClaimId, server::Server};
 use crate::slot::{SLOTS, SlotSet};
 use crate::trace::HostId;
@@ -201,7 +201,7 @@ fn named_masters(w: &World) -> Vec<HostId> {
         for master in &running.as_ref().unwrap_or(file).masters {
             let rank = (master.config_epoch, running.is_some());
             if newest.get(&master.name).is_none_or(|(best, _)| rank > *best) {
-                let at = Addr { ip: address::host(&master.host), port: master.port };
+                let at = Addr { ip: Address::parse(&master.host), port: master.port };
                 newest.insert(master.name.clone(), (rank, at));
             }
         }

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::cluster::{mechanisms, why};
 use super::plan::Rehearsed;
-use crate::base::{Dur, SimTime, address};
+use crate::base::{Dur, SimTime};
 use crate::cli::ending::Ending;
 use crate::explain::recap::Recap;
 use crate::explain::sentinel::{self, Attempt, Placement, placements_now};
@@ -143,7 +143,7 @@ fn attempt_json(attempt: &Attempt, recap: &Recap, w: &World) -> Value {
     });
     let choice = attempt.choice.iter().map(|replica| {
         json!({
-            "address": format!("{}:{}", address::shown(replica.at.ip), replica.at.port), "priority": replica.priority,
+            "address": format!("{}:{}", replica.at.address(), replica.at.port), "priority": replica.priority,
             "offset": replica.offset,
             "runid": replica.runid, "not_possible": replica.unfit.map(|u| u.text()),
         })

@@ -2,7 +2,7 @@
 //! further host failures the deployment survives.
 
 use super::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
-use crate::base::{SimTime, address, listed, tr};
+use crate::base::{SimTime, listed, tr};
 use crate::explain::recap::Recap;
 use crate::explain::sentinel::{Attempt, Clock, Placement, analyse, placements_now};
 use crate::redis::Addr;
@@ -107,9 +107,9 @@ fn add_choice(report: &mut Report, w: &World, attempt: &Attempt) {
         Column::left(""),
     ]);
     for replica in &attempt.choice {
-        let name = match w.host_at(Addr { ip: replica.at.ip, port: replica.at.port }) {
+        let name = match w.host_at(Addr::from(replica.at)) {
             Some(host) => w.names.host_name(host).into(),
-            None => format!("{}:{}", address::shown(replica.at.ip), replica.at.port),
+            None => format!("{}:{}", replica.at.address(), replica.at.port),
         };
         let unfit = replica.unfit.map(|why| tr!("not suitable: {}", "不合适：{}", why.text()));
         table.row([

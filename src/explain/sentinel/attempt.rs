@@ -7,7 +7,7 @@ use super::{
     steps,
     votes::ledger,
 };
-use crate::base::{SimTime, address, tr};
+use crate::base::{SimTime, tr};
 use crate::explain::recap::{KeyMoment, Recap};
 use crate::explain::story::{Index, Story};
 use crate::redis::registry::Registry;
@@ -57,14 +57,14 @@ pub(super) fn watches(node: &NodeSpec, group: &str) -> bool {
 /// Returns the data node at an address.
 pub(super) fn node_at(story: Story<'_>, at: Place) -> Option<HostId> {
     let found =
-        story.plan.nodes.iter().position(|n| n.sentinel.is_none() && n.is_at(at.ip, at.port));
+        story.plan.nodes.iter().position(|n| n.sentinel.is_none() && n.listens_at(at.into()));
     found.map(|i| HostId(i as u32))
 }
 
 /// Returns the name of the node at an address, or the address if there is none.
 pub(super) fn called(story: Story<'_>, at: Place) -> String {
     let name = node_at(story, at).map(|h| story.names.host_name(h).to_string());
-    name.unwrap_or_else(|| format!("{}:{}", address::shown(at.ip), at.port))
+    name.unwrap_or_else(|| format!("{}:{}", at.address(), at.port))
 }
 
 /// The context needed to analyse one failover attempt.

@@ -1,7 +1,7 @@
 //! Extracts the sentinels' view of each master from a simulated world.
 
 use super::attempt::event;
-use crate::base::{Id as _, Lang, address, localized};
+use crate::base::{Address, Id as _, Lang, localized};
 use crate::explain::summary::{Lost, stopped_at};
 use crate::explain::watch::{KnownReplica, MonitoredMaster, Peer, Sentinel, UnresolvedName};
 use crate::params::{MonitorConf, SentinelConf};
@@ -64,8 +64,8 @@ pub(super) fn watches(w: &World, when: Horizon) -> Vec<MonitoredMaster> {
         watch.is_down = seems_down && !(runs && is_replica);
         watch.lost_name = w.node_hosts().find_map(|h| {
             let s = w.sentinel(h)?;
-            let name = address::name(s.master(s.group(&watch.group)?).host)?;
-            let lookup = w.names.lost_lookup(&name)?;
+            let name = s.master(s.group(&watch.group)?).host.host_name()?;
+            let lookup = w.names.lost_lookup(name)?;
             let is_recognised = w.hosts[h].rules.sentinel.names_again;
             Some(UnresolvedName { name: name.to_string(), lookup, is_recognised })
         });
@@ -84,13 +84,13 @@ fn sentinel(
     let name = w.names.host_name(sentinel_host).to_string();
     let running = w.sentinel(sentinel_host).and_then(|s| Some((s, s.group(&monitor.name)?)));
     let now = w.hosts[sentinel_host].clock.read(w.now()).ms() as i64;
-    let master = w.host_at(Addr { ip: address::host(&monitor.host), port: monitor.port });
+    let master = w.host_at(Addr { ip: Address::parse(&monitor.host), port: monitor.port });
     let heir = |(host, port): &(String, u16)| {
-        let node = w.host_at(Addr { ip: address::host(host), port: *port });
+        let node = w.host_at(Addr { ip: Address::parse(host), port: *port });
         // While a replica is cut off from its master, its data only gets older.
         let is_cut_off = node.zip(master).is_some_and(|(a, b)| is_cut(w, a, b));
         let known = running.and_then(|(s, g)| {
-            let is = |x: &&_| s.announced(**x) == Addr { ip: address::host(host), port: *port };
+            let is = |x: &&_| s.announced(**x) == Addr { ip: Address::parse(host), port: *port };
             Some((s, g, *s.groups[g].replicas.iter().find(is)?))
         });
         let judge = if when == Horizon::Now || is_cut_off { known } else { None };
@@ -120,7 +120,7 @@ fn sentinel(
     // Late in a failover, `m` already names the promoted replica, while the flags are still those
     // of the old master.
     let has_flag = |flag: InstanceFlags| {
-        let at = Addr { ip: address::host(&monitor.host), port: monitor.port };
+        let at = Addr { ip: Address::parse(&monitor.host), port: monitor.port };
         running.is_some_and(|(s, g)| s.master(g).is(flag) && s.announced(s.groups[g].me) == at)
     };
     Sentinel {
@@ -140,7 +140,7 @@ fn sentinel(
 
 /// Returns the name of the node at an address, falling back to the address itself.
 fn called(w: &World, host: &str, port: u16) -> String {
-    let node = w.host_at(Addr { ip: address::host(host), port });
+    let node = w.host_at(Addr { ip: Address::parse(host), port });
     node.map_or_else(|| format!("{host}:{port}"), |h| w.names.host_name(h).to_string())
 }
 

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use serde::Serialize;
 
 use super::known::{Horizon, reaches, watches};
-use crate::base::{Lang, address, localized};
+use crate::base::{Address, Lang, localized};
 use crate::explain::watch::{MonitoredMaster, Peer, Prospect, Sentinel};
+use crate::redis::Addr;
 use crate::trace::Level;
 use crate::world::World;
 use crate::world::plan::{Formation, NodeSpec, Plan};
@@ -103,7 +104,7 @@ fn host_of(node: &NodeSpec) -> &str {
 
 /// Returns whether a configured address refers to the node.
 fn is_at(node: &NodeSpec, host: &str, port: u16) -> bool {
-    node.is_at(address::host(host), port)
+    node.listens_at(Addr { ip: Address::parse(host), port })
 }
 
 /// Returns a `[sentinel, replica, replica's master]` triple for each sentinel that mistakenly

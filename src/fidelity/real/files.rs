@@ -4,7 +4,6 @@
 use std::fmt::Write as _;
 use std::sync::Arc;
 
-use crate::base::address;
 use crate::files::shell_quote;
 use crate::params::{SentinelConf, directive};
 use crate::resp::quote_if_needed;
@@ -60,8 +59,7 @@ pub fn homes(plan: &Plan, seed: u64) -> Vec<Home> {
 
 /// Returns the content of redis.conf or sentinel.conf.
 fn conf(node: &NodeSpec) -> String {
-    let mut out =
-        format!("port {}\nbind {}\nprotected-mode no\n", node.conf.port, address::shown(node.ip));
+    let mut out = format!("port {}\nbind {}\nprotected-mode no\n", node.conf.port, node.address());
     out += "dir ./\npidfile redis.pid\nlogfile redis.log\n";
     // Redis logs PFAIL only at this level.
     out += "loglevel debug\n";

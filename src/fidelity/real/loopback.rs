@@ -3,8 +3,8 @@
 use std::{net::Ipv4Addr, sync::Arc};
 
 use super::proxy;
-use crate::base::tr;
-use crate::base::{Dur, address};
+use crate::base::Dur;
+use crate::base::{Address, tr};
 use crate::params::{Config, ReplicaOf, SentinelConf};
 use crate::redis::{Addr, tools::clients::ClientSpec};
 use crate::scenario::step_text;
@@ -42,12 +42,12 @@ pub fn placed(plan: &Plan, ports: &[u16]) -> Plan {
 
 /// Like [`placed`], but keeps the clients that write to one node.
 pub(super) fn placed_with_writers(plan: &Plan, ports: &[u16]) -> Plan {
-    let new = |&port: &u16| Addr { ip: Ipv4Addr::LOCALHOST, port };
+    let new = |&port: &u16| Addr { ip: Address::LOCALHOST, port };
     let moves: Vec<(Addr, Addr)> =
         plan.nodes.iter().map(NodeSpec::addr).zip(ports.iter().map(new)).collect();
     let mut plan = plan.clone();
     for (node, &(_, to)) in plan.nodes.iter_mut().zip(&moves) {
-        node.ip = to.ip;
+        node.ip = to.ip.into();
         node.conf = Arc::new(conf(&node.conf, to.port, &moves));
         node.sentinel = node.sentinel.as_ref().map(|s| Arc::new(sentinel(s, &moves)));
     }
@@ -161,7 +161,7 @@ pub fn is_talk(action: &Action) -> bool {
 // ---- helpers ----
 
 fn moved(host: &str, port: u16, moves: &[(Addr, Addr)]) -> Option<Addr> {
-    let ip = address::read(host)?;
+    let ip = Address::parse_ip(host)?;
     moves.iter().find(|(from, _)| *from == Addr { ip, port }).map(|&(_, to)| to)
 }
 

@@ -338,7 +338,7 @@ impl Recorder {
         let pause = self.uniform(0.2, 1.2);
         self.sleep(pause);
         self.t0 = self.now();
-        let ip = self.w.hosts[M1].ip.to_string();
+        let ip = self.w.hosts[M1].address().to_string();
         let port = PORT.to_string();
         self.ask(R1, &["REPLICAOF", &ip, &port], false);
         if let Some(at) = self.wait_connected(false, 0.002) {

@@ -510,7 +510,7 @@ impl<'a> Recorder<'a> {
         self.inject();
         self.kill(self.master);
         if let Some((_, event)) = self.wait_event(kind, 40.0) {
-            let at = event.about.map(|a| Addr { ip: a.at.ip, port: a.at.port });
+            let at = event.about.map(|about| Addr::from(about.at));
             if let Some(victim) = self.replicas.iter().copied().find(|&r| Some(self.addr(r)) == at)
             {
                 self.kill(victim);

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use super::suggestion;
-use crate::base::{Dur, Lang, Rng, address, localized, tr};
+use crate::base::{Dur, Lang, Rng, localized, tr};
 use crate::redis::rules::Version;
 use crate::redis::tools::{cli::master_range, clients::ClientSpec};
 use crate::report::with_help;
@@ -274,7 +274,7 @@ pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
     // Since Redis 7.2, CLUSTER FORGET propagates to all nodes, so every node needs a MEET.
     let lost = plan.nodes.iter().filter(|n| forgotten.contains(&format!("{{{}.id}}", n.name)));
     let meet = lost.flat_map(|lost| {
-        let line = format!("CLUSTER MEET {} {}", address::shown(lost.ip), lost.conf.port);
+        let line = format!("CLUSTER MEET {} {}", lost.address(), lost.conf.port);
         let others = plan.nodes.iter().filter(|n| n.name != lost.name && n.start.is_by_itself());
         others.map(move |n| Step { at: at + BLACKLIST_TIME, action: command(&n.name, &line) })
     });
@@ -568,7 +568,7 @@ impl FaultGenerator<'_> {
             // which would be a misconfiguration in any version.
             let mut own = server.conf.replica_announce_ip.clone();
             if own.is_empty() {
-                own = address::shown(server.ip);
+                own = server.address().to_string();
             }
             let line = format!("CONFIG SET bind-source-addr 127.0.0.6 replica-announce-ip {own}");
             self.command(at, &server.name, &line);
@@ -591,7 +591,7 @@ impl FaultGenerator<'_> {
         self.command(
             met,
             &node.name,
-            &format!("CLUSTER MEET {} {}", address::shown(master.ip), master.conf.port),
+            &format!("CLUSTER MEET {} {}", master.address(), master.conf.port),
         );
         let then = self.later(met, 5000);
         self.command(then, &node.name, &format!("CLUSTER REPLICATE {{{}.id}}", master.name));

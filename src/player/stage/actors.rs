@@ -24,11 +24,7 @@ impl Scene<'_> {
         let address = nodes.get(host).map_or(String::new(), |node| {
             let address = node.addr();
             let is_shared = nodes.iter().filter(|n| n.addr().port == address.port).count() > 1;
-            if is_shared {
-                crate::base::address::shown(address.ip)
-            } else {
-                format!(":{}", address.port)
-            }
+            if is_shared { address.ip.to_string() } else { format!(":{}", address.port) }
         });
         let name = self.name(host);
         Actor {

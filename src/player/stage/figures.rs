@@ -302,11 +302,11 @@ impl Scene<'_> {
         };
         let mut dump = vec![disk.rdb.as_ref().map_or_else(none, |rdb| self.contents(&rdb.data))];
         let mut log = vec![match disk.aof.as_ref().map(|aof| &aof.written) {
-            Some(crate::redis::Held::Data(data)) => self.contents(data),
-            Some(crate::redis::Held::Then(_)) if self.world.dataset(host).keys() == 0 => {
+            Some(crate::redis::StoredData::Data(data)) => self.contents(data),
+            Some(crate::redis::StoredData::AsOf(_)) if self.world.dataset(host).keys() == 0 => {
                 self.span(localized("{0} keys", "{0} 个键"), &[&0], Ink::Warn)
             }
-            Some(crate::redis::Held::Then(_)) => {
+            Some(crate::redis::StoredData::AsOf(_)) => {
                 self.span(localized("every write so far", "到目前为止的每次写入"), &[], Ink::Text)
             }
             None if self.world.server(host).is_some_and(|server| server.conf.appendonly) => {

@@ -7,7 +7,7 @@ use super::process::Process;
 use super::reasons::missing_files;
 use super::server::Server;
 use super::variables::{is_unknown, shown};
-use crate::base::{address, tr};
+use crate::base::{Address, tr};
 use crate::explain::summary::some_names;
 use crate::params::{
     Config, DIRECTIVES, Directive, Kind, MonitorConf, Source, directive, ignored, later, nearest,
@@ -223,7 +223,7 @@ fn sentinels(
     }
     let mut hosts = first.server.sentinel_lines("monitor").filter_map(|line| line.get(1));
     if hosts.any(|host| {
-        address::read(host).is_none() && deployment.nodes[0].names.contains(&host.as_str())
+        Address::parse_ip(host).is_none() && deployment.nodes[0].names.contains(&host.as_str())
     }) {
         remarks.assume(tr!(
             "Names always resolve. Docker drops the name of a stopped container, which can stall \

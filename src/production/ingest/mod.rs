@@ -37,9 +37,9 @@ pub(crate) mod warnings;
 mod watched;
 
 use std::collections::{BTreeMap, VecDeque};
-use std::{net::Ipv4Addr, ops::RangeInclusive};
+use std::ops::RangeInclusive;
 
-use crate::base::{Id, SimTime, tr};
+use crate::base::{Address, Id, SimTime, tr};
 use crate::params::Config;
 use crate::redis::registry::{NodeName, Registry};
 use crate::text::paste::log::Unwrapper;
@@ -233,7 +233,7 @@ fn join<S: Source>(
     let mut names = Registry::default();
     let writers = writers(logs, &looked);
     for writer in &writers {
-        names.add_host(&writer.name, Ipv4Addr::LOCALHOST);
+        names.add_host(&writer.name, Address::LOCALHOST);
     }
     let called: Vec<&str> = writers.iter().map(|writer| writer.name.as_str()).collect();
     let looks: Vec<&ProcessScan> =
@@ -365,9 +365,8 @@ fn name_the_lost(events: &[Event], looks: &[&ProcessScan], names: &mut Registry)
         let called =
             looks.iter().filter_map(|l| l.mentioned.get(&id)).find(|name| !name.is_empty());
         let called = called.map_or_else(|| format!("{}~", &id[..8]), Clone::clone);
-        let host = names
-            .find_host(&called)
-            .unwrap_or_else(|| names.add_host(&called, Ipv4Addr::LOCALHOST));
+        let host =
+            names.find_host(&called).unwrap_or_else(|| names.add_host(&called, Address::LOCALHOST));
         names.set_owner(node, host);
     }
 }
@@ -401,7 +400,7 @@ fn faults(
         let host = match names.find_host(&fault.node).or(node.and_then(|n| names.owner(n))) {
             Some(host) => host,
             _ if node.is_some() || is_address => {
-                let host = names.add_host(&fault.node, Ipv4Addr::LOCALHOST);
+                let host = names.add_host(&fault.node, Address::LOCALHOST);
                 if let Some(node) = node {
                     names.set_owner(node, host);
                 }

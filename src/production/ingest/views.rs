@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::verdict::Quote;
-use crate::base::{Dur, address::shown, listed, tr};
+use crate::base::{Dur, listed, tr};
 use crate::redis::registry::Registry;
 use crate::report::counted;
 use crate::trace::HostId;
@@ -57,7 +57,7 @@ pub(super) struct Views {
 }
 
 pub(super) fn address(at: &Place) -> String {
-    format!("{}:{}", shown(at.ip), at.port)
+    format!("{}:{}", at.address(), at.port)
 }
 
 /// Returns the address of the new master in a `+switch-master` event.

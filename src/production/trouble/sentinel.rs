@@ -399,7 +399,7 @@ fn add_roles(picture: &mut Picture, roster: &Roster<'_>) {
         else {
             continue;
         };
-        let ip = picture.nodes[master].spec.ip.to_string();
+        let ip = picture.nodes[master].spec.address().to_string();
         let port = PORT.to_string();
         let quorum = own.quorum.to_string();
         let down_after = own.down_after_ms.to_string();
@@ -446,7 +446,7 @@ fn add_roles(picture: &mut Picture, roster: &Roster<'_>) {
                 ),
             });
             if let Some(master) = upstream {
-                let line = format!("REPLICAOF {} {PORT}", picture.nodes[master].spec.ip);
+                let line = format!("REPLICAOF {} {PORT}", picture.nodes[master].spec.address());
                 picture.latest.push(picture.command(server, &line));
             }
             picture.opinions.clear();

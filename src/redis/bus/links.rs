@@ -4,7 +4,7 @@
 //! with two exceptions: a PONG in reply to PING or MEET, and a PING in reply to MFSTART, use the
 //! link on which the request arrived.
 
-use std::net::Ipv4Addr;
+use crate::base::Address;
 
 use super::node::{Flags, Heartbeat, Node};
 use super::packet::{Body, Kind, Packet};
@@ -106,7 +106,7 @@ impl Bus {
         let endpoint = cx.names.endpoint_of(self.row(node).endpoint);
         cx.note(Level::Debug, || Fact::LinkConnected {
             node: self.id(node),
-            ip: endpoint.ip.unwrap_or(Ipv4Addr::UNSPECIFIED),
+            ip: endpoint.ip.unwrap_or(Address::UNSPECIFIED),
             cport: endpoint.cport,
         });
     }
@@ -121,7 +121,7 @@ impl Bus {
         let endpoint = cx.names.endpoint_of(self.row(node).endpoint);
         cx.note(Level::Debug, || Fact::LinkRefused {
             node: self.id(node),
-            ip: endpoint.ip.unwrap_or(Ipv4Addr::UNSPECIFIED),
+            ip: endpoint.ip.unwrap_or(Address::UNSPECIFIED),
             cport: endpoint.cport,
         });
     }

@@ -1,6 +1,6 @@
 //! Which nodes belong to the cluster, and at which addresses: CLUSTER MEET, FORGET and RESET.
 
-use std::net::Ipv4Addr;
+use crate::base::Address;
 
 use super::node::{Flags, ME, Node, Row};
 use super::packet::{Kind, Packet};
@@ -20,7 +20,7 @@ impl Bus {
     /// running.
     ///
     /// redis: clusterStartHandshake @7.0.15
-    pub fn start_handshake(&mut self, cx: &mut Cx<'_>, ip: Ipv4Addr, port: u16, cport: u16) {
+    pub fn start_handshake(&mut self, cx: &mut Cx<'_>, ip: Address, port: u16, cport: u16) {
         let endpoint = cx.names.endpoint(Endpoint { ip: Some(ip), port, cport });
         if self.rows().any(|row| row.in_handshake() && row.endpoint == endpoint) {
             return;
@@ -173,7 +173,7 @@ impl Bus {
         self.row_mut(node).endpoint = cx.names.endpoint(endpoint);
         self.free_link(cx, node);
         self.row_mut(node).flags.remove(Flags::NOADDR);
-        let ip = endpoint.ip.unwrap_or(Ipv4Addr::UNSPECIFIED);
+        let ip = endpoint.ip.unwrap_or(Address::UNSPECIFIED);
         cx.emit(Fact::AddressUpdated { node: self.id(node), ip, port: endpoint.port });
         if self.my_master() == Some(node) {
             self.order_replication_of(cx, node);
@@ -200,6 +200,6 @@ impl Bus {
 /// deviates: Redis gets the peer address from the socket; the model looks up the host that owns the
 /// node id.
 fn announced_endpoint(names: &Registry, packet: &Packet) -> Endpoint {
-    let peer = names.owner(packet.sender).map_or(Ipv4Addr::LOCALHOST, |host| names.host_ip(host));
+    let peer = names.owner(packet.sender).map_or(Address::LOCALHOST, |host| names.host_ip(host));
     Endpoint { ip: Some(packet.myip.unwrap_or(peer)), port: packet.port, cport: packet.cport }
 }

@@ -52,7 +52,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use super::registry::{Endpoint, NodeName};
 use super::{Cx, rules::MeetRetry};
-use crate::base::{Rng, address, rng::Counter};
+use crate::base::{Address, Rng, rng::Counter};
 use crate::params::{Config, GOSSIP_SHARE};
 use crate::redis::request::Command;
 use crate::slot::SlotSet;
@@ -92,7 +92,7 @@ pub struct Host {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Order {
     /// Become (or stay) a replica of this address. redis: replicationSetMaster @7.0.15
-    Follow { ip: std::net::Ipv4Addr, port: u16 },
+    Follow { ip: Address, port: u16 },
     /// Become a master. redis: replicationUnsetMaster @7.0.15
     Lead,
     /// Recompute the cluster state after the preceding orders.
@@ -365,7 +365,7 @@ impl Bus {
 fn announced(conf: &Config) -> Endpoint {
     let unless_zero = |announced: u16, own: u16| if announced != 0 { announced } else { own };
     Endpoint {
-        ip: address::read(&conf.cluster_announce_ip),
+        ip: Address::parse_ip(&conf.cluster_announce_ip),
         port: unless_zero(conf.cluster_announce_port, conf.port),
         cport: unless_zero(conf.cluster_announce_bus_port, conf.bus_port() as u16),
     }

@@ -154,7 +154,7 @@ impl NodesImage {
             let shard =
                 line.aux.iter().find_map(|aux| NodeName::from_hex(aux.strip_prefix("shard-id=")?));
             image.tells_shards |= shard.is_some();
-            let ip = (!line.ip.is_empty()).then(|| address::host(&line.ip));
+            let ip = (!line.ip.is_empty()).then(|| Address::parse(&line.ip));
             let mut slots = SlotSet::EMPTY;
             for &(first, last) in line.slots.iter() {
                 slots.insert_range(first..=last);
@@ -209,7 +209,7 @@ impl NodeLine {
         shard: Option<NodeId>,
     ) -> String {
         let endpoint = names.endpoint_of(self.endpoint);
-        let ip = endpoint.ip.map_or(String::new(), address::shown);
+        let ip = endpoint.ip.map_or(String::new(), |ip| ip.to_string());
         let master = self.master.map_or("-".into(), |id| names.node_name(id).to_string());
         let mut host = self.hostname.as_deref().map_or(String::new(), |h| format!(",{h}"));
         if let Some(shard) = shard {

@@ -5,7 +5,8 @@
 //!
 //! redis: cluster.h clusterMsg @7.0.15; sizes in bytes as measured on the wire.
 
-use std::{net::Ipv4Addr, sync::Arc};
+use crate::base::Address;
+use std::sync::Arc;
 
 use super::node::{Flags, ME};
 use super::{Bus, Host, gossip::Gossip};
@@ -126,7 +127,7 @@ pub struct Packet {
     pub config_epoch: u64,
     pub offset: i64,
     /// The announced address, if `cluster-announce-ip` is set.
-    pub myip: Option<Ipv4Addr>,
+    pub myip: Option<Address>,
     pub hostname: Option<Arc<str>>,
     /// Length in bytes of the ping extensions other than `hostname` and `forgotten`.
     pub extensions: u32,

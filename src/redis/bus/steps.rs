@@ -31,7 +31,7 @@
 //! again with these rules. A test also checks that the output changes if the first rule keeps its
 //! Redis 7.0 value.
 
-use std::net::Ipv4Addr;
+use crate::base::Address;
 
 use super::node::{Flags, Heartbeat, ME, Node};
 use super::nodes_conf::{NodeLine, NodesImage, flags_text};
@@ -490,7 +490,7 @@ impl Steps {
                 self.turn(|bus, cx, host| bus.start_manual_failover(cx, host, how))
             }
             ["MEET", ip] => {
-                let ip: Ipv4Addr = ip.parse().expect("an address");
+                let ip: Address = ip.parse().expect("an address");
                 self.turn(|bus, cx, _| bus.start_handshake(cx, ip, PORT, CPORT))
             }
             ["FORGET", who] => {

@@ -13,7 +13,7 @@ pub mod stream;
 use std::sync::Arc;
 
 use super::{Addr, Cx, Databases, Rdb, ReplId};
-use crate::base::{Bytes, Hex, Rng, address};
+use crate::base::{Address, Bytes, Hex, Rng};
 use crate::params::{Config, RDB_CHANNEL};
 use crate::redis::request::Command;
 use crate::trace::{ConnId, NodeId};
@@ -24,7 +24,7 @@ use stream::Backlog;
 #[derive(Clone, Debug)]
 pub struct ReplicaLink {
     pub conn: ConnId,
-    pub ip: std::net::Ipv4Addr,
+    pub ip: Address,
     pub port: u16,
     pub state: ReplicaState,
     pub ack_offset: i64,
@@ -118,7 +118,7 @@ impl ReplicaLink {
     /// Returns the replica's name in log messages.
     pub fn name(&self) -> String {
         if self.port == 0 {
-            format!("{}:<unknown-replica-port>", address::shown(self.ip))
+            format!("{}:<unknown-replica-port>", self.ip)
         } else {
             self.addr().bracketed()
         }

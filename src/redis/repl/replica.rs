@@ -73,7 +73,7 @@ impl Repl {
             cx.emit(Fact::CachedMasterMade);
         }
         self.state = LinkState::Connect;
-        cx.emit(Fact::ConnectingToMaster { ip: addr.ip, port: addr.port, again: false });
+        cx.emit(Fact::ConnectingToMaster { ip: addr.ip.into(), port: addr.port, again: false });
         self.connect(cx);
     }
 
@@ -175,7 +175,7 @@ impl Repl {
             _ => {}
         }
         if self.state == LinkState::Connect {
-            cx.emit(Fact::ConnectingToMaster { ip: addr.ip, port: addr.port, again: false });
+            cx.emit(Fact::ConnectingToMaster { ip: addr.ip.into(), port: addr.port, again: false });
             self.connect(cx);
         }
         if self.state == LinkState::Connected {
@@ -217,7 +217,7 @@ impl Repl {
         self.state = LinkState::Connect;
         self.forget_transfer(cx);
         if again && let Some(addr) = self.masterhost {
-            cx.emit(Fact::ReconnectingToMaster { ip: addr.ip, port: addr.port });
+            cx.emit(Fact::ReconnectingToMaster { ip: addr.ip.into(), port: addr.port });
             self.connect(cx);
         }
     }
@@ -283,7 +283,7 @@ impl Repl {
         self.down_since = Some(cx.now.unix());
         self.state = LinkState::Connect;
         if let Some(addr) = self.masterhost {
-            cx.emit(Fact::ConnectingToMaster { ip: addr.ip, port: addr.port, again: true });
+            cx.emit(Fact::ConnectingToMaster { ip: addr.ip.into(), port: addr.port, again: true });
             self.connect(cx);
         }
     }

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::{Cx, GroupId, Sentinel, SentinelNote, address};
+use super::{Cx, GroupId, Sentinel, SentinelNote};
 use crate::params::{MonitorConf, SentinelConf};
 use crate::redis::DiskWrite;
 
@@ -80,7 +80,7 @@ impl Sentinel {
         let master = self.master(group_id);
         let current = self.current_master(group_id);
         let at = self.announced(current);
-        let mut conf = MonitorConf::new(&*group.name, address::shown(at.ip), at.port, group.quorum);
+        let mut conf = MonitorConf::new(&*group.name, at.ip.to_string(), at.port, group.quorum);
         conf.down_after_ms = master.down_after;
         conf.failover_timeout_ms = group.failover_timeout;
         conf.parallel_syncs = group.parallel_syncs;
@@ -96,12 +96,12 @@ impl Sentinel {
             // The promoted replica was saved as the master, so list the old master as a replica
             // instead.
             let addr = self.announced(if replica_id == current { group.me } else { replica_id });
-            conf.replicas.push((address::shown(addr.ip), addr.port));
+            conf.replicas.push((addr.ip.to_string(), addr.port));
         }
         for &peer_id in &group.sentinels {
             let at = self.announced(peer_id);
             if let Some(id) = &self.instances[peer_id].runid {
-                conf.sentinels.push((address::shown(at.ip), at.port, id.to_string()));
+                conf.sentinels.push((at.ip.to_string(), at.port, id.to_string()));
             }
         }
         conf

@@ -168,7 +168,7 @@ impl Sentinel {
                 continue;
             }
             let id = if seeks_vote { self.myid.clone() } else { "*".into() };
-            let ip = address::shown(announced.ip);
+            let ip = announced.ip.to_string();
             let port = announced.port.to_string();
             let epoch = self.current_epoch.to_string();
             let words = ["SENTINEL", "is-master-down-by-addr", &ip, &port, &epoch, &id];

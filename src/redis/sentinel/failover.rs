@@ -178,7 +178,7 @@ impl Sentinel {
             return;
         }
         let to = self.announced(replica_id);
-        let host = address::shown(to.ip);
+        let host = to.ip.to_string();
         let port = to.port.to_string();
         let ms = left.to_string();
         let cause = std::mem::replace(&mut cx.cause, self.groups[group_id].because);
@@ -345,8 +345,8 @@ impl Sentinel {
         instance_id: InstanceId,
         to: Option<Addr>,
     ) {
-        let (host, port) = to
-            .map_or(("NO".into(), "ONE".into()), |to| (address::shown(to.ip), to.port.to_string()));
+        let (host, port) =
+            to.map_or(("NO".into(), "ONE".into()), |to| (to.ip.to_string(), to.port.to_string()));
         self.send(cx, instance_id, Pending::Discard, &["MULTI"]);
         if self.instances[instance_id].failover_since.is_some() {
             // SLAVEOF is rejected during a FAILOVER.

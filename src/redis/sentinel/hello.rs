@@ -7,10 +7,9 @@ use memchr::memchr_iter;
 
 use super::state::Hello;
 use super::{
-    Addr, Cx, Detail, GroupId, HELLO_CHANNEL, InstanceId, Kind, Ms, Pending, Sentinel, address,
-    place,
+    Addr, Cx, Detail, GroupId, HELLO_CHANNEL, InstanceId, Kind, Ms, Pending, Sentinel, place,
 };
-use crate::base::Bytes;
+use crate::base::{Address, Bytes};
 use crate::params::sentinel::{atoi, strtoull};
 use crate::redis::request::{Command, request};
 use crate::trace::sentinel::Place;
@@ -41,12 +40,12 @@ impl Sentinel {
     fn hello(&self, instance_id: InstanceId, master: Addr) -> Command {
         let group = self.group_of(instance_id);
         // In Redis, this is the local address of the connection.
-        let ip = self.settings.announce_ip.clone().unwrap_or_else(|| address::shown(self.ip));
+        let ip = self.settings.announce_ip.clone().unwrap_or_else(|| self.ip.to_string());
         let port = Some(self.settings.announce_port)
             .filter(|&port| port != 0)
             .unwrap_or(self.conf.port.into());
         let me = format!("{ip},{port},{},{}", self.myid, self.current_epoch);
-        let at = format!("{},{}", address::shown(master.ip), master.port);
+        let at = format!("{},{}", master.ip, master.port);
         let payload = format!("{me},{},{at},{}", group.name, group.config_epoch);
         request(&[self.mapped(instance_id, "PUBLISH"), HELLO_CHANNEL, &payload])
     }
@@ -177,8 +176,8 @@ impl Sentinel {
             return;
         }
         self.event(cx, Kind::ConfigUpdate, Some(sender), Detail::None);
-        let host = address::host(ip);
-        let to = Place { ip: host, port: new.port };
+        let host = Address::parse(ip);
+        let to = place(Addr { ip: host, port: new.port });
         self.event(cx, Kind::Switch, Some(me), Detail::Switch { from: place(old), to });
         self.change_address(cx, group_id, new, host);
         self.reconfig_script(cx, group_id, "observer", old, self.announced(me));

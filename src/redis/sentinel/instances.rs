@@ -1,12 +1,13 @@
 //! Monitored masters, replicas and sentinels: adding, finding, removing and resetting them.
 
-use std::{net::Ipv4Addr, sync::Arc};
+use std::sync::Arc;
 
 use super::state::{Group, Instance, InstanceFlags, Link, PeerInfo, SlaveInfo};
 use super::{
     Addr, Cx, Detail, FailoverState, GroupId, InstanceId, Kind, Ms, Role, Sentinel, Watched,
     address,
 };
+use crate::base::Address;
 use crate::params::sentinel::{
     BAD_PORT, DUPLICATE_MASTER, DUPLICATE_REPLICA, DUPLICATE_SENTINEL, UNRESOLVED,
 };
@@ -17,7 +18,7 @@ const SLAVE_PRIORITY: i64 = 100;
 
 impl Sentinel {
     /// Resolves a host and port. With `keep`, a name that fails to resolve because its host is down
-    /// yields a placeholder address instead of an error.
+    /// is kept, and is not an error.
     ///
     /// # Errors
     /// Redis's error message.
@@ -33,12 +34,12 @@ impl Sentinel {
         keep: bool,
     ) -> Result<Addr, &'static str> {
         let port = u16::try_from(port).map_err(|_| BAD_PORT)?;
-        let ip = match address::read(host) {
+        let ip = match Address::parse_ip(host) {
             None if self.settings.resolve_hostnames => match cx.names.lost_lookup(host) {
                 Some(time) => {
                     // The lookup blocks the event loop.
                     cx.busy(time);
-                    (keep && cx.rules.sentinel.names_again).then(|| address::host(host))
+                    (keep && cx.rules.sentinel.names_again).then(|| Address::parse(host))
                 }
                 None => cx.names.resolve(host),
             },
@@ -69,7 +70,7 @@ impl Sentinel {
         host: &str,
         now: Ms,
     ) -> InstanceId {
-        let host = address::host(host);
+        let host = Address::parse(host);
         let down_after = match kind {
             Watched::Master => self.periods.default_down_after,
             _ => self.master(group).down_after,
@@ -157,7 +158,7 @@ impl Sentinel {
             return Err(DUPLICATE_REPLICA);
         }
         let shown = if self.settings.announce_hostnames {
-            Addr { ip: address::host(host), ..addr }
+            Addr { ip: Address::parse(host), ..addr }
         } else {
             addr
         };
@@ -320,7 +321,7 @@ impl Sentinel {
         cx: &mut Cx<'_>,
         group_id: GroupId,
         to: Addr,
-        host: Ipv4Addr,
+        host: Address,
     ) {
         let me = self.groups[group_id].me;
         let all = self.groups[group_id]
@@ -329,7 +330,7 @@ impl Sentinel {
             .copied()
             .chain([me])
             .map(|instance_id| &self.instances[instance_id]);
-        let others: Vec<(Ipv4Addr, u16)> = all
+        let others: Vec<(Address, u16)> = all
             .filter(|other| other.addr != to)
             .map(|other| (other.host, other.addr.port))
             .collect();
@@ -341,7 +342,7 @@ impl Sentinel {
         master.s_down_since = None;
         for (host, port) in others {
             if let Ok(replica_id) =
-                self.add_replica(cx, group_id, &address::shown(host), i64::from(port))
+                self.add_replica(cx, group_id, &host.to_string(), i64::from(port))
             {
                 self.event(cx, Kind::Slave, Some(replica_id), Detail::None);
             }

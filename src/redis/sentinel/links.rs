@@ -44,7 +44,7 @@ impl Sentinel {
         let port = i64::from(instance.addr.port);
         if is_closed && self.settings.resolve_hostnames && cx.rules.sentinel.names_again {
             // The host name may now resolve to a different address.
-            if let Ok(found) = self.resolve(cx, &address::shown(host), port, false) {
+            if let Ok(found) = self.resolve(cx, &host.to_string(), port, false) {
                 self.instances[instance_id].addr = found;
             }
         }

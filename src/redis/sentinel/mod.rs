@@ -36,7 +36,7 @@ use self::state::{
 };
 use super::access::Access;
 use super::{Addr, Cx, Disk, Effect, Input, Message, Timer, pubsub::PubSub};
-use crate::base::{Dur, Rng, address};
+use crate::base::{Address, Dur, Rng};
 use crate::params::{Config, SentinelConf};
 use crate::redis::request::{Command, request};
 use crate::resp::Value;
@@ -122,7 +122,7 @@ pub struct Sentinel {
     started_unix: u64,
     connections: u64,
     commands: u64,
-    ip: std::net::Ipv4Addr,
+    ip: Address,
     pub access: Access,
     /// Incremented whenever a setting that affects hello messages changes.
     hello_version: u32,

@@ -6,9 +6,9 @@
 //! masters, replicas and sentinels are in the order in which they were discovered.
 
 use super::{Addr, ConnId, Watched};
-use std::{collections::VecDeque, net::Ipv4Addr, sync::Arc};
+use std::{collections::VecDeque, sync::Arc};
 
-use crate::base::Bytes;
+use crate::base::{Address, Bytes};
 use crate::id_type;
 use crate::redis::request::Command;
 use crate::trace::FactId;
@@ -75,8 +75,8 @@ pub struct Instance {
     pub name: Arc<str>,
     pub runid: Option<Arc<str>>,
     pub addr: Addr,
-    /// The configured IP address, or the placeholder address of a configured host name.
-    pub host: Ipv4Addr,
+    /// The configured IP address or host name.
+    pub host: Address,
     pub link: LinkId,
     /// When the instance last accepted a hello message that this sentinel published.
     pub last_pub: Ms,
@@ -273,8 +273,7 @@ impl Instance {
     pub fn is_master(&self) -> bool {
         self.kind == Watched::Master
     }
-    /// Returns whether the instance has this address. `addr` may also be the placeholder address
-    /// for a host name.
+    /// Returns whether the instance has this address. `addr` may also have a host name.
     ///
     /// redis: sentinelAddrOrHostnameEqual @7.0.15
     pub(super) fn is_at(&self, addr: Addr) -> bool {
@@ -335,5 +334,5 @@ impl<I: crate::base::Id, T> std::ops::IndexMut<I> for Slab<I, T> {
 }
 
 pub fn place(addr: Addr) -> Place {
-    Place { ip: addr.ip, port: addr.port }
+    Place { ip: addr.ip.into(), port: addr.port }
 }

@@ -5,8 +5,8 @@ use std::{collections::BTreeMap, sync::Arc};
 use super::migrate::Sockets;
 use super::persist::Persist;
 use super::stats::Stats;
-use super::{Addr, Config, Cx, Databases, Fact, LinkState, Server, address};
-use crate::base::Release;
+use super::{Addr, Config, Cx, Databases, Fact, LinkState, Server};
+use crate::base::{Address, Release};
 use crate::redis::bus::{Bus, node::ME};
 use crate::redis::repl::{Repl, random_replid};
 use crate::redis::{Disk, rules::Replication};
@@ -107,12 +107,12 @@ impl Server {
     /// Resolves a host name or IP address. `None` if the name is unknown.
     ///
     /// redis: anetResolve @7.0.15
-    /// deviates: the name of a simulated host is resolved once, here. Any other host name gets a
-    /// placeholder address, which is resolved at each connection attempt.
+    /// deviates: the name of a simulated host is resolved once, here. Any other host name is kept,
+    /// and resolved at each connection attempt.
     pub(super) fn address(&self, cx: &Cx<'_>, host: &str, port: u16) -> Option<Addr> {
         let found = cx.names.resolve(host)?;
         let by_name = host != "localhost" && cx.names.find_host(host).is_none();
-        Some(Addr { ip: if by_name { address::host(host) } else { found }, port })
+        Some(Addr { ip: if by_name { Address::parse(host) } else { found }, port })
     }
 
     /// Claims unassigned slots that have keys on this node. Slots that have keys here but belong to

@@ -2,9 +2,8 @@
 //! and the cluster bus. Connections are cached for ten seconds after their last use.
 
 use super::command::{Caller, Reply};
-use super::{
-    Addr, Bytes, Command, ConnId, Cx, Dur, Effect, Fact, Message, Server, Timer, Value, address,
-};
+use super::{Addr, Bytes, Command, ConnId, Cx, Dur, Effect, Fact, Message, Server, Timer, Value};
+use crate::base::Address;
 use crate::redis::{Input, data::keyspace::rdb::dump};
 use std::collections::BTreeMap;
 
@@ -134,9 +133,9 @@ impl Server {
             cx.close(old.conn);
         }
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        // An unresolvable host name keeps its placeholder address, so filter out placeholders.
-        let ip = address::told(&text(&migration.request.host)).map(|ip| cx.names.located(ip));
-        let ip = ip.filter(|&ip| address::name(ip).is_none());
+        // An address that is still a host name did not resolve.
+        let ip = Address::from_reply(&text(&migration.request.host)).map(|ip| cx.names.located(ip));
+        let ip = ip.filter(|&ip| ip.host_name().is_none());
         let (Some(ip), Ok(port)) = (ip, text(&migration.request.port).parse()) else {
             self.migration = None;
             return Some(no_connection());

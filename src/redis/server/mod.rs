@@ -24,7 +24,7 @@ pub mod stats;
 #[cfg(test)]
 mod steps;
 
-use std::{collections::BTreeMap, net::Ipv4Addr, sync::Arc};
+use std::{collections::BTreeMap, sync::Arc};
 
 use self::idle::Duty;
 pub use self::idle::IdleRuns;
@@ -36,7 +36,7 @@ use super::bus::{Bus, Host, Order, links::LinkTag, packet::Packet, receive::Link
 use super::repl::replica::{Apply, MASTER_TAG};
 use super::repl::{LinkState, Repl};
 use super::{Addr, Cx, Effect, Input, Message, Timer, pubsub::Table};
-use crate::base::{Bytes, Dur, address};
+use crate::base::{Address, Bytes, Dur};
 use crate::params::Config;
 use crate::redis::data::{keyspace::Databases, script::Scripts};
 use crate::redis::request::Command;
@@ -72,7 +72,7 @@ pub struct Server {
     pub repl: Repl,
     pub bus: Option<Bus>,
     pub db: Databases,
-    pub ip: Ipv4Addr,
+    pub ip: Address,
     pub pid: u32,
     pub run_id: [u8; 20],
     pub started_unix: u64,
@@ -288,7 +288,10 @@ impl Server {
             Input::Timer(Timer::Cron | Timer::Tick(_) | Timer::SyncIo) | Input::Boot(_) => {}
             Input::Accepted { conn, bus: true, peer, .. } => {
                 cx.tag(conn, LinkTag::Stranger.pack());
-                cx.note(Level::Debug, || Fact::LinkAccepted { ip: peer.ip, port: peer.port });
+                cx.note(Level::Debug, || Fact::LinkAccepted {
+                    ip: peer.ip.into(),
+                    port: peer.port,
+                });
             }
             Input::Accepted { conn, peer, trusted, .. } => self.accepted(cx, conn, peer, trusted),
             Input::Connected { conn, tag: SLOTS_TAG } => self.migration_connected(cx, conn, None),

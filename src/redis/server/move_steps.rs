@@ -179,7 +179,7 @@ impl Steps {
                     self.send(host, conn, message)
                 }
                 Effect::Connect(conn, addr, tag) => {
-                    let to = usize::from(addr.ip.octets()[3]) - 1;
+                    let to = (0..255).find(|&host| address(host) == addr.ip).expect("a host");
                     let bus = addr.port > BUS;
                     if self.servers.get(to).is_none_or(Option::is_none) {
                         let error = "Connection refused";

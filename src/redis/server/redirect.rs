@@ -1,7 +1,7 @@
 //! Redirection of clients: MOVED, ASK, CROSSSLOT, TRYAGAIN and CLUSTERDOWN.
 
 use super::command::{CommandFlags, Spec};
-use super::{Bytes, Cx, Server, Value, address, dispatch::CombinedFlags, key_slot};
+use super::{Bytes, Cx, Server, Value, dispatch::CombinedFlags, key_slot};
 use crate::params::EndpointType;
 use crate::redis::bus::node::Flags;
 use crate::redis::data::keyspace::Keyspace;
@@ -152,7 +152,7 @@ impl Server {
         let row = bus.find(node).map(|r| bus.row(r));
         let endpoint = cx.names.endpoint_of(row.map(|row| row.endpoint).unwrap_or_default());
         let at = match self.conf.cluster_preferred_endpoint_type {
-            EndpointType::Ip => endpoint.ip.map_or(String::new(), address::shown),
+            EndpointType::Ip => endpoint.ip.map_or(String::new(), |ip| ip.to_string()),
             EndpointType::Hostname => {
                 row.and_then(|row| row.rare().hostname.as_deref()).unwrap_or("?").into()
             }

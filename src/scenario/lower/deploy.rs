@@ -1,6 +1,6 @@
 //! Converts the deployment: nodes with their configuration and location, and the network.
 
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::IpAddr;
 use std::{collections::BTreeMap, ops::Range, path::Path, sync::Arc};
 
 use serde_spanned::Spanned;
@@ -9,7 +9,7 @@ use super::super::schema::{self, Form, Latency, Named, Setting, StartWord, Words
 use super::super::units;
 use super::layout::role_key;
 use super::{Lower, MAX_NODES, Problem, access, span, too_many};
-use crate::base::{Dur, Localized, Quantiles, address, localized, tr};
+use crate::base::{Address, Dur, Localized, Quantiles, localized, tr};
 use crate::files;
 use crate::files::lookalike::strays;
 use crate::params::{
@@ -312,7 +312,7 @@ impl Lower {
             };
             self.settings(&mut conf, &mut access, &cluster.config, i == 0);
             self.nodes.push(NodeSpec {
-                ip: ips.get(i).copied().unwrap_or(Ipv4Addr::LOCALHOST),
+                ip: ips.get(i).copied().unwrap_or(Address::LOCALHOST).into(),
                 place: Place {
                     host: pick(&cluster.hosts, i),
                     rack: pick(&cluster.racks, i),
@@ -328,8 +328,8 @@ impl Lower {
 
     /// Returns an address for each node, given a single address, a pattern such as `127.0.1.N`, or
     /// a list.
-    pub(super) fn ips(&mut self, ips: Option<&Spanned<Words>>, total: usize) -> Vec<Ipv4Addr> {
-        let Some(ips) = ips else { return vec![Ipv4Addr::LOCALHOST; total] };
+    pub(super) fn ips(&mut self, ips: Option<&Spanned<Words>>, total: usize) -> Vec<Address> {
+        let Some(ips) = ips else { return vec![Address::LOCALHOST; total] };
         let Words(list) = ips.get_ref();
         if let [one] = list.as_slice() {
             let text = one.get_ref();
@@ -343,7 +343,7 @@ impl Lower {
                 let nth = |i: usize| {
                     if text.contains(':') { i + 1 } else { 256 * (i / 250) + i % 250 + 1 }
                 };
-                return (0..total).map(|i| address::after(first, nth(i) as u32)).collect();
+                return (0..total).map(|i| first.after(nth(i) as u32)).collect();
             }
             return self.ip(one).map_or(Vec::new(), |ip| vec![ip; total]);
         }
@@ -367,7 +367,7 @@ impl Lower {
         list.iter().filter_map(|ip| self.ip(ip)).collect()
     }
 
-    pub(super) fn ip(&mut self, text: &Spanned<String>) -> Option<Ipv4Addr> {
+    pub(super) fn ip(&mut self, text: &Spanned<String>) -> Option<Address> {
         let help = tr!(
             "write an address such as \"10.0.0.1\" or \"fd00::1\"; in `ips`, \"10.0.0.N\" gives \
              each node its own",
@@ -375,7 +375,7 @@ impl Lower {
              每个节点会各得一个地址"
         );
         let word = text.get_ref();
-        address::read(word).or_else(|| {
+        Address::parse_ip(word).or_else(|| {
             self.reject(
                 text.span(),
                 tr!("`{word}` is not an IP address", "`{word}` 不是 IP 地址"),
@@ -481,18 +481,19 @@ impl Lower {
         conf.port = self.nodes.iter().map(|n| n.conf.port).max().unwrap_or(6999).wrapping_add(1);
         let ip = match self.nodes.as_slice() {
             [first, second, ..] if first.ip != second.ip => {
-                let mut last = self.nodes.iter().map(|n| n.ip).max().unwrap_or(first.ip);
-                if address::shown(last).contains(':') {
-                    last = self.nodes[self.nodes.len() - 1].ip;
+                let mut last =
+                    self.nodes.iter().map(NodeSpec::address).max().unwrap_or(first.address());
+                if matches!(last, Address::V6(_)) {
+                    last = self.nodes[self.nodes.len() - 1].address();
                 }
-                address::after(last, 1)
+                last.after(1)
             }
-            [first, ..] => first.ip,
-            [] => Ipv4Addr::LOCALHOST,
+            [first, ..] => first.address(),
+            [] => Address::LOCALHOST,
         };
         let access = self.nodes.first().map_or_else(Access::default, |n| n.access.clone());
         let rules = self.rules.clone();
-        self.nodes.push(NodeSpec { ip, access, rules, ..NodeSpec::new(own_name, conf) });
+        self.nodes.push(NodeSpec { ip: ip.into(), access, rules, ..NodeSpec::new(own_name, conf) });
         self.nodes.len() - 1
     }
 
@@ -543,7 +544,9 @@ impl Lower {
         spec.conf = Arc::new(conf);
         spec.rules = rules;
         spec.access = access;
-        spec.ip = ip.unwrap_or(spec.ip);
+        if let Some(ip) = ip {
+            spec.ip = ip.into();
+        }
         let Place { host, rack, zone } = &mut spec.place;
         for (mine, given) in [(host, &node.host), (rack, &node.rack), (zone, &node.zone)] {
             if given.is_some() {
@@ -591,7 +594,7 @@ impl Lower {
                 (n.cport(), localized("bus port", "总线端口")),
             ];
             for (port, what) in ports.into_iter().take(1 + usize::from(n.conf.cluster_enabled)) {
-                let at = Addr { ip: n.ip, port };
+                let at = Addr { ip: n.address(), port };
                 if let Some((other, its)) = taken.insert(at, (n.name.clone(), what)) {
                     conflicts.push(tr!(
                         "the {its} of {} and the {what} of {} are both {at}",
@@ -639,9 +642,7 @@ impl Lower {
             let mut fixed =
                 n.conf.bind.iter().filter_map(|a| a.trim_start_matches('-').parse::<IpAddr>().ok());
             let reaches = |ip: IpAddr| {
-                ip.is_unspecified()
-                    || ip.is_loopback()
-                    || address::read(&ip.to_string()) == Some(n.ip)
+                ip.is_unspecified() || ip.is_loopback() || Address::from_ip(ip) == n.address()
             };
             !n.conf.bind.iter().any(|a| a.contains('*'))
                 && fixed.clone().next().is_some()
@@ -649,7 +650,7 @@ impl Lower {
         };
         if let Some(n) = self.nodes.iter().find(elsewhere) {
             let bind = n.conf.bind.join(" ");
-            let ip = address::shown(n.ip);
+            let ip = n.address();
             let text = tr!(
                 "`bind {bind}` has no effect, because the simulated address is {ip}. Set addresses \
                  with `ips`",

@@ -7,7 +7,8 @@
 use std::sync::Arc;
 
 use super::Lower;
-use crate::base::{Lang, address, listed, tr};
+use crate::base::{Address, Lang, listed, tr};
+use crate::redis::Addr;
 use crate::world::{net::NetModel, plan::NodeSpec};
 
 impl Lower {
@@ -95,7 +96,8 @@ impl Lower {
                 }
                 let is_here = |host: &str, port: u16, id: &str| {
                     sentinels().any(|(n, s)| {
-                        n.is_at(address::host(host), port) || s.myid.as_deref() == Some(id)
+                        n.listens_at(Addr { ip: Address::parse(host), port })
+                            || s.myid.as_deref() == Some(id)
                     })
                 };
                 for (host, port, _) in
@@ -136,8 +138,9 @@ impl Lower {
 
     /// Returns a message explaining why no server was found at an address.
     fn absence(&self, host: &str, port: u16) -> String {
-        let ip = address::host(host);
-        let is_there = |n: &&NodeSpec| n.sentinel.is_none() && (n.ip == ip || n.is_called(host));
+        let ip = Address::parse(host);
+        let is_there =
+            |n: &&NodeSpec| n.sentinel.is_none() && (n.address() == ip || n.is_called(host));
         match self.nodes.iter().find(is_there) {
             Some(n) if self.files == 0 => tr!(
                 "{} listens on port {} there, because ports count up unless `config = {{ port = \
@@ -150,7 +153,7 @@ impl Lower {
             Some(n) => {
                 tr!("{} listens on port {} there", "那里的 {} 监听的是端口 {}", n.name, n.conf.port)
             }
-            None if address::name(ip).is_some() => {
+            None if ip.host_name().is_some() => {
                 tr!(
                     "no host of the scenario has this name (see `hosts`)",
                     "场景中没有叫这个名字的主机（见 `hosts`）"

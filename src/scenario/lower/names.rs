@@ -1,10 +1,9 @@
 //! Resolves host names in configuration files, and rejects names that look the same.
 
-use std::net::Ipv4Addr;
-
 use super::Lower;
-use crate::base::{address, tr};
+use crate::base::{Address, tr};
 use crate::files::lookalike::{twins, variants};
+use crate::redis::Addr;
 use crate::world::plan::NodeSpec;
 
 impl Lower {
@@ -48,8 +47,8 @@ impl Lower {
 
     /// Returns the index of the server with this host and port.
     pub(super) fn known_at(&self, host: &str, port: u16) -> Option<usize> {
-        let ip = if host == "localhost" { Ipv4Addr::LOCALHOST } else { address::host(host) };
-        self.nodes.iter().position(|n| n.sentinel.is_none() && n.is_at(ip, port))
+        let ip = if host == "localhost" { Address::LOCALHOST } else { Address::parse(host) };
+        self.nodes.iter().position(|n| n.sentinel.is_none() && n.listens_at(Addr { ip, port }))
     }
 
     /// Like [`Lower::known_at`], but an unknown host name matches a master if that is the only
@@ -59,7 +58,7 @@ impl Lower {
         if let Some(found) = self.known_at(host, port) {
             return Some(found);
         }
-        address::name(address::host(host))?;
+        Address::parse(host).host_name()?;
         if self.nodes.iter().any(|n| n.is_called(host)) {
             return None;
         }

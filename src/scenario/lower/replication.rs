@@ -1,12 +1,12 @@
 //! Converts the `[replication]` table of a scenario.
 
-use std::{net::Ipv4Addr, sync::Arc};
+use std::sync::Arc;
 
 use serde_spanned::Spanned;
 
 use super::super::schema::{self, Follow};
 use super::{Lower, MAX_NODES, deploy::files_for_nodes};
-use crate::base::{address, tr};
+use crate::base::{Address, tr};
 use crate::params::ReplicaOf;
 use crate::world::plan::Formation;
 
@@ -58,7 +58,7 @@ impl Lower {
         if follow && !by_files {
             for i in 1..deployed {
                 let master = &self.nodes[if table.chain { i - 1 } else { 0 }];
-                let of = ReplicaOf { host: address::shown(master.ip), port: master.conf.port };
+                let of = ReplicaOf { host: master.address().to_string(), port: master.conf.port };
                 Arc::make_mut(&mut self.nodes[i].conf).replicaof = Some(of);
             }
         }
@@ -73,15 +73,15 @@ impl Lower {
     fn masters_resolve(&mut self, overrides: &[Spanned<schema::Node>]) {
         for i in 0..self.nodes.len() {
             let Some(of) = self.nodes[i].conf.replicaof.clone() else { continue };
-            if address::read(&of.host).is_some() {
+            if Address::parse_ip(&of.host).is_some() {
                 continue;
             }
             let found = match of.host.as_str() {
-                "localhost" => Some(Ipv4Addr::LOCALHOST),
-                name => self.nodes.iter().find(|n| n.name == name).map(|n| n.ip),
+                "localhost" => Some(Address::LOCALHOST),
+                name => self.nodes.iter().find(|n| n.name == name).map(|n| n.address()),
             };
             if let Some(ip) = found {
-                let of = ReplicaOf { host: address::shown(ip), ..of };
+                let of = ReplicaOf { host: ip.to_string(), ..of };
                 Arc::make_mut(&mut self.nodes[i].conf).replicaof = Some(of);
             } else if self.server_at(&of.host, of.port).is_none() {
                 let name = self.nodes[i].name.clone();

@@ -1,13 +1,13 @@
 //! Converts `[sentinel]`, which configures the sentinels either inline or through sentinel.conf
 //! files.
 
-use std::{net::Ipv4Addr, sync::Arc};
+use std::sync::Arc;
 
 use serde_spanned::Spanned;
 
 use super::super::schema::{self, Milliseconds};
 use super::{Lower, MAX_NODES, deploy::NodeConfig, span};
-use crate::base::{Dur, address, tr};
+use crate::base::{Address, Dur, tr};
 use crate::explain::sentinel::watched_replicas;
 use crate::params::{
     Config, MonitorConf, SENTINEL_PORT, SentinelConf, ignored_by_sentinel, parse_sentinel_conf,
@@ -92,7 +92,7 @@ impl Lower {
                 }
             };
             self.nodes.push(NodeSpec {
-                ip: ips.get(i).copied().unwrap_or(Ipv4Addr::LOCALHOST),
+                ip: ips.get(i).copied().unwrap_or(Address::LOCALHOST).into(),
                 sentinel: Some(Arc::new(sentinel)),
                 place: Place {
                     host: pick(&settings.hosts, i),
@@ -172,7 +172,7 @@ impl Lower {
         let name = settings.master.as_ref().map_or(DEFAULT_MASTER_NAME, |n| n.get_ref());
         let quorum =
             self.number(&settings.quorum, 1..=99, "quorum").unwrap_or(count as i64 / 2 + 1);
-        let mut monitor = MonitorConf::new(name, address::shown(master.ip), master.port, quorum);
+        let mut monitor = MonitorConf::new(name, master.ip.to_string(), master.port, quorum);
         let mut set = |field: &mut i64, value: &Option<Spanned<i64>>, key: &str| {
             *field = self.number(value, 1..=86_400_000, key).unwrap_or(*field);
         };
@@ -248,7 +248,7 @@ impl Lower {
             let s = &s.name;
             let watched = &watched.name;
             let of = &master.name;
-            let at = format!("{} {}", address::shown(master.ip), master.conf.port);
+            let at = format!("{} {}", master.address(), master.conf.port);
             self.notes.push(tr!(
                 "{s} monitors {watched}, which is a replica of {of}. It should monitor the master, \
                  {of} at {at}",

@@ -7,7 +7,7 @@ use serde_spanned::Spanned;
 use super::super::schema::{self, Do, Words};
 use super::super::{Question, typed};
 use super::{Lower, MAX_STEPS, NODE_EXAMPLE, too_many};
-use crate::base::{Dur, address, localized, tr};
+use crate::base::{Dur, localized, tr};
 use crate::check::happening::happening;
 use crate::params::choices;
 use crate::redis::server::command;
@@ -214,7 +214,7 @@ impl Lower {
                     self.conflict(version.span(), "version", "ip");
                 }
                 let action = |node| match (ip, version) {
-                    (Some(ip), _) => Action::Move { node, ip, wipe },
+                    (Some(ip), _) => Action::Move { node, ip: ip.into(), wipe },
                     (None, Some(version)) => Action::Upgrade { node, version, wipe },
                     (None, None) => Action::Restart { node, wipe },
                 };
@@ -460,7 +460,7 @@ impl Lower {
         match what {
             "id" => word,
             "ip" if self.moving.contains(&node.name) => word,
-            "ip" => address::shown(node.ip),
+            "ip" => node.address().to_string(),
             "port" => node.conf.port.to_string(),
             "bus-port" => node.cport().to_string(),
             _ => {

@@ -4,7 +4,7 @@
 use std::{net::Ipv4Addr, sync::Arc};
 
 use super::{list, put, put_if, put_some, quoted, signed, table, time};
-use crate::base::{Dur, Quantiles, address, tr};
+use crate::base::{Address, Dur, Quantiles, tr};
 use crate::params::{
     Config, DIRECTIVES, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf, directive,
 };
@@ -20,7 +20,7 @@ use crate::world::plan::{Formation, NodeLayout, NodeSpec, Place, Plan, Start};
 struct Inherited {
     conf: Config,
     rules: Arc<versions::Rules>,
-    ip: Ipv4Addr,
+    ip: Address,
     place: Place,
     /// The number of `user` and `rename-command` lines.
     access_lines: usize,
@@ -51,7 +51,7 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), String> {
         let base = Inherited {
             conf: head.given(i),
             rules: first.rules.clone(),
-            ip: n.ip,
+            ip: n.address(),
             place: given_place(&deployed, n),
             access_lines: 0,
         };
@@ -68,7 +68,7 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), String> {
         let base = Inherited {
             conf,
             rules: first.rules.clone(),
-            ip: Ipv4Addr::UNSPECIFIED,
+            ip: Address::UNSPECIFIED,
             place: Place::default(),
             access_lines: first.access.lines.len(),
         };
@@ -82,7 +82,7 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), String> {
         let base = Inherited {
             conf,
             rules: sentinels[0].rules.clone(),
-            ip: n.ip,
+            ip: n.address(),
             place: given_place(&sentinels, n),
             access_lines: 0,
         };
@@ -226,7 +226,7 @@ impl DeploymentTable<'_> {
         }
         if !conf.cluster_enabled && i > 0 && self.plan.formation != Formation::None {
             let master = if self.chain() { i - 1 } else { 0 };
-            let host = address::shown(self.deployed[master].ip);
+            let host = self.deployed[master].address().to_string();
             let port = self.deployed[0].conf.port.saturating_add(master as u16);
             conf.replicaof = Some(ReplicaOf { host, port });
         }
@@ -236,7 +236,7 @@ impl DeploymentTable<'_> {
 
 fn follows(node: &NodeSpec) -> Option<Addr> {
     let of = node.conf.replicaof.as_ref()?;
-    Some(Addr { ip: address::read(&of.host)?, port: of.port })
+    Some(Addr { ip: Address::parse_ip(&of.host)?, port: of.port })
 }
 
 /// Returns the directives that all nodes set to the same value, except `port`, `cluster-enabled`
@@ -274,17 +274,19 @@ fn rules(out: &mut String, own: &versions::Rules, given: &versions::Rules) {
 /// Formats the addresses of the nodes. Uses a single address or a pattern such as `10.0.0.N` if
 /// possible, otherwise a list.
 fn addresses(nodes: &[&NodeSpec]) -> String {
-    let first = nodes[0].ip;
-    if nodes.iter().all(|n| n.ip == first) {
-        return quoted(&address::shown(first));
+    let first = nodes[0].address();
+    if nodes.iter().all(|n| n.address() == first) {
+        return quoted(&first.to_string());
     }
-    let [a, b, c, _] = first.octets();
-    let start = u32::from(Ipv4Addr::new(a, b, c, 0));
-    let nth = |i: usize| Ipv4Addr::from(start + (256 * (i / 250) + i % 250 + 1) as u32);
-    if nodes.iter().enumerate().all(|(i, n)| n.ip == nth(i)) {
-        return quoted(&format!("{a}.{b}.{c}.N"));
+    if let Address::V4(first) = first {
+        let [a, b, c, _] = first.octets();
+        let start = Address::V4(Ipv4Addr::new(a, b, c, 0));
+        let nth = |i: usize| start.after((256 * (i / 250) + i % 250 + 1) as u32);
+        if nodes.iter().enumerate().all(|(i, n)| n.address() == nth(i)) {
+            return quoted(&format!("{a}.{b}.{c}.N"));
+        }
     }
-    list(&nodes.iter().map(|n| address::shown(n.ip)).collect::<Vec<_>>())
+    list(&nodes.iter().map(|n| n.address().to_string()).collect::<Vec<_>>())
 }
 
 /// Returns the host, rack or zone of every node, or `None` if any node lacks one.
@@ -302,7 +304,7 @@ fn given_place(nodes: &[&NodeSpec], node: &NodeSpec) -> Place {
 
 /// Writes `ips` if needed, and whichever of `hosts`, `racks` and `zones` is set on every node.
 fn places(out: &mut String, nodes: &[&NodeSpec]) {
-    put_if(out, nodes.iter().any(|n| n.ip != Ipv4Addr::LOCALHOST), "ips", addresses(nodes));
+    put_if(out, nodes.iter().any(|n| n.address() != Address::LOCALHOST), "ips", addresses(nodes));
     type Part = fn(&Place) -> &Option<String>;
     let of: [(&str, Part); 3] =
         [("hosts", |p| &p.host), ("racks", |p| &p.rack), ("zones", |p| &p.zone)];
@@ -344,7 +346,7 @@ fn node(out: &mut String, node: &NodeSpec, base: &Inherited, mut text: String) {
     if node.access.protected && node.conf.protected_mode {
         own.push(("protected-mode", "yes".into()));
     }
-    put_if(&mut text, node.ip != base.ip, "ip", quoted(&address::shown(node.ip)));
+    put_if(&mut text, node.address() != base.ip, "ip", quoted(&node.address().to_string()));
     put_if(&mut text, !own.is_empty(), "config", settings(&own));
     rules(&mut text, &node.rules, &base.rules);
     let place = [
@@ -399,7 +401,7 @@ fn write_sentinels(
         failover_timeout_ms: monitor.failover_timeout_ms,
         parallel_syncs: monitor.parallel_syncs,
         auth_pass: Some(n1.conf.requirepass.clone()).filter(|password| !password.is_empty()),
-        ..MonitorConf::new(&monitor.name, address::shown(n1.ip), n1.conf.port, monitor.quorum)
+        ..MonitorConf::new(&monitor.name, n1.address().to_string(), n1.conf.port, monitor.quorum)
     };
     Ok(SentinelConf { masters: vec![master], ..SentinelConf::default() })
 }

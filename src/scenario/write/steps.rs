@@ -2,7 +2,7 @@
 
 use super::super::Scenario;
 use super::{list, put, put_if, put_some, quoted, signed, table, time, told, words};
-use crate::base::{Dur, address};
+use crate::base::{Address, Dur};
 use crate::check::expect::{REFUSALS, ReplyWanted, SlotsWanted};
 use crate::check::{Count, Expect, Pattern, Role};
 use crate::world::plan::{Action, Plan};
@@ -144,7 +144,7 @@ fn value(plan: &Plan, action: &Action) -> String {
         ),
         Action::Restart { node, wipe } => of_node(node, &[disk(*wipe)]),
         Action::Move { node, ip, wipe } => {
-            of_node(node, &[("ip", Some(quoted(&address::shown(*ip)))), disk(*wipe)])
+            of_node(node, &[("ip", Some(quoted(&Address::from(*ip).to_string()))), disk(*wipe)])
         }
         Action::Upgrade { node, version, wipe } => {
             of_node(node, &[("version", Some(quoted(&version.name()))), disk(*wipe)])

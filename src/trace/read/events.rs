@@ -3,7 +3,7 @@
 use std::{net::Ipv4Addr, sync::Arc};
 
 use super::{clock::clock, phrases::is_id};
-use crate::base::address;
+use crate::base::Address;
 use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote, Subject, Watched};
 
 /// Returns whether the text starts with the name of a sentinel event, such as `+sdown`.
@@ -19,7 +19,7 @@ fn place(host: &str, port: &str) -> Option<(Place, Option<Arc<str>>)> {
     match host.parse::<Ipv4Addr>() {
         Ok(ip) => Some((Place { ip, port }, None)),
         Err(_) if !host.is_empty() && host.chars().all(is_host) => {
-            Some((Place { ip: address::host(host), port }, Some(host.into())))
+            Some((Place { ip: Address::parse(host).into(), port }, Some(host.into())))
         }
         Err(_) => None,
     }

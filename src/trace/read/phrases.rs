@@ -8,8 +8,7 @@
 //! redis: the `serverLog` calls of cluster.c, replication.c and server.c @7.0.15, their equivalents
 //! in 2.8 to 8.0, and those in Valkey 7.2 to 9.1
 
-use crate::base::Hex;
-use crate::base::address;
+use crate::base::{Address, Hex};
 use crate::trace::{
     CantFailover, DenyReason, EpochCause, Fact, FailClearReason, FailoverKind, NodeId,
 };
@@ -194,9 +193,9 @@ fn epoch_set(fields: &Fields<'_>, cause: EpochCause) -> Fact {
 }
 
 fn follows(fields: &Fields<'_>) -> Option<Fact> {
-    let ip = address::told(fields.words[0])?;
+    let ip = Address::from_reply(fields.words[0])?;
     let port = fields.number(0) as u16;
-    Some(Fact::ReplicaofEnabled { ip, port, by: "".into() })
+    Some(Fact::ReplicaofEnabled { ip: ip.into(), port, by: "".into() })
 }
 
 /// Parses the text of a log line. Returns `None` if it matches none of the patterns.

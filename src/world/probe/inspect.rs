@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use super::view::{HealthLevel, Process, Role, role};
-use crate::base::{Dur, Id, Lang, Localized, address, localized};
+use crate::base::{Dur, Id, Lang, Localized, localized};
 use crate::redis::bus::{Bus, node::Flags, packet::Kind};
 use crate::redis::{repl::LinkState, server::Server};
 use crate::trace::{HostId, text::cannot_said};
@@ -207,7 +207,7 @@ impl World {
         for replica in &server.repl.replicas {
             let lag = (server.repl.announced_offset() - replica.ack_offset).max(0);
             let who = localized("replica {0}:{1}", "从节点 {0}:{1}")
-                .with(lang, &[&address::shown(replica.ip), &replica.port]);
+                .with(lang, &[&replica.ip, &replica.port]);
             let state = localized("{0}, {1} bytes behind", "{0}，落后 {1} 字节");
             out.field(&who, state.with(lang, &[&replica.state.text(), &lag]));
         }

@@ -494,7 +494,7 @@ impl Lanes {
     }
 
     fn host_at(&self, place: Place) -> Option<HostId> {
-        let addr = Addr { ip: place.ip, port: place.port };
+        let addr = Addr::from(place);
         self.addresses.iter().position(|a| *a == addr).map(HostId::new)
     }
 

@@ -178,7 +178,8 @@ pub fn write_nodes_conf(w: &mut World, layout: &[NodeLayout]) {
             .names
             .node(NodeName::random(&mut Rng::named(w.key, &format!("{} node id", node.name))));
         w.names.set_owner(id, host);
-        let endpoint = Endpoint { ip: Some(node.ip), port: node.conf.port, cport: node.cport() };
+        let endpoint =
+            Endpoint { ip: Some(node.address()), port: node.conf.port, cport: node.cport() };
         nodes.push(NodeLine {
             id,
             endpoint: w.names.endpoint(endpoint),

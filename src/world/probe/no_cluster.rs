@@ -4,7 +4,7 @@
 use super::view::{
     ClusterView, Health, HealthLevel, NodeView, Observer, Opinion, Process, Role, fill_lags,
 };
-use crate::base::{Id, Lang, address, localized};
+use crate::base::{Address, Id, Lang, localized};
 use crate::redis::sentinel::state::{Instance, InstanceFlags, InstanceId, Role as ReportedRole};
 use crate::redis::{Addr, repl::LinkState, sentinel::Sentinel, server::Server};
 use crate::trace::HostId;
@@ -18,11 +18,8 @@ impl World {
 
     /// Returns the node in the plan that has this address.
     pub fn host_at(&self, addr: Addr) -> Option<HostId> {
-        let known =
-            self.machines.get(&addr.number()).and_then(|&(host, is_bus)| (!is_bus).then_some(host));
-        known.or_else(|| {
-            self.plan.nodes.iter().position(|n| n.is_at(addr.ip, addr.port)).map(HostId::new)
-        })
+        let known = self.machines.get(&addr).and_then(|&(host, is_bus)| (!is_bus).then_some(host));
+        known.or_else(|| self.plan.nodes.iter().position(|n| n.listens_at(addr)).map(HostId::new))
     }
 
     /// Returns the node at an address, falling back to the last node that moved away from it.
@@ -35,7 +32,8 @@ impl World {
     pub(crate) fn configured_master(&self, host: HostId) -> Option<HostId> {
         let master = self.saved_config(host).replicaof.as_ref()?;
         let is_named = |node: &NodeSpec| {
-            node.names.contains(&master.host) || address::told(&master.host) == Some(node.ip)
+            node.names.contains(&master.host)
+                || Address::from_reply(&master.host) == Some(node.address())
         };
         let mut nodes = self.plan.nodes.iter();
         nodes.position(|node| node.addr().port == master.port && is_named(node)).map(HostId::new)

@@ -1,15 +1,15 @@
 //! Restores a dataset by replaying append-only files on a server outside any simulated world.
 
-use std::{net::Ipv4Addr, sync::Arc};
+use std::sync::Arc;
 
 use super::manifest::{AofFile, Manifest};
 use super::{FileError, aof::AofReader, quoted, rdb::RdbFile};
-use crate::base::{Dur, NodeTime, Quantiles, SimTime};
+use crate::base::{Address, Dur, NodeTime, Quantiles, SimTime};
 use crate::params::Config;
 use crate::redis::server::command::{arity_ok, find};
 use crate::redis::{
-    AofImage, ConnIds, Cx, Databases, Disk, Held, machine::Machine, registry::Registry,
-    request::Command, rules::Rules, server::Server,
+    AofImage, ConnIds, Cx, Databases, Disk, Recorder, StoredData, machine::Machine,
+    registry::Registry, request::Command, rules::Rules, server::Server,
 };
 use crate::trace::{FactId, HostId, Level, Trace};
 
@@ -47,7 +47,7 @@ pub fn load(
             base_bytes = bytes;
         }
     }
-    let data = Held::Data(Arc::new(replay.finish()));
+    let data = StoredData::Data(Arc::new(replay.finish()));
     let number = |part: Option<&AofFile>| part.map_or(0, |part| part.number);
     let image = AofImage {
         written: data.clone(),
@@ -86,11 +86,11 @@ impl Env {
         f(&mut Cx {
             now: NodeTime(0),
             host: HostId(0),
-            ip: Ipv4Addr::LOCALHOST,
+            ip: Address::LOCALHOST,
             seed: 0,
             boot: 0,
             names: &mut self.names,
-            trace: &mut self.trace,
+            trace: Recorder::new(&mut self.trace, SimTime::ZERO),
             cause: FactId::NONE,
             rules: &self.rules,
             machine: &self.machine,
@@ -99,7 +99,6 @@ impl Env {
             nodes_conf: &mut None,
             out: &mut Vec::new(),
             conns: &mut self.conns,
-            at: SimTime::ZERO,
             rewrite: &self.rewrite,
             spent: Dur::ZERO,
         })
@@ -117,7 +116,7 @@ impl Default for Replay {
             conns: ConnIds::default(),
             rewrite: Quantiles::default(),
         };
-        env.names.add_host("files", Ipv4Addr::LOCALHOST);
+        env.names.add_host("files", Address::LOCALHOST);
         // Allow any number of databases here. The server that receives the data enforces its own
         // limit.
         let mut conf = Config::default();

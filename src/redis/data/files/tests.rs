@@ -11,7 +11,7 @@ use super::rdb::{Item, RdbFile, RdbReader};
 use super::replay::{Replay, load};
 use crate::base::{Bytes, fuzz};
 use crate::redis::data::keyspace::{Object, rdb::tests::any_object};
-use crate::redis::{AofImage, Databases, Held, Rdb, request::request};
+use crate::redis::{AofImage, Databases, Rdb, StoredData, request::request};
 
 /// Lists every key with its database, value and expiry.
 fn entries(databases: &Databases) -> Vec<(u32, Bytes, Object, Option<u64>)> {
@@ -102,8 +102,8 @@ fn loads_a_folder_of_append_only_files() {
     // The last file writes to database 0 without a SELECT.
     let last = b"*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$1\r\n2\r\n*2\r\n$3\r\nDEL\r\n$1\r\na\r\n";
     let data = |image: AofImage| match image.written {
-        Held::Data(data) => keys(&data),
-        Held::Then(_) => unreachable!("nobody writes it"),
+        StoredData::Data(data) => keys(&data),
+        StoredData::AsOf(_) => unreachable!("nobody writes it"),
     };
     let (image, cut) = load(&manifest, true, &mut |name| open(last, name)).unwrap();
     assert_eq!((image.sequence, image.incremental, cut), (2, 3, None));

@@ -1,7 +1,6 @@
 //! SENTINEL subcommands that return information: masters, replicas, sentinels, addresses.
 
 use super::{ConnId, Cx, Reply, Sentinel, Value, Words, granted, integer, refuse, text};
-use crate::base::address;
 use crate::redis::sentinel::state::{GroupId, InstanceId, Ms, time_since};
 use crate::redis::server::commands::{NOT_AN_INTEGER, error};
 
@@ -46,7 +45,7 @@ pub fn sentinels(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Wo
 pub fn address(sentinel: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
     let Some(group_id) = sentinel.group(&text(&words[2])) else { return Some(Value::NilArray) };
     let addr = sentinel.announced(sentinel.current_master(group_id));
-    Some(Value::bulks([address::shown(addr.ip), addr.port.to_string()]))
+    Some(Value::bulks([addr.ip.to_string(), addr.port.to_string()]))
 }
 
 /// SENTINEL IS-MASTER-DOWN-BY-ADDR ip port epoch id

@@ -1,7 +1,6 @@
 //! Builds one instance's entry in the reply to SENTINEL MASTERS, REPLICAS or SENTINELS.
 
 use super::{Sentinel, Value};
-use crate::base::address;
 use crate::redis::sentinel::state::{InstanceFlags, InstanceId, Ms, Role, time_since};
 use crate::trace::sentinel::Watched;
 
@@ -51,7 +50,7 @@ impl Sentinel {
         let link = self.link(instance_id);
         let mut fields = InstanceFields::default();
         fields.put("name", &instance.name);
-        fields.put("ip", address::shown(self.announced(instance_id).ip));
+        fields.put("ip", self.announced(instance_id).ip.to_string());
         fields.put("port", instance.addr.port);
         fields.put("runid", instance.runid.as_deref().unwrap_or(""));
         fields.put("flags", self.flags_text(instance_id));

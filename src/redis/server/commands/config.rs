@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::super::command::flags;
 use super::super::stats::Stats;
 use super::{Caller, Command, Cx, Fact, Reply, Server, Spec, Value, help_sub, sub};
-use crate::base::{Dur, address};
+use crate::base::Dur;
 use crate::params::{ReplicaOf, SetContext};
 use crate::redis::DiskWrite;
 
@@ -71,7 +71,7 @@ pub fn rewrite(server: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> 
     // Save the current master, which may differ from the configured one. redis:
     // rewriteConfigReplicaOfOption @7.0.15
     conf.replicaof =
-        server.repl.masterhost.map(|m| ReplicaOf { host: address::shown(m.ip), port: m.port });
+        server.repl.masterhost.map(|m| ReplicaOf { host: m.ip.to_string(), port: m.port });
     server.conf = Arc::new(conf);
     cx.persist(DiskWrite::Conf(server.conf.clone()));
     cx.emit(Fact::ConfigRewritten);

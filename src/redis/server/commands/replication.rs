@@ -4,7 +4,7 @@ use super::{
     Caller, Command, Cx, Fact, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, error, granted, int,
     integer, refuse, shown,
 };
-use crate::base::address;
+use crate::base::Address;
 use crate::redis::registry::NodeName;
 use crate::redis::repl::replica::{MAIN_ID, NODE_ID, RDB_CAPABLE, VERSION};
 use crate::redis::repl::{
@@ -61,7 +61,7 @@ pub fn replconf(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Com
                 server.client_mut(caller.conn)?.eof_capable |= pair[1].eq_ignore_ascii_case(b"eof")
             }
             b"ip-address" => {
-                server.client_mut(caller.conn)?.announced_ip = address::told(&shown(&pair[1]))
+                server.client_mut(caller.conn)?.announced_ip = Address::from_reply(&shown(&pair[1]))
             }
             NODE_ID if cx.rules.replication.hands_over => {
                 let node = NodeName::from_hex(&shown(&pair[1])).map(|name| cx.names.node(name));
@@ -193,7 +193,7 @@ pub fn failover(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command)
         );
     }
     let is_target =
-        |replica: &&ReplicaLink| to == Some((address::shown(replica.ip), i64::from(replica.port)));
+        |replica: &&ReplicaLink| to == Some((replica.ip.to_string(), i64::from(replica.port)));
     let target = match server.repl.replicas.iter().find(is_target) {
         None if to.is_some() => return refuse("FAILOVER target HOST and PORT is not a replica."),
         Some(replica) if !replica.state.is_online() => {
@@ -241,6 +241,6 @@ pub fn replicaof(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Co
     }
     server.follow(cx, addr);
     let by = super::client::described(server, cx, caller);
-    cx.emit(Fact::ReplicaofEnabled { ip: addr.ip, port: addr.port, by });
+    cx.emit(Fact::ReplicaofEnabled { ip: addr.ip.into(), port: addr.port, by });
     Some(Value::ok())
 }

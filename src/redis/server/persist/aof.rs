@@ -7,7 +7,7 @@
 
 use super::{Child, Command, Cx, Databases, Effect, Fact, Job, Server, Timer};
 use crate::params::AppendFsync;
-use crate::redis::{AofImage, DiskWrite, Held, data::files::aof::AofWriter, repl::select};
+use crate::redis::{AofImage, DiskWrite, StoredData, data::files::aof::AofWriter, repl::select};
 
 /// Maximum time in seconds that a write is postponed while an fsync is in progress. redis:
 /// flushAppendOnlyFile @7.0.15
@@ -53,9 +53,9 @@ pub struct Aof {
     /// The database selected at the end of the file. `None` at the start of a file.
     selected: Option<u32>,
     /// The dataset that the file represented as of the last write.
-    written: Held,
+    written: StoredData,
     /// The dataset that is known to be on disk, after an fsync or a write-back by the kernel.
-    synced: Held,
+    synced: StoredData,
     synced_bytes: u64,
     /// Number of bytes known to be on disk because this process called fsync. The kernel may have
     /// written back more.
@@ -71,7 +71,7 @@ pub struct Aof {
     /// Further writes are not reported while this flag is set.
     dirty: bool,
     /// The file's contents and size at the start of the fsync in progress, if any.
-    pub syncing: Option<(Held, u64)>,
+    pub syncing: Option<(StoredData, u64)>,
     /// Time of the last fsync, in Unix seconds.
     last_fsync: u64,
     postponed_since: Option<u64>,
@@ -124,7 +124,7 @@ impl Aof {
 
     /// Records that the file matches the current dataset.
     pub(super) fn mark_written(&mut self, db: &mut Databases) {
-        self.written = Held::Then(db.remember());
+        self.written = StoredData::AsOf(db.remember());
     }
 
     /// Records that the kernel has written the whole file to disk.
@@ -142,7 +142,7 @@ impl Aof {
         }
     }
 
-    fn held(&mut self) -> impl Iterator<Item = &mut Held> {
+    fn held(&mut self) -> impl Iterator<Item = &mut StoredData> {
         [&mut self.written, &mut self.synced]
             .into_iter()
             .chain(self.syncing.as_mut().map(|(held, _)| held))
@@ -385,7 +385,7 @@ impl Server {
         if !aof.on {
             // BGREWRITEAOF creates a file even without `appendonly`, but nothing is appended to it.
             aof.on = self.conf.appendonly;
-            aof.written = Held::Data(child.data.clone());
+            aof.written = StoredData::Data(child.data.clone());
             if aof.on {
                 aof.mark_written(&mut self.db);
             }
@@ -411,7 +411,7 @@ impl Server {
             *bytes = translate(*bytes);
         }
         if aof.synced_bytes <= aof.base_bytes {
-            aof.synced = Held::Data(child.data.clone());
+            aof.synced = StoredData::Data(child.data.clone());
             aof.synced_bytes = aof.base_bytes;
         }
         aof.release(&mut self.db);

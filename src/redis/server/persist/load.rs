@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{Cx, Databases, Dur, Effect, Fact, Message, Rdb, Server, Timer, key_delay};
 use crate::redis::repl::{History, stream::Backlog};
-use crate::redis::{Disk, DiskWrite, Held, server::FIRST_CRON};
+use crate::redis::{Disk, DiskWrite, StoredData, server::FIRST_CRON};
 
 #[derive(Clone, Debug)]
 pub struct Loading {
@@ -58,7 +58,7 @@ impl Server {
         if self.conf.appendonly {
             match &disk.aof {
                 Some(image) => {
-                    let Held::Data(data) = image.written.clone() else {
+                    let StoredData::Data(data) = image.written.clone() else {
                         unreachable!("the process that wrote it has ended")
                     };
                     self.open_aof(cx, Some(image));

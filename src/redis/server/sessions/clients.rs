@@ -1,9 +1,10 @@
 //! Client connections.
 
 use super::{Command, ConnId, Cx, Server};
-use std::{collections::VecDeque, net::Ipv4Addr, sync::Arc};
+use std::{collections::VecDeque, sync::Arc};
 
 use super::transaction::{Transaction, WatchedKey};
+use crate::base::Address;
 use crate::redis::Addr;
 use crate::redis::server::{CLIENT_TAG, command::ResolvedCommand};
 use crate::resp::Protocol;
@@ -51,7 +52,7 @@ pub struct Client {
     /// The port that a replica announced with REPLCONF. The following fields also come from
     /// REPLCONF.
     pub listening_port: u16,
-    pub announced_ip: Option<Ipv4Addr>,
+    pub announced_ip: Option<Address>,
     pub eof_capable: bool,
     pub node: Option<NodeId>,
     pub supports_setslot: bool,

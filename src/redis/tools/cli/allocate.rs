@@ -1,16 +1,15 @@
 //! The layout of a new cluster: masters, their slots, and their replicas.
 
 use std::collections::VecDeque;
-use std::net::Ipv4Addr;
 
 use super::tool::Tool;
-use crate::base::Rng;
+use crate::base::{Address, Rng};
 use crate::redis::Cx;
 use crate::slot::{SLOTS, SlotSet};
 
 /// A layout under construction. Nodes are identified by their index in [`Tool::list`].
 struct Layout {
-    ips: Vec<Ipv4Addr>,
+    ips: Vec<Address>,
     /// The master that each node has been assigned to, if any.
     master: Vec<Option<usize>>,
     /// Nodes that will become replicas but have not been assigned a master yet.
@@ -21,7 +20,7 @@ struct Layout {
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Member {
     shard: usize,
-    ip: u32,
+    ip: Address,
     is_replica: bool,
     node: usize,
 }
@@ -77,7 +76,7 @@ pub(super) fn allocate(tool: &mut Tool, cx: &mut Cx<'_>) -> bool {
 impl Layout {
     /// Returns the nodes in round-robin order across hosts.
     fn interleave(&self) -> Vec<usize> {
-        let mut hosts: Vec<(Ipv4Addr, VecDeque<usize>)> = Vec::new();
+        let mut hosts: Vec<(Address, VecDeque<usize>)> = Vec::new();
         for (i, ip) in self.ips.iter().enumerate() {
             match hosts.iter_mut().find(|(known, _)| known == ip) {
                 Some((_, list)) => list.push_back(i),
@@ -126,11 +125,11 @@ impl Layout {
         // its replicas.
         members.clear();
         for (shard, &node) in masters.iter().enumerate() {
-            members.push(Member { shard, ip: self.ips[node].to_bits(), is_replica: false, node });
+            members.push(Member { shard, ip: self.ips[node], is_replica: false, node });
         }
         for (node, master) in self.master.iter().enumerate() {
             if let Some(master) = *master {
-                let ip = self.ips[node].to_bits();
+                let ip = self.ips[node];
                 members.push(Member { shard: rank[master], ip, is_replica: true, node });
             }
         }

@@ -70,7 +70,7 @@ impl Backup {
             }
         };
         let Node { addr, id, .. } = &tool.nodes[node];
-        let name = format!("redis-node-{}-{}-{id}.rdb", address::shown(addr.ip), addr.port);
+        let name = format!("redis-node-{}-{}-{id}.rdb", addr.ip, addr.port);
         let name = in_dir(&self.dir, &name);
         if !self.begun {
             self.begun = true;
@@ -117,7 +117,7 @@ fn json(node: &Node, errors: usize) -> String {
          \"replicate\": {replicate},\n    \"slots\": [{slots}],\n    \"slots_count\": {},\n    \
          \"flags\": \"{}\",\n    \"current_epoch\": {}",
         node.id,
-        address::shown(node.addr.ip),
+        node.addr.ip.to_string(),
         node.addr.port,
         node.slots_count,
         node.flag_text(),

@@ -3,7 +3,7 @@
 use super::no_connection;
 use super::step::{Event, Flow};
 use super::tool::Tool;
-use crate::base::{address, tr};
+use crate::base::{Address, tr};
 use crate::redis::request::request;
 use crate::redis::{Addr, Cx};
 use crate::resp::Value;
@@ -29,7 +29,7 @@ impl Invocation {
     /// redis: redis-cli.c parseOptions @7.0.15
     /// deviates: the only options are -h, -p, -c and -n, and there is no interactive mode.
     pub(super) fn parse(words: &[String]) -> Result<Invocation, String> {
-        let at = Addr { ip: std::net::Ipv4Addr::LOCALHOST, port: DEFAULT_PORT };
+        let at = Addr { ip: Address::LOCALHOST, port: DEFAULT_PORT };
         let mut call = Invocation { at, follows: false, database: 0, words: Vec::new() };
         let mut rest = words.iter().peekable();
         while let Some(option) = rest.next_if(|word| word.starts_with('-')) {
@@ -39,7 +39,7 @@ impl Invocation {
                 "-c" => call.follows = true,
                 "-h" => match value()?.as_str() {
                     "localhost" => call.at.ip = at.ip,
-                    host => call.at.ip = address::host(host),
+                    host => call.at.ip = Address::parse(host),
                 },
                 "-p" => {
                     let port = value()?;
@@ -109,7 +109,7 @@ pub(super) struct Issue {
 impl Issue {
     pub fn new(tool: &mut Tool, cx: &Cx<'_>, call: Invocation) -> Issue {
         // Simulated machines have no loopback interface, so 127.0.0.1 means this machine.
-        let is_local = call.at.ip == std::net::Ipv4Addr::LOCALHOST && !address::is_loopback(cx.ip);
+        let is_local = call.at.ip == Address::LOCALHOST && !cx.ip.is_loopback();
         let node = tool.add(if is_local { Addr { ip: cx.ip, ..call.at } } else { call.at });
         Issue { call, node, phase: Phase::Connecting, asks: false }
     }
@@ -188,5 +188,5 @@ fn target(error: &str, from: Addr) -> Option<Addr> {
     let rest = error.strip_prefix("MOVED ").or(error.strip_prefix("ASK "))?;
     let (_slot, endpoint) = rest.split_once(' ')?;
     let (host, port) = endpoint.rsplit_once(':')?;
-    Some(Addr { ip: address::told(host).unwrap_or(from.ip), port: port.parse().ok()? })
+    Some(Addr { ip: Address::from_reply(host).unwrap_or(from.ip), port: port.parse().ok()? })
 }

@@ -5,7 +5,6 @@ use super::check::Check;
 use super::load::{Join, Load};
 use super::step::{Event, Flow};
 use super::tool::Tool;
-use crate::base::address;
 use crate::redis::Cx;
 use crate::redis::slot_words::add_slots;
 
@@ -125,5 +124,5 @@ pub(super) fn meeting_point(tool: &Tool, node: usize) -> String {
     let node = &tool.nodes[node];
     let default_port = node.addr.port.wrapping_add(10_000);
     let bus = if node.cport == default_port { String::new() } else { format!(" {}", node.cport) };
-    format!("{} {}{bus}", address::shown(node.addr.ip), node.addr.port)
+    format!("{} {}{bus}", node.addr.ip, node.addr.port)
 }

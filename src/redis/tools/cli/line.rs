@@ -2,7 +2,7 @@
 
 use super::command::Invocation;
 use super::single::SoftFloat;
-use crate::base::{address, tr};
+use crate::base::{Address, tr};
 use crate::redis::Addr;
 
 /// A subcommand with its arguments.
@@ -260,7 +260,7 @@ fn address(text: &str) -> Option<Addr> {
     let text = text.rsplit_once('@').map_or(text, |(address, _)| address);
     let (ip, port) = text.rsplit_once(':')?;
     let port = port.parse().ok().filter(|p| *p != 0)?;
-    Some(Addr { ip: address::read(ip)?, port })
+    Some(Addr { ip: Address::parse_ip(ip)?, port })
 }
 
 pub(super) fn number(option: &str, text: &str) -> Result<u32, String> {
@@ -292,7 +292,7 @@ mod tests {
              1000 --cluster-yes",
         );
         let line = line.expect("a good line");
-        let at = Addr { ip: [10, 0, 0, 1].into(), port: 7000 };
+        let at = Addr { ip: Address::parse("10.0.0.1"), port: 7000 };
         assert_eq!(line.operation, Operation::Reshard { at });
         assert_eq!((line.options.slots, line.options.pipeline, line.options.yes), (1000, 10, true));
         assert_eq!(

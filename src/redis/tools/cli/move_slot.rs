@@ -3,7 +3,7 @@
 
 use super::step::{Event, Flow, Step};
 use super::tool::Tool;
-use crate::base::{Bytes, address};
+use crate::base::Bytes;
 use crate::params::CLUSTER_DATABASES;
 use crate::redis::Cx;
 use crate::redis::request::{Command, request};
@@ -471,7 +471,7 @@ impl MigrateKeys {
 
     fn migrate(&self, tool: &Tool, replace: bool) -> Flow {
         let to = tool.addr(self.target);
-        let ip = address::shown(to.ip);
+        let ip = to.ip.to_string();
         let port = to.port.to_string();
         let db = self.db.to_string();
         let timeout = tool.options.timeout.to_string();

@@ -1,7 +1,7 @@
 //! A node as redis-cli sees it, mostly from the node's own line in CLUSTER NODES.
 
 use super::single::SoftFloat;
-use crate::base::address;
+use crate::base::Address;
 use crate::redis::Addr;
 use crate::slot::SlotSet;
 use crate::text::{NodeFlags, NodeLine, OpenSlot};
@@ -85,7 +85,7 @@ impl Node {
     /// Returns the address from a CLUSTER NODES line, or `None` if the IP address or port is
     /// missing.
     pub fn address_in(line: &NodeLine) -> Option<Addr> {
-        let ip = address::read(&line.ip)?;
+        let ip = Address::parse_ip(&line.ip)?;
         (line.port != 0).then_some(Addr { ip, port: line.port })
     }
 

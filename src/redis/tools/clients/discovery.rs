@@ -1,6 +1,7 @@
 //! How an application finds the master of a deployment that is not a cluster.
 
 use super::library::{LibraryRules, OnFailure, Sharing, Sources};
+use crate::base::Address;
 use crate::base::address;
 use crate::redis::Addr;
 use crate::resp::Value;
@@ -47,7 +48,7 @@ impl Discovery {
 /// Parses an array that begins with a host and a port, as sentinels and ROLE send them.
 pub(super) fn host_and_port(value: &Value) -> Option<Addr> {
     let [ip, port, ..] = value.as_array()? else { return None };
-    Some(Addr { ip: address::told(ip.as_str()?)?, port: port.as_str()?.parse().ok()? })
+    Some(Addr { ip: Address::from_reply(ip.as_str()?)?, port: port.as_str()?.parse().ok()? })
 }
 
 /// Returns the replicas in a reply to ROLE, or `None` if the server is not a master.

@@ -19,7 +19,7 @@ pub mod workload;
 
 use std::sync::Arc;
 
-use crate::base::{Dur, NodeTime, Quantiles, Rng, address};
+use crate::base::{Address, Dur, NodeTime, Quantiles, Rng};
 use crate::redis::{Addr, ClusterShape, Cx, Input, Message, Timer};
 use crate::resp::Value;
 
@@ -208,7 +208,7 @@ fn target(error: &str) -> Option<Addr> {
         return None;
     };
     let (ip, port) = at.rsplit_once(':')?;
-    Some(Addr { ip: address::told(ip)?, port: port.parse().ok()? })
+    Some(Addr { ip: Address::from_reply(ip)?, port: port.parse().ok()? })
 }
 
 fn answer(reply: &Value) -> Answer {

@@ -7,7 +7,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use super::discovery::host_and_port;
-use crate::base::{Dur, NodeTime, address};
+use crate::base::Address;
+use crate::base::{Address, Dur, NodeTime};
 use crate::redis::pubsub::published;
 use crate::redis::request::request;
 use crate::redis::{Addr, Cx, Input, Message, Timer};
@@ -350,7 +351,7 @@ impl SentinelClient {
                 && !flags.contains(&"s_down")
                 && !flags.contains(&"o_down");
             let addr =
-                Addr { ip: address::told(field("ip")?)?, port: field("port")?.parse().ok()? };
+                Addr { ip: Address::from_reply(field("ip")?)?, port: field("port")?.parse().ok()? };
             (field("name")? == self.spec.group && is_up).then_some(addr)
         })
     }
@@ -399,7 +400,7 @@ impl SentinelClient {
         let Some(text) = message.as_str() else { return };
         let words: Vec<&str> = text.split(' ').collect();
         let [name, _, _, ip, port] = words.as_slice() else { return };
-        let (Some(ip), Ok(port)) = (address::told(ip), port.parse()) else { return };
+        let (Some(ip), Ok(port)) = (Address::from_reply(ip), port.parse()) else { return };
         let addr = Addr { ip, port };
         if *name != self.spec.group || self.believed == Some(addr) {
             return;

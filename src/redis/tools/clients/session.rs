@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::sync::Arc;
 
-use crate::base::{Dur, SimTime, address, tr};
+use crate::base::{Address, Dur, NodeTime, tr};
 use crate::redis::request::Command;
 use crate::redis::{Addr, Cx, Input, Message, Timer};
 use crate::resp::{quote_if_odd, split_args};
@@ -112,7 +112,7 @@ fn parse_action(line: &str) -> Option<TimedAction> {
     let what = match rest.split_at_checked(1)? {
         ("+", to) => {
             let (ip, port) = to.trim().rsplit_once(':')?;
-            ClientAction::Open(Addr { ip: address::read(ip)?, port: port.parse().ok()? })
+            ClientAction::Open(Addr { ip: Address::parse_ip(ip)?, port: port.parse().ok()? })
         }
         (">", words) => {
             let words =
@@ -140,8 +140,8 @@ pub struct Outside {
     session: Arc<Session>,
     /// Index of the next session action to replay.
     next: usize,
-    /// When the deployment was formed.
-    formed: Option<SimTime>,
+    /// When the deployment was formed. The clock of a client's host neither drifts nor jumps.
+    formed: Option<NodeTime>,
     /// Pending actions to run when the timer fires.
     due: Vec<(u32, ClientAction)>,
     conns: BTreeMap<u32, ConnId>,
@@ -193,13 +193,13 @@ impl Outside {
     }
 
     fn act(&mut self, cx: &mut Cx<'_>) {
-        let formed = *self.formed.get_or_insert(cx.at);
+        let formed = *self.formed.get_or_insert(cx.now);
         for (conn, what) in std::mem::take(&mut self.due) {
             self.carry_out(cx, conn, what);
         }
         let session = self.session.clone();
         while let Some(action) = session.0.get(self.next) {
-            let left = (formed + action.at).since(cx.at);
+            let left = (formed + action.at).since(cx.now);
             if left > Dur::ZERO {
                 cx.arm(Timer::Tick(0), left);
                 return;

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::target;
-use crate::base::{Bytes, Dur, NodeTime, Rng, address};
+use crate::base::{Address, Bytes, Dur, NodeTime, Rng};
 use crate::redis::request::request;
 use crate::redis::{Addr, Cx, Effect, Input, Message, Timer};
 use crate::resp::Value;
@@ -224,7 +224,7 @@ impl Setter {
             let [Value::Int(first), Value::Int(last), Value::Array(node), ..] = row else {
                 continue;
             };
-            let ip = node.first().and_then(Value::as_str).and_then(address::told);
+            let ip = node.first().and_then(Value::as_str).and_then(Address::from_reply);
             let port = node.get(1).and_then(Value::as_int);
             let Some((ip, port)) = ip.zip(port) else { continue };
             let slots = *first as usize..=(*last as usize).min(usize::from(SLOTS) - 1);

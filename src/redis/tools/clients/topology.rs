@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::base::Address;
 use crate::base::address;
 use crate::redis::Addr;
 use crate::resp::Value;
@@ -151,7 +152,7 @@ fn address(node: &Value, from: Addr) -> Option<Addr> {
     let port = u16::try_from(port.as_int()?).ok()?;
     match endpoint.as_str() {
         None | Some("") => Some(Addr { ip: from.ip, port }),
-        Some(text) => Some(Addr { ip: address::told(text)?, port }),
+        Some(text) => Some(Addr { ip: Address::from_reply(text)?, port }),
     }
 }
 
@@ -160,7 +161,7 @@ mod tests {
     use super::*;
 
     fn addr(port: u16) -> Addr {
-        Addr { ip: std::net::Ipv4Addr::LOCALHOST, port }
+        Addr { ip: Address::LOCALHOST, port }
     }
     fn node(port: i64) -> Value {
         Value::Array(vec![

@@ -5,7 +5,7 @@ use super::super::{
     shown, too_many_words,
 };
 use super::{lookup_node, unknown_node};
-use crate::base::address;
+use crate::base::Address;
 use crate::redis::bus::node::{Flags, ME};
 use crate::redis::bus::{Todo, manual::FailoverOption};
 use crate::trace::EpochCause;
@@ -35,7 +35,7 @@ pub fn meet(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply
     };
     // Redis converts both ports to a C int.
     let tcp = |port: i64| u16::try_from(port as i32).ok().filter(|&p| p > 0);
-    let ip = address::read(&shown(&args[2]));
+    let ip = Address::parse_ip(&shown(&args[2]));
     let (Some(ip), Some(port), Some(cport)) = (ip, tcp(port), tcp(cport)) else {
         return refuse(format!(
             "Invalid node address specified: {}:{}",

@@ -2,7 +2,7 @@
 
 use super::super::{Caller, Command, Cx, Reply, Server, Value, refuse};
 use super::{lookup_node, unknown_node};
-use crate::base::{Hex, address};
+use crate::base::Hex;
 use crate::params::EndpointType;
 use crate::redis::bus::node::{Flags, ME, Node, Row};
 use crate::redis::bus::{Bus, Host, packet::Kind};
@@ -134,7 +134,7 @@ struct Shown<'a> {
 
 impl Shown<'_> {
     fn ip(&self) -> Value {
-        Value::Bulk(self.at.ip.map_or(Vec::new(), |ip| address::shown(ip).into_bytes()))
+        Value::Bulk(self.at.ip.map_or(Vec::new(), |ip| ip.to_string().into_bytes()))
     }
     fn hostname(&self) -> Option<Value> {
         self.row.rare().hostname.as_deref().map(Value::bulk)

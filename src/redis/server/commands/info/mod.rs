@@ -9,7 +9,7 @@ pub use replication::role;
 use std::fmt::Write;
 
 use super::{Caller, Command, Cx, Reply, Server, Value, shown};
-use crate::base::address;
+use crate::base::Address;
 
 struct Section {
     /// The INFO argument that selects this section.
@@ -73,7 +73,7 @@ shown!(self, out; str String => out.push_str(self));
 shown!(self, out; std::fmt::Arguments<'_> => {
     let _ = out.write_fmt(*self);
 });
-shown!(self, out; std::net::Ipv4Addr => address::show(*self, out));
+shown!(self, out; Address => out.push_str(&self.to_string()));
 impl InfoValue for crate::base::Hex<'_> {
     fn show(&self, out: &mut String) {
         out.push_str(str::from_utf8(&self.digits()).unwrap_or_default());

@@ -2,7 +2,7 @@
 
 use super::super::{Caller, Command, Cx, Reply, Server, Value};
 use super::{InfoText, InfoValue};
-use crate::base::{Hex, address};
+use crate::base::Hex;
 use crate::redis::{Addr, repl::LinkState};
 
 pub fn replication(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
@@ -105,7 +105,7 @@ pub fn role(server: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Repl
         let online = repl.replicas.iter().filter(|replica| replica.state.is_online());
         let rows = online.map(|replica| {
             Value::bulks([
-                address::shown(replica.ip),
+                replica.ip.to_string(),
                 replica.port.to_string(),
                 replica.ack_offset.to_string(),
             ])
@@ -127,7 +127,7 @@ pub fn role(server: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Repl
     let offset = if repl.state == LinkState::Connected { repl.reploff } else { -1 };
     Some(Value::Array(vec![
         Value::bulk("slave"),
-        Value::bulk(address::shown(master.ip)),
+        Value::bulk(master.ip.to_string()),
         Value::Int(master.port.into()),
         Value::bulk(state),
         Value::Int(offset),

@@ -24,7 +24,7 @@ impl Server {
             self.fail_job(cx, i, "Unable to connect to target node: target node not found");
             return;
         };
-        let at = crate::base::address::shown(addr.ip);
+        let at = addr.ip.to_string();
         log!(cx, false, "Connecting slot migration {about} (ip: {at}, port {})", addr.port);
         self.slot_migrations.jobs[i].conn = conn;
     }
