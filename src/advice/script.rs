@@ -71,7 +71,7 @@ pub(crate) fn sentence(clause: &str) -> String {
     let mut letters = clause.chars();
     // The name of a node keeps its spelling.
     let is_word =
-        clause.split(' ').next().is_some_and(|word| word.chars().all(char::is_alphabetic));
+        clause.split([' ', ',']).next().is_some_and(|word| word.chars().all(char::is_alphabetic));
     let first =
         letters.next().map(|letter| if is_word { letter.to_ascii_uppercase() } else { letter });
     let text: String = first.into_iter().chain(letters).collect();
