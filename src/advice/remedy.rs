@@ -280,8 +280,11 @@ impl Condition {
             Condition::KnowsMaster { node, master } => {
                 row(*node, *master).is_some_and(|(_, row)| row.is_master())
             }
-            Condition::KnowsReplica { node, master, replica } => row(*node, *replica)
-                .is_some_and(|(bus, row)| Some(bus.master_of(row)) == w.node_id(*master)),
+            Condition::KnowsReplica { node, master, replica } => {
+                row(*node, *replica).is_some_and(|(bus, row)| {
+                    bus.master_of(row).is_some_and(|id| Some(id) == w.node_id(*master))
+                })
+            }
             Condition::Lists { sentinel, group, replica } => {
                 let Some((sentinel, group)) = watcher(*sentinel, group) else { return false };
                 group

@@ -6,7 +6,7 @@ use super::expect::{
 use super::ledger::{Book, ledger};
 use super::{Expectation, Verdict, Wording, happening::Pattern};
 use crate::base::{Dur, Lang, Localized, SimTime, localized};
-use crate::redis::bus::node::Flags;
+
 use crate::redis::{bus::Bus, data::keyspace::Object, repl::LinkState, server::Server};
 use crate::trace::{Event, Fact, HostId, NodeId};
 use crate::world::World;
@@ -343,14 +343,10 @@ fn tool(w: &World, exit: Option<u8>, prints: Option<&str>, lang: Lang) -> Answer
 pub(crate) fn role_of(w: &World, node: &str) -> Role {
     let Some(s) = server(w, node) else { return Role::Down };
     match &s.bus {
-        Some(bus) if bus.me().is_replica() => {
-            let master = bus.me().slaveof;
-            Role::ReplicaOf(if master == NO_ROW {
-                "nobody".into()
-            } else {
-                w.names.nick(bus.row(master).id)
-            })
-        }
+        Some(bus) if bus.me().is_replica() => Role::ReplicaOf(match bus.me().slaveof {
+            Some(master) => w.names.nick(bus.id(master)),
+            None => "nobody".into(),
+        }),
         None if s.repl.is_replica() => {
             let master = s.repl.masterhost.expect("a replica has a master");
             let found = w.plan.nodes.iter().find(|n| n.addr() == master);
@@ -489,7 +485,7 @@ fn agreement(w: &World, lang: Lang) -> Answer {
 fn roles(w: &World, bus: &Bus) -> Vec<(NodeId, NodeId)> {
     let up =
         |id: NodeId| w.names.owner(id).is_some_and(|h| w.server(h).is_some() && !w.hosts[h].paused);
-    let master = |row| if row == NO_ROW { NodeId::NONE } else { bus.row(row).id };
+    let master = |master: Option<_>| master.map_or(NodeId::NONE, |master| bus.id(master));
     let mut out: Vec<_> =
         bus.in_order().filter(|r| up(r.id)).map(|r| (r.id, master(r.slaveof))).collect();
     out.sort_unstable();

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::redis::bus::node::NO_ROW;
 use crate::trace::{Event, Fact, HostId, NodeId};
 use crate::world::World;
 
@@ -26,10 +25,9 @@ impl Shards {
     pub(super) fn see(&mut self, w: &World, e: &Event) -> bool {
         match e.fact {
             Fact::SyncDone | Fact::PartialResync { .. } => {
-                let Some(bus) = w.bus(e.host).filter(|bus| bus.me().slaveof != NO_ROW) else {
-                    return true;
-                };
-                let shard = self.of(bus.row(bus.me().slaveof).id);
+                let Some(bus) = w.bus(e.host) else { return true };
+                let Some(master) = bus.me().slaveof else { return true };
+                let shard = self.of(bus.id(master));
                 self.of.insert(bus.me().id, shard);
                 self.data.insert(e.host, shard);
             }

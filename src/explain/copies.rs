@@ -143,8 +143,8 @@ fn head(w: &World, host: HostId) -> Option<NodeId> {
     if let Some(bus) = w.bus(host) {
         return Some(bus.row(bus.my_master_or_me()).id);
     }
-    let master = w.hosts[host].disk.nodes_conf.as_ref()?.my_master();
-    if master.is_some() { Some(master) } else { w.node_id(host) }
+    let me = w.hosts[host].disk.nodes_conf.as_ref()?.myself()?;
+    me.master.or(w.node_id(host))
 }
 
 /// Returns the masters that have slots, according to `observer` or else to the nodes.conf of

@@ -11,7 +11,7 @@ use crate::base::{Dur, SimTime};
 use crate::check::{Run, Script, running};
 use crate::explain::is_trouble;
 use crate::redis::ClusterShape as _;
-use crate::redis::bus::{Bus, node::Node};
+use crate::redis::bus::{Bus, time::Mstime};
 use crate::redis::sentinel::Sentinel;
 use crate::redis::sentinel::state::{FailoverState, GroupId, InstanceFlags};
 use crate::redis::server::Server;
@@ -228,13 +228,15 @@ fn replaced_since_last_fault(w: &World) -> Vec<NodeId> {
 
 /// Returns whether a node suspects a master that it could reach, or is about to.
 fn doubts_a_master(w: &World, host: HostId, bus: &Bus) -> bool {
-    for (i, row) in bus.rows().enumerate().filter(|(_, row)| row.may_vote()) {
+    for (node, row) in bus.nodes.all().filter(|(_, row)| row.may_vote()) {
         if row.failed() {
             return true;
         }
         // As in Redis, any data from the node is a sign of life.
-        let ping_sent = bus.ping_sent(i as Node);
-        let silent_since = if ping_sent == 0 { 0 } else { ping_sent.max(row.data_received) };
+        let silent_since = match bus.nodes.heartbeat(node).ping_sent {
+            Some(sent) => sent.ms().max(Mstime::or_zero(row.data_received)),
+            None => 0,
+        };
         let is_late = is_held_up(w, host, silent_since, bus.conf.cluster_node_timeout);
         let is_reachable = w.names.owner(row.id).is_some_and(|at| are_connected(w, host, at));
         if is_reachable && (row.timed_out() || is_late) {

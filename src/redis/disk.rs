@@ -56,7 +56,7 @@ pub enum StoredData {
     Data(Arc<Databases>),
     /// A reference to the running process's dataset as of an earlier point. Valid only while that
     /// process is running.
-    Then(Moment),
+    AsOf(Moment),
 }
 
 impl Default for StoredData {

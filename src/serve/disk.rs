@@ -170,7 +170,7 @@ impl Folder {
         fs::create_dir_all(&dir).map_err(wrong)?;
         if list.base != self.manifest.base
             && let Some(base) = &list.base
-            && let Held::Data(data) = &image.written
+            && let StoredData::Data(data) = &image.written
         {
             let rdb = crate::redis::Rdb { data: data.clone(), repl: None };
             let dump = RdbFile { is_base: true, ..RdbFile::new(rdb, now, data.total().1) };

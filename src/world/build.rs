@@ -166,14 +166,14 @@ impl World {
 pub(super) fn planned_addresses(plan: &Plan) -> Addresses {
     let mut addresses = Addresses::default();
     for (index, node) in plan.nodes.iter().enumerate() {
-        let address = Addr { ip: node.ip, port: node.conf.port };
+        let address = node.addr();
         addresses.entry(address).or_insert((HostId(index as u32), false));
     }
     // On the same machine, one node's bus port can clash with another's client port. The client
     // port takes precedence.
     for (index, node) in plan.nodes.iter().enumerate() {
         if node.conf.cluster_enabled && node.sentinel.is_none() {
-            let address = Addr { ip: node.ip, port: node.cport() };
+            let address = Addr { ip: node.address(), port: node.cport() };
             addresses.entry(address).or_insert((HostId(index as u32), true));
         }
     }

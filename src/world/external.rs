@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use super::host::{Power, Program};
-use super::{World, machines, plan::NodeSpec};
+use super::{World, build::planned_addresses, plan::NodeSpec};
 use crate::base::{Dur, Id, Rng, SimTime};
 use crate::redis::tools::clients::session::{ClientAction, Outside, Received};
 use crate::redis::{DiskWrite, Timer};
@@ -130,7 +130,7 @@ impl World {
             self.names.add_alias(name, host);
         }
         Arc::make_mut(&mut self.plan).nodes[host.index()] = node;
-        self.machines = Arc::new(machines(&self.plan));
+        self.machines = Arc::new(planned_addresses(&self.plan));
         self.execute(host, pid, FactId::NONE);
     }
 }

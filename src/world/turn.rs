@@ -31,7 +31,7 @@ macro_rules! context {
         $crate::redis::Cx {
             now: $host.clock.read($world.now),
             host: $id,
-            ip: $host.address(),
+            ip: $host.ip.into(),
             seed: $world.key,
             boot: $host.boots,
             names: &mut $world.names,

@@ -108,7 +108,8 @@ fn explain_outage(w: &World, diagnosis: &mut Diagnosis) {
 /// Returns the nodes that are masters according to their nodes.conf.
 pub(super) fn saved_masters(w: &World, nodes: &[HostId]) -> Vec<HostId> {
     let is_master = |node: &HostId| {
-        w.hosts[*node].disk.nodes_conf.as_ref().is_some_and(|file| !file.my_master().is_some())
+        let Some(file) = &w.hosts[*node].disk.nodes_conf else { return false };
+        file.myself().and_then(|me| me.master).is_none()
     };
     nodes.iter().copied().filter(is_master).collect()
 }

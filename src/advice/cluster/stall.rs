@@ -39,7 +39,9 @@ fn is_flagged(row: &Row) -> bool {
 fn stall_of(w: &World, diagnosis: &Diagnosis, master: HostId, id: NodeId) -> Option<Stall> {
     let others = || views(w, &diagnosis.members).filter(|(node, _)| *node != master);
     let electing = others().find(|(_, bus)| {
-        bus.master_of(bus.me()) == id && bus.election.sent && row(bus, id).is_some_and(Row::failed)
+        bus.master_of(bus.me()) == Some(id)
+            && bus.election.sent
+            && row(bus, id).is_some_and(Row::failed)
     });
     if let Some((witness, bus)) = electing {
         let line = format!("Starting a failover election for epoch {}.", bus.election.epoch);

@@ -33,7 +33,7 @@ impl Monitor {
 
     pub(super) fn vote(&mut self, w: &World, e: &Event, to: NodeId, epoch: u64) {
         let Some(bus) = w.bus(e.host) else { return };
-        let master = bus.find(to).map(|r| bus.row(r).slaveof).filter(|&master| master != NO_ROW);
+        let master = bus.find(to).and_then(|node| bus.row(node).slaveof);
         let is_down = master.is_some_and(|master| bus.row(master).is(Flags::FAILING));
         if let Some(before) = self.votes.insert((bus.me().id, epoch), Vote { to, is_down }) {
             let who = w.names.host_name(e.host);

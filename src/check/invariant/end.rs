@@ -142,9 +142,9 @@ impl Monitor {
             w.names.owner(id).is_some_and(|h| w.bus(h).is_some() && !w.hosts[h].paused)
         };
         let waits = running(w).find(|&(host, bus)| {
-            let master = bus.my_master_or_me();
+            let Some(master) = bus.my_master() else { return false };
             let row = bus.row(master);
-            let is_master_down = master != 0 && row.numslots > 0 && !runs(row.id);
+            let is_master_down = row.numslots > 0 && !runs(row.id);
             if !is_master_down {
                 return false;
             }

@@ -64,5 +64,5 @@ fn is_or_was_master(w: &World, host: HostId) -> bool {
         return bus.me().is_master();
     }
     let file = w.hosts.get(host).and_then(|h| h.disk.nodes_conf.as_ref());
-    file.and_then(|f| f.myself()).is_some_and(|(_, flags)| flags & Flags::MASTER != 0)
+    file.and_then(|f| f.myself()).is_some_and(|me| me.flags.contains(Flags::MASTER))
 }

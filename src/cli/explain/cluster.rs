@@ -3,7 +3,7 @@
 use super::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
 use crate::base::{Id as _, Lang, SimTime, tr};
 use crate::explain::{self, Ballot, Failover};
-use crate::redis::bus::node::Flags;
+
 use crate::report::{Cell, Column, Report, Table, Tone};
 use crate::trace::text::{denied_in, headline_in};
 use crate::trace::{Event, Fact, FailoverKind};

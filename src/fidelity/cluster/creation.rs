@@ -106,9 +106,10 @@ impl Recorder<'_> {
         self.sleep(5000.0);
         // Counts the PINGs, PONGs, messages of any type, and bytes that all nodes have sent.
         let count = |r: &Self| -> [u64; 4] {
-            let sent = || r.w.servers().filter_map(|(_, s)| Some(&s.bus.as_ref()?.stats_sent));
-            let of = |k: u16| sent().map(|sent| sent[usize::from(k)]).sum();
-            [of(Kind::Ping), of(Kind::Pong), sent().flatten().sum(), r.w.net.bus_bytes.iter().sum()]
+            let sent = || r.w.servers().filter_map(|(_, s)| Some(&s.bus.as_ref()?.sent));
+            let of = |kind| sent().map(|sent| sent.packets(kind)).sum();
+            let all = sent().map(|sent| sent.all_packets()).sum();
+            [of(Kind::Ping), of(Kind::Pong), all, r.w.net.bus_bytes.iter().sum()]
         };
         let before = count(self);
         self.w.run_for(Dur::secs(self.o.idle_s));

@@ -199,7 +199,7 @@ impl Scene<'_> {
     }
 
     fn has_scheduled_election(&self, master: usize) -> bool {
-        self.elections(master).any(|(_, election)| election.time > 0 && !election.sent)
+        self.elections(master).any(|(_, election)| election.time.is_some() && !election.sent)
     }
 
     fn all_masters_refuse(&self) -> bool {

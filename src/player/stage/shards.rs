@@ -46,7 +46,7 @@ impl Scene<'_> {
         }
         let id = self.world.node_id(host)?;
         let mut buses = self.world.servers().filter_map(|(_, server)| server.bus.as_ref());
-        let master = buses.find_map(|bus| Some(bus.master_of(bus.row(bus.find(id)?))))?;
+        let master = buses.find_map(|bus| Some(bus.master_of(bus.row(bus.find(id)?))))??;
         self.world.names.owner(master).map(HostId::index)
     }
 

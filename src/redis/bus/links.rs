@@ -106,7 +106,7 @@ impl Bus {
         let endpoint = cx.names.endpoint_of(self.row(node).endpoint);
         cx.note(Level::Debug, || Fact::LinkConnected {
             node: self.id(node),
-            ip: endpoint.ip.unwrap_or(Address::UNSPECIFIED),
+            ip: endpoint.ip.unwrap_or(Address::UNSPECIFIED).into(),
             cport: endpoint.cport,
         });
     }
@@ -121,7 +121,7 @@ impl Bus {
         let endpoint = cx.names.endpoint_of(self.row(node).endpoint);
         cx.note(Level::Debug, || Fact::LinkRefused {
             node: self.id(node),
-            ip: endpoint.ip.unwrap_or(Address::UNSPECIFIED),
+            ip: endpoint.ip.unwrap_or(Address::UNSPECIFIED).into(),
             cport: endpoint.cport,
         });
     }

@@ -8,7 +8,7 @@ use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
 
 use super::node::{Flags, Heartbeat, ME, Node, Row};
 use super::{Bus, Todo, table::SavedTable, time::Mstime};
-use crate::base::address;
+use crate::base::Address;
 use crate::params::Config;
 use crate::redis::registry::{ClaimId, Endpoint, EndpointId, NodeName, Registry};
 use crate::redis::{Cx, DiskWrite};

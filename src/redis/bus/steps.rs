@@ -264,7 +264,7 @@ impl Steps {
         // Open links in both directions, and wait out the master's startup delay.
         self.run(Dur::secs(3));
         for i in 1..self.peers.len() {
-            self.build_packet(i, "ping", &[]);
+            self.packet(i, "ping", &[]);
             self.rig.out.clear();
         }
         let ok = self.bus.as_ref().is_some_and(|b| b.state_ok);
@@ -293,7 +293,7 @@ impl Steps {
                     for i in whom.into_iter().filter(|&i| !self.peers[i].silent).collect::<Vec<_>>()
                     {
                         seen.extend(match what.split(' ').next() {
-                            Some("ping" | "meet") => self.build_packet(i, "pong", &[]),
+                            Some("ping" | "meet") => self.packet(i, "pong", &[]),
                             Some("connects") => self.accepts(i),
                             _ => Vec::new(),
                         });
@@ -490,7 +490,7 @@ impl Steps {
                 self.turn(|bus, cx, host| bus.start_manual_failover(cx, host, how))
             }
             ["MEET", ip] => {
-                let ip: Address = ip.parse().expect("an address");
+                let ip = Address::parse_ip(ip).expect("an address");
                 self.turn(|bus, cx, _| bus.start_handshake(cx, ip, PORT, CPORT))
             }
             ["FORGET", who] => {
@@ -570,7 +570,7 @@ impl Steps {
             }
             [who, what, ref words @ ..] if who.ends_with(':') => {
                 let from = self.peer(who.trim_end_matches(':'));
-                self.build_packet(from, what, words)
+                self.packet(from, what, words)
             }
             _ => panic!("no such step: {input}"),
         };

@@ -3,7 +3,7 @@
 
 use super::{
     Cx, Detail, FailoverState, GroupId, InstanceFlags, InstanceId, Kind, Ms, Pending, Role,
-    Sentinel, SentinelNote, Value, address, place, state::Instance, time_since,
+    Sentinel, SentinelNote, Value, place, state::Instance, time_since,
 };
 use crate::trace::thought::{DownWhy, Opinion, SentinelThought};
 

@@ -2,7 +2,7 @@
 
 use super::{
     Addr, Cx, Detail, FailoverState, GroupId, InstanceFlags, InstanceId, Kind, MAX_DESYNC, Ms,
-    Pending, Sentinel, SentinelNote, address, place, time_since,
+    Pending, Sentinel, SentinelNote, place, time_since,
 };
 use crate::trace::thought::SentinelThought;
 

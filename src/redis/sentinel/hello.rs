@@ -12,7 +12,6 @@ use super::{
 use crate::base::{Address, Bytes};
 use crate::params::sentinel::{atoi, strtoull};
 use crate::redis::request::{Command, request};
-use crate::trace::sentinel::Place;
 
 impl Sentinel {
     /// redis: sentinelSendHello @7.0.15

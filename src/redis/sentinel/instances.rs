@@ -5,7 +5,6 @@ use std::sync::Arc;
 use super::state::{Group, Instance, InstanceFlags, Link, PeerInfo, SlaveInfo};
 use super::{
     Addr, Cx, Detail, FailoverState, GroupId, InstanceId, Kind, Ms, Role, Sentinel, Watched,
-    address,
 };
 use crate::base::Address;
 use crate::params::sentinel::{

@@ -3,7 +3,7 @@
 
 use super::state::LinkId;
 use super::{
-    ConnId, Cx, HELLO_CHANNEL, InstanceId, Message, Ms, Pending, Sentinel, Value, Watched, address,
+    ConnId, Cx, HELLO_CHANNEL, InstanceId, Message, Ms, Pending, Sentinel, Value, Watched,
     time_since,
 };
 use crate::redis::request::{Command, request};

@@ -38,9 +38,7 @@ impl Server {
             Input::Closed { .. } => machine.close_ns + line(LogLevel::Verbose),
             // At level `debug`, Redis logs two lines for a packet and one for each gossip entry.
             Input::Message { message: Message::Bus(packet), .. } => {
-                machine.packet_ns
-                    + (2 + packet.gossip().map_or(0, |section| u64::from(section.len)))
-                        * line(LogLevel::Debug)
+                machine.packet_ns + (2 + packet.gossip().len() as u64) * line(LogLevel::Debug)
             }
             Input::Message { message: Message::Request(words), .. } => {
                 self.work_of_command(machine, words.first().and_then(|name| lookup(name)))

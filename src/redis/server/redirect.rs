@@ -3,7 +3,7 @@
 use super::command::{CommandFlags, Spec};
 use super::{Bytes, Cx, Server, Value, dispatch::CombinedFlags, key_slot};
 use crate::params::EndpointType;
-use crate::redis::bus::node::Flags;
+
 use crate::redis::data::keyspace::Keyspace;
 use crate::resp::integer;
 use crate::trace::NodeId;
@@ -116,9 +116,8 @@ impl Server {
         if importing && (asking || spec.is(CommandFlags::ASKING)) {
             return if several && missing { error(TRY_AGAIN) } else { None };
         }
-        let master = bus.me().slaveof;
-        let follows_owner =
-            || bus.me().is_replica() && master != NO_ROW && bus.row(master).id == owner;
+
+        let follows_owner = || bus.master_of(bus.me()) == Some(owner);
         let serves = owner == me || ((readonly || channel) && !write && follows_owner());
         (!serves).then(|| self.redirection(cx, "MOVED", slot, owner))
     }

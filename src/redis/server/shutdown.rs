@@ -129,7 +129,7 @@ impl Server {
         if options.failover && cx.rules.replication.hands_over {
             self.name_successor(cx);
         }
-        if let Some(bus) = self.bus.as_mut().filter(|bus| bus.todo != 0) {
+        if let Some(bus) = self.bus.as_mut().filter(|bus| !bus.todo.is_empty()) {
             bus.save(cx, true);
         }
         self.close_aof(cx);

@@ -104,11 +104,11 @@ fn lifelines(m: &Model, frame: &mut Frame<'_>, area: Rect, y: u16, nodes: &[Host
 }
 
 fn ink_of(kind: u16) -> Ink {
-    match kind {
-        Kind::Ping | Kind::Pong => Ink::Faint,
-        Kind::Fail => Ink::Bad,
-        Kind::AuthRequest | Kind::AuthAck => Ink::Accent,
-        Kind::Update => Ink::Warn,
+    match Kind::with_number(kind) {
+        Some(Kind::Ping | Kind::Pong) => Ink::Faint,
+        Some(Kind::Fail) => Ink::Bad,
+        Some(Kind::AuthRequest | Kind::AuthAck) => Ink::Accent,
+        Some(Kind::Update) => Ink::Warn,
         _ => Ink::Text,
     }
 }

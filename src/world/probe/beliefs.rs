@@ -3,6 +3,7 @@
 use super::view::{Opinion, Role, opinion, role};
 use crate::base::{Dur, Id};
 use crate::redis::bus::node::Flags;
+use crate::redis::bus::time::Mstime;
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -70,12 +71,12 @@ impl World {
                 let seen = bus.row(r);
                 let Some(about) = self.node_with_id(seen.id) else { continue };
                 let is_self = seen.is(Flags::MYSELF);
-                let pong = bus.pong_received(r);
+                let pong = Mstime::or_zero(bus.nodes.heartbeat(r).pong_received);
                 row[about.index()] = Some(Belief {
                     opinion: opinion(seen),
                     role: role(seen.flags),
                     epoch: bus.shown_epoch(seen),
-                    master: self.names.owner(bus.master_of(seen)),
+                    master: bus.master_of(seen).and_then(|master| self.names.owner(master)),
                     reports: bus.nodes.report_count(r),
                     pong_age: (!is_self && pong > 0).then(|| Dur::ms(now_ms.saturating_sub(pong))),
                     is_self,

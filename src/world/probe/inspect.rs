@@ -4,7 +4,7 @@ use std::fmt::Display;
 
 use super::view::{HealthLevel, Process, Role, role};
 use crate::base::{Dur, Id, Lang, Localized, localized};
-use crate::redis::bus::{Bus, node::Flags, packet::Kind};
+use crate::redis::bus::{Bus, packet::Kind};
 use crate::redis::{repl::LinkState, server::Server};
 use crate::trace::{HostId, text::cannot_said};
 use crate::world::{World, net::ConnState};
@@ -238,8 +238,10 @@ impl World {
         out.add(localized("masters with slots", "有槽的主节点数"), bus.size);
         out.field("cluster-node-timeout", format!("{} ms", bus.conf.cluster_node_timeout));
         let election = &bus.election;
-        if election.time > 0 && me.is_replica() {
-            let left = election.time as i64 - now_ms as i64;
+        if let Some(time) = election.time
+            && me.is_replica()
+        {
+            let left = time.ms() as i64 - now_ms as i64;
             let when = if left > 0 {
                 localized("in {0} ms", "{0} ms 之后")
             } else {
@@ -262,9 +264,11 @@ impl World {
                 out.warn(localized("cannot take over", "不能接管"), cannot_said(why).get(lang));
             }
         }
-        if bus.manual.end > now_ms {
+        if let Some(end) = bus.manual.end
+            && end.ms() > now_ms
+        {
             let text = localized("expires in {0} ms", "{0} ms 之后超时");
-            let left = bus.manual.end - now_ms;
+            let left = end.ms() - now_ms;
             out.warn(localized("manual failover", "手动故障转移"), text.with(lang, &[&left]));
         }
         let slot = localized("slot {0}", "槽 {0}");
@@ -276,11 +280,11 @@ impl World {
             }
         }
         out.heading(localized("packets sent, received", "报文：发出，收到"));
-        for (i, name) in kind::names().enumerate() {
-            let sent = bus.stats_sent[i];
-            let received = bus.stats_received[i];
+        for kind in Kind::ALL {
+            let sent = bus.sent.packets(kind);
+            let received = bus.received.packets(kind);
             if sent + received > 0 {
-                out.field(name, format!("{sent}, {received}"));
+                out.field(kind.name(), format!("{sent}, {received}"));
             }
         }
     }

@@ -62,7 +62,7 @@ impl World {
         if let Some(bus) = self.bus(host) {
             return Some(bus.me().id);
         }
-        self.hosts.get(host)?.disk.nodes_conf.as_ref()?.myself().map(|(id, _)| id)
+        self.hosts.get(host)?.disk.nodes_conf.as_ref()?.myself().map(|me| me.id)
     }
     /// Returns the plan node that currently has this id. After a reset, other nodes may still know
     /// a node by its old id.
@@ -187,12 +187,12 @@ pub fn write_nodes_conf(w: &mut World, layout: &[NodeLayout]) {
             config_epoch: u64::from(node_layout.master.unwrap_or(nodes.len() as u32) + 1),
             connected: true,
             slots: w.names.claim(&node_layout.slots),
-            shard: NodeId::NONE,
+
             ..NodeLine::default()
         });
     }
     for i in 0..nodes.len() {
-        nodes[i].master = layout[i].master.map_or(NodeId::NONE, |m| nodes[m as usize].id);
+        nodes[i].master = layout[i].master.map(|master| nodes[master as usize].id);
     }
     let image =
         Arc::new(NodesImage { current_epoch: nodes.len() as u64, nodes, ..NodesImage::default() });

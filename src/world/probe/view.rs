@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::base::{Dur, Id, Lang, Localized, SimTime, localized};
 use crate::redis::bus::node::{Flags, Node, Row};
+use crate::redis::bus::time::Mstime;
 use crate::redis::bus::{Bus, nodes_conf::flags_text};
 use crate::slot::SLOTS;
 use crate::trace::{HostId, NodeId};
@@ -347,7 +348,7 @@ impl World {
     /// Builds the view of the node in row `r` of the observer's node table.
     fn seen(&self, bus: &Bus, r: Node, now_ms: u64) -> NodeView {
         let row = bus.row(r);
-        let pong_received = bus.pong_received(r);
+        let pong_received = Mstime::or_zero(bus.nodes.heartbeat(r).pong_received);
         let myself = row.is(Flags::MYSELF);
         let master = bus.master_row(row);
         let offset = if myself {
@@ -499,10 +500,10 @@ pub(super) fn opinion(row: &Row) -> Opinion {
     }
 }
 
-pub(super) fn role(flags: u16) -> Role {
-    if flags & Flags::MASTER != 0 {
+pub(super) fn role(flags: Flags) -> Role {
+    if flags.contains(Flags::MASTER) {
         Role::Master
-    } else if flags & Flags::SLAVE != 0 {
+    } else if flags.contains(Flags::SLAVE) {
         Role::Replica
     } else {
         Role::Unknown

@@ -30,7 +30,7 @@ impl World {
                     Some(Wait {
                         by,
                         of,
-                        left: Dur::ms((bus.pfail_time(r)? + 1).saturating_sub(now)),
+                        left: Dur::ms((bus.pfail_time(r)?.ms() + 1).saturating_sub(now)),
                     })
                 });
                 out.extend(waits);

@@ -106,7 +106,7 @@ fn parses_flags() {
     let props = |flags: ScriptFlags| flags.props(CommandFlags::STALE | CommandFlags::MAY_REPLICATE);
     assert_eq!(props(ScriptFlags::NO_SHEBANG), CommandFlags::STALE | CommandFlags::MAY_REPLICATE);
     assert_eq!(props(ScriptFlags::empty()), CommandFlags::WRITE | CommandFlags::DENYOOM);
-    assert_eq!(props(ScriptFlags::NO_WRITES), 0);
+    assert_eq!(props(ScriptFlags::NO_WRITES), CommandFlags::empty());
     assert_eq!(
         props(ScriptFlags::ALLOW_STALE),
         CommandFlags::WRITE | CommandFlags::DENYOOM | CommandFlags::STALE

@@ -7,7 +7,7 @@ use super::{
 use crate::base::Dur;
 use crate::redis::data::commands::keys::idle_time;
 use crate::redis::data::keyspace::rdb::{Output, digest, digest_of_all};
-use crate::redis::{Effect, bus::packet, data::keyspace::Object};
+use crate::redis::{Effect, bus::packet::Kind, data::keyspace::Object};
 
 /// The longest that DEBUG SLEEP can block: one year.
 const MAX_SLEEP: Dur = Dur::secs(365 * 86_400);
@@ -88,7 +88,7 @@ fn sleep(cx: &mut Cx<'_>, seconds: &[u8]) {
 fn drop_packets(server: &mut Server, args: &Command) -> Reply {
     let kind = granted!(int(&args[2]));
     if let Some(bus) = &mut server.bus {
-        bus.dropped_kind = u8::try_from(kind).ok().and_then(Kind::with_number);
+        bus.dropped_kind = u16::try_from(kind).ok().and_then(Kind::with_number);
     }
     Some(Value::ok())
 }
@@ -101,13 +101,20 @@ fn cut_link(server: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
     let Some(node) = lookup_node(bus, cx, &args[4]) else {
         return refuse(format!("Unknown node {}", shown(&args[4])));
     };
-    let which = match args[3].to_ascii_lowercase().as_slice() {
+    let (outbound, inbound) = match args[3].to_ascii_lowercase().as_slice() {
         b"to" => (true, false),
         b"from" => (false, true),
         b"all" => (true, true),
         _ => return refuse(format!("Unknown direction {}", shown(&args[3]))),
     };
-    server.with_bus(cx, |bus, cx, _| bus.cut_links(cx, node, which));
+    server.with_bus(cx, |bus, cx, _| {
+        if outbound {
+            bus.free_link(cx, node);
+        }
+        if inbound {
+            bus.free_inbound_link(cx, node);
+        }
+    });
     Some(Value::ok())
 }
 

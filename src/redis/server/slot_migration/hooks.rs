@@ -57,7 +57,7 @@ impl Server {
             task.flush(cx);
         }
         moves.under_way = moves.task.is_some()
-            || moves.pending_todo != 0
+            || !moves.pending_todo.is_empty()
             || !moves.trims.is_empty()
             || moves.jobs.iter().any(|job| !job.state.is_over());
     }

@@ -71,7 +71,7 @@ pub(super) struct SlotMigrations {
     /// A Valkey server's migration jobs, newest first.
     jobs: Vec<Job>,
     /// The `bus::todo` flags for newly claimed slots, deferred until the next event loop iteration.
-    pending_todo: u8,
+    pending_todo: Todo,
     /// The current migration (Redis only).
     task: Option<Box<Task>>,
     /// Finished migrations (Redis only).

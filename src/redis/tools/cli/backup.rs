@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::node::{Node, ranges};
 use super::step::{Event, Flow};
 use super::tool::Tool;
-use crate::base::address;
+
 use crate::redis::{Cx, DiskWrite, Effect, File};
 
 /// Fetches each master's data with SYNC, as a replica would. Masters are dumped one at a time, so

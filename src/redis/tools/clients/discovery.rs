@@ -2,7 +2,7 @@
 
 use super::library::{LibraryRules, OnFailure, Sharing, Sources};
 use crate::base::Address;
-use crate::base::address;
+
 use crate::redis::Addr;
 use crate::resp::Value;
 

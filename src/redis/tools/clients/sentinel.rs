@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use super::discovery::host_and_port;
-use crate::base::Address;
+
 use crate::base::{Address, Dur, NodeTime};
 use crate::redis::pubsub::published;
 use crate::redis::request::request;

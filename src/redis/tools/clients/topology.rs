@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::base::Address;
-use crate::base::address;
+
 use crate::redis::Addr;
 use crate::resp::Value;
 use crate::slot::SLOTS;

@@ -6,7 +6,7 @@ use super::super::{
 };
 use super::{lookup_node, unknown_node};
 use crate::base::Address;
-use crate::redis::bus::node::{Flags, ME};
+use crate::redis::bus::node::ME;
 use crate::redis::bus::{Todo, manual::FailoverOption};
 use crate::trace::EpochCause;
 
@@ -59,7 +59,7 @@ pub fn forget(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Rep
         if r == ME {
             return refuse("I tried hard but I can't forget myself...");
         }
-        if bus.me().is_replica() && bus.me().slaveof == r {
+        if bus.me().is_replica() && bus.me().slaveof == Some(r) {
             return refuse("Can't forget my master!");
         }
         bus.forget(cx, r);
@@ -111,11 +111,10 @@ pub fn failover(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> R
         if bus.me().is_master() {
             return refuse("You should send CLUSTER FAILOVER to a replica");
         }
-        let master = bus.me().slaveof;
-        if master == NO_ROW {
+        let Some(master) = bus.me().slaveof else {
             return refuse("I'm a replica but my master is unknown to me");
-        }
-        let unreachable = bus.row(master).failed() || !bus.row(master).link.is_some();
+        };
+        let unreachable = bus.row(master).failed() || bus.row(master).link.is_none();
         if how == FailoverOption::Plain && unreachable {
             return refuse("Master is down or failed, please use CLUSTER FAILOVER FORCE");
         }

@@ -4,7 +4,7 @@ use super::super::super::sessions::ReplicaWait;
 use super::super::wait::deadline;
 use super::super::{Caller, Command, Cx, Reply, Server, Value, error, granted, shown};
 use super::{BAD_SLOT, lookup_node, slot};
-use crate::redis::bus::node::{Flags, ME, Node};
+use crate::redis::bus::node::{ME, Node};
 use crate::redis::{ABORTED, Effect, bus::Todo, repl::ReplicaLink};
 
 /// The default time in ms to wait for replicas. valkey: CLUSTER_OPERATION_TIMEOUT @8.0.0

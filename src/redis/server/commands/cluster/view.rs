@@ -5,7 +5,7 @@ use super::{lookup_node, unknown_node};
 use crate::base::Hex;
 use crate::params::EndpointType;
 use crate::redis::bus::node::{Flags, ME, Node, Row};
-use crate::redis::bus::{Bus, Host, packet::Kind};
+use crate::redis::bus::{Bus, Host, packet::Kind, time::Mstime};
 use crate::redis::registry::Endpoint;
 use crate::redis::rules::{Rules, Texts};
 use crate::trace::NodeId;
@@ -83,18 +83,24 @@ fn info_with(bus: &Bus, texts: &Texts) -> String {
         bus.current_epoch,
         bus.shown_epoch(bus.me()),
     );
-    for (stats, way) in [(&bus.stats_sent, "sent"), (&bus.stats_received, "received")] {
-        for (name, n) in kind::names().zip(stats.iter()).filter(|(_, n)| **n > 0) {
-            out.push_str(&format!("cluster_stats_messages_{name}_{way}:{n}\r\n"));
+    let directions = [("sent", &bus.sent), ("received", &bus.received)];
+    for (direction, traffic) in directions {
+        for kind in Kind::ALL {
+            let count = traffic.packets(kind);
+            if count > 0 {
+                let name = kind.name();
+                out.push_str(&format!("cluster_stats_messages_{name}_{direction}:{count}\r\n"));
+            }
         }
-        out.push_str(&format!("cluster_stats_messages_{way}:{}\r\n", stats.iter().sum::<u64>()));
+        out.push_str(&format!("cluster_stats_messages_{direction}:{}\r\n", traffic.all_packets()));
     }
     if texts.counts_bytes {
-        let [sent, received] = bus.bytes;
-        for (i, what) in ["", "pubsub_"].into_iter().enumerate() {
-            for (way, bytes) in [("sent", sent), ("received", received)] {
-                out.push_str(&format!("cluster_stats_{what}bytes_{way}:{}\r\n", bytes[i]));
-            }
+        for (direction, traffic) in directions {
+            out.push_str(&format!("cluster_stats_bytes_{direction}:{}\r\n", traffic.bytes));
+        }
+        for (direction, traffic) in directions {
+            let bytes = traffic.pubsub_bytes;
+            out.push_str(&format!("cluster_stats_pubsub_bytes_{direction}:{bytes}\r\n"));
         }
         // Modules are not simulated, so these counters are always zero.
         out.push_str(
@@ -292,21 +298,21 @@ pub fn links(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
     s.with_bus(cx, |bus, cx, _| {
         let mut out = Vec::new();
         for row in bus.in_order() {
-            let mut link = |direction, ctime: u64, readable: bool| {
+            let mut link = |direction, created: Option<Mstime>, readable: bool| {
                 out.push(Value::fields([
                     ("direction", Value::bulk(direction)),
                     ("node", Value::bulk(cx.names.node_name(row.id).to_string())),
-                    ("create-time", Value::Int(ctime as i64)),
+                    ("create-time", Value::Int(Mstime::or_zero(created) as i64)),
                     ("events", Value::bulk(if readable { "r" } else { "" })),
                     ("send-buffer-allocated", Value::Int(0)),
                     ("send-buffer-used", Value::Int(0)),
                 ]));
             };
             if row.link.is_some() {
-                link("to", row.link_ctime, row.link_up);
+                link("to", row.link_created, row.link_up);
             }
             if row.inbound.is_some() {
-                link("from", row.inbound_ctime, true);
+                link("from", row.inbound_changed, true);
             }
         }
         Value::Array(out)

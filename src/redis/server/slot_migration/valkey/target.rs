@@ -50,8 +50,9 @@ impl Server {
         let Job { about, ranges, source, .. } = self.slot_migrations.jobs[i].clone();
         cx.emit(Fact::SlotMoveTaken { slots: ranges.text, from: source });
         self.take_over_slots(cx, &ranges.slots);
-        self.slot_migrations.pending_todo |=
-            self.bus.as_mut().map_or(0, |bus| std::mem::take(&mut bus.todo));
+        if let Some(bus) = &mut self.bus {
+            self.slot_migrations.pending_todo |= std::mem::take(&mut bus.todo);
+        }
         let result = "This node is now the owner of the slots";
         log!(cx, false, "Slot migration {about} completed successfully. {result}");
         self.finish_job(cx, i, JobState::Success, None);
