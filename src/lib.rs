@@ -8,7 +8,7 @@
 //! | none | [`slot`]: hash slots of keys, using the processor's fastest instructions | no crate |
 //! | `engine` | simulated deployments: [`scenario`], [`world`], [`explain`] | |
 //! | `lab` | experiments with many runs: [`lab`] | `engine` |
-//! | `terminal` | screens and sockets: [`tui`], [`serve`]; with `lab` also [`cli`] | `engine` |
+//! | `terminal` | screens and sockets: [`tui`], `serve`; with `lab` also `cli` | `engine` |
 //!
 //! All features are enabled by default. For hash slots only, set `default-features = false`.
 //!
@@ -99,10 +99,12 @@
 //! - the causes of an outage: [`explain::failovers`], [`explain::sentinel::attempts`]
 //! - a run that you can rewind and change: [`world::timeline::Timeline`]
 //! - many runs, with distributions and the effect of settings: [`lab::experiment::Experiment`]
+//! - the player's screen as an image: [`tui::picture::picture`]
 //!
-//! Each of these modules starts with an example. Public items keep their path and meaning in later
-//! releases. If one is renamed, the old name stays as a deprecated alias. The only exception is
-//! [`redis`], the internals of the engine, which may change.
+//! This documentation shows the entry points and the types that they need, and hides the other
+//! public items. All public items keep their path and meaning in later releases. If one is renamed,
+//! the old name stays as a deprecated alias. The only exception is `redis`, the internals of the
+//! engine, which may change.
 //!
 //! # Layers
 //!
@@ -112,28 +114,28 @@
 //! | layer | module | contents |
 //! | --- | --- | --- |
 //! | L0 | [`base`] | time, random streams, distributions, typed ids, addresses |
-//! | L0 | [`files`] | reading and writing users' files, and escaping text for terminals |
+//! | L0 | `files` | reading and writing users' files, and escaping text for terminals |
 //! | L0 | `report` | reports and errors for people: width, colour, tables and plurals |
 //! | L1 | [`slot`] | hash slots of keys, and sets of slots |
 //! | L1 | [`resp`] | RESP values, quoting, and the output format of redis-cli |
 //! | L1 | [`params`] | the directives of redis.conf |
 //! | L1 | [`text`] | parsers for CLUSTER NODES, nodes.conf, INFO, SLOTS, SHARDS and LINKS |
 //! | L1 | [`trace`] | the events of a run, each with its time, host and cause |
-//! | L2 | [`redis`] | Redis, Sentinel, redis-cli and clients as pure state machines |
+//! | L2 | `redis` | Redis, Sentinel, redis-cli and clients as pure state machines |
 //! | L3 | [`world`] | a deterministic world: hosts, network, plan, time travel |
 //! | L4 | [`check`] | expectations of a scenario, and invariants of every run |
 //! | L4 | [`explain`] | the phases, causes and votes of each failover |
 //! | L5 | [`scenario`] | scenario files |
 //! | L5 | `advice` | the verdict on a deployment, and remedies that have been rehearsed |
-//! | L5 | [`player`] | everything that the terminal and the browser page share |
+//! | L5 | `player` | everything that the terminal and the browser page share |
 //! | L5 | [`lab`] | experiments with many runs, their statistics and reports |
-//! | L5 | [`production`] | logs and topology of real deployments |
-//! | L5 | [`fidelity`] | comparison with recordings and with real servers |
+//! | L5 | `production` | logs and topology of real deployments |
+//! | L5 | `fidelity` | comparison with recordings and with real servers |
 //! | L5 | `keys` | lists of real keys, and how they spread over slots and masters |
-//! | L6 | [`web`] | the engine of the browser page |
+//! | L6 | `web` | the engine of the browser page |
 //! | L6 | [`tui`] | the terminal interface |
-//! | L6 | [`serve`] | real clients connected to a simulated deployment |
-//! | L6 | [`cli`] | the command line, one file per subcommand |
+//! | L6 | `serve` | real clients connected to a simulated deployment |
+//! | L6 | `cli` | the command line, one file per subcommand |
 
 #![deny(unsafe_code)]
 // Without all features, some parts of the engine are unused.
@@ -152,6 +154,7 @@ pub mod base;
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 pub mod check;
 #[cfg(all(feature = "lab", feature = "terminal"))]
+#[doc(hidden)]
 #[allow(clippy::disallowed_types, clippy::disallowed_methods)] // the world outside: clocks, files
 pub mod cli;
 #[doc(hidden)]
@@ -160,9 +163,11 @@ mod deprecated;
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 pub mod explain;
 #[cfg(feature = "lab")]
+#[doc(hidden)]
 #[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
 pub mod fidelity;
 #[cfg(feature = "engine")]
+#[doc(hidden)]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 pub mod files;
 #[cfg(all(feature = "lab", feature = "terminal"))]
@@ -175,11 +180,14 @@ pub mod lab;
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 pub mod params;
 #[cfg(feature = "engine")]
+#[doc(hidden)]
 pub mod player;
 #[cfg(feature = "lab")]
+#[doc(hidden)]
 #[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
 pub mod production;
 #[cfg(feature = "engine")]
+#[doc(hidden)]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 pub mod redis;
 #[cfg(feature = "engine")]
@@ -191,6 +199,7 @@ pub mod resp;
 #[cfg(feature = "engine")]
 pub mod scenario;
 #[cfg(feature = "terminal")]
+#[doc(hidden)]
 #[allow(clippy::disallowed_types, clippy::disallowed_methods)] // sockets and the wall clock
 pub mod serve;
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
@@ -205,6 +214,7 @@ pub mod trace;
 #[allow(clippy::disallowed_types, clippy::disallowed_methods)] // the wall clock of the player
 pub mod tui;
 #[cfg(feature = "engine")]
+#[doc(hidden)]
 pub mod web;
 #[cfg(feature = "engine")]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]

@@ -2,26 +2,33 @@
 //! strings in English and Chinese.
 //!
 //! Nothing here uses wall clocks, floats or hash maps, so runs are deterministic. Start with
-//! [`time`], then [`rng`].
+//! `time`, then `rng`.
 
+#[doc(hidden)]
 pub mod address;
 pub mod bytes;
+#[doc(hidden)]
 pub mod dist;
 #[cfg(test)]
 pub(crate) mod fuzz;
+#[doc(hidden)]
 pub mod hex;
 pub mod id;
+#[doc(hidden)]
 pub mod lang;
 pub(crate) mod placeholder;
+#[doc(hidden)]
 pub mod release;
 pub mod rng;
 mod sparse;
+#[doc(hidden)]
 pub mod time;
 
 #[doc(hidden)]
 pub use crate::deprecated::base::*;
 pub use address::Address;
 pub use bytes::Bytes;
+#[doc(hidden)]
 pub use dist::{Quantiles, exponential};
 pub use hex::Hex;
 pub use id::{Id, IdVec};

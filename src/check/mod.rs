@@ -2,7 +2,7 @@
 //! every run.
 //!
 //! [`run`] executes a plan, checks each [`Expectation`] at its time, and watches
-//! [`invariant::INVARIANTS`]. [`judge`] checks a single expectation in the current state of a
+//! `invariant::INVARIANTS`. [`judge`] checks a single expectation in the current state of a
 //! world, for screens. Checks never change a world, so a run has the same digest without them.
 //!
 //! Start with [`Expect`], then [`run`], then `invariant`.
@@ -22,14 +22,18 @@
 //! assert_eq!(outcome.world.trace.digest, again.world.trace.digest, "same seed, same run");
 //! ```
 
+#[doc(hidden)]
 pub mod expect;
 /// Names of events in scenarios.
+#[doc(hidden)]
 pub mod happening {
     pub use crate::trace::happening::{HAPPENINGS, Happening, Pattern, happening};
 }
 mod instead;
+#[doc(hidden)]
 pub mod invariant;
 mod judge;
+#[doc(hidden)]
 pub mod ledger;
 mod shards;
 mod violation;
@@ -43,6 +47,7 @@ use crate::world::{FORMATION_LIMIT, World, plan::Plan, trigger::Waiting};
 
 pub use expect::{Count, Expect, Role};
 pub use happening::{Happening, Pattern};
+#[doc(hidden)]
 pub use instead::untrue;
 pub use invariant::{Finding, Invariant, Judgement, Monitor};
 pub use judge::judge;
@@ -149,6 +154,7 @@ pub(crate) fn run_for_people(
 
 /// A run in progress and its results so far. Clone it to explore different continuations.
 #[derive(Clone, Debug)]
+#[doc(hidden)]
 pub struct Run {
     pub world: World,
     monitor: Monitor,
@@ -275,6 +281,7 @@ fn triggered(w: &World, wording: Wording) -> Vec<Verdict> {
 
 /// Dispatches events until the deployment is formed, `FORMATION_LIMIT` is reached, or no events are
 /// left.
+#[doc(hidden)]
 pub fn form(world: &mut World, monitor: &mut Monitor) {
     form_until(world, monitor, |_| false);
 }
@@ -291,6 +298,7 @@ fn form_until(world: &mut World, monitor: &mut Monitor, stops: fn(&World) -> boo
 
 /// Dispatches all events up to and including the given time, and checks the invariants after each
 /// of them.
+#[doc(hidden)]
 pub fn advance(world: &mut World, monitor: &mut Monitor, t: SimTime) {
     while world.step_until(t) {
         monitor.watch(world);

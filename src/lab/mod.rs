@@ -38,23 +38,29 @@
 //! ```
 
 pub(crate) mod bounds;
+#[doc(hidden)]
 pub mod budget;
 pub mod experiment;
 mod formed;
+#[doc(hidden)]
 pub mod hunt;
 mod journal;
 mod lock;
+#[doc(hidden)]
 pub mod measure;
 pub(crate) mod metric;
+#[doc(hidden)]
 pub mod no_return;
 pub(crate) mod parallel;
 pub mod provenance;
 pub(crate) mod recovery;
+#[doc(hidden)]
 pub mod remaining;
 pub mod report;
 pub mod samples;
 pub mod stats;
 pub(crate) mod steps;
+#[doc(hidden)]
 pub mod store;
 pub mod versions;
 

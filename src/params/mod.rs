@@ -24,6 +24,7 @@ mod later;
 mod nearest;
 mod reference;
 mod rewrite;
+#[doc(hidden)]
 pub mod sentinel;
 mod strange;
 mod table;
@@ -33,23 +34,28 @@ pub use conf::{
     ConfError, ConfFile, MAX_CONF_BYTES, MAX_CONF_ERRORS, Place, SENTINEL_PORT, Setting,
     Unmodelled, parse_conf, parse_sentinel_conf,
 };
+#[doc(hidden)]
 pub use effect::without_effect;
 pub(crate) use effect::{ignored, ignored_by_sentinel, ignored_in_command, is_about_ignored};
 pub use field::{
     AppendFsync, DisklessLoad, EndpointType, LocalAction, LogLevel, MaxmemoryPolicy, OutputLimit,
     OutputLimits, ReplicaOf, SavePoint,
 };
+#[doc(hidden)]
 pub use include::{
     BadInclude, MAX_INCLUDE_DEPTH, ReadFile, Whole, ascii_comments, follow_includes,
 };
 pub use kind::{Form, Kind, Number, Source, TextRule, Unit};
 pub(crate) use later::*;
 pub use later::{CLUSTER_DATABASES, GOSSIP_SHARE, LATER, Later, MANUAL_TIMEOUT};
+#[doc(hidden)]
 pub use nearest::nearest;
 pub(crate) use nearest::{choices, did_you_mean, suggestion, unknown};
+#[doc(hidden)]
 pub use reference::reference_markdown;
 pub use rewrite::rewrite;
 pub use sentinel::{MonitorConf, SentinelConf};
+#[doc(hidden)]
 pub use strange::{is_of_versions, strange_to};
 pub use table::{Config, DIRECTIVES, Directive};
 

@@ -39,6 +39,7 @@ mod amend;
 mod diagnostics;
 pub(crate) mod draft;
 mod json_schema;
+#[doc(hidden)]
 pub mod lesson;
 pub mod library;
 mod lookalikes;
@@ -51,6 +52,7 @@ mod syntax;
 mod table;
 pub(crate) mod typed;
 mod units;
+#[doc(hidden)]
 pub mod vary;
 mod write;
 
@@ -65,6 +67,7 @@ use crate::params::did_you_mean;
 use crate::trace::{Level, MODEL};
 use crate::world::plan::Plan;
 
+#[doc(hidden)]
 pub use amend::{Remarks, amended};
 pub use diagnostics::{Diagnostics, Problem};
 pub(crate) use json_schema::json_schema;
@@ -76,6 +79,7 @@ pub use lower::{MAX_CLIENTS, MAX_NODES, MAX_SESSION_BYTES, MAX_STEPS};
 #[doc(hidden)]
 pub use manual::lesson_reference_markdown;
 pub use manual::reference_markdown;
+#[doc(hidden)]
 pub use named::{Named, named};
 pub use write::{action_text, command_line, write};
 pub(crate) use write::{signed, step_text};

@@ -2,7 +2,7 @@
 //! INFO, SLOTS, SHARDS and LINKS.
 //!
 //! They check only the syntax, and read texts of real and simulated servers alike. Pasted text goes
-//! through [`paste`] first. Start with [`parse_nodes`], then [`parse_cli`] and [`parse_shards`].
+//! through `paste` first. Start with [`parse_nodes`], then [`parse_cli`] and [`parse_shards`].
 //!
 //! ```
 //! use slotscope::text::{parse_info, parse_nodes};
@@ -25,6 +25,7 @@ mod check;
 mod cli;
 mod info;
 mod nodes;
+#[doc(hidden)]
 pub mod paste;
 mod replies;
 

@@ -31,10 +31,12 @@ pub(crate) mod happening;
 pub mod log;
 pub mod ndjson;
 pub(crate) mod phase;
+#[doc(hidden)]
 pub mod read;
 pub mod sentinel;
 mod table;
 pub mod text;
+#[doc(hidden)]
 pub mod thought;
 mod wording;
 

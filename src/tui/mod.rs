@@ -1,27 +1,34 @@
-//! L6: the terminal interface, built on the Elm architecture. [`model::update`] changes a
-//! [`Model`], [`view::view`] draws it, and [`keys::KEYMAP`] defines all key bindings.
+//! L6: the terminal interface, built on the Elm architecture. [`update`] changes a
+//! [`Model`], [`view`](view()) draws it, and `keys::KEYMAP` defines all key bindings.
 //!
 //! It reads the simulation through `world::probe` and the trace, never through protocol state. Only
-//! [`run`](run()) reads the wall clock. Messages tell the model how much time has passed and how
-//! much work it may do before the next frame. Start with [`model::Msg`], then [`layout`].
+//! `run` reads the wall clock. Messages tell the model how much time has passed and how
+//! much work it may do before the next frame. Start with [`Msg`], then `layout`.
 
 pub mod cast;
+#[doc(hidden)]
 pub mod home;
 pub mod html;
+#[doc(hidden)]
 pub mod keys;
 pub mod layout;
+#[doc(hidden)]
 pub mod lesson;
 pub mod library;
+#[doc(hidden)]
 pub mod live;
 pub mod model;
 mod palette;
+#[doc(hidden)]
 pub mod panel;
 pub mod picker;
 pub mod picture;
 mod run;
+#[doc(hidden)]
 pub mod session;
 pub(crate) mod stage;
 pub mod theme;
+#[doc(hidden)]
 pub mod view;
 pub mod words;
 
@@ -29,6 +36,7 @@ pub mod words;
 pub use crate::deprecated::tui::*;
 pub use crate::player::{console, steps, text};
 pub use model::{Model, Msg, press, update};
+#[doc(hidden)]
 pub use picker::Picker;
 pub use run::{learn, pick, run, show};
 pub use view::view;

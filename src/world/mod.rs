@@ -37,14 +37,17 @@ mod event;
 mod external;
 pub(crate) mod files;
 mod formation;
+#[doc(hidden)]
 pub mod host;
 mod inbox;
 mod io;
 pub mod net;
 pub mod plan;
 
+#[doc(hidden)]
 pub mod probe;
 mod process;
+#[doc(hidden)]
 pub mod queue;
 
 mod resend;

@@ -2,19 +2,22 @@
 //! [`stats`](super::stats).
 //!
 //! For people, `study` names the variants and metrics, `conclusion` says what they show, and
-//! `sheets` and `plots` make the tables and charts that `terminal` and [`html`] put together.
+//! `sheets` and `plots` make the tables and charts that `terminal` and `html` put together.
 
 pub(crate) mod chart;
+#[doc(hidden)]
 pub mod charts;
 pub(crate) mod conclusion;
 pub mod experiment;
 mod format;
+#[doc(hidden)]
 pub mod html;
 pub(crate) mod json;
 pub(crate) mod odds;
 pub(crate) mod plots;
 pub mod rows;
 mod sheets;
+#[doc(hidden)]
 pub mod spark;
 pub(crate) mod study;
 pub(crate) mod terminal;

@@ -2,7 +2,7 @@
 //!
 //! [`clean`] removes what a terminal, chat or web page added: byte order marks, Windows line ends,
 //! colours, code fences with the prose around them, quote marks, prompts with their commands, and
-//! messages that tools print before a reply. [`kind`] detects what the text is. [`log`] cleans up
+//! messages that tools print before a reply. `kind` detects what the text is. [`log`] cleans up
 //! logs, line by line.
 //!
 //! Line numbers stay the same, because removed lines are empty in [`Pasted::text`]. Parsers for
