@@ -157,8 +157,6 @@ pub mod check;
 #[doc(hidden)]
 #[allow(clippy::disallowed_types, clippy::disallowed_methods)] // the world outside: clocks, files
 pub mod cli;
-#[doc(hidden)]
-mod deprecated;
 #[cfg(feature = "engine")]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 pub mod explain;

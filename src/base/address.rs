@@ -6,7 +6,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::sync::{Mutex, PoisonError};
 
 #[doc(hidden)]
-pub use crate::deprecated::base::address::*;
+pub use crate::base::deprecated::address::*;
 
 /// The address of a host, without a port. It is displayed and serialised as Redis prints it.
 ///

@@ -6,7 +6,7 @@
 use std::fmt::{self, Display};
 
 #[doc(hidden)]
-pub use crate::deprecated::base::lang::*;
+pub use crate::base::deprecated::lang::*;
 
 /// A language for the user interface and the lessons.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

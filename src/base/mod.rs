@@ -7,6 +7,7 @@
 #[doc(hidden)]
 pub mod address;
 pub mod bytes;
+mod deprecated;
 #[doc(hidden)]
 pub mod dist;
 #[cfg(test)]
@@ -24,10 +25,10 @@ mod sparse;
 #[doc(hidden)]
 pub mod time;
 
-#[doc(hidden)]
-pub use crate::deprecated::base::*;
 pub use address::Address;
 pub use bytes::Bytes;
+#[doc(hidden)]
+pub use deprecated::*;
 #[doc(hidden)]
 pub use dist::{Quantiles, exponential};
 pub use hex::Hex;

@@ -22,6 +22,7 @@
 //! assert_eq!(outcome.world.trace.digest, again.world.trace.digest, "same seed, same run");
 //! ```
 
+mod deprecated;
 #[doc(hidden)]
 pub mod expect;
 /// Names of events in scenarios.
@@ -57,7 +58,7 @@ pub(crate) use violation::reword;
 pub(crate) use wording::Wording;
 
 #[doc(hidden)]
-pub use crate::deprecated::check::*;
+pub use deprecated::*;
 
 /// The expectations and the length of a run.
 #[derive(Clone, Debug, Default)]

@@ -20,8 +20,9 @@ use crate::trace::MODEL;
 use crate::tui::theme::Palette;
 
 #[doc(hidden)]
-pub use crate::deprecated::cli::*;
+pub use deprecated::*;
 
+mod deprecated;
 mod ending;
 pub mod explain;
 pub mod export;

@@ -29,7 +29,7 @@ use crate::trace::{Fact, Level, sentinel::Kind};
 use crate::world::plan::{Action, Formation, Plan, Step};
 
 #[doc(hidden)]
-pub use crate::deprecated::lab::budget::*;
+pub use crate::lab::deprecated::budget::*;
 
 /// How often and for how long a node stalls because of slow commands, forks or its host.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -24,7 +24,7 @@ use crate::scenario::vary::{OFF, Setting, vary};
 use crate::scenario::{Named, Scenario, Source, named};
 
 #[doc(hidden)]
-pub use crate::deprecated::lab::experiment::*;
+pub use crate::lab::deprecated::experiment::*;
 
 /// A setting with several values to try: `KEY=A,B,C`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

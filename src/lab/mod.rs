@@ -40,6 +40,7 @@
 pub(crate) mod bounds;
 #[doc(hidden)]
 pub mod budget;
+mod deprecated;
 pub mod experiment;
 mod formed;
 #[doc(hidden)]
@@ -67,4 +68,4 @@ pub mod versions;
 pub use samples::{Samples, Unit, VariantSamples};
 
 #[doc(hidden)]
-pub use crate::deprecated::lab::*;
+pub use deprecated::*;

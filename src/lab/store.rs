@@ -20,7 +20,7 @@ use crate::report::with_help;
 
 pub use super::remaining::missing;
 #[doc(hidden)]
-pub use crate::deprecated::lab::store::*;
+pub use crate::lab::deprecated::store::*;
 
 const PROVENANCE: &str = "experiment.json";
 

@@ -11,9 +11,9 @@
 
 use super::files;
 use crate::base::{Dur, Localized, localized};
-#[doc(hidden)]
-pub use crate::deprecated::player::console::*;
 use crate::files::lookalike;
+#[doc(hidden)]
+pub use crate::player::deprecated::console::*;
 use crate::redis::tools::cli::{CommandLine, has_subcommand};
 use crate::redis::{Addr, server::command};
 use crate::resp::split_args;

@@ -15,7 +15,7 @@
 //! This module may use worlds and scenarios, but never a screen, a keyboard or a browser.
 
 #[doc(hidden)]
-pub use crate::deprecated::player::*;
+pub use deprecated::*;
 
 pub mod accounts;
 pub(crate) mod adviser;
@@ -23,6 +23,7 @@ pub mod answers;
 pub(crate) mod branches;
 pub(crate) mod checks;
 pub mod console;
+mod deprecated;
 pub(crate) mod failovers;
 pub(crate) mod files;
 pub(crate) mod panels;

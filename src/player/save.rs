@@ -4,7 +4,7 @@
 //! Existing files are never overwritten.
 
 #[doc(hidden)]
-pub use crate::deprecated::player::save::*;
+pub use crate::player::deprecated::save::*;
 
 use std::path::{Component, Path, PathBuf};
 use std::{fs, io};

@@ -36,6 +36,7 @@
 //! ```
 
 mod amend;
+mod deprecated;
 mod diagnostics;
 pub(crate) mod draft;
 mod json_schema;
@@ -85,7 +86,7 @@ pub use write::{action_text, command_line, write};
 pub(crate) use write::{signed, step_text};
 
 #[doc(hidden)]
-pub use crate::deprecated::scenario::*;
+pub use deprecated::*;
 
 /// Maximum size of a scenario file in bytes.
 pub const MAX_BYTES: u64 = 4 << 20;

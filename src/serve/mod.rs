@@ -13,6 +13,7 @@ mod client;
 mod clock;
 mod connection;
 mod control;
+mod deprecated;
 mod disk;
 mod listener;
 mod maintenance;
@@ -39,8 +40,6 @@ use self::record::{OUTSIDE, Record};
 pub use self::{client::send_command, clock::Pace, record::MAX_RECORD};
 use self::{clock::Clock, control::PendingStep, programs::Programs};
 use crate::base::{Dur, Id as _, Lang, SimTime, tr};
-#[doc(hidden)]
-pub use crate::deprecated::serve::*;
 use crate::files::size;
 use crate::params::{Config, OutputLimit};
 use crate::redis::tools::clients::session::{ClientAction, Received};
@@ -51,6 +50,8 @@ use crate::scenario::{Scenario, Source};
 use crate::trace::{HostId, Level};
 use crate::world::plan::{ClientPlan, NodeSpec, Place, Plan};
 use crate::world::{World, host::Power, probe::view::Process};
+#[doc(hidden)]
+pub use deprecated::*;
 
 /// How far simulated time may run ahead of real time, so that replies are not held up by the clock.
 const MAX_LEAD: Dur = Dur::ms(1);

@@ -25,6 +25,7 @@
 //! assert!(won.at > world.trace.time_zero());
 //! ```
 
+mod deprecated;
 mod digest;
 mod fact;
 pub(crate) mod happening;

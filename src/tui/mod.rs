@@ -6,6 +6,7 @@
 //! much work it may do before the next frame. Start with [`Msg`], then `layout`.
 
 pub mod cast;
+mod deprecated;
 #[doc(hidden)]
 pub mod home;
 pub mod html;
@@ -32,9 +33,9 @@ pub mod theme;
 pub mod view;
 pub mod words;
 
-#[doc(hidden)]
-pub use crate::deprecated::tui::*;
 pub use crate::player::{console, steps, text};
+#[doc(hidden)]
+pub use deprecated::*;
 pub use model::{Model, Msg, press, update};
 #[doc(hidden)]
 pub use picker::Picker;

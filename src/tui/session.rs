@@ -5,7 +5,7 @@
 //! over any screen.
 
 #[doc(hidden)]
-pub use crate::deprecated::tui::session::*;
+pub use crate::tui::deprecated::session::*;
 
 use ratatui::Frame;
 use ratatui::crossterm::event::{

@@ -5,9 +5,9 @@
 //! untranslated strings.
 
 pub use crate::base::{Localized, localized};
-#[doc(hidden)]
-pub use crate::deprecated::tui::words::*;
 pub use crate::player::words::{UNCHANGED, health, loss, phase, process, remedy, topic};
+#[doc(hidden)]
+pub use crate::tui::deprecated::words::*;
 
 macro_rules! localized {
     ($($name:ident: $en:literal, $zh:literal;)*) => {

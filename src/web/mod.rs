@@ -9,6 +9,7 @@
 
 mod branch;
 mod chart;
+mod deprecated;
 mod frame;
 mod lesson;
 #[cfg(not(target_family = "wasm"))]
@@ -22,7 +23,7 @@ mod tests;
 mod wasm;
 
 #[doc(hidden)]
-pub use crate::deprecated::web::*;
+pub use deprecated::*;
 
 use std::sync::Arc;
 

@@ -33,6 +33,7 @@
 mod act;
 mod build;
 pub(crate) mod dataset;
+mod deprecated;
 mod event;
 mod external;
 pub(crate) mod files;
@@ -60,10 +61,10 @@ mod weight;
 use std::{collections::BTreeMap, sync::Arc};
 
 use crate::base::{Dur, IdVec, Quantiles, SimTime};
-#[doc(hidden)]
-pub use crate::deprecated::world::packed;
 use crate::redis::{Addr, ConnIds, DiskWrite, Effect, File, registry::Registry};
 use crate::trace::{ConnId, Event, Fact, FactId, HostId, Level, Trace};
+#[doc(hidden)]
+pub use deprecated::packed;
 pub use event::Ev;
 pub use formation::FORMATION_LIMIT;
 use host::{Host, Program};

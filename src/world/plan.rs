@@ -12,7 +12,7 @@ use crate::redis::server::command;
 use crate::redis::{Addr, Disk, access::Access, machine::Machine, tools::clients::ClientSpec};
 
 #[doc(hidden)]
-pub use crate::deprecated::world::plan::*;
+pub use crate::world::deprecated::plan::*;
 
 /// The numbers of nodes with which trials share their formed clusters by default.
 const SHARED_SIZES: std::ops::RangeInclusive<usize> = 200..=1000;

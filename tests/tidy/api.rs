@@ -441,8 +441,8 @@ fn released_items_still_exist() {
     };
     let missing: Vec<String> = versions().iter().flat_map(missing).collect();
     super::no_mistakes(
-        "Programs that use these items no longer compile. Keep the old name in src/deprecated/, \
-         as its mod.rs describes:",
+        "Programs that use these items no longer compile. Keep the old name in the module's \
+         deprecated.rs, as book/src/internals/map.md describes:",
         &missing,
     );
 }

@@ -1,12 +1,13 @@
-//! The layer rule: a module imports only from modules above it in the table in `src/lib.rs`.
+//! The layer rule: a module imports only from modules above it in the table in `src/lib.rs`. Old
+//! names, which each module keeps in its `deprecated.rs`, are only re-exported.
+
+use std::collections::BTreeSet;
 
 use proc_macro2::{TokenStream, TokenTree};
+use syn::visit::{self, Visit};
 
+use super::library::{Library, is_public, segments};
 use super::{files_ending, no_mistakes, read};
-
-/// Old names of public items. Its files may import from every layer, and nothing imports from it:
-/// `<module>` only re-exports `deprecated::<module>`.
-const DEPRECATED: &str = "deprecated";
 
 /// One row of the layer table.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -27,10 +28,10 @@ pub fn table() -> Vec<Layer> {
     rows.collect()
 }
 
-/// Returns the top-level module of a file. `None` for `lib.rs`, `main.rs` and old names, which
-/// belong to no layer.
+/// Returns the top-level module of a file. `None` for `lib.rs`, `main.rs` and the separate
+/// packages, which belong to no layer.
 fn module_of(path: &str) -> Option<&str> {
-    let inside = path.strip_prefix("src/").filter(|inside| !inside.starts_with("deprecated/"))?;
+    let inside = path.strip_prefix("src/").filter(|inside| !inside.starts_with("packages/"))?;
     match inside.split_once('/') {
         Some((folder, _)) => Some(folder),
         None => inside.strip_suffix(".rs").filter(|name| *name != "lib" && *name != "main"),
@@ -109,29 +110,25 @@ fn name_after(tokens: &[TokenTree], found: &mut Vec<Mention>) {
 /// Returns the imports of a file that point to a lower layer.
 fn edges_down(path: &str, code: &str, table: &[Layer]) -> Vec<String> {
     let Some(from) = module_of(path) else { return Vec::new() };
-    if from == DEPRECATED {
-        return Vec::new();
-    }
     let Some(at) = table.iter().position(|row| row.module == from) else {
         return vec![format!("{path}: module `{from}` is not in the table of src/lib.rs")];
     };
     let mut found = Vec::new();
     mentions(code.parse().unwrap_or_else(|e| panic!("{path}: {e}")), depth_of(path), &mut found);
-    let re_export = format!("pub use crate::{DEPRECATED}::{from}::");
-    let below = found.into_iter().filter_map(|(line, name)| {
-        if name == DEPRECATED && !code.lines().nth(line - 1).is_some_and(|l| l.contains(&re_export))
-        {
-            return Some(format!("{path}:{line}: only `{re_export}...` may name {DEPRECATED}"));
+    // An old path may lead to a later module of the same layer, to which its item has moved.
+    let has_old_paths = path.ends_with("/deprecated.rs");
+    let mut mistakes = Vec::new();
+    for (line, name) in found {
+        let Some(to) = table[at + 1..].iter().find(|row| row.module == name) else { continue };
+        if has_old_paths && to.layer == table[at].layer {
+            continue;
         }
-        let to = table.iter().position(|row| row.module == name)?;
-        (to > at).then(|| {
-            format!(
-                "{path}:{line}: {from} ({}) imports {name} ({}), below it",
-                table[at].layer, table[to].layer
-            )
-        })
-    });
-    below.collect()
+        mistakes.push(format!(
+            "{path}:{line}: {from} ({}) imports {name} ({}), below it",
+            table[at].layer, to.layer
+        ));
+    }
+    mistakes
 }
 
 #[test]
@@ -151,7 +148,7 @@ fn finds_every_kind_of_import() {
         module: module.into(),
         what: String::new(),
     };
-    let table = [row("L0", "base"), row("L1", "slot"), row("L3", "world")];
+    let table = [row("L0", "base"), row("L1", "slot"), row("L1", "resp"), row("L3", "world")];
     let down = |path: &str, code: &str| edges_down(path, code, &table).len();
     assert_eq!(down("src/slot/mod.rs", "use crate::base::Dur;"), 0);
     assert_eq!(down("src/slot/mod.rs", "use crate::world::World;"), 1);
@@ -177,10 +174,10 @@ fn finds_every_kind_of_import() {
     assert_eq!(down("src/world/mod.rs", "use crate::{base, slot};"), 0);
     assert_eq!(down("src/attic/mod.rs", ""), 1, "not in the table");
     assert_eq!(down("src/lib.rs", "pub mod anything;"), 0);
-    assert_eq!(down("src/deprecated/slot.rs", "use crate::world::World;"), 0);
-    assert_eq!(down("src/slot/mod.rs", "pub use crate::deprecated::slot::*;"), 0);
-    assert_eq!(down("src/slot/mod.rs", "pub use crate::deprecated::world::*;"), 1);
-    assert_eq!(down("src/slot/mod.rs", "use crate::deprecated::slot::Old;"), 1);
+    assert_eq!(down("src/packages/share/main.rs", ""), 0, "a package of its own");
+    assert_eq!(down("src/slot/mod.rs", "use crate::resp::Value;"), 1);
+    assert_eq!(down("src/slot/deprecated.rs", "pub use crate::resp::Value;"), 0, "its own layer");
+    assert_eq!(down("src/slot/deprecated.rs", "pub use crate::world::World;"), 1);
 }
 
 fn declared_module(line: &str) -> Option<&str> {
@@ -191,8 +188,7 @@ fn declared_module(line: &str) -> Option<&str> {
 fn the_layer_table_has_every_module_in_order() {
     let table = table();
     let lib = read("src/lib.rs");
-    let declared: Vec<&str> =
-        lib.lines().filter_map(declared_module).filter(|name| *name != DEPRECATED).collect();
+    let declared: Vec<&str> = lib.lines().filter_map(declared_module).collect();
     let mut listed: Vec<&str> = table.iter().map(|row| row.module.as_str()).collect();
     assert!(table.is_sorted_by_key(|row| &row.layer), "the table goes from L0 to L6");
     listed.sort_unstable();
@@ -220,4 +216,109 @@ fn layers_up_to_l4_enable_the_determinism_lint() {
          clippy::disallowed_methods)]:",
         &mistakes,
     );
+}
+
+// ---- old names ----------------------------------------------------------------------------------
+
+const DEPRECATED: &str = "deprecated";
+
+fn has_old_names(module: &str) -> bool {
+    module.split("::").any(|name| name == DEPRECATED)
+}
+
+/// The paths that the code of a module mentions, with all their prefixes.
+#[derive(Default)]
+struct Paths(BTreeSet<Vec<String>>);
+
+impl Paths {
+    fn add(&mut self, path: &[String]) {
+        for length in 1..=path.len() {
+            self.0.insert(path[..length].to_vec());
+        }
+    }
+}
+
+impl Visit<'_> for Paths {
+    fn visit_path(&mut self, path: &syn::Path) {
+        let names = segments(path);
+        let may_be_a_variable = names.len() == 1 && names[0].starts_with(char::is_lowercase);
+        if !may_be_a_variable {
+            self.add(&names);
+        }
+        visit::visit_path(self, path);
+    }
+}
+
+/// Returns the uses of old names: the paths that mean nothing without the `deprecated` modules.
+fn uses_of_old_names(mut library: Library) -> Vec<String> {
+    let mut resolved = Vec::new();
+    for (name, module) in library.modules.iter().filter(|(name, _)| !has_old_names(name)) {
+        let mut paths = Paths::default();
+        for import in &module.imports {
+            let is_re_export = import.public && import.path.iter().any(|name| name == DEPRECATED);
+            if !is_re_export {
+                paths.add(&import.path);
+            }
+        }
+        for item in &module.items {
+            paths.visit_item(item);
+        }
+        for path in paths.0 {
+            if library.find(name, &path).is_some() {
+                resolved.push((name.clone(), path));
+            }
+        }
+    }
+    library.modules.retain(|name, _| !has_old_names(name));
+    resolved.retain(|(module, path)| library.find(module, path).is_none());
+    resolved.iter().map(|(module, path)| format!("{module} uses {}", path.join("::"))).collect()
+}
+
+/// Returns the old methods without `#[deprecated]`. Only the compiler can find their callers.
+fn unmarked_methods(library: &Library) -> Vec<String> {
+    let mut found = Vec::new();
+    for (name, module) in library.modules.iter().filter(|(name, _)| has_old_names(name)) {
+        for item in &module.items {
+            let syn::Item::Impl(block) = item else { continue };
+            for member in &block.items {
+                if let syn::ImplItem::Fn(method) = member
+                    && is_public(&method.vis)
+                    && !method.attrs.iter().any(|attribute| attribute.path().is_ident(DEPRECATED))
+                {
+                    found.push(format!("{name}: {}", method.sig.ident));
+                }
+            }
+        }
+    }
+    found
+}
+
+#[test]
+fn old_names_are_only_re_exported() {
+    let library = Library::read();
+    no_mistakes("These old methods need #[deprecated]:", &unmarked_methods(&library));
+    no_mistakes("Use the current names:", &uses_of_old_names(library));
+}
+
+#[test]
+fn finds_uses_of_old_names() {
+    let with = |code: &str| {
+        Library::parse(&format!(
+            "pub mod world {{
+                 pub use deprecated::*;
+                 pub struct Host;
+                 mod deprecated {{
+                     pub type Node = crate::world::Host;
+                     impl Node {{ #[deprecated] pub fn marked() {{}} pub fn unmarked() {{}} }}
+                 }}
+             }}
+             mod cli {{ {code} }}"
+        ))
+    };
+    assert!(uses_of_old_names(with("use crate::world::Host;")).is_empty());
+    for code in ["use crate::world::Node;", "fn f() { crate::world::Node::new(); }"] {
+        assert_eq!(uses_of_old_names(with(code)), ["cli uses crate::world::Node"], "{code}");
+    }
+    assert!(!uses_of_old_names(with("use crate::world::deprecated::Node;")).is_empty());
+    assert_eq!(unmarked_methods(&with("")), ["world::deprecated: unmarked"]);
 }

@@ -10,14 +10,14 @@ pub struct Module {
     pub items: Vec<syn::Item>,
     /// Positions in `items`, by name.
     names: BTreeMap<String, usize>,
-    imports: Vec<Import>,
+    pub imports: Vec<Import>,
 }
 
 /// An import: `use a::b as c` has the name `c` and the path `a::b`. Globs are named `*`.
-struct Import {
-    public: bool,
+pub struct Import {
+    pub public: bool,
     name: String,
-    path: Vec<String>,
+    pub path: Vec<String>,
 }
 
 /// All modules by path. The root has an empty path.

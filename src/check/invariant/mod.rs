@@ -26,7 +26,7 @@ pub use catalogue::{INVARIANTS, Invariant, Kind};
 pub use finding::{Finding, Judgement};
 
 #[doc(hidden)]
-pub use crate::deprecated::check::invariant::*;
+pub use crate::check::deprecated::invariant::*;
 
 /// Checks the invariants during a run. Call [`Monitor::watch`] after every event.
 #[derive(Clone, Debug, Default)]

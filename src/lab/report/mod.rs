@@ -30,7 +30,7 @@ use serde::Serialize;
 pub(crate) use format::{Scale, name, number};
 
 #[doc(hidden)]
-pub use crate::deprecated::lab::report::*;
+pub use crate::lab::deprecated::report::*;
 
 /// Formats a value as indented JSON.
 ///

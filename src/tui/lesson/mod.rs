@@ -10,9 +10,9 @@ pub mod progress;
 pub(crate) mod walk;
 pub mod wrap;
 
-#[doc(hidden)]
-pub use crate::deprecated::tui::lesson::*;
 pub use crate::player::path::Reply;
+#[doc(hidden)]
+pub use crate::tui::deprecated::lesson::*;
 
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -22,7 +22,7 @@ mod window;
 mod wording;
 
 #[doc(hidden)]
-pub use crate::deprecated::tui::model::*;
+pub use crate::tui::deprecated::model::*;
 
 use std::sync::Arc;
 

@@ -19,7 +19,7 @@ pub mod waits;
 use std::sync::Arc;
 
 #[doc(hidden)]
-pub use crate::deprecated::world::probe::*;
+pub use crate::world::deprecated::probe::*;
 
 use super::plan::{Formation, NodeLayout};
 use super::{World, host::Program};

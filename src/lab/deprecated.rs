@@ -1,4 +1,4 @@
-//! Deprecated paths in `lab`, which used to contain `fidelity` and `production`.
+//! Deprecated paths in `lab`. Many of them lead to `fidelity` and `production`, in the same layer.
 
 pub use crate::fidelity::compare::{Comparison, Options, compare, compare_recording};
 pub use crate::fidelity::recording::{Recording, RecordingError};

@@ -28,6 +28,7 @@ pub mod probe {
 }
 
 impl Ev {
+    #[deprecated(note = "an `Ev` needs no unpacking")]
     pub fn ev(self) -> Ev {
         self
     }
@@ -39,6 +40,7 @@ impl Host {
         self.reads_at_once(conn, now)
     }
 
+    #[deprecated(note = "use `next_run`")]
     pub fn next_look(&self, now: SimTime) -> SimTime {
         self.next_run().max(now)
     }
@@ -46,6 +48,7 @@ impl Host {
 
 impl NodeSpec {
     /// Returns whether the node listens at this address.
+    #[deprecated(note = "use `listens_at`")]
     pub fn is_at(&self, ip: Ipv4Addr, port: u16) -> bool {
         self.listens_at(Addr { ip: ip.into(), port })
     }
@@ -65,6 +68,7 @@ impl Network {
         self.transmit(id, side, bytes, write, idle, at)
     }
 
+    #[deprecated(note = "index `flights`")]
     pub fn flight_mut(&mut self, i: Flight) -> &mut InFlight {
         &mut self.flights[i as usize]
     }
@@ -73,12 +77,14 @@ impl Network {
 /// Queries that the program no longer uses.
 impl World {
     /// Returns a detailed description of a node, as name-value entries.
+    #[deprecated(note = "use `inspect_node_in`")]
     pub fn inspect_node(&self, host: HostId) -> Vec<Entry> {
         self.inspect_node_in(host, Lang::En)
     }
 
     /// Returns a detailed description of the link between two nodes, including what each believes
     /// about the other.
+    #[deprecated(note = "use `link_views` and `beliefs`")]
     pub fn inspect_link(&self, a: HostId, b: HostId) -> Vec<Entry> {
         let name = |h: HostId| self.names.host_name(h).to_string();
         let mut out = vec![entry(&format!("{} and {}", name(a), name(b)), "")];
@@ -113,6 +119,7 @@ impl World {
     }
 
     /// Describes the value of a key on a node, such as `string of 12 bytes`.
+    #[deprecated(note = "read the key from `server`")]
     pub fn key_text(&self, host: HostId, key: &str) -> Option<String> {
         let object = self.server(host)?.db.get(key.as_bytes())?;
         Some(match object {
@@ -123,6 +130,7 @@ impl World {
 }
 
 impl Queue {
+    #[deprecated(note = "use `push`")]
     pub fn push_message(&mut self, at: SimTime, ev: Ev) {
         self.push(at, ev);
     }
@@ -144,6 +152,7 @@ impl World {
         self.take_output(host)
     }
 
+    #[deprecated(note = "renamed to `command_from_local_process`")]
     pub fn command_of_a_neighbour(&mut self, node: HostId, words: &[&str], time: Dur) -> SimTime {
         self.command_from_local_process(node, words, time)
     }

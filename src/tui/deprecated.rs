@@ -16,7 +16,7 @@ pub const INSPECTED: &[Localized] = &[];
 pub const VERDICTS: &[Localized] = &[];
 
 pub mod words {
-    pub use crate::deprecated::base::{Said, said};
+    pub use crate::base::{Said, said};
 
     pub const LESSON_KEY: Said = said("This key works only in lessons.", "这个键只在课程中有效。");
     pub const NO_CAUSE: Said = said("no recorded cause", "没有记录到原因");
