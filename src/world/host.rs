@@ -9,8 +9,8 @@ use crate::redis::tools::clients::{
     Client, sentinel::SentinelClient, session::Outside, setter::Setter,
 };
 use crate::redis::{
-    Cx, Disk, Effect, Input, Refused, Timer, bus::Bus, machine::Machine, rules::Rules,
-    sentinel::Sentinel, server::IdleRuns, server::Server, tools::cli::Admin,
+    Cx, Disk, Effect, Input, Refused, Timer, machine::Machine, rules::Rules, sentinel::Sentinel,
+    server::IdleRuns, server::Server, tools::cli::Admin,
 };
 use crate::trace::{ConnId, FactId};
 
@@ -266,9 +266,6 @@ impl Host {
             Some(Program::Server(server)) => Some(server),
             _ => None,
         }
-    }
-    pub(crate) fn bus(&self) -> Option<&Bus> {
-        self.server()?.bus.as_ref()
     }
     pub fn sentinel(&self) -> Option<&Sentinel> {
         match &self.program {

@@ -8,7 +8,7 @@ use slotscope::redis::data::files::replay::{Truncation, load};
 use slotscope::redis::data::keyspace::rdb::dump as payload;
 use slotscope::redis::registry::Registry;
 use slotscope::redis::request::request;
-use slotscope::redis::{AofImage, Held, NodesImage, Rdb};
+use slotscope::redis::{AofImage, NodesImage, Rdb, StoredData};
 
 use super::real::{self, Servers};
 use crate::support::skip;
@@ -139,7 +139,7 @@ fn reads_and_writes_the_files_of_a_real_server() {
     server.kill(0);
     let (image, cut) = load_folder(&server);
     assert_eq!(cut, None);
-    let Held::Data(data) = image.written else { panic!("the image should have data") };
+    let StoredData::Data(data) = image.written else { panic!("the image should have data") };
     let dump = RdbFile::new(Rdb { data, repl: None }, 1_700_000_000, 0);
     assert_eq!(start_with(&mut server, &dump), before);
 

@@ -87,9 +87,7 @@ fn formed(replicas: u32, seed: u64) -> World {
 
 fn replica_of(w: &World, master: &str) -> String {
     let id = w.host(master).and_then(|h| w.node_id(h)).expect("it has an id");
-    let follows = |h: &HostId| {
-        w.bus(*h).is_some_and(|b| !b.me().is_master() && b.row(b.me().slaveof).id == id)
-    };
+    let follows = |h: &HostId| w.bus(*h).is_some_and(|b| b.master_of(b.me()) == Some(id));
     let host = w.node_hosts().find(follows).expect("it has a replica");
     w.names.host_name(host).to_string()
 }

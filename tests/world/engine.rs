@@ -1,4 +1,4 @@
-//! Optimisations of the engine must not change a run.
+//! The trace level must not change a run, and large or idle clusters must stay cheap.
 
 use std::net::Ipv4Addr;
 use std::path::Path;

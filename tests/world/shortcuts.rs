@@ -1,0 +1,201 @@
+//! The engine's shortcuts must not change a run. Each test runs a plan with and without them.
+
+use std::sync::Arc;
+
+use rayon::prelude::*;
+use slotscope::base::{Dur, SimTime};
+use slotscope::lab::hunt::Hunt;
+use slotscope::redis::rules::Version;
+use slotscope::scenario::{self, Scenario};
+use slotscope::trace::{Event, Level};
+use slotscope::world::World;
+use slotscope::world::host::Program;
+use slotscope::world::plan::Plan;
+
+use super::engine::assert_same_data;
+use super::{files, load};
+
+/// The scenarios that random faults are added to.
+const BASES: [&str; 2] = ["two-replicas", "chapter-sentinel"];
+
+/// A fast and a plain run of one plan.
+struct Pair {
+    fast: World,
+    plain: World,
+}
+
+impl Pair {
+    fn new(plan: &Plan, seed: u64, level: Level) -> Pair {
+        let world = |shortcuts: bool| {
+            let mut plan = plan.clone();
+            plan.host.machine.shortcuts = shortcuts;
+            World::new(Arc::new(plan), seed, level)
+        };
+        Pair { fast: world(true), plain: world(false) }
+    }
+
+    fn run_until(&mut self, end: SimTime) {
+        self.fast.run_until(end);
+        self.plain.run_until(end);
+    }
+
+    fn agrees(&self) -> bool {
+        self.fast.trace.digest == self.plain.trace.digest
+    }
+
+    /// Runs on until the digests differ, and describes the first event that does.
+    fn first_difference(&mut self, end: SimTime) -> Option<String> {
+        while self.agrees() {
+            if self.fast.now() >= end {
+                return None;
+            }
+            self.run_until(self.fast.now() + Dur::secs(1));
+        }
+        let fast = &self.fast.trace.events;
+        let plain = &self.plain.trace.events;
+        let index = fast.iter().zip(plain).take_while(|(fast, plain)| fast == plain).count();
+        let describe = |event: Option<&Event>| match event {
+            Some(event) => {
+                let host = self.fast.hosts.get(event.host).map_or("", |host| &host.name);
+                format!("{:?} {host} {:?}", event.at, event.fact)
+            }
+            None => format!("nothing more by {:?}", self.fast.now()),
+        };
+        Some(format!(
+            "event {index} differs\n  fast:  {}\n  plain: {}",
+            describe(fast.get(index)),
+            describe(plain.get(index))
+        ))
+    }
+}
+
+/// Compares the runs up to a second after the scenario's end.
+fn assert_same_run(scenario: &Scenario, version: Option<Version>) {
+    let mut plan = Plan::clone(&scenario.plan);
+    let mut name = format!("{}, seed {}", scenario.name, scenario.seed);
+    if let Some(version) = version {
+        plan.follow(version);
+        name += &format!(", {}", version.name());
+    }
+    let mut pair = Pair::new(&plan, scenario.seed, Level::Headline);
+    pair.fast.run_until_formed();
+    let end = pair.fast.now() + scenario.script.end + Dur::secs(1);
+    pair.run_until(end);
+    if !pair.agrees() {
+        let difference = Pair::new(&plan, scenario.seed, Level::Packet).first_difference(end);
+        panic!("{name}: {}", difference.unwrap_or("differs only without a trace".into()));
+    }
+    assert_same_data(&name, &pair.fast, &pair.plain);
+    for (_, server) in pair.fast.servers() {
+        if let Some(bus) = &server.bus {
+            bus.nodes.check_caches();
+        }
+    }
+}
+
+fn built_in(name: &str) -> Scenario {
+    load(name.as_ref())
+}
+
+fn assert_same_with_random_faults(version: Version, seeds: std::ops::Range<u64>) {
+    for base in BASES {
+        let mut base = built_in(base);
+        Arc::make_mut(&mut base.plan).follow(version);
+        let hunt = Hunt::new(&base, &[]).expect("faults fit");
+        for seed in seeds.clone() {
+            assert_same_run(&hunt.scenario(seed), Some(version));
+        }
+    }
+}
+
+#[test]
+fn shortcuts_do_not_change_a_failover() {
+    for name in ["chapter-cluster", "chapter-sentinel", "replica-migration"] {
+        assert_same_run(&built_in(name), None);
+    }
+}
+
+#[test]
+fn shortcuts_do_not_change_a_run_with_random_faults() {
+    assert_same_with_random_faults(Version::REDIS_70, 0..1);
+    assert_same_with_random_faults(Version::VALKEY_91, 1..2);
+}
+
+#[test]
+#[ignore = "takes minutes without optimisation; .ci/run includes it"]
+fn shortcuts_change_no_scenario_in_any_version() {
+    files().par_iter().for_each(|file| {
+        let scenario = load(file);
+        assert_same_run(&scenario, None);
+        for version in Version::ALL {
+            assert_same_run(&scenario, Some(version));
+        }
+    });
+}
+
+#[test]
+#[ignore = "takes minutes without optimisation; .ci/run includes it"]
+fn shortcuts_change_no_random_faults_in_any_version() {
+    Version::ALL.par_iter().for_each(|&version| assert_same_with_random_faults(version, 0..10));
+}
+
+#[test]
+#[ignore = "takes minutes without optimisation; .ci/run includes it"]
+fn shortcuts_do_not_change_a_cluster_of_300_nodes() {
+    let text = r#"
+        end = "12s"
+
+        [cluster]
+        masters = 150
+        replicas-per-master = 1
+        form = "nodes.conf"
+        config = { cluster-node-timeout = 5000 }
+
+        [[step]]
+        at = "1s"
+        do.kill = "n1"
+
+        [[step]]
+        at = "2s"
+        do.pause = "n2"
+    "#;
+    let scenario = scenario::parse("300 nodes", text, ".".as_ref()).expect("a valid scenario");
+    let versions = [Version::REDIS_70, Version::VALKEY_91];
+    versions.par_iter().for_each(|&version| assert_same_run(&scenario, Some(version)));
+}
+
+#[test]
+fn a_broken_shortcut_is_found_at_its_first_event() {
+    let scenario = built_in("chapter-cluster");
+    let mut pair = Pair::new(&scenario.plan, scenario.seed, Level::Packet);
+    pair.fast.run_until_formed();
+    let formed = pair.fast.now();
+    pair.run_until(formed);
+    assert!(pair.agrees());
+
+    // As if n3 had slept through one more run of its cron than was due. Its next random PING is
+    // then early.
+    let n3 = pair.fast.host("n3").expect("n3");
+    let Some(Program::Server(server)) = &mut pair.fast.hosts[n3].program else {
+        panic!("n3 is not running")
+    };
+    server.bus.as_mut().expect("a cluster node").skip_cron_runs(1);
+    let difference = pair.first_difference(formed + Dur::secs(5)).expect("the runs differ");
+    assert!(difference.contains(" n3 "), "{difference}");
+}
+
+#[test]
+fn a_plain_run_has_an_event_for_every_run_of_the_cron() {
+    let scenario = built_in("chapter-cluster");
+    let mut pair = Pair::new(&scenario.plan, scenario.seed, Level::Headline);
+    let count_events = |w: &mut World| {
+        let mut events = 0;
+        while w.step_until(SimTime::ZERO + Dur::secs(60)) {
+            events += 1;
+        }
+        events
+    };
+    let fast = count_events(&mut pair.fast);
+    let plain = count_events(&mut pair.plain);
+    assert!(fast + 1000 < plain, "{fast} events instead of {plain}");
+}
