@@ -57,10 +57,10 @@ impl<'a> Ending<'a> {
     }
 
     /// Returns the answer of a report: `history`, followed by the verdict if that is alarming.
-    pub fn after(&self, history: String) -> String {
+    pub fn append_verdict(&self, history: String) -> String {
         match &self.diagnosis {
             Some(diagnosis) if self.is_alarming() => {
-                tr!("{history} {}", "{history}{}", at_the_end(diagnosis))
+                tr!("{history} {}", "{history}{}", final_verdict(diagnosis))
             }
             _ => history,
         }
@@ -85,7 +85,7 @@ impl<'a> Ending<'a> {
             findings.truncate(MAX_FINDINGS);
         }
         if !self.is_alarming() {
-            report.text(in_one_line(diagnosis, &findings));
+            report.text(one_line_verdict(diagnosis, &findings));
             return;
         }
         findings.extend(diagnosis.stall_text(self.world, &self.directory));
@@ -120,13 +120,13 @@ impl<'a> Ending<'a> {
     }
 }
 
-fn at_the_end(diagnosis: &Diagnosis) -> String {
+fn final_verdict(diagnosis: &Diagnosis) -> String {
     let verdict = diagnosis.verdict().to_lowercase();
     tr!("At the end, {verdict}", "结束时，{verdict}")
 }
 
-fn in_one_line(diagnosis: &Diagnosis, findings: &[String]) -> String {
-    let verdict = at_the_end(diagnosis);
+fn one_line_verdict(diagnosis: &Diagnosis, findings: &[String]) -> String {
+    let verdict = final_verdict(diagnosis);
     if findings.is_empty() {
         return verdict;
     }

@@ -36,14 +36,14 @@ pub(super) fn help(command: &Command, groups: &[Group], is_long: bool) -> Report
             let about = below.get_about().map(ToString::to_string).unwrap_or_default();
             (format!("{:<9}", below.get_name()), about)
         });
-        section(&mut report, title, rows.collect());
+        add_section(&mut report, title, rows.collect());
     }
 
     let mut arguments = Vec::new();
     let mut options = Vec::new();
     let mut general = Vec::new();
     for arg in command.get_arguments().filter(|arg| !arg.is_hide_set()) {
-        let row = (spelling(arg), description(arg, is_long));
+        let row = (option_label(arg), description(arg, is_long));
         if arg.is_positional() {
             arguments.push(row);
         } else if arg.is_global_set() || is_built_in(arg) {
@@ -53,8 +53,8 @@ pub(super) fn help(command: &Command, groups: &[Group], is_long: bool) -> Report
         }
     }
     options.append(&mut general);
-    section(&mut report, &tr!("Arguments", "参数"), arguments);
-    section(&mut report, &tr!("Options", "选项"), options);
+    add_section(&mut report, &tr!("Arguments", "参数"), arguments);
+    add_section(&mut report, &tr!("Options", "选项"), options);
     if let Some(after) = command.get_after_help() {
         report.blank();
         report.text(after.to_string());
@@ -62,7 +62,7 @@ pub(super) fn help(command: &Command, groups: &[Group], is_long: bool) -> Report
     report
 }
 
-fn section(report: &mut Report, title: &str, rows: Vec<(String, String)>) {
+fn add_section(report: &mut Report, title: &str, rows: Vec<(String, String)>) {
     if rows.is_empty() {
         return;
     }
@@ -99,7 +99,7 @@ fn is_built_in(arg: &Arg) -> bool {
     matches!(arg.get_action(), ArgAction::Help | ArgAction::Version)
 }
 
-fn spelling(arg: &Arg) -> String {
+fn option_label(arg: &Arg) -> String {
     match arg.get_short() {
         Some(short) if arg.get_long().is_some() => format!("-{short}, {arg}"),
         _ => arg.to_string(),
@@ -140,12 +140,12 @@ fn description(arg: &Arg, is_long: bool) -> String {
 
 /// Words an error of clap. `command` is the subcommand whose arguments were rejected.
 pub(super) fn error(error: &clap::Error, command: &Command) -> String {
-    let message = problem(error);
+    let message = error_message(error);
     let suggested =
         [ContextKind::SuggestedValue, ContextKind::SuggestedArg, ContextKind::SuggestedSubcommand];
     // clap lists the best suggestion last.
-    let nearest = suggested.into_iter().find_map(|kind| quoted(error, kind).pop());
-    let valid = quoted(error, ContextKind::ValidValue);
+    let nearest = suggested.into_iter().find_map(|kind| quoted_context(error, kind).pop());
+    let valid = quoted_context(error, ContextKind::ValidValue);
     let help = if let Some(nearest) = nearest {
         tr!("did you mean {nearest}?", "是不是想用 {nearest}？")
     } else if !valid.is_empty() {
@@ -156,11 +156,11 @@ pub(super) fn error(error: &clap::Error, command: &Command) -> String {
     with_help(message, help)
 }
 
-fn problem(error: &clap::Error) -> String {
-    let arg = listed(&quoted(error, ContextKind::InvalidArg));
-    let value = quoted(error, ContextKind::InvalidValue).concat();
-    let subcommand = quoted(error, ContextKind::InvalidSubcommand).concat();
-    let others = listed(&quoted(error, ContextKind::PriorArg));
+fn error_message(error: &clap::Error) -> String {
+    let arg = listed(&quoted_context(error, ContextKind::InvalidArg));
+    let value = quoted_context(error, ContextKind::InvalidValue).concat();
+    let subcommand = quoted_context(error, ContextKind::InvalidSubcommand).concat();
+    let others = listed(&quoted_context(error, ContextKind::PriorArg));
     match error.kind() {
         ErrorKind::InvalidValue if value == "``" => tr!("{arg} needs a value", "{arg} 需要一个值"),
         ErrorKind::InvalidValue => {
@@ -224,7 +224,7 @@ fn why_invalid(error: &clap::Error) -> String {
 }
 
 /// Returns the words that an error names, each in backticks.
-fn quoted(error: &clap::Error, kind: ContextKind) -> Vec<String> {
+fn quoted_context(error: &clap::Error, kind: ContextKind) -> Vec<String> {
     let words = match error.get(kind) {
         Some(ContextValue::String(word)) => std::slice::from_ref(word),
         Some(ContextValue::Strings(words)) => words.as_slice(),

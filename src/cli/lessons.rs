@@ -5,7 +5,7 @@ use std::{path::PathBuf, process::ExitCode};
 
 use clap::Args;
 
-use super::export::{Receipt, check_out, write_out};
+use super::export::{Receipt, check_output, write_output};
 use super::play::parse_size;
 use super::{finish, output};
 use crate::base::tr;
@@ -75,7 +75,7 @@ pub struct LessonsArgs {
 }
 
 /// Parses the value of `--lang`.
-pub(super) fn lang(text: &str) -> Result<Lang, String> {
+pub(super) fn parse_lang(text: &str) -> Result<Lang, String> {
     Lang::of(text).ok_or_else(|| {
         tr!(
             "unknown language `{text}`; the languages are en and zh",
@@ -85,7 +85,7 @@ pub(super) fn lang(text: &str) -> Result<Lang, String> {
 }
 
 /// Returns the language given by `--lang`, falling back to the locale environment variables.
-pub(super) fn language(lang: Option<Lang>) -> Lang {
+pub(super) fn resolve_lang(lang: Option<Lang>) -> Lang {
     lang.unwrap_or_else(|| {
         Lang::detect(["LC_ALL", "LC_MESSAGES", "LANG"].map(|name| std::env::var(name).ok()))
     })
@@ -103,7 +103,7 @@ struct LoadedLesson {
 }
 
 impl LoadedLesson {
-    fn from(file: PathBuf) -> Result<LoadedLesson, String> {
+    fn load(file: PathBuf) -> Result<LoadedLesson, String> {
         let scenario = scenario::load(&file).map_err(|e| e.to_string())?;
         let Some(lesson) = scenario.lesson.clone() else {
             let file = file.display();
@@ -126,7 +126,7 @@ impl LoadedLesson {
 }
 
 fn try_run(args: &LessonsArgs) -> Result<ExitCode, String> {
-    let lang = language(args.lang);
+    let lang = resolve_lang(args.lang);
     let size = [parse_size(&args.size)?];
     if size[0].0 < CHECKED_SIZES[0].0 || size[0].1 < CHECKED_SIZES[0].1 {
         return Err(tr!(
@@ -142,7 +142,7 @@ fn try_run(args: &LessonsArgs) -> Result<ExitCode, String> {
     if files.is_empty() {
         files.extend(library::paths().filter(|p| p.starts_with("@/lessons/")).map(PathBuf::from));
     }
-    let lessons = files.into_iter().map(LoadedLesson::from).collect::<Result<Vec<_>, _>>()?;
+    let lessons = files.into_iter().map(LoadedLesson::load).collect::<Result<Vec<_>, _>>()?;
     if args.check {
         let checks: Vec<Checks> = lessons.iter().map(|l| check(l, args.strict, lang)).collect();
         output::show(&check_report(&lessons, &checks))?;
@@ -157,10 +157,13 @@ fn try_run(args: &LessonsArgs) -> Result<ExitCode, String> {
         if args.screens {
             output::print(|out| print_screens(out, loaded.tour(&[lang], &size)))?;
         } else if let Some(out) = &args.svg {
-            check_out(out)?;
-            write_out(out, &picture(loaded.tour(&[lang], &size), args.screen)?)?;
+            check_output(out)?;
+            write_output(out, &picture(loaded.tour(&[lang], &size), args.screen)?)?;
             let mut receipt = Receipt::new();
-            receipt.file(out, &tr!("It shows a screen of the lesson.", "内容是这一课的一个画面。"));
+            receipt.add_file(
+                out,
+                &tr!("It shows a screen of the lesson.", "内容是这一课的一个画面。"),
+            );
             receipt.show()?;
         } else if args.scripts {
             let staging = loaded.staging();
@@ -212,7 +215,7 @@ fn describe(report: &mut Report, loaded: &LoadedLesson) {
         rows.push((say.at, vec![Cell::from(say.text.get(lang))]));
     }
     for prediction in &lesson.predictions {
-        rows.push((prediction.at, question(prediction, loaded.scenario.seed)));
+        rows.push((prediction.at, question_cells(prediction, loaded.scenario.seed)));
     }
     rows.sort_by_key(|(at, _)| *at);
     let mut story = Table::new([Column::right(""), Column::left("")]);
@@ -244,7 +247,7 @@ fn describe(report: &mut Report, loaded: &LoadedLesson) {
 }
 
 /// Returns the lines of a question and of its choices.
-fn question(prediction: &Prediction, seed: u64) -> Vec<Cell> {
+fn question_cells(prediction: &Prediction, seed: u64) -> Vec<Cell> {
     let lang = Lang::current();
     let mut lines = vec![Cell::new(Tone::Strong, prediction.question.get(lang))];
     match &prediction.answer {
@@ -318,7 +321,7 @@ fn check_report(lessons: &[LoadedLesson], checks: &[Checks]) -> Report {
         let mut table = Table::new([Column::left(""), Column::left("")]);
         for (ok, text) in &checks.lines {
             if !ok || report.is_verbose() {
-                table.row([super::run::mark(*ok), text.into()]);
+                table.row([super::run::result_cell(*ok), text.into()]);
             }
         }
         report.table(table);

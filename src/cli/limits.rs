@@ -20,7 +20,7 @@ type Limit = (&'static str, String, &'static str);
 
 const REJECTED: &str = "rejected";
 
-fn input() -> Vec<Limit> {
+fn input_limits() -> Vec<Limit> {
     vec![
         ("scenario file", size(scenario::MAX_BYTES), REJECTED),
         ("nodes of a scenario", grouped(scenario::MAX_NODES), REJECTED),
@@ -77,7 +77,7 @@ fn input() -> Vec<Limit> {
     ]
 }
 
-fn output() -> Vec<Limit> {
+fn output_limits() -> Vec<Limit> {
     vec![
         (
             "run for `export --html`, `--svg` and `--cast`",
@@ -131,7 +131,7 @@ pub fn reference_markdown() -> String {
          [performance](../internals/performance.md#input-size). Missing features are listed \
          under\n[What is not simulated](../not-simulated.md).\n",
     );
-    for (title, limits) in [("Input", input()), ("Output", output())] {
+    for (title, limits) in [("Input", input_limits()), ("Output", output_limits())] {
         let _ = write!(out, "\n## {title}\n\n| what | maximum | above it |\n| --- | --- | --- |\n");
         for (what, most, beyond) in limits {
             let _ = writeln!(out, "| {what} | {most} | {beyond} |");

@@ -168,7 +168,7 @@ impl Format {
 
     /// Calls `read` in the language of the output. If that fails, calls it again to get the error
     /// in the reader's language.
-    fn read<T>(self, read: impl Fn() -> Result<T, String>) -> Result<T, String> {
+    fn read_localized<T>(self, read: impl Fn() -> Result<T, String>) -> Result<T, String> {
         match self.lang().scope(&read) {
             Err(_) if self.lang() != Lang::current() => read(),
             result => result,
@@ -178,12 +178,15 @@ impl Format {
 
 /// Runs the program with the process's command-line arguments.
 pub fn main() -> ExitCode {
-    if let Some(name) = serve::shim::called_as() {
+    if let Some(name) = serve::shim::invoked_as() {
         return serve::shim::run(name);
     }
-    let found = arguments();
+    let found = parse_arguments();
     let global = GlobalOptions::from_arg_matches(&found).unwrap_or_else(|e| exit(&e, &[]));
-    output::prefer(output::Preferences { detail: global.detail(), palette: global.palette });
+    output::set_preferences(output::Preferences {
+        detail: global.detail(),
+        palette: global.palette,
+    });
     let Some((name, options)) = found.subcommand() else {
         return play::open(global.lang, global.palette);
     };
@@ -211,10 +214,10 @@ pub fn command() -> clap::Command {
 
 /// Parses the arguments. A number without a subcommand is passed to `play`, which opens the file of
 /// that name or, if there is none, the lesson with that number.
-fn arguments() -> ArgMatches {
-    let mut words = typed::plain_arguments(&command(), std::env::args_os().collect());
+fn parse_arguments() -> ArgMatches {
+    let mut words = typed::normalize_arguments(&command(), std::env::args_os().collect());
     // Help and errors are written while the arguments are parsed, so the language comes first.
-    lessons::language(typed::language(&words)).make_current();
+    lessons::resolve_lang(typed::find_lang_option(&words)).make_current();
     command().try_get_matches_from(&words).unwrap_or_else(|error| {
         let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidSubcommand) else {
             exit(&error, &words)
@@ -248,7 +251,7 @@ fn arguments() -> ArgMatches {
 fn exit(message: &clap::Error, words: &[OsString]) -> ! {
     let mut program = command();
     program.build();
-    let named = typed::named_command(&program, words);
+    let named = typed::find_subcommand(&program, words);
     let printed = match message.kind() {
         ErrorKind::DisplayVersion => output::print(|out| write!(out, "{}", message.render())),
         ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
@@ -287,7 +290,7 @@ fn finish(result: Result<ExitCode, String>) -> ExitCode {
 }
 
 /// Joins the errors of one input. Of many, keeps the first few and the last, which may be a hint.
-fn one_error(mut errors: Vec<String>) -> String {
+fn join_errors(mut errors: Vec<String>) -> String {
     const FIRST: usize = 5;
     if errors.len() > FIRST + 2 {
         let last = errors.len() - 1;
@@ -298,7 +301,7 @@ fn one_error(mut errors: Vec<String>) -> String {
 }
 
 /// Parses a duration such as `5s`, or a number of milliseconds.
-fn milliseconds(text: &str) -> Result<u64, String> {
+fn parse_milliseconds(text: &str) -> Result<u64, String> {
     text.parse().or_else(|_| crate::base::Dur::parse(text)?.whole_ms())
 }
 
@@ -317,14 +320,14 @@ fn read_paste(path: &Path) -> Result<String, String> {
 }
 
 /// Prints the scenario's notes about directives without effect to stderr.
-fn note_ignored(scenario: &Scenario) {
+fn note_ignored_directives(scenario: &Scenario) {
     for note in scenario.ignored_directives() {
         output::note(note);
     }
 }
 
 /// Returns a progress bar that counts `unit`s. It is hidden unless stderr is a terminal.
-fn progress(total: u64, unit: &str) -> ProgressBar {
+fn progress_bar(total: u64, unit: &str) -> ProgressBar {
     if !io::stderr().is_terminal() {
         return ProgressBar::hidden();
     }
@@ -344,7 +347,7 @@ struct Job {
 
 impl Job {
     fn new(total: u64, unit: &str) -> Job {
-        Job { bar: progress(total, unit), stop: stop_on_ctrl_c() }
+        Job { bar: progress_bar(total, unit), stop: stop_on_ctrl_c() }
     }
 
     fn is_stopped(&self) -> bool {
@@ -369,7 +372,7 @@ impl crate::advice::Workers for Job {
 }
 
 /// Formats the progress of interrupted work, such as `1,101 of 6,000`.
-fn part(done: u64, all: u64) -> String {
+fn format_progress(done: u64, all: u64) -> String {
     tr!("{} of {}", "{}/{}", grouped(done), grouped(all))
 }
 

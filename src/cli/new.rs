@@ -107,12 +107,12 @@ pub(super) struct NewArgs {
     force: bool,
 }
 
-fn between(least: usize, most: usize) -> RangedU64ValueParser<usize> {
+fn range_parser(least: usize, most: usize) -> RangedU64ValueParser<usize> {
     RangedU64ValueParser::new().range(least as u64..=most as u64)
 }
 
 /// Parses a duration, or a number of milliseconds.
-fn read_timeout(text: &str) -> Result<Dur, String> {
+fn parse_timeout(text: &str) -> Result<Dur, String> {
     let timeout = match text.parse::<u32>() {
         Ok(ms) => Dur::ms(ms.into()),
         Err(_) => Dur::parse(text)?,

@@ -27,7 +27,7 @@ pub(super) struct Preferences {
 static PREFERENCES: OnceLock<Preferences> = OnceLock::new();
 
 /// Applies the options to all later output.
-pub(super) fn prefer(preferences: Preferences) {
+pub(super) fn set_preferences(preferences: Preferences) {
     PREFERENCES.get_or_init(|| preferences);
 }
 
@@ -46,7 +46,7 @@ pub(super) fn report() -> Report {
 /// Same as [`print`].
 pub(super) fn show(report: &Report) -> Result<(), String> {
     let mut text = report.render(screen(&io::stdout()));
-    if is_dumb() {
+    if is_dumb_terminal() {
         text = ascii(&text);
     }
     // The report has escaped its text, and escaping it again would spoil its colours.
@@ -55,26 +55,26 @@ pub(super) fn show(report: &Report) -> Result<(), String> {
 
 /// Prints an error to standard error. Commands return theirs to [`finish`](super::finish).
 pub(super) fn error(message: impl AsRef<str>) {
-    tell(Severity::Error, message.as_ref());
+    print_notice(Severity::Error, message.as_ref());
 }
 
 /// Prints a warning to standard error.
 pub(super) fn warn(message: impl AsRef<str>) {
-    tell(Severity::Warning, message.as_ref());
+    print_notice(Severity::Warning, message.as_ref());
 }
 
 /// Prints a note to standard error.
 pub(super) fn note(message: impl AsRef<str>) {
-    tell(Severity::Note, message.as_ref());
+    print_notice(Severity::Note, message.as_ref());
 }
 
-fn tell(severity: Severity, message: &str) {
+fn print_notice(severity: Severity, message: &str) {
     let text = notice(severity, message, screen(&io::stderr()));
     // There is nowhere left to report a failure.
     let _ = io::stderr().write_all(text.as_bytes());
 }
 
-fn is_dumb() -> bool {
+fn is_dumb_terminal() -> bool {
     std::env::var_os("TERM").is_some_and(|term| term == "dumb")
 }
 
@@ -86,10 +86,10 @@ fn screen(stream: &impl IsTerminal) -> Screen {
         width = crossterm::terminal::size().ok().map(|(columns, _)| usize::from(columns));
     }
     let width = width.filter(|width| *width > 0).unwrap_or(DEFAULT_WIDTH).max(MIN_WIDTH);
-    if !stream.is_terminal() || is_dumb() || var("NO_COLOR").is_some() {
+    if !stream.is_terminal() || is_dumb_terminal() || var("NO_COLOR").is_some() {
         return Screen { width, styles: Styles::None };
     }
-    let named = || super::play::palette(&var("SLOTSCOPE_PALETTE")?).ok();
+    let named = || super::play::parse_palette(&var("SLOTSCOPE_PALETTE")?).ok();
     let styles = match preferences().palette.or_else(named).unwrap_or_default() {
         Palette::OkabeIto => Styles::Colours,
         Palette::Brightness => Styles::Brightness,
@@ -100,7 +100,7 @@ fn screen(stream: &impl IsTerminal) -> Screen {
 
 /// Parses a version argument. If the release is too new to be modelled, warns and falls back to an
 /// older release's rules.
-pub(super) fn read_version(name: &str) -> Result<Version, String> {
+pub(super) fn parse_version(name: &str) -> Result<Version, String> {
     let version = Version::read(name)?;
     if let Some(substitute) = version.substitute_note() {
         note(substitute);
@@ -123,7 +123,7 @@ pub(super) fn print(
 /// # Errors
 /// Same as [`print`].
 pub(super) fn json(value: &impl Serialize) -> Result<(), String> {
-    json_by(|out| {
+    stream_json(|out| {
         serde_json::to_writer_pretty(out as &mut dyn Write, value)?;
         writeln!(out)
     })
@@ -133,7 +133,7 @@ pub(super) fn json(value: &impl Serialize) -> Result<(), String> {
 ///
 /// # Errors
 /// Same as [`print`].
-pub(super) fn json_by(
+pub(super) fn stream_json(
     write: impl FnOnce(&mut EscapedStdout) -> io::Result<()>,
 ) -> Result<(), String> {
     EscapedStdout::new(escape_json).print(write)
@@ -146,7 +146,7 @@ pub(super) struct EscapedStdout {
     /// Complete lines are flushed once the buffer exceeds this many bytes.
     capacity: usize,
     escape: fn(&str) -> Cow<'_, str>,
-    failed: Option<io::Error>,
+    error: Option<io::Error>,
 }
 
 impl EscapedStdout {
@@ -154,7 +154,7 @@ impl EscapedStdout {
         let stdout = io::stdout().lock();
         // Flush every line if the output is a terminal.
         let capacity = if stdout.is_terminal() { 0 } else { 16 << 10 };
-        EscapedStdout { stdout, buffer: Vec::new(), capacity, escape, failed: None }
+        EscapedStdout { stdout, buffer: Vec::new(), capacity, escape, error: None }
     }
 
     fn print(
@@ -162,7 +162,7 @@ impl EscapedStdout {
         write: impl FnOnce(&mut EscapedStdout) -> io::Result<()>,
     ) -> Result<(), String> {
         let written = write(&mut self).and_then(|()| self.flush());
-        match self.failed.take().map_or(written, Err) {
+        match self.error.take().map_or(written, Err) {
             Err(e) if e.kind() != io::ErrorKind::BrokenPipe => {
                 Err(tr!("standard output: {e}", "标准输出：{e}"))
             }
@@ -172,7 +172,7 @@ impl EscapedStdout {
 
     /// Writes the first `bytes` bytes of the buffer to standard output.
     fn write_buffered(&mut self, bytes: usize) -> io::Result<()> {
-        if let Some(e) = &self.failed {
+        if let Some(e) = &self.error {
             return Err(e.kind().into());
         }
         let rest = self.buffer.split_off(bytes);
@@ -181,7 +181,7 @@ impl EscapedStdout {
         let written = self.stdout.write_all(escaped.as_bytes()).and_then(|()| self.stdout.flush());
         if let Err(error) = written {
             let kind = error.kind();
-            self.failed = Some(error);
+            self.error = Some(error);
             return Err(kind.into());
         }
         Ok(())

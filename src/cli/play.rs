@@ -6,7 +6,7 @@ use std::{process::ExitCode, sync::Arc};
 
 use clap::Args;
 
-use super::export::{check_out, write_out};
+use super::export::{check_output, write_output};
 use super::{finish, lessons, output, overrides::Overrides};
 use crate::base::{SimTime, tr};
 use crate::report::{Cell, Column, Report, Table, Tone, with_help};
@@ -96,13 +96,13 @@ pub fn run(args: &PlayArgs) -> ExitCode {
 /// Opens the home screen, which lists the lessons and scenarios. Without a terminal, prints
 /// getting-started hints instead.
 pub fn open(lang: Option<Lang>, palette: Option<Palette>) -> ExitCode {
-    let lang = lessons::language(lang);
+    let lang = lessons::resolve_lang(lang);
     let opened = theme(palette).and_then(|theme| {
         if !is_terminal() {
             return output::show(&introduction());
         }
         let library = library(lang, theme);
-        show(library.home()?, library)
+        run_session(library.home()?, library)
     });
     finish(opened.map(|()| ExitCode::SUCCESS))
 }
@@ -114,7 +114,7 @@ fn library(lang: Lang, theme: Theme) -> Library {
 }
 
 /// Runs a terminal session that starts on the screen `first`.
-fn show(first: AnyScreen, library: Library) -> Result<(), String> {
+fn run_session(first: AnyScreen, library: Library) -> Result<(), String> {
     let mut session = Session::new(first, Box::new(library));
     tui::show(&mut session).map_err(|e| tr!("the terminal failed: {e}", "终端出错：{e}"))?;
     if let Some(why) = &session.unkept {
@@ -158,8 +158,8 @@ fn play(args: &PlayArgs, file: &Path) -> Result<(), String> {
     let scenario = args.overrides.load(file)?;
     let seed = args.seed.unwrap_or(scenario.seed);
     if let Some(out) = &args.picture {
-        check_out(out)?;
-        return write_out(out, &make_picture(args, &scenario, seed)?);
+        check_output(out)?;
+        return write_output(out, &make_picture(args, &scenario, seed)?);
     }
     if !is_terminal() {
         return Err(with_help(
@@ -170,8 +170,8 @@ fn play(args: &PlayArgs, file: &Path) -> Result<(), String> {
             ),
         ));
     }
-    let library = library(lessons::language(args.lang), theme(args.palette)?);
-    show(library.screen_of(&scenario, args.overrides.source(file).ok(), seed), library)
+    let library = library(lessons::resolve_lang(args.lang), theme(args.palette)?);
+    run_session(library.screen_of(&scenario, args.overrides.source(file).ok(), seed), library)
 }
 
 /// Shows a live view of a running `slotscope serve` deployment by repeatedly saving its session as
@@ -186,7 +186,7 @@ fn watch(args: &PlayArgs, port: u16) -> Result<(), String> {
             ),
         ));
     }
-    let lang = lessons::language(args.lang);
+    let lang = lessons::resolve_lang(args.lang);
     let theme = theme(args.palette)?;
     let dir = tempfile::tempdir()
         .map_err(|e| tr!("cannot create a temporary folder: {e}", "无法创建临时目录：{e}"))?;
@@ -199,28 +199,28 @@ fn watch(args: &PlayArgs, port: u16) -> Result<(), String> {
         for saved in [file.with_extension("session"), file] {
             let _ = std::fs::remove_file(saved);
         }
-        let mut model = model(&scenario, scenario.seed, theme, layout::SMALLEST);
+        let mut model = new_model(&scenario, scenario.seed, theme, layout::SMALLEST);
         model.lang = lang;
         Ok(model)
     };
-    show(AnyScreen::Live(Box::new(Live::new(Box::new(fetch))?)), library(lang, theme))
+    run_session(AnyScreen::Live(Box::new(Live::new(Box::new(fetch))?)), library(lang, theme))
 }
 
 fn make_picture(args: &PlayArgs, scenario: &Scenario, seed: u64) -> Result<String, String> {
     let theme = Theme::new(Depth::True).with(args.palette.unwrap_or_default());
-    let mut model = model(scenario, seed, theme, parse_size(&args.size)?);
+    let mut model = new_model(scenario, seed, theme, parse_size(&args.size)?);
     model.lang = args.lang.unwrap_or_default();
     settle(&mut model);
     if let Some(at) = &args.at {
-        let t = moment(&model, at).map_err(|e| format!("--at: {e}"))?;
+        let t = parse_moment(&model, at).map_err(|e| format!("--at: {e}"))?;
         model.seek(t);
         settle(&mut model);
     }
-    press_all(&mut model, &args.keys);
+    press_keys(&mut model, &args.keys);
     Ok(model.lang.scope(|| picture::picture(&model)))
 }
 
-pub(super) fn press_all(model: &mut Model, keys: &str) {
+pub(super) fn press_keys(model: &mut Model, keys: &str) {
     for c in keys.chars() {
         tui::press(model, c);
         settle(model);
@@ -228,7 +228,7 @@ pub(super) fn press_all(model: &mut Model, keys: &str) {
 }
 
 /// Parses a time such as `12` or `250ms`, counted from the formation of the deployment.
-pub(super) fn moment(model: &Model, at: &str) -> Result<SimTime, String> {
+pub(super) fn parse_moment(model: &Model, at: &str) -> Result<SimTime, String> {
     let us = text::parse_time(at)?;
     let zero = model.timeline().formed_at().unwrap_or_default();
     Ok(SimTime(zero.0.saturating_add_signed(us)))
@@ -251,7 +251,7 @@ pub(super) fn parse_size(text: &str) -> Result<(u16, u16), String> {
     })
 }
 
-pub(super) fn model(scenario: &Scenario, seed: u64, theme: Theme, size: (u16, u16)) -> Model {
+pub(super) fn new_model(scenario: &Scenario, seed: u64, theme: Theme, size: (u16, u16)) -> Model {
     Model::new(Arc::clone(&scenario.plan), seed, Some(scenario.script.end), theme, size)
         .with_picture()
 }
@@ -261,7 +261,7 @@ fn is_terminal() -> bool {
 }
 
 /// Parses the value of `--palette`.
-pub(super) fn palette(text: &str) -> Result<Palette, String> {
+pub(super) fn parse_palette(text: &str) -> Result<Palette, String> {
     Palette::of(text).ok_or_else(|| {
         let names = Palette::ALL.map(Palette::name).join(", ");
         tr!(
@@ -280,7 +280,8 @@ fn theme(chosen: Option<Palette>) -> Result<Theme, String> {
     let term = var("TERM");
     let depth = Depth::detect(no_color.as_deref(), colorterm.as_deref(), term.as_deref());
     let named = || {
-        var("SLOTSCOPE_PALETTE").map(|v| palette(&v).map_err(|e| format!("SLOTSCOPE_PALETTE: {e}")))
+        var("SLOTSCOPE_PALETTE")
+            .map(|v| parse_palette(&v).map_err(|e| format!("SLOTSCOPE_PALETTE: {e}")))
     };
     let palette = chosen.map(Ok).or_else(named).transpose()?;
     Ok(Theme::new(depth).with(palette.unwrap_or_default()))

@@ -56,9 +56,9 @@ fn answer(args: &ScenariosArgs) -> Result<(), String> {
                 ),
             ));
         }
-        return output::show(&listing(folder)?);
+        return output::show(&list_folder(folder)?);
     }
-    let path = library::find(name).ok_or_else(|| unknown(name))?;
+    let path = library::find(name).ok_or_else(|| unknown_scenario_error(name))?;
     let source = scenario::source(Path::new(&path)).map_err(|errors| errors.to_string())?;
     let files = scenario::named(&source).map_err(|errors| errors.to_string())?;
     if let Some(dir) = &args.save {
@@ -75,7 +75,7 @@ fn answer(args: &ScenariosArgs) -> Result<(), String> {
     Ok(())
 }
 
-fn unknown(name: &str) -> String {
+fn unknown_scenario_error(name: &str) -> String {
     let folders = FOLDERS.iter().map(|(folder, _)| *folder);
     let near = nearest(name, folders).map(String::from);
     let help = match near.or_else(|| library::nearest(name)) {
@@ -92,11 +92,11 @@ fn overview() -> Result<Report, String> {
     if report.is_verbose() {
         for (folder, about) in FOLDERS {
             report.heading(tr!("{folder}: {about}", "{folder}：{about}"));
-            report.table(titles(&library::names_in(folder))?);
+            report.table(title_table(&library::names_in(folder))?);
         }
     } else {
         report.heading(tr!("To start with", "从这些开始"));
-        report.table(titles(&RECOMMENDED)?);
+        report.table(title_table(&RECOMMENDED)?);
         report.heading(tr!("Folders", "目录"));
         let mut table = Table::new([Column::left(""), Column::right(""), Column::left("")]);
         for (folder, about) in FOLDERS {
@@ -114,13 +114,13 @@ fn overview() -> Result<Report, String> {
     Ok(report)
 }
 
-fn listing(folder: &str) -> Result<Report, String> {
+fn list_folder(folder: &str) -> Result<Report, String> {
     let mut report = output::report();
     let names = library::names_in(folder);
     let all = counted(names.len(), "scenario", "个场景");
     report.answer(Tone::Plain, tr!("The folder {folder} has {all}.", "目录 {folder} 中有 {all}。"));
     report.blank();
-    report.table(titles(&names)?);
+    report.table(title_table(&names)?);
     if let Some(first) = names.first() {
         report.blank();
         report.text(tr!("Run one, or print it:", "运行或打印其中一个："));
@@ -130,12 +130,12 @@ fn listing(folder: &str) -> Result<Report, String> {
     Ok(report)
 }
 
-fn titles(names: &[impl AsRef<str>]) -> Result<Table, String> {
+fn title_table(names: &[impl AsRef<str>]) -> Result<Table, String> {
     let mut table = Table::new([Column::left(""), Column::left("")]);
     for name in names {
         let name = name.as_ref();
         // A file of the same name must not be read instead.
-        let path = library::find(name).ok_or_else(|| unknown(name))?;
+        let path = library::find(name).ok_or_else(|| unknown_scenario_error(name))?;
         let scenario = scenario::load(Path::new(&path)).map_err(|errors| errors.to_string())?;
         table.row([Cell::new(Tone::Accent, name), scenario.title_in(Lang::current()).into()]);
     }

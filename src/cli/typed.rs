@@ -15,7 +15,7 @@ const VERBATIM_OPTIONS: [&str; 3] = ["password", "keys", "do"];
 
 /// Returns the arguments with subcommands, options and their values in plain characters. Paths,
 /// Redis keys and passwords stay as they are.
-pub(super) fn plain_arguments(program: &Command, mut words: Vec<OsString>) -> Vec<OsString> {
+pub(super) fn normalize_arguments(program: &Command, mut words: Vec<OsString>) -> Vec<OsString> {
     let mut commands = vec![program];
     let mut awaits_value: Option<&Arg> = None;
     for word in words.iter_mut().skip(1) {
@@ -24,33 +24,33 @@ pub(super) fn plain_arguments(program: &Command, mut words: Vec<OsString>) -> Ve
         if let Some(option) = option
             && !text.starts_with("--")
         {
-            *word = plain_value(option, text).into();
+            *word = normalize_value(option, text).into();
             continue;
         }
         if text == "--" {
             break;
         }
         let (head, value) = split_at_equals(text);
-        let name = trimmed(head);
+        let name = normalize_word(head);
         let command = commands[commands.len() - 1];
         if let Some(option) = find_option(&commands, &name) {
             *word = match value {
-                Some(value) => format!("{name}={}", plain_value(option, value)).into(),
+                Some(value) => format!("{name}={}", normalize_value(option, value)).into(),
                 None => {
                     awaits_value = option.get_action().takes_values().then_some(option);
                     name.into()
                 }
             };
-        } else if let Some(subcommand) = command.find_subcommand(trimmed(text)) {
+        } else if let Some(subcommand) = command.find_subcommand(normalize_word(text)) {
             commands.push(subcommand);
-            *word = trimmed(text).into();
+            *word = normalize_word(text).into();
         }
     }
     words
 }
 
 /// Returns the language that the last `--lang` names.
-pub(super) fn language(words: &[OsString]) -> Option<Lang> {
+pub(super) fn find_lang_option(words: &[OsString]) -> Option<Lang> {
     let mut lang = None;
     let mut words = words.iter().filter_map(|word| word.to_str()).take_while(|word| *word != "--");
     while let Some(word) = words.next() {
@@ -61,7 +61,7 @@ pub(super) fn language(words: &[OsString]) -> Option<Lang> {
 }
 
 /// Returns the innermost subcommand that the arguments name, or the program itself.
-pub(super) fn named_command<'a>(program: &'a Command, words: &[OsString]) -> &'a Command {
+pub(super) fn find_subcommand<'a>(program: &'a Command, words: &[OsString]) -> &'a Command {
     let mut command = program;
     for word in words.iter().skip(1).filter(|word| *word != "help") {
         command = command.find_subcommand(word).unwrap_or(command);
@@ -78,19 +78,19 @@ fn find_option<'a>(commands: &[&'a Command], word: &str) -> Option<&'a Arg> {
     })
 }
 
-fn plain_value(option: &Arg, text: &str) -> String {
+fn normalize_value(option: &Arg, text: &str) -> String {
     let is_path = option.get_value_parser().type_id() == TypeId::of::<PathBuf>();
     if is_path || option.get_long().is_some_and(|long| VERBATIM_OPTIONS.contains(&long)) {
         return text.into();
     }
-    let (key, Some(value)) = split_at_equals(text) else { return trimmed(text) };
-    let key = trimmed(key);
+    let (key, Some(value)) = split_at_equals(text) else { return normalize_word(text) };
+    let key = normalize_word(key);
     if key.rsplit('.').next().is_some_and(is_verbatim) {
         return format!("{key}={value}");
     }
     // Spaces belong to a condition such as `fatal = 0`, but not to a setting.
     let is_condition = option.get_long() == Some("gate");
-    if is_condition { trimmed(text) } else { format!("{key}={}", trimmed(value)) }
+    if is_condition { normalize_word(text) } else { format!("{key}={}", normalize_word(value)) }
 }
 
 /// Splits at the first `=` of any width.
@@ -101,7 +101,7 @@ fn split_at_equals(text: &str) -> (&str, Option<&str>) {
     }
 }
 
-fn trimmed(text: &str) -> String {
+fn normalize_word(text: &str) -> String {
     if text.is_ascii() { text.into() } else { plain(text).trim().into() }
 }
 

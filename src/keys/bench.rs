@@ -27,13 +27,13 @@ impl Workload {
         workload
     }
 
-    fn part(&self, part: Range<usize>) -> Keys<'_> {
+    fn keys_in(&self, part: Range<usize>) -> Keys<'_> {
         Keys::packed(&self.bytes, &self.offsets[part.start..=part.end])
             .expect("the offsets were made from the keys")
     }
 
     /// Splits the keys into small chunks, so that a burst of noise affects only a few measurements.
-    fn parts(&self) -> Vec<Range<usize>> {
+    fn chunks(&self) -> Vec<Range<usize>> {
         const PART: usize = 8192;
         (0..self.len()).step_by(PART).map(|first| first..self.len().min(first + PART)).collect()
     }
@@ -181,7 +181,7 @@ impl<'a> Contender<'a> {
     }
 
     fn run_part(&mut self, workload: &Workload, part: Range<usize>, out: &mut [u16]) {
-        (self.run)(&black_box(workload.part(part)), out);
+        (self.run)(&black_box(workload.keys_in(part)), out);
         black_box(out);
     }
 }
@@ -292,7 +292,7 @@ impl Effort {
 
 /// Returns the time taken by a fixed amount of work, in nanoseconds. The time goes up if something
 /// else is running on the same core.
-fn canary() -> f64 {
+fn time_fixed_work() -> f64 {
     let start = Instant::now();
     let mut lanes = [1u64, 2, 3, 4, 5, 6, 7, 8];
     for i in 0..1500u64 {
@@ -304,18 +304,18 @@ fn canary() -> f64 {
     start.elapsed().as_nanos() as f64
 }
 
-/// Spins for 100 ms to bring the processor up to full speed, and returns the shortest [`canary`]
+/// Spins for 100 ms to bring the processor up to full speed, and returns the shortest [`time_fixed_work`]
 /// time seen.
 fn warm_up() -> f64 {
     let start = Instant::now();
     let mut calmest = f64::INFINITY;
     while start.elapsed() < Duration::from_millis(100) {
-        calmest = f64::min(calmest, canary());
+        calmest = f64::min(calmest, time_fixed_work());
     }
     calmest
 }
 
-/// The time of one measurement, and the slower of the [`canary`] runs before and after it. Both are
+/// The time of one measurement, and the slower of the [`time_fixed_work`] runs before and after it. Both are
 /// in nanoseconds.
 #[derive(Clone, Copy)]
 struct Sample {
@@ -332,11 +332,11 @@ pub fn measure(
     effort: Effort,
 ) -> Vec<Measured> {
     let mut out = vec![0; workload.len()];
-    let parts = workload.parts();
+    let parts = workload.chunks();
     let calmest = warm_up();
     let repeats: Vec<u128> = contenders
         .iter_mut()
-        .map(|contender| repeats(workload, contender, &mut out, effort))
+        .map(|contender| passes_per_sample(workload, contender, &mut out, effort))
         .collect();
     let is_steady = |sample: &&Sample| sample.noise < calmest * 1.08;
     // The samples of each contender, for each part of the keys.
@@ -348,14 +348,14 @@ pub fn measure(
     {
         rounds += 1;
         for ((contender, &n), samples) in contenders.iter_mut().zip(&repeats).zip(&mut samples) {
-            let mut before = canary();
+            let mut before = time_fixed_work();
             for (part, samples) in parts.iter().zip(samples) {
                 let start = Instant::now();
                 for _ in 0..n {
                     contender.run_part(workload, part.clone(), &mut out[part.clone()]);
                 }
                 let ns = start.elapsed().as_nanos() as f64 / n as f64;
-                let after = canary();
+                let after = time_fixed_work();
                 samples.push(Sample { noise: f64::max(before, after), ns });
                 before = after;
             }
@@ -365,7 +365,8 @@ pub fn measure(
         .iter_mut()
         .map(|parts| {
             let calm = parts.iter().map(|of_part| of_part.iter().filter(is_steady).count()).min();
-            let ns: f64 = parts.iter_mut().map(|of_part| typical(of_part, is_steady)).sum();
+            let ns: f64 =
+                parts.iter_mut().map(|of_part| median_of_steady(of_part, is_steady)).sum();
             (ns / workload.len() as f64, calm.unwrap_or(0))
         })
         .collect();
@@ -382,7 +383,7 @@ pub fn measure(
 }
 
 /// Returns the number of passes over the keys for one measurement.
-fn repeats(
+fn passes_per_sample(
     workload: &Workload,
     contender: &mut Contender<'_>,
     out: &mut [u16],
@@ -401,7 +402,7 @@ fn repeats(
 
 /// Returns the median time of the undisturbed samples. If fewer than a quarter are undisturbed,
 /// uses the least disturbed quarter.
-fn typical(samples: &mut [Sample], is_steady: impl Fn(&&Sample) -> bool) -> f64 {
+fn median_of_steady(samples: &mut [Sample], is_steady: impl Fn(&&Sample) -> bool) -> f64 {
     samples.sort_by(|a, b| a.noise.total_cmp(&b.noise));
     let calm = samples.iter().filter(is_steady).count();
     let enough = calm.max(samples.len() / 4).max(1);
@@ -449,7 +450,7 @@ mod tests {
         let workload = mixed(100_000);
         assert!((26.6..26.8).contains(&workload.mean_len()), "{}", workload.mean_len());
         let tagged =
-            workload.part(0..workload.len()).iter().filter(|k| k.starts_with(b"{")).count();
+            workload.keys_in(0..workload.len()).iter().filter(|k| k.starts_with(b"{")).count();
         assert!((19_000..21_000).contains(&tagged), "{tagged}");
     }
 

@@ -9,7 +9,7 @@ pub struct TagProposal {
     pub tag: Vec<u8>,
     /// Whether the tag identifies a single object, like `user:1`, rather than a kind of object,
     /// like `user`.
-    pub is_one: bool,
+    pub is_specific: bool,
 }
 
 /// Maximum number of words in a hash tag. The tag must also start within this many words.
@@ -24,14 +24,14 @@ impl TagProposal {
             return None;
         }
         let plain: Vec<Vec<u8>> = keys.iter().map(|key| without_braces(key)).collect();
-        let parts = parts(&plain[0]);
-        let rank = |part: &[u8]| (is_one(part), part.len());
+        let parts = word_ranges(&plain[0]);
+        let rank = |part: &[u8]| (identifies_one_object(part), part.len());
         let mut best: Option<&[u8]> = None;
         for (i, &(start, _)) in parts.iter().enumerate().take(MAX_PARTS) {
             for &(_, end) in parts.iter().skip(i).take(MAX_PARTS) {
                 let part = &plain[0][start..end];
                 let is_better = best.is_none_or(|best| rank(best) < rank(part));
-                if is_better && plain.iter().all(|key| find(key, part).is_some()) {
+                if is_better && plain.iter().all(|key| find_at_word_boundary(key, part).is_some()) {
                     best = Some(part);
                 }
             }
@@ -43,11 +43,11 @@ impl TagProposal {
         if keys.iter().any(|key| key_slot(key) != slot) {
             return None;
         }
-        Some(TagProposal { tag: tag.to_vec(), keys, is_one: is_one(tag) })
+        Some(TagProposal { tag: tag.to_vec(), keys, is_specific: identifies_one_object(tag) })
     }
 
     /// Returns the keys, escaped for the terminal.
-    pub fn shown(&self) -> Vec<String> {
+    pub fn escaped_keys(&self) -> Vec<String> {
         self.keys.iter().map(|key| display_key(key)).collect()
     }
 }
@@ -57,9 +57,9 @@ fn without_braces(key: &[u8]) -> Vec<u8> {
 }
 
 /// Returns the start and end of each word in a key.
-fn parts(key: &[u8]) -> Vec<(usize, usize)> {
+fn word_ranges(key: &[u8]) -> Vec<(usize, usize)> {
     let mut found: Vec<(usize, usize)> = Vec::new();
-    for (i, _) in key.iter().enumerate().filter(|(_, b)| is_word(**b)) {
+    for (i, _) in key.iter().enumerate().filter(|(_, b)| is_word_byte(**b)) {
         match found.last_mut() {
             Some((_, end)) if *end == i => *end = i + 1,
             _ => found.push((i, i + 1)),
@@ -68,29 +68,29 @@ fn parts(key: &[u8]) -> Vec<(usize, usize)> {
     found
 }
 
-fn is_word(byte: u8) -> bool {
+fn is_word_byte(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || byte >= 0x80
 }
 
 /// Returns the position of `part` in `key`, matching only at word boundaries.
-fn find(key: &[u8], part: &[u8]) -> Option<usize> {
+fn find_at_word_boundary(key: &[u8], part: &[u8]) -> Option<usize> {
     let alone = |at: usize| {
         let before = at.checked_sub(1).and_then(|i| key.get(i));
-        !before.is_some_and(|b| is_word(*b))
-            && !key.get(at + part.len()).is_some_and(|b| is_word(*b))
+        !before.is_some_and(|b| is_word_byte(*b))
+            && !key.get(at + part.len()).is_some_and(|b| is_word_byte(*b))
     };
     memchr::memmem::find_iter(key, part).find(|&at| alone(at))
 }
 
 fn with_braces(key: &[u8], part: &[u8]) -> Option<Vec<u8>> {
-    let at = find(key, part)?;
+    let at = find_at_word_boundary(key, part)?;
     Some([&key[..at], b"{", part, b"}", &key[at + part.len()..]].concat())
 }
 
 /// Returns whether a part probably identifies a single object: a number, or a word with several
 /// digits.
-fn is_one(part: &[u8]) -> bool {
-    part.split(|&b| !is_word(b)).any(|word| {
+fn identifies_one_object(part: &[u8]) -> bool {
+    part.split(|&b| !is_word_byte(b)).any(|word| {
         let digits = word.iter().filter(|b| b.is_ascii_digit()).count();
         digits > 1 || (digits > 0 && digits == word.len())
     })
@@ -102,7 +102,7 @@ mod tests {
 
     fn proposed(keys: &[&str]) -> Option<(Vec<String>, bool)> {
         let keys: Vec<&[u8]> = keys.iter().map(|k| k.as_bytes()).collect();
-        TagProposal::of(&keys).map(|p| (p.shown(), p.is_one))
+        TagProposal::of(&keys).map(|p| (p.escaped_keys(), p.is_specific))
     }
 
     #[test]

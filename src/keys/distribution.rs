@@ -168,7 +168,7 @@ pub struct MovesRow {
     pub load: u64,
 }
 
-fn unit(measure: Measure) -> &'static str {
+fn unit_name(measure: Measure) -> &'static str {
     if matches!(measure, Measure::Keys) { "keys" } else { "bytes" }
 }
 
@@ -219,24 +219,24 @@ impl Distribution {
         let tags = TagsReport {
             keys_with_tag: tagged,
             share: share(tagged, total.keys),
-            count_may_miss: counted.tags.missed(),
+            count_may_miss: counted.tags.max_undercount(),
             top: counted.tags.top(options.top).into_iter().map(tag).collect(),
         };
 
-        let sets = layout.sets();
+        let sets = layout.slot_sets();
         let plan = plan_moves(tally, &sets, measure, options.permille, Choice::Any);
         let reshard = plan_moves(tally, &sets, measure, options.permille, Choice::Lowest);
         let balance = Balance {
             threshold_percent: options.permille as f64 / 10.0,
-            commands: commands(&reshard, layout, &options.address),
-            plan: rows(&plan, layout),
-            redis_cli: rows(&reshard, layout),
+            commands: reshard_commands(&reshard, layout, &options.address),
+            plan: moves_report(&plan, layout),
+            redis_cli: moves_report(&reshard, layout),
         };
         Distribution {
             keys: total.keys,
             bytes: total.bytes,
             empty_lines_skipped: counted.empty_lines,
-            measure: unit(measure),
+            measure: unit_name(measure),
             slots: SlotsReport {
                 used: keys.iter().filter(|&&k| k > 0).count(),
                 mean_keys,
@@ -249,7 +249,7 @@ impl Distribution {
             masters,
             unowned: Totals { keys: unowned.keys, bytes: unowned.bytes },
             tags,
-            masters_more_or_less: resizes(counted, &sets, measure),
+            masters_more_or_less: resize_estimates(counted, &sets, measure),
             balance,
             bytes_per_slot: tally.slots().iter().map(|l| l.bytes).collect(),
             keys_per_slot: keys,
@@ -259,7 +259,7 @@ impl Distribution {
 
 /// Returns the load distribution, and how much load would move, for cluster sizes from two fewer to
 /// three more masters.
-fn resizes(counted: &KeyCounts, sets: &[SlotSet], measure: Measure) -> Vec<Resize> {
+fn resize_estimates(counted: &KeyCounts, sets: &[SlotSet], measure: Measure) -> Vec<Resize> {
     let now = sets.len() as u16;
     let mut all = Vec::new();
     for n in now.saturating_sub(2).max(1)..=(now + 3).min(SLOTS) {
@@ -307,7 +307,7 @@ fn resize(sets: &[SlotSet], n: usize) -> (Vec<SlotSet>, SlotSet) {
     (after.into_iter().map(|(_, slots)| slots).collect(), moved)
 }
 
-fn rows(plan: &MovePlan, layout: &Layout) -> MovesReport {
+fn moves_report(plan: &MovePlan, layout: &Layout) -> MovesReport {
     let mut pairs: Vec<((usize, usize), SlotSet, u64)> = Vec::new();
     for step in &plan.moves {
         match pairs.iter_mut().find(|(pair, ..)| *pair == (step.from, step.to)) {
@@ -337,7 +337,7 @@ fn rows(plan: &MovePlan, layout: &Layout) -> MovesReport {
 }
 
 /// Returns the `redis-cli --cluster reshard` commands for the moves of a plan, in order.
-fn commands(plan: &MovePlan, layout: &Layout, address: &str) -> Vec<String> {
+fn reshard_commands(plan: &MovePlan, layout: &Layout, address: &str) -> Vec<String> {
     let mut out: Vec<(usize, usize, usize)> = Vec::new();
     // `reshard` takes the lowest slots of the source. So moves from one master to another can share
     // a command, unless the source gives slots to a third master in between.

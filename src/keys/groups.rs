@@ -24,9 +24,9 @@ pub struct Groups<R> {
     input: BufReader<R>,
     line_number: u64,
     /// Number of groups read so far.
-    pub seen: u64,
+    pub count: u64,
     /// Number of these groups whose keys are in more than one slot.
-    pub crossing: u64,
+    pub crossing_count: u64,
     /// The error that ended the reading.
     pub error: Option<String>,
     warnings: SplitWarnings,
@@ -35,7 +35,7 @@ pub struct Groups<R> {
 /// Signs that the lines were not split into the keys that their author meant.
 #[derive(Default)]
 struct SplitWarnings {
-    odd: OddKeys,
+    odd_keys: OddKeys,
     has_two_keys: bool,
     /// The first line that seems to have another separator, and that character.
     separator: Option<(u64, char)>,
@@ -48,7 +48,7 @@ impl SplitWarnings {
         let is_alone = keys.clone().nth(1).is_none();
         self.has_two_keys |= !is_alone;
         for key in keys {
-            self.odd.add(key);
+            self.odd_keys.add(key);
             if self.separator.is_none() {
                 self.separator = separator_in(key, is_alone).map(|found| (line, found));
             }
@@ -73,8 +73,8 @@ impl<R: Read> Groups<R> {
         Groups {
             input: BufReader::new(input),
             line_number: 0,
-            seen: 0,
-            crossing: 0,
+            count: 0,
+            crossing_count: 0,
             error: None,
             warnings: SplitWarnings::default(),
         }
@@ -90,7 +90,7 @@ impl<R: Read> Groups<R> {
                 "已忽略代码块的围栏，第一处在第 {line} 行"
             ));
         }
-        if !warnings.has_two_keys && self.seen > 0 {
+        if !warnings.has_two_keys && self.count > 0 {
             notes.push(tr!(
                 "no group has two keys, so none can cross slots",
                 "没有哪一组有两个键，所以不可能跨槽"
@@ -103,8 +103,8 @@ impl<R: Read> Groups<R> {
                 "第 {line} 行：{name} 算作键的一部分；只有空格和制表符才分隔键"
             ));
         }
-        notes.extend(warnings.odd.lookalike_note());
-        notes.extend(warnings.odd.nul_note());
+        notes.extend(warnings.odd_keys.lookalike_note());
+        notes.extend(warnings.odd_keys.nul_note());
         notes
     }
 
@@ -125,10 +125,10 @@ impl<R: Read> Groups<R> {
                 self.warnings.fence.get_or_insert(self.line_number);
                 continue;
             }
-            self.seen += 1;
+            self.count += 1;
             self.warnings.add(self.line_number, keys());
             if keys().any(|key| key_slot(key) != first_slot) {
-                self.crossing += 1;
+                self.crossing_count += 1;
                 let keys = keys().map(<[u8]>::to_vec).collect();
                 return Ok(Some(Group { line: self.line_number, keys }));
             }

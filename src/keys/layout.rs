@@ -73,7 +73,7 @@ impl Layout {
         self.masters.get((*self.owners.get(usize::from(slot))?)?)
     }
 
-    pub fn sets(&self) -> Vec<SlotSet> {
+    pub fn slot_sets(&self) -> Vec<SlotSet> {
         self.masters.iter().map(|master| master.slots.clone()).collect()
     }
 }

@@ -16,12 +16,12 @@ pub struct OddKeys {
 
 impl OddKeys {
     /// Returns whether no key in these bytes can be odd. This is much faster than [`OddKeys::add`].
-    pub fn are_absent(bytes: &[u8]) -> bool {
+    pub fn is_plain_ascii(bytes: &[u8]) -> bool {
         bytes.iter().fold(true, |plain, byte| plain & matches!(byte, 1..0x80))
     }
 
     pub fn add(&mut self, key: &[u8]) {
-        if OddKeys::are_absent(key) {
+        if OddKeys::is_plain_ascii(key) {
             return;
         }
         self.with_nul += u64::from(key.contains(&0));

@@ -27,7 +27,7 @@ pub fn expected_max(mean: f64, cells: u32) -> f64 {
     let mut sum = first;
     let mut m = first;
     loop {
-        let above = 1.0 - (f64::from(cells) * (-upper_tail(m, mean)).ln_1p()).exp();
+        let above = 1.0 - (f64::from(cells) * (-poisson_upper_tail(m, mean)).ln_1p()).exp();
         sum += above;
         m += 1.0;
         if above < 1e-7 {
@@ -37,7 +37,7 @@ pub fn expected_max(mean: f64, cells: u32) -> f64 {
 }
 
 /// Returns the probability that a Poisson count with this mean is above `m`.
-fn upper_tail(m: f64, mean: f64) -> f64 {
+fn poisson_upper_tail(m: f64, mean: f64) -> f64 {
     1.0 - upper_gamma(m + 1.0, mean)
 }
 
@@ -103,21 +103,21 @@ fn ln_gamma(x: f64) -> f64 {
 mod tests {
     use super::*;
 
-    fn near(a: f64, b: f64, relative: f64) {
+    fn assert_near(a: f64, b: f64, relative: f64) {
         assert!((a - b).abs() <= relative * b.abs(), "{a} is not {b}");
     }
 
     /// Quantiles of the chi-square distribution from printed tables.
     #[test]
     fn known_tails() {
-        near(upper_gamma(0.5, 3.841_458_8 / 2.0), 0.05, 1e-6); // 1 degree of freedom
-        near(upper_gamma(1.0, 9.210_340_4 / 2.0), 0.01, 1e-6); // 2
-        near(upper_gamma(5.0, 18.307_038 / 2.0), 0.05, 1e-6); // 10
-        near(upper_gamma(50.0, 124.342_11 / 2.0), 0.05, 1e-5); // 100
+        assert_near(upper_gamma(0.5, 3.841_458_8 / 2.0), 0.05, 1e-6); // 1 degree of freedom
+        assert_near(upper_gamma(1.0, 9.210_340_4 / 2.0), 0.01, 1e-6); // 2
+        assert_near(upper_gamma(5.0, 18.307_038 / 2.0), 0.05, 1e-6); // 10
+        assert_near(upper_gamma(50.0, 124.342_11 / 2.0), 0.05, 1e-5); // 100
         // With many degrees of freedom, the median is near the mean.
         assert!((upper_gamma(8191.5, 8191.5) - 0.5).abs() < 0.002);
         assert!(upper_gamma(8191.5, 9500.0) < 1e-30);
-        near(upper_gamma(3.0, 0.0), 1.0, 0.0);
+        assert_near(upper_gamma(3.0, 0.0), 1.0, 0.0);
     }
 
     #[test]
@@ -127,7 +127,7 @@ mod tests {
         assert!((6.5..8.0).contains(&max), "{max}");
         let max = expected_max(610.0, 16384);
         assert!((690.0..720.0).contains(&max), "{max}");
-        near(expected_max(5.0, 1), 5.0, 1e-6);
+        assert_near(expected_max(5.0, 1), 5.0, 1e-6);
     }
 
     #[test]

@@ -17,7 +17,7 @@ pub(super) const MAX_TAG_BYTES: usize = 61;
 /// Counts are exact until a set fills up. When a new tag arrives in a full set, the smallest of the
 /// nine counts (including its own) is subtracted from all of them. If the new tag's count is still
 /// positive, it evicts a tag whose count is zero. A tag may therefore be undercounted by up to
-/// [`TopTags::missed`].
+/// [`TopTags::max_undercount`].
 pub struct TopTags {
     sets: Vec<Set>,
     total: Load,
@@ -29,7 +29,7 @@ struct Set {
     keys: [u64; WAYS],
     bytes: [u64; WAYS],
     /// Total amount subtracted from this set's counts so far.
-    taken_off: u64,
+    subtracted: u64,
     tags: [Tag; WAYS],
 }
 
@@ -57,7 +57,7 @@ impl Default for TopTags {
     fn default() -> TopTags {
         let tags = [Tag::new(&[], 0); WAYS];
         let empty =
-            Set { hashes: [0; WAYS], keys: [0; WAYS], bytes: [0; WAYS], taken_off: 0, tags };
+            Set { hashes: [0; WAYS], keys: [0; WAYS], bytes: [0; WAYS], subtracted: 0, tags };
         TopTags { sets: vec![empty; SETS], total: Load::default() }
     }
 }
@@ -105,7 +105,7 @@ impl TopTags {
         for keys in &mut set.keys {
             *keys -= off;
         }
-        set.taken_off += off;
+        set.subtracted += off;
         if load.keys > off
             && let Some(way) = set.keys.iter().position(|&k| k == 0)
         {
@@ -119,7 +119,7 @@ impl TopTags {
     pub fn merge(&mut self, other: TopTags) {
         self.total.add(other.total);
         for (mine, theirs) in self.sets.iter_mut().zip(&other.sets) {
-            mine.taken_off += theirs.taken_off;
+            mine.subtracted += theirs.subtracted;
         }
         for set in &other.sets {
             for way in 0..WAYS {
@@ -134,8 +134,8 @@ impl TopTags {
     }
 
     /// Returns an upper bound on how much any tag is undercounted.
-    pub fn missed(&self) -> u64 {
-        self.sets.iter().map(|s| s.taken_off).max().unwrap_or(0)
+    pub fn max_undercount(&self) -> u64 {
+        self.sets.iter().map(|s| s.subtracted).max().unwrap_or(0)
     }
 
     /// Returns the number of keys that have a hash tag, and their total size.
@@ -182,8 +182,8 @@ mod tests {
         tags.merge(other);
         let top = tags.top(1);
         assert_eq!(top[0].0, b"hot");
-        assert!(top[0].2.keys <= 20_000 && top[0].2.keys + tags.missed() >= 20_000);
-        assert!(tags.missed() < 200);
+        assert!(top[0].2.keys <= 20_000 && top[0].2.keys + tags.max_undercount() >= 20_000);
+        assert!(tags.max_undercount() < 200);
         assert_eq!(tags.total().keys, 220_000);
     }
 
@@ -193,7 +193,7 @@ mod tests {
         for i in 0..10_000u32 {
             tags.add(format!("user{}", i % 500).as_bytes(), 0, Load { keys: 2, bytes: 7 });
         }
-        assert_eq!(tags.missed(), 0);
+        assert_eq!(tags.max_undercount(), 0);
         assert!(tags.top(600).iter().all(|(.., load)| *load == Load { keys: 40, bytes: 140 }));
         assert_eq!(tags.top(600).len(), 500);
     }

@@ -41,7 +41,7 @@ pub(super) fn add(
         _ => None,
     };
     let history = headline.unwrap_or_else(|| summary.verdict());
-    report.answer(ending.tone(Tone::Strong), ending.after(history));
+    report.answer(ending.tone(Tone::Strong), ending.append_verdict(history));
     report.blank();
     let has_room = !ending.is_alarming() || report.is_verbose();
     match summary.slowest() {
@@ -70,7 +70,7 @@ fn headline(recap: &Recap) -> Option<String> {
     let (share, length) = largest_share(recap)?;
     let total = outage.rounded();
     // If the first write comes late, the promotion was much earlier than the end of the outage.
-    let is_late = length_of(recap, Phase::FirstWrite).0 * 10 > outage.0;
+    let is_late = phase_length(recap, Phase::FirstWrite).0 * 10 > outage.0;
     let first = if is_late || recap.milestones.is_manual {
         recap.sentence()
     } else {
@@ -92,7 +92,7 @@ fn headline(recap: &Recap) -> Option<String> {
     Some(tr!("{first} {what} took {percent} of that.", "{first}其中 {percent} 的时间用于{what}。"))
 }
 
-fn length_of(recap: &Recap, phase: Phase) -> Dur {
+fn phase_length(recap: &Recap, phase: Phase) -> Dur {
     let time = recap.milestones.phases().into_iter().find(|time| time.phase == phase);
     time.map_or(Dur::ZERO, PhaseTime::length)
 }
@@ -118,14 +118,17 @@ fn largest_share(recap: &Recap) -> Option<(Share, Dur)> {
 
 fn add_failovers(report: &mut Report, w: &World, summary: &Summary, slowest: &Recap) {
     if summary.failovers.len() > MAX_ROWS {
-        report.table(spread(&summary.failovers));
+        report.table(phase_spread_table(&summary.failovers));
         return;
     }
     if summary.failovers.len() > 1 {
         let mut table = Table::new([Column::right(""), Column::left("")]);
         for recap in &summary.failovers {
             let began = recap.milestones.outage_start();
-            table.row([began.map(|at| clock(w, at)).unwrap_or_default(), recap.sentence()]);
+            table.row([
+                began.map(|at| time_since_formed(w, at)).unwrap_or_default(),
+                recap.sentence(),
+            ]);
         }
         report.table(table);
         let new = slowest.successor.as_deref().unwrap_or_default();
@@ -139,7 +142,7 @@ fn add_failovers(report: &mut Report, w: &World, summary: &Summary, slowest: &Re
 }
 
 /// Returns the shortest, median and longest outage of many failovers, and the same for each phase.
-fn spread(failovers: &[Recap]) -> Table {
+fn phase_spread_table(failovers: &[Recap]) -> Table {
     let mut phases: BTreeMap<Phase, Vec<Dur>> = BTreeMap::new();
     for time in failovers.iter().flat_map(Recap::shown_phases) {
         phases.entry(time.phase).or_default().push(time.length());
@@ -206,7 +209,7 @@ fn add_remedy(report: &mut Report, w: &World, recap: &Recap, scenario: &str) {
     };
     // Reports take up to a timeout to go around, and nodes send them about once per second.
     let usual = Dur::ms(ms) + Dur::secs(1);
-    if share == Share::Detection && length_of(recap, Phase::Agreement) > usual {
+    if share == Share::Detection && phase_length(recap, Phase::Agreement) > usual {
         report.text(if recap.milestones.by_sentinels {
             tr!(
                 "For longer than the timeout, too few sentinels reported the failure.",
@@ -241,7 +244,7 @@ fn add_moments(report: &mut Report, w: &World, summary: &Summary) {
     let moments = summary.key_moments();
     let most = if report.is_verbose() { moments.len() } else { MAX_MOMENTS };
     for moment in moments.iter().take(most) {
-        table.row([clock(w, moment.at), moment.text.clone()]);
+        table.row([time_since_formed(w, moment.at), moment.text.clone()]);
     }
     if moments.len() > most {
         table.row([String::new(), tr!("and {} more", "另有 {} 条", moments.len() - most)]);
@@ -272,6 +275,6 @@ fn add_restarts(report: &mut Report, summary: &Summary) {
 }
 
 /// Returns the time since the deployment formed.
-fn clock(w: &World, at: SimTime) -> String {
+fn time_since_formed(w: &World, at: SimTime) -> String {
     at.since(w.trace.time_zero()).rounded()
 }

@@ -39,7 +39,7 @@ pub(super) fn mechanisms(w: &World, failover: &Failover) -> Vec<String> {
 }
 
 /// Explains an event by the rules of the version that its node runs.
-pub(super) fn why(w: &World, failover: &Failover, event: &Event) -> Option<String> {
+pub(super) fn explain_event(w: &World, failover: &Failover, event: &Event) -> Option<String> {
     if matches!(event.fact, Fact::ElectionScheduled { .. })
         && failover.kind != FailoverKind::Automatic
     {
@@ -69,7 +69,7 @@ fn add_chain(report: &mut Report, w: &World, failover: &Failover) {
         let what = headline_in(&event.fact, &w.names, Lang::current());
         let host = w.names.host_name(event.host);
         table.row([event.at.since(failover.injected_at).rounded(), gap, format!("{host} {what}")]);
-        if let Some(why) = why(w, failover, event) {
+        if let Some(why) = explain_event(w, failover, event) {
             table.row([Cell::default(), Cell::default(), Cell::new(Tone::Dim, format!("  {why}"))]);
         }
         last = event.at;

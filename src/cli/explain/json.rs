@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::cluster::{mechanisms, why};
+use super::cluster::{explain_event, mechanisms};
 use super::plan::Rehearsed;
 use crate::base::{Dur, SimTime};
 use crate::cli::ending::Ending;
@@ -70,7 +70,7 @@ fn failover_json(failover: &Failover, recap: &Recap, w: &World, outlook: &[Strin
         w.trace.get(id).map(|e| {
             json!({
                 "at": at(e.at), "host": name(e.host), "what": headline(&e.fact, &w.names),
-                "why": why(w, failover, e),
+                "why": explain_event(w, failover, e),
             })
         })
     };

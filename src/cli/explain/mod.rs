@@ -101,7 +101,7 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, String> {
     let ending = Ending::of(w);
     let mut rehearsed = None;
     if args.wants_plan(&ending) {
-        rehearsed = Rehearsed::after(&outcome);
+        rehearsed = Rehearsed::rehearse(&outcome);
         if rehearsed.is_none() {
             return Ok(ExitCode::from(130));
         }
@@ -144,7 +144,7 @@ fn report(
 ) -> Report {
     let summary = ending.summary();
     let mut report = output::report();
-    answer::add(&mut report, w, &summary, ending, &args.overrides.words(&args.file));
+    answer::add(&mut report, w, &summary, ending, &args.overrides.command_words(&args.file));
     if let Some(rehearsed) = rehearsed {
         rehearsed.add_to(&mut report, &ending.directory);
     }
@@ -171,7 +171,7 @@ fn report(
     } else if !summary.failovers.is_empty() || !summary.attempts.is_empty() {
         report.aside(tr!("Each step and the rule behind it: -v", "每一步及其背后的规则：-v"));
     } else {
-        let mut words = args.overrides.words(&args.file);
+        let mut words = args.overrides.command_words(&args.file);
         if let Some(seed) = args.seed {
             words += &format!(" --seed {seed}");
         }
@@ -184,13 +184,13 @@ fn report(
 fn add_notes(report: &mut Report, scenario: &Scenario) {
     super::run::add_notes(report, scenario);
     if scenario.plan.has_random_pairs() {
-        let pairs = pairs(&scenario.plan, scenario.seed);
+        let pairs = replica_assignments(&scenario.plan, scenario.seed);
         report.aside(tr!("With this seed, {}.", "用这个种子时，{}。", some_names(&pairs)));
     }
 }
 
 /// Says which master `redis-cli` has given each replica.
-fn pairs(plan: &Arc<Plan>, seed: u64) -> Vec<String> {
+fn replica_assignments(plan: &Arc<Plan>, seed: u64) -> Vec<String> {
     let mut w = World::new(plan.clone(), seed, Level::Headline);
     w.run_until_formed();
     let pair = |h| {
@@ -259,7 +259,7 @@ fn write_bug_report(
 
 /// Explains why no replica took over in any run: the deployment did not form, no master was lost,
 /// or a failover was impossible.
-pub(super) fn no_takeover(scenario: &Scenario, seed: u64) -> String {
+pub(super) fn explain_missing_failover(scenario: &Scenario, seed: u64) -> String {
     let summary = Summary::of(&scenario.run(seed, scenario.explained_at()).world);
     if let Some(conditions) = &summary.unformed {
         return tr!(

@@ -18,7 +18,7 @@ pub(super) struct Rehearsed {
 
 impl Rehearsed {
     /// Returns `None` after Ctrl-C.
-    pub fn after(outcome: &Outcome) -> Option<Rehearsed> {
+    pub fn rehearse(outcome: &Outcome) -> Option<Rehearsed> {
         let case = Case::of_run(&outcome.world, &outcome.book);
         let job = Job::new(0, &tr!("rehearsals", "次演练"));
         let advice = advise(std::slice::from_ref(&case), &job);

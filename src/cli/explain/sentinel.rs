@@ -155,7 +155,7 @@ fn add_timers(report: &mut Report, w: &World, attempt: &Attempt) {
         table.row([
             Cell::from(w.names.host_name(clock.host)),
             Cell::from(clock.name),
-            Cell::new(Tone::Accent, bar(clock, column)),
+            Cell::new(Tone::Accent, timer_bar(clock, column)),
             Cell::from(clock.due.since(clock.from).rounded()),
             Cell::from(clock.ended.since(clock.from).rounded()),
             Cell::new(Tone::Dim, format!("({number})")),
@@ -173,7 +173,7 @@ fn add_timers(report: &mut Report, w: &World, attempt: &Attempt) {
     }
 }
 
-fn bar(clock: &Clock, column: impl Fn(SimTime) -> u64) -> String {
+fn timer_bar(clock: &Clock, column: impl Fn(SimTime) -> u64) -> String {
     let from = column(clock.from).min(BAR_WIDTH - 1);
     let end = column(clock.ended).max(from);
     let due = column(clock.due).min(BAR_WIDTH);
@@ -210,7 +210,7 @@ fn add_placement(report: &mut Report, w: &World, placement: &Placement) {
     // Losing a host on which nothing runs changes nothing.
     let mut idle: Vec<&String> = Vec::new();
     for (host, processes) in &placement.hosts {
-        let states: Vec<String> = processes.iter().map(|name| state(w, name)).collect();
+        let states: Vec<String> = processes.iter().map(|name| name_with_state(w, name)).collect();
         if *processes != [host.clone()] {
             report.item(tr!("{host}: {}", "{host}：{}", listed(&states)));
         } else if states != *processes {
@@ -241,7 +241,7 @@ fn add_placement(report: &mut Report, w: &World, placement: &Placement) {
 }
 
 /// Returns the name of a process, with its state unless it is healthy.
-fn state(w: &World, name: &str) -> String {
+fn name_with_state(w: &World, name: &str) -> String {
     match w.host(name) {
         Some(host) if w.hosts[host].is_active() => {
             if w.node_hosts().any(|other| w.is_cut_between(host, other)) {

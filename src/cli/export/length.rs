@@ -22,7 +22,8 @@ pub(super) fn check(plan: &Plan, to: Dur, advice: &str) -> Result<(), String> {
         );
         return Err(with_help(message, advice));
     }
-    let commands = plan.clients.iter().fold(0, |n: u64, c| n.saturating_add(commands(&c.spec, to)));
+    let commands =
+        plan.clients.iter().fold(0, |n: u64, c| n.saturating_add(estimate_commands(&c.spec, to)));
     if commands > MAX_COMMANDS {
         let message = tr!(
             "the clients would send {} commands, but the limit is {}",
@@ -39,7 +40,7 @@ pub(super) fn check(plan: &Plan, to: Dur, advice: &str) -> Result<(), String> {
 }
 
 /// Estimates how many commands a client sends during `time`.
-fn commands(spec: &ClientSpec, time: Dur) -> u64 {
+fn estimate_commands(spec: &ClientSpec, time: Dur) -> u64 {
     /// Approximate round-trip time of a command.
     const ROUND_TRIP: Dur = Dur::ms(1);
     let every = |interval: Dur| time.0 / interval.0.max(1);

@@ -85,23 +85,23 @@ fn export(args: &ExportArgs) -> Result<(), String> {
     // The file may be a pipe, which can be read only once.
     let source = args.overrides.source(&args.file)?;
     let scenario = scenario::read(&source).map_err(|e| e.to_string())?;
-    super::note_ignored(&scenario);
+    super::note_ignored_directives(&scenario);
     let seed = args.seed.unwrap_or(scenario.seed);
     let lang = args.lang.unwrap_or_default();
     let mut receipt = Receipt::new();
     args.picture.draw(&scenario, seed, lang, &mut receipt)?;
     if let Some(path) = &args.html {
-        check_out(path)?;
-        length::check(&scenario.plan, scenario.script.end, &earlier_end())?;
-        write_out(path, &web_page(source.clone(), &scenario, seed, lang)?)?;
-        receipt.file(path, &tr!("It replays the run offline.", "它可以离线回放这次运行。"));
+        check_output(path)?;
+        length::check(&scenario.plan, scenario.script.end, &earlier_end_hint())?;
+        write_output(path, &web_page(source.clone(), &scenario, seed, lang)?)?;
+        receipt.add_file(path, &tr!("It replays the run offline.", "它可以离线回放这次运行。"));
         explain_missing_engine(&source);
     }
     if let Some(dir) = &args.site {
-        site(dir, source, &scenario, seed, &mut receipt.report)?;
+        write_site(dir, source, &scenario, seed, &mut receipt.report)?;
     }
     if let Some(dir) = &args.deploy {
-        deploy(dir, &scenario, seed, &mut receipt.report)?;
+        write_deployment(dir, &scenario, seed, &mut receipt.report)?;
     }
     receipt.show()
 }
@@ -118,7 +118,7 @@ impl Receipt {
     }
 
     /// Records a file that has been written. `purpose` is a sentence about it.
-    pub fn file(&mut self, path: &Path, purpose: &str) {
+    pub fn add_file(&mut self, path: &Path, purpose: &str) {
         if path == Path::new("-") {
             self.is_stdout_used = true;
             return;
@@ -141,24 +141,24 @@ impl Receipt {
     }
 }
 
-fn earlier_end() -> String {
+fn earlier_end_hint() -> String {
     tr!("give the scenario an earlier `end`", "把场景的 `end` 改早一些")
 }
 
 /// Returns whether the scenario can run in a browser, where only built-in files are available.
-fn can_run(source: &Source) -> bool {
+fn runs_in_browser(source: &Source) -> bool {
     scenario::library::has(&source.shown)
         || scenario::named(source).is_ok_and(|files| files.is_empty())
 }
 
-fn site(
+fn write_site(
     dir: &Path,
     source: Source,
     scenario: &Scenario,
     seed: u64,
     report: &mut Report,
 ) -> Result<(), String> {
-    if !can_run(&source) {
+    if !runs_in_browser(&source) {
         return Err(tr!(
             "{}: a web site cannot open a scenario that refers to other files",
             "{}：网站无法打开引用了其他文件的场景",
@@ -189,17 +189,20 @@ fn site(
 }
 
 fn web_page(source: Source, scenario: &Scenario, seed: u64, lang: Lang) -> Result<String, String> {
-    let can_run = can_run(&source);
+    let can_run = runs_in_browser(&source);
     let session = Session::of(scenario.clone(), source, Some(seed), lang);
     let most = html::MAX_PAGE >> 20;
     page::page(session, can_run, html::MAX_PAGE)?.ok_or_else(|| {
-        with_help(tr!("the page would exceed {most} MiB", "网页会超过 {most} MiB"), earlier_end())
+        with_help(
+            tr!("the page would exceed {most} MiB", "网页会超过 {most} MiB"),
+            earlier_end_hint(),
+        )
     })
 }
 
 /// Says why readers cannot change the run in the page, if they cannot.
 fn explain_missing_engine(source: &Source) {
-    if !can_run(source) {
+    if !runs_in_browser(source) {
         output::note(tr!(
             "Readers cannot change the run, because the scenario refers to other files.",
             "场景引用了其他文件，所以读者无法修改这次运行。"
@@ -212,7 +215,12 @@ fn explain_missing_engine(source: &Source) {
     }
 }
 
-fn deploy(dir: &Path, scenario: &Scenario, seed: u64, report: &mut Report) -> Result<(), String> {
+fn write_deployment(
+    dir: &Path,
+    scenario: &Scenario,
+    seed: u64,
+    report: &mut Report,
+) -> Result<(), String> {
     let fail = |path: &Path, e: std::io::Error| path_error(path, &e);
     let script_path = dir.join(SCRIPT);
     if script_path.exists() {
@@ -257,12 +265,12 @@ fn deploy(dir: &Path, scenario: &Scenario, seed: u64, report: &mut Report) -> Re
 
 /// Checks that an output file is writable, so that errors surface before a long computation. `-`
 /// means standard output.
-pub(super) fn check_out(out: &Path) -> Result<(), String> {
+pub(super) fn check_output(out: &Path) -> Result<(), String> {
     if out == Path::new("-") { Ok(()) } else { check_writable(out) }
 }
 
 /// Writes text to a file, or to standard output if the path is `-`.
-pub(super) fn write_out(out: &Path, text: &str) -> Result<(), String> {
+pub(super) fn write_output(out: &Path, text: &str) -> Result<(), String> {
     if out == Path::new("-") {
         return output::print(|out| out.write_all(text.as_bytes()));
     }

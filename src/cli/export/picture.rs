@@ -6,9 +6,9 @@ use std::process::ExitCode;
 
 use clap::{ArgGroup, Args};
 
-use super::{Receipt, check_out, length, write_out};
+use super::{Receipt, check_output, length, write_output};
 use crate::base::{Dur, Id, Localized, SimTime, localized, tr};
-use crate::cli::play::{model, moment, palette, parse_size, press_all};
+use crate::cli::play::{new_model, parse_moment, parse_palette, parse_size, press_keys};
 use crate::cli::{finish, lessons, output, overrides::Overrides};
 use crate::files;
 use crate::report::{grouped, with_help};
@@ -185,16 +185,16 @@ impl PictureArgs {
             ));
         }
         for out in outputs() {
-            check_out(out)?;
+            check_output(out)?;
         }
         length::check(
             &scenario.plan,
-            self.last_moment(scenario)?,
+            self.run_length(scenario)?,
             &tr!("choose an earlier moment", "选一个更早的时刻"),
         )?;
         let theme = Theme::new(Depth::True).with(self.palette.unwrap_or_default());
         let player = || {
-            let mut m = model(scenario, seed, theme, size);
+            let mut m = new_model(scenario, seed, theme, size);
             m.lang = lang;
             settle(&mut m);
             m
@@ -202,18 +202,18 @@ impl PictureArgs {
         if let Some(out) = &self.animation {
             let mut m = player();
             m.navigation.offers = Offers::new(&Library::new(lang, theme, None).entries());
-            write_out(out, &lang.scope(|| self.animate(m))?)?;
-            receipt.file(out, &tr!("It plays in any browser.", "可以在任意浏览器中播放。"));
+            write_output(out, &lang.scope(|| self.animate(m))?)?;
+            receipt.add_file(out, &tr!("It plays in any browser.", "可以在任意浏览器中播放。"));
         }
         let mut m = player();
         self.prepare(&mut m)?;
         if let Some(out) = &self.svg {
-            write_out(out, &lang.scope(|| picture::picture(&m)))?;
-            receipt.file(out, &tr!("It shows the player's screen.", "内容是播放器的画面。"));
+            write_output(out, &lang.scope(|| picture::picture(&m)))?;
+            receipt.add_file(out, &tr!("It shows the player's screen.", "内容是播放器的画面。"));
         }
         if let Some(out) = &self.cast {
             self.record(&mut m, out)?;
-            receipt.file(
+            receipt.add_file(
                 out,
                 &tr!("Watch it with `asciinema play`.", "可以用 `asciinema play` 观看。"),
             );
@@ -222,7 +222,7 @@ impl PictureArgs {
     }
 
     /// Returns how long the run must last, counted from the formation of the deployment.
-    fn last_moment(&self, scenario: &Scenario) -> Result<Dur, String> {
+    fn run_length(&self, scenario: &Scenario) -> Result<Dur, String> {
         let time =
             |option: &str, t: &str| text::parse_time(t).map_err(|e| format!("{option}: {e}"));
         let at = time("--at", &self.at)?.saturating_add(time("--then", &self.then)?.max(0));
@@ -237,13 +237,13 @@ impl PictureArgs {
     /// Returns the end of the recording or the animation.
     fn end(&self, m: &Model) -> Result<SimTime, String> {
         match &self.until {
-            Some(t) => moment(m, t).map_err(|e| format!("--until: {e}")),
+            Some(t) => parse_moment(m, t).map_err(|e| format!("--until: {e}")),
             None => Ok(m.end()),
         }
     }
 
     fn animate(&self, mut m: Model) -> Result<String, String> {
-        let at = moment(&m, &self.at).map_err(|e| format!("--at: {e}"))?;
+        let at = parse_moment(&m, &self.at).map_err(|e| format!("--at: {e}"))?;
         let end = self.end(&m)?;
         let mut animation = Animation::new(self.frames);
         animation.play(&mut m, at)?;
@@ -278,7 +278,7 @@ impl PictureArgs {
 
     /// Seeks the player to the requested time and sets up the requested view.
     fn prepare(&self, m: &mut Model) -> Result<(), String> {
-        let t = moment(m, &self.at).map_err(|e| format!("--at: {e}"))?;
+        let t = parse_moment(m, &self.at).map_err(|e| format!("--at: {e}"))?;
         m.seek(t);
         settle(m);
         for line in &self.lines {
@@ -297,11 +297,11 @@ impl PictureArgs {
             settle(m);
         }
         if let Some(name) = &self.node {
-            m.node = find(m, name).map_err(|e| format!("--node: {e}"))?;
+            m.node = find_node(m, name).map_err(|e| format!("--node: {e}"))?;
         }
         if let Some(name) = &self.observer {
             m.observer =
-                Observer::Node(HostId::new(find(m, name).map_err(|e| format!("--as: {e}"))?));
+                Observer::Node(HostId::new(find_node(m, name).map_err(|e| format!("--as: {e}"))?));
         }
         if let Some(view) = &self.view {
             m.show_picture(false);
@@ -318,13 +318,13 @@ impl PictureArgs {
         }
         m.expanded = self.zoom;
         settle(m);
-        press_all(m, &self.keys);
+        press_keys(m, &self.keys);
         Ok(())
     }
 }
 
 /// Returns the index of the node with this name.
-fn find(m: &Model, name: &str) -> Result<usize, String> {
+fn find_node(m: &Model, name: &str) -> Result<usize, String> {
     (0..m.nodes()).find(|&i| m.node_name(i) == name).ok_or_else(|| {
         let names: Vec<&str> = (0..m.nodes().min(12)).map(|i| m.node_name(i)).collect();
         tr!(

@@ -9,7 +9,7 @@ use std::{process::ExitCode, str::FromStr};
 
 use indicatif::ProgressBar;
 
-use super::{finish, output, overrides::Overrides, part, progress, stop_on_ctrl_c};
+use super::{finish, format_progress, output, overrides::Overrides, progress_bar, stop_on_ctrl_c};
 use crate::base::{Dur, Lang, tr};
 use crate::check::Invariant;
 use crate::fidelity::real::{folder, servers::Program};
@@ -202,7 +202,7 @@ impl HuntArgs {
     fn progress_text(&self, done: u64) -> String {
         match self.planned() {
             Some(planned) if done < planned && planned > 1 => {
-                tr!("{} seeds", "{} 个种子", part(done, planned))
+                tr!("{} seeds", "{} 个种子", format_progress(done, planned))
             }
             _ => counted(done, "seed", "个种子"),
         }
@@ -237,7 +237,7 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
         ));
     };
     let base = args.overrides.load(file)?;
-    super::note_ignored(&base);
+    super::note_ignored_directives(&base);
     let mut search = Search::new(&base, options)?;
     if let Some(n) = args.threads {
         set_threads(n);
@@ -262,7 +262,7 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
     // If the simulator panics, the search continues without that seed.
     std::panic::set_hook(Box::new(|panic| output::error(panic.to_string())));
     let driver = Terminal {
-        bar: progress(seeds.count(), &tr!("seeds", "个种子")).with_position(search.finished()),
+        bar: progress_bar(seeds.count(), &tr!("seeds", "个种子")).with_position(search.finished()),
         end: args.time.map(|time| Instant::now() + Duration::from_micros(time.0)),
         programs,
         trials: args.trials,

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use serde_json::{Value, json};
 
-use super::{Format, finish, milliseconds, one_error, output};
+use super::{Format, finish, join_errors, output, parse_milliseconds};
 use crate::base::{Dur, Lang, tr};
 use crate::files::{Output, check_writable, path_error, write_by};
 use crate::production::ingest::{self, ALWAYS, Analysis, Blow, Fault, Known, LogFile};
@@ -83,7 +83,7 @@ pub struct IngestArgs {
 
 const EXAMPLE: &str = "23 Nov 2026 09:48:33.119";
 
-fn fault(text: &str) -> Result<Fault, String> {
+fn parse_fault(text: &str) -> Result<Fault, String> {
     let wrong = || {
         tr!(
             "`{text}` is not NODE=TIME, for example n1=\"{EXAMPLE}\"",
@@ -91,17 +91,17 @@ fn fault(text: &str) -> Result<Fault, String> {
         )
     };
     let (node, time) = text.split_once('=').ok_or_else(wrong)?;
-    Ok(Fault { node: node.into(), clock: moment(time)?, blow: Blow::Killed })
+    Ok(Fault { node: node.into(), clock: parse_timestamp(time)?, blow: Blow::Killed })
 }
 
-fn node(text: &str) -> Result<(String, String), String> {
+fn parse_node_id(text: &str) -> Result<(String, String), String> {
     let wrong = || tr!("`{text}` is not NODE=ID", "`{text}` 不符合 NODE=ID 的格式");
     let (name, id) = text.split_once('=').ok_or_else(wrong)?;
     Ok((name.into(), id.into()))
 }
 
 /// Parses a timestamp in Redis's log format. Returns microseconds since the epoch.
-fn moment(text: &str) -> Result<u64, String> {
+fn parse_timestamp(text: &str) -> Result<u64, String> {
     clock(text).ok_or_else(|| {
         tr!(
             "`{text}` is not a time as in Redis's logs, for example \"{EXAMPLE}\"",
@@ -116,7 +116,7 @@ pub fn run(args: &IngestArgs) -> ExitCode {
 
 /// Returns the file, or the logs in the folder, sorted by name. If the folder has no logs, its
 /// subfolders are searched.
-fn files(path: &Path) -> Result<Vec<PathBuf>, String> {
+fn find_log_files(path: &Path) -> Result<Vec<PathBuf>, String> {
     if !path.is_dir() {
         return Ok(vec![path.to_path_buf()]);
     }
@@ -148,7 +148,7 @@ fn try_run(args: &IngestArgs) -> Result<(), String> {
     let mut errors = Vec::new();
     let mut paths = Vec::new();
     for path in &args.logs {
-        match files(path) {
+        match find_log_files(path) {
             Ok(found) => paths.extend(found),
             Err(error) => errors.push(error),
         }
@@ -164,7 +164,7 @@ fn try_run(args: &IngestArgs) -> Result<(), String> {
         errors.push(error);
     }
     if !errors.is_empty() {
-        return Err(one_error(errors));
+        return Err(join_errors(errors));
     }
     let known = Known {
         ids: args.node.clone(),
@@ -173,8 +173,9 @@ fn try_run(args: &IngestArgs) -> Result<(), String> {
         ..Known::default()
     };
     let within = args.from.unwrap_or(*ALWAYS.start())..=args.to.unwrap_or(*ALWAYS.end());
-    let analysis =
-        args.format.read(|| ingest::analyse(&logs, &known, &within).map_err(one_error))?;
+    let analysis = args
+        .format
+        .read_localized(|| ingest::analyse(&logs, &known, &within).map_err(join_errors))?;
     if let Some(path) = &args.trace {
         let all = &analysis.all;
         write_by(path, |out: &mut Output| {
@@ -216,8 +217,8 @@ fn incident_json(incident: &Incident) -> Value {
         "leader": recap.leader,
         "manual": recap.milestones.is_manual,
         "option": incident.option,
-        "from": report::moment(first),
-        "to": report::moment(last),
+        "from": report::format_timestamp(first),
+        "to": report::format_timestamp(last),
         "evidence": evidence,
         "outage_ms": incident.length().map(ms),
         "votes": recap.votes,

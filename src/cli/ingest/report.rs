@@ -39,8 +39,8 @@ pub(super) fn show(args: &IngestArgs, analysis: &Analysis) -> Result<(), String>
     };
     report.blank();
     let zero = args.fault.iter().map(|fault| fault.clock).min().unwrap_or(analysis.all.zero);
-    for day in events.chunk_by(|a, b| date(a.clock) == date(b.clock)) {
-        report.heading(tr!("Timeline of {}", "{} 的时间线", date(day[0].clock)));
+    for day in events.chunk_by(|a, b| format_date(a.clock) == format_date(b.clock)) {
+        report.heading(tr!("Timeline of {}", "{} 的时间线", format_date(day[0].clock)));
         for part in day.chunks(TIMELINE_ROWS) {
             report.table(timeline(part, &analysis.all, zero));
             if part.len() == TIMELINE_ROWS {
@@ -62,7 +62,7 @@ fn overview(args: &IngestArgs, analysis: &Analysis, room: Room) -> Report {
     }
     let logs = counted(analysis.logs, "log", "份日志");
     report.aside(match analysis.span {
-        Some(times) => tr!("{logs}, {}", "{logs}，{}", span(times)),
+        Some(times) => tr!("{logs}, {}", "{logs}，{}", format_span(times)),
         None => tr!("{logs}, with no line in this time range", "{logs}，这段时间内没有任何记录"),
     });
     if let [only] = &incidents[..] {
@@ -102,11 +102,11 @@ fn overview(args: &IngestArgs, analysis: &Analysis, room: Room) -> Report {
 fn summary(incidents: &[Incident], unresolved: &[&Incident]) -> String {
     if let Some(last) = unresolved.last() {
         return match unresolved.len() - 1 {
-            0 => sentence(last),
+            0 => incident_sentence(last),
             more => tr!(
                 "{} The logs show no end to {} either.",
                 "{}另有 {}在日志中也没有恢复。",
-                sentence(last),
+                incident_sentence(last),
                 counted(more, "other outage", "次不可用")
             ),
         };
@@ -115,8 +115,8 @@ fn summary(incidents: &[Incident], unresolved: &[&Incident]) -> String {
     let failovers = counted(replaced.clone().count(), "failover", "次故障转移");
     match (incidents, replaced.collect::<Vec<_>>().as_slice()) {
         ([], _) => tr!("No failover in these logs.", "这些日志中没有故障转移。"),
-        ([only], _) => sentence(only),
-        (_, [only]) => sentence(only),
+        ([only], _) => incident_sentence(only),
+        (_, [only]) => incident_sentence(only),
         (_, []) => tr!(
             "These logs show {}, but no completed failover.",
             "这些日志中有 {}，但没有完成的故障转移。",
@@ -127,7 +127,7 @@ fn summary(incidents: &[Incident], unresolved: &[&Incident]) -> String {
 }
 
 /// Says who replaced whom, and how long that took.
-fn sentence(incident: &Incident) -> String {
+fn incident_sentence(incident: &Incident) -> String {
     if let Some(title) = &incident.title {
         if incident.is_over() {
             return tr!("{title}.", "{title}。");
@@ -171,7 +171,7 @@ fn add_list(report: &mut Report, incidents: &[Incident]) {
         list.row([Cell::new(Tone::Dim, tr!("{earlier} earlier", "更早还有 {earlier} 次"))]);
     }
     for incident in &incidents[earlier..] {
-        list.row([moment(incident.span().0), sentence(incident)]);
+        list.row([format_timestamp(incident.span().0), incident_sentence(incident)]);
     }
     report.blank();
     report.table(list);
@@ -186,7 +186,7 @@ fn add_several(report: &mut Report, incidents: &[Incident], unresolved: &[&Incid
         described = Vec::from_iter(unresolved.last().copied().or(longest));
     }
     for incident in described {
-        report.heading(sentence(incident));
+        report.heading(incident_sentence(incident));
         add_incident(report, incident, room);
     }
 }
@@ -201,12 +201,13 @@ fn add_incident(report: &mut Report, incident: &Incident, room: Room) {
         report.blank();
     }
     let (first, last) = incident.span();
-    let mut when = tr!("{} ({}).", "{}（{}）。", span((first, last)), Dur(last - first).rounded());
+    let mut when =
+        tr!("{} ({}).", "{}（{}）。", format_span((first, last)), Dur(last - first).rounded());
     if first == last {
-        when = tr!("{}.", "{}。", moment(first));
+        when = tr!("{}.", "{}。", format_timestamp(first));
     }
     report.text(when);
-    if let Some(evidence) = evidence(incident)
+    if let Some(evidence) = start_evidence(incident)
         && (room == Room::Enough || incident.length().is_some())
     {
         report.text(evidence);
@@ -234,7 +235,7 @@ fn add_incident(report: &mut Report, incident: &Incident, room: Room) {
 }
 
 /// Says what the beginning of the outage is based on. `None` if it is certain.
-fn evidence(incident: &Incident) -> Option<String> {
+fn start_evidence(incident: &Incident) -> Option<String> {
     let master = incident.recap.master.as_str();
     // With sentinels, the name is that of the group, followed by the master's address.
     let node = master.split_once('(').map_or(master, |(_, at)| at.trim_end_matches(')'));
@@ -306,17 +307,21 @@ fn timeline(events: &[&Event], all: &Ingested, zero: u64) -> Table {
 }
 
 /// Formats the date part of a timestamp, including the year if the logs have one.
-fn date(clock: u64) -> String {
+fn format_date(clock: u64) -> String {
     let date = Date(clock).to_string();
     if is_without_year(clock) { date[..6].to_string() } else { date[..11].to_string() }
 }
 
 /// Formats a timestamp as Redis does, and as `--from` accepts it.
-pub(super) fn moment(clock: u64) -> String {
-    format!("{} {}", date(clock), time_of_day(clock))
+pub(super) fn format_timestamp(clock: u64) -> String {
+    format!("{} {}", format_date(clock), time_of_day(clock))
 }
 
-fn span((first, last): (u64, u64)) -> String {
-    let end = if date(first) == date(last) { time_of_day(last) } else { moment(last) };
-    tr!("{} to {end}", "{} 至 {end}", moment(first))
+fn format_span((first, last): (u64, u64)) -> String {
+    let end = if format_date(first) == format_date(last) {
+        time_of_day(last)
+    } else {
+        format_timestamp(last)
+    };
+    tr!("{} to {end}", "{} 至 {end}", format_timestamp(first))
 }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::report::{Room, moment};
+use super::report::{Room, format_timestamp};
 use crate::base::{listed, tr};
 use crate::production::ingest::verdict::{Harm, Problem, Quote, Verdict};
 use crate::production::ingest::{Analysis, outage::time_of_day, warnings::Warning};
@@ -18,12 +18,12 @@ const DAY_US: u64 = 86_400_000_000;
 pub(super) fn add_headline(report: &mut Report, verdict: &Verdict) -> bool {
     let Some(worst) = verdict.problems.first() else { return false };
     let tone = if verdict.writable() == Some(false) { Tone::Bad } else { Tone::Warning };
-    report.answer(tone, tr!("{} {}", "{}{}", writes(verdict), worst.text));
+    report.answer(tone, tr!("{} {}", "{}{}", writes_sentence(verdict), worst.text));
     true
 }
 
 /// Returns how many entries of a list to show, if there is normally room for `most`.
-fn shown(report: &Report, room: Room, most: usize) -> usize {
+fn max_shown(report: &Report, room: Room, most: usize) -> usize {
     match room {
         _ if report.is_verbose() => usize::MAX,
         Room::Enough => most,
@@ -31,7 +31,7 @@ fn shown(report: &Report, room: Room, most: usize) -> usize {
     }
 }
 
-fn writes(verdict: &Verdict) -> String {
+fn writes_sentence(verdict: &Verdict) -> String {
     match (verdict.writable(), verdict.problems.first().map(|worst| worst.harm)) {
         (Some(true), _) => {
             tr!("Clients can write when the logs end.", "日志结束时，客户端可以写入。")
@@ -47,7 +47,7 @@ fn writes(verdict: &Verdict) -> String {
     }
 }
 
-fn replicas(verdict: &Verdict) -> String {
+fn replicas_sentence(verdict: &Verdict) -> String {
     match verdict.replicas_follow() {
         Some(true) => tr!("The replicas follow.", "从节点都跟随各自的主节点。"),
         Some(false) => tr!("Not all replicas follow.", "并非所有从节点都在跟随主节点。"),
@@ -58,7 +58,7 @@ fn replicas(verdict: &Verdict) -> String {
     }
 }
 
-fn agreement(verdict: &Verdict) -> String {
+fn agreement_sentence(verdict: &Verdict) -> String {
     match verdict.all_agree() {
         Some(true) => tr!("All agree.", "各方看法一致。"),
         Some(false) => tr!("Not all agree.", "各方看法不一致。"),
@@ -70,22 +70,28 @@ fn agreement(verdict: &Verdict) -> String {
 pub(super) fn add_ending(report: &mut Report, analysis: &Analysis, room: Room) {
     let verdict = &analysis.verdict;
     let answers = match (verdict.writable(), verdict.replicas_follow(), verdict.all_agree()) {
-        (None, None, None) => writes(verdict),
+        (None, None, None) => writes_sentence(verdict),
         (_, None, None) => tr!(
             "{} The logs do not show whether the replicas follow, or whether all agree.",
             "{}日志中看不出从节点是否在跟随，也看不出各方看法是否一致。",
-            writes(verdict)
+            writes_sentence(verdict)
         ),
-        _ => tr!("{} {} {}", "{}{}{}", writes(verdict), replicas(verdict), agreement(verdict)),
+        _ => tr!(
+            "{} {} {}",
+            "{}{}{}",
+            writes_sentence(verdict),
+            replicas_sentence(verdict),
+            agreement_sentence(verdict)
+        ),
     };
     report.text(answers);
     if let Some(gate) = verdict.gate() {
         report.text(tr!("First closed gate: {}.", "第一道未通过的关卡：{}。", gate.name()));
     }
-    let shown = shown(report, room, MAX_PROBLEMS);
+    let shown = max_shown(report, room, MAX_PROBLEMS);
     for problem in verdict.problems.iter().take(shown) {
-        report.item(sentences(problem));
-        report.item(cited(&problem.evidence, analysis));
+        report.item(problem_text(problem));
+        report.item(format_quote(&problem.evidence, analysis));
     }
     if verdict.problems.len() > shown {
         let more = counted(verdict.problems.len() - shown, "more problem", "个问题");
@@ -103,7 +109,7 @@ pub(super) fn add_ending(report: &mut Report, analysis: &Analysis, room: Room) {
     }
 }
 
-fn sentences(problem: &Problem) -> String {
+fn problem_text(problem: &Problem) -> String {
     let mut text = problem.text.clone();
     for detail in &problem.details {
         text = tr!("{text} {detail}", "{text}{detail}");
@@ -112,12 +118,12 @@ fn sentences(problem: &Problem) -> String {
 }
 
 /// Formats a line with its log and its time. Ids are shortened.
-fn cited(line: &Quote, analysis: &Analysis) -> String {
+fn format_quote(line: &Quote, analysis: &Analysis) -> String {
     let short = |word: &str| if is_id(word) { format!("{}~", &word[..8]) } else { word.into() };
     let words: Vec<String> = line.text.split(' ').map(short).collect();
     let log = analysis.all.names.host_name(line.host);
     let is_one_day = analysis.span.is_some_and(|(first, last)| first / DAY_US == last / DAY_US);
-    let time = if is_one_day { time_of_day(line.clock) } else { moment(line.clock) };
+    let time = if is_one_day { time_of_day(line.clock) } else { format_timestamp(line.clock) };
     format!("> {log} {time} {}", words.join(" "))
 }
 
@@ -129,14 +135,14 @@ pub(super) fn add_warnings(report: &mut Report, analysis: &Analysis, room: Room)
         return;
     }
     report.text(tr!("Other lines that report trouble:", "其他报告异常的日志："));
-    let shown = shown(report, room, MAX_WARNINGS);
+    let shown = max_shown(report, room, MAX_WARNINGS);
     for warning in warnings.iter().take(shown) {
-        let line = cited(&warning.first, analysis);
+        let line = format_quote(&warning.first, analysis);
         report.item(match (warning.count, warning.hosts.len()) {
             (1, _) => line,
             (count, 1) => tr!("{line} ({count} times)", "{line}（{count} 次）"),
             (count, 2..=3) => {
-                let logs = listed(&logs(warning, analysis));
+                let logs = listed(&log_names(warning, analysis));
                 tr!("{line} ({count} times in {logs})", "{line}（{logs} 共 {count} 次）")
             }
             (count, logs) => {
@@ -152,20 +158,20 @@ pub(super) fn add_warnings(report: &mut Report, analysis: &Analysis, room: Room)
     report.blank();
 }
 
-fn logs<'a>(warning: &Warning, analysis: &'a Analysis) -> Vec<&'a str> {
+fn log_names<'a>(warning: &Warning, analysis: &'a Analysis) -> Vec<&'a str> {
     warning.hosts.iter().map(|&host| analysis.all.names.host_name(host)).collect()
 }
 
 fn quote_json(line: &Quote, analysis: &Analysis) -> Value {
     let log = analysis.all.names.host_name(line.host);
-    json!({"log": log, "time": moment(line.clock), "text": line.text})
+    json!({"log": log, "time": format_timestamp(line.clock), "text": line.text})
 }
 
 pub(super) fn to_json(analysis: &Analysis) -> Value {
     let verdict = &analysis.verdict;
     let problem = |problem: &Problem| {
         json!({
-            "text": sentences(problem),
+            "text": problem_text(problem),
             "gate": problem.gate.map(|gate| gate.name().en),
             "line": quote_json(&problem.evidence, analysis),
         })
@@ -185,7 +191,7 @@ pub(super) fn warnings_json(analysis: &Analysis) -> Value {
         json!({
             "line": quote_json(&warning.first, analysis),
             "count": warning.count,
-            "logs": logs(warning, analysis),
+            "logs": log_names(warning, analysis),
             "routine": warning.is_routine,
         })
     };

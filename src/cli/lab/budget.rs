@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 
 use super::{quantiles_json, write_chart};
 use crate::base::{Dur, Lang, tr};
-use crate::cli::{Format, Job, finish, milliseconds, output, part};
-use crate::cli::{explain::no_takeover, overrides::Overrides};
+use crate::cli::{Format, Job, finish, format_progress, output, parse_milliseconds};
+use crate::cli::{explain::explain_missing_failover, overrides::Overrides};
 use crate::files::check_writable;
 use crate::lab::bounds::Sample;
 use crate::lab::budget::{Cost, Detector, Measured, Pauses, TIMEOUTS, Trials};
@@ -98,12 +98,12 @@ const DEFAULT_TIMEOUTS: [u64; 6] = [1000, 2000, 5000, 10_000, 15_000, 30_000];
 const MAX_LISTED: usize = 10;
 
 /// Parses a time with a unit, or a number of milliseconds.
-fn time(text: &str) -> Result<Dur, String> {
-    Ok(Dur(milliseconds(text)?.saturating_mul(1000)))
+fn parse_duration(text: &str) -> Result<Dur, String> {
+    Ok(Dur(parse_milliseconds(text)?.saturating_mul(1000)))
 }
 
-fn timeout(text: &str) -> Result<u64, String> {
-    let ms = milliseconds(text)?;
+fn parse_timeout(text: &str) -> Result<u64, String> {
+    let ms = parse_milliseconds(text)?;
     if TIMEOUTS.contains(&ms) {
         return Ok(ms);
     }
@@ -122,14 +122,14 @@ fn try_run(args: &BudgetArgs) -> Result<ExitCode, String> {
     let mut scenario = args.overrides.load(&args.file)?;
     let source = args.overrides.source(&args.file)?;
     let detector = Detector::of(&source)?;
-    crate::cli::note_ignored(&scenario);
+    crate::cli::note_ignored_directives(&scenario);
     if let Some(path) = &args.svg {
         check_writable(path)?;
     }
     let killed = add_missing_fault(&mut scenario);
     let (measured, stopped) = measure(args, &source)?;
     if stopped.is_none() && !measured.iter().any(|m| m.has_failover) {
-        return Err(no_takeover(&scenario, args.seed));
+        return Err(explain_missing_failover(&scenario, args.seed));
     }
     let title = scenario.title_in(Lang::current());
     let budget = Budget { args, title, detector, killed, measured, stopped };
@@ -145,11 +145,11 @@ fn try_run(args: &BudgetArgs) -> Result<ExitCode, String> {
         output::warn(tr!(
             "stopped after {} trials",
             "已中止，完成了 {} 次试验",
-            part(done, planned)
+            format_progress(done, planned)
         ));
     }
     written?;
-    let is_out_of_reach = args.max_outage.is_some() && budget.choice().is_none();
+    let is_out_of_reach = args.max_outage.is_some() && budget.recommendation().is_none();
     Ok(ExitCode::from(if stopped.is_some() { 130 } else { u8::from(is_out_of_reach) }))
 }
 
@@ -198,7 +198,7 @@ struct Budget<'a> {
     stopped: Option<Stopped>,
 }
 
-fn outage(measured: &Measured, quantile: f64) -> String {
+fn outage_text(measured: &Measured, quantile: f64) -> String {
     Scale::Time.cell(measured.outage.quantile(quantile))
 }
 
@@ -207,7 +207,7 @@ fn timeout_text(measured: &Measured) -> String {
 }
 
 /// Writes `1.4 unnecessary failovers per week`.
-fn per_week(rate: f64) -> String {
+fn failover_rate_text(rate: f64) -> String {
     let rate = Scale::Number.exact(rate);
     let noun = if rate == "1" { "failover" } else { "failovers" };
     match Lang::current() {
@@ -217,7 +217,7 @@ fn per_week(rate: f64) -> String {
 }
 
 impl Budget<'_> {
-    fn choice(&self) -> Option<&Measured> {
+    fn recommendation(&self) -> Option<&Measured> {
         if self.stopped.is_some() {
             return None;
         }
@@ -236,9 +236,9 @@ impl Budget<'_> {
     }
 
     fn verdict(&self) -> String {
-        let Some(choice) = self.choice() else { return self.why_there_is_none() };
+        let Some(choice) = self.recommendation() else { return self.why_no_recommendation() };
         let setting = format!("{} {}", self.detector.directive(), choice.cost.timeout);
-        let p99 = outage(choice, 0.99);
+        let p99 = outage_text(choice, 0.99);
         let trials = counted(choice.runs, "trial", "次试验");
         if let Some(limit) = self.args.max_outage {
             let limit = limit.rounded();
@@ -249,7 +249,7 @@ impl Budget<'_> {
                  的最大值（{trials}测得 {p99}）。"
             );
         }
-        let limit = per_week(self.args.limit);
+        let limit = failover_rate_text(self.args.limit);
         tr!(
             "Use {setting}: of the timeouts with at most {limit}, it has the shortest outage \
              (p99 {p99} in {trials}).",
@@ -258,7 +258,7 @@ impl Budget<'_> {
         )
     }
 
-    fn why_there_is_none(&self) -> String {
+    fn why_no_recommendation(&self) -> String {
         if self.stopped.is_some() {
             return tr!(
                 "Stopped: not all timeouts have been compared, so none is recommended.",
@@ -284,7 +284,7 @@ impl Budget<'_> {
                  最好的结果是 {p99}，对应的超时时间为 {timeout}。"
             );
         }
-        let limit = per_week(self.args.limit);
+        let limit = failover_rate_text(self.args.limit);
         if self.measured.iter().any(|m| m.cost.false_per_week <= self.args.limit) {
             return tr!(
                 "No timeout is recommended: for those with at most {limit}, the p99 outage is \
@@ -300,7 +300,7 @@ impl Budget<'_> {
     }
 
     fn write(&self, report: &mut Report) {
-        let choice = self.choice();
+        let choice = self.recommendation();
         report.answer(if choice.is_some() { Tone::Good } else { Tone::Bad }, self.verdict());
         if let Some(choice) = choice {
             self.write_cost(report, choice);
@@ -338,7 +338,7 @@ impl Budget<'_> {
         report.aside(tr!(
             "{} Describe your own pauses with --pauses.",
             "{}用 --pauses 可以描述你自己的暂停情况。",
-            self.assumption()
+            self.pause_assumption()
         ));
         if !report.is_verbose() {
             report.aside(tr!("The phases of the failover: -v", "故障转移的各个阶段：-v"));
@@ -348,7 +348,7 @@ impl Budget<'_> {
     /// Says what the recommended timeout costs in unnecessary failovers, where the verdict doesn't.
     fn write_cost(&self, report: &mut Report, choice: &Measured) {
         let limit = self.args.limit;
-        let cost = per_week(choice.cost.false_per_week);
+        let cost = failover_rate_text(choice.cost.false_per_week);
         if choice.cost.false_per_week > limit {
             report.warning(tr!(
                 "with the pauses assumed below, this costs {cost}, which is more than --limit \
@@ -369,7 +369,7 @@ impl Budget<'_> {
         }
     }
 
-    fn assumption(&self) -> String {
+    fn pause_assumption(&self) -> String {
         let Pauses { per_week, length } = self.args.pauses;
         let times = Scale::Number.exact(per_week);
         let how_often = if times == "1" { "once".into() } else { format!("{times} times") };
@@ -393,7 +393,7 @@ impl Budget<'_> {
             Column::right(tr!("unnecessary failovers per week", "每周不必要的故障转移")),
         ]);
         let sorted = self.sorted();
-        let choice = self.choice().map(|measured| measured.cost.timeout);
+        let choice = self.recommendation().map(|measured| measured.cost.timeout);
         let count = if report.is_verbose() { sorted.len() } else { sorted.len().min(MAX_LISTED) };
         let middle =
             sorted.iter().position(|measured| Some(measured.cost.timeout) == choice).unwrap_or(0);
@@ -403,8 +403,8 @@ impl Budget<'_> {
             let cells = [
                 if is_choice { ">".into() } else { String::new() },
                 timeout_text(measured),
-                outage(measured, 0.5),
-                outage(measured, 0.99),
+                outage_text(measured, 0.5),
+                outage_text(measured, 0.99),
                 if has_open_trials { grouped(measured.not_recovered) } else { String::new() },
                 Scale::Number.exact(measured.cost.false_per_week),
             ];
@@ -483,8 +483,8 @@ impl Budget<'_> {
             let label = tr!("limit: {}", "上限：{}", limit.rounded());
             guides.push(Guide::Horizontal(limit.as_ms() as f64, label));
         }
-        if let Some(choice) = self.choice() {
-            let cost = per_week(choice.cost.false_per_week);
+        if let Some(choice) = self.recommendation() {
+            let cost = failover_rate_text(choice.cost.false_per_week);
             let label = tr!("{}: {cost}", "{}：{cost}", timeout_text(choice));
             guides.push(Guide::Vertical(choice.cost.timeout as f64, label));
         }
@@ -492,7 +492,7 @@ impl Budget<'_> {
         Chart {
             title: self.verdict(),
             subtitle: tr!("{} ({trials} per timeout)", "{}（每个超时时间 {trials}）", self.title),
-            caption: self.assumption(),
+            caption: self.pause_assumption(),
             plot: Plot::Lines(Lines {
                 x: Axis { title: self.detector.directive().into(), scale: Scale::Time },
                 y: Axis { title: tr!("outage", "不可用时间"), scale: Scale::Time },
@@ -529,7 +529,7 @@ impl Budget<'_> {
             "directive": self.detector.directive(),
             "prices": self.measured.iter().map(one).collect::<Vec<_>>(),
             "limit_per_week": self.args.limit,
-            "recommended_ms": self.choice().map(|m| m.cost.timeout),
+            "recommended_ms": self.recommendation().map(|m| m.cost.timeout),
         });
         if let Some(limit) = self.args.max_outage {
             json["max_outage_ms"] = limit.as_ms().into();

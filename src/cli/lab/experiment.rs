@@ -81,7 +81,7 @@ impl ExperimentArgs {
 
     /// Returns the first given option, if any, that cannot be used with a scenario that reproduces
     /// a recording.
-    pub(super) fn given(&self) -> Option<&'static str> {
+    pub(super) fn first_incompatible_option(&self) -> Option<&'static str> {
         [
             (!self.overrides.set.is_empty(), "--set"),
             (self.overrides.version.is_some(), "--version"),
@@ -136,8 +136,13 @@ pub(super) fn merge(args: &MergeArgs) -> Result<ExitCode, String> {
         ));
     }
     let metrics = stored_metrics(&args.outputs.metric, &rows)?;
-    let finished =
-        Finished { grid: &grid, provenance: &merged.provenance, rows, metrics, mixed: None };
+    let finished = Finished {
+        grid: &grid,
+        provenance: &merged.provenance,
+        rows,
+        metrics,
+        mixed_warning: None,
+    };
     args.outputs.write(finished, None)
 }
 
@@ -231,7 +236,7 @@ pub(super) fn run(args: &LabArgs, sources: Vec<Source>) -> Result<ExitCode, Stri
     // A shard has no reports.
     let folder = if shard.of == 1 { options.out.as_deref() } else { None };
     options.outputs.check(folder)?;
-    let rows = trials(&experiment, shard, rows, store.as_ref())?;
+    let rows = run_trials(&experiment, shard, rows, store.as_ref())?;
     let stopped = Progress::of(&experiment.grid, &rows, shard);
     if let Some(progress) = stopped {
         let message = tr!("stopped after {progress}", "已中止，完成了 {progress}");
@@ -258,7 +263,7 @@ pub(super) fn run(args: &LabArgs, sources: Vec<Source>) -> Result<ExitCode, Stri
             provenance: &experiment.provenance(),
             rows,
             metrics,
-            mixed,
+            mixed_warning: mixed,
         };
         code = options.outputs.write(finished, folder)?;
     }
@@ -273,7 +278,7 @@ fn resume_help() -> String {
 }
 
 /// Runs the remaining trials. Stops early if the user interrupts or a result cannot be stored.
-fn trials(
+fn run_trials(
     experiment: &Experiment,
     shard: Shard,
     mut rows: Vec<TrialRow>,

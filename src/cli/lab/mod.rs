@@ -122,7 +122,7 @@ fn repeat_recording(args: &LabArgs, scenario: &Scenario) -> Result<ExitCode, Str
             scenario.name
         ));
     }
-    if let Some(option) = args.experiment.given() {
+    if let Some(option) = args.experiment.first_incompatible_option() {
         return Err(tr!(
             "{option} does not work with scenarios that repeat recordings",
             "重现录制的场景不支持 {option}"
@@ -146,11 +146,11 @@ fn write_chart(
 ) -> Result<(), String> {
     let Some(path) = path else { return Ok(()) };
     files::write_whole(path, chart().svg().as_bytes())?;
-    report.aside(wrote(path));
+    report.aside(wrote_message(path));
     Ok(())
 }
 
-fn wrote(path: &Path) -> String {
+fn wrote_message(path: &Path) -> String {
     tr!("Wrote {}.", "已写入 {}。", path.display())
 }
 

@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::write_chart;
 use crate::base::{Dur, Lang, tr};
 use crate::check::reword;
-use crate::cli::{Format, Job, finish, output, overrides::Overrides, part};
+use crate::cli::{Format, Job, finish, format_progress, output, overrides::Overrides};
 use crate::files::check_writable;
 use crate::lab::experiment::run_length;
 use crate::lab::no_return::{Answer, CERTAIN, CLOSE, Ending, Leap, Moment, Question};
@@ -97,7 +97,7 @@ pub fn run(args: &NoReturnArgs) -> ExitCode {
 fn try_run(args: &NoReturnArgs) -> Result<ExitCode, String> {
     let scenario = args.overrides.load(&args.file)?;
     let length = run_length(&args.overrides.source(&args.file)?.text);
-    crate::cli::note_ignored(&scenario);
+    crate::cli::note_ignored_directives(&scenario);
     if let Some(path) = &args.svg {
         check_writable(path)?;
     }
@@ -111,7 +111,7 @@ fn try_run(args: &NoReturnArgs) -> Result<ExitCode, String> {
     let planned = u64::from(args.points) * u64::from(args.branches);
     let job = Job::new(planned, &tr!("branches", "个分支"));
     let examined = examine_runs_of_length(&question, length, &|n| job.advance(n));
-    let done = part(job.bar.position().min(planned), planned);
+    let done = format_progress(job.bar.position().min(planned), planned);
     job.bar.finish_and_clear();
     let Some((answer, unfinished)) = examined? else {
         output::warn(tr!(
@@ -164,14 +164,14 @@ struct Odds<'a> {
 
 impl Odds<'_> {
     /// Returns whether undecided branches could raise the share of this point.
-    fn is_open(&self, moment: &Moment) -> bool {
+    fn has_undecided_branches(&self, moment: &Moment) -> bool {
         self.unfinished[&moment.at_us].undecided > 0
     }
 
     fn share(&self, moment: &Moment) -> String {
         format!(
             "{}{}",
-            if self.is_open(moment) { "≥" } else { "" },
+            if self.has_undecided_branches(moment) { "≥" } else { "" },
             percent(moment.so.into(), moment.of.into())
         )
     }
@@ -193,7 +193,7 @@ impl Odds<'_> {
                     "The search was stopped, so the point of no return is unknown.",
                     "搜索已中止，无法确定何时成为定局。"
                 )
-            } else if self.answer.moments.iter().any(|moment| self.is_open(moment)) {
+            } else if self.answer.moments.iter().any(|moment| self.has_undecided_branches(moment)) {
                 tr!(
                     "Some branches ended undecided, so the point of no return is unknown.",
                     "有些分支到结束时仍无定论，无法确定何时成为定局。"
@@ -266,7 +266,7 @@ impl Odds<'_> {
             Scale::Share.exact(CERTAIN)
         ));
         report.text(tr!("Watch the run:", "观看这次运行："));
-        let scenario = self.args.overrides.words(&self.args.file);
+        let scenario = self.args.overrides.command_words(&self.args.file);
         report.command(format!("slotscope play {scenario} --seed {}", self.question.seed));
     }
 
@@ -335,10 +335,19 @@ impl Odds<'_> {
         for (i, moment) in moments.iter().enumerate() {
             if !is_inner(i) {
                 let (low, high) = moment.interval();
-                let high = if self.is_open(moment) { "?".into() } else { Scale::Share.exact(high) };
+                let high = if self.has_undecided_branches(moment) {
+                    "?".into()
+                } else {
+                    Scale::Share.exact(high)
+                };
                 let interval = tr!("{} to {high}", "{} 到 {high}", Scale::Share.exact(low));
                 let [share, bar] = self.share_cells(moment);
-                table.row([precise(moment.at_us as i64).into(), share, bar, interval.into()]);
+                table.row([
+                    format_precise_time(moment.at_us as i64).into(),
+                    share,
+                    bar,
+                    interval.into(),
+                ]);
             } else if !is_inner(i - 1) {
                 table.row(["..."]);
             }
@@ -351,7 +360,7 @@ impl Odds<'_> {
         for leap in &self.answer.leaps {
             let [from, to] = [&leap.before, &leap.after].map(|moment| self.share(moment));
             let [began, ended] =
-                [&leap.before, &leap.after].map(|moment| precise(moment.at_us as i64));
+                [&leap.before, &leap.after].map(|moment| format_precise_time(moment.at_us as i64));
             report.heading(if !leap.is_sudden() {
                 tr!(
                     "Between {began} and {ended}, the chance goes from {from} to {to}:",
@@ -370,7 +379,7 @@ impl Odds<'_> {
             });
             let mut table = Table::new([Column::right(""), Column::left("")]);
             for event in &leap.events {
-                table.row([precise(event.at_us), event.sentence()]);
+                table.row([format_precise_time(event.at_us), event.sentence()]);
             }
             report.table(table);
             if leap.events.is_empty() {
@@ -392,6 +401,6 @@ fn what_happened(leap: &Leap) -> String {
 }
 
 /// Writes a time with its milliseconds, because three digits cannot tell nearby points apart.
-fn precise(us: i64) -> String {
+fn format_precise_time(us: i64) -> String {
     format!("{:.3} s", us as f64 / 1e6)
 }

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use super::{Format, wrote};
+use super::{Format, wrote_message};
 use crate::base::{Lang, tr};
 use crate::cli::output;
 use crate::files;
@@ -50,7 +50,7 @@ pub(super) struct Finished<'a> {
     /// The metrics of `--metric`.
     pub metrics: Vec<String>,
     /// The warning that a folder mixes two experiments, in English and in the current language.
-    pub mixed: Option<(String, String)>,
+    pub mixed_warning: Option<(String, String)>,
 }
 
 impl Outputs {
@@ -72,7 +72,7 @@ impl Outputs {
     /// Prints the report and writes its files. Each output is tried even if another one fails.
     /// Returns exit code 1 if an expectation or an invariant failed in any trial.
     pub fn write(&self, finished: Finished<'_>, folder: Option<&Path>) -> Result<ExitCode, String> {
-        let Finished { grid, provenance, mut rows, metrics, mixed } = finished;
+        let Finished { grid, provenance, mut rows, metrics, mixed_warning: mixed } = finished;
         let older = mark_older_trials(&mut rows);
         let notes = |mixed: Option<String>| -> Vec<String> {
             let all = [older_trials_note(older), shared_clusters(provenance.formations), mixed];
@@ -86,7 +86,8 @@ impl Outputs {
 
         let mut errors = Vec::new();
         if let Some(dir) = folder {
-            errors = Lang::En.scope(|| store(&Study::new(&results, provenance, &metrics), dir));
+            errors =
+                Lang::En.scope(|| write_reports(&Study::new(&results, provenance, &metrics), dir));
         }
         let mut written = Vec::new();
         let chart = self.svg.as_ref().map(|path| (path, plots::slide(&study)));
@@ -110,8 +111,8 @@ impl Outputs {
         let results = study.results;
         let printed = match self.format {
             Format::Text => return show(study, written),
-            Format::Json => output::json_by(|out| json::write(results, out)),
-            Format::Jsonl => output::json_by(|out| rows::write_json_lines(out, &results.rows)),
+            Format::Json => output::stream_json(|out| json::write(results, out)),
+            Format::Jsonl => output::stream_json(|out| rows::write_json_lines(out, &results.rows)),
             Format::Csv => output::print(|out| rows::write_csv(out, &results.rows)),
         };
         if let Some(warning) = verdict::warning(study) {
@@ -128,7 +129,7 @@ fn show(study: &Study<'_>, written: &[&Path]) -> Result<(), String> {
     let mut report = output::report();
     terminal::describe(&mut report, study);
     for path in written {
-        report.aside(wrote(path));
+        report.aside(wrote_message(path));
     }
     if written.is_empty() && !report.is_verbose() {
         report.aside(tr!(
@@ -140,7 +141,7 @@ fn show(study: &Study<'_>, written: &[&Path]) -> Result<(), String> {
 }
 
 /// Writes the [`REPORTS`] of an experiment's folder, and returns the errors.
-fn store(study: &Study<'_>, dir: &Path) -> Vec<String> {
+fn write_reports(study: &Study<'_>, dir: &Path) -> Vec<String> {
     let mut json = Vec::new();
     let mut csv = Vec::new();
     let rendered = json::write(study.results, &mut json)

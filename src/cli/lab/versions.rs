@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::{quantiles_json, write_chart};
 use crate::base::{Lang, listed, tr};
-use crate::cli::{Job, explain::no_takeover, finish, output, overrides::Overrides};
+use crate::cli::{Job, explain::explain_missing_failover, finish, output, overrides::Overrides};
 use crate::files::check_writable;
 use crate::lab::bounds;
 use crate::lab::budget::Trials;
@@ -113,7 +113,7 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
     }
     let scenario = args.overrides.load(&args.file)?;
     let length = run_length(&args.overrides.source(&args.file)?.text);
-    crate::cli::note_ignored(&scenario);
+    crate::cli::note_ignored_directives(&scenario);
     if scenario.plan.nodes.iter().any(|node| !node.rules.changed().is_empty()) {
         output::note(tr!(
             "each version runs with its own rules, so the scenario's `rules` have no effect",
@@ -129,7 +129,7 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
     // A later `end` might help. Otherwise, the scenario has no failover to compare.
     let is_cut_short = length == RunLength::Fixed && not_recovered > 0;
     if !is_stopped && !is_cut_short && all().all(|figures| figures.outage.is_empty()) {
-        return Err(no_takeover(&scenario, args.seed));
+        return Err(explain_missing_failover(&scenario, args.seed));
     }
     let trials = counted(all().count() as u64 * args.trials, "trial", "次试验");
     let warning = recovery_warning(not_recovered, &trials, length);
@@ -267,7 +267,7 @@ impl VersionRow {
     }
 
     /// Returns the rules that the report names.
-    fn significant(&self) -> impl Iterator<Item = &Effect> {
+    fn significant_effects(&self) -> impl Iterator<Item = &Effect> {
         self.effects.iter().flatten().filter(|effect| effect.is_significant)
     }
 
@@ -291,7 +291,7 @@ impl VersionRow {
             ));
         }
         let Some(change) = self.change else { return };
-        if self.significant().any(|effect| -effect.cause.worth * change > 0.0) {
+        if self.significant_effects().any(|effect| -effect.cause.worth * change > 0.0) {
             return;
         }
         report.text(if change.abs() < self.figures.noticeable() {
@@ -308,14 +308,14 @@ impl VersionRow {
     }
 }
 
-fn signed(ms: f64) -> String {
+fn format_signed_time(ms: f64) -> String {
     format!("{}{}", if ms > 0.0 { "+" } else { "" }, Scale::Time.exact(ms))
 }
 
 /// Writes `silence +2.31 s and election delay -750 ms`.
 fn phase_changes(figures: &Figures, before: &Figures) -> String {
     let changes = figures.changed_phases(before).into_iter();
-    let changes = changes.map(|(phase, ms)| format!("{} {}", phase.name(), signed(ms)));
+    let changes = changes.map(|(phase, ms)| format!("{} {}", phase.name(), format_signed_time(ms)));
     listed(&changes.collect::<Vec<_>>())
 }
 
@@ -374,7 +374,7 @@ impl Case {
             row.write_reason(report, before);
         }
         self.write_causes(report);
-        let remarks = self.without_failover(trials);
+        let remarks = self.no_failover_remarks(trials);
         if report.is_verbose() || remarks.len() == 1 {
             report.text(remarks.join("\n"));
         } else if !remarks.is_empty() {
@@ -394,8 +394,9 @@ impl Case {
             ("p99".into(), |row| Scale::Time.cell(row.outage(0.99))),
         ];
         if self.rows.len() > 2 && self.rows.iter().any(|row| row.change.is_some()) {
-            columns
-                .push((tr!("change", "变化"), |row| row.change.map(signed).unwrap_or_default()));
+            columns.push((tr!("change", "变化"), |row| {
+                row.change.map(format_signed_time).unwrap_or_default()
+            }));
         }
         columns.push((tr!("not recovered", "未恢复"), |row| grouped(row.figures.not_recovered)));
         if self.rows.iter().any(|row| !row.figures.lost.is_empty()) {
@@ -438,7 +439,9 @@ impl Case {
         ]);
         let mut causes = Vec::new();
         for row in &self.rows {
-            causes.extend(row.significant().map(|effect| (row, &effect.cause, &effect.without)));
+            causes.extend(
+                row.significant_effects().map(|effect| (row, &effect.cause, &effect.without)),
+            );
         }
         causes.sort_by(|a, b| b.1.worth.abs().total_cmp(&a.1.worth.abs()));
         let count = if report.is_verbose() { causes.len() } else { LISTED_RULES };
@@ -449,7 +452,7 @@ impl Case {
             table.row([
                 if self.rows.len() > 2 { row.version.name() } else { String::new() },
                 format!("{}={}", cause.key, cause.to),
-                signed(-cause.worth),
+                format_signed_time(-cause.worth),
                 largest.map(|(phase, _)| phase.name().to_string()).unwrap_or_default(),
             ]);
         }
@@ -468,7 +471,7 @@ impl Case {
     }
 
     /// Returns a sentence for each version in which some trials had no outage to measure.
-    fn without_failover(&self, trials: u64) -> Vec<String> {
+    fn no_failover_remarks(&self, trials: u64) -> Vec<String> {
         let mut remarks = Vec::new();
         for VersionRow { version, figures, .. } in &self.rows {
             let quiet = trials - figures.outages().len() as u64;
@@ -512,7 +515,7 @@ fn pair_verdict(older: Version, row: &VersionRow) -> String {
 
 impl Comparison<'_> {
     /// Returns the case that the verdict and the chart are about.
-    fn last(&self) -> &Case {
+    fn last_case(&self) -> &Case {
         &self.cases[self.cases.len() - 1]
     }
 
@@ -523,8 +526,8 @@ impl Comparison<'_> {
                 "已停止：比较尚未完成，没有结论。"
             );
         }
-        let verdict = self.last().verdict();
-        match self.last().name() {
+        let verdict = self.last_case().verdict();
+        match self.last_case().name() {
             Some(name) => tr!("{name}. {verdict}", "{name}。{verdict}"),
             None => verdict,
         }
@@ -549,16 +552,16 @@ impl Comparison<'_> {
             }
             return;
         }
-        self.last().write(report, self.args.trials);
+        self.last_case().write(report, self.args.trials);
         report.blank();
         let is_explained =
-            |row: &VersionRow| row.change.is_some() && row.significant().next().is_some();
+            |row: &VersionRow| row.change.is_some() && row.significant_effects().next().is_some();
         report.aside(if self.cases.len() > 1 {
             tr!(
                 "The other values of --killed, and all details: -v",
                 "--killed 的其他取值和全部细节：-v"
             )
-        } else if self.last().rows.iter().any(is_explained) {
+        } else if self.last_case().rows.iter().any(is_explained) {
             tr!(
                 "Each rule was switched back on its own, with the same seeds. Details: -v",
                 "每条规则都在相同的种子下单独换回旧值验证过。细节：-v"
@@ -588,7 +591,7 @@ impl Comparison<'_> {
                 labels_title: String::new(),
                 legend_title: String::new(),
                 legend: Vec::new(),
-                bars: self.last().rows.iter().take(MAX_BARS).map(bar).collect(),
+                bars: self.last_case().rows.iter().take(MAX_BARS).map(bar).collect(),
             }),
         }
     }
@@ -613,7 +616,7 @@ impl Comparison<'_> {
             for row in &case.rows {
                 writeln!(out, "| {} |", markdown_cells(row).join(" | "))?;
             }
-            for remark in case.without_failover(self.args.trials) {
+            for remark in case.no_failover_remarks(self.args.trials) {
                 writeln!(out, "\n{remark}")?;
             }
             if case.rows.iter().any(VersionRow::has_causes) {

@@ -9,7 +9,7 @@ use crate::report::{Cell, Column, Report, Table, Tone, counted};
 const MAX_FAILURES: usize = 3;
 
 /// Returns the word that marks the result of a check in a table.
-pub(in crate::cli) fn mark(ok: bool) -> Cell {
+pub(in crate::cli) fn result_cell(ok: bool) -> Cell {
     if ok {
         Cell::new(Tone::Good, tr!("ok", "通过"))
     } else {
@@ -80,7 +80,7 @@ pub(super) fn add_all(report: &mut Report, outcome: &Outcome) {
     }
     let mut table = Table::new([Column::left(""), Column::right(""), Column::left("")]);
     for verdict in &outcome.verdicts {
-        table.row([mark(verdict.ok), verdict.at.rounded().into(), (&verdict.text).into()]);
+        table.row([result_cell(verdict.ok), verdict.at.rounded().into(), (&verdict.text).into()]);
     }
     report.table(table);
 

@@ -9,7 +9,7 @@ use crate::trace::log::{LogLine, Logger};
 use crate::trace::{self, Fact};
 use crate::world::World;
 
-pub(super) fn name(node: &str) -> String {
+pub(super) fn file_name(node: &str) -> String {
     format!("{node}.log")
 }
 
@@ -19,23 +19,23 @@ struct Threshold {
     /// Level in the configuration file.
     file: Option<LogLevel>,
     /// Current level of the running process.
-    now: Option<LogLevel>,
+    current: Option<LogLevel>,
 }
 
 impl Threshold {
     fn new(conf: &Config) -> Threshold {
-        Threshold { file: conf.log_level(), now: conf.log_level() }
+        Threshold { file: conf.log_level(), current: conf.log_level() }
     }
 
-    fn passes(self, line: trace::LogLevel) -> bool {
-        self.now.is_none_or(|least| line as u8 >= least as u8)
+    fn allows(self, line: trace::LogLevel) -> bool {
+        self.current.is_none_or(|least| line as u8 >= least as u8)
     }
 
     /// Updates the log level after a restart, CONFIG SET or CONFIG REWRITE.
-    fn follow(&mut self, fact: &Fact) {
+    fn update(&mut self, fact: &Fact) {
         match fact {
-            Fact::Started { .. } => self.now = self.file,
-            Fact::ConfigRewritten => self.file = self.now,
+            Fact::Started { .. } => self.current = self.file,
+            Fact::ConfigRewritten => self.file = self.current,
             Fact::Command { text, reply } if &**reply == "OK" => {
                 let words: Vec<&str> = text.split_whitespace().collect();
                 let [config, set, pairs @ ..] = words.as_slice() else { return };
@@ -44,7 +44,7 @@ impl Threshold {
                 }
                 let level =
                     pairs.chunks_exact(2).find(|pair| pair[0].eq_ignore_ascii_case("loglevel"));
-                self.now = level.and_then(|pair| LogLevel::named(pair[1])).or(self.now);
+                self.current = level.and_then(|pair| LogLevel::named(pair[1])).or(self.current);
             }
             _ => {}
         }
@@ -62,8 +62,8 @@ pub(super) fn write(dir: &Path, w: &World) -> Result<(), String> {
     for (i, event) in w.trace.events.iter().enumerate() {
         logger.lines(&w.trace.events, i, &w.names, &mut lines);
         if let Some((threshold, text)) = nodes.get_mut(event.host.index()) {
-            threshold.follow(&event.fact);
-            for line in lines.iter().filter(|line| threshold.passes(line.level)) {
+            threshold.update(&event.fact);
+            for line in lines.iter().filter(|line| threshold.allows(line.level)) {
                 let _ = writeln!(text, "{line}");
             }
         }
@@ -71,7 +71,8 @@ pub(super) fn write(dir: &Path, w: &World) -> Result<(), String> {
     }
     let part =
         tempfile::Builder::new().prefix(".logs.").suffix(".part").tempdir_in(dir).map_err(fail)?;
-    let names: Vec<String> = w.node_hosts().map(|host| name(w.names.host_name(host))).collect();
+    let names: Vec<String> =
+        w.node_hosts().map(|host| file_name(w.names.host_name(host))).collect();
     for ((_, text), name) in nodes.iter().zip(&names) {
         fs::write(part.path().join(name), text).map_err(fail)?;
     }

@@ -19,7 +19,7 @@ use crate::files::{check_writable, path_error, write_by};
 use crate::scenario::Scenario;
 use crate::trace::{Level, MODEL};
 use crate::world::World;
-pub(super) use {checks::mark, report::add_notes, report::title, report::versions};
+pub(super) use {checks::result_cell, report::add_notes, report::title, report::version_names};
 
 #[derive(clap::Args, Debug)]
 #[command(about = tr!(
@@ -70,7 +70,7 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, String> {
     if let Some(dir) = &args.log {
         fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
         for node in &scenario.plan.nodes {
-            check_writable(&dir.join(logs::name(&node.name)))?;
+            check_writable(&dir.join(logs::file_name(&node.name)))?;
         }
     }
     let seed = args.seed.unwrap_or(scenario.seed);
@@ -84,7 +84,7 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, String> {
     let written = write_files(args, &outcome.world);
     match args.format {
         Format::Text => {
-            let mut arguments = args.overrides.words(&args.file);
+            let mut arguments = args.overrides.command_words(&args.file);
             if let Some(seed) = args.seed {
                 arguments += &format!(" --seed {seed}");
             }

@@ -41,12 +41,12 @@ pub(super) fn describe(scenario: &Scenario, outcome: &Outcome, arguments: &str) 
     let run =
         RunReport { scenario, outcome, arguments, summary, ending, writes: Writes::of(outcome) };
     if output::report().is_verbose() {
-        return run.in_full();
+        return run.full_report();
     }
     let story = Story::of(&outcome.world, &run.summary, scenario.lesson.is_some());
     let mut moments = MAX_MOMENTS;
     loop {
-        let report = run.in_short(&story, moments);
+        let report = run.short_report(&story, moments);
         if moments == MIN_MOMENTS || report.render(Screen::PLAIN).lines().count() <= SCREEN_LINES {
             return report;
         }
@@ -57,7 +57,7 @@ pub(super) fn describe(scenario: &Scenario, outcome: &Outcome, arguments: &str) 
 /// Returns the scenario's title with its versions and the seed.
 pub(in crate::cli) fn title(scenario: &Scenario, seed: u64) -> String {
     let title = scenario.title_in(Lang::current());
-    tr!("{title} ({}, seed {seed})", "{title}（{}，种子 {seed}）", versions(&scenario.plan))
+    tr!("{title} ({}, seed {seed})", "{title}（{}，种子 {seed}）", version_names(&scenario.plan))
 }
 
 /// Adds the notes about the scenario, such as directives without effect.
@@ -74,7 +74,7 @@ pub(in crate::cli) fn add_notes(report: &mut Report, scenario: &Scenario) {
 }
 
 /// Names the versions of the nodes, such as "Redis 7.0".
-pub(in crate::cli) fn versions(plan: &Plan) -> String {
+pub(in crate::cli) fn version_names(plan: &Plan) -> String {
     let mut names = Vec::new();
     for version in plan.nodes.iter().map(|node| node.rules.version) {
         let name = version.name();
@@ -88,8 +88,8 @@ pub(in crate::cli) fn versions(plan: &Plan) -> String {
 }
 
 impl RunReport<'_> {
-    fn in_short(&self, story: &Story, moments: usize) -> Report {
-        let mut report = self.opening();
+    fn short_report(&self, story: &Story, moments: usize) -> Report {
+        let mut report = self.start_report();
         if let Some(conditions) = &self.summary.unformed {
             report.text(tr!("It is waiting for:", "它还在等待："));
             for condition in conditions.iter().take(MAX_REMARKS) {
@@ -109,9 +109,9 @@ impl RunReport<'_> {
         report
     }
 
-    fn in_full(&self) -> Report {
+    fn full_report(&self) -> Report {
         let w = &self.outcome.world;
-        let mut report = self.opening();
+        let mut report = self.start_report();
         timeline::add(&mut report, w);
         self.add_failovers(&mut report);
         self.summary.add_remarks(&mut report);
@@ -137,12 +137,13 @@ impl RunReport<'_> {
     }
 
     /// Starts a report with the title, the verdict and the scenario's notes.
-    fn opening(&self) -> Report {
+    fn start_report(&self) -> Report {
         let mut report = output::report();
         let title = title(self.scenario, self.outcome.world.seed);
         let failure = checks::failure(self.outcome);
         let writes = self.writes.sentence().unwrap_or_default();
-        let verdict = tr!("{} {writes}", "{}{writes}", self.ending.after(self.summary.verdict()));
+        let verdict =
+            tr!("{} {writes}", "{}{writes}", self.ending.append_verdict(self.summary.verdict()));
         let height = |text: &str| wrap::wrap(text, DEFAULT_WIDTH).len();
         let lines = height(&title) + usize::from(failure.is_some()) + height(&verdict);
         if lines <= VERDICT_LINES {

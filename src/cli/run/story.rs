@@ -54,7 +54,7 @@ impl Story {
                 let mut effects = Recap { trigger: None, ..recap.clone() };
                 effects.milestones.down_since = None;
                 moments.extend(effects.key_moments().into_iter().map(|m| (Rank::Main, m)));
-            } else if let Some(moment) = takeover(recap) {
+            } else if let Some(moment) = takeover_moment(recap) {
                 moments.push((Rank::Fault, moment));
             }
         }
@@ -92,7 +92,7 @@ impl Story {
 }
 
 /// Returns the end of a failover in one line, if a replica was promoted.
-pub(in crate::cli) fn takeover(recap: &Recap) -> Option<KeyMoment> {
+pub(in crate::cli) fn takeover_moment(recap: &Recap) -> Option<KeyMoment> {
     let at = recap.milestones.outage_end().or(recap.milestones.promoted)?;
     let old = &recap.master;
     let new = recap.successor.as_ref()?;
@@ -122,13 +122,13 @@ pub(in crate::cli) fn faults(w: &World, events: &[Event]) -> Vec<KeyMoment> {
     let faults: Vec<&Event> = events.iter().filter(is_fault).collect();
     let is_alike =
         |a: &&Event, b: &&Event| a.at == b.at && discriminant(&a.fact) == discriminant(&b.fact);
-    let describe = |group: &[&Event]| KeyMoment { at: group[0].at, text: fault(w, group) };
+    let describe = |group: &[&Event]| KeyMoment { at: group[0].at, text: describe_fault(w, group) };
     faults.chunk_by(is_alike).map(describe).collect()
 }
 
-fn fault(w: &World, group: &[&Event]) -> String {
+fn describe_fault(w: &World, group: &[&Event]) -> String {
     let first = group[0];
-    let hosts = || names(w, group.iter().map(|e| e.host));
+    let hosts = || host_names(w, group.iter().map(|e| e.host));
     let one_or_many = |one: &'static str, many: &'static str, zh: &'static str| {
         localized(if group.len() == 1 { one } else { many }, zh).with(Lang::current(), &[&hosts()])
     };
@@ -141,17 +141,17 @@ fn fault(w: &World, group: &[&Event]) -> String {
         Fact::Exited { .. } if group.iter().all(|e| matches!(e.fact, Fact::Exited { code: 0 })) => {
             one_or_many("{0} shuts down", "{0} shut down", "{0} 关闭")
         }
-        Fact::LinkCut { .. } | Fact::LinkHealed { .. } => links(w, group),
+        Fact::LinkCut { .. } | Fact::LinkHealed { .. } => describe_links(w, group),
         _ if group.len() == 1 => sentence(w, first),
         _ => {
-            let others = names(w, group[1..].iter().map(|e| e.host));
+            let others = host_names(w, group[1..].iter().map(|e| e.host));
             tr!("{}; likewise {others}", "{}；{others} 也类似", sentence(w, first))
         }
     }
 }
 
 /// Describes links that were cut or healed together.
-fn links(w: &World, group: &[&Event]) -> String {
+fn describe_links(w: &World, group: &[&Event]) -> String {
     let ends = |e: &&Event| match e.fact {
         Fact::LinkCut { from, to } | Fact::LinkHealed { from, to } => Some((from, to)),
         _ => None,
@@ -183,7 +183,7 @@ fn links(w: &World, group: &[&Event]) -> String {
     if is_both_ways {
         sides.sort_by_key(BTreeSet::len);
     }
-    let [first, second] = sides.map(|side| names(w, side));
+    let [first, second] = sides.map(|side| host_names(w, side));
     text.with(Lang::current(), &[&first, &second])
 }
 
@@ -210,8 +210,8 @@ fn commands(w: &World, events: &[Event]) -> Vec<KeyMoment> {
         let name = w.names.host_name(event.host);
         let text = match &event.fact {
             Fact::Command { text, reply } => {
-                let command = shortened(w, text);
-                match gist(reply) {
+                let command = shorten_command(w, text);
+                match short_reply(reply) {
                     Some(reply) => {
                         tr!(
                             "{name} answers `{command}` with `{reply}`",
@@ -221,7 +221,7 @@ fn commands(w: &World, events: &[Event]) -> Vec<KeyMoment> {
                     None => tr!("{name} receives `{command}`", "{name} 收到 `{command}`"),
                 }
             }
-            Fact::ToolStarted { line } => format!("`redis-cli {}`", shortened(w, line)),
+            Fact::ToolStarted { line } => format!("`redis-cli {}`", shorten_command(w, line)),
             Fact::ToolEnded { code } => {
                 tr!("redis-cli ends with exit code {code}", "redis-cli 结束，退出码 {code}")
             }
@@ -235,7 +235,7 @@ fn commands(w: &World, events: &[Event]) -> Vec<KeyMoment> {
 }
 
 /// Returns a short reply or the code of an error. A plain OK is not worth mentioning.
-fn gist(reply: &str) -> Option<&str> {
+fn short_reply(reply: &str) -> Option<&str> {
     let reply = reply.trim();
     if let Some(error) = reply.strip_prefix("(error) ") {
         return error.split(' ').next();
@@ -245,7 +245,7 @@ fn gist(reply: &str) -> Option<&str> {
 }
 
 /// Replaces node ids with names, and cuts a command that is too long.
-fn shortened(w: &World, command: &str) -> String {
+fn shorten_command(w: &World, command: &str) -> String {
     let named = |word: &str| w.names.called_by(word).unwrap_or_else(|| word.into());
     let command = command.split(' ').map(named).collect::<Vec<_>>().join(" ");
     match command.char_indices().nth(MAX_LINE_CHARS) {
@@ -276,6 +276,6 @@ fn sentence(w: &World, event: &Event) -> String {
     )
 }
 
-fn names(w: &World, hosts: impl IntoIterator<Item = HostId>) -> String {
+fn host_names(w: &World, hosts: impl IntoIterator<Item = HostId>) -> String {
     some_names(&hosts.into_iter().map(|host| w.names.host_name(host)).collect::<Vec<_>>())
 }

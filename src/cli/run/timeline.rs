@@ -20,20 +20,20 @@ pub(super) fn add(report: &mut Report, w: &World) {
         w.formed_at.is_none_or(|t| event.at >= t) && event.fact.level() == Level::Headline
     };
     let shown: Vec<&Event> = w.trace.events.iter().filter(is_shown).collect();
-    let moves = moves(&shown);
+    let moves = find_migrations(&shown);
     let mut table = Table::new([Column::right(""), Column::left(""), Column::left("")]);
-    if shown.iter().filter(|event| move_of(&moves, event).is_none()).count() > MAX_LINES {
-        add_in_short(&mut table, w, &shown);
+    if shown.iter().filter(|event| migration_of(&moves, event).is_none()).count() > MAX_LINES {
+        add_collapsed(&mut table, w, &shown);
     } else {
         let mut printed = vec![false; moves.len()];
         for event in shown {
-            match move_of(&moves, event) {
+            match migration_of(&moves, event) {
                 Some(i) if printed[i] => {}
                 Some(i) => {
                     printed[i] = true;
                     table.row(row(w, event, &tr!("nodes", "各节点"), moves[i].text(w)));
                 }
-                None => table.row(row(w, event, &source(w, event), text(w, event))),
+                None => table.row(row(w, event, &source_name(w, event), event_text(w, event))),
             }
         }
     }
@@ -47,10 +47,10 @@ pub(super) fn add(report: &mut Report, w: &World) {
 
 fn row(w: &World, event: &Event, source: &str, text: String) -> [Cell; 3] {
     let source = format!("{} {source}", Topic::of(&event.fact).mark());
-    [Cell::new(Tone::Dim, seconds(w, event.at)), source.into(), text.into()]
+    [Cell::new(Tone::Dim, format_time(w, event.at)), source.into(), text.into()]
 }
 
-fn source(w: &World, event: &Event) -> String {
+fn source_name(w: &World, event: &Event) -> String {
     if w.hosts.get(event.host).is_some() {
         w.names.host_name(event.host).into()
     } else {
@@ -58,7 +58,7 @@ fn source(w: &World, event: &Event) -> String {
     }
 }
 
-fn text(w: &World, event: &Event) -> String {
+fn event_text(w: &World, event: &Event) -> String {
     match &event.fact {
         // Tool output is never abbreviated.
         Fact::Printed { text, .. } => format!("| {text}"),
@@ -69,7 +69,7 @@ fn text(w: &World, event: &Event) -> String {
 
 /// Formats a time as seconds since the formation of the deployment. Milliseconds tell the events of
 /// an election apart. Earlier times are negative.
-fn seconds(w: &World, at: SimTime) -> String {
+fn format_time(w: &World, at: SimTime) -> String {
     let us = w.since_formed(at);
     let sign = if us < 0 { "-" } else { "" };
     format!("{sign}{}.{:03} s", us.unsigned_abs() / 1_000_000, us.unsigned_abs() / 1000 % 1000)
@@ -84,7 +84,7 @@ struct Burst<'a> {
 }
 
 /// Adds events, collapsing similar events within one second into a single line with a count.
-fn add_in_short(table: &mut Table, w: &World, events: &[&Event]) {
+fn add_collapsed(table: &mut Table, w: &World, events: &[&Event]) {
     let mut bursts: Vec<Burst<'_>> = Vec::new();
     let mut latest: Vec<usize> = Vec::new();
     for &event in events {
@@ -104,15 +104,15 @@ fn add_in_short(table: &mut Table, w: &World, events: &[&Event]) {
         }
     }
     for Burst { first: event, more, last } in bursts {
-        let mut text = text(w, event);
+        let mut text = event_text(w, event);
         if more > 0 {
-            let last = seconds(w, last);
+            let last = format_time(w, last);
             text += &tr!(
                 " (and {more} more like this until {last})",
                 "（到 {last} 为止还有 {more} 条类似事件）"
             );
         }
-        table.row(row(w, event, &source(w, event), text));
+        table.row(row(w, event, &source_name(w, event), text));
     }
 }
 
@@ -138,7 +138,7 @@ impl Migration {
         let slots = counted(slots, "slot", "个槽");
         let from = name(self.pair.0);
         let to = name(self.pair.1);
-        let last = seconds(w, self.last);
+        let last = format_time(w, self.last);
         tr!(
             "move {slots} from {from} to {to} in their slot tables, one by one until {last}",
             "在各自的槽表里把 {slots}逐个从 {from} 改到 {to} 名下，直到 {last}"
@@ -146,7 +146,7 @@ impl Migration {
     }
 }
 
-fn pair(event: &Event) -> Option<((NodeId, NodeId), u16)> {
+fn moved_slots(event: &Event) -> Option<((NodeId, NodeId), u16)> {
     match event.fact {
         Fact::SlotsMoved { to, from, count } => Some(((from, to), count)),
         _ => None,
@@ -155,11 +155,11 @@ fn pair(event: &Event) -> Option<((NodeId, NodeId), u16)> {
 
 /// Finds slots that are migrated one at a time between two nodes and would otherwise each take up a
 /// line. Ignores slots that move together, as in a failover.
-fn moves(events: &[&Event]) -> Vec<Migration> {
+fn find_migrations(events: &[&Event]) -> Vec<Migration> {
     let mut all: Vec<Migration> = Vec::new();
     let mut latest: BTreeMap<(NodeId, NodeId), usize> = BTreeMap::new();
     for event in events {
-        let Some((pair, count)) = pair(event) else { continue };
+        let Some((pair, count)) = moved_slots(event) else { continue };
         let open =
             latest.get(&pair).copied().filter(|&i| event.at.since(all[i].last) <= MERGE_WINDOW);
         let i = open.unwrap_or(all.len());
@@ -176,7 +176,7 @@ fn moves(events: &[&Event]) -> Vec<Migration> {
     all
 }
 
-fn move_of(moves: &[Migration], event: &Event) -> Option<usize> {
-    let (pair, _) = pair(event)?;
+fn migration_of(moves: &[Migration], event: &Event) -> Option<usize> {
+    let (pair, _) = moved_slots(event)?;
     moves.iter().position(|m| m.pair == pair && (m.first..=m.last).contains(&event.at))
 }

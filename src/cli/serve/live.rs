@@ -6,7 +6,7 @@ use std::sync::mpsc::{self, Receiver, SyncSender};
 use std::time::Duration;
 
 use crate::base::{Lang, SimTime, tr};
-use crate::cli::run::{story, versions};
+use crate::cli::run::{story, version_names};
 use crate::cli::{ending::Ending, output};
 use crate::explain::{self, recap::KeyMoment};
 use crate::files::shell_quote;
@@ -32,13 +32,13 @@ pub(super) fn run(mut server: Server, stop: &AtomicBool) -> Result<(), String> {
     output::show(&start)?;
 
     let printer = Printer::start();
-    let mut feed = EventFeed { explains: !server.has_programs(), ..EventFeed::default() };
+    let mut feed = EventFeed { analyses_failovers: !server.has_programs(), ..EventFeed::default() };
     let (summary, world) = server.run_watched(stop, |world| {
-        if let Some(report) = feed.since_last_call(world) {
+        if let Some(report) = feed.poll(world) {
             printer.show(report);
         }
     })?;
-    let ending = feed.explains.then(|| Ending::of(&world));
+    let ending = feed.analyses_failovers.then(|| Ending::of(&world));
     printer.show(summarise(&summary, ending.as_ref()));
     printer.finish()
 }
@@ -55,7 +55,7 @@ fn greeting(server: &Server) -> String {
         ));
         "nodes table".into()
     } else {
-        lines.extend(addresses(server.world()));
+        lines.extend(connection_lines(server.world()));
         format!("kill {}", shell_quote(plan.nodes.first().map_or("n1", |node| &node.name)))
     };
     lines.push(tr!("Faults and clock: {control} {example}", "故障和时钟：{control} {example}"));
@@ -64,7 +64,7 @@ fn greeting(server: &Server) -> String {
     lines.join("\n") + "\n\n"
 }
 
-fn addresses(w: &World) -> Vec<String> {
+fn connection_lines(w: &World) -> Vec<String> {
     let plan = &w.plan;
     let (sentinels, servers): (Vec<&NodeSpec>, Vec<&NodeSpec>) =
         plan.nodes.iter().partition(|node| node.sentinel.is_some());
@@ -79,7 +79,7 @@ fn addresses(w: &World) -> Vec<String> {
     let ports = || servers.iter().map(|node| node.conf.port);
     let replicas = w.servers().filter(|(_, server)| server.repl.is_replica()).count();
     let masters = w.servers().count() - replicas;
-    let mut about = vec![versions(plan), counted(masters, "master", "个主节点")];
+    let mut about = vec![version_names(plan), counted(masters, "master", "个主节点")];
     if replicas > 0 {
         about.push(counted(replicas, "replica", "个从节点"));
     }
@@ -109,19 +109,19 @@ fn addresses(w: &World) -> Vec<String> {
 #[derive(Default)]
 struct EventFeed {
     /// Whether failovers are analysed. Programs that come and go share hosts, which defeats that.
-    explains: bool,
+    analyses_failovers: bool,
     /// The number of events, steps and delays that have been seen.
     events: usize,
     steps: usize,
     delays: usize,
     /// The promotions that have been printed, each with the master that was replaced.
-    told: Vec<(Option<SimTime>, String)>,
+    printed: Vec<(Option<SimTime>, String)>,
     /// Whether a replica has been promoted that does not serve yet.
     is_waiting: bool,
 }
 
 impl EventFeed {
-    fn since_last_call(&mut self, w: &World) -> Option<Report> {
+    fn poll(&mut self, w: &World) -> Option<Report> {
         let formed = w.formed_at?;
         let events = &w.trace.events[self.events..];
         let events = &events[events.partition_point(|e| e.at < formed)..];
@@ -140,8 +140,8 @@ impl EventFeed {
             Fact::StateChanged { ok: true } | Fact::WriteAccepted { .. } => self.is_waiting,
             _ => false,
         };
-        if self.explains && events.iter().any(|e| may_end_outage(&e.fact)) {
-            moments.extend(self.failovers(w));
+        if self.analyses_failovers && events.iter().any(|e| may_end_outage(&e.fact)) {
+            moments.extend(self.new_failovers(w));
         }
         if moments.is_empty() {
             return None;
@@ -157,16 +157,16 @@ impl EventFeed {
         Some(report)
     }
 
-    fn failovers(&mut self, w: &World) -> Vec<KeyMoment> {
+    fn new_failovers(&mut self, w: &World) -> Vec<KeyMoment> {
         let mut moments = Vec::new();
         self.is_waiting = false;
         for recap in explain::summary::Summary::of(w).failovers {
             let promotion = (recap.milestones.promoted, recap.master.clone());
             if recap.outage().is_none() {
                 self.is_waiting = true;
-            } else if !self.told.contains(&promotion) {
-                self.told.push(promotion);
-                moments.extend(story::takeover(&recap));
+            } else if !self.printed.contains(&promotion) {
+                self.printed.push(promotion);
+                moments.extend(story::takeover_moment(&recap));
             }
         }
         moments
@@ -181,7 +181,7 @@ fn summarise(summary: &Summary, ending: Option<&Ending<'_>>) -> Report {
     let served =
         tr!("Served {requests} on {connections}.", "共处理了 {connections}上的 {requests}。");
     if let Some(ending) = ending {
-        report.answer(ending.tone(Tone::Plain), ending.after(served));
+        report.answer(ending.tone(Tone::Plain), ending.append_verdict(served));
         ending.add_state(&mut report, &[], false);
     } else {
         report.answer(Tone::Plain, served);

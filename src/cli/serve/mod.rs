@@ -130,7 +130,7 @@ fn serve(args: &ServeArgs) -> Result<(), String> {
     if args.programs {
         return serve_programs(args);
     }
-    let (scenario, source) = deployment(args)?;
+    let (scenario, source) = load_deployment(args)?;
     for note in &scenario.notes {
         output::note(note);
     }
@@ -176,7 +176,7 @@ pub(super) fn universe() -> Result<PathBuf, String> {
 }
 
 /// Parses `NAME=VALUE`.
-fn directive(text: &str) -> Result<(String, String), String> {
+fn parse_directive(text: &str) -> Result<(String, String), String> {
     let parts = text.split_once('=').filter(|(name, _)| !name.is_empty());
     parts
         .map(|(name, value)| (name.into(), value.into()))
@@ -184,7 +184,7 @@ fn directive(text: &str) -> Result<(String, String), String> {
 }
 
 /// Returns the scenario to serve, and its source, which is needed to save the session.
-fn deployment(args: &ServeArgs) -> Result<(Scenario, Source), String> {
+fn load_deployment(args: &ServeArgs) -> Result<(Scenario, Source), String> {
     let source = match &args.file {
         Some(file) => args.overrides.source(file)?,
         None => from_options(args)?,

@@ -43,7 +43,7 @@ const PROCESS_DIRECTIVES: [&str; 6] =
     ["aclfile", "daemonize", "include", "pidfile", "sentinel", "user"];
 
 /// Returns the name of the Redis program that this process was invoked as, if any.
-pub fn called_as() -> Option<&'static str> {
+pub fn invoked_as() -> Option<&'static str> {
     let word = std::env::args_os().next()?.to_string_lossy().into_owned();
     // `argv[0]` may contain the process title after the name.
     let name = word.split(' ').next()?.rsplit('/').next()?;
@@ -102,7 +102,7 @@ SLOTSCOPE_VERSION=valkey-9.1 sets its version.
 fn version() -> Result<Version, String> {
     let wanted = std::env::var(VERSION).ok().filter(|name| !name.is_empty());
     wanted.map_or(Ok(Version::default()), |name| {
-        output::read_version(&name).map_err(|why| format!("{VERSION}: {why}"))
+        output::parse_version(&name).map_err(|why| format!("{VERSION}: {why}"))
     })
 }
 
@@ -112,16 +112,16 @@ fn version() -> Result<Version, String> {
 #[derive(Debug, Default, PartialEq, Eq)]
 struct CommandLine {
     file: Option<String>,
-    input: bool,
+    reads_stdin: bool,
     /// The command-line options, converted to lines of a configuration file.
     options: String,
-    sentinel: bool,
+    is_sentinel: bool,
 }
 
 /// redis: server.c main, checkForSentinelMode @7.0.15
-fn read_line(name: &str, words: &[String]) -> CommandLine {
-    let mut line = CommandLine { sentinel: name == NAMES[1], ..CommandLine::default() };
-    line.sentinel |= words.iter().any(|word| word == "--sentinel");
+fn parse_command_line(name: &str, words: &[String]) -> CommandLine {
+    let mut line = CommandLine { is_sentinel: name == NAMES[1], ..CommandLine::default() };
+    line.is_sentinel |= words.iter().any(|word| word == "--sentinel");
     let mut rest = words;
     if let Some((first, after)) = words.split_first().filter(|(first, _)| !first.starts_with('-')) {
         line.file = Some(first.clone());
@@ -133,7 +133,7 @@ fn read_line(name: &str, words: &[String]) -> CommandLine {
     for (i, word) in rest.iter().enumerate() {
         let next_is_option = rest.get(i + 1).is_none_or(|next| next.starts_with("--"));
         match word.strip_prefix("--") {
-            _ if word == "-" && (i == 0 || i + 1 == rest.len()) => line.input = true,
+            _ if word == "-" && (i == 0 || i + 1 == rest.len()) => line.reads_stdin = true,
             Some(option) if is_option_complete => {
                 line.options += &format!("\n{option} ");
                 is_option_complete = option.trim().contains(' ');
@@ -154,7 +154,7 @@ fn read_line(name: &str, words: &[String]) -> CommandLine {
 
 /// The configuration of a process.
 struct Settings {
-    sentinel: bool,
+    is_sentinel: bool,
     /// Absolute path of the configuration file.
     file: Option<PathBuf>,
     /// The configuration file with its includes expanded, followed by the command-line options.
@@ -182,24 +182,24 @@ impl Settings {
             }
             text = all.text;
             file = Some(whole);
-        } else if line.sentinel {
+        } else if line.is_sentinel {
             return Err("Sentinel needs config file on disk to save state. Exiting...".into());
         }
         text += &format!("\n{input}{}\n", line.options);
         let name = line.file.as_deref().unwrap_or("command line");
-        let mut read = read_conf(line.sentinel, name, &text)
+        let mut read = read_conf(line.is_sentinel, name, &text)
             .map_err(|all| format!("\n*** FATAL CONFIG FILE ERROR (Redis 7.0.15) ***\n{all}"))?;
         read.unmodelled.retain(|directive| !PROCESS_DIRECTIVES.contains(&&*directive.name));
         let has_both = line.file.is_some() && !line.options.is_empty();
         let place = if has_both { format!("{name} and command line") } else { name.to_string() };
         let note = without_effect(&place, &read.unmodelled, &mut Vec::new());
-        Ok(Settings { sentinel: line.sentinel, file, text, conf: read.config, note })
+        Ok(Settings { is_sentinel: line.is_sentinel, file, text, conf: read.config, note })
     }
 
     /// Returns the process title shown by `ps`. redis: server.c redisSetProcTitle @7.0.15
     fn title(&self) -> String {
         let at = self.conf.bind.first().map_or("*", String::as_str);
-        let mode = match (self.conf.cluster_enabled, self.sentinel) {
+        let mode = match (self.conf.cluster_enabled, self.is_sentinel) {
             (true, _) => " [cluster]",
             (_, true) => " [sentinel]",
             _ => "",
@@ -213,9 +213,9 @@ impl Settings {
 /// Starts the node. The process first re-executes itself, because that is the only way it can set
 /// its title.
 fn start(name: &str, words: &[String], has_title: bool) -> Result<(), String> {
-    let line = read_line(name, words);
+    let line = parse_command_line(name, words);
     let mut input = std::env::var(STDIN_VAR).unwrap_or_default();
-    if line.input && !has_title {
+    if line.reads_stdin && !has_title {
         let read = read_limited(io::stdin(), MAX_CONF_BYTES as u64).and_then(decode);
         input += &read.map_err(|e| format!("standard input: {e}"))?.text;
     }
@@ -304,7 +304,7 @@ fn join(settings: &Settings) -> Result<TcpStream, String> {
     let text = |path: &Path| path.to_string_lossy().into_owned();
     let here = std::env::current_dir().map_err(|e| format!("current directory: {e}"))?;
     let file = settings.file.as_deref().map(text).unwrap_or_default();
-    let kind = if settings.sentinel { "sentinel" } else { "server" };
+    let kind = if settings.is_sentinel { "sentinel" } else { "server" };
     let version = version()?.to_string();
     // The deployment may be shutting down, so retry until it is gone and a new one starts.
     let begin = Instant::now();
@@ -397,7 +397,7 @@ mod tests {
     fn turns_options_into_configuration_lines() {
         let line = |words: &str| {
             let words: Vec<String> = words.split(' ').map(str::to_string).collect();
-            read_line("redis-server", &words)
+            parse_command_line("redis-server", &words)
         };
         let with_file = line("a.conf --port 7000 --save --replicaof 127.0.0.1 6379 -");
         assert_eq!(with_file.file.as_deref(), Some("a.conf"));
@@ -405,11 +405,11 @@ mod tests {
             with_file.options,
             "\nport \"7000\" \nsave \"\"\nreplicaof \"127.0.0.1\" \"6379\" "
         );
-        assert!(with_file.input && !with_file.sentinel);
+        assert!(with_file.reads_stdin && !with_file.is_sentinel);
         let sentinel = line("s.conf --sentinel --port 5");
-        assert!(sentinel.sentinel);
+        assert!(sentinel.is_sentinel);
         let settings =
-            Settings::read(&CommandLine { file: None, sentinel: false, ..with_file }, "")
+            Settings::read(&CommandLine { file: None, is_sentinel: false, ..with_file }, "")
                 .expect("valid options");
         assert_eq!((settings.conf.port, settings.conf.save.len()), (7000, 0));
         assert_eq!(settings.title(), "*:7000");

@@ -46,7 +46,8 @@ impl GroupRow {
             line: group.line,
             masters: owners.map(|master| master.name.clone()).collect(),
             slots,
-            with_braces: TagProposal::of(&keys).map_or(Vec::new(), |proposal| proposal.shown()),
+            with_braces: TagProposal::of(&keys)
+                .map_or(Vec::new(), |proposal| proposal.escaped_keys()),
         }
     }
 
@@ -94,16 +95,16 @@ pub fn show(groups: &mut Groups<impl Read>, layout: &Layout, file: &str) -> Resu
     report.blank();
     if report.is_verbose() {
         answer(&mut report, groups);
-    } else if groups.crossing > kept.len() as u64 {
+    } else if groups.crossing_count > kept.len() as u64 {
         report.aside(tr!("All groups that cross slots: -v", "所有跨槽的组：-v"));
     }
     output::show(&report)
 }
 
 fn answer(report: &mut Report, groups: &Groups<impl Read>) {
-    let count = groups.crossing;
+    let count = groups.crossing_count;
     let crossing = grouped(count);
-    let groups = counted(groups.seen, "group", "组键");
+    let groups = counted(groups.count, "group", "组键");
     match count {
         0 => report.answer(
             Tone::Good,
@@ -147,7 +148,7 @@ impl<R: Read> Serialize for Json<'_, R> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut map = serializer.serialize_map(Some(2))?;
         map.serialize_entry("crossing", &self.0)?;
-        map.serialize_entry("groups", &self.0.groups.borrow().seen)?;
+        map.serialize_entry("groups", &self.0.groups.borrow().count)?;
         map.end()
     }
 }

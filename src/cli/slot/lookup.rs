@@ -92,7 +92,7 @@ pub fn show(keys: &[&[u8]], layout: &Layout, format: Format) -> Result<(), Strin
     let rows: Vec<KeyRow> = keys.iter().map(|key| KeyRow::new(key, layout)).collect();
     let slots: BTreeSet<u16> = rows.iter().map(|row| row.slot).collect();
     if format == Format::Json {
-        let braces = TagProposal::of(keys).map_or(Vec::new(), |p| p.shown());
+        let braces = TagProposal::of(keys).map_or(Vec::new(), |p| p.escaped_keys());
         let same = slots.len() == 1;
         return output::json(
             &serde_json::json!({ "keys": rows, "same_slot": same, "with_braces": braces }),
@@ -104,7 +104,7 @@ pub fn show(keys: &[&[u8]], layout: &Layout, format: Format) -> Result<(), Strin
     report.table(table(&rows));
     if slots.len() > 1 {
         report.blank();
-        advise(&mut report, keys);
+        add_tag_advice(&mut report, keys);
     }
     output::show(&report)
 }
@@ -129,7 +129,7 @@ fn answer(report: &mut Report, rows: &[KeyRow], slots: usize) {
 }
 
 /// Adds advice on how to handle keys that are in different slots.
-fn advise(report: &mut Report, keys: &[&[u8]]) {
+fn add_tag_advice(report: &mut Report, keys: &[&[u8]]) {
     let Some(proposal) = TagProposal::of(keys) else {
         report.text(tr!(
             "Their names have nothing in common. Use a separate command for each, or rename them \
@@ -143,10 +143,10 @@ fn advise(report: &mut Report, keys: &[&[u8]]) {
         "Braces around their common part put them into one slot:",
         "给共同的部分加上花括号，它们就会落在同一个槽："
     ));
-    for key in proposal.shown() {
+    for key in proposal.escaped_keys() {
         report.item(format!("'{key}'"));
     }
-    if !proposal.is_one {
+    if !proposal.is_specific {
         let tag = display_key(&proposal.tag);
         report.text(tr!(
             "But then all keys with {{{tag}}} are in that slot, however many there are. If they \

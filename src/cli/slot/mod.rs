@@ -142,7 +142,7 @@ enum By {
     Bytes,
 }
 
-fn percent(text: &str) -> Result<f64, String> {
+fn parse_percent(text: &str) -> Result<f64, String> {
     let value = text.parse().ok().filter(|value| (0.0..=1000.0).contains(value));
     value.ok_or_else(|| {
         tr!(
@@ -190,7 +190,7 @@ fn try_run(args: &SlotArgs) -> Result<ExitCode, String> {
         return check_groups(path, &layout, args.format);
     }
     if let Some(path) = &args.keys {
-        report_on(path, args, &layout)?;
+        report_on_list(path, args, &layout)?;
     } else if args.key.is_empty() {
         let help = tr!(
             "pass keys, --keys FILE or --groups FILE",
@@ -207,10 +207,10 @@ fn try_run(args: &SlotArgs) -> Result<ExitCode, String> {
 fn check_groups(path: &Path, layout: &Layout, format: Format) -> Result<ExitCode, String> {
     let fail = |e: &dyn Display| format!("{}: {e}", path.display());
     let mut list = KeyList::new(source::open(path)?.0).map_err(|e| fail(&e))?;
-    list.end_lines();
+    list.normalize_line_endings();
     print_notes(path, &list.notes);
-    print_notes(path, decorated::note(list.sample().0).as_slice());
-    let mut groups = Groups::new(list.input());
+    print_notes(path, decorated::decoration_note(list.sample().0).as_slice());
+    let mut groups = Groups::new(list.into_reader());
     let printed = match format {
         Format::Json => groups::print_json(&mut groups, layout),
         Format::Text => groups::show(&mut groups, layout, &path.display().to_string()),
@@ -220,7 +220,7 @@ fn check_groups(path: &Path, layout: &Layout, format: Format) -> Result<ExitCode
         return Err(fail(error));
     }
     printed?;
-    Ok(ExitCode::from(u8::from(groups.crossing > 0)))
+    Ok(ExitCode::from(u8::from(groups.crossing_count > 0)))
 }
 
 /// Prints notes to stderr about how a file was interpreted.
@@ -230,17 +230,17 @@ fn print_notes(path: &Path, notes: &[String]) {
     }
 }
 
-fn report_on(path: &Path, args: &SlotArgs, layout: &Layout) -> Result<(), String> {
+fn report_on_list(path: &Path, args: &SlotArgs, layout: &Layout) -> Result<(), String> {
     if let Some(svg) = &args.svg {
         files::check_writable(svg)?;
     }
     let (input, len) = source::open(path)?;
     let read = AtomicU64::new(0);
-    let input = CountingReader { input, read: &read };
+    let input = CountingReader { input, bytes_read: &read };
     let counted = with_progress(&read, len, || count(input, args))
         .map_err(|e| format!("{}: {e}", path.display()))?;
     print_notes(path, &counted.notes);
-    print_notes(path, counted.odd.lookalike_note().as_slice());
+    print_notes(path, counted.odd_keys.lookalike_note().as_slice());
     let measure = match args.by {
         By::Keys => Measure::Keys,
         By::Bytes => Measure::Bytes,
@@ -283,13 +283,13 @@ fn count(input: CountingReader<'_>, args: &SlotArgs) -> Result<KeyCounts, InputE
 /// A reader that counts the bytes read, for a progress bar.
 struct CountingReader<'a> {
     input: Input,
-    read: &'a AtomicU64,
+    bytes_read: &'a AtomicU64,
 }
 
 impl Read for CountingReader<'_> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         let n = self.input.read(out)?;
-        self.read.fetch_add(n as u64, Ordering::Relaxed);
+        self.bytes_read.fetch_add(n as u64, Ordering::Relaxed);
         Ok(n)
     }
 }

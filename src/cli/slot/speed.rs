@@ -1,7 +1,7 @@
 //! `slotscope slot --bench`: runs the benchmark and reports its results.
 
 use crate::base::tr;
-use crate::cli::{Format, output, progress};
+use crate::cli::{Format, output, progress_bar};
 use crate::keys::bench::{self, BASELINE, Effort, Measured};
 use crate::report::{Column, Report, Table, Tone};
 
@@ -18,7 +18,7 @@ pub fn run(kernels: &[String], format: Format) -> Result<(), String> {
         contenders.retain(|contender| IN_USE.contains(&contender.name.as_str()));
         workloads.retain(|workload| TYPICAL_WORKLOADS.contains(&workload.name.as_str()));
     }
-    let bar = progress(workloads.len() as u64, &tr!("kinds of keys", "种键"));
+    let bar = progress_bar(workloads.len() as u64, &tr!("kinds of keys", "种键"));
     let mut rows = Vec::new();
     for workload in &workloads {
         rows.extend(bench::measure(workload, &mut contenders, Effort::normal(workload)));
@@ -48,7 +48,7 @@ fn answer(report: &mut Report, rows: &[Measured], kernels: &[String]) {
     // The last workload has realistic keys.
     let speed = |name: &str| {
         let row = rows.iter().rfind(|row| row.contender == name);
-        row.map(ratio).unwrap_or_default()
+        row.map(format_ratio).unwrap_or_default()
     };
     let text = tr!(
         "On mixed keys, {kernel} is {} as fast as {BASELINE}, and {} in batches.",
@@ -59,7 +59,7 @@ fn answer(report: &mut Report, rows: &[Measured], kernels: &[String]) {
     report.answer(Tone::Strong, text);
 }
 
-fn ratio(row: &Measured) -> String {
+fn format_ratio(row: &Measured) -> String {
     format!("{:.1}x", row.ratio)
 }
 
@@ -83,7 +83,14 @@ fn summarise(report: &mut Report, rows: &[Measured]) {
             "mixed 1M" => tr!("mixed", "混合"),
             length => length.into(),
         };
-        table.row([keys, time(baseline), time(single), ratio(single), time(batch), ratio(batch)]);
+        table.row([
+            keys,
+            time(baseline),
+            time(single),
+            format_ratio(single),
+            time(batch),
+            format_ratio(batch),
+        ]);
     }
     report.blank();
     report.table(table);

@@ -42,7 +42,7 @@ impl Summary<'_> {
         self.list_tags(report);
         if report.is_verbose() {
             self.list_slots(report);
-            self.list_sizes(report);
+            self.list_cluster_sizes(report);
         }
         self.list_moves(report);
         if !report.is_verbose() {
@@ -66,7 +66,7 @@ impl Summary<'_> {
         if self.is_by_keys() { &self.list.keys_per_slot } else { &self.list.bytes_per_slot }
     }
 
-    fn amount(&self, load: u64) -> String {
+    fn format_load(&self, load: u64) -> String {
         if self.is_by_keys() {
             counted(load, "key", "个键")
         } else {
@@ -75,7 +75,7 @@ impl Summary<'_> {
     }
 
     /// Returns how far a master's load is above the average, in per cent.
-    fn excess(&self, master: &MasterRow) -> f64 {
+    fn percent_above_average(&self, master: &MasterRow) -> f64 {
         let total: u64 = self.list.masters.iter().map(|master| self.load(master)).sum();
         if total == 0 {
             return 0.0;
@@ -90,7 +90,9 @@ impl Summary<'_> {
     /// Returns the masters, the one furthest from the average first.
     fn by_deviation(&self) -> Vec<&MasterRow> {
         let mut masters: Vec<&MasterRow> = self.list.masters.iter().collect();
-        masters.sort_by(|a, b| self.excess(b).abs().total_cmp(&self.excess(a).abs()));
+        masters.sort_by(|a, b| {
+            self.percent_above_average(b).abs().total_cmp(&self.percent_above_average(a).abs())
+        });
         masters
     }
 
@@ -104,7 +106,7 @@ impl Summary<'_> {
         }
         let furthest = self.by_deviation()[0];
         let name = &furthest.name;
-        let excess = self.excess(furthest);
+        let excess = self.percent_above_average(furthest);
         let off = format!("{:.*}%", usize::from(excess.abs() < 10.0), excess.abs());
         if self.is_balanced() {
             let text = tr!(
@@ -155,7 +157,7 @@ impl Summary<'_> {
             }
             row.push(grouped(master.keys).into());
             row.push(grouped(master.bytes).into());
-            row.push(format!("{:+.1}%", self.excess(master)).into());
+            row.push(format!("{:+.1}%", self.percent_above_average(master)).into());
             if report.is_verbose() {
                 row.push(format!("{:.3}", master.against_share).into());
             } else {
@@ -234,7 +236,7 @@ impl Summary<'_> {
             report.text(tr!(
                 "{verdict} (chi-square {chi_square:.0}, 16,383 degrees of freedom, p {}).",
                 "{verdict}（卡方值 {chi_square:.0}，自由度 16,383，p {}）。",
-                p_text(p)
+                format_p_value(p)
             ));
         }
         report.blank();
@@ -242,7 +244,7 @@ impl Summary<'_> {
         report.aside(heat::legend());
     }
 
-    fn list_sizes(&self, report: &mut Report) {
+    fn list_cluster_sizes(&self, report: &mut Report) {
         report.heading(tr!("Other numbers of masters", "其他主节点数量"));
         let titles = [
             tr!("masters", "主节点数"),
@@ -266,13 +268,13 @@ impl Summary<'_> {
         let balance = &self.list.balance;
         report.blank();
         if !balance.plan.reached
-            && let Some(reason) = self.heavy_slot()
+            && let Some(reason) = self.describe_overloaded_slot()
         {
             report.text(reason);
             return;
         }
         if report.is_verbose() || !balance.redis_cli.reached {
-            report.text(self.outcome(&balance.plan));
+            report.text(self.describe_plan(&balance.plan));
         }
         if report.is_verbose() {
             self.list_cheapest_moves(report);
@@ -292,7 +294,7 @@ impl Summary<'_> {
                 "redis-cli 只会迁移主节点编号最小的槽，因此需要另一套方案。"
             ));
         }
-        report.text(self.outcome(&balance.redis_cli));
+        report.text(self.describe_plan(&balance.redis_cli));
         if report.is_verbose() || balance.commands.len() <= MAX_COMMANDS {
             for command in &balance.commands {
                 report.command(command);
@@ -300,9 +302,9 @@ impl Summary<'_> {
         }
     }
 
-    fn outcome(&self, plan: &MovesReport) -> String {
+    fn describe_plan(&self, plan: &MovesReport) -> String {
         let slots = counted(plan.slots, "slot", "个槽");
-        let load = self.amount(plan.moved);
+        let load = self.format_load(plan.moved);
         let threshold = self.list.balance.threshold_percent;
         if plan.reached {
             tr!(
@@ -333,13 +335,13 @@ impl Summary<'_> {
             table.row([&row.from, &row.to, &load, &count, &row.slots]);
         }
         report.table(table);
-        let least = self.amount(plan.at_least);
+        let least = self.format_load(plan.at_least);
         report.aside(tr!("Any plan moves at least {least}.", "任何方案都至少要迁移 {least}。"));
         report.blank();
     }
 
     /// Describes the fullest slot if its load alone is more than one master is allowed to carry.
-    fn heavy_slot(&self) -> Option<String> {
+    fn describe_overloaded_slot(&self) -> Option<String> {
         let loads = self.load_per_slot();
         let (slot, &load) = (0_u16..).zip(loads).max_by_key(|(_, load)| **load)?;
         let total: u64 = loads.iter().sum();
@@ -366,7 +368,7 @@ impl Summary<'_> {
     }
 }
 
-fn p_text(p: f64) -> String {
+fn format_p_value(p: f64) -> String {
     if p < 1e-15 {
         "< 1e-15".into()
     } else if p < 0.001 {

@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::{ops::RangeInclusive, path::PathBuf, process::ExitCode, sync::Mutex};
 
-use super::{Format, finish, lab, output, part, progress, stop_on_ctrl_c};
+use super::{Format, finish, format_progress, lab, output, progress_bar, stop_on_ctrl_c};
 use crate::base::{Lang, tr};
 use crate::fidelity::compare::{Options, compare};
 use crate::fidelity::real::{Subject, servers::Ports, servers::Program, trial};
@@ -111,7 +111,7 @@ pub struct VerifyArgs {
     format: Format,
 }
 
-fn read_ports(text: &str) -> Result<RangeInclusive<u16>, String> {
+fn parse_ports(text: &str) -> Result<RangeInclusive<u16>, String> {
     let port = |text: &str| text.parse().ok().filter(|port| (1024..=55_535).contains(port));
     let range = text.split_once("..").and_then(|(first, last)| Some(port(first)?..=port(last)?));
     range.filter(|range| (1..=10_000).contains(&range.len())).ok_or_else(|| {
@@ -129,7 +129,7 @@ pub fn run(args: &VerifyArgs) -> ExitCode {
 fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
     let source = scenario::source(&args.file).map_err(|d| d.to_string())?;
     let scenario = scenario::load_with(&args.file, &args.set)?;
-    super::note_ignored(&scenario);
+    super::note_ignored_directives(&scenario);
     if args.compare.is_some() {
         let repeat = recording::Replay {
             trials: args.simulated,
@@ -192,9 +192,9 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
     };
     let simulated = try_par_map(args.simulated as usize, simulate)?;
     let simulated: Vec<TrialRow> = simulated.into_iter().flatten().collect();
-    let real = real_trials(args, &subject, done, store.as_ref(), &stop)?;
+    let real = run_real_trials(args, &subject, done, store.as_ref(), &stop)?;
     if is_stopped() {
-        let done = part(real.len() as u64, args.trials);
+        let done = format_progress(real.len() as u64, args.trials);
         let mut message = tr!(
             "stopped after {done} real trials, without a verdict",
             "已停止，完成了 {done} 次真实试验，没有结论"
@@ -223,7 +223,7 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
 /// Runs the remaining trials on real servers, `--jobs` at a time. Failed trials are reported and
 /// discarded. Stops early if `stop` is set, or if at least three trials have failed and failures
 /// outnumber successes.
-fn real_trials(
+fn run_real_trials(
     args: &VerifyArgs,
     subject: &Subject,
     mut rows: Vec<TrialRow>,
@@ -231,7 +231,7 @@ fn real_trials(
     stop: &AtomicBool,
 ) -> Result<Vec<TrialRow>, String> {
     let todo: Vec<u64> = (0..args.trials).filter(|i| rows.iter().all(|r| r.trial != *i)).collect();
-    let bar = progress(args.trials, &tr!("real trials", "次真实试验"));
+    let bar = progress_bar(args.trials, &tr!("real trials", "次真实试验"));
     bar.inc(rows.len() as u64);
     let next = AtomicU64::new(0);
     let results: Mutex<(Vec<TrialRow>, Vec<String>)> = Mutex::default();

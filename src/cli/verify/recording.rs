@@ -6,7 +6,7 @@ use std::{path::Path, process::ExitCode, sync::Arc};
 
 use crate::base::{Lang, tr};
 use crate::cli::lab::Format;
-use crate::cli::{Job, output, part};
+use crate::cli::{Job, format_progress, output};
 use crate::fidelity::cluster::{SCENARIOS, Setup, Trial};
 use crate::fidelity::compare::{Comparison, Options, compare_recording};
 use crate::fidelity::report::{text, write_comparison};
@@ -59,11 +59,11 @@ impl Replay<'_> {
             Arc::make_mut(&mut scenario.plan).follow(version);
         }
         let job = Job::new(self.trials, &tr!("trials", "次试验"));
-        let rows = self.trials(&scenario, &oracle.scenario, recording.as_ref(), &job);
+        let rows = self.run_trials(&scenario, &oracle.scenario, recording.as_ref(), &job);
         job.bar.finish_and_clear();
         let rows = rows?;
         if job.is_stopped() {
-            let done = part(rows.len() as u64, self.trials);
+            let done = format_progress(rows.len() as u64, self.trials);
             output::warn(tr!(
                 "stopped after {done} trials, without a verdict",
                 "已停止，完成了 {done} 次试验，没有结论"
@@ -75,7 +75,7 @@ impl Replay<'_> {
 
     /// Runs the trials. In cluster scenarios, several trials share a cluster, as they do in a
     /// recorder job.
-    fn trials(
+    fn run_trials(
         &self,
         scenario: &Scenario,
         name: &str,
@@ -103,14 +103,14 @@ impl Replay<'_> {
             if let Some(recording) = recording {
                 setup.adopt(recording);
             }
-            return self.separate_trials(job, |k, seed| setup.trial(k, seed));
+            return self.run_separate_trials(job, |k, seed| setup.trial(k, seed));
         }
         if of_replication {
             let mut setup = replication::Setup::new(name, scenario.plan.clone());
             if let Some(recording) = recording {
                 setup.adopt(recording);
             }
-            return self.separate_trials(job, |k, seed| setup.trial(k, seed));
+            return self.run_separate_trials(job, |k, seed| setup.trial(k, seed));
         }
         let mut setup = Setup::new(name, scenario.plan.clone());
         let mut jobs = 1;
@@ -152,12 +152,12 @@ impl Replay<'_> {
             trials.extend(more);
         }
         trials.truncate(self.trials as usize);
-        Ok(trials.into_iter().map(row).collect())
+        Ok(trials.into_iter().map(trial_row).collect())
     }
 
     /// Runs each trial on its own deployment. `trial` receives the index and the seed of a trial,
     /// and returns `None` if the deployment did not start.
-    fn separate_trials(
+    fn run_separate_trials(
         &self,
         job: &Job,
         trial: impl Fn(u64, u64) -> Option<Trial> + Sync,
@@ -176,7 +176,7 @@ impl Replay<'_> {
                 "在这些参数下没有部署启动成功"
             ));
         }
-        Ok(trials.into_iter().map(row).collect())
+        Ok(trials.into_iter().map(trial_row).collect())
     }
 
     fn print(
@@ -205,11 +205,11 @@ impl Replay<'_> {
                 output::show(&report)
             }
             (Format::Json, Some(comparison)) => output::json(comparison),
-            (Format::Json, None) => output::json_by(|out| {
+            (Format::Json, None) => output::stream_json(|out| {
                 rows::write_json(out, rows, &summary)?;
                 writeln!(out)
             }),
-            (Format::Jsonl, _) => output::json_by(|out| rows::write_json_lines(out, rows)),
+            (Format::Jsonl, _) => output::stream_json(|out| rows::write_json_lines(out, rows)),
             (Format::Csv, _) => output::print(|out| rows::write_csv(out, rows)),
         };
         if let (Some(path), Some(comparison), Some(recording)) =
@@ -230,7 +230,7 @@ impl Replay<'_> {
     }
 }
 
-fn row(trial: Trial) -> TrialRow {
+fn trial_row(trial: Trial) -> TrialRow {
     TrialRow {
         trial: trial.number,
         seed: trial.seed,

@@ -8,8 +8,10 @@ use serde_json::{Value, json};
 use super::present::{self, CurrentState};
 use super::report::{Doubles, Repair, Summary};
 use super::rows::{CLASSES, FailedUnit, FailureRow, Noun};
-use super::{Format, Input, Job, MAX_MOVES, WhatIfArgs, already_down, conclude, one_error, output};
-use super::{outage_json, rules, start_job};
+use super::{
+    Format, Input, Job, MAX_MOVES, WhatIfArgs, already_down_note, conclude, join_errors, output,
+};
+use super::{outage_json, start_job, version_json};
 use crate::base::{Dur, tr};
 use crate::production::what_if::grow::{add_host, add_masters};
 use crate::production::what_if::procedure::Rehearsed;
@@ -43,10 +45,10 @@ struct Advice {
     /// of the masters.
     needs_host: bool,
     /// Number of single points of failure before and after the commands.
-    fatal: (usize, usize),
+    fatal_counts: (usize, usize),
     /// The number of former single points of failure that were simulated after applying the
     /// commands, and the number of those runs that ended with all slots served.
-    proof: (usize, usize),
+    confirmed: (usize, usize),
     /// The node, host, rack or zone whose temporary failure creates the most new single points of
     /// failure, followed by the first of those and their count.
     relapse: Option<(Unit, Unit, usize)>,
@@ -57,24 +59,24 @@ pub(super) fn run(
     paste: &Input,
     hosts: Option<&Input>,
 ) -> Result<ExitCode, String> {
-    let read = || Layout::read(&paste.name, paste.text.as_bytes()).map_err(one_error);
-    let mut layout = match args.format.read(read) {
+    let read = || Layout::read(&paste.name, paste.text.as_bytes()).map_err(join_errors);
+    let mut layout = match args.format.read_localized(read) {
         Ok(layout) => layout,
-        Err(error) => return present::without_layout(args, paste, error),
+        Err(error) => return present::report_without_layout(args, paste, error),
     };
     layout.version = args.version_of(&paste.text);
     if let Some(hosts) = hosts {
-        layout = args.format.read(|| placed(layout.clone(), hosts))?;
+        layout = args.format.read_localized(|| with_hosts(layout.clone(), hosts))?;
     }
     let job = start_job();
     let present = CurrentState::of(args, paste, is_master_down(&layout), &job);
     if !present.needs_survey(args) {
-        return present.show_alone(args, &job);
+        return present.show_without_survey(args, &job);
     }
     let mut survey = Survey::new(&layout, !args.single, &job);
     survey.simulate(args.node_timeout, args.trials, &job)?;
-    let advice = if present.is_calm() {
-        args.format.lang().scope(|| advice(args, &survey, &job))?
+    let advice = if present.is_healthy() {
+        args.format.lang().scope(|| find_advice(args, &survey, &job))?
     } else {
         Advice::default()
     };
@@ -89,12 +91,12 @@ pub(super) fn run(
     conclude(args, &summary)
 }
 
-fn placed(mut layout: Layout, hosts: &Input) -> Result<Layout, String> {
-    layout.place(&hosts.name, &hosts.text).map_err(one_error)?;
+fn with_hosts(mut layout: Layout, hosts: &Input) -> Result<Layout, String> {
+    layout.place(&hosts.name, &hosts.text).map_err(join_errors)?;
     Ok(layout)
 }
 
-fn failing(layout: &Layout) -> Vec<&str> {
+fn failing_addresses(layout: &Layout) -> Vec<&str> {
     layout.members.iter().filter(|m| m.failing).map(|m| m.addr.as_str()).collect()
 }
 
@@ -104,7 +106,7 @@ fn is_master_down(layout: &Layout) -> bool {
 
 /// Finds changes that remove single points of failure, and rehearses them. Then simulates the
 /// previously fatal failures again.
-fn advice(args: &WhatIfArgs, survey: &Survey<'_>, job: &Job) -> Result<Advice, String> {
+fn find_advice(args: &WhatIfArgs, survey: &Survey<'_>, job: &Job) -> Result<Advice, String> {
     let layout = survey.layout;
     // While a master is down, moving its replica would erase the last copy of its data.
     if is_master_down(layout) {
@@ -140,8 +142,8 @@ fn advice(args: &WhatIfArgs, survey: &Survey<'_>, job: &Job) -> Result<Advice, S
         plan: Some(plan),
         is_rejected: false,
         needs_host,
-        fatal: (before, fatal(&after)),
-        proof: survey.prove(&after, args.node_timeout, job)?,
+        fatal_counts: (before, fatal(&after)),
+        confirmed: survey.prove(&after, args.node_timeout, job)?,
         relapse: relapse(&after, job),
     })
 }
@@ -183,7 +185,7 @@ impl Findings<'_> {
             layout.version,
             Dur::ms(args.node_timeout).rounded()
         );
-        let mut notes = Vec::from_iter(already_down(&failing(layout)));
+        let mut notes = Vec::from_iter(already_down_note(&failing_addresses(layout)));
         notes.extend(Guess::of(&layout.members).map(|guess| guess.note()));
         notes.extend(layout.notes.iter().cloned());
         if !args.single && layout.members.len() > MOST_NODES {
@@ -213,7 +215,7 @@ impl Findings<'_> {
             singles: rows(&survey.singles, usize::MAX),
             doubles: Doubles {
                 counts: Doubles::count(survey.doubles.iter().map(|case| case.toll.class)),
-                worst: rows(&survey.doubles, Doubles::most_rows(args.show)),
+                worst: rows(&survey.doubles, Doubles::max_rows(args.show)),
             },
             repair: self.repair(),
             stopped: self.stopped,
@@ -278,14 +280,14 @@ impl Findings<'_> {
             )
         });
         Repair {
-            needs,
+            requirements: needs,
             plan: advice.plan.as_ref(),
             is_rejected: advice.is_rejected,
-            fatal: advice.fatal,
-            proof: advice.proof,
+            fatal_counts: advice.fatal_counts,
+            confirmed: advice.confirmed,
             holds_after_failover: after_failover.is_none(),
             after_failover,
-            dead_end: tr!(
+            no_repair_message: tr!(
                 "Moving roles or replicas does not help. The cluster needs more hosts or replicas.",
                 "调换角色或从节点都无济于事。集群需要更多的主机或从节点。"
             ),
@@ -296,27 +298,27 @@ impl Findings<'_> {
         let advice = &self.advice;
         let layout = self.survey.layout;
         let mut notes = self.present.json_notes();
-        notes.extend(already_down(&failing(layout)));
+        notes.extend(already_down_note(&failing_addresses(layout)));
         notes.extend(Guess::of(&layout.members).map(|guess| guess.json_note()));
         notes.extend(layout.notes.iter().cloned());
         JsonReport {
             present: self.present.json(),
-            already_failing: failing(layout),
+            already_failing: failing_addresses(layout),
             plan: Rehearsed::json(advice.plan.as_ref()),
             double: Cases(self, &self.survey.doubles),
             extract: self.survey.takes_extracts().then_some(true),
             node_timeout_ms: self.args.node_timeout,
             nodes: self.survey.layout.members.len(),
             notes,
-            proof: json!({"losses": advice.proof.0, "served_again": advice.proof.1}),
-            rules: rules(self.survey.layout.version),
+            proof: json!({"losses": advice.confirmed.0, "served_again": advice.confirmed.1}),
+            rules: version_json(self.survey.layout.version),
             single: Cases(self, &self.survey.singles),
             stopped: self.stopped.map(|(tried, all)| json!({"losses_tried": tried, "losses": all})),
             trials: self.args.trials,
         }
     }
 
-    fn case(&self, case: &Case) -> Value {
+    fn case_json(&self, case: &Case) -> Value {
         let verdict = self.survey.verdict(case);
         let lost = self.survey.lost(case).map(|unit| json!({"kind": unit.kind, "name": unit.name}));
         json!({
@@ -373,6 +375,6 @@ impl Serialize for Cases<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let Cases(findings, cases) = self;
         let ranked = CLASSES.iter().flat_map(|&class| findings.ranked(cases, class, usize::MAX));
-        serializer.collect_seq(ranked.map(|case| findings.case(case)))
+        serializer.collect_seq(ranked.map(|case| findings.case_json(case)))
     }
 }

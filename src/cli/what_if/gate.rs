@@ -1,6 +1,6 @@
 //! The conditions of `slotscope what-if --gate`.
 
-use super::rows::{FailureRow, outage_time};
+use super::rows::{FailureRow, format_outage};
 use crate::base::{Dur, tr};
 use crate::lab::stats::quantile;
 use crate::production::what_if::Class;
@@ -73,25 +73,25 @@ impl Gate {
             (Limit::Outage(q, limit), []) => singles.iter().find_map(|row| {
                 let is_harmless = row.class == Class::Survivable;
                 let ms = if is_harmless { 0.0 } else { quantile(row.outages, q)? };
-                (ms >= limit).then(|| too_long(row, ms))
+                (ms >= limit).then(|| outage_too_long_message(row, ms))
             })?,
         };
-        Some(self.failed(&why))
+        Some(self.failure_message(&why))
     }
 
     /// Returns why a deployment that may lack a master does not meet the condition.
     pub(super) fn failure_in_trouble(&self) -> String {
-        self.failed(&tr!("the deployment is already in trouble", "部署已经出了故障"))
+        self.failure_message(&tr!("the deployment is already in trouble", "部署已经出了故障"))
     }
 
-    fn failed(&self, why: &str) -> String {
+    fn failure_message(&self, why: &str) -> String {
         tr!("gate `{}` failed: {why}", "未通过 `{}` 检查：{why}", self.text)
     }
 }
 
-fn too_long(row: &FailureRow<'_>, ms: f64) -> String {
+fn outage_too_long_message(row: &FailureRow<'_>, ms: f64) -> String {
     let title = row.title();
-    match outage_time(ms) {
+    match format_outage(ms) {
         Some(time) => tr!(
             "the outage after the failure of {title} is {time}",
             "{title} 故障后的不可用时间为 {time}"

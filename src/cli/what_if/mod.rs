@@ -9,7 +9,7 @@ use std::process::ExitCode;
 
 use serde_json::{Value, json};
 
-use super::{Format, Job, finish, milliseconds, one_error, output, read_paste};
+use super::{Format, Job, finish, join_errors, output, parse_milliseconds, read_paste};
 use crate::base::tr;
 use crate::explain::summary::some_names;
 use crate::files::check_writable;
@@ -145,8 +145,8 @@ const NODE_TIMEOUTS_MS: RangeInclusive<u64> = 100..=600_000;
 /// commands.
 const MAX_MOVES: usize = 200;
 
-fn node_timeout(text: &str) -> Result<u64, String> {
-    let ms = milliseconds(text)?;
+fn parse_node_timeout(text: &str) -> Result<u64, String> {
+    let ms = parse_milliseconds(text)?;
     if !NODE_TIMEOUTS_MS.contains(&ms) {
         return Err(tr!(
             "the timeout must be between 100 ms and 10 min",
@@ -168,7 +168,7 @@ impl Input {
     }
 
     /// Reads the replies from a file, or asks the deployment if NODES is a URL.
-    fn replies(args: &WhatIfArgs) -> Result<Input, String> {
+    fn read_or_collect(args: &WhatIfArgs) -> Result<Input, String> {
         let path = args.nodes.clone().unwrap_or_default();
         let name = path.to_string_lossy();
         if name.contains("://") {
@@ -233,7 +233,7 @@ fn try_run(args: &WhatIfArgs) -> Result<ExitCode, String> {
     if let Some(path) = &args.save {
         check_writable(path)?;
     }
-    let paste = Input::replies(args)?;
+    let paste = Input::read_or_collect(args)?;
     let node_timeout = args.given_node_timeout.or_else(|| paste.node_timeout());
     let args =
         &WhatIfArgs { node_timeout: node_timeout.unwrap_or(NODE_TIMEOUT_MS), ..args.clone() };
@@ -274,7 +274,7 @@ fn conclude(args: &WhatIfArgs, summary: &Summary<'_>) -> Result<ExitCode, String
 }
 
 /// Returns the note about processes that the survey treats as lost, if there are any.
-fn already_down(names: &[&str]) -> Option<String> {
+fn already_down_note(names: &[&str]) -> Option<String> {
     if names.is_empty() {
         return None;
     }
@@ -283,7 +283,7 @@ fn already_down(names: &[&str]) -> Option<String> {
 }
 
 /// Returns the simulated version for JSON.
-fn rules(version: Version) -> String {
+fn version_json(version: Version) -> String {
     version.name().trim_start_matches("redis-").into()
 }
 

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{Format, Input, Job, WhatIfArgs, output, rules, start_job};
+use super::{Format, Input, Job, WhatIfArgs, output, start_job, version_json};
 use crate::base::tr;
 use crate::files::{shell_quote, write_whole};
 use crate::production::evidence::{Evidence, Witness};
@@ -54,7 +54,7 @@ impl CurrentState {
     }
 
     /// Returns whether nothing is known to be wrong, so that the deployment may be rearranged.
-    pub fn is_calm(&self) -> bool {
+    pub fn is_healthy(&self) -> bool {
         self.trouble.is_none() && !self.lacks_master
     }
 
@@ -103,13 +103,13 @@ impl CurrentState {
         let mut notes = vec![trouble.verdict()];
         notes.extend(trouble.facts());
         notes.extend(
-            trouble.json()["advice"]["plans"].as_array().into_iter().flatten().map(headline),
+            trouble.json()["advice"]["plans"].as_array().into_iter().flatten().map(plan_headline),
         );
         notes
     }
 
     /// Prints a report that has no survey.
-    pub fn show_alone(&self, args: &WhatIfArgs, job: &Job) -> Result<ExitCode, String> {
+    pub fn show_without_survey(&self, args: &WhatIfArgs, job: &Job) -> Result<ExitCode, String> {
         job.bar.finish_and_clear();
         self.show()?;
         self.conclude(args, Vec::new(), false, None)
@@ -174,7 +174,7 @@ impl CurrentState {
 
 /// Reports the trouble that a text shows, although it does not describe a whole deployment.
 /// `error` says what it lacks, and is returned if there is no trouble.
-pub(super) fn without_layout(
+pub(super) fn report_without_layout(
     args: &WhatIfArgs,
     paste: &Input,
     error: String,
@@ -193,7 +193,7 @@ pub(super) fn without_layout(
             let down = if has_sentinels { "already_down" } else { "already_failing" };
             page[down] = json!(trouble.failing());
             page["notes"] = json!(present.json_notes());
-            page["rules"] = json!(rules(args.version_of(&paste.text)));
+            page["rules"] = json!(version_json(args.version_of(&paste.text)));
             page
         }))?;
     } else {
@@ -216,7 +216,7 @@ fn names_several_masters(witness: &Witness) -> bool {
 }
 
 /// Summarises the JSON of a plan in one sentence.
-fn headline(plan: &Value) -> String {
+fn plan_headline(plan: &Value) -> String {
     let clauses = plan["summary"].as_array().into_iter().flatten().filter_map(Value::as_str);
     let mut summary = Vec::from_iter(clauses).join(", then ");
     if summary.is_empty() {

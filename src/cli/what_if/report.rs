@@ -1,9 +1,9 @@
 //! The report of `slotscope what-if`, which is the same for clusters and for Sentinel.
 
 use super::present::CurrentState;
-use super::rows::{CLASSES, FailureRow, detailed, grouped_singles};
+use super::rows::{CLASSES, FailureRow, detailed_table, grouped_singles_table};
 use crate::base::tr;
-use crate::cli::{output, part};
+use crate::cli::{format_progress, output};
 use crate::production::what_if::Class;
 use crate::production::what_if::procedure::Rehearsed;
 use crate::report::{Report, Tone, counted, grouped};
@@ -38,7 +38,7 @@ pub(super) struct Doubles<'a> {
 }
 
 impl Doubles<'_> {
-    pub fn most_rows(show: Option<usize>) -> usize {
+    pub fn max_rows(show: Option<usize>) -> usize {
         show.unwrap_or(VERBOSE_ROWS)
     }
 
@@ -51,19 +51,19 @@ impl Doubles<'_> {
 /// The changes that remove single points of failure.
 pub(super) struct Repair<'a> {
     /// Sentences that say what the deployment lacks.
-    pub needs: Vec<String>,
+    pub requirements: Vec<String>,
     pub plan: Option<&'a Rehearsed>,
     /// Whether changes were found, but their rehearsal failed.
     pub is_rejected: bool,
     /// Number of single points of failure before and after the changes.
-    pub fatal: (usize, usize),
+    pub fatal_counts: (usize, usize),
     /// How many of the fatal failures were simulated with the changes, and how many were survived.
-    pub proof: (usize, usize),
+    pub confirmed: (usize, usize),
     pub holds_after_failover: bool,
     /// The risk that remains once a failover has changed the roles.
     pub after_failover: Option<String>,
     /// What to say if no change helps.
-    pub dead_end: String,
+    pub no_repair_message: String,
 }
 
 impl Summary<'_> {
@@ -76,12 +76,12 @@ impl Summary<'_> {
             self.add_verdict(&mut report);
         }
         if let Some((tried, all)) = self.stopped {
-            let part = part(tried, all);
+            let part = format_progress(tried, all);
             report.warning(tr!("stopped after {part} failures", "已中断，只检查了 {part} 种故障"));
         }
         if report.is_verbose() {
             report.aside(&self.deployment);
-            self.add_all_failures(&mut report, Doubles::most_rows(show));
+            self.add_all_failures(&mut report, Doubles::max_rows(show));
         } else if present.has_trouble() {
             report.notes(&self.notes);
             report.aside(tr!("Each failure: -v", "逐项查看：-v"));
@@ -89,7 +89,11 @@ impl Summary<'_> {
         } else {
             report.aside(&self.deployment);
             report.blank();
-            report.table(grouped_singles(&self.singles, self.hosts, show.unwrap_or(DEFAULT_ROWS)));
+            report.table(grouped_singles_table(
+                &self.singles,
+                self.hosts,
+                show.unwrap_or(DEFAULT_ROWS),
+            ));
             report.blank();
             if let Some(doubles) = doubles_sentence(self.doubles.counts) {
                 report.text(doubles);
@@ -97,7 +101,7 @@ impl Summary<'_> {
         }
         report.notes(&self.notes);
         report.blank();
-        if present.is_calm() {
+        if present.is_healthy() {
             self.add_repair(&mut report);
         }
         report.blank();
@@ -112,16 +116,17 @@ impl Summary<'_> {
         report
     }
 
-    fn fatal(&self) -> Vec<&FailureRow<'_>> {
+    fn fatal_rows(&self) -> Vec<&FailureRow<'_>> {
         self.singles.iter().filter(|row| row.class == Class::Fatal).collect()
     }
 
     fn add_verdict(&self, report: &mut Report) {
         let subject = &self.subject;
-        let fatal = self.fatal();
+        let fatal = self.fatal_rows();
         let certain = fatal.iter().filter(|row| row.guessed.is_none()).count();
         let Some(worst) = fatal.iter().min_by_key(|row| row.guessed.is_some()) else {
-            let (tone, verdict) = match self.singles.iter().find(|row| row.unrecovered() > 0) {
+            let (tone, verdict) = match self.singles.iter().find(|row| row.unrecovered_trials() > 0)
+            {
                 Some(row) => (
                     Tone::Warning,
                     tr!(
@@ -183,17 +188,17 @@ impl Summary<'_> {
                 "{}：{fatal} 种致命，{outage} 种短暂不可用，{harmless} 种无害",
                 counted(all, en, zh)
             ));
-            report.table(detailed(rows, counts, most));
+            report.table(detailed_table(rows, counts, most));
         }
         report.blank();
     }
 
     fn add_repair(&self, report: &mut Report) {
         let repair = &self.repair;
-        if self.fatal().is_empty() && repair.needs.is_empty() {
+        if self.fatal_rows().is_empty() && repair.requirements.is_empty() {
             return;
         }
-        for sentence in &repair.needs {
+        for sentence in &repair.requirements {
             report.text(sentence);
         }
         let Some(plan) = repair.plan else {
@@ -210,8 +215,8 @@ impl Summary<'_> {
             return;
         }
         report.blank();
-        let mut sentences = Vec::from_iter(self.proof());
-        if repair.holds_after_failover && repair.proof.0 == repair.proof.1 {
+        let mut sentences = Vec::from_iter(self.confirmation());
+        if repair.holds_after_failover && repair.confirmed.0 == repair.confirmed.1 {
             sentences.push(tr!(
                 "No new single point of failure appears after a failover.",
                 "故障转移之后也不会出现新的单点。"
@@ -230,14 +235,14 @@ impl Summary<'_> {
                 "有些改动会有帮助，但对应的脚本没有通过演练，因此不予显示。"
             )
         } else {
-            self.repair.dead_end.clone()
+            self.repair.no_repair_message.clone()
         }
     }
 
-    fn proof(&self) -> Option<String> {
+    fn confirmation(&self) -> Option<String> {
         let subject = &self.subject;
-        let (tried, survived) = self.repair.proof;
-        let failures = match self.fatal()[..] {
+        let (tried, survived) = self.repair.confirmed;
+        let failures = match self.fatal_rows()[..] {
             _ if tried == 0 => return None,
             [only] if survived == 1 => tr!("the failure of {}", "{} 的故障", only.title()),
             ref fatal if survived == fatal.len() => tr!("each of these failures", "上述每一种故障"),
@@ -260,7 +265,7 @@ impl Repair<'_> {
             1 => (tr!("This change", "这项改动"), "s"),
             count => (tr!("These {count} changes", "这 {count} 项改动"), ""),
         };
-        match self.fatal {
+        match self.fatal_counts {
             (0, 0) => tr!("{changes} reduce{s} that risk:", "{changes}可以降低这种风险："),
             (1, 0) => tr!(
                 "{changes} remove{s} the only single point of failure:",

@@ -83,7 +83,7 @@ pub(super) struct FailureRow<'a> {
 }
 
 /// Formats a simulated outage. `None` if it never ended.
-pub(super) fn outage_time(ms: f64) -> Option<String> {
+pub(super) fn format_outage(ms: f64) -> Option<String> {
     (ms != f64::MAX).then(|| Dur((ms * 1000.0) as u64).rounded())
 }
 
@@ -96,13 +96,13 @@ impl FailureRow<'_> {
     }
 
     /// Returns the number of trials in which the outage never ended.
-    pub fn unrecovered(&self) -> usize {
+    pub fn unrecovered_trials(&self) -> usize {
         self.outages.iter().filter(|ms| **ms == f64::MAX).count()
     }
 
     fn outage(&self) -> Option<String> {
-        let [median, p99] = [0.5, 0.99].map(|q| quantile(self.outages, q).and_then(outage_time));
-        let unrecovered = self.unrecovered();
+        let [median, p99] = [0.5, 0.99].map(|q| quantile(self.outages, q).and_then(format_outage));
+        let unrecovered = self.unrecovered_trials();
         if unrecovered > 0 {
             let trials = counted(self.outages.len(), "trial", "次试验");
             return Some(tr!(
@@ -150,7 +150,7 @@ fn new_table() -> Table {
     Table::new(["", "", ""].map(Column::left))
 }
 
-fn add_rest(table: &mut Table, class: Class, count: usize) {
+fn add_overflow_row(table: &mut Table, class: Class, count: usize) {
     if count > 0 {
         let more = tr!("and {} more", "另有 {} 种", grouped(count));
         table.row([label(class), Cell::new(Tone::Dim, more)]);
@@ -158,20 +158,20 @@ fn add_rest(table: &mut Table, class: Class, count: usize) {
 }
 
 /// Lists up to `most` failures of each class. `counts` has the number of all failures in each.
-pub(super) fn detailed(rows: &[FailureRow<'_>], counts: [usize; 3], most: usize) -> Table {
+pub(super) fn detailed_table(rows: &[FailureRow<'_>], counts: [usize; 3], most: usize) -> Table {
     let mut table = new_table();
     for (class, count) in CLASSES.into_iter().zip(counts) {
         for row in rows.iter().filter(|row| row.class == class).take(most) {
             table.row([label(class), row.title().into(), row.effect(&row.reason.specific).into()]);
         }
-        add_rest(&mut table, class, count.saturating_sub(most));
+        add_overflow_row(&mut table, class, count.saturating_sub(most));
     }
     table
 }
 
 /// Lists single failures with one row for all that have the same effect, and up to `most` rows for
 /// each class. `hosts` is the number of hosts, including those with only one node.
-pub(super) fn grouped_singles(rows: &[FailureRow<'_>], hosts: usize, most: usize) -> Table {
+pub(super) fn grouped_singles_table(rows: &[FailureRow<'_>], hosts: usize, most: usize) -> Table {
     let mut table = new_table();
     for class in CLASSES {
         let mut groups: Vec<(Noun, String, Vec<&FailureRow<'_>>)> = Vec::new();
@@ -194,7 +194,11 @@ pub(super) fn grouped_singles(rows: &[FailureRow<'_>], hosts: usize, most: usize
             };
             table.row([label(class), group_title(*noun, members, all).into(), effect.into()]);
         }
-        add_rest(&mut table, class, groups.iter().skip(most).map(|group| group.2.len()).sum());
+        add_overflow_row(
+            &mut table,
+            class,
+            groups.iter().skip(most).map(|group| group.2.len()).sum(),
+        );
     }
     table
 }

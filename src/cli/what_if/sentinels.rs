@@ -7,8 +7,10 @@ use serde_json::{Value, json};
 use super::present::{self, CurrentState};
 use super::report::{Doubles, Repair, Summary};
 use super::rows::{CLASSES, FailedUnit, FailureRow, Noun};
-use super::{Format, Input, Job, MAX_MOVES, WhatIfArgs, already_down, conclude, one_error, output};
-use super::{outage_json, rules, start_job};
+use super::{
+    Format, Input, Job, MAX_MOVES, WhatIfArgs, already_down_note, conclude, join_errors, output,
+};
+use super::{outage_json, start_job, version_json};
 use crate::base::{Dur, tr};
 use crate::lab::parallel::par_map;
 use crate::lab::stats::sorted;
@@ -41,13 +43,13 @@ struct Advice {
     /// Number of single points of failure that remain.
     fatal: usize,
     /// Number of single points of failure after a failover, in the worst case.
-    next: usize,
+    fatal_after_failover: usize,
     /// The number of fatal failures that the changes fix, and how many of those left a writable
     /// master in simulation.
-    proof: (usize, usize),
+    confirmed: (usize, usize),
     /// The number of simulations that took down the new master's host, rack or zone after a
     /// failover, and how many of those ended with a writable master.
-    next_proof: (usize, usize),
+    confirmed_after_failover: (usize, usize),
 }
 
 pub(super) fn run(
@@ -56,14 +58,14 @@ pub(super) fn run(
     hosts: Option<&Input>,
 ) -> Result<ExitCode, String> {
     let lang = args.format.lang();
-    let read = || Watch::read_asked(&paste.name, &paste.text).map_err(one_error);
-    let (mut watch, asked) = match args.format.read(read) {
+    let read = || Watch::read_asked(&paste.name, &paste.text).map_err(join_errors);
+    let (mut watch, asked) = match args.format.read_localized(read) {
         Ok(read) => read,
-        Err(error) => return present::without_layout(args, paste, error),
+        Err(error) => return present::report_without_layout(args, paste, error),
     };
     watch.version = args.version_of(&paste.text);
     if let Some(hosts) = hosts {
-        watch = args.format.read(|| placed(watch.clone(), hosts))?;
+        watch = args.format.read_localized(|| with_hosts(watch.clone(), hosts))?;
     }
     if args.node_timeout != super::NODE_TIMEOUT_MS {
         output::warn(tr!(
@@ -74,7 +76,7 @@ pub(super) fn run(
     let job = start_job();
     let present = CurrentState::of(args, paste, watch.is_master_down(), &job);
     if !present.needs_survey(args) {
-        return present.show_alone(args, &job);
+        return present.show_without_survey(args, &job);
     }
     let down = watch.down();
     let unplaced = watch.unplaced();
@@ -115,8 +117,8 @@ pub(super) fn run(
         case.outages = outages;
     }
     job.bar.finish_and_clear();
-    let advice = if job.goes_on() && present.is_calm() {
-        lang.scope(|| advice(&watch, asked.as_ref(), &job))
+    let advice = if job.goes_on() && present.is_healthy() {
+        lang.scope(|| find_advice(&watch, asked.as_ref(), &job))
     } else {
         no_advice(&watch)
     };
@@ -137,17 +139,17 @@ pub(super) fn run(
     conclude(args, &summary)
 }
 
-fn placed(mut watch: Watch, hosts: &Input) -> Result<Watch, String> {
-    watch.place(&hosts.name, &hosts.text).map_err(one_error)?;
+fn with_hosts(mut watch: Watch, hosts: &Input) -> Result<Watch, String> {
+    watch.place(&hosts.name, &hosts.text).map_err(join_errors)?;
     Ok(watch)
 }
 
-fn failing(watch: &Watch) -> Vec<&str> {
+fn failing_addresses(watch: &Watch) -> Vec<&str> {
     watch.processes.iter().filter(|p| p.down).map(|p| p.addr.as_str()).collect()
 }
 
 /// Finds changes that remove single points of failure, and rehearses them.
-fn advice(watch: &Watch, asked: Option<&Address>, job: &Job) -> Advice {
+fn find_advice(watch: &Watch, asked: Option<&Address>, job: &Job) -> Advice {
     let (changes, after) = repair(watch, MAX_MOVES);
     if changes.is_empty() {
         return no_advice(watch);
@@ -159,14 +161,18 @@ fn advice(watch: &Watch, asked: Option<&Address>, job: &Job) -> Advice {
         plan: Some(plan),
         is_rejected: false,
         fatal: fatal(&after),
-        next: fatal_after_failover(&after),
-        proof: prove(watch, &after, 1),
-        next_proof: prove_next(&after, 1),
+        fatal_after_failover: fatal_after_failover(&after),
+        confirmed: prove(watch, &after, 1),
+        confirmed_after_failover: prove_next(&after, 1),
     }
 }
 
 fn no_advice(watch: &Watch) -> Advice {
-    Advice { fatal: fatal(watch), next: fatal_after_failover(watch), ..Advice::default() }
+    Advice {
+        fatal: fatal(watch),
+        fatal_after_failover: fatal_after_failover(watch),
+        ..Advice::default()
+    }
 }
 
 /// Returns the number of single points of failure after the least fortunate failover.
@@ -198,7 +204,7 @@ impl Findings<'_> {
             Dur::ms(watch.down_after_ms.max(0) as u64).rounded(),
             watch.version
         );
-        let mut notes = Vec::from_iter(already_down(&failing(watch)));
+        let mut notes = Vec::from_iter(already_down_note(&failing_addresses(watch)));
         if !watch.unplaced().is_empty() {
             notes.push(tr!(
                 "The host of the queried sentinel is unknown, so the worst case is assumed. Add \
@@ -219,7 +225,7 @@ impl Findings<'_> {
             singles: self.rows(&self.singles, usize::MAX),
             doubles: Doubles {
                 counts: Doubles::count(self.doubles.iter().map(|case| case.judged.class)),
-                worst: self.rows(&self.doubles, Doubles::most_rows(show)),
+                worst: self.rows(&self.doubles, Doubles::max_rows(show)),
             },
             repair: self.repair(),
             stopped: self.stopped,
@@ -263,16 +269,19 @@ impl Findings<'_> {
             )
         };
         let next = fatal_after_failover(self.watch);
-        let (failovers, served) = advice.next_proof;
+        let (failovers, served) = advice.confirmed_after_failover;
         Repair {
-            needs: if now == 0 && next > 0 { vec![risk(next)] } else { Vec::new() },
+            requirements: if now == 0 && next > 0 { vec![risk(next)] } else { Vec::new() },
             plan: advice.plan.as_ref(),
             is_rejected: advice.is_rejected,
-            fatal: (now, advice.fatal),
-            proof: advice.proof,
-            holds_after_failover: advice.next == 0 && failovers > 0 && served == failovers,
-            after_failover: (advice.next > 0).then(|| risk(advice.next)),
-            dead_end: tr!(
+            fatal_counts: (now, advice.fatal),
+            confirmed: advice.confirmed,
+            holds_after_failover: advice.fatal_after_failover == 0
+                && failovers > 0
+                && served == failovers,
+            after_failover: (advice.fatal_after_failover > 0)
+                .then(|| risk(advice.fatal_after_failover)),
+            no_repair_message: tr!(
                 "Moving processes, or changing roles or the quorum, does not help.",
                 "迁移进程、调换角色或修改 quorum 都无济于事。"
             ),
@@ -282,7 +291,7 @@ impl Findings<'_> {
     fn json(&self) -> Value {
         let Findings { watch, advice, .. } = self;
         let mut notes = self.present.json_notes();
-        notes.extend(already_down(&failing(watch)));
+        notes.extend(already_down_note(&failing_addresses(watch)));
         notes.extend(watch.json_notes());
         let case = |case: &Case| {
             let lost = case.units.iter().map(|unit| json!({"kind": unit.kind, "name": unit.name}));
@@ -303,11 +312,11 @@ impl Findings<'_> {
             "single": self.singles.iter().map(case).collect::<Vec<_>>(),
             "double": self.doubles.iter().map(case).collect::<Vec<_>>(),
             "fatal_after": advice.fatal,
-            "fatal_after_failover": advice.next,
-            "already_down": failing(watch),
+            "fatal_after_failover": advice.fatal_after_failover,
+            "already_down": failing_addresses(watch),
             "notes": notes,
-            "rules": rules(watch.version),
-            "proof": {"losses": advice.proof.0, "served_again": advice.proof.1},
+            "rules": version_json(watch.version),
+            "proof": {"losses": advice.confirmed.0, "served_again": advice.confirmed.1},
         });
         if let Value::Object(fields) = Rehearsed::json(advice.plan.as_ref()) {
             for (name, value) in fields {

@@ -11,7 +11,7 @@ struct Master<'a> {
 }
 
 impl<'a> Master<'a> {
-    fn read(line: &'a str) -> Option<Master<'a>> {
+    fn parse(line: &'a str) -> Option<Master<'a>> {
         let (node, counts) = line.trim().split_once(" -> ")?;
         let mut counts = counts.split(" | ").map(|count| count.split_once(' '));
         let mut next = |unit: &str| {
@@ -27,8 +27,8 @@ impl<'a> Master<'a> {
 /// Returns text that compares the fullest master with the mean. It starts with a full stop, because
 /// it is appended to a sentence. `None` if the output lists fewer than two masters or no keys, or
 /// if the masters' slot counts differ by more than 1%.
-pub fn judgement(text: &str) -> Option<String> {
-    let masters: Vec<Master<'_>> = text.lines().filter_map(Master::read).collect();
+pub fn describe_spread(text: &str) -> Option<String> {
+    let masters: Vec<Master<'_>> = text.lines().filter_map(Master::parse).collect();
     let fullest = masters.iter().max_by_key(|m| m.keys)?;
     let least = masters.iter().map(|m| m.slots).min()?;
     let most = masters.iter().map(|m| m.slots).max()?;

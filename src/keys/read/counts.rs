@@ -12,14 +12,14 @@ pub struct KeyCounts {
     /// Number of empty lines. They are not counted as keys.
     pub empty_lines: u64,
     /// Number of keys that end with a carriage return.
-    pub returns: u64,
+    pub ending_in_cr: u64,
     /// Number of keys that end with a space or a tab.
-    pub blanks: u64,
+    pub ending_in_blank: u64,
     /// Whether all lines end with CR LF. If so, the CR is not part of the keys.
-    pub crlf: bool,
+    pub is_crlf: bool,
     /// 1 if the last key is followed by neither a newline nor a carriage return, otherwise 0.
-    pub(super) open_end: u64,
-    pub odd: OddKeys,
+    pub(super) unterminated: u64,
+    pub odd_keys: OddKeys,
     /// Notes on how the list was interpreted.
     pub notes: Vec<String>,
 }
@@ -29,10 +29,10 @@ impl KeyCounts {
         self.tally.merge(&other.tally);
         self.tags.merge(other.tags);
         self.empty_lines += other.empty_lines;
-        self.returns += other.returns;
-        self.blanks += other.blanks;
-        self.open_end += other.open_end;
-        self.odd.merge(other.odd);
+        self.ending_in_cr += other.ending_in_cr;
+        self.ending_in_blank += other.ending_in_blank;
+        self.unterminated += other.unterminated;
+        self.odd_keys.merge(other.odd_keys);
         self.notes.extend(other.notes);
     }
 
@@ -43,7 +43,7 @@ impl KeyCounts {
 
     pub(super) fn add_long(&mut self, key: LongKey) {
         let load = Load { keys: 1, bytes: key.len as u64 };
-        let (slot, tag) = key.end();
+        let (slot, tag) = key.finish();
         self.tally.add(slot, load);
         if let Some(tag) = &tag {
             self.tags.add(tag, slot, load);
@@ -53,7 +53,7 @@ impl KeyCounts {
     pub fn add(&mut self, key: &[u8], load: Load) {
         let slot = key_slot(key);
         self.tally.add(slot, load);
-        self.odd.add(key);
+        self.odd_keys.add(key);
         if let TagRule::Tag { start, end } = TagRule::of(key) {
             self.tags.add(&key[start..end], slot, load);
         }

@@ -32,7 +32,7 @@ const RDB_TOOLS_WIDTH: usize = 8;
 const COLUMNS_WITHOUT_HEADER: [Option<usize>; 3] = [Some(0), Some(1), Some(2)];
 
 /// Detects the columns of a table. Without a header, they are key, count and bytes.
-pub fn list_shape(start: &[u8]) -> Shape {
+pub fn detect_shape(start: &[u8]) -> Shape {
     let number = |cell: &[u8]| cell.is_empty() || whole_number(cell).is_ok();
     Shape::of(start, &COLUMNS, |row| {
         (2..=3).contains(&row.width()) && row.cells().skip(1).all(number)
@@ -42,8 +42,8 @@ pub fn list_shape(start: &[u8]) -> Shape {
 /// Counts the keys in a CSV table with the columns key, count and bytes. The count defaults to 1,
 /// and bytes to the key's length times the count.
 pub fn count_csv(input: impl Read) -> Result<KeyCounts, InputError> {
-    let (start, input) = super::source::sampled(input)?;
-    let shape = list_shape(&start);
+    let (start, input) = super::source::read_sample(input)?;
+    let shape = detect_shape(&start);
     let mut rows = shape.rows(BufReader::with_capacity(1 << 18, start.as_slice().chain(input)))?;
     let header = shape.header.as_ref();
     let columns = header.map_or(&COLUMNS_WITHOUT_HEADER[..], |h| &h.columns);
@@ -84,8 +84,8 @@ pub fn count_csv(input: impl Read) -> Result<KeyCounts, InputError> {
             short += 1;
             continue;
         };
-        let keys = number(&row, columns[1])?;
-        let bytes = number(&row, columns[2].map(|c| c + extra_cells))?;
+        let keys = parse_number_cell(&row, columns[1])?;
+        let bytes = parse_number_cell(&row, columns[2].map(|c| c + extra_cells))?;
         if is_total(key, keys, bytes, &counted) {
             let what = tr!(
                 "line {} is the total of the lines above it, and is not counted",
@@ -124,8 +124,8 @@ pub fn count_csv(input: impl Read) -> Result<KeyCounts, InputError> {
         "a blank at the start or end counts as part of the key",
         "首尾的空白算作键的一部分"
     )));
-    counted.notes.extend(counted.odd.encoding_note());
-    counted.notes.extend(counted.odd.nul_note());
+    counted.notes.extend(counted.odd_keys.encoding_note());
+    counted.notes.extend(counted.odd_keys.nul_note());
     Ok(counted)
 }
 
@@ -235,7 +235,7 @@ fn check_separators(row: &Row<'_>, has_header: bool) -> Result<(), TableError> {
 }
 
 /// Parses the number in a cell. Returns `None` if the cell is empty.
-fn number(row: &Row<'_>, column: Option<usize>) -> Result<Option<u64>, TableError> {
+fn parse_number_cell(row: &Row<'_>, column: Option<usize>) -> Result<Option<u64>, TableError> {
     let cell = column.and_then(|c| row.get(c)).filter(|cell| !cell.is_empty());
     cell.map(whole_number).transpose().map_err(|what| TableError::Line { line: row.line, what })
 }

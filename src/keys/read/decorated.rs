@@ -6,12 +6,12 @@ use crate::base::tr;
 use crate::keys::display_key;
 
 /// Returns a note about decoration in the start of a list.
-pub fn note(sample: &[u8]) -> Option<String> {
+pub fn decoration_note(sample: &[u8]) -> Option<String> {
     let text = String::from_utf8_lossy(sample);
     let has_keys = |line: &&str| !line.is_empty() && !is_fence(line);
     let lines: Vec<&str> = text.lines().map(str::trim).filter(has_keys).collect();
     let marks: [(String, Vec<&str>); 3] = [
-        (tr!("line numbers", "行号"), numbered(&lines)),
+        (tr!("line numbers", "行号"), numbered_lines(&lines)),
         (
             tr!("bullets", "项目符号"),
             lines.iter().copied().filter(|line| has_bullet(line)).collect(),
@@ -30,7 +30,7 @@ pub fn note(sample: &[u8]) -> Option<String> {
             ));
         }
     }
-    let last = number_block(&lines)?;
+    let last = find_line_number_block(&lines)?;
     Some(tr!(
         "the lines `1` to `{last}` look like line numbers, but count as keys",
         "`1` 到 `{last}` 这些行像是行号，但都算作键"
@@ -54,7 +54,7 @@ fn shortened(line: &str) -> String {
 }
 
 /// Returns the lines whose number is one more or less than that of their neighbour.
-fn numbered<'a>(lines: &[&'a str]) -> Vec<&'a str> {
+fn numbered_lines<'a>(lines: &[&'a str]) -> Vec<&'a str> {
     let numbers: Vec<Option<u32>> = lines.iter().map(|line| leading_number(line)).collect();
     let is_consecutive = |at: usize| match numbers.get(at..at + 2) {
         Some(&[Some(first), Some(second)]) => second.checked_sub(first) == Some(1),
@@ -93,7 +93,7 @@ fn is_wrapped(line: &str) -> bool {
 
 /// Finds the lines 1, 2, 3 and so on that web pages put above or below as many lines of text.
 /// Returns the last number.
-fn number_block(lines: &[&str]) -> Option<usize> {
+fn find_line_number_block(lines: &[&str]) -> Option<usize> {
     let start = lines.iter().position(|line| *line == "1")?;
     let counted = lines[start..].iter().zip(1_usize..).take_while(|(l, n)| l.parse() == Ok(*n));
     let count = counted.count();

@@ -35,7 +35,7 @@ impl Delimiter {
         if self == Delimiter::Null { 0 } else { b'\n' }
     }
 
-    fn without_return(self, key: &[u8]) -> &[u8] {
+    fn strip_cr(self, key: &[u8]) -> &[u8] {
         match key {
             [key @ .., b'\r'] if self == Delimiter::CrLf => key,
             key => key,
@@ -45,15 +45,15 @@ impl Delimiter {
 
 struct BlockReader<R> {
     input: R,
-    end: Delimiter,
+    delimiter: Delimiter,
     /// Bytes that have been read, but belong to the next block.
-    carry: Vec<u8>,
+    leftover: Vec<u8>,
     offset: u64,
-    ended: bool,
+    is_at_eof: bool,
     /// The counts of all keys that are longer than a block.
-    long: KeyCounts,
+    long_keys: KeyCounts,
     /// Like `long`, but with a carriage return at the end of a key counted as part of the key.
-    long_as_is: KeyCounts,
+    long_keys_with_cr: KeyCounts,
 }
 
 impl<R: Read> BlockReader<R> {
@@ -61,25 +61,25 @@ impl<R: Read> BlockReader<R> {
     /// the input.
     fn fill(&mut self, block: &mut Vec<u8>) -> Result<usize, InputError> {
         block.resize(BLOCK_BYTES, 0);
-        let mut used = self.take_carry(block);
-        while !self.ended {
+        let mut used = self.take_leftover(block);
+        while !self.is_at_eof {
             if used < block.len() {
                 used += self.read(&mut block[used..])?;
-            } else if let Some(end) = memrchr(self.end.byte(), block) {
-                self.carry.extend_from_slice(&block[end + 1..]);
+            } else if let Some(end) = memrchr(self.delimiter.byte(), block) {
+                self.leftover.extend_from_slice(&block[end + 1..]);
                 return Ok(end + 1);
             } else {
-                self.long_key(block)?;
-                used = self.take_carry(block);
+                self.count_long_key(block)?;
+                used = self.take_leftover(block);
             }
         }
         Ok(used)
     }
 
-    fn take_carry(&mut self, block: &mut [u8]) -> usize {
-        let used = self.carry.len();
-        block[..used].copy_from_slice(&self.carry);
-        self.carry.clear();
+    fn take_leftover(&mut self, block: &mut [u8]) -> usize {
+        let used = self.leftover.len();
+        block[..used].copy_from_slice(&self.leftover);
+        self.leftover.clear();
         used
     }
 
@@ -90,7 +90,7 @@ impl<R: Read> BlockReader<R> {
                 Err(e) if e.kind() == io::ErrorKind::Interrupted => {}
                 read => {
                     let n = read?;
-                    self.ended = n == 0;
+                    self.is_at_eof = n == 0;
                     self.offset += n as u64;
                     return Ok(n);
                 }
@@ -99,13 +99,13 @@ impl<R: Read> BlockReader<R> {
     }
 
     /// Counts a key that is longer than `block`.
-    fn long_key(&mut self, block: &mut [u8]) -> Result<(), InputError> {
+    fn count_long_key(&mut self, block: &mut [u8]) -> Result<(), InputError> {
         let at = self.offset - block.len() as u64;
         let mut key = LongKey::new();
         let mut used = block.len();
         let end = loop {
-            let end = memchr(self.end.byte(), &block[..used]);
-            if end.is_some() || self.ended {
+            let end = memchr(self.delimiter.byte(), &block[..used]);
+            if end.is_some() || self.is_at_eof {
                 break end.unwrap_or(used);
             }
             // Hold back the last byte, because it may be the carriage return of CR LF.
@@ -114,17 +114,18 @@ impl<R: Read> BlockReader<R> {
             block[0] = block[used - 1];
             used = 1 + self.read(&mut block[1..])?;
         };
-        self.carry.extend_from_slice(block[..used].get(end + 1..).unwrap_or(&[]));
-        if self.end == Delimiter::CrLf {
+        self.leftover.extend_from_slice(block[..used].get(end + 1..).unwrap_or(&[]));
+        if self.delimiter == Delimiter::CrLf {
             let mut as_is = key.clone();
             as_is.add(&block[..end]);
-            self.long_as_is.returns += u64::from(block[..end].ends_with(b"\r"));
-            self.long_as_is.open_end += u64::from(end == used && !block[..end].ends_with(b"\r"));
-            self.long_as_is.add_long(as_is);
+            self.long_keys_with_cr.ending_in_cr += u64::from(block[..end].ends_with(b"\r"));
+            self.long_keys_with_cr.unterminated +=
+                u64::from(end == used && !block[..end].ends_with(b"\r"));
+            self.long_keys_with_cr.add_long(as_is);
         }
-        key.add(self.end.without_return(&block[..end]));
+        key.add(self.delimiter.strip_cr(&block[..end]));
         check_length(key.len, at)?;
-        self.long.add_long(key);
+        self.long_keys.add_long(key);
         Ok(())
     }
 }
@@ -137,15 +138,15 @@ pub fn count_delimited(
 ) -> Result<KeyCounts, InputError> {
     let source = Mutex::new(BlockReader {
         input,
-        end,
-        carry: Vec::new(),
+        delimiter: end,
+        leftover: Vec::new(),
         offset: 0,
-        ended: false,
-        long: KeyCounts::default(),
-        long_as_is: KeyCounts::default(),
+        is_at_eof: false,
+        long_keys: KeyCounts::default(),
+        long_keys_with_cr: KeyCounts::default(),
     });
     let work = || -> Result<[KeyCounts; 2], InputError> {
-        let mut counter = Counter { end, ..Counter::default() };
+        let mut counter = Counter { delimiter: end, ..Counter::default() };
         // Whether all lines end with CR LF is only known at the end, so count the keys with and
         // without the CR.
         let mut as_is = (end == Delimiter::CrLf).then(Counter::default);
@@ -172,21 +173,22 @@ pub fn count_delimited(
         results
     });
     let source = source.into_inner().unwrap_or_else(|e| e.into_inner());
-    let mut all = source.long;
-    let mut as_is = source.long_as_is;
+    let mut all = source.long_keys;
+    let mut as_is = source.long_keys_with_cr;
     for counted in results {
         let [trimmed, literal] = counted?;
         all.merge(trimmed);
         as_is.merge(literal);
     }
-    all.crlf = as_is.returns > 0 && as_is.returns + as_is.open_end == as_is.tally.total().keys;
-    Ok(if end == Delimiter::CrLf && !all.crlf { as_is } else { all })
+    all.is_crlf = as_is.ending_in_cr > 0
+        && as_is.ending_in_cr + as_is.unterminated == as_is.tally.total().keys;
+    Ok(if end == Delimiter::CrLf && !all.is_crlf { as_is } else { all })
 }
 
 #[derive(Default)]
 struct Counter {
     counted: KeyCounts,
-    end: Delimiter,
+    delimiter: Delimiter,
     starts: Vec<u32>,
     ends: Vec<u32>,
     slots: Vec<u16>,
@@ -194,7 +196,7 @@ struct Counter {
 
 impl Counter {
     fn count(&mut self, block: &[u8]) {
-        let kind = self.end;
+        let kind = self.delimiter;
         let delimiter = kind.byte();
         let mut start = 0;
         let ends = memchr_iter(delimiter, block)
@@ -202,15 +204,15 @@ impl Counter {
         for end in ends {
             let next = end + 1;
             let end = match kind {
-                Delimiter::CrLf => start + kind.without_return(&block[start..end]).len(),
+                Delimiter::CrLf => start + kind.strip_cr(&block[start..end]).len(),
                 _ => end,
             };
             if end > start || kind == Delimiter::Null {
                 let last = if end > start { block[end - 1] } else { 0 };
                 let has_return = last == b'\r';
-                self.counted.returns += u64::from(has_return);
-                self.counted.blanks += u64::from(matches!(last, b' ' | b'\t'));
-                self.counted.open_end += u64::from(next > block.len() && !has_return);
+                self.counted.ending_in_cr += u64::from(has_return);
+                self.counted.ending_in_blank += u64::from(matches!(last, b' ' | b'\t'));
+                self.counted.unterminated += u64::from(next > block.len() && !has_return);
                 self.starts.push(start as u32);
                 self.ends.push(end as u32);
                 if self.starts.len() == BATCH {
@@ -233,9 +235,9 @@ impl Counter {
             self.counted.tally.add(slot, Load { keys: 1, bytes: u64::from(end - start) });
         }
         self.count_tags(block, first as usize, last as usize);
-        if !OddKeys::are_absent(&block[first as usize..last as usize]) {
+        if !OddKeys::is_plain_ascii(&block[first as usize..last as usize]) {
             for (&start, &end) in self.starts.iter().zip(&self.ends) {
-                self.counted.odd.add(&block[start as usize..end as usize]);
+                self.counted.odd_keys.add(&block[start as usize..end as usize]);
             }
         }
         self.starts.clear();

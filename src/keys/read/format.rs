@@ -3,7 +3,7 @@
 
 use std::num::NonZeroUsize;
 
-use super::csv::{count_csv, list_shape};
+use super::csv::{count_csv, detect_shape};
 use super::delimited::count_delimited;
 use super::source::KeyList;
 use super::{InputError, KeyCounts, cluster_info, decorated, quoted, rdb, resp, terminal};
@@ -17,51 +17,51 @@ pub fn count(
     csv: bool,
     threads: NonZeroUsize,
 ) -> Result<KeyCounts, InputError> {
-    if rdb::is_dump(list.sample().0) {
-        return rdb::count(list.input());
+    if rdb::is_rdb_file(list.sample().0) {
+        return rdb::count(list.into_reader());
     }
     if !csv {
-        list.end_lines();
+        list.normalize_line_endings();
     }
     let has_array = |line: &[u8]| line.starts_with(b"[\"") || line.trim_ascii_end() == b"[";
     let array_line = list.sample().0.split(|&b| b == b'\n').position(has_array);
     if array_line.is_some() && list.is_pasted() {
-        list.clean();
+        list.strip_paste_noise();
     }
     let (sample, whole) = list.sample();
-    if let Some(what) = wrong_file(sample) {
+    if let Some(what) = describe_wrong_file(sample) {
         return Err(InputError::Other(tr!(
             "{what}; --raw treats each line as a key",
             "{what}；--raw 会把每一行当作一个键"
         )));
     }
     let mut notes = list.notes.clone();
-    let counted = if terminal::names_biggest(sample) {
-        terminal::count_biggest(list.input())
+    let counted = if terminal::is_bigkeys_output(sample) {
+        terminal::count_bigkeys(list.into_reader())
     } else if is_resp(sample) {
         notes.push(tr!(
             "read as RESP replies; --raw treats each line as a key",
             "按 RESP 响应读取；--raw 会把每一行当作一个键"
         ));
-        resp::count(list.input())
+        resp::count(list.into_reader())
     } else if !is_quoted_table(sample) && quoted::is_array(sample, whole) {
         notes.push(tr!(
             "read as an array of keys, as redis-cli prints it; --raw treats each line as a key",
             "按 redis-cli 输出的键数组读取；--raw 会把每一行当作一个键"
         ));
-        quoted::count_array(list.input())
-    } else if let Some(numbers) = terminal::is_shown(sample, whole)
+        quoted::count_array(list.into_reader())
+    } else if let Some(numbers) = terminal::detect_terminal_output(sample, whole)
         && (numbers || !csv)
     {
-        terminal::count_shown(list.input(), threads)
+        terminal::count_terminal_output(list.into_reader(), threads)
     } else if csv {
         if list.is_pasted() {
-            list.clean();
+            list.strip_paste_noise();
             notes.clone_from(&list.notes);
         }
-        count_csv(list.input())
+        count_csv(list.into_reader())
     } else {
-        list.clean();
+        list.strip_paste_noise();
         notes.clone_from(&list.notes);
         if let Some(index) = array_line {
             let line = index + 1;
@@ -70,7 +70,7 @@ pub fn count(
                 "第 {line} 行算作一个键；如果它是键的数组，请删去其他行"
             ));
         }
-        lines(list, &mut notes, threads)
+        count_lines(list, &mut notes, threads)
     };
     let mut counted = counted?;
     counted.notes.splice(..0, notes);
@@ -78,7 +78,7 @@ pub fn count(
 }
 
 /// Counts the keys in a list with one key per line.
-fn lines(
+fn count_lines(
     list: KeyList<'_>,
     notes: &mut Vec<String>,
     threads: NonZeroUsize,
@@ -90,15 +90,15 @@ fn lines(
         ));
     }
     let sample = list.sample().0;
-    notes.extend(decorated::note(sample).or_else(|| decorated::indent_note(sample)));
-    let end = list.end();
-    let marked = list.marked;
-    let counted = count_delimited(list.input(), end, threads)?;
+    notes.extend(decorated::decoration_note(sample).or_else(|| decorated::indent_note(sample)));
+    let end = list.delimiter();
+    let marked = list.has_bom;
+    let counted = count_delimited(list.into_reader(), end, threads)?;
     let mut left_out = Vec::new();
     if marked {
         left_out.push(tr!("the byte-order mark at the start", "开头的字节序标记"));
     }
-    if counted.crlf {
+    if counted.is_crlf {
         left_out.push(tr!("the CR at the end of each line", "每行末尾的回车符"));
     }
     if !left_out.is_empty() {
@@ -120,18 +120,18 @@ fn lines(
         }
     };
     note_suffix(
-        if counted.crlf { 0 } else { counted.returns },
+        if counted.is_crlf { 0 } else { counted.ending_in_cr },
         &tr!("a CR", "回车符"),
         "tr -d '\\r'",
     );
-    note_suffix(counted.blanks, &tr!("a blank", "空白"), "sed 's/[[:blank:]]*$//'");
-    notes.extend(counted.odd.nul_note());
+    note_suffix(counted.ending_in_blank, &tr!("a blank", "空白"), "sed 's/[[:blank:]]*$//'");
+    notes.extend(counted.odd_keys.nul_note());
     Ok(counted)
 }
 
 /// Returns whether the sample has a header with at least two recognised column names.
 fn has_header(sample: &[u8]) -> bool {
-    list_shape(sample).header.is_some_and(|h| h.columns.iter().flatten().count() > 1)
+    detect_shape(sample).header.is_some_and(|h| h.columns.iter().flatten().count() > 1)
 }
 
 /// Returns whether the sample is a table with a header, not the output of `redis-cli --csv`, which
@@ -142,7 +142,7 @@ fn is_quoted_table(sample: &[u8]) -> bool {
 
 /// If a file is clearly not a key list, returns a message explaining what kind of file it is and
 /// how to extract the keys.
-fn wrong_file(sample: &[u8]) -> Option<String> {
+fn describe_wrong_file(sample: &[u8]) -> Option<String> {
     if sample.starts_with(&[0x1f, 0x8b]) {
         return Some(tr!(
             "this file is compressed: use `zcat FILE | slotscope slot --keys -`",
@@ -167,7 +167,7 @@ fn wrong_file(sample: &[u8]) -> Option<String> {
         return None;
     }
     let kind = kind(&text)?;
-    let judgement = cluster_info::judgement(&text).unwrap_or_default();
+    let judgement = cluster_info::describe_spread(&text).unwrap_or_default();
     Some(tr!(
         "this is {kind}, not a list of keys: `redis-cli --scan` lists them{judgement}",
         "这是{kind}，不是键的列表：可以用 `redis-cli --scan` 列出键{judgement}"

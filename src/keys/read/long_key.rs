@@ -13,7 +13,7 @@ static CRC: Crc<u16, Table<16>> = Crc::<u16, Table<16>>::new(&CRC_16_XMODEM);
 #[derive(Clone)]
 pub struct LongKey {
     pub len: usize,
-    whole: Digest<'static, u16, Table<16>>,
+    whole_key_crc: Digest<'static, u16, Table<16>>,
     tag: TagSearch,
 }
 
@@ -29,12 +29,12 @@ enum TagSearch {
 
 impl LongKey {
     pub fn new() -> LongKey {
-        LongKey { len: 0, whole: CRC.digest(), tag: TagSearch::Before }
+        LongKey { len: 0, whole_key_crc: CRC.digest(), tag: TagSearch::Before }
     }
 
     pub fn add(&mut self, mut bytes: &[u8]) {
         self.len += bytes.len();
-        self.whole.update(bytes);
+        self.whole_key_crc.update(bytes);
         if let TagSearch::Before = self.tag {
             let Some(open) = memchr(b'{', bytes) else { return };
             bytes = &bytes[open + 1..];
@@ -57,10 +57,10 @@ impl LongKey {
     }
 
     /// Returns the slot of the key, and the first bytes of its hash tag if it has one.
-    pub fn end(self) -> (u16, Option<Vec<u8>>) {
+    pub fn finish(self) -> (u16, Option<Vec<u8>>) {
         match self.tag {
             TagSearch::After { slot, begin } => (slot, Some(begin)),
-            _ => (self.whole.finalize() % SLOTS, None),
+            _ => (self.whole_key_crc.finalize() % SLOTS, None),
         }
     }
 }
@@ -82,7 +82,7 @@ mod tests {
                     TagRule::Tag { start, end } => Some(key.as_bytes()[start..end].to_vec()),
                     _ => None,
                 };
-                assert_eq!(long.end(), (key_slot(key.as_bytes()), tag), "{key} cut at {cut}");
+                assert_eq!(long.finish(), (key_slot(key.as_bytes()), tag), "{key} cut at {cut}");
             }
         }
     }

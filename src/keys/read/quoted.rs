@@ -10,7 +10,7 @@ use crate::base::tr;
 use crate::resp::escaped;
 
 /// Decodes a quoted string. Returns `None` if the text is not exactly one such string.
-pub fn unquoted(text: &[u8]) -> Option<Cow<'_, [u8]>> {
+pub fn unquote(text: &[u8]) -> Option<Cow<'_, [u8]>> {
     let inner = text.strip_prefix(b"\"")?.strip_suffix(b"\"")?;
     if memchr(b'\\', inner).is_none() {
         return memchr(b'"', inner).is_none().then_some(Cow::Borrowed(inner));
@@ -22,7 +22,7 @@ pub fn unquoted(text: &[u8]) -> Option<Cow<'_, [u8]>> {
             b'"' => return None,
             b'\\' if after.is_empty() => return None,
             b'\\' => {
-                let len = json_escape(after, &mut bytes).unwrap_or_else(|| {
+                let len = decode_json_escape(after, &mut bytes).unwrap_or_else(|| {
                     let (byte, len) = escaped(after);
                     bytes.push(byte);
                     len
@@ -40,7 +40,7 @@ pub fn unquoted(text: &[u8]) -> Option<Cow<'_, [u8]>> {
 
 /// Decodes the escapes that JSON has but Redis does not: `\f`, `\uXXXX` and surrogate pairs.
 /// Returns the number of bytes consumed after the backslash.
-fn json_escape(after: &[u8], bytes: &mut Vec<u8>) -> Option<usize> {
+fn decode_json_escape(after: &[u8], bytes: &mut Vec<u8>) -> Option<usize> {
     let unit = |at: usize| {
         let hex = after.get(at..at + 5)?.strip_prefix(b"u")?;
         u16::from_str_radix(std::str::from_utf8(hex).ok()?, 16).ok()
@@ -178,7 +178,7 @@ pub fn count_array(input: impl Read) -> Result<KeyCounts, InputError> {
         if let Some(key) = cursor.take() {
             counted.add_key(&key);
         }
-        let key = unquoted(&text).unwrap_or(Cow::Borrowed(&text));
+        let key = unquote(&text).unwrap_or(Cow::Borrowed(&text));
         if opened && key.iter().all(u8::is_ascii_digit) {
             cursor = Some(key.into_owned());
         } else {
@@ -205,10 +205,10 @@ mod tests {
             (br#""\u00e9\ud83d\ude00\/\f""#, "é😀/\x0c".as_bytes()),
             (br#""""#, b""),
         ] {
-            assert_eq!(unquoted(text).as_deref(), Some(bytes), "{}", text.escape_ascii());
+            assert_eq!(unquote(text).as_deref(), Some(bytes), "{}", text.escape_ascii());
         }
         for text in [&b"user"[..], b"\"", b"\"a\" \"b\"", b"\"a\\\"", b"\"a\\\"\"b\""] {
-            assert_eq!(unquoted(text), None, "{}", text.escape_ascii());
+            assert_eq!(unquote(text), None, "{}", text.escape_ascii());
         }
     }
 

@@ -14,7 +14,7 @@ const BLOCK_BYTES: usize = 1 << 20;
 const LONGEST_VALUE: usize = 4 << 30;
 
 /// Returns whether `start` looks like the beginning of an RDB file.
-pub fn is_dump(start: &[u8]) -> bool {
+pub fn is_rdb_file(start: &[u8]) -> bool {
     // The byte after the version is an opcode, which never occurs in UTF-8 text.
     start.starts_with(b"REDIS00") && start.get(9).is_some_and(|&b| b >= 0xf5)
 }

@@ -36,35 +36,41 @@ pub struct KeyList<'a> {
     start: Vec<u8>,
     rest: Box<dyn Read + Send + 'a>,
     /// Whether `start` is the whole list.
-    whole: bool,
+    is_complete: bool,
     /// Whether the list began with a UTF-8 byte-order mark.
-    pub marked: bool,
+    pub has_bom: bool,
     pub notes: Vec<String>,
 }
 
 impl<'a> KeyList<'a> {
     pub fn new(input: impl Read + Send + 'a) -> io::Result<KeyList<'a>> {
-        let (mut start, rest) = sampled(input)?;
+        let (mut start, rest) = read_sample(input)?;
         let whole = start.len() < SAMPLE_BYTES;
-        let Some(encoding) = utf_16(&start) else {
+        let Some(encoding) = detect_utf_16(&start) else {
             let marked = start.starts_with(MARK);
             start.drain(..if marked { MARK.len() } else { 0 });
-            return Ok(KeyList { start, rest: Box::new(rest), whole, marked, notes: Vec::new() });
+            return Ok(KeyList {
+                start,
+                rest: Box::new(rest),
+                is_complete: whole,
+                has_bom: marked,
+                notes: Vec::new(),
+            });
         };
         let text = Utf16::new(Cursor::new(start).chain(rest), encoding, true);
-        let (start, rest) = sampled(text)?;
+        let (start, rest) = read_sample(text)?;
         let whole = start.len() < SAMPLE_BYTES;
         let notes = vec![tr!("read as {}", "按 {} 编码读取", encoding.name())];
-        Ok(KeyList { start, rest: Box::new(rest), whole, marked: false, notes })
+        Ok(KeyList { start, rest: Box::new(rest), is_complete: whole, has_bom: false, notes })
     }
 
     /// Returns the start of the list, and whether that is the whole list.
     pub fn sample(&self) -> (&[u8], bool) {
-        (&self.start, self.whole)
+        (&self.start, self.is_complete)
     }
 
     /// Returns [`Delimiter::CrLf`] if every line in the sample ends with CRLF.
-    pub fn end(&self) -> Delimiter {
+    pub fn delimiter(&self) -> Delimiter {
         let mut ends = memchr::memchr_iter(b'\n', &self.start).peekable();
         let is_crlf =
             ends.peek().is_some() && ends.all(|end| end > 0 && self.start[end - 1] == b'\r');
@@ -73,9 +79,9 @@ impl<'a> KeyList<'a> {
 
     /// Converts CR line endings to LF if the list contains no LF. Only works if the whole list is
     /// in the sample.
-    pub fn end_lines(&mut self) {
+    pub fn normalize_line_endings(&mut self) {
         let inner = self.start.strip_suffix(b"\r").unwrap_or(&self.start);
-        let alone = self.whole && memchr::memchr(b'\n', &self.start).is_none();
+        let alone = self.is_complete && memchr::memchr(b'\n', &self.start).is_none();
         if alone && memchr::memchr(b'\r', inner).is_some() {
             for b in self.start.iter_mut().filter(|b| **b == b'\r') {
                 *b = b'\n';
@@ -96,8 +102,8 @@ impl<'a> KeyList<'a> {
 
     /// Removes prompts, commands, code fences and quote marks that were pasted with the list. If
     /// the list is too long to fit in `start`, only lines above the first key are removed.
-    pub fn clean(&mut self) {
-        let whole = self.whole;
+    pub fn strip_paste_noise(&mut self) {
+        let whole = self.is_complete;
         let text = match std::str::from_utf8(&self.start) {
             Err(_) if whole => return,
             // The sample may end in the middle of a multi-byte character.
@@ -130,7 +136,7 @@ impl<'a> KeyList<'a> {
         self.start = keys.into_bytes();
     }
 
-    pub fn input(self) -> impl Read + Send + 'a {
+    pub fn into_reader(self) -> impl Read + Send + 'a {
         Cursor::new(self.start).chain(self.rest)
     }
 }
@@ -143,7 +149,7 @@ pub fn is_fence(line: &str) -> bool {
 const MARK: &[u8] = "\u{feff}".as_bytes();
 
 /// Reads the first [`SAMPLE_BYTES`] bytes, and returns them with the rest of the input.
-pub fn sampled<R: Read>(mut input: R) -> io::Result<(Vec<u8>, R)> {
+pub fn read_sample<R: Read>(mut input: R) -> io::Result<(Vec<u8>, R)> {
     let mut start = Vec::new();
     input.by_ref().take(SAMPLE_BYTES as u64).read_to_end(&mut start)?;
     Ok((start, input))
@@ -151,7 +157,7 @@ pub fn sampled<R: Read>(mut input: R) -> io::Result<(Vec<u8>, R)> {
 
 /// Detects UTF-16 by its byte-order mark. A binary key may start with the same two bytes, so the
 /// rest of the sample must also be UTF-16 text with at least one ASCII character.
-fn utf_16(start: &[u8]) -> Option<&'static Encoding> {
+fn detect_utf_16(start: &[u8]) -> Option<&'static Encoding> {
     let (encoding, unit): (_, fn([u8; 2]) -> u16) = match start {
         [0xff, 0xfe, ..] => (UTF_16LE, u16::from_le_bytes),
         [0xfe, 0xff, ..] => (UTF_16BE, u16::from_be_bytes),

@@ -5,7 +5,7 @@ use std::io::{BufRead, BufReader, Cursor, Read};
 use std::{borrow::Cow, collections::BTreeMap, num::NonZeroUsize};
 
 use super::delimited::{Delimiter, count_delimited};
-use super::quoted::unquoted;
+use super::quoted::unquote;
 use super::{InputError, KeyCounts};
 use crate::base::tr;
 use crate::slot::Load;
@@ -29,21 +29,21 @@ enum TerminalLine<'a> {
     Other,
 }
 
-fn shown(line: &[u8]) -> TerminalLine<'_> {
+fn parse_line(line: &[u8]) -> TerminalLine<'_> {
     let mut rest = line.trim_ascii();
     while let Some(quoted) = rest.strip_prefix(b"> ") {
         rest = quoted.trim_ascii_start();
     }
     let mut number = 0;
     let mut depth = 0;
-    while let Some((n, after)) = numbered(rest) {
+    while let Some((n, after)) = strip_item_number(rest) {
         if depth == 0 {
             number = n;
         }
         depth += 1;
         rest = after;
     }
-    if let Some(key) = unquoted(rest) {
+    if let Some(key) = unquote(rest) {
         return TerminalLine::Key { key, number, depth };
     }
     let empty = matches!(
@@ -60,7 +60,7 @@ fn shown(line: &[u8]) -> TerminalLine<'_> {
 
 /// Strips a list item's number prefix, such as `12) ` or `12~ `, and returns the number and the
 /// remaining text.
-fn numbered(text: &[u8]) -> Option<(u32, &[u8])> {
+fn strip_item_number(text: &[u8]) -> Option<(u32, &[u8])> {
     let digits = text.iter().take(10).take_while(|b| b.is_ascii_digit()).count();
     let after =
         text[digits..].strip_prefix(b") ").or_else(|| text[digits..].strip_prefix(b"~ "))?;
@@ -69,12 +69,12 @@ fn numbered(text: &[u8]) -> Option<(u32, &[u8])> {
 
 /// Returns whether the keys in redis-cli's terminal output are numbered, or `None` if the sample is
 /// not terminal output or has no keys. `whole` is true if the sample is the entire list.
-pub fn is_shown(sample: &[u8], whole: bool) -> Option<bool> {
+pub fn detect_terminal_output(sample: &[u8], whole: bool) -> Option<bool> {
     let end = if whole { sample.len() } else { memchr::memrchr(b'\n', sample)? };
     let mut keys = false;
     let mut has_numbers = false;
     for line in sample[..end].split(|&b| b == b'\n') {
-        match shown(line) {
+        match parse_line(line) {
             TerminalLine::Key { depth, .. } => {
                 keys = true;
                 has_numbers = has_numbers || depth > 0;
@@ -89,7 +89,7 @@ pub fn is_shown(sample: &[u8], whole: bool) -> Option<bool> {
 /// Counts the keys in terminal output. If a line turns out not to be terminal output, treats the
 /// whole input as a plain list with one key per line instead. Until then, each line is counted both
 /// ways.
-pub fn count_shown(
+pub fn count_terminal_output(
     input: impl Read + Send,
     threads: NonZeroUsize,
 ) -> Result<KeyCounts, InputError> {
@@ -106,8 +106,11 @@ pub fn count_shown(
             break;
         }
         let text = line.strip_suffix(b"\n").unwrap_or(&line);
-        let item =
-            if line.len() as u64 == MAX_LINE_BYTES { TerminalLine::Other } else { shown(text) };
+        let item = if line.len() as u64 == MAX_LINE_BYTES {
+            TerminalLine::Other
+        } else {
+            parse_line(text)
+        };
         let is_cursor = match &item {
             TerminalLine::Key { number, depth, .. } => *number == 2 && *depth > 1,
             TerminalLine::Nothing { number } => *number == 2,
@@ -158,19 +161,19 @@ pub fn count_shown(
 }
 
 /// Returns whether the text is the output of --bigkeys, --memkeys or --hotkeys.
-pub fn names_biggest(sample: &[u8]) -> bool {
-    sample.split(|&b| b == b'\n').any(|line| named(line).is_some())
+pub fn is_bigkeys_output(sample: &[u8]) -> bool {
+    sample.split(|&b| b == b'\n').any(|line| parse_bigkeys_line(line).is_some())
 }
 
 /// Counts the keys in the output of `--bigkeys`, `--memkeys` or `--hotkeys`. A key that is listed
 /// several times counts once. Sizes are only used if the output gives them in bytes for all keys.
-pub fn count_biggest(input: impl Read) -> Result<KeyCounts, InputError> {
+pub fn count_bigkeys(input: impl Read) -> Result<KeyCounts, InputError> {
     let mut input = BufReader::new(input);
     let mut all = BTreeMap::new();
     let mut line = Vec::new();
     let mut sampled = None;
     while input.by_ref().take(MAX_LINE_BYTES).read_until(b'\n', &mut line)? > 0 {
-        if let Some((key, bytes)) = named(&line) {
+        if let Some((key, bytes)) = parse_bigkeys_line(&line) {
             all.insert(key.into_owned(), bytes);
         }
         let text = String::from_utf8_lossy(&line);
@@ -201,7 +204,7 @@ pub fn count_biggest(input: impl Read) -> Result<KeyCounts, InputError> {
 
 /// Extracts the key and, if present, its size in bytes from a line such as `Biggest string found so
 /// far '"user:1"' with 5 bytes` or `Hot key '"a"' found so far with counter 3`.
-fn named(line: &[u8]) -> Option<(Cow<'_, [u8]>, Option<u64>)> {
+fn parse_bigkeys_line(line: &[u8]) -> Option<(Cow<'_, [u8]>, Option<u64>)> {
     let line = line.trim_ascii();
     let text = match line.strip_prefix(b"[") {
         Some(after) => after[memchr::memchr(b']', after)? + 1..].trim_ascii_start(),
@@ -215,7 +218,7 @@ fn named(line: &[u8]) -> Option<(Cow<'_, [u8]>, Option<u64>)> {
     let inner = text.get(open + 1..close)?;
     // Up to Redis 5, redis-cli prints the key only in single quotes. Newer versions add double
     // quotes inside them.
-    let key = unquoted(inner).unwrap_or(Cow::Borrowed(inner));
+    let key = unquote(inner).unwrap_or(Cow::Borrowed(inner));
     let size = std::str::from_utf8(&text[close + 1..]).ok()?.strip_suffix(" bytes");
     Some((key, size.and_then(|s| s.rsplit(' ').next()?.parse().ok())))
 }

@@ -118,7 +118,7 @@ fn counts_keys_of_an_rdb_file() {
     // A string in database 0, and a stream in database 1.
     let file =
         b"REDIS0010\xfe\0\0\x08{user}:1\x01v\xfe\x01\x0f\x08{user}:2\0\0\0\0\0\xff\0\0\0\0\0\0\0\0";
-    assert!(rdb::is_dump(file) && !rdb::is_dump(b"REDIS0010:key\n"));
+    assert!(rdb::is_rdb_file(file) && !rdb::is_rdb_file(b"REDIS0010:key\n"));
     let counts = rdb::count(SlowReader(file, 3)).unwrap();
     assert_eq!(counts.tally.total(), Load { keys: 2, bytes: 14 + 17 });
     assert_eq!(counts.tags.top(1)[0].0, b"user");
@@ -130,10 +130,10 @@ fn counts_keys_of_an_rdb_file() {
 /// Returns a list's decoded bytes, its line ending and the number of notes.
 fn decoded(bytes: &[u8]) -> (Vec<u8>, Delimiter, usize) {
     let list = KeyList::new(SlowReader(bytes, 7001)).unwrap();
-    let end = list.end();
+    let end = list.delimiter();
     let notes = list.notes.len();
     let mut all = Vec::new();
-    io::Read::read_to_end(&mut list.input(), &mut all).unwrap();
+    io::Read::read_to_end(&mut list.into_reader(), &mut all).unwrap();
     (all, end, notes)
 }
 
@@ -155,8 +155,9 @@ fn decodes_utf_16_only_after_a_real_byte_order_mark() {
     ] {
         assert_eq!(decoded(keys), (keys.to_vec(), Delimiter::Line, 0), "{}", keys.escape_ascii());
     }
-    let mut cut =
-        KeyList::new(&b"\xff\xfea\0\0\xd8b\0"[..]).map(KeyList::input).map_err(|e| e.to_string());
+    let mut cut = KeyList::new(&b"\xff\xfea\0\0\xd8b\0"[..])
+        .map(KeyList::into_reader)
+        .map_err(|e| e.to_string());
     assert!(
         cut.is_err() || io::Read::read_to_end(&mut cut.as_mut().unwrap(), &mut Vec::new()).is_err()
     );

@@ -14,8 +14,8 @@ use crate::production::evidence::{Address, Asked, Evidence, Fields, HUNG, Silenc
 use crate::report::with_help;
 use crate::text::{MAX_TEXT_BYTES, NodeFlags, subfields};
 pub(super) use target::Target;
-use target::can_be_asked;
-use visit::{Login, visit};
+use target::is_valid_address;
+use visit::{Login, query_process};
 
 mod target;
 mod visit;
@@ -70,12 +70,12 @@ pub(super) fn collect(target: &Target, group: Option<&str>) -> Result<String, St
     if target.uses_tls {
         return Err(with_help(
             tr!("Slotscope cannot connect with TLS", "Slotscope 不支持 TLS 连接"),
-            use_script(&format!("rediss://{address}")),
+            script_hint(&format!("rediss://{address}")),
         ));
     }
     let logins = Logins::from_environment(target)?;
     let probe = Reply::of(address, &logins.of(None), &[vec!["info"]]);
-    let info = &probe.usable()?.fields;
+    let info = &probe.require_reply()?.fields;
     let name;
     let asked = if info.contains_key("sentinel_masters") {
         name = group_name(address, info, group)?;
@@ -98,8 +98,8 @@ pub(super) fn collect(target: &Target, group: Option<&str>) -> Result<String, St
         output::warn(tr!("--master has no effect on a cluster", "--master 对集群不起作用"));
     }
     let first = Reply::of(address, &logins.of(Some(asked)), &questions(asked));
-    first.usable()?;
-    let replies = ask_the_others(first, asked, &logins);
+    first.require_reply()?;
+    let replies = ask_named_processes(first, asked, &logins);
     let is_cut_off = |reply: &Reply| reply.witness.silence == Some(Silence::Unreachable);
     if replies.len() > 1 && replies[1..].iter().all(is_cut_off) {
         output::warn(with_help(
@@ -107,13 +107,13 @@ pub(super) fn collect(target: &Target, group: Option<&str>) -> Result<String, St
                 "only {address} can be reached from here. The others may be on another network",
                 "从这里只能连上 {address}，其他进程可能在另一个网络中"
             ),
-            use_script(&address.to_string()),
+            script_hint(&address.to_string()),
         ));
     }
     Ok(replies.into_iter().map(|reply| reply.transcript).collect())
 }
 
-fn use_script(target: &str) -> String {
+fn script_hint(target: &str) -> String {
     tr!(
         "`slotscope what-if --collect {}` prints a script that asks with redis-cli, \
          also with TLS or inside a pod",
@@ -157,7 +157,7 @@ impl Logins {
         if target.user.is_some() && password.is_none() {
             return Err(with_help(
                 tr!("the URL has a user, but no password is set", "URL 中有用户名，但没有设置密码"),
-                set_password(),
+                password_hint(),
             ));
         }
         let server = password.map(|password| Login { user: target.user.clone(), password });
@@ -180,7 +180,7 @@ impl Logins {
     }
 }
 
-fn set_password() -> String {
+fn password_hint() -> String {
     tr!(
         "put the password in the environment variable REDISCLI_AUTH. If the sentinels have another \
          one, put that in SENTINEL_PASSWORD",
@@ -197,7 +197,7 @@ struct Reply {
 
 impl Reply {
     fn of(address: &Address, logins: &[&Login], questions: &[Vec<&str>]) -> Reply {
-        let transcript = Lang::En.scope(|| visit(address, logins, questions));
+        let transcript = Lang::En.scope(|| query_process(address, logins, questions));
         // A reply that cannot be read is reported with the whole transcript.
         let witnesses = Evidence::read("", &transcript).unwrap_or_default().witnesses;
         let witness = witnesses.into_iter().next().unwrap_or_default();
@@ -205,7 +205,7 @@ impl Reply {
     }
 
     /// Returns the witness, or an error that says why the process has given no reply at all.
-    fn usable(&self) -> Result<&Witness, String> {
+    fn require_reply(&self) -> Result<&Witness, String> {
         let silence = match &self.witness.silence {
             Some(silence) if !self.witness.has_replied() => silence,
             _ => return Ok(&self.witness),
@@ -217,14 +217,14 @@ impl Reply {
         );
         Err(match silence {
             Silence::Error(error) if error.starts_with("NOAUTH") || error.starts_with("WRONG") => {
-                with_help(problem, set_password())
+                with_help(problem, password_hint())
             }
             Silence::Error(_) => problem,
             Silence::Unreachable => {
                 let last_line = self.transcript.lines().last().unwrap_or_default();
                 let why = printable(last_line.split_once(": ").map_or("", |(_, why)| why));
                 let problem = tr!("{problem}: {why}", "{problem}：`{why}`");
-                with_help(problem, use_script(&self.address.to_string()))
+                with_help(problem, script_hint(&self.address.to_string()))
             }
             _ => with_help(problem, another),
         })
@@ -238,7 +238,7 @@ impl Reply {
     }
 
     /// Returns the processes that the reply names. `first` is what the first process was asked.
-    fn leads<'a>(&self, first: Asked<'a>) -> Vec<Lead<'a>> {
+    fn named_processes<'a>(&self, first: Asked<'a>) -> Vec<Lead<'a>> {
         let mut leads = Vec::new();
         let mut add = |address: Option<Address>, id: Option<String>, asked| {
             if let Some(address) = address {
@@ -264,7 +264,7 @@ impl Reply {
         }
         // Another host's loopback address would lead to this host.
         leads.retain(|lead| self.address.is_loopback() || !lead.address.is_loopback());
-        leads.retain(|lead| can_be_asked(&lead.address));
+        leads.retain(|lead| is_valid_address(&lead.address));
         leads
     }
 }
@@ -278,7 +278,7 @@ struct Lead<'a> {
 }
 
 /// Returns `first`, and the replies of the processes that it names directly or indirectly.
-fn ask_the_others(first: Reply, asked: Asked<'_>, logins: &Logins) -> Vec<Reply> {
+fn ask_named_processes(first: Reply, asked: Asked<'_>, logins: &Logins) -> Vec<Reply> {
     // The replies of a cluster's nodes are about equally long, and must fit into one text.
     let most = MAX_PROCESSES.min(MAX_TEXT_BYTES * 9 / 10 / first.transcript.len());
     let first_id = first.witness.table.as_ref().and_then(|t| t.myself()).map(|me| me.name);
@@ -292,7 +292,7 @@ fn ask_the_others(first: Reply, asked: Asked<'_>, logins: &Logins) -> Vec<Reply>
             // A node of another cluster may have taken over an address.
             let table = reply.witness.table.as_ref();
             if table.zip(first_id).is_none_or(|(table, id)| table.node(id).is_some()) {
-                leads.extend(reply.leads(asked));
+                leads.extend(reply.named_processes(asked));
             }
         }
         followed = replies.len();
@@ -369,7 +369,7 @@ mod tests {
             scope.spawn(|| answer(&listeners[1], &table(&[1, 0, 2, 3])));
             let address = Address::parse(&places[0].to_string()).unwrap();
             let first = Reply::of(&address, &[], &questions(Asked::ClusterNode));
-            ask_the_others(first, Asked::ClusterNode, &Logins { server: None, sentinel: None })
+            ask_named_processes(first, Asked::ClusterNode, &Logins { server: None, sentinel: None })
         });
         let transcript: String = replies.into_iter().map(|reply| reply.transcript).collect();
         let witnesses = Evidence::read("", &transcript).unwrap().witnesses;
@@ -384,7 +384,7 @@ mod tests {
         let witness = Evidence::read("", text).unwrap().witnesses.remove(0);
         let address = Address::parse("10.0.0.1:1").unwrap();
         let reply = Reply { address, transcript: String::new(), witness };
-        let leads = reply.leads(Asked::ClusterNode);
+        let leads = reply.named_processes(Asked::ClusterNode);
         assert_eq!(
             leads.iter().map(|lead| lead.address.to_string()).collect::<Vec<_>>(),
             ["10.0.0.2:1"]

@@ -34,12 +34,13 @@ impl Target {
         let uses_tls = match scheme.to_lowercase().as_str() {
             "redis" | "valkey" => false,
             "rediss" | "valkeys" => true,
-            _ => return Err(not_an_address()),
+            _ => return Err(invalid_address_error()),
         };
-        let (host, port) = address_in_url(&format!("redis://{rest}")).ok_or_else(not_an_address)?;
+        let (host, port) =
+            address_in_url(&format!("redis://{rest}")).ok_or_else(invalid_address_error)?;
         let address = Address { host, port };
-        if !can_be_asked(&address) {
-            return Err(not_an_address());
+        if !is_valid_address(&address) {
+            return Err(invalid_address_error());
         }
         let user = user.filter(|user| !user.is_empty()).map(String::from);
         Ok(Target { address, user, uses_tls })
@@ -47,13 +48,13 @@ impl Target {
 }
 
 /// Returns whether an address has a port, and a host that can be a name or an IP address.
-pub(super) fn can_be_asked(address: &Address) -> bool {
+pub(super) fn is_valid_address(address: &Address) -> bool {
     let (ip, _zone) = address.host.split_once('%').unwrap_or((&address.host, ""));
     let is_plain = address.host.chars().all(|c| c.is_ascii_alphanumeric() || "._-:%".contains(c));
     address.port > 0 && is_plain && (!ip.contains(':') || ip.parse::<std::net::Ipv6Addr>().is_ok())
 }
 
-fn not_an_address() -> String {
+fn invalid_address_error() -> String {
     with_help(
         tr!("this is not the address of a node or a sentinel", "这不是节点或哨兵的地址"),
         tr!(

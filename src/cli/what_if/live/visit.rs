@@ -21,7 +21,11 @@ pub(super) struct Login {
 
 /// Asks the process at `address`, and returns the transcript. It ends with the first question that
 /// gets no reply, or that needs a password which none of `logins` has.
-pub(super) fn visit(address: &Address, logins: &[&Login], questions: &[Vec<&str>]) -> String {
+pub(super) fn query_process(
+    address: &Address,
+    logins: &[&Login],
+    questions: &[Vec<&str>],
+) -> String {
     let mut transcript = String::new();
     let mut connection = connect(address);
     for (index, question) in questions.iter().enumerate() {
