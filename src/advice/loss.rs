@@ -57,11 +57,11 @@ pub(super) fn discards(
 fn missing_keys(data: &Databases, kept: &[Dataset<'_>]) -> u64 {
     let mut by_slot: BTreeMap<u16, Vec<&Databases>> = BTreeMap::new();
     let mut missing = 0;
-    for (number, keys) in data.each() {
+    for (number, keys) in data.non_empty() {
         for (key, value) in keys.iter().filter(|(key, _)| keys.expire_at(key).is_none()) {
             let holders = by_slot.entry(key_slot(key)).or_insert_with_key(|&slot| {
                 let all = kept.iter().filter_map(|dataset| dataset.data);
-                all.filter(|data| data.holds_slot(slot)).collect()
+                all.filter(|data| data.has_keys_in_slot(slot)).collect()
             });
             let mut values = holders.iter().filter_map(|data| data.database(number)?.get(key));
             if !values.any(|kept| includes(kept, value)) {

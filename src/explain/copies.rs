@@ -46,7 +46,7 @@ pub(crate) fn covers(dataset: Dataset<'_>, other: Dataset<'_>) -> bool {
         Some(_) if dataset.keys() > other.keys() => return false,
         _ => {}
     }
-    theirs.each().all(|(number, keys)| {
+    theirs.non_empty().all(|(number, keys)| {
         keys.iter().all(|(key, value)| {
             let own = ours.database(number).and_then(|db| db.get(key));
             own.is_some_and(|own| includes(own, value))

@@ -2,7 +2,7 @@
 
 use std::{fmt, ops::Range};
 
-use super::effect::{self, ignored, ignored_by_sentinel};
+use super::effect::{self, ignored_sentinel_option, ignored_setting};
 use super::sentinel::{self, LINES, Line, Mistake, SentinelConf};
 use super::{
     Config, DIRECTIVES, Directive, Kind, LATER, Source, did_you_mean, directive, later, nearest,
@@ -150,7 +150,7 @@ fn parse(mut reader: Reader<'_>) -> Result<ConfFile, Vec<ConfError>> {
     reader.config.loglevel_was_set = true;
     let mut start = 0;
     for (number, line) in text.split(|&b| b == b'\n').enumerate() {
-        reader.line(number + 1, start, line);
+        reader.parse_line(number + 1, start, line);
         start += line.len() + 1;
         if reader.errors.len() >= MAX_CONF_ERRORS {
             break;
@@ -221,10 +221,10 @@ struct Reader<'a> {
     sentinel: Option<Vec<Line>>,
     /// Whether a `sentinel` line may have been dropped, because of unbalanced quotes or a
     /// lookalike.
-    sentinel_cut: bool,
+    dropped_sentinel_line: bool,
     /// Lookalikes in the names of monitored masters. They are reported only along with other
     /// errors, since a name that is always written the same way works.
-    suspects: Vec<(Place, Lookalike)>,
+    master_name_lookalikes: Vec<(Place, Lookalike)>,
 }
 
 impl<'a> Reader<'a> {
@@ -237,12 +237,12 @@ impl<'a> Reader<'a> {
             unmodelled: Vec::new(),
             errors: Vec::new(),
             sentinel: None,
-            sentinel_cut: false,
-            suspects: Vec::new(),
+            dropped_sentinel_line: false,
+            master_name_lookalikes: Vec::new(),
         }
     }
 
-    fn line(&mut self, line: usize, line_start: usize, bytes: &[u8]) {
+    fn parse_line(&mut self, line: usize, line_start: usize, bytes: &[u8]) {
         let blank = |b: &u8| matches!(b, b' ' | b'\t' | b'\r');
         let Some(first) = bytes.iter().position(|b| !blank(b)) else { return };
         let last = bytes.iter().rposition(|b| !blank(b)).unwrap_or(first);
@@ -258,11 +258,11 @@ impl<'a> Reader<'a> {
         for (from, found) in lookalike::strays(&text[..checked_len(text)]) {
             let place = at(from, from + found.found.len_utf8());
             if master.contains(&from) {
-                self.suspects.push((place, found));
+                self.master_name_lookalikes.push((place, found));
                 continue;
             }
-            self.sentinel_cut = true;
-            self.unexpected(place, found);
+            self.dropped_sentinel_line = true;
+            self.fail_on_lookalike(place, found);
             return;
         }
         let words = match split_words(bytes) {
@@ -280,9 +280,10 @@ impl<'a> Reader<'a> {
                         "请补上结尾的引号；双引号内的引号要写成 \\\""
                     )
                 };
-                self.sentinel_cut |= bytes.to_ascii_lowercase().starts_with(b"sentinel");
+                self.dropped_sentinel_line |= bytes.to_ascii_lowercase().starts_with(b"sentinel");
                 let place = at(unbalanced.open, end.max(unbalanced.open + 1));
-                self.refuse(place, "Unbalanced quotes in configuration line").help = Some(help);
+                self.fail_like_redis(place, "Unbalanced quotes in configuration line").help =
+                    Some(help);
                 return;
             }
         };
@@ -300,13 +301,14 @@ impl<'a> Reader<'a> {
         {
             let words: Vec<&str> = values.iter().map(String::as_str).collect();
             if let Err(error) = self.config.set(&name, &words, Source::File) {
-                self.refuse(values_place, error.file_message()).help = Some(kind.help(&name));
+                self.fail_like_redis(values_place, error.file_message()).help =
+                    Some(kind.help(&name));
                 return;
             }
-            if let Some(ignored) = ignored(&name, &values.join(" ")) {
-                self.unmodelled(&ignored.name, line, ignored.why);
+            if let Some(ignored) = ignored_setting(&name, &values.join(" ")) {
+                self.note_unmodelled(&ignored.name, line, ignored.why);
             } else if known.is_none() {
-                self.unmodelled(&name, line, effect::ONLY_SOME_VERSIONS.en);
+                self.note_unmodelled(&name, line, effect::ONLY_SOME_VERSIONS.en);
             }
         } else if name == "sentinel"
             && !values.is_empty()
@@ -314,13 +316,14 @@ impl<'a> Reader<'a> {
         {
             let places = rest.iter().map(|word| at(word.start, word.start + word.len)).collect();
             lines.push(Line { words: values.clone(), places, whole: place });
-            if let Some(ignored) = ignored_by_sentinel(&values[0]) {
-                self.unmodelled(&ignored.name, line, ignored.why);
+            if let Some(ignored) = ignored_sentinel_option(&values[0]) {
+                self.note_unmodelled(&ignored.name, line, ignored.why);
             }
-        } else if let Err((place, message, help)) = self.special(&name, &values, name_place, place)
+        } else if let Err((place, message, help)) =
+            self.parse_special(&name, &values, name_place, place)
         {
-            let nearest = nearest(name.trim_end_matches([':', '=']), names());
-            let error = self.refuse(place, message);
+            let nearest = nearest(name.trim_end_matches([':', '=']), suggestible_names());
+            let error = self.fail_like_redis(place, message);
             if help.is_none() {
                 error.nearest = nearest;
             }
@@ -331,7 +334,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Parses a line whose directive is not in the table.
-    fn special(
+    fn parse_special(
         &mut self,
         name: &str,
         values: &[String],
@@ -339,18 +342,18 @@ impl<'a> Reader<'a> {
         place: Place,
     ) -> Result<(), Mistake> {
         const BAD: &str = "Bad directive or wrong number of arguments";
-        let of_module = is_of_module(name);
+        let of_module = is_module_setting(name);
         let why = match SPECIAL.iter().find(|special| special.0 == name) {
             Some(&(_, min, max, why)) if (min..=max).contains(&values.len()) => {
                 let Some(why) = why else { return Ok(()) };
                 why
             }
             Some(&(_, min, max, _)) => {
-                return Err((place, BAD, Some(takes_arguments(name, min, max))));
+                return Err((place, BAD, Some(arity_help(name, min, max))));
             }
             None if DEPRECATED.contains(&name) && values.len() == 1 => effect::OBSOLETE.en,
             None if DEPRECATED.contains(&name) => {
-                return Err((place, BAD, Some(takes_arguments(name, 1, 1))));
+                return Err((place, BAD, Some(arity_help(name, 1, 1))));
             }
             None if of_module && values.is_empty() => {
                 return Err((name_place, "Module config specified without value", None));
@@ -366,13 +369,13 @@ impl<'a> Reader<'a> {
                     Some(help),
                 ));
             }
-            None => return Err((name_place, BAD, numbered_help(name))),
+            None => return Err((name_place, BAD, line_number_help(name))),
         };
-        self.unmodelled(name, place.line, why);
+        self.note_unmodelled(name, place.line, why);
         Ok(())
     }
 
-    fn unmodelled(&mut self, name: &str, line: usize, why: &'static str) {
+    fn note_unmodelled(&mut self, name: &str, line: usize, why: &'static str) {
         if !self.unmodelled.iter().any(|other| other.name == name) && self.unmodelled.len() < 1000 {
             self.unmodelled.push(Unmodelled { name: name.into(), line, why });
         }
@@ -387,13 +390,13 @@ impl<'a> Reader<'a> {
             let is_culprit =
                 |setting: &&Setting| setting.directive.is_some_and(|d| d.name == culprit);
             let place = self.settings.iter().rev().find(is_culprit).map(|setting| setting.place);
-            self.refuse(place.unwrap_or(Place { line: 1, start: 0, len: 0 }), message);
+            self.fail_like_redis(place.unwrap_or(Place { line: 1, start: 0, len: 0 }), message);
         }
         // If a `sentinel` line was dropped, skip all of them. The broken line may define a master,
         // in which case every other line about that master would produce a spurious error.
         let mut sentinel = None;
         let mut mistakes = Vec::new();
-        if !self.sentinel_cut
+        if !self.dropped_sentinel_line
             && let Some(lines) = &self.sentinel
         {
             match sentinel::read(lines) {
@@ -405,7 +408,7 @@ impl<'a> Reader<'a> {
         for (place, message, help) in mistakes {
             let word = String::from_utf8_lossy(&self.text[place.start..place.start + place.len]);
             let name = nearest(&word, LINES.iter().map(|line| line.0));
-            let error = self.refuse(place, message);
+            let error = self.fail_like_redis(place, message);
             if help.is_none() {
                 error.nearest = name;
             }
@@ -421,9 +424,9 @@ impl<'a> Reader<'a> {
             }
         }
         if (1..MAX_CONF_ERRORS).contains(&self.errors.len())
-            && let Some(&(place, found)) = self.suspects.first()
+            && let Some(&(place, found)) = self.master_name_lookalikes.first()
         {
-            self.unexpected(place, found);
+            self.fail_on_lookalike(place, found);
         }
         let Reader { config, settings, unmodelled, errors, .. } = self;
         if errors.is_empty() {
@@ -433,13 +436,13 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn unexpected(&mut self, place: Place, found: Lookalike) {
+    fn fail_on_lookalike(&mut self, place: Place, found: Lookalike) {
         self.fail(place, tr!("unexpected character {found}", "这里不应出现字符 {found}")).help =
             Some(found.fix());
     }
 
     /// Records an error with the message that redis-server prints.
-    fn refuse(&mut self, place: Place, message: &str) -> &mut ConfError {
+    fn fail_like_redis(&mut self, place: Place, message: &str) -> &mut ConfError {
         self.fail(place, reported_by("Redis", message))
     }
 
@@ -478,7 +481,7 @@ impl<'a> Reader<'a> {
 
 /// Returns whether a directive or an option of `sentinel` takes free text, such as a password, a
 /// path or a title. Any character may be meant there.
-pub(crate) fn takes_exact_bytes(name: &str) -> bool {
+pub(crate) fn takes_free_text(name: &str) -> bool {
     const OTHERS: &str = "auth-pass auth-user sentinel-pass sentinel-user notification-script \
                           client-reconfig-script user include loadmodule rename-command";
     const ADDRESSES: [&str; 4] = [
@@ -498,9 +501,9 @@ pub(crate) fn takes_exact_bytes(name: &str) -> bool {
 fn checked_len(line: &str) -> usize {
     let words: Vec<&str> = line.split_ascii_whitespace().take(4).collect();
     let last = match words[..] {
-        [name, ..] if takes_exact_bytes(name) || is_of_module(name) => name,
-        [name, option, master, _] if is_sentinel(name) && takes_exact_bytes(option) => master,
-        [name, option, _] if is_sentinel(name) && takes_exact_bytes(option) => option,
+        [name, ..] if takes_free_text(name) || is_module_setting(name) => name,
+        [name, option, master, _] if is_sentinel(name) && takes_free_text(option) => master,
+        [name, option, _] if is_sentinel(name) && takes_free_text(option) => option,
         _ => return line.len(),
     };
     range_in(line, last).end
@@ -525,7 +528,7 @@ fn range_in(line: &str, word: &str) -> Range<usize> {
 }
 
 /// Returns whether a name has the form `module.setting`, or belongs to a module of Redis 8.
-fn is_of_module(name: &str) -> bool {
+fn is_module_setting(name: &str) -> bool {
     let is_word = |word: &str| {
         !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c))
     };
@@ -535,7 +538,7 @@ fn is_of_module(name: &str) -> bool {
     is_dotted || MODULE_PREFIXES.iter().any(|start| name.starts_with(start))
 }
 
-fn takes_arguments(name: &str, min: usize, max: usize) -> String {
+fn arity_help(name: &str, min: usize, max: usize) -> String {
     let count = counted(min, "argument", "个参数");
     if min == max {
         tr!("`{name}` takes {count}", "`{name}` 需要 {count}")
@@ -545,7 +548,7 @@ fn takes_arguments(name: &str, min: usize, max: usize) -> String {
 }
 
 /// Returns help for a line that was copied together with its number.
-fn numbered_help(name: &str) -> Option<String> {
+fn line_number_help(name: &str) -> Option<String> {
     let rest = name.trim_start_matches(|c: char| c.is_ascii_digit());
     let digits = name.len() - rest.len();
     let number = &name[..digits + usize::from(rest.starts_with(['.', ')', ':']))];
@@ -556,7 +559,7 @@ fn numbered_help(name: &str) -> Option<String> {
 const MAX_QUOTED: usize = 120;
 
 /// Returns the names that an error message may suggest.
-fn names() -> impl Iterator<Item = &'static str> {
+fn suggestible_names() -> impl Iterator<Item = &'static str> {
     let table = DIRECTIVES.iter().flat_map(|d| [Some(d.name), d.alias]).flatten();
     let later =
         LATER.iter().map(|later| later.name).chain(super::later::NEW_NAMES.iter().map(|row| row.0));

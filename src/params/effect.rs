@@ -50,7 +50,7 @@ const REASONS: [Localized; 9] = [
 
 /// Returns the setting if the simulator ignores it. That is either the directive or, if only some
 /// of its values are ignored, the directive with such a value. Returns `None` for unknown names.
-pub(crate) fn ignored(name: &str, value: &str) -> Option<Unmodelled> {
+pub(crate) fn ignored_setting(name: &str, value: &str) -> Option<Unmodelled> {
     let later = later(name);
     let known = directive(name).or(later.map(|later| &**later))?;
     let name = name.to_ascii_lowercase();
@@ -69,8 +69,8 @@ pub(crate) fn ignored(name: &str, value: &str) -> Option<Unmodelled> {
     None
 }
 
-/// Like [`ignored`], for an option of a master that sentinels monitor.
-pub(crate) fn ignored_by_sentinel(option: &str) -> Option<Unmodelled> {
+/// Like [`ignored_setting`], for an option of a master that sentinels monitor.
+pub(crate) fn ignored_sentinel_option(option: &str) -> Option<Unmodelled> {
     let option = option.to_ascii_lowercase();
     if option != "notification-script" && option != "client-reconfig-script" {
         return None;
@@ -89,11 +89,11 @@ pub(crate) fn ignored_in_command(
     let texts = || arguments.iter().map(|word| String::from_utf8_lossy(word.as_ref()));
     if command.as_ref().eq_ignore_ascii_case(b"config") {
         let words: Vec<_> = texts().collect();
-        let found = words.chunks_exact(2).filter_map(|pair| ignored(&pair[0], &pair[1]));
+        let found = words.chunks_exact(2).filter_map(|pair| ignored_setting(&pair[0], &pair[1]));
         return Some(("CONFIG SET", found.collect()));
     }
     if command.as_ref().eq_ignore_ascii_case(b"sentinel") {
-        let found = texts().skip(1).filter_map(|option| ignored_by_sentinel(&option));
+        let found = texts().skip(1).filter_map(|option| ignored_sentinel_option(&option));
         return Some(("SENTINEL SET", found.collect()));
     }
     None
@@ -128,6 +128,6 @@ pub fn without_effect(
 }
 
 /// Returns whether the note came from [`without_effect`], in any language.
-pub(crate) fn is_about_ignored(note: &str) -> bool {
+pub(crate) fn is_ignored_settings_note(note: &str) -> bool {
     Lang::ALL.into_iter().any(|lang| note.contains(WITHOUT_EFFECT.get(lang)))
 }

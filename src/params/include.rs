@@ -43,7 +43,7 @@ pub struct BadInclude {
 struct Piece {
     start: usize,
     file: usize,
-    from: usize,
+    offset_in_file: usize,
 }
 
 /// Follows the `include` lines of a configuration file. Paths are relative to the folder of the
@@ -53,7 +53,7 @@ struct Piece {
 /// deviates: in Redis, paths are relative to the server's working directory.
 pub fn follow_includes(path: &Path, text: String, read: &mut ReadFile<'_>) -> Whole {
     let mut whole = Whole::default();
-    whole.add(path, text, &mut Vec::new(), read);
+    whole.expand_file(path, text, &mut Vec::new(), read);
     whole
 }
 
@@ -63,10 +63,10 @@ impl Whole {
         let next = self.pieces.partition_point(|piece| piece.start <= at);
         self.pieces
             .get(next.saturating_sub(1))
-            .map_or((0, at), |piece| (piece.file, piece.from + at - piece.start))
+            .map_or((0, at), |piece| (piece.file, piece.offset_in_file + at - piece.start))
     }
 
-    fn add(
+    fn expand_file(
         &mut self,
         path: &Path,
         text: String,
@@ -81,12 +81,12 @@ impl Whole {
         for line in text.split_inclusive('\n') {
             let place = start..start + line.trim_end().len();
             start += line.len();
-            let Some(named) = included(line) else { continue };
-            match self.find(&named, ancestors, read) {
+            let Some(named) = included_path(line) else { continue };
+            match self.read_included(&named, ancestors, read) {
                 Ok(found) => {
-                    self.put(&text, file, copied_to..place.start);
+                    self.append_piece(&text, file, copied_to..place.start);
                     for (path, text) in found {
-                        self.add(&path, text, ancestors, read);
+                        self.expand_file(&path, text, ancestors, read);
                     }
                     copied_to = start;
                 }
@@ -95,20 +95,20 @@ impl Whole {
                 }
             }
         }
-        self.put(&text, file, copied_to..text.len());
+        self.append_piece(&text, file, copied_to..text.len());
         ancestors.pop();
     }
 
-    fn put(&mut self, text: &str, file: usize, part: Range<usize>) {
+    fn append_piece(&mut self, text: &str, file: usize, part: Range<usize>) {
         if !self.text.is_empty() && !self.text.ends_with('\n') {
             self.text.push('\n');
         }
-        self.pieces.push(Piece { start: self.text.len(), file, from: part.start });
+        self.pieces.push(Piece { start: self.text.len(), file, offset_in_file: part.start });
         self.text.push_str(&text[part]);
     }
 
     /// Reads the files that an `include` names.
-    fn find(
+    fn read_included(
         &mut self,
         named: &str,
         ancestors: &[PathBuf],
@@ -126,7 +126,7 @@ impl Whole {
             ));
         }
         let mut found = Vec::new();
-        for path in matching(&path) {
+        for path in expand_wildcards(&path) {
             if let Some(first) = ancestors.iter().position(|file| *file == path) {
                 let cycle =
                     ancestors[first..].iter().chain([&path]).map(|file| file.display().to_string());
@@ -143,7 +143,9 @@ impl Whole {
                 (Err(why), Some(beside))
                     if Path::new(named).is_absolute() && !ancestors.contains(&beside) =>
                 {
-                    let Ok(text) = read(&beside) else { return Err(missing(named, &why)) };
+                    let Ok(text) = read(&beside) else {
+                        return Err(missing_file_error(named, &why));
+                    };
                     self.notes.push(tr!(
                         "{named} is not on this machine, so {} is read instead",
                         "本机没有 {named}，改为读取 {}",
@@ -151,7 +153,7 @@ impl Whole {
                     ));
                     found.push((beside, text));
                 }
-                (Err(why), _) => return Err(missing(named, &why)),
+                (Err(why), _) => return Err(missing_file_error(named, &why)),
             }
         }
         let bytes = found.iter().map(|(_, text)| text.len()).sum::<usize>() + self.text.len();
@@ -189,7 +191,7 @@ pub fn ascii_comments(mut bytes: Vec<u8>) -> Option<String> {
 /// An error message with an optional suggestion.
 type IncludeError = (String, Option<String>);
 
-fn missing(named: &str, why: &str) -> IncludeError {
+fn missing_file_error(named: &str, why: &str) -> IncludeError {
     (
         format!("{named}: {why}"),
         Some(tr!(
@@ -200,7 +202,7 @@ fn missing(named: &str, why: &str) -> IncludeError {
 }
 
 /// Returns the path in an `include` line.
-fn included(line: &str) -> Option<String> {
+fn included_path(line: &str) -> Option<String> {
     let line = line.trim();
     if !line.get(..7).is_some_and(|start| start.eq_ignore_ascii_case("include")) {
         return None;
@@ -214,7 +216,7 @@ fn included(line: &str) -> Option<String> {
 }
 
 /// Expands wildcards in the last component of a path. The results are sorted by name.
-fn matching(path: &Path) -> Vec<PathBuf> {
+fn expand_wildcards(path: &Path) -> Vec<PathBuf> {
     let pattern =
         path.file_name().map_or(String::new(), |name| name.to_string_lossy().into_owned());
     if !pattern.contains(['*', '?', '[']) {

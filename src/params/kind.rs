@@ -121,7 +121,7 @@ impl Kind {
 
     /// Converts a duration such as `5s` to the number that a directive in milliseconds or seconds
     /// takes. Returns any other value as it is. Only scenarios allow this; Redis does not.
-    pub(crate) fn without_unit(self, value: &str) -> Result<String, String> {
+    pub(crate) fn duration_to_number(self, value: &str) -> Result<String, String> {
         let (Kind::Number(number), Ok(time)) = (self, Dur::parse(value)) else {
             return Ok(value.into());
         };
@@ -162,7 +162,7 @@ impl Kind {
                 let synonym = same.iter().find(|(word, _)| word.eq_ignore_ascii_case(one));
                 let word = synonym.map_or(one, |(_, meaning)| meaning);
                 let found = names.iter().find(|name| name.eq_ignore_ascii_case(word));
-                found.map(|name| name.to_string()).ok_or_else(|| must_be_one_of(names))
+                found.map(|name| name.to_string()).ok_or_else(|| invalid_choice_error(names))
             }
             Kind::Flags(names) => read_flags(names, words),
             Kind::Save => read_save(words, old),
@@ -365,7 +365,7 @@ fn parse_c_integer(word: &str) -> Option<i64> {
     Some(body.parse().unwrap_or(limit))
 }
 
-fn must_be_one_of(names: &[&str]) -> String {
+fn invalid_choice_error(names: &[&str]) -> String {
     let mut text = format!("argument(s) must be one of the following: {}", names.join(", "));
     text.truncate(255);
     text
@@ -374,7 +374,7 @@ fn must_be_one_of(names: &[&str]) -> String {
 fn read_flags(names: &'static [&'static str], words: &[&str]) -> Result<String, String> {
     let known = |word: &&str| names.iter().any(|name| name.eq_ignore_ascii_case(word));
     if words.is_empty() || !words.iter().all(known) {
-        return Err(must_be_one_of(names));
+        return Err(invalid_choice_error(names));
     }
     let has = |name: &str| words.iter().any(|word| word.eq_ignore_ascii_case(name));
     if has("save") && has("nosave") {

@@ -29,7 +29,7 @@ impl Later {
         release.has(self.since) && !(self.since == REMOVED_IN_7_0 && release.has("Redis 7.0"))
     }
     /// Returns whether the directive was removed in Redis 7.0.
-    pub(super) fn is_old(&self) -> bool {
+    pub(super) fn was_removed(&self) -> bool {
         self.since == REMOVED_IN_7_0
     }
     /// Returns whether the simulator models the directive, in the releases that support it.
@@ -87,7 +87,7 @@ macro_rules! later {
     };
 }
 
-const fn many(max: i128) -> Kind {
+const fn up_to(max: i128) -> Kind {
     int(0, max)
 }
 
@@ -98,11 +98,11 @@ later! {
     "Redis 7.2" {
         "client-default-resp" => int(2, 3), "2", HIDDEN, "For tests: protocol of new clients.";
         "cluster-announce-human-nodename" => TEXT, "", RUNTIME, "Name of the node in logs.";
-        "cluster-ping-interval" => many(LONG).unit(Unit::Milliseconds), "0", HIDDEN, "For tests: milliseconds between two pings.";
+        "cluster-ping-interval" => up_to(LONG).unit(Unit::Milliseconds), "0", HIDDEN, "For tests: milliseconds between two pings.";
         "locale-collate" => TEXT, "", RUNTIME, "Order of letters in SORT ALPHA.";
         "lua-enable-insecure-api" => YES_NO, "no", PROTECTED | HIDDEN, "Let scripts use functions that are unsafe.";
         "req-res-logfile" => TEXT, "", HIDDEN, "For tests: log of requests and replies.";
-        "set-max-listpack-entries" => many(LONG), "128", RUNTIME, "Members up to which a set is compact.";
+        "set-max-listpack-entries" => up_to(LONG), "128", RUNTIME, "Members up to which a set is compact.";
         "set-max-listpack-value" => umem(0, LONG), "64", RUNTIME, "Longest member of a compact set.";
     }
     "Redis 7.4, Valkey 8.0" {
@@ -125,33 +125,33 @@ later! {
     "Redis 8.4" {
         "aof-load-corrupt-tail-max-size" => umem(0, LONG), "0", RUNTIME, "Damaged end of an append-only file that is cut off.";
         "cluster-slot-migration-handoff-max-lag-bytes" => umem(0, LONG), "1048576", RUNTIME, "Lag at which a slot that moves is handed over.";
-        "cluster-slot-migration-max-archived-tasks" => many(LONG), "32", RUNTIME, "Finished moves of slots that are remembered.";
-        "cluster-slot-migration-sync-buffer-drain-timeout" => many(LONG).unit(Unit::Milliseconds), "60000", RUNTIME, "Milliseconds for the last writes of a slot that moves.";
-        "cluster-slot-migration-write-pause-timeout" => many(LONG).unit(Unit::Milliseconds), "10000", RUNTIME, "Most milliseconds that writes stop while a slot moves.";
-        "lookahead" => many(INT), "16", HIDDEN, "Requests of one client that are read ahead.";
+        "cluster-slot-migration-max-archived-tasks" => up_to(LONG), "32", RUNTIME, "Finished moves of slots that are remembered.";
+        "cluster-slot-migration-sync-buffer-drain-timeout" => up_to(LONG).unit(Unit::Milliseconds), "60000", RUNTIME, "Milliseconds for the last writes of a slot that moves.";
+        "cluster-slot-migration-write-pause-timeout" => up_to(LONG).unit(Unit::Milliseconds), "10000", RUNTIME, "Most milliseconds that writes stop while a slot moves.";
+        "lookahead" => up_to(INT), "16", HIDDEN, "Requests of one client that are read ahead.";
         "lua-enable-deprecated-api" => YES_NO, "no", PROTECTED | HIDDEN, "Let scripts use functions that are deprecated.";
     }
     "Redis 8.6" {
         "cluster-bus-port-protected-mode" => YES_NO, "", RUNTIME, "Protected mode for the cluster bus.";
         "key-memory-histograms" => YES_NO, "", RUNTIME, "Count keys by size.";
-        "stream-idmp-duration" => many(LONG), "", RUNTIME, "Seconds in which a message of a stream is taken once.";
-        "stream-idmp-maxsize" => many(LONG), "", RUNTIME, "Messages remembered for that.";
+        "stream-idmp-duration" => up_to(LONG), "", RUNTIME, "Seconds in which a message of a stream is taken once.";
+        "stream-idmp-maxsize" => up_to(LONG), "", RUNTIME, "Messages remembered for that.";
     }
     "Redis 8.8" {
         "array-slice-size" => umem(0, LONG), "", RUNTIME, "Elements in a slice of an array.";
         "array-sparse-kmax" => umem(0, LONG), "", RUNTIME, "Largest slice that is kept sparse.";
         "array-sparse-kmin" => umem(0, LONG), "", RUNTIME, "Size under which a slice becomes sparse again.";
-        "slowlog-entry-max-argc" => many(LONG), "", RUNTIME, "Words of a command that the slow log keeps.";
-        "slowlog-entry-max-string-len" => many(LONG), "", RUNTIME, "Length of each of them.";
+        "slowlog-entry-max-argc" => up_to(LONG), "", RUNTIME, "Words of a command that the slow log keeps.";
+        "slowlog-entry-max-string-len" => up_to(LONG), "", RUNTIME, "Length of each of them.";
     }
     "Redis 8.10" {
-        "backup-sealed-ttl" => many(LONG), "", RUNTIME, "Seconds that a finished backup is kept; 0 means until it is removed.";
+        "backup-sealed-ttl" => up_to(LONG), "", RUNTIME, "Seconds that a finished backup is kept; 0 means until it is removed.";
         "backupdirname" => TEXT, "", RUNTIME, "Folder of backups, inside dir.";
-        "hash-max-template-entries" => many(LONG), "", RUNTIME, "Most fields of a hash that shares its field names with others; 0 means no limit.";
-        "hash-min-template-entries" => many(LONG), "", RUNTIME, "Fewest fields of such a hash; 0 means that none is shared.";
-        "hash-rdb-load-max-template-entries" => many(LONG), "", RUNTIME, "The same limit for hashes of an older dump file.";
-        "hash-rdb-load-min-template-entries" => many(LONG), "", RUNTIME, "The same minimum for hashes of an older dump file.";
-        "hash-rdb-load-template-disassembly-threshold" => many(LONG), "", RUNTIME, "Hashes that must share their field names after such a load.";
+        "hash-max-template-entries" => up_to(LONG), "", RUNTIME, "Most fields of a hash that shares its field names with others; 0 means no limit.";
+        "hash-min-template-entries" => up_to(LONG), "", RUNTIME, "Fewest fields of such a hash; 0 means that none is shared.";
+        "hash-rdb-load-max-template-entries" => up_to(LONG), "", RUNTIME, "The same limit for hashes of an older dump file.";
+        "hash-rdb-load-min-template-entries" => up_to(LONG), "", RUNTIME, "The same minimum for hashes of an older dump file.";
+        "hash-rdb-load-template-disassembly-threshold" => up_to(LONG), "", RUNTIME, "Hashes that must share their field names after such a load.";
         "preload-file" => TEXT, "", RUNTIME, "File to load at start instead of the usual ones.";
         "tls-expected-peer-name" => TEXT, "", RUNTIME, "Names that the certificate of another server must have.";
     }
@@ -164,19 +164,19 @@ later! {
         "availability-zone" => TEXT, "", RUNTIME, "Zone of the node, told to clients.";
         "cluster-announce-client-ipv4" => TEXT, "", RUNTIME, "IPv4 address to tell clients.";
         "cluster-announce-client-ipv6" => TEXT, "", RUNTIME, "IPv6 address to tell clients.";
-        "cluster-blacklist-ttl" => many(LONG), "60", RUNTIME, "Seconds until a forgotten node may come back.";
+        "cluster-blacklist-ttl" => up_to(LONG), "60", RUNTIME, "Seconds until a forgotten node may come back.";
         "debug-context" => TEXT, "", HIDDEN, "For tests: a word in crash reports.";
         "dual-channel-replication-enabled" => YES_NO, "no", RUNTIME, "Send a full synchronization on a connection of its own.";
         "enable-debug-assert" => YES_NO, "no", IMMUTABLE | HIDDEN, "For tests: more checks.";
-        "events-per-io-thread" => many(INT), "2", HIDDEN, "Events for which an I/O thread is used.";
+        "events-per-io-thread" => up_to(INT), "2", HIDDEN, "Events for which an I/O thread is used.";
         "extended-redis-compatibility" => YES_NO, "no", RUNTIME, "Say Redis where Valkey says Valkey.";
         "unixsocketgroup" => TEXT, "", IMMUTABLE, "Group of the Unix socket.";
     }
     "Valkey 8.1" {
         "active-defrag-cycle-us" => int(0, 100_000), "500", RUNTIME, "Microseconds of one step of defragmentation.";
         "cluster-manual-failover-timeout" => int(1, INT).unit(Unit::Milliseconds), "5000", RUNTIME, "Milliseconds for a manual failover.";
-        "commandlog-large-reply-max-len" => many(LONG), "128", RUNTIME, "Entries of the log of large replies.";
-        "commandlog-large-request-max-len" => many(LONG), "128", RUNTIME, "Entries of the log of large requests.";
+        "commandlog-large-reply-max-len" => up_to(LONG), "128", RUNTIME, "Entries of the log of large replies.";
+        "commandlog-large-request-max-len" => up_to(LONG), "128", RUNTIME, "Entries of the log of large requests.";
         "commandlog-reply-larger-than" => mem(-1, LONG), "1048576", RUNTIME, "Bytes that make a reply large; -1 means none.";
         "commandlog-request-larger-than" => mem(-1, LONG), "1048576", RUNTIME, "Bytes that make a request large; -1 means none.";
         "import-mode" => YES_NO, "no", RUNTIME, "Keep expired keys while data is imported.";
@@ -192,10 +192,10 @@ later! {
         "cluster-announce-client-port" => int(0, 65535), "0", RUNTIME, "Port to tell clients.";
         "cluster-announce-client-tls-port" => int(0, 65535), "0", RUNTIME, "TLS port to tell clients.";
         "cluster-databases" => int(1, INT), "1", IMMUTABLE, "Number of databases of a node of a cluster.";
-        "cluster-slot-migration-log-max-len" => many(LONG), "1000", RUNTIME, "Moves of slots that are remembered.";
-        "min-io-threads-avoid-copy-reply" => many(INT), "7", HIDDEN, "I/O threads from which replies are not copied.";
-        "min-string-size-avoid-copy-reply" => many(LONG), "16384", HIDDEN, "Size from which a reply is not copied.";
-        "min-string-size-avoid-copy-reply-threaded" => many(LONG), "65536", HIDDEN, "The same with I/O threads.";
+        "cluster-slot-migration-log-max-len" => up_to(LONG), "1000", RUNTIME, "Moves of slots that are remembered.";
+        "min-io-threads-avoid-copy-reply" => up_to(INT), "7", HIDDEN, "I/O threads from which replies are not copied.";
+        "min-string-size-avoid-copy-reply" => up_to(LONG), "16384", HIDDEN, "Size from which a reply is not copied.";
+        "min-string-size-avoid-copy-reply-threaded" => up_to(LONG), "65536", HIDDEN, "The same with I/O threads.";
         "mptcp" => YES_NO, "no", IMMUTABLE, "Multipath TCP for clients.";
         "repl-mptcp" => YES_NO, "no", IMMUTABLE, "Multipath TCP to the master.";
         "slot-migration-max-failover-repl-bytes" => mem(-1, LONG), "0", RUNTIME, "Lag at which a slot that moves is handed over.";
@@ -206,18 +206,18 @@ later! {
         "cluster-message-gossip-perc" => int(1, 100), "10", RUNTIME, "Share of the nodes that a ping tells of, in percent.";
         "hash-seed" => TEXT, "", IMMUTABLE, "Seed of the hash tables.";
         "io-threads-always-active" => YES_NO, "no", HIDDEN, "Keep I/O threads awake.";
-        "tls-auto-reload-interval" => many(INT), "0", RUNTIME, "Seconds between two looks for new certificates.";
+        "tls-auto-reload-interval" => up_to(INT), "0", RUNTIME, "Seconds between two looks for new certificates.";
     }
     "Valkey 9.2" {
         "bgsave-default-method" => choice(&["fork", "forkless"]), "", RUNTIME, "Whether a snapshot is written by a child process.";
-        "cluster-replica-priority" => many(INT), "", RUNTIME, "Rank for election among replicas with the same data, lowest first.";
+        "cluster-replica-priority" => up_to(INT), "", RUNTIME, "Rank for election among replicas with the same data, lowest first.";
         "forkless-infrastructure-enabled" => YES_NO, "", RUNTIME, "Keep what snapshots without a child process need.";
         "hotkeys-sampling-percentage" => int(1, 100), "", RUNTIME, "Share of the accesses that are looked at for hot keys, in percent.";
         "hotkeys-top-k" => int(0, 1000), "", RUNTIME, "Hot keys that are listed; 0 turns the search off.";
         "hotkeys-window-seconds" => int(1, 300), "", RUNTIME, "Seconds that one list of hot keys covers.";
-        "maxclients-reserved" => many(UINT), "", RUNTIME, "Connections kept free for priority-subnets.";
+        "maxclients-reserved" => up_to(UINT), "", RUNTIME, "Connections kept free for priority-subnets.";
         "maxmemory-scripts" => mem_or_percent(-100, LONG), "", RUNTIME, "Memory of cached scripts, in bytes or in percent of maxmemory.";
-        "priority-preemptive-poll-interval-us" => many(INT), "", RUNTIME, "Microseconds until the bus and replication are served between clients.";
+        "priority-preemptive-poll-interval-us" => up_to(INT), "", RUNTIME, "Microseconds until the bus and replication are served between clients.";
         "priority-subnets" => TEXT, "", RUNTIME, "Networks of administrators.";
         "repl-compression" => choice(&["no", "yes", "lz4", "zstd"]), "", RUNTIME, "Compress the replication stream.";
         "repl-throttling-enabled" => YES_NO, "", RUNTIME, "Slow writes down for replicas that lag behind.";
@@ -266,7 +266,7 @@ pub(super) const NEW_EVENTS: &[(&str, &str)] =
 /// Removes any values from `words` that the directive only accepts after Redis 7.0.15. If `release`
 /// is given, removes only the values that this release supports. Returns the first substitute that
 /// [`NEW_VALUES`] lists for a removed value.
-pub(super) fn later_value(
+pub(super) fn remove_later_values(
     directive: &str,
     words: &mut Vec<&str>,
     release: Option<Release>,

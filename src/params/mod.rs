@@ -29,14 +29,16 @@ pub mod sentinel;
 mod strange;
 mod table;
 
-pub(crate) use conf::takes_exact_bytes;
+pub(crate) use conf::takes_free_text;
 pub use conf::{
     ConfError, ConfFile, MAX_CONF_BYTES, MAX_CONF_ERRORS, Place, SENTINEL_PORT, Setting,
     Unmodelled, parse_conf, parse_sentinel_conf,
 };
 #[doc(hidden)]
 pub use effect::without_effect;
-pub(crate) use effect::{ignored, ignored_by_sentinel, ignored_in_command, is_about_ignored};
+pub(crate) use effect::{
+    ignored_in_command, ignored_sentinel_option, ignored_setting, is_ignored_settings_note,
+};
 pub use field::{
     AppendFsync, DisklessLoad, EndpointType, LocalAction, LogLevel, MaxmemoryPolicy, OutputLimit,
     OutputLimits, ReplicaOf, SavePoint,
@@ -108,17 +110,21 @@ pub struct SetContext {
 /// Finds a directive by name or alias, ignoring case. Also accepts the new names of directives
 /// renamed in later releases.
 pub fn directive(name: &str) -> Option<&'static Directive> {
-    in_file(name).and_then(|index| DIRECTIVES.get(index))
+    directive_index(name).and_then(|index| DIRECTIVES.get(index))
 }
 
 /// Returns every name that a directive has in any release, with the directive.
 pub(crate) fn all_names() -> Vec<(&'static str, &'static Directive)> {
     let mut names = Vec::new();
-    for directive in (0..DIRECTIVES.len() + LATER.len()).map(at) {
+    for directive in (0..DIRECTIVES.len() + LATER.len()).map(directive_at) {
         names.push((directive.name, directive));
         names.extend(directive.alias.map(|alias| (alias, directive)));
     }
-    names.extend(later::NEW_NAMES.iter().filter_map(|row| Some((row.0, at(in_file(row.0)?)))));
+    names.extend(
+        later::NEW_NAMES
+            .iter()
+            .filter_map(|row| Some((row.0, directive_at(directive_index(row.0)?)))),
+    );
     names
 }
 
@@ -142,7 +148,7 @@ impl Config {
                 Ok(!self.config_set(&[name, value], SetContext::default())?.is_empty())
             }
             Source::File => {
-                let index = in_file(name).ok_or_else(|| SetError::Unknown(name.into()))?;
+                let index = directive_index(name).ok_or_else(|| SetError::Unknown(name.into()))?;
                 self.read_file_words(index, words)
                     .map_err(|why| SetError::Refused { name: name.into(), why })
             }
@@ -169,7 +175,7 @@ impl Config {
             let (index, canonical) =
                 self.lookup(name).ok_or_else(|| SetError::Unknown(name.clone()))?;
             let refuse = |why: &str| Err(SetError::Refused { name: name.clone(), why: why.into() });
-            let directive = at(index);
+            let directive = directive_at(index);
             if !directive.is_runtime() {
                 return refuse("can't set immutable config");
             }
@@ -187,7 +193,7 @@ impl Config {
         let mut next = self.clone();
         let mut changed = Vec::new();
         for (index, canonical, value) in found {
-            let directive = at(index);
+            let directive = directive_at(index);
             let mut words: Vec<&str> = if !directive.kind.takes_many() {
                 vec![value]
             } else if value.is_empty() {
@@ -195,13 +201,13 @@ impl Config {
             } else {
                 value.split(' ').collect()
             };
-            let old = next.text(index);
+            let old = next.text_at(index);
             let base = if directive.kind == Kind::Save { "" } else { &old };
             let refuse = |why| SetError::Refused { name: canonical.into(), why };
             let new =
                 read_words(directive, &mut words, base, Some(self.release)).map_err(refuse)?;
             if new != old || directive.is_volatile() {
-                next.write(index, &new);
+                next.store_at(index, &new);
                 if directive.name == "repl-backlog-size" {
                     // redis: replication.c resizeReplicationBacklog @7.0.15. A configuration file
                     // may set a smaller backlog.
@@ -216,7 +222,7 @@ impl Config {
 
     /// Returns the value of a directive, given by name or alias, in the format of CONFIG GET.
     pub fn value(&self, name: &str) -> Option<String> {
-        self.lookup(name).map(|(index, _)| self.text(index))
+        self.lookup(name).map(|(index, _)| self.text_at(index))
     }
 
     /// Switches to the directives and defaults of the given release.
@@ -234,7 +240,7 @@ impl Config {
     }
 
     /// Returns the value of a numeric directive, or 0 if the server's release does not have it.
-    pub(crate) fn number_of(&self, name: &str) -> i64 {
+    pub(crate) fn number_or_zero(&self, name: &str) -> i64 {
         self.value(name).and_then(|text| text.parse().ok()).unwrap_or(0)
     }
 
@@ -254,7 +260,7 @@ impl Config {
         let mut found: Vec<(String, String)> = Vec::new();
         let mut add = |name: &str, index: usize| {
             if !found.iter().any(|(other, _)| other.eq_ignore_ascii_case(name)) {
-                found.push((name.into(), self.told(index)));
+                found.push((name.into(), self.reported_value(index)));
             }
         };
         for pattern in patterns {
@@ -265,8 +271,9 @@ impl Config {
                 }
                 continue;
             }
-            let known = (0..DIRECTIVES.len() + LATER.len()).filter(|&index| self.knows(index));
-            for index in known.filter(|&index| !at(index).is_hidden()) {
+            let known =
+                (0..DIRECTIVES.len() + LATER.len()).filter(|&index| self.has_directive(index));
+            for index in known.filter(|&index| !directive_at(index).is_hidden()) {
                 for name in
                     self.names(index).filter(|n| glob_match(pattern.as_bytes(), n.as_bytes(), true))
                 {
@@ -285,10 +292,10 @@ impl Config {
     pub fn changed(&self) -> Vec<(&'static str, String)> {
         let mut changed = Vec::new();
         for (index, directive) in DIRECTIVES.iter().enumerate() {
-            let text = self.text(index);
+            let text = self.text_at(index);
             let is_explicit = match directive.name {
                 "loglevel" => self.loglevel_was_set,
-                name => self.is_decided(name),
+                name => self.is_set_explicitly(name),
             };
             if text != directive.default || is_explicit {
                 changed.push((directive.name, text));
@@ -299,7 +306,7 @@ impl Config {
 
     /// Returns whether the directive is unset and its default differs from `value`.
     pub fn has_other_default(&self, name: &str, value: &str) -> bool {
-        !self.is_decided(name) && self.value(name).is_some_and(|now| now != value)
+        !self.is_set_explicitly(name) && self.value(name).is_some_and(|now| now != value)
     }
 
     /// Overrides a directive's version-dependent default. The directive still counts as unset.
@@ -312,13 +319,13 @@ impl Config {
 
     /// Returns whether a new ACL user may use all channels.
     pub(crate) fn grants_all_channels(&self, release: Release) -> bool {
-        if self.is_decided("acl-pubsub-default") {
+        if self.is_set_explicitly("acl-pubsub-default") {
             return self.acl_pubsub_default == "allchannels";
         }
         !release.has("Redis 7.0")
     }
 
-    fn is_decided(&self, name: &str) -> bool {
+    fn is_set_explicitly(&self, name: &str) -> bool {
         table::VERSIONED_DEFAULTS
             .iter()
             .zip(self.decided)
@@ -351,7 +358,7 @@ impl Config {
 
     /// redis: config.c loadServerConfigFromString @7.0.15
     fn read_file_words(&mut self, index: usize, words: &[&str]) -> Result<bool, String> {
-        let kind = at(index).kind;
+        let kind = directive_at(index).kind;
         let mut split = split_words(kind, words)?;
         if kind == Kind::Notify {
             let later =
@@ -361,44 +368,44 @@ impl Config {
             }
         }
         let mut words: Vec<&str> = split.iter().map(String::as_str).collect();
-        let old = self.text(index);
+        let old = self.text_at(index);
         let base = if kind == Kind::Save && !self.save_was_read { "" } else { &old };
-        let new = read_words(at(index), &mut words, base, None)?;
+        let new = read_words(directive_at(index), &mut words, base, None)?;
         self.save_was_read |= kind == Kind::Save;
-        self.write(index, &new);
+        self.store_at(index, &new);
         Ok(new != old)
     }
 
-    fn text(&self, index: usize) -> String {
-        match at(index).field {
+    fn text_at(&self, index: usize) -> String {
+        match directive_at(index).field {
             Some(field) => (field.get)(self),
             None => self
                 .others
                 .get(&(index as u16))
                 .cloned()
-                .unwrap_or_else(|| self.usual(index).into()),
+                .unwrap_or_else(|| self.release_default(index).into()),
         }
     }
 
     /// Returns the default value of a directive in the server's release, ignoring
     /// [`set_default`](Config::set_default).
-    fn usual(&self, index: usize) -> &'static str {
-        let directive = at(index);
+    fn release_default(&self, index: usize) -> &'static str {
+        let directive = directive_at(index);
         let changed =
             |row: &&(&str, &str, &str)| row.0 == directive.name && self.release.has(row.1);
         later::NEW_DEFAULTS.iter().find(changed).map_or(directive.default, |row| row.2)
     }
 
     /// Returns whether the server's release recognises the directive. See [`adapt`](Config::adapt).
-    fn knows(&self, index: usize) -> bool {
+    fn has_directive(&self, index: usize) -> bool {
         match LATER.get(index.wrapping_sub(DIRECTIVES.len())) {
             Some(later) => later.is_in(self.release),
-            None => self.release.has("Redis 7.0") || !later::is_since_7_0(at(index).name),
+            None => self.release.has("Redis 7.0") || !later::is_since_7_0(directive_at(index).name),
         }
     }
 
     fn names(&self, index: usize) -> impl Iterator<Item = &'static str> + use<> {
-        let directive = at(index);
+        let directive = directive_at(index);
         let release = self.release;
         let later = later::NEW_NAMES
             .iter()
@@ -408,12 +415,12 @@ impl Config {
 
     /// Returns the index and canonical name of a directive, if the server's release recognises it.
     fn lookup(&self, name: &str) -> Option<(usize, &'static str)> {
-        let index = in_file(name).filter(|&index| self.knows(index))?;
+        let index = directive_index(name).filter(|&index| self.has_directive(index))?;
         Some((index, self.names(index).find(|known| known.eq_ignore_ascii_case(name))?))
     }
 
-    fn write(&mut self, index: usize, text: &str) {
-        let directive = at(index);
+    fn store_at(&mut self, index: usize, text: &str) {
+        let directive = directive_at(index);
         let default_varies = later::NEW_DEFAULTS.iter().any(|row| row.0 == directive.name);
         match directive.field {
             Some(field) => (field.set)(self, text),
@@ -456,7 +463,7 @@ fn read_words(
     release: Option<Release>,
 ) -> Result<String, String> {
     let given = words.len();
-    let later = later::later_value(directive.name, words, release);
+    let later = later::remove_later_values(directive.name, words, release);
     match later {
         Some(value) if words.is_empty() => return Ok(value.into()),
         None if words.is_empty() && given > 0 => return Ok(base.into()),
@@ -474,19 +481,19 @@ fn read_words(
 const MIN_BACKLOG: u64 = 16 << 10;
 
 /// Returns a directive by index. Indices past the end of [`DIRECTIVES`] refer to [`LATER`].
-fn at(index: usize) -> &'static Directive {
+fn directive_at(index: usize) -> &'static Directive {
     DIRECTIVES.get(index).unwrap_or_else(|| &LATER[index - DIRECTIVES.len()])
 }
 
 /// Looks up a directive's index by name, accepting the names and aliases of every version.
-fn in_file(name: &str) -> Option<usize> {
+fn directive_index(name: &str) -> Option<usize> {
     let name = later::NEW_NAMES
         .iter()
         .find(|row| row.0.eq_ignore_ascii_case(name))
         .map_or(name, |row| row.1);
     let is_name = |known: &str| known.eq_ignore_ascii_case(name);
     (0..DIRECTIVES.len() + LATER.len()).find(|&index| {
-        let directive = at(index);
+        let directive = directive_at(index);
         is_name(directive.name) || directive.alias.is_some_and(is_name)
     })
 }

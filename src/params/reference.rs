@@ -12,18 +12,18 @@ pub fn reference_markdown() -> String {
          works in a `redis.conf`, in `config` of a\nscenario and with `CONFIG GET`; those marked \
          *runtime* also with `CONFIG SET`.\n\n## Modelled\n\n",
     );
-    table(&mut out, true);
+    write_table(&mut out, true);
     out.push_str(
         "\n## Known, without effect\n\nThese are checked and kept as Redis does, and change \
          nothing in the simulator. Wherever one is given, a note says so.\n\n",
     );
-    table(&mut out, false);
-    later(&mut out);
+    write_table(&mut out, false);
+    write_other_versions(&mut out);
     out
 }
 
 /// Adds the sections about other versions and about files.
-fn later(out: &mut String) {
+fn write_other_versions(out: &mut String) {
     let acting = MODELLED.map(|name| format!("`{name}`")).join(", ");
     let _ = write!(
         out,
@@ -75,7 +75,7 @@ fn later(out: &mut String) {
     );
 }
 
-fn table(out: &mut String, modelled: bool) {
+fn write_table(out: &mut String, modelled: bool) {
     out.push_str(
         "| name | default | value | runtime | meaning |\n| --- | --- | --- | --- | --- |\n",
     );

@@ -151,7 +151,7 @@ pub(super) fn read(lines: &[Line]) -> Result<SentinelConf, Vec<Mistake>> {
     // Read the sentinel's own settings (those with one argument) first, then the `monitor` lines,
     // then the per-master settings.
     // redis: sentinel.c preMonitorCfgName @7.0.15
-    let pass_of = |line: &Line| match known(&line.words[0]) {
+    let pass_of = |line: &Line| match find_subdirective(&line.words[0]) {
         Some(("monitor", ..)) => 1,
         Some((_, [1], _)) => 0,
         _ => 2,
@@ -163,7 +163,7 @@ pub(super) fn read(lines: &[Line]) -> Result<SentinelConf, Vec<Mistake>> {
     let mut invalid_masters: Vec<&str> = Vec::new();
     for pass in 0..3 {
         for line in lines.iter().filter(|line| pass_of(line) == pass) {
-            let Err((word, message)) = conf.line(&line.words) else { continue };
+            let Err((word, message)) = conf.apply_line(&line.words) else { continue };
             let master = line.words.get(1).map_or("", String::as_str);
             if pass == 1 {
                 invalid_masters.push(master);
@@ -187,11 +187,11 @@ fn help(option: &str, message: &str) -> Option<String> {
             "请写 IP 地址，或加上 `sentinel resolve-hostnames yes` 以允许使用主机名"
         ));
     }
-    let (name, _, args) = known(option)?;
+    let (name, _, args) = find_subdirective(option)?;
     Some(tr!("write `sentinel {name} {args}`", "应写成 `sentinel {name} {args}`"))
 }
 
-fn known(name: &str) -> Option<&'static Subdirective> {
+fn find_subdirective(name: &str) -> Option<&'static Subdirective> {
     LINES.iter().find(|(known, ..)| known.eq_ignore_ascii_case(name))
 }
 
@@ -219,7 +219,7 @@ impl SentinelConf {
     /// Returns Sentinel's message, and help.
     pub(crate) fn amend(&mut self, words: &[String]) -> Result<(), (&'static str, Option<String>)> {
         let option = words.first().ok_or((UNKNOWN, None))?;
-        match self.line(words) {
+        match self.apply_line(words) {
             Ok(()) => {}
             Err((_, DUPLICATE_MASTER)) => {
                 for master in self.masters.iter_mut().filter(|m| m.name == words[1]) {
@@ -270,15 +270,15 @@ impl SentinelConf {
     ///
     /// redis: sentinel.c sentinelHandleConfiguration @7.0.15
     /// deviates: scripts need not exist on the disk.
-    fn line(&mut self, words: &[String]) -> Result<(), LineError> {
-        let &(name, counts, _) = known(&words[0]).ok_or((Some(0), UNKNOWN))?;
+    fn apply_line(&mut self, words: &[String]) -> Result<(), LineError> {
+        let &(name, counts, _) = find_subdirective(&words[0]).ok_or((Some(0), UNKNOWN))?;
         if !counts.contains(&(words.len() - 1)) {
             return Err((None, UNKNOWN));
         }
         let word = |i: usize| words[i].as_str();
         let non_empty = |text: &str| Some(text.to_string()).filter(|t| !t.is_empty());
         match name {
-            "monitor" => return self.monitor(words),
+            "monitor" => return self.apply_monitor(words),
             "current-epoch" => self.current_epoch = self.current_epoch.max(strtoull(word(1))),
             "myid" if words[1].len() != RUN_ID_LEN => {
                 return Err((Some(1), "Malformed Sentinel id in myid option."));
@@ -302,17 +302,17 @@ impl SentinelConf {
             }
             // Ignore lines in the old format, which has no run id.
             "known-sentinel" if words.len() == 4 => {}
-            _ => return self.about_master(name, words),
+            _ => return self.apply_master_option(name, words),
         }
         Ok(())
     }
 
-    fn monitor(&mut self, words: &[String]) -> Result<(), LineError> {
+    fn apply_monitor(&mut self, words: &[String]) -> Result<(), LineError> {
         let quorum = atoi(&words[4]);
         if quorum <= 0 {
             return Err((Some(4), "Quorum must be 1 or greater."));
         }
-        let port = self.address(words, 2)?;
+        let port = self.checked_port(words, 2)?;
         if self.masters.iter().any(|master| master.name == words[1]) {
             return Err((Some(1), DUPLICATE_MASTER));
         }
@@ -322,7 +322,7 @@ impl SentinelConf {
 
     /// Validates the host in `words[at]` and the port that follows it, and returns the port. redis:
     /// sentinel.c createSentinelAddr @7.0.15
-    fn address(&self, words: &[String], at: usize) -> Result<u16, LineError> {
+    fn checked_port(&self, words: &[String], at: usize) -> Result<u16, LineError> {
         let port = u16::try_from(atoi(&words[at + 1])).map_err(|_| (Some(at + 1), BAD_PORT))?;
         if !self.resolve_hostnames && words[at].parse::<std::net::IpAddr>().is_err() {
             return Err((Some(at), UNRESOLVED));
@@ -330,22 +330,22 @@ impl SentinelConf {
         Ok(port)
     }
 
-    fn about_master(&mut self, name: &str, words: &[String]) -> Result<(), LineError> {
+    fn apply_master_option(&mut self, name: &str, words: &[String]) -> Result<(), LineError> {
         let index = self
             .masters
             .iter()
             .position(|master| master.name == words[1])
             .ok_or((Some(1), NO_MASTER))?;
         let port = match name {
-            "known-slave" | "known-replica" | "known-sentinel" => self.address(words, 2)?,
+            "known-slave" | "known-replica" | "known-sentinel" => self.checked_port(words, 2)?,
             _ => 0,
         };
         let current_epoch = self.current_epoch;
         let master = &mut self.masters[index];
         let value = || words[2].clone();
         match name {
-            "down-after-milliseconds" => master.down_after_ms = positive(&words[2])?,
-            "failover-timeout" => master.failover_timeout_ms = positive(&words[2])?,
+            "down-after-milliseconds" => master.down_after_ms = parse_positive(&words[2])?,
+            "failover-timeout" => master.failover_timeout_ms = parse_positive(&words[2])?,
             "parallel-syncs" => master.parallel_syncs = atoi(&words[2]),
             "notification-script" => master.notification_script = Some(value()),
             "client-reconfig-script" => master.client_reconfig_script = Some(value()),
@@ -455,7 +455,7 @@ impl SentinelConf {
     }
 }
 
-fn positive(word: &str) -> Result<i64, LineError> {
+fn parse_positive(word: &str) -> Result<i64, LineError> {
     Some(atoi(word)).filter(|&ms| ms > 0).ok_or((Some(2), NOT_POSITIVE))
 }
 
@@ -470,16 +470,17 @@ pub(crate) fn yes_no(word: &str) -> Option<bool> {
 /// Parses a number like C's `atoi`: leading spaces, a sign, and digits. The rest is ignored.
 pub fn atoi(word: &str) -> i64 {
     let word = word.trim_start();
-    let value = leading(word.strip_prefix(['-', '+']).unwrap_or(word)).min(i32::MAX as u64) as i64;
+    let value =
+        leading_number(word.strip_prefix(['-', '+']).unwrap_or(word)).min(i32::MAX as u64) as i64;
     if word.starts_with('-') { -value } else { value }
 }
 
 /// Parses a number like C's `strtoull`, but without a sign.
 pub fn strtoull(word: &str) -> u64 {
-    leading(word.trim_start())
+    leading_number(word.trim_start())
 }
 
-fn leading(digits: &str) -> u64 {
+fn leading_number(digits: &str) -> u64 {
     let digits = digits.bytes().take_while(u8::is_ascii_digit);
     digits.fold(0u64, |n, d| n.saturating_mul(10).saturating_add(u64::from(d - b'0')))
 }

@@ -1,7 +1,7 @@
 //! Directives and values that only some releases have.
 
 use super::later::{NEW_NAMES, NEW_VALUES, is_since_7_0};
-use super::{Config, DIRECTIVES, LATER, at, directive, later};
+use super::{Config, DIRECTIVES, LATER, directive, directive_at, later};
 use crate::base::{Release, tr};
 
 /// Returns whether the directive is modelled but exists only in some releases. New names for old
@@ -22,7 +22,7 @@ pub fn strange_to(release: Release, name: &str) -> Option<String> {
         if later.is_in(release) {
             return None;
         }
-        if later.is_old() {
+        if later.was_removed() {
             return Some(tr!("it was removed in Redis 7.0", "它已在 Redis 7.0 中移除"));
         }
         return Some(added_in(later.since));
@@ -42,9 +42,9 @@ impl Config {
 
     /// Returns the value that CONFIG GET prints, falling back to the default if this release does
     /// not support the current value.
-    pub(super) fn told(&self, index: usize) -> String {
-        let text = self.text(index);
-        let directive = at(index);
+    pub(super) fn reported_value(&self, index: usize) -> String {
+        let text = self.text_at(index);
+        let directive = directive_at(index);
         let is_unsupported = |word: &str| {
             let mut rows = NEW_VALUES.iter().filter(|row| row.0 == directive.name && row.3 == word);
             let is_new_value = rows.clone().any(|row| row.1 == word);

@@ -86,7 +86,7 @@ pub(crate) fn list(line: &str, world: &World, lang: Lang) -> Option<Result<Vec<S
 
 fn describe(name: &str, file: Option<&File>, lang: Lang) -> String {
     let Some(File::Rdb(rdb)) = file else { return name.to_string() };
-    let (keys, _) = rdb.data.total();
+    let (keys, _) = rdb.data.keys_and_bytes();
     let noun = if keys == 1 { "key" } else { "keys" };
     match lang {
         Lang::En => format!("{name}  ({keys} {noun})"),

@@ -30,7 +30,7 @@ impl Blocker {
 }
 
 pub(super) fn blocker(world: &World, tool: &Admin) -> Option<Blocker> {
-    let addr = tool.waits_for()?;
+    let addr = tool.awaited_server()?;
     if let Some(node) = world.host_at(addr) {
         return Some(Blocker::at(world, node));
     }

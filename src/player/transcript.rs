@@ -7,7 +7,7 @@ use super::pending::{Blocker, blocker};
 use super::steps;
 use crate::base::{Id, Lang, Localized, SimTime, localized};
 use crate::params::{ignored_in_command, without_effect};
-use crate::redis::{Addr, tools::cli::no_connection};
+use crate::redis::{Addr, tools::cli::connect_error};
 use crate::resp::Value;
 use crate::trace::{Event, Fact, FactId, HostId};
 use crate::world::{World, files, plan::Action, timeline::Timeline};
@@ -171,7 +171,7 @@ impl<'a> Reader<'a> {
             if self.off.contains(node) {
                 exchange.notes.push(UNREACHABLE.with(self.lang, &[&node]));
             } else if let Some(spec) = self.world.plan.nodes.get(host.index()) {
-                exchange.reply.push(no_connection(spec.addr(), "Connection refused").into());
+                exchange.reply.push(connect_error(spec.addr(), "Connection refused").into());
             }
             return;
         };

@@ -17,7 +17,7 @@ pub struct Access {
     pub protected: bool,
     /// Whether the configuration defines ACL users that are not in `users`. Any unknown user is
     /// then accepted.
-    pub has_more_users: bool,
+    pub has_unknown_users: bool,
     pub users: Users,
     pub renamed: Renamed,
     /// The words of the `user` and `rename-command` lines that have been applied, in their order.
@@ -59,9 +59,9 @@ impl Access {
         for line in lines {
             match line.name.as_str() {
                 "protected-mode" => access.protected = true,
-                "aclfile" => access.has_more_users = true,
+                "aclfile" => access.has_unknown_users = true,
                 // A rule may be about the commands of a module, which only a real server knows.
-                USER => access.has_more_users |= access.apply(USER, &line.words).is_err(),
+                USER => access.has_unknown_users |= access.apply(USER, &line.words).is_err(),
                 RENAME_COMMAND => {
                     access.apply(RENAME_COMMAND, &line.words).map_err(|why| (line, why))?;
                 }
@@ -104,7 +104,7 @@ impl Access {
         let words = request(words);
         let Some(found) = find(&words) else { return false };
         if !self.users.names().any(|name| name == user) {
-            return self.has_more_users;
+            return self.has_unknown_users;
         }
         let is_complete = found.takes(words.len(), Release::default());
         let keys = if is_complete { found.spec.key_flags(&words) } else { Vec::new() };
@@ -121,7 +121,7 @@ impl Access {
     /// `at`.
     ///
     /// redis: networking.c clientAcceptHandler, islocalClient @7.0.15
-    fn denies(&self, conf: &Config, at: Address, from: Address) -> bool {
+    fn is_denied_by_protected_mode(&self, conf: &Config, at: Address, from: Address) -> bool {
         let local = at == from || (at.is_loopback() && from.is_loopback());
         !local && self.protected && conf.protected_mode && conf.requirepass.is_empty()
     }
@@ -135,7 +135,8 @@ impl Access {
         from: Address,
         trusted: bool,
     ) -> bool {
-        (trusted || self.users.is_open(conf)) && !self.denies(conf, at, from)
+        (trusted || self.users.needs_no_password(conf))
+            && !self.is_denied_by_protected_mode(conf, at, from)
     }
 
     /// Returns the error for a command from an unauthenticated client, and whether to close the
@@ -150,11 +151,11 @@ impl Access {
         from: Address,
         command: &str,
     ) -> Option<(Value, bool)> {
-        if self.denies(conf, at, from) {
+        if self.is_denied_by_protected_mode(conf, at, from) {
             return Some((Value::error(DENIED), true));
         }
-        let open =
-            self.users.is_open(conf) || matches!(command, "auth" | "hello" | "quit" | "reset");
+        let open = self.users.needs_no_password(conf)
+            || matches!(command, "auth" | "hello" | "quit" | "reset");
         (!open).then(|| (Value::error(NOAUTH), false))
     }
 
@@ -163,12 +164,13 @@ impl Access {
     /// redis: acl.c authCommand @7.0.15
     pub fn auth_error(&self, conf: &Config, words: &[Bytes]) -> Option<Value> {
         let (user, password) = match words {
-            [_] if self.users.is_open(conf) => return Some(Value::error(NO_PASSWORD)),
+            [_] if self.users.needs_no_password(conf) => return Some(Value::error(NO_PASSWORD)),
             [password] => (DEFAULT.as_bytes(), password),
             [user, password] => (&**user, password),
             _ => return Some(Value::error("ERR syntax error")),
         };
-        let fine = self.users.accepts(conf, user, password).unwrap_or(self.has_more_users);
+        let fine =
+            self.users.check_credentials(conf, user, password).unwrap_or(self.has_unknown_users);
         (!fine).then(|| Value::error(WRONGPASS))
     }
 }

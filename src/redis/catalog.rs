@@ -49,12 +49,12 @@ impl Catalog {
     }
 
     /// Finds a command or subcommand by its full name. redis: lookupCommandBySds @7.0.15
-    pub fn named(&self, name: &[u8], release: Release) -> Option<Entry> {
+    pub fn find_by_full_name(&self, name: &[u8], release: Release) -> Option<Entry> {
         let mut words = name.split(|&b| b == b'|');
         let found = (self.find)(words.next()?)?.in_release(release)?;
         match (words.next(), words.next()) {
             (None, _) => Some(found),
-            (Some(sub), None) => found.sub(sub),
+            (Some(sub), None) => found.subcommand(sub),
             _ => None,
         }
     }
@@ -63,7 +63,9 @@ impl Catalog {
     ///
     /// redis: commandCommand, commandInfoCommand @7.0.15
     pub fn info(&self, names: &[Bytes], release: Release) -> Reply {
-        let one = |name: &Bytes| self.named(name, release).map_or(Value::Nil, |e| e.info(release));
+        let one = |name: &Bytes| {
+            self.find_by_full_name(name, release).map_or(Value::Nil, |e| e.info(release))
+        };
         Some(Value::Array(match names {
             [] => self.entries(release).iter().map(|e| e.info(release)).collect(),
             names => names.iter().map(one).collect(),
@@ -76,7 +78,9 @@ impl Catalog {
     pub fn docs(&self, names: &[Bytes], release: Release) -> Reply {
         let chosen: Vec<Entry> = match names {
             [] => self.entries(release),
-            names => names.iter().filter_map(|name| self.named(name, release)).collect(),
+            names => {
+                names.iter().filter_map(|name| self.find_by_full_name(name, release)).collect()
+            }
         };
         Some(Value::Map(chosen.iter().map(|e| (Value::bulk(&e.name), e.docs(release))).collect()))
     }
@@ -109,7 +113,9 @@ impl Catalog {
     pub fn keys(&self, words: &[Bytes], with_flags: bool, release: Release) -> Reply {
         let found = words.first().and_then(|name| (self.find)(name)?.in_release(release));
         let found = match (found, words.get(1)) {
-            (Some(container), Some(name)) if !container.subs.is_empty() => container.sub(name),
+            (Some(container), Some(name)) if !container.subs.is_empty() => {
+                container.subcommand(name)
+            }
             (found, _) => found,
         };
         let Some(entry) = found else { return refuse("Invalid command specified") };
@@ -150,7 +156,7 @@ impl Entry {
         Some(self)
     }
 
-    fn sub(&self, name: &[u8]) -> Option<Entry> {
+    fn subcommand(&self, name: &[u8]) -> Option<Entry> {
         let own = |e: &&Entry| {
             e.name.split('|').nth(1).is_some_and(|n| n.as_bytes().eq_ignore_ascii_case(name))
         };

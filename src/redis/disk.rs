@@ -77,7 +77,7 @@ impl StoredData {
     /// Replaces a reference to an earlier state of `db` with a copy of that state.
     pub fn settle(&mut self, db: &Databases) {
         if let Some(moment) = self.then() {
-            *self = StoredData::Data(Arc::new(db.at(moment)));
+            *self = StoredData::Data(Arc::new(db.as_of(moment)));
         }
     }
 }

@@ -37,7 +37,7 @@ pub struct Machine {
     /// Time to RESTORE a small key, excluding argument parsing.
     pub restore_key: Dur,
     /// Time for MIGRATE to read one key's reply (one system call per byte) and delete the key.
-    pub moved_key: Dur,
+    pub finish_migrated_key: Dur,
     /// Time between redis-cli receiving a reply and sending its next request.
     pub tool_request: Dur,
     /// Time to parse and execute a small request when many requests are queued.
@@ -70,7 +70,7 @@ pub struct Machine {
     pub fsync: Dur,
     /// Extra time needed to replace a small file and sync its directory, compared with overwriting
     /// it in place.
-    pub replace: Dur,
+    pub replace_file: Dur,
 }
 
 impl Default for Machine {
@@ -84,7 +84,7 @@ impl Default for Machine {
             load_byte_cns: 170,
             payload_key_ns: 1600,
             restore_key: Dur::us(3),
-            moved_key: Dur::us(6),
+            finish_migrated_key: Dur::us(6),
             tool_request: Dur::us(23),
             request_ns: 1000,
             feed_ns: 400,
@@ -99,7 +99,7 @@ impl Default for Machine {
             copy_rate: 500_000_000,
             disk_rate: None,
             fsync: Dur::ms(2),
-            replace: Dur::us(600),
+            replace_file: Dur::us(600),
         }
     }
 }
@@ -134,7 +134,7 @@ impl Machine {
         LOAD_START + work.max(self.disk_time(bytes))
     }
     /// Time for MIGRATE to serialise `keys` keys totalling `bytes` bytes.
-    pub fn payloads(&self, keys: u64, bytes: u64) -> Dur {
+    pub fn serialize_payloads(&self, keys: u64, bytes: u64) -> Dur {
         Dur((keys * self.payload_key_ns + bytes * DUMP_BYTE_CNS / 100) / 1000)
     }
     /// Time to RESTORE a payload of `bytes` bytes.
@@ -147,7 +147,7 @@ impl Machine {
     }
     /// Returns the time taken to update the slot table when `lost` slots are unassigned and
     /// `gained` slots are assigned.
-    pub fn slots(&self, lost: u32, gained: u32) -> Dur {
+    pub fn update_slots(&self, lost: u32, gained: u32) -> Dur {
         Dur((u64::from(lost) * self.lose_slot_ns + u64::from(gained) * self.gain_slot_ns) / 1000)
     }
     /// Time to copy `bytes` to or from a socket.
@@ -164,7 +164,7 @@ mod tests {
     fn computes_times_for_a_hundred_megabytes() {
         let m = Machine::default();
         assert_eq!(m.fork(1_000_000_000), Dur::us(28_150));
-        assert_eq!(m.slots(5461, 5461), Dur::us(409));
+        assert_eq!(m.update_slots(5461, 5461), Dur::us(409));
         assert_eq!(m.dump(100_000, 100_000_000, false), Dur::us(951_200));
         assert!(m.load(100_000, 100_000_000) < Dur::ms(250));
         let slow = Machine { disk_rate: Some(10_000_000), ..m };

@@ -20,7 +20,7 @@ pub struct PubSub {
 }
 
 /// Converts a published message to a reply.
-pub fn published(words: &Command) -> Value {
+pub fn message_reply(words: &Command) -> Value {
     Value::Push(words.iter().map(Value::bulk).collect())
 }
 
@@ -36,7 +36,7 @@ pub enum Table {
 impl Table {
     const ALL: [Table; 3] = [Table::Channels, Table::Patterns, Table::Shards];
 
-    fn word(self, on: bool) -> &'static str {
+    fn reply_name(self, on: bool) -> &'static str {
         match (self, on) {
             (Table::Channels, true) => "subscribe",
             (Table::Channels, false) => "unsubscribe",
@@ -67,7 +67,7 @@ impl PubSub {
         self.clients.is_empty()
     }
     /// Whether the client has any subscription.
-    pub fn listens(&self, conn: ConnId) -> bool {
+    pub fn is_subscribed(&self, conn: ConnId) -> bool {
         self.clients.contains_key(&conn)
     }
     /// Returns all subscriptions of a client.
@@ -81,7 +81,7 @@ impl PubSub {
     }
     /// Returns the number of channels, patterns or shard channels that have subscribers, as in
     /// INFO.
-    pub fn total(&self, which: Table) -> usize {
+    pub fn subscribed_name_count(&self, which: Table) -> usize {
         self.tables[which as usize].len()
     }
     /// Returns the subscribed names that match a pattern.
@@ -89,7 +89,7 @@ impl PubSub {
         self.tables[which as usize].keys().filter(move |name| glob_match(pattern, name, false))
     }
     /// Returns the number of clients subscribed to this channel or pattern.
-    pub fn audience(&self, which: Table, name: &[u8]) -> usize {
+    pub fn subscriber_count(&self, which: Table, name: &[u8]) -> usize {
         self.tables[which as usize].get(name).map_or(0, Vec::len)
     }
 
@@ -110,7 +110,13 @@ impl PubSub {
                 own.push(name.clone());
                 self.tables[which as usize].entry(name.clone()).or_default().push(conn);
             }
-            answer(cx, conn, which.word(true), Value::bulk(name), self.count(conn, which));
+            send_confirmation(
+                cx,
+                conn,
+                which.reply_name(true),
+                Value::bulk(name),
+                self.count(conn, which),
+            );
         }
     }
 
@@ -121,11 +127,23 @@ impl PubSub {
         let own = || self.clients.get(&conn).map_or(Vec::new(), |own| own[which as usize].clone());
         let names = if names.is_empty() { own() } else { names.to_vec() };
         for name in &names {
-            self.forget(conn, which, name);
-            answer(cx, conn, which.word(false), Value::bulk(name), self.count(conn, which));
+            self.remove_subscription(conn, which, name);
+            send_confirmation(
+                cx,
+                conn,
+                which.reply_name(false),
+                Value::bulk(name),
+                self.count(conn, which),
+            );
         }
         if names.is_empty() {
-            answer(cx, conn, which.word(false), Value::Nil, self.count(conn, which));
+            send_confirmation(
+                cx,
+                conn,
+                which.reply_name(false),
+                Value::Nil,
+                self.count(conn, which),
+            );
         }
     }
 
@@ -133,7 +151,7 @@ impl PubSub {
     /// shard lost their slots.
     ///
     /// redis: removeChannelsInSlot, pubsubShardUnsubscribeAllClients @7.0.15
-    pub fn close_shards(&mut self, cx: &mut Cx<'_>, gone: impl Fn(&[u8]) -> bool) {
+    pub fn remove_shard_channels(&mut self, cx: &mut Cx<'_>, gone: impl Fn(&[u8]) -> bool) {
         let shards = self.tables[Table::Shards as usize].iter().filter(|(name, _)| gone(name));
         let closed =
             shards.flat_map(|(name, conns)| conns.iter().map(|&conn| (conn, name.clone())));
@@ -142,7 +160,7 @@ impl PubSub {
         }
     }
 
-    fn forget(&mut self, conn: ConnId, which: Table, name: &[u8]) {
+    fn remove_subscription(&mut self, conn: ConnId, which: Table, name: &[u8]) {
         if let Some(own) = self.clients.get_mut(&conn) {
             own[which as usize].retain(|n| **n != *name);
             if own.iter().all(Vec::is_empty) {
@@ -159,11 +177,11 @@ impl PubSub {
     }
 
     /// Removes all subscriptions of a disconnected client.
-    pub fn client_gone(&mut self, conn: ConnId) {
+    pub fn remove_client(&mut self, conn: ConnId) {
         let Some(own) = self.clients.remove(&conn) else { return };
         for (which, names) in Table::ALL.into_iter().zip(own) {
             for name in &names {
-                self.forget(conn, which, name);
+                self.remove_subscription(conn, which, name);
             }
         }
     }
@@ -205,7 +223,7 @@ impl PubSub {
     }
 }
 
-fn answer(cx: &mut Cx<'_>, conn: ConnId, word: &str, name: Value, count: i64) {
+fn send_confirmation(cx: &mut Cx<'_>, conn: ConnId, word: &str, name: Value, count: i64) {
     let words = [Value::bulk(word), name, Value::Int(count)];
     cx.send(conn, Message::Reply(Value::Push(words.into())));
 }

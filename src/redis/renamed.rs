@@ -26,8 +26,8 @@ impl Renamed {
     /// # Errors
     /// Returns the message with which Redis refuses to start.
     pub fn rename(&mut self, old: &str, new: &str) -> Result<(), &'static str> {
-        let command = self.command_called(old).ok_or("No such command in rename-command")?;
-        if self.command_called(new).is_some_and(|other| other != command) {
+        let command = self.existing_command(old).ok_or("No such command in rename-command")?;
+        if self.existing_command(new).is_some_and(|other| other != command) {
             return Err("Target command name already exists");
         }
         self.0.insert(command, new.into());
@@ -43,12 +43,12 @@ impl Renamed {
     /// Returns the request with the original name of its command, or `None` if its first word is a
     /// name that has been taken away.
     pub fn resolve(&self, words: &[Bytes]) -> Option<Command> {
-        let original = self.original(&String::from_utf8_lossy(words.first()?))?;
+        let original = self.original_name(&String::from_utf8_lossy(words.first()?))?;
         let name = Bytes::from(original.as_str());
         Some(std::iter::once(name).chain(words[1..].iter().cloned()).collect())
     }
 
-    fn original(&self, name: &str) -> Option<String> {
+    fn original_name(&self, name: &str) -> Option<String> {
         let is_it = |new: &str| !new.is_empty() && new.eq_ignore_ascii_case(name);
         if let Some((original, _)) = self.0.iter().find(|(_, new)| is_it(new)) {
             return Some(original.clone());
@@ -57,8 +57,8 @@ impl Renamed {
     }
 
     /// Returns the original name, in lower case, of the command that now has this name.
-    fn command_called(&self, name: &str) -> Option<String> {
-        let command = self.original(name)?.to_ascii_lowercase();
+    fn existing_command(&self, name: &str) -> Option<String> {
+        let command = self.original_name(name)?.to_ascii_lowercase();
         let exists = lookup(command.as_bytes()).is_some()
             || (SENTINEL_CATALOG.find)(command.as_bytes()).is_some()
             || is_absent(&command);

@@ -18,7 +18,7 @@ impl Command {
         self.0.header
     }
     /// Returns whether `self` and `other` share the same allocation.
-    pub fn is(&self, other: &Command) -> bool {
+    pub fn ptr_eq(&self, other: &Command) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
     }
 }

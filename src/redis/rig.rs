@@ -84,7 +84,10 @@ impl Rig {
 
     /// Returns the trace events since the last call, formatted by `line`. Skips events for which
     /// `line` returns `None`.
-    pub fn news(&mut self, line: impl Fn(&Event, &Registry) -> Option<String>) -> Vec<String> {
+    pub fn new_events(
+        &mut self,
+        line: impl Fn(&Event, &Registry) -> Option<String>,
+    ) -> Vec<String> {
         let new = &self.trace.events[self.reported..];
         self.reported = self.trace.events.len();
         new.iter().filter_map(|event| line(event, &self.names)).collect()

@@ -22,7 +22,7 @@ fn cache() -> MutexGuard<'static, Vec<(SlotSet, Command)>> {
 }
 
 /// The CLUSTER ADDSLOTS command for these slots.
-pub fn add_slots(slots: &SlotSet) -> Command {
+pub fn addslots_command(slots: &SlotSet) -> Command {
     if let Some((_, command)) = cache().iter().find(|(named, _)| named == slots) {
         return command.clone();
     }
@@ -39,20 +39,20 @@ pub fn add_slots(slots: &SlotSet) -> Command {
 }
 
 /// Returns the slots in a CLUSTER ADDSLOTS command, or `None` if the command is not in the cache.
-pub fn slots_of(command: &Command) -> Option<SlotSet> {
-    cache().iter().find(|(_, c)| c.is(command)).map(|(named, _)| named.clone())
+pub fn cached_slots(command: &Command) -> Option<SlotSet> {
+    cache().iter().find(|(_, c)| c.ptr_eq(command)).map(|(named, _)| named.clone())
 }
 
 #[test]
 fn returns_the_slots_in_the_arguments_of_a_cached_command() {
     for first in 0..40 {
         let slots = SlotSet::from_range(first..=first + 300);
-        let made = add_slots(&slots);
-        let again = add_slots(&slots);
+        let made = addslots_command(&slots);
+        let again = addslots_command(&slots);
         assert_eq!(made, again);
         let expected: SlotSet =
             made[2..].iter().map(|w| String::from_utf8_lossy(w).parse::<u16>().unwrap()).collect();
-        assert!(expected == slots && slots_of(&made).is_none_or(|named| named == slots));
+        assert!(expected == slots && cached_slots(&made).is_none_or(|named| named == slots));
     }
-    assert!(slots_of(&Command::from(["CLUSTER", "ADDSLOTS", "1"].map(Bytes::from))).is_none());
+    assert!(cached_slots(&Command::from(["CLUSTER", "ADDSLOTS", "1"].map(Bytes::from))).is_none());
 }

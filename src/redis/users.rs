@@ -27,14 +27,14 @@ const BAD_HASH: &str = "The password hash must be exactly 64 characters and cont
 pub struct Users {
     all: Arc<BTreeMap<Arc<str>, User>>,
     /// Whether any user has restricted permissions.
-    pub limited: bool,
+    pub has_restricted_user: bool,
 }
 
 /// redis: server.h user @7.0.15
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct User {
-    on: bool,
-    any_password: bool,
+    enabled: bool,
+    nopass: bool,
     /// SHA-256 hashes in hexadecimal.
     passwords: BTreeSet<String>,
     permissions: Permissions,
@@ -81,7 +81,7 @@ pub enum Denial {
 
 impl Default for Users {
     fn default() -> Users {
-        let mut users = Users { all: Arc::default(), limited: false };
+        let mut users = Users { all: Arc::default(), has_restricted_user: false };
         let rules = ["on", "nopass", "~*", "&*", "+@all"].map(Bytes::from);
         users.set(DEFAULT, &rules, false).expect("valid rules");
         users
@@ -90,9 +90,9 @@ impl Default for Users {
 
 impl Users {
     /// Returns whether clients can connect without a password.
-    pub fn is_open(&self, conf: &Config) -> bool {
+    pub fn needs_no_password(&self, conf: &Config) -> bool {
         let default = &self.all[DEFAULT];
-        default.on && default.any_password && conf.requirepass.is_empty()
+        default.enabled && default.nopass && conf.requirepass.is_empty()
     }
 
     /// Returns all user names in ascending order.
@@ -102,7 +102,7 @@ impl Users {
 
     /// Returns the shared name of the user called `name`, or `None` if the user is unknown or is
     /// the default user.
-    pub fn named(&self, name: &[u8]) -> Option<Arc<str>> {
+    pub fn shared_name(&self, name: &[u8]) -> Option<Arc<str>> {
         self.all.keys().find(|known| known.as_bytes() == name && &***known != DEFAULT).cloned()
     }
 
@@ -110,14 +110,14 @@ impl Users {
     /// such user.
     ///
     /// redis: acl.c ACLCheckUserCredentials @7.0.15
-    pub fn accepts(&self, conf: &Config, name: &[u8], password: &[u8]) -> Option<bool> {
+    pub fn check_credentials(&self, conf: &Config, name: &[u8], password: &[u8]) -> Option<bool> {
         let user = self.all.get(&*shown(name))?;
         let required = conf.requirepass.as_bytes();
         let is_required = name == DEFAULT.as_bytes() && !required.is_empty();
-        let any = user.any_password && !is_required;
-        let matches =
-            is_required && password == required || user.passwords.contains(&hash(password));
-        Some(user.on && (any || matches))
+        let any = user.nopass && !is_required;
+        let matches = is_required && password == required
+            || user.passwords.contains(&hash_password(password));
+        Some(user.enabled && (any || matches))
     }
 
     /// Returns why the user is not allowed to run a command, or `None` if it is allowed. `command`
@@ -147,12 +147,12 @@ impl Users {
             return Err("Usernames can't contain spaces or null characters".into());
         }
         let mut user = self.all.get(name).cloned().unwrap_or_else(|| User::new(all_channels));
-        for rule in joined(rules)? {
+        for rule in merge_selectors(rules)? {
             user.apply(&rule, all_channels)
                 .map_err(|why| format!("Error in ACL SETUSER modifier '{rule}': {why}"))?;
         }
         Arc::make_mut(&mut self.all).insert(name.into(), user);
-        self.limited = self.all.values().any(|user| !user.permissions.is_unlimited());
+        self.has_restricted_user = self.all.values().any(|user| !user.permissions.is_unlimited());
         Ok(())
     }
 
@@ -181,7 +181,7 @@ impl Users {
         if name == DEFAULT {
             users.set(name, &["nopass".into()], all_channels)?;
         }
-        if users.all[DEFAULT].on {
+        if users.all[DEFAULT].enabled {
             *self = users;
         }
         Ok(())
@@ -206,10 +206,10 @@ impl Users {
     pub(crate) fn describe(&self, name: &str, conf: &Config, release: Release) -> Value {
         let Some(user) = self.all.get(name) else { return Value::Nil };
         let required = (name == DEFAULT && !conf.requirepass.is_empty())
-            .then(|| hash(conf.requirepass.as_bytes()));
+            .then(|| hash_password(conf.requirepass.as_bytes()));
         let flags = [
-            Some(if user.on { "on" } else { "off" }),
-            (user.any_password && required.is_none()).then_some("nopass"),
+            Some(if user.enabled { "on" } else { "off" }),
+            (user.nopass && required.is_none()).then_some("nopass"),
             release.has("Redis 7.2").then_some("sanitize-payload"),
         ];
         let flags = Value::Set(flags.into_iter().flatten().map(Value::bulk).collect());
@@ -270,14 +270,14 @@ impl User {
     /// Applies one rule. The error message omits the prefix that all rule errors share.
     fn apply(&mut self, rule: &str, all_channels: bool) -> Result<(), String> {
         match (rule.to_ascii_lowercase().as_str(), rule.split_at_checked(1)) {
-            ("on", _) => self.on = true,
-            ("off", _) => self.on = false,
+            ("on", _) => self.enabled = true,
+            ("off", _) => self.enabled = false,
             ("nopass", _) => {
-                self.any_password = true;
+                self.nopass = true;
                 self.passwords = BTreeSet::new();
             }
             ("resetpass", _) => {
-                self.any_password = false;
+                self.nopass = false;
                 self.passwords = BTreeSet::new();
             }
             ("reset", _) => *self = User::new(all_channels),
@@ -287,12 +287,12 @@ impl User {
                 let is_hash = password.len() == 64
                     && password.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'));
                 let hashed = match sign {
-                    ">" | "<" => hash(password.as_bytes()),
+                    ">" | "<" => hash_password(password.as_bytes()),
                     _ if is_hash => password.into(),
                     _ => return Err(BAD_HASH.into()),
                 };
                 if matches!(sign, ">" | "#") {
-                    self.any_password = false;
+                    self.nopass = false;
                     self.passwords.insert(hashed);
                 } else if !self.passwords.remove(&hashed) {
                     return Err("The password you are trying to remove from the user does not \
@@ -379,12 +379,12 @@ impl Permissions {
             }
             (_, Some(("&", pattern))) => self.channels.push(pattern.into()),
             (_, Some((sign @ ("+" | "-"), _))) => {
-                let names =
-                    commands(&lower[1..]).ok_or("Unknown command or category name in ACL")?;
+                let names = expand_command_rule(&lower[1..])
+                    .ok_or("Unknown command or category name in ACL")?;
                 self.rules.retain(|old| old[1..] != lower[1..]);
                 self.rules.push(lower.clone());
                 if sign == "-" && self.commands == Commands::All {
-                    self.commands = Commands::Some(commands("@all").unwrap_or_default());
+                    self.commands = Commands::Some(expand_command_rule("@all").unwrap_or_default());
                 }
                 match &mut self.commands {
                     Commands::Some(known) if sign == "+" => known.extend(names),
@@ -469,7 +469,7 @@ impl Denial {
 
     /// Returns the error message for a denied command inside a script. redis: script.c
     /// scriptVerifyACL @7.0.15
-    pub fn in_script(self, user: &str, command: &str, release: Release) -> String {
+    pub fn text_in_script(self, user: &str, command: &str, release: Release) -> String {
         if release.has("Redis 7.2") {
             return format!("ACL failure in script: {}", self.text(user, command, release));
         }
@@ -484,7 +484,7 @@ impl Denial {
 
 /// Merges each parenthesised selector into a single argument. redis: acl.c
 /// ACLMergeSelectorArguments @7.0.15
-fn joined(rules: &[Bytes]) -> Result<Vec<String>, String> {
+fn merge_selectors(rules: &[Bytes]) -> Result<Vec<String>, String> {
     let mut all: Vec<String> = Vec::new();
     for rule in rules.iter().map(|rule| shown(rule)) {
         match all.last_mut().filter(|last| last.starts_with('(') && !last.ends_with(')')) {
@@ -502,7 +502,7 @@ fn joined(rules: &[Bytes]) -> Result<Vec<String>, String> {
 /// Expands a rule to full command names. The rule can be a category such as `@read`, a command
 /// (including its subcommands) or a single subcommand. Returns `None` if Redis does not know the
 /// name.
-fn commands(rule: &str) -> Option<BTreeSet<String>> {
+fn expand_command_rule(rule: &str) -> Option<BTreeSet<String>> {
     let mut names = BTreeSet::new();
     for entry in [CATALOG, SENTINEL_CATALOG].iter().flat_map(|catalog| (catalog.all)()) {
         let is_meant = |e: &Entry| match rule.strip_prefix('@') {
@@ -517,7 +517,7 @@ fn commands(rule: &str) -> Option<BTreeSet<String>> {
     is_known.then_some(names)
 }
 
-fn hash(password: &[u8]) -> String {
+fn hash_password(password: &[u8]) -> String {
     hmac_sha256::Hash::hash(password).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
@@ -530,7 +530,7 @@ mod tests {
         let mut users = Users::default();
         let mut conf = Config::default();
         let auth = |users: &Users, conf: &Config, name: &str, password: &str| {
-            users.accepts(conf, name.as_bytes(), password.as_bytes())
+            users.check_credentials(conf, name.as_bytes(), password.as_bytes())
         };
         let set = |users: &mut Users, name: &str, rules: &str| {
             users.set(name, &rules.split(' ').map(Bytes::from).collect::<Vec<_>>(), false)
@@ -547,12 +547,12 @@ mod tests {
         assert_eq!(set(&mut users, "ann", "off what"), Err(wrong.into()));
         assert_eq!(auth(&users, &conf, "ann", "a"), Some(true), "an invalid rule changes nothing");
 
-        assert!(users.is_open(&conf) && auth(&users, &conf, DEFAULT, "") == Some(true));
+        assert!(users.needs_no_password(&conf) && auth(&users, &conf, DEFAULT, "") == Some(true));
         assert_eq!(set(&mut users, DEFAULT, "off"), Ok(()));
-        assert!(!users.is_open(&conf) && auth(&users, &conf, DEFAULT, "") == Some(false));
+        assert!(!users.needs_no_password(&conf) && auth(&users, &conf, DEFAULT, "") == Some(false));
         assert_eq!(set(&mut users, DEFAULT, "on"), Ok(()));
         conf.requirepass = "p".into();
-        assert!(!users.is_open(&conf) && auth(&users, &conf, DEFAULT, "p") == Some(true));
+        assert!(!users.needs_no_password(&conf) && auth(&users, &conf, DEFAULT, "p") == Some(true));
         assert_eq!(users.remove(&["ann".into(), "ann".into()]), Ok(vec!["ann".to_string()]));
         assert_eq!(auth(&users, &conf, "ann", "a"), None);
     }
@@ -564,9 +564,9 @@ mod tests {
         let hash = "2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b";
         let text = format!("user default off\n\nuser ann on #{hash} ~* +@all (~a +get)\n");
         assert_eq!(users.load(&text, false), Ok(()));
-        assert!(!users.is_open(&conf) && users.names().eq(["ann", DEFAULT]));
+        assert!(!users.needs_no_password(&conf) && users.names().eq(["ann", DEFAULT]));
         assert_eq!(
-            ["secret", "x"].map(|p| users.accepts(&conf, b"ann", p.as_bytes())),
+            ["secret", "x"].map(|p| users.check_credentials(&conf, b"ann", p.as_bytes())),
             [Some(true), Some(false)]
         );
         assert!(

@@ -74,7 +74,7 @@ pub fn split_words(line: &[u8]) -> Result<Vec<Word>, Unbalanced> {
         i += line[i..].iter().take_while(|b| !b" \n\r\t\"'".contains(b)).count();
         let mut bytes = line[start..i].to_vec();
         if let Some(quote @ (b'"' | b'\'')) = at(i) {
-            i = quoted(line, i, quote, &mut bytes)?;
+            i = parse_quoted(line, i, quote, &mut bytes)?;
         }
         words.push(Word { bytes, start, len: i - start });
     }
@@ -172,7 +172,12 @@ pub(crate) fn is_space(byte: u8) -> bool {
 }
 
 /// Parses the quoted text that starts at `open`, and returns the offset after the closing quote.
-fn quoted(line: &[u8], open: usize, quote: u8, bytes: &mut Vec<u8>) -> Result<usize, Unbalanced> {
+fn parse_quoted(
+    line: &[u8],
+    open: usize,
+    quote: u8,
+    bytes: &mut Vec<u8>,
+) -> Result<usize, Unbalanced> {
     let mut i = open + 1;
     loop {
         let Some(&byte) = line.get(i) else { return Err(Unbalanced { open, at: i }) };
@@ -184,7 +189,7 @@ fn quoted(line: &[u8], open: usize, quote: u8, bytes: &mut Vec<u8>) -> Result<us
             };
         }
         let (byte, more) = match (quote, byte, next) {
-            (b'"', b'\\', Some(_)) => escaped(&line[i + 1..]),
+            (b'"', b'\\', Some(_)) => decode_escape(&line[i + 1..]),
             (b'\'', b'\\', Some(b'\'')) => (b'\'', 1),
             _ => (byte, 0),
         };
@@ -195,7 +200,7 @@ fn quoted(line: &[u8], open: usize, quote: u8, bytes: &mut Vec<u8>) -> Result<us
 
 /// Decodes a double-quoted string's escape sequence, given the text after the backslash. Returns
 /// the byte and the escape's length.
-pub(crate) fn escaped(after: &[u8]) -> (u8, usize) {
+pub(crate) fn decode_escape(after: &[u8]) -> (u8, usize) {
     let hex = |i: usize| after.get(i).and_then(|&b| (b as char).to_digit(16));
     match after.first() {
         Some(b'x') => {

@@ -81,18 +81,18 @@ impl RequestReader {
             return Ok(None);
         }
         let result = match self.buffer.rest().first() {
-            _ if self.words_left > 0 => self.bulks(),
+            _ if self.words_left > 0 => self.read_bulks(),
             None => Ok(None),
-            Some(b'*') => self.array(),
-            Some(_) => self.inline(),
+            Some(b'*') => self.read_array(),
+            Some(_) => self.read_inline(),
         };
         self.failed = result.is_err();
         result
     }
 
-    fn inline(&mut self) -> Result<Option<Vec<Vec<u8>>>, ProtocolError> {
+    fn read_inline(&mut self) -> Result<Option<Vec<Vec<u8>>>, ProtocolError> {
         let rest = self.buffer.rest();
-        let Some(end) = find_c(rest, b'\n') else {
+        let Some(end) = find_before_nul(rest, b'\n') else {
             return if rest.len() > MAX_LINE { fail("too big inline request") } else { Ok(None) };
         };
         let line = rest[..end].strip_suffix(b"\r").unwrap_or(&rest[..end]);
@@ -101,8 +101,8 @@ impl RequestReader {
         Ok(Some(words))
     }
 
-    fn array(&mut self) -> Result<Option<Vec<Vec<u8>>>, ProtocolError> {
-        let Some(line) = self.buffer.count_line("too big mbulk count string")? else {
+    fn read_array(&mut self) -> Result<Option<Vec<Vec<u8>>>, ProtocolError> {
+        let Some(line) = self.buffer.header_line("too big mbulk count string")? else {
             return Ok(None);
         };
         let count = integer(&line[1..]).filter(|&count| count <= i64::from(i32::MAX));
@@ -117,15 +117,15 @@ impl RequestReader {
                 self.words_left = count.max(0) as u64;
             }
         }
-        if self.words_left == 0 { Ok(Some(Vec::new())) } else { self.bulks() }
+        if self.words_left == 0 { Ok(Some(Vec::new())) } else { self.read_bulks() }
     }
 
-    fn bulks(&mut self) -> Result<Option<Vec<Vec<u8>>>, ProtocolError> {
+    fn read_bulks(&mut self) -> Result<Option<Vec<Vec<u8>>>, ProtocolError> {
         while self.words_left > 0 {
             let len = match self.bulk_len {
                 Some(len) => len,
                 None => {
-                    let Some(line) = self.buffer.count_line("too big bulk count string")? else {
+                    let Some(line) = self.buffer.header_line("too big bulk count string")? else {
                         return Ok(None);
                     };
                     let first = line.first().copied().unwrap_or(b'\r');
@@ -168,7 +168,7 @@ pub struct ReplyReader {
     /// Maximum string length in bytes, and maximum list length in items.
     max_len: usize,
     /// Incomplete lists, outermost first.
-    open: Vec<OpenList>,
+    open_lists: Vec<OpenList>,
     /// Type byte and length of the string currently being read.
     string: Option<(u8, usize)>,
 }
@@ -190,7 +190,7 @@ impl ReplyReader {
     /// Creates a reader that rejects strings of more than `max_len` bytes and lists of more than
     /// `max_len` items.
     pub fn new(max_len: usize) -> Self {
-        ReplyReader { buffer: Buffer::default(), max_len, open: Vec::new(), string: None }
+        ReplyReader { buffer: Buffer::default(), max_len, open_lists: Vec::new(), string: None }
     }
 
     pub fn feed(&mut self, bytes: &[u8]) {
@@ -199,14 +199,14 @@ impl ReplyReader {
 
     /// Returns the next complete reply, if any. After an error the reader must not be used again.
     pub fn next_reply(&mut self) -> Result<Option<Value>, ProtocolError> {
-        while let Some(value) = self.leaf()? {
+        while let Some(value) = self.read_leaf()? {
             let mut complete = Some(value);
             // Close all lists that this value completes.
             while let Some(value) = complete {
-                let Some(list) = self.open.last_mut() else { return Ok(Some(value)) };
+                let Some(list) = self.open_lists.last_mut() else { return Ok(Some(value)) };
                 list.items.push(value);
                 list.left -= 1;
-                complete = self.open.pop_if(|list| list.left == 0).map(close);
+                complete = self.open_lists.pop_if(|list| list.left == 0).map(close_list);
             }
         }
         Ok(None)
@@ -214,7 +214,7 @@ impl ReplyReader {
 
     /// Reads the next scalar or empty list, opening any lists that start before it. Returns `None`
     /// if more input is needed.
-    fn leaf(&mut self) -> Result<Option<Value>, ProtocolError> {
+    fn read_leaf(&mut self) -> Result<Option<Value>, ProtocolError> {
         loop {
             if let Some((kind, len)) = self.string {
                 let rest = self.buffer.rest();
@@ -225,12 +225,12 @@ impl ReplyReader {
                 if end != b"\r\n" {
                     return fail("a string does not end with a line end");
                 }
-                let value = string(kind, bytes)?;
+                let value = string_value(kind, bytes)?;
                 self.buffer.skip(len + 2);
                 self.string = None;
                 return Ok(Some(value));
             }
-            let Some(line) = self.buffer.count_line("too big line in a reply")? else {
+            let Some(line) = self.buffer.header_line("too big line in a reply")? else {
                 return Ok(None);
             };
             let taken = line.len() + 2;
@@ -274,12 +274,12 @@ impl ReplyReader {
         let left = if kind == b'%' { len.saturating_mul(2) } else { len };
         let list = OpenList { kind, left, items: Vec::with_capacity(left.min(1024)) };
         if left == 0 {
-            return Ok(Some(close(list)));
+            return Ok(Some(close_list(list)));
         }
-        if self.open.len() >= MAX_DEPTH {
+        if self.open_lists.len() >= MAX_DEPTH {
             return fail("nested too deep");
         }
-        self.open.push(list);
+        self.open_lists.push(list);
         Ok(None)
     }
 }
@@ -314,9 +314,9 @@ impl Buffer {
 
     /// Returns the line before the next `\r`. Returns `None` until the byte after the `\r` has
     /// arrived.
-    fn count_line(&mut self, too_big: &str) -> Result<Option<&[u8]>, ProtocolError> {
+    fn header_line(&mut self, too_big: &str) -> Result<Option<&[u8]>, ProtocolError> {
         let len = self.rest().len();
-        match find_c(&self.rest()[self.scanned..], b'\r').map(|end| end + self.scanned) {
+        match find_before_nul(&self.rest()[self.scanned..], b'\r').map(|end| end + self.scanned) {
             None if len > MAX_LINE => fail(too_big),
             None => {
                 // As in C, the search stops at a NUL byte.
@@ -331,7 +331,7 @@ impl Buffer {
 }
 
 /// Finds a byte like C's `strchr`, which stops at the first NUL.
-fn find_c(bytes: &[u8], wanted: u8) -> Option<usize> {
+fn find_before_nul(bytes: &[u8], wanted: u8) -> Option<usize> {
     bytes.iter().position(|&b| b == wanted || b == 0).filter(|&i| bytes[i] == wanted)
 }
 
@@ -357,7 +357,7 @@ pub fn integer(text: &[u8]) -> Option<i64> {
     if digits.len() < text.len() { 0i64.checked_sub_unsigned(n) } else { n.try_into().ok() }
 }
 
-fn string(kind: u8, bytes: &[u8]) -> Result<Value, ProtocolError> {
+fn string_value(kind: u8, bytes: &[u8]) -> Result<Value, ProtocolError> {
     match (kind, bytes) {
         (b'$', _) => Ok(Value::Bulk(bytes.to_vec())),
         (b'!', _) => Ok(Value::Error(text(bytes)?)),
@@ -368,7 +368,7 @@ fn string(kind: u8, bytes: &[u8]) -> Result<Value, ProtocolError> {
     }
 }
 
-fn close(list: OpenList) -> Value {
+fn close_list(list: OpenList) -> Value {
     match list.kind {
         b'~' => Value::Set(list.items),
         b'>' => Value::Push(list.items),

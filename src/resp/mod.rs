@@ -21,7 +21,7 @@ mod args;
 mod codec;
 mod value;
 
-pub(crate) use args::escaped;
+pub(crate) use args::decode_escape;
 pub use args::{
     Unbalanced, Word, command_len, encode_command, glob_match, quote, quote_if_needed,
     quote_if_odd, split_args, split_words,

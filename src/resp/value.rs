@@ -184,8 +184,8 @@ impl Value {
     fn emit(&self, protocol: Protocol, out: &mut impl Sink) {
         let resp3 = protocol == Protocol::Resp3;
         match self {
-            Value::Status(text) => line(out, b'+', text.as_bytes()),
-            Value::Error(text) => line(out, b'-', text.as_bytes()),
+            Value::Status(text) => write_line(out, b'+', text.as_bytes()),
+            Value::Error(text) => write_line(out, b'-', text.as_bytes()),
             Value::Int(number) => {
                 out.byte(b':');
                 if *number < 0 {
@@ -194,31 +194,31 @@ impl Value {
                 out.number(number.unsigned_abs());
                 out.put(b"\r\n");
             }
-            Value::Bulk(bytes) => bulk(out, bytes),
+            Value::Bulk(bytes) => write_bulk(out, bytes),
             Value::Nil | Value::NilArray if resp3 => out.put(b"_\r\n"),
             Value::Nil => out.put(b"$-1\r\n"),
             Value::NilArray => out.put(b"*-1\r\n"),
-            Value::Array(items) => list(out, protocol, b'*', items),
-            Value::Set(items) => list(out, protocol, if resp3 { b'~' } else { b'*' }, items),
-            Value::Push(items) => list(out, protocol, if resp3 { b'>' } else { b'*' }, items),
+            Value::Array(items) => write_list(out, protocol, b'*', items),
+            Value::Set(items) => write_list(out, protocol, if resp3 { b'~' } else { b'*' }, items),
+            Value::Push(items) => write_list(out, protocol, if resp3 { b'>' } else { b'*' }, items),
             Value::Map(pairs) => {
                 let (kind, len) = if resp3 { (b'%', pairs.len()) } else { (b'*', pairs.len() * 2) };
-                head(out, kind, len);
+                write_header(out, kind, len);
                 for (key, value) in pairs {
                     key.emit(protocol, out);
                     value.emit(protocol, out);
                 }
             }
             Value::Verbatim { format, text } if resp3 => {
-                head(out, b'=', text.len() + 4);
+                write_header(out, b'=', text.len() + 4);
                 out.put(format);
                 out.byte(b':');
                 out.put(text);
                 out.put(b"\r\n");
             }
-            Value::Verbatim { text, .. } => bulk(out, text),
-            Value::Double(text) if resp3 => line(out, b',', text.as_bytes()),
-            Value::Double(text) => bulk(out, text.as_bytes()),
+            Value::Verbatim { text, .. } => write_bulk(out, text),
+            Value::Double(text) if resp3 => write_line(out, b',', text.as_bytes()),
+            Value::Double(text) => write_bulk(out, text.as_bytes()),
             Value::Bool(yes) if resp3 => out.put(if *yes { b"#t\r\n" } else { b"#f\r\n" }),
             Value::Bool(yes) => out.put(if *yes { b":1\r\n" } else { b":0\r\n" }),
         }
@@ -337,14 +337,14 @@ impl Sink for Length {
     }
 }
 
-fn head(out: &mut impl Sink, kind: u8, len: usize) {
+fn write_header(out: &mut impl Sink, kind: u8, len: usize) {
     out.byte(kind);
     out.number(len as u64);
     out.put(b"\r\n");
 }
 
-fn bulk(out: &mut impl Sink, bytes: &[u8]) {
-    head(out, b'$', bytes.len());
+fn write_bulk(out: &mut impl Sink, bytes: &[u8]) {
+    write_header(out, b'$', bytes.len());
     out.put(bytes);
     out.put(b"\r\n");
 }
@@ -353,7 +353,7 @@ fn bulk(out: &mut impl Sink, bytes: &[u8]) {
 /// terminate the reply early.
 ///
 /// redis: networking.c addReplyErrorSdsEx @7.0.15
-fn line(out: &mut impl Sink, kind: u8, text: &[u8]) {
+fn write_line(out: &mut impl Sink, kind: u8, text: &[u8]) {
     out.byte(kind);
     for part in text.split_inclusive(|&b| b == b'\r' || b == b'\n') {
         match part.split_last() {
@@ -367,8 +367,8 @@ fn line(out: &mut impl Sink, kind: u8, text: &[u8]) {
     out.put(b"\r\n");
 }
 
-fn list(out: &mut impl Sink, protocol: Protocol, kind: u8, items: &[Value]) {
-    head(out, kind, items.len());
+fn write_list(out: &mut impl Sink, protocol: Protocol, kind: u8, items: &[Value]) {
+    write_header(out, kind, items.len());
     for item in items {
         item.emit(protocol, out);
     }

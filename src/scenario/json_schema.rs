@@ -143,7 +143,7 @@ fn directives() -> Value {
         let Directive { doc, default, .. } = directive;
         let takes = directive.kind.describe();
         let mut description = format!("{doc}\n\nValue: {takes}. Default: \"{default}\".");
-        if params::ignored(name, default).is_some() {
+        if params::ignored_setting(name, default).is_some() {
             description += " It has no effect in the simulator.";
         }
         property["description"] = json!(description.trim_start());
@@ -162,7 +162,8 @@ fn rules() -> Value {
     let mut properties = Map::new();
     for rule in rules::all() {
         let mut property = of_shape(&Shape::SETTING);
-        property["description"] = json!(format!("{}\n\nValue: {}.", rule.doc, rule.takes()));
+        property["description"] =
+            json!(format!("{}\n\nValue: {}.", rule.doc, rule.allowed_values()));
         properties.insert(rule.key.into(), property);
     }
     closed(properties)

@@ -12,7 +12,7 @@ use super::diagnostics::{Problem, line_of};
 use super::read::Value;
 use crate::base::tr;
 use crate::files::lookalike::{self, Lookalike};
-use crate::params::takes_exact_bytes;
+use crate::params::takes_free_text;
 
 /// Keys whose values are prose or paths.
 const PROSE_KEYS: &str =
@@ -37,7 +37,7 @@ fn is_in(list: &str, word: &str) -> bool {
 
 /// Returns whether the value of a scenario key or directive is used exactly as it is written.
 pub(crate) fn is_verbatim(key: &str) -> bool {
-    is_in(PROSE_KEYS, key) || is_in(DATA_KEYS, key) || takes_exact_bytes(key)
+    is_in(PROSE_KEYS, key) || is_in(DATA_KEYS, key) || takes_free_text(key)
 }
 
 /// Returns the byte ranges of bare keys, numbers and any other text outside strings and comments.
@@ -239,7 +239,7 @@ impl<'a> Lookalikes<'a> {
             } else {
                 self.name(word, span.clone());
             }
-            is_data |= takes_exact_bytes(word) || is_in(BEFORE_DATA, word);
+            is_data |= takes_free_text(word) || is_in(BEFORE_DATA, word);
         }
         self.problems.dedup();
     }

@@ -144,7 +144,10 @@ impl Scenario {
 
     /// Returns the notes about directives that have no effect in the simulator.
     pub(crate) fn ignored_directives(&self) -> impl Iterator<Item = &str> {
-        self.notes.iter().map(String::as_str).filter(|note| crate::params::is_about_ignored(note))
+        self.notes
+            .iter()
+            .map(String::as_str)
+            .filter(|note| crate::params::is_ignored_settings_note(note))
     }
 
     /// Returns what the player shows when it opens the scenario: the warning, or else the

@@ -6,7 +6,7 @@ use std::io::{self, Read};
 use mio::net::TcpStream;
 
 use super::output::Output;
-use crate::redis::{Message, pubsub::published};
+use crate::redis::{Message, pubsub::message_reply};
 use crate::resp::{Protocol, ProtocolError, RequestReader, Value};
 
 /// Maximum number of unanswered requests in the simulation. Later ones are still read from the
@@ -254,7 +254,7 @@ impl Connection {
                 }
                 self.send(&value);
             }
-            Message::Published(words) => self.send(&published(&words)),
+            Message::Published(words) => self.send(&message_reply(&words)),
             _ => {}
         }
     }

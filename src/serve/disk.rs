@@ -99,7 +99,7 @@ impl Folder {
             (Some(text), _) => self.manifest = Manifest::read(&text).map_err(|e| wrong(&e))?,
             (None, old) if old.is_file() => {
                 // A single-file AOF from before Redis 7 becomes the base file.
-                self.manifest = Manifest::of_single(&name);
+                self.manifest = Manifest::from_legacy_file(&name);
                 fs::create_dir_all(&dir).map_err(|e| wrong(&e))?;
                 fs::rename(&old, dir.join(&name)).map_err(|e| wrong(&e))?;
                 write_soon(&list, self.manifest.text().as_bytes())?;
@@ -113,7 +113,7 @@ impl Folder {
             let file = File::options().write(true).open(dir.join(&file)).map_err(|e| wrong(&e))?;
             file.set_len(whole).map_err(|e| wrong(&e))?;
         }
-        if let Some(last) = self.manifest.commands.last() {
+        if let Some(last) = self.manifest.incremental.last() {
             let file =
                 File::options().append(true).open(dir.join(&last.file)).map_err(|e| wrong(&e))?;
             self.commands = Some(file);
@@ -137,7 +137,7 @@ impl Folder {
                 Ok(())
             }
             DiskWrite::Rdb(Some(rdb)) => {
-                let used = rdb.data.total().1;
+                let used = rdb.data.keys_and_bytes().1;
                 write_soon(
                     &self.at(&self.conf.dbfilename),
                     &RdbFile::new((*rdb).clone(), now, used).write(),
@@ -161,7 +161,7 @@ impl Folder {
         let name = self.conf.appendfilename.clone();
         let wrong = |e: std::io::Error| format!("{}: {e}", dir.display());
         let mut list = Manifest::of(&name, image);
-        if self.manifest.base.as_ref().map(|base| base.number) == Some(image.sequence) {
+        if self.manifest.base.as_ref().map(|base| base.sequence) == Some(image.sequence) {
             list.base.clone_from(&self.manifest.base);
         }
         if list == self.manifest {
@@ -173,18 +173,18 @@ impl Folder {
             && let StoredData::Data(data) = &image.written
         {
             let rdb = crate::redis::Rdb { data: data.clone(), repl: None };
-            let dump = RdbFile { is_base: true, ..RdbFile::new(rdb, now, data.total().1) };
+            let dump = RdbFile { is_base: true, ..RdbFile::new(rdb, now, data.keys_and_bytes().1) };
             write_soon(&dir.join(&base.file), &dump.write())?;
         }
         self.commands = None;
-        if let Some(last) = list.commands.last() {
+        if let Some(last) = list.incremental.last() {
             self.commands = Some(File::create(dir.join(&last.file)).map_err(wrong)?);
         }
         write_soon(&dir.join(file_name(&name)), list.text().as_bytes())?;
         let old = std::mem::replace(&mut self.manifest, list);
         let new = &self.manifest;
-        for part in old.base.iter().chain(&old.commands).chain(&old.history) {
-            if !new.base.iter().chain(&new.commands).any(|p| p.file == part.file) {
+        for part in old.base.iter().chain(&old.incremental).chain(&old.history) {
+            if !new.base.iter().chain(&new.incremental).any(|p| p.file == part.file) {
                 let _ = fs::remove_file(dir.join(&part.file));
             }
         }

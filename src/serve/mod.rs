@@ -155,7 +155,7 @@ impl Server {
             ));
         }
         if let Some(outside) = world.outside(outside) {
-            outside.listen();
+            outside.start_collecting();
         }
         let poll =
             Poll::new().map_err(|e| tr!("cannot poll sockets: {e}", "无法轮询套接字：{e}"))?;

@@ -182,7 +182,7 @@ impl Server {
             ip,
             sentinel: request.sentinel.then(|| Arc::new(read.sentinel.unwrap_or_default())),
             disk,
-            access: Access { has_more_users: false, ..access },
+            access: Access { has_unknown_users: false, ..access },
             rules: Arc::new(Rules::of(request.version)),
             ..NodeSpec::new(format!("{letter}{}", conf.port), (*conf).clone())
         };

@@ -139,7 +139,7 @@ mod tests {
         assert!(live.run_until_formed());
         let formed = live.now();
         let outside = live.host(OUTSIDE).expect("it is there");
-        live.outside(outside).expect("a client").listen();
+        live.outside(outside).expect("a client").start_collecting();
         let mut record = Record::new(OUTSIDE);
         let mut heard = 0;
         for i in 0..300 {

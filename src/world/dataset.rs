@@ -17,7 +17,7 @@ pub(crate) struct Dataset<'a> {
 
 impl Dataset<'_> {
     pub fn keys(self) -> u64 {
-        self.data.map_or(0, |data| data.total().0)
+        self.data.map_or(0, |data| data.keys_and_bytes().0)
     }
 }
 

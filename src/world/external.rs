@@ -49,7 +49,7 @@ impl World {
     /// happened by `until`.
     pub fn run_until_output(&mut self, host: HostId, count: usize, until: SimTime) -> bool {
         loop {
-            if self.outside(host).is_some_and(|o| o.waiting() >= count) {
+            if self.outside(host).is_some_and(|o| o.received_len() >= count) {
                 return true;
             }
             if !self.step_until(until) {
@@ -61,7 +61,7 @@ impl World {
 
     /// Drains the messages and connection closures queued for the real clients since the last call.
     pub fn take_output(&mut self, host: HostId) -> Vec<(u32, Received)> {
-        self.outside(host).map(Outside::take).unwrap_or_default()
+        self.outside(host).map(Outside::take_received).unwrap_or_default()
     }
 
     /// Returns the event of the first operator command that the host received, starting at event

@@ -5,7 +5,7 @@ use super::net::{Attempt, CLIENT, ConnState, DELAYED_ACK, Flight, SERVER, Waitin
 use super::resend::{Resend, gives_up, next_syn};
 use super::{Ev, World};
 use crate::base::{Address, Dur, SimTime};
-use crate::redis::{Addr, Input, Message, access::is_loopback_only, pubsub::published};
+use crate::redis::{Addr, Input, Message, access::is_loopback_only, pubsub::message_reply};
 use crate::trace::{ConnId, FactId, HostId};
 
 impl World {
@@ -183,7 +183,7 @@ impl World {
             Message::Reply(value) => {
                 (value, self.asked.iter().position(|(_, conn, _)| *conn == id))
             }
-            Message::Published(words) => (published(&words), None),
+            Message::Published(words) => (message_reply(&words), None),
             _ => return,
         };
         let command = match asked {

@@ -327,7 +327,7 @@ impl World {
                         let h = &self.hosts[host];
                         leave += h.slow_disk;
                         if h.rules.cluster.replaces_conf {
-                            leave += model.machine.replace + h.slow_disk;
+                            leave += model.machine.replace_file + h.slow_disk;
                         }
                     }
                 }

@@ -47,7 +47,7 @@ impl Weight {
         let backlog = s.repl.backlog.as_ref().map_or(0, |b| b.memory());
         self.own += backlog / 2;
         self.shared += if s.repl.is_replica() { 0 } else { backlog * 2 };
-        let (keys, bytes) = s.db.total();
+        let (keys, bytes) = s.db.keys_and_bytes();
         self.shared += keys * KEY + bytes * VALUE;
         self.changes += s.stats.commands;
     }

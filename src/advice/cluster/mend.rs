@@ -150,7 +150,8 @@ fn assign_slots(operator: &mut Operator<'_>, members: &[HostId]) {
 fn heir_of_slot(w: &World, members: &[HostId], slot: u16) -> Option<HostId> {
     let masters =
         || views(w, members).filter(|(_, bus)| bus.me().is_master()).map(|(node, _)| node);
-    let has_keys = |node: &HostId| w.server(*node).is_some_and(|server| server.db.holds_slot(slot));
+    let has_keys =
+        |node: &HostId| w.server(*node).is_some_and(|server| server.db.has_keys_in_slot(slot));
     let mut believed =
         views(w, members).filter_map(|(_, bus)| w.names.owner(bus.owners.get(slot)?));
     let distance = |node: &HostId| {
@@ -236,7 +237,7 @@ fn close_slots(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
     }
     let has_stray_keys = |&&(slot, node): &&(u16, HostId)| {
         let owns = w.claimed(node).is_some_and(|slots| slots.contains(slot));
-        !owns && w.server(node).is_some_and(|server| server.db.holds_slot(slot))
+        !owns && w.server(node).is_some_and(|server| server.db.has_keys_in_slot(slot))
     };
     if let Some(&(_, node)) = open.iter().find(has_stray_keys) {
         operator.wait(Condition::ClusterOk(node))?;

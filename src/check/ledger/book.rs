@@ -522,7 +522,7 @@ impl Book {
         let unknown = client.unacked.len() as u64;
         out.sent += client.sent;
         out.unknown += unknown;
-        out.refused += client.sent.saturating_sub(acked + unknown + client.under_way());
+        out.refused += client.sent.saturating_sub(acked + unknown + client.writes_in_flight());
         for i in 0..client.acks.len() {
             out.add_acked(self.fate_with_sentinels(w, host, client, i));
         }

@@ -60,7 +60,7 @@ pub(crate) fn unreplicated(
         if let Some(app) = client.app() {
             let via = app.topology.nodes.iter().position(|address| is_master(*address));
             for (key, register) in app.history.registers.iter() {
-                if Some(usize::from(register.via)) != via || !owns(register.slot) {
+                if Some(usize::from(register.acked_by)) != via || !owns(register.slot) {
                     continue;
                 }
                 let copies = replicas.iter().map(|&replica| version_on(w, replica, app, key));

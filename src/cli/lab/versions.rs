@@ -114,7 +114,7 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
     let scenario = args.overrides.load(&args.file)?;
     let length = run_length(&args.overrides.source(&args.file)?.text);
     crate::cli::note_ignored_directives(&scenario);
-    if scenario.plan.nodes.iter().any(|node| !node.rules.changed().is_empty()) {
+    if scenario.plan.nodes.iter().any(|node| !node.rules.overrides().is_empty()) {
         output::note(tr!(
             "each version runs with its own rules, so the scenario's `rules` have no effect",
             "每个版本都使用自己的规则，场景中的 `rules` 不起作用"

@@ -296,8 +296,9 @@ impl<'a> Recorder<'a> {
 
     fn add_client(&mut self, name: &str, spec: ClientSpec) -> HostId {
         let mut c = Client::new(&spec, &*self.w.plan);
-        c.at_once = true;
-        c.late = Some((LATE_BESIDE_CLIENTS, Rng::named(u64::from(self.rng.below(1 << 30)), name)));
+        c.starts_at_boot = true;
+        c.wake_latency =
+            Some((LATE_BESIDE_CLIENTS, Rng::named(u64::from(self.rng.below(1 << 30)), name)));
         self.w.add_client(name, Ipv4Addr::LOCALHOST, Program::Client(Box::new(c)))
     }
     /// Runs `redis-cli --cluster create` with all nodes.

@@ -53,7 +53,7 @@ impl Recorder<'_> {
         self.sleep(1000.0);
         let base: Vec<(Answers, usize)> = clients
             .iter()
-            .map(|&(_, c)| (self.set_by(c).answers, self.set_by(c).took.len()))
+            .map(|&(_, c)| (self.set_by(c).answers, self.set_by(c).latencies.len()))
             .collect();
         self.t0 = self.now();
         self.w.run_for(SPAWN);
@@ -183,13 +183,14 @@ impl Recorder<'_> {
         let mut lost = 0;
         for &(_, client) in clients {
             let s = self.set_by(client);
-            for (key, value) in &s.last {
+            for (key, value) in &s.last_values {
                 let holds = |addr| {
                     let node = self.nodes.iter().find(|&&h| self.addr(h) == addr);
                     let found = node.and_then(|&h| self.w.server(h)?.db.get(key.as_bytes()));
                     matches!(found, Some(Object::String(v)) if **v == *value.as_bytes())
                 };
-                lost += usize::from(!holds(s.believes(key_slot(key.as_bytes()))) && !holds(target));
+                lost +=
+                    usize::from(!holds(s.known_owner(key_slot(key.as_bytes()))) && !holds(target));
             }
         }
         lost
@@ -197,7 +198,7 @@ impl Recorder<'_> {
 
     fn counters(&mut self, name: &str, client: HostId, before: &Answers, from: usize) {
         let after = self.set_by(client).answers;
-        let took = self.set_by(client).took[from..].to_vec();
+        let took = self.set_by(client).latencies[from..].to_vec();
         let counts = [
             ("moved", after.moved - before.moved),
             ("ask", after.ask - before.ask),

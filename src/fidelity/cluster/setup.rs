@@ -174,7 +174,7 @@ impl Setup {
         };
         let mut plan = empty_plan(&self.base, &self.scenario, (1..=n).map(node).collect());
         // The recorded nodes kept their files on an in-memory file system.
-        plan.host.machine.replace = Dur::ZERO;
+        plan.host.machine.replace_file = Dur::ZERO;
         if !matches!(self.scenario.as_str(), "S8" | "S11") {
             plan.formation = Formation::RedisCli { replicas: self.replicas };
         }

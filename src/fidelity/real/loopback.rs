@@ -66,7 +66,7 @@ pub(super) fn placed_with_writers(plan: &Plan, ports: &[u16]) -> Plan {
     plan.network = NetModel::LOOPBACK;
     if plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
         // The real nodes keep their files on an in-memory file system.
-        plan.host.machine.replace = Dur::ZERO;
+        plan.host.machine.replace_file = Dur::ZERO;
     }
     plan
 }

@@ -197,7 +197,7 @@ impl<'a> Recorder<'a> {
             timeout: Dur::ms(500),
         };
         let mut c = SentinelClient::new(spec);
-        c.at_once = true;
+        c.starts_at_boot = true;
         let h = self.w.add_client(name, ip, Program::SentinelClient(Box::new(c)));
         self.writers.push(h);
     }

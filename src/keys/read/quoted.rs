@@ -7,7 +7,7 @@ use memchr::memchr;
 
 use super::{InputError, KeyCounts, check_length};
 use crate::base::tr;
-use crate::resp::escaped;
+use crate::resp::decode_escape;
 
 /// Decodes a quoted string. Returns `None` if the text is not exactly one such string.
 pub fn unquote(text: &[u8]) -> Option<Cow<'_, [u8]>> {
@@ -23,7 +23,7 @@ pub fn unquote(text: &[u8]) -> Option<Cow<'_, [u8]>> {
             b'\\' if after.is_empty() => return None,
             b'\\' => {
                 let len = decode_json_escape(after, &mut bytes).unwrap_or_else(|| {
-                    let (byte, len) = escaped(after);
+                    let (byte, len) = decode_escape(after);
                     bytes.push(byte);
                     len
                 });

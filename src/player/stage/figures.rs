@@ -331,10 +331,10 @@ impl Scene<'_> {
 
     /// Counts the keys of a dataset, and names them if there are few.
     fn contents(&self, data: &Databases) -> Span {
-        let count = data.total().0;
+        let count = data.keys_and_bytes().0;
         let mut text = self.key_count(count).forms.swap_remove(0);
         if (1..=NAMED_KEYS).contains(&count) {
-            let keys = data.each().flat_map(|(_, keyspace)| keyspace.iter());
+            let keys = data.non_empty().flat_map(|(_, keyspace)| keyspace.iter());
             let mut names: Vec<_> = keys.map(|(key, _)| String::from_utf8_lossy(key)).collect();
             names.sort();
             text = self.say(localized("{0}: {1}", "{0}：{1}"), &[&text, &names.join("  ")]);

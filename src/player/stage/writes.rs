@@ -159,7 +159,10 @@ impl Scene<'_> {
     pub(super) fn waiting(&self, client: usize, node: usize) -> usize {
         let Some(program) = self.world.client(HostId::new(client)) else { return 0 };
         if let Some(app) = program.app() {
-            return app.unanswered().filter(|&to| self.host_in_map(app, to) == Some(node)).count();
+            return app
+                .nodes_awaiting_reply()
+                .filter(|&to| self.host_in_map(app, to) == Some(node))
+                .count();
         }
         if !self.targets(client).contains(&node) {
             return 0;

@@ -10,7 +10,8 @@ use super::variables::{is_unknown, shown};
 use crate::base::{Address, tr};
 use crate::explain::summary::some_names;
 use crate::params::{
-    Config, DIRECTIVES, Directive, Kind, MonitorConf, Source, directive, ignored, later, nearest,
+    Config, DIRECTIVES, Directive, Kind, MonitorConf, Source, directive, ignored_setting, later,
+    nearest,
 };
 use crate::redis::{access::RENAME_COMMAND, renamed::Renamed, rules::Version};
 use crate::scenario::draft::{Directives, Draft, Node, Remarks, Sentinels};
@@ -174,7 +175,7 @@ fn directives(
 
 fn has_effect(name: &str, value: &str) -> bool {
     // The simulator reports `maxmemory`, but it sets no limit.
-    ignored(name, value).is_none() && name != "maxmemory"
+    ignored_setting(name, value).is_none() && name != "maxmemory"
 }
 
 /// Returns whether a directive has an address, a path or a password. These are never copied.

@@ -62,7 +62,7 @@ impl Bus {
             added = moved.len();
             self.add_slots(cx, node, &moved, claim);
         }
-        cx.machine.slots(deleted.into(), added.into())
+        cx.machine.update_slots(deleted.into(), added.into())
     }
 
     /// `claim` includes `slots`. If they are the same, that saves looking up their id.

@@ -168,7 +168,8 @@ impl Steps {
                 bus.before_sleep(&mut cx, &self.host);
             }
         }
-        let mut lines = self.rig.news(|event, names| Some(text::headline(&event.fact, names)));
+        let mut lines =
+            self.rig.new_events(|event, names| Some(text::headline(&event.fact, names)));
         lines.extend(ordered);
         lines
     }

@@ -22,14 +22,14 @@ impl Syntax {
         rest.is_some()
     }
     /// Consumes and returns the leading characters that satisfy `belongs`.
-    fn take(&mut self, belongs: impl Fn(char) -> bool) -> &'static str {
+    fn take_while(&mut self, belongs: impl Fn(char) -> bool) -> &'static str {
         let end = self.rest.find(|c| !belongs(c)).unwrap_or(self.rest.len());
         let (taken, rest) = self.rest.split_at(end);
         self.rest = rest;
         taken
     }
     fn word(&mut self) -> &'static str {
-        self.take(|c| !" |[](){}^.+#~@%!=".contains(c))
+        self.take_while(|c| !" |[](){}^.+#~@%!=".contains(c))
     }
 
     /// Parses arguments up to their group's closing bracket or the end of the text. Also returns
@@ -88,7 +88,7 @@ impl Syntax {
             "unix-time"
         } else {
             let marked = self.eat("%");
-            let number = self.take(|c| c.is_ascii_digit()).parse().ok();
+            let number = self.take_while(|c| c.is_ascii_digit()).parse().ok();
             match name {
                 "key" if marked && self.eat("-") => "string",
                 "pattern" => {
@@ -106,8 +106,11 @@ impl Syntax {
             self.key = key + 1;
         }
         let repeated = [(self.eat("..."), "multiple"), (self.eat("+"), "multiple_token")];
-        let since =
-            if self.eat("^") { Some(self.take(|c| c.is_ascii_digit() || c == '.')) } else { None };
+        let since = if self.eat("^") {
+            Some(self.take_while(|c| c.is_ascii_digit() || c == '.'))
+        } else {
+            None
+        };
         if optional {
             self.eat("]");
         }

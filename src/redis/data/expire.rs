@@ -30,7 +30,7 @@ impl Server {
         if self.db.expires_len() == 0 || !self.has_expired(key, cx.now.ms()) {
             return false;
         }
-        if caller.master && (self.db.hides(key) || self.repl.is_replica()) {
+        if caller.master && (self.db.is_hidden(key) || self.repl.is_replica()) {
             return false;
         }
         if self.repl.is_replica() && (!write || self.conf.replica_read_only) {
@@ -57,12 +57,12 @@ impl Server {
         caller: Caller,
         key: &[u8],
     ) -> Option<&Object> {
-        self.read_key(cx, caller, key, true)
+        self.lookup_read_generic(cx, caller, key, true)
     }
 
     /// Like [`lookup_read`](Self::lookup_read), but resets the key's idle time only if `touch` is
     /// true.
-    pub(crate) fn read_key(
+    pub(crate) fn lookup_read_generic(
         &mut self,
         cx: &Cx<'_>,
         caller: Caller,
@@ -130,7 +130,7 @@ impl Server {
     }
 
     fn expire_in_selected_database(&mut self, now: u64) {
-        let number = self.db.number();
+        let number = self.db.selected_number();
         loop {
             let count = self.db.expires_len().min(KEYS_PER_LOOP as u64) as usize;
             if count == 0 {
@@ -144,7 +144,7 @@ impl Server {
             sample.truncate(count);
             let mut expired = 0;
             for (_, key, at) in &sample {
-                if now > *at && !self.db.hides(key) {
+                if now > *at && !self.db.is_hidden(key) {
                     self.delete_expired(key);
                     self.propagate_pending(false);
                     expired += 1;

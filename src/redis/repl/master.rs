@@ -314,7 +314,7 @@ impl Repl {
             self.replicas.iter_mut().filter(|replica| replica.state == ReplicaState::SendBulk)
         {
             let Some(file) = &replica.file else { continue };
-            let (_, total) = file.data.total();
+            let (_, total) = file.data.keys_and_bytes();
             if (replica.sent == total && total > 0) || replica.sent > total {
                 // The file is complete, so the stream can start.
                 replica.state = ReplicaState::Online { streaming: true };

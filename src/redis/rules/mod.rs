@@ -165,7 +165,7 @@ impl Version {
     /// patch release applies only to its own series, so each backport needs its own entry in
     /// `changes`. If no Valkey entry applies, Valkey inherits the value from Redis 7.2.4, from
     /// which it was forked.
-    fn pick<T: Copy>(self, in_6_2: T, changes: &[(Version, T)]) -> T {
+    fn rule_value<T: Copy>(self, in_6_2: T, changes: &[(Version, T)]) -> T {
         let until = |release: Release| {
             let applies = |since: Release| {
                 since.valkey == release.valkey
@@ -261,7 +261,7 @@ pub struct Rule {
 
 impl Rule {
     /// Returns a description of the allowed values.
-    pub fn takes(&self) -> String {
+    pub fn allowed_values(&self) -> String {
         (self.takes)()
     }
 }
@@ -277,7 +277,7 @@ macro_rules! rules {
 
         impl $name {
             pub(super) fn of(version: $crate::redis::rules::Version) -> $name {
-                $name { $($field: version.pick($old, &[$((const { $crate::redis::rules::since($since) }, $new)),*]),)* }
+                $name { $($field: version.rule_value($old, &[$((const { $crate::redis::rules::since($since) }, $new)),*]),)* }
             }
 
             /// All rules, in the order in which the book lists them.
@@ -375,7 +375,7 @@ impl Rules {
             Err(tr!(
                 "{key} takes {}, not `{value}`",
                 "{key} 不能是 `{value}`，它的取值：{}",
-                rule.takes()
+                rule.allowed_values()
             ))
         }
     }
@@ -384,14 +384,14 @@ impl Rules {
     #[must_use]
     pub fn in_version(&self, version: Version) -> Rules {
         let mut rules = Rules::of(version);
-        for (key, value) in self.changed() {
+        for (key, value) in self.overrides() {
             rules.set(key, &value).unwrap_or_else(|e| unreachable!("{e}"));
         }
         rules
     }
 
     /// Returns the overridden rules and their values.
-    pub fn changed(&self) -> Vec<(&'static str, String)> {
+    pub fn overrides(&self) -> Vec<(&'static str, String)> {
         let original = Rules::of(self.version);
         let changed = all().filter(|r| self.value(r) != original.value(r));
         changed.map(|r| (r.key, self.value(r))).collect()
@@ -429,7 +429,7 @@ pub fn reference_markdown() -> String {
             |release: &str| format!("{release}: `{}`", Rules::of(since(release)).value(rule));
         let since: Vec<String> =
             ["redis-6.2"].iter().chain(rule.changes).map(|release| value(release)).collect();
-        let takes = rule.takes();
+        let takes = rule.allowed_values();
         let since = since.join(", ");
         out.push_str(&format!(
             "| `{}` | {} | {takes} | {since} | {} |\n",
@@ -500,7 +500,7 @@ mod tests {
         for version in Version::ALL {
             let rules = Rules::of(version);
             assert_eq!(Version::read(&version.name()), Ok(version));
-            assert_eq!(rules.changed(), []);
+            assert_eq!(rules.overrides(), []);
             for rule in all() {
                 let mut other = Rules::default();
                 other.set(rule.key, &rules.value(rule)).unwrap_or_else(|e| panic!("{e}"));

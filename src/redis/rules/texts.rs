@@ -11,7 +11,7 @@ macro_rules! texts {
 
         impl Texts {
             pub(super) fn of(version: super::Version) -> Texts {
-                Texts { $($field: version.pick($old, &[$((const { super::since($since) }, $new)),*]),)* }
+                Texts { $($field: version.rule_value($old, &[$((const { super::since($since) }, $new)),*]),)* }
             }
 
             /// The description of each difference, and the versions that changed it.

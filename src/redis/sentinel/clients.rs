@@ -56,6 +56,6 @@ impl Sentinel {
 
     pub(super) fn client_gone(&mut self, conn: ConnId) {
         self.clients.remove(&conn);
-        self.pubsub.client_gone(conn);
+        self.pubsub.remove_client(conn);
     }
 }

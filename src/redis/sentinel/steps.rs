@@ -81,7 +81,7 @@ impl Steps {
 
     /// Returns the new log lines, with names instead of addresses and ids.
     fn news(&mut self) -> Vec<String> {
-        let lines = self.rig.news(|event, names| Some(text::log_line(&event.fact, names)?.1));
+        let lines = self.rig.new_events(|event, names| Some(text::log_line(&event.fact, names)?.1));
         lines.into_iter().map(|line| self.named(line)).collect()
     }
 

@@ -111,7 +111,7 @@ impl Server {
             Outcome::Answer(value) | Outcome::Ran(Some(value)) => self.reply(cx, conn, value),
             Outcome::Ran(None) | Outcome::Postponed => {}
         }
-        if cx.rules.texts.own_messages_follow && self.sessions.pubsub.listens(conn) {
+        if cx.rules.texts.own_messages_follow && self.sessions.pubsub.is_subscribed(conn) {
             // Move any messages that the client published to itself so that they follow the reply.
             // The sort is stable, so other effects keep their order.
             let is_own =
@@ -291,7 +291,7 @@ impl Server {
         text: fn(Denial, &str, &str, Release) -> String,
     ) -> Option<String> {
         let users = &self.sessions.access.users;
-        if !users.limited || found.spec.is(CommandFlags::NO_AUTH) {
+        if !users.has_restricted_user || found.spec.is(CommandFlags::NO_AUTH) {
             return None;
         }
         let user = self.client(conn)?.user.as_deref().unwrap_or(DEFAULT);
@@ -427,7 +427,7 @@ impl Server {
         let before = self.dirty;
         self.rewritten = None;
         self.force_propagation = false;
-        self.db.now = cx.now.unix() as u32;
+        self.db.now_unix = cx.now.unix() as u32;
         let effects = cx.out.len();
         let reply = (spec.run)(self, cx, caller, args);
         if cx.out.len() > effects || self.is_observed() {
@@ -452,7 +452,7 @@ impl Server {
     /// Schedules a command for propagation after the current command has finished. redis:
     /// alsoPropagate @7.0.15
     pub fn propagate(&mut self, command: Command) {
-        self.also_propagate.push((self.db.number(), command));
+        self.also_propagate.push((self.db.selected_number(), command));
     }
 
     /// Sends the commands scheduled by [`Server::propagate`] to replicas and the AOF. With
@@ -509,7 +509,7 @@ impl Server {
             self.propagate_pending(true);
             self.db.select(0);
         } else if spec.name == "select"
-            && let Some(Ok(db)) = args.get(1).map(|word| self.database(word))
+            && let Some(Ok(db)) = args.get(1).map(|word| self.parse_database(word))
         {
             self.repl.master_db = db;
         } else if spec.name == "cluster"
@@ -528,7 +528,7 @@ impl Server {
 
     /// Returns whether the client is in RESP2 subscriber mode, which allows only a few commands.
     pub(super) fn is_resp2_subscriber(&self, conn: ConnId) -> bool {
-        self.sessions.pubsub.listens(conn)
+        self.sessions.pubsub.is_subscribed(conn)
             && self.client(conn).is_some_and(|client| client.protocol == Protocol::Resp2)
     }
 

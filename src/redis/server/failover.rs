@@ -86,7 +86,7 @@ impl Server {
     /// Handles a message from the master. Its reply to PSYNC FAILOVER ends the failover. redis:
     /// syncWithMaster @7.0.15
     pub(super) fn hear_master(&mut self, cx: &mut Cx<'_>, message: Message) {
-        let empty = self.db.total().0 == 0;
+        let empty = self.db.keys_and_bytes().0 == 0;
         let asked = self.repl.state == LinkState::ReceivePsync && self.repl.failover.is_some();
         let apply = self.repl.receive(cx, &self.conf, message, empty);
         match self.repl.state {

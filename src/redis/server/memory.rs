@@ -10,7 +10,7 @@ pub(crate) const OOM: &str = "OOM command not allowed when used memory > 'maxmem
 impl Server {
     /// Returns the bytes that INFO reports as `used_memory`: keys, values and the backlog.
     pub fn used_memory(&self) -> u64 {
-        let (_, data) = self.db.total();
+        let (_, data) = self.db.keys_and_bytes();
         data + self.backlog_memory()
     }
 

@@ -188,7 +188,7 @@ impl Server {
             migration.sent.push(key.clone());
         }
         let keys = migration.sent.len() as u64;
-        cx.busy(cx.machine.payloads(keys, bytes));
+        cx.busy(cx.machine.serialize_payloads(keys, bytes));
         migration.expect = match (&migration.request.auth, migration.select) {
             (Some(_), _) => Expect::Auth,
             (None, true) => Expect::Select,
@@ -239,7 +239,7 @@ impl Server {
                 migration.expect = Expect::Restore(0);
             }
             Expect::Restore(i) => {
-                cx.busy(cx.machine.moved_key);
+                cx.busy(cx.machine.finish_migrated_key);
                 let refused =
                     migration.auth_error.clone().or(migration.select_error.clone()).or(error);
                 migration.expect = Expect::Restore(i + 1);

@@ -188,7 +188,7 @@ impl Server {
             Order::Unpause if !cx.rules.cluster.unpauses => {}
             Order::Unpause => self.unpause(),
             Order::DeleteKeys { slot } => {
-                if !self.delete_exported_slot(slot) && self.db.holds_slot(slot) {
+                if !self.delete_exported_slot(slot) && self.db.has_keys_in_slot(slot) {
                     let keys = if cx.rules.cluster.lost_keys_replicated {
                         let lazily =
                             self.conf.value(LAZY_DELETION).is_some_and(|value| value == "yes");
@@ -210,7 +210,9 @@ impl Server {
                     .publish(table, &words[1], &words[2], |conn, said| cx.send(conn, said));
             }
             Order::CloseChannels(slots) => {
-                self.sessions.pubsub.close_shards(cx, |channel| slots.contains(key_slot(channel)));
+                self.sessions
+                    .pubsub
+                    .remove_shard_channels(cx, |channel| slots.contains(key_slot(channel)));
             }
             Order::Exit { code } => cx.out.push(Effect::Exit(code)),
         }

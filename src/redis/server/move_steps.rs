@@ -157,7 +157,7 @@ impl Steps {
         server.handle(&mut self.rig.cx(), input);
         server.before_sleep(&mut self.rig.cx());
         self.carry(host);
-        let told = self.rig.news(|event, names| match &event.fact {
+        let told = self.rig.new_events(|event, names| match &event.fact {
             Fact::SlotMoveLog { .. } => None,
             fact if format!("{fact:?}").starts_with("SlotMove")
                 || matches!(fact, Fact::DirtySlotsDeleted { .. }) =>

@@ -41,13 +41,13 @@ impl Server {
         let bus = self.bus.as_ref()?;
         let me = bus.me().id;
         let now = cx.now.ms();
-        let mut db = self.db.number();
+        let mut db = self.db.selected_number();
         let has_several = cx.rules.texts.cluster_databases;
         let mut keys = commands.flat_map(|(spec, args)| {
             // A SELECT in the transaction applies to the commands after it.
             if has_several
                 && spec.name == "select"
-                && let Ok(number) = self.database(&args[1])
+                && let Ok(number) = self.parse_database(&args[1])
             {
                 db = number;
             }

@@ -13,7 +13,7 @@ use crate::params::{Config, GOSSIP_SHARE, MANUAL_TIMEOUT, Source};
 use crate::redis::repl::{LinkState, replica::MASTER_TAG, stream::Backlog};
 use crate::redis::rig::{Rig, address, play, sections};
 use crate::redis::rules::{Rules, Version};
-use crate::redis::{Addr, Disk, Effect, Input, Message, Timer, pubsub::published};
+use crate::redis::{Addr, Disk, Effect, Input, Message, Timer, pubsub::message_reply};
 use crate::resp::{Protocol, Value, quote_if_odd, split_args};
 use crate::trace::ConnId;
 
@@ -132,7 +132,7 @@ impl Steps {
             let (conn, text) = match effect {
                 Effect::Send(conn, Message::Reply(value), _) => (conn, self.shown(conn, value)),
                 Effect::Send(conn, Message::Published(words), _) => {
-                    (conn, self.shown(conn, published(&words)))
+                    (conn, self.shown(conn, message_reply(&words)))
                 }
                 Effect::Close(conn) => (conn, "is closed".to_string()),
                 _ => continue,
@@ -162,7 +162,7 @@ impl Steps {
         let data = |server: &Server| -> Vec<String> {
             server
                 .db
-                .each()
+                .non_empty()
                 .map(|(n, db)| format!("{n}: {:?}", db.iter().collect::<Vec<_>>()))
                 .collect()
         };

@@ -295,7 +295,7 @@ impl Lower {
         };
         if let Some(n) = self.number(&client.retries, 0..=100, "retries") {
             rules.retries = n as u32;
-            if rules.one_budget {
+            if rules.shares_retry_budget {
                 rules.redirections = n as u32;
             }
         }

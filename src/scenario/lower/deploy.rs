@@ -14,7 +14,7 @@ use crate::files;
 use crate::files::lookalike::strays;
 use crate::params::{
     ConfError, ConfFile, Config, DIRECTIVES, MAX_CONF_BYTES, Source, Unmodelled, ascii_comments,
-    did_you_mean, directive, follow_includes, ignored, later, nearest, parse_conf,
+    did_you_mean, directive, follow_includes, ignored_setting, later, nearest, parse_conf,
 };
 use crate::redis::Addr;
 use crate::redis::access::{Access, RENAME_COMMAND, is_loopback_only};
@@ -744,14 +744,14 @@ fn set(
             tr!("redis.conf has no directive `{name}`", "redis.conf 中没有配置项 `{name}`");
         return Err(Problem::new(key.span(), &message, nearest(name, names).map(did_you_mean)));
     };
-    let text = known.kind.without_unit(&value.get_ref().0);
+    let text = known.kind.duration_to_number(&value.get_ref().0);
     let text = text.map_err(|why| Problem::new(value.span(), &why, None))?;
     if let Err(error) = conf.set(name, &[&text], Source::File) {
         let why = error.file_message();
         let message = tr!("Redis rejects this value: `{why}`", "Redis 不接受这个值：`{why}`");
         return Err(Problem::new(value.span(), &message, Some(known.kind.help(name))));
     }
-    Ok(ignored(name, &text))
+    Ok(ignored_setting(name, &text))
 }
 
 /// Reads a configuration file. Comments need not be UTF-8, because Redis accepts any bytes there.

@@ -10,7 +10,7 @@ use super::{Lower, MAX_NODES, deploy::NodeConfig, span};
 use crate::base::{Address, Dur, tr};
 use crate::explain::sentinel::watched_replicas;
 use crate::params::{
-    Config, MonitorConf, SENTINEL_PORT, SentinelConf, ignored_by_sentinel, parse_sentinel_conf,
+    Config, MonitorConf, SENTINEL_PORT, SentinelConf, ignored_sentinel_option, parse_sentinel_conf,
 };
 use crate::redis::access::Access;
 use crate::report::{reported_by, with_help};
@@ -142,7 +142,7 @@ impl Lower {
         let is_for_sentinel = words.first().is_some_and(|w| w.eq_ignore_ascii_case("sentinel"));
         match &mut self.nodes[index].sentinel {
             Some(conf) if is_for_sentinel => match Arc::make_mut(conf).amend(&words[1..]) {
-                Ok(()) => self.ignored.extend(ignored_by_sentinel(&words[1])),
+                Ok(()) => self.ignored.extend(ignored_sentinel_option(&words[1])),
                 Err((why, help)) => {
                     self.wrong(line.span(), reported_by("Redis", why), help.unwrap_or_default());
                 }

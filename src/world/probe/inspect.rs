@@ -175,7 +175,7 @@ impl World {
 
     fn inspect_server(&self, host: HostId, server: &Server, out: &mut Entries) {
         let lang = out.lang;
-        let (keys, bytes) = server.db.total();
+        let (keys, bytes) = server.db.keys_and_bytes();
         let now_ms = self.hosts[host].clock.read(self.now()).ms();
         out.heading(localized("data", "数据"));
         out.add(localized("keys", "键"), keys);

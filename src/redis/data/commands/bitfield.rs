@@ -1,7 +1,7 @@
 //! BITFIELD: integers of any width within a string.
 
 use super::strings::{MAX_LEN, set_string, zero_padded};
-use super::{signal_modified, typed};
+use super::{check_type, signal_modified};
 use crate::base::Bytes;
 use crate::redis::Cx;
 use crate::redis::data::keyspace::{Object, StringEncoding};
@@ -17,7 +17,7 @@ struct Field {
     /// The field's width in bits: at most 64 if signed, or 63 if unsigned.
     bits: u32,
     /// The offset of the first bit.
-    at: usize,
+    bit_offset: usize,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -53,27 +53,27 @@ impl Field {
             integer(digits).and_then(|n| n.checked_mul(unit)).and_then(|n| usize::try_from(n).ok());
         let at = at.filter(|at| at >> 3 < MAX_LEN);
         let at = at.ok_or_else(|| error("bit offset is not an integer or out of range"))?;
-        Ok(Field { signed, bits: bits as u32, at })
+        Ok(Field { signed, bits: bits as u32, bit_offset: at })
     }
 
     /// Returns the index of the byte that contains the field's last bit.
     fn last_byte(self) -> usize {
-        (self.at + self.bits as usize - 1) >> 3
+        (self.bit_offset + self.bits as usize - 1) >> 3
     }
 
     /// redis: getSignedBitfield, getUnsignedBitfield @7.0.15
     fn get(self, bytes: &[u8]) -> i64 {
         let bit =
             |at: usize| u64::from(bytes.get(at >> 3).map_or(0, |byte| byte >> (7 - (at & 7)) & 1));
-        let value =
-            (self.at..self.at + self.bits as usize).fold(0, |value, at| value << 1 | bit(at));
+        let value = (self.bit_offset..self.bit_offset + self.bits as usize)
+            .fold(0, |value, at| value << 1 | bit(at));
         self.wrap(value.into())
     }
 
     /// redis: setSignedBitfield, setUnsignedBitfield @7.0.15
     fn set(self, bytes: &mut [u8], value: i64) {
         for i in 0..self.bits as usize {
-            let at = self.at + i;
+            let at = self.bit_offset + i;
             let bit = (value >> (self.bits as usize - 1 - i) & 1) as u8;
             let shift = 7 - (at & 7);
             bytes[at >> 3] = bytes[at >> 3] & !(1 << shift) | bit << shift;
@@ -94,7 +94,7 @@ impl Field {
     /// the field must stay unchanged.
     ///
     /// redis: checkSignedBitfieldOverflow, checkUnsignedBitfieldOverflow @7.0.15
-    fn fit(self, value: i128, overflow: Overflow) -> Option<i64> {
+    fn apply_overflow(self, value: i128, overflow: Overflow) -> Option<i64> {
         let half = 1 << (self.bits - 1);
         let (min, max) = if self.signed { (-half, half - 1) } else { (0, 2 * half - 1) };
         match overflow {
@@ -143,8 +143,8 @@ pub fn bitfield(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Com
     let ops = granted!(parse_ops(&args[2..]));
     let key = &args[1];
     let written = ops.iter().filter(|(_, op)| !matches!(op, Op::Get)).map(|(f, _)| f.last_byte());
-    let Some(last) = written.max() else { return read(server, cx, caller, key, &ops) };
-    let old = granted!(typed(server.lookup_write(cx, caller, key), Object::string)).cloned();
+    let Some(last) = written.max() else { return read_fields(server, cx, caller, key, &ops) };
+    let old = granted!(check_type(server.lookup_write(cx, caller, key), Object::string)).cloned();
     let mut new = zero_padded(old.as_deref().unwrap_or_default(), last + 1);
     let grew = old.is_none_or(|old| old.len() != new.len());
     let mut changes = 0;
@@ -160,7 +160,7 @@ pub fn bitfield(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Com
             Op::Set(value, overflow) => (i128::from(value as u64), overflow),
             Op::Add(by, overflow) => (i128::from(before) + i128::from(by), overflow),
         };
-        let Some(after) = field.fit(wanted, overflow) else {
+        let Some(after) = field.apply_overflow(wanted, overflow) else {
             replies.push(Value::Nil);
             continue;
         };
@@ -179,17 +179,17 @@ pub fn bitfield_ro(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &
     if ops.iter().any(|(_, op)| !matches!(op, Op::Get)) {
         return refuse("BITFIELD_RO only supports the GET subcommand");
     }
-    read(server, cx, caller, &args[1], &ops)
+    read_fields(server, cx, caller, &args[1], &ops)
 }
 
-fn read(
+fn read_fields(
     server: &mut Server,
     cx: &mut Cx<'_>,
     caller: Caller,
     key: &[u8],
     ops: &[(Field, Op)],
 ) -> Reply {
-    let found = granted!(typed(server.lookup_read(cx, caller, key), Object::string));
+    let found = granted!(check_type(server.lookup_read(cx, caller, key), Object::string));
     let bytes: &[u8] = found.map_or(&[], |value| value);
     Some(Value::Array(ops.iter().map(|(field, _)| Value::Int(field.get(bytes))).collect()))
 }

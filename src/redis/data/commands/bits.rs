@@ -1,7 +1,7 @@
 //! Bitmaps: GETBIT, SETBIT, BITCOUNT, BITPOS and BITOP.
 
 use super::strings::{MAX_LEN, set_string, zero_padded};
-use super::{signal_modified, typed};
+use super::{check_type, signal_modified};
 use crate::base::Bytes;
 use crate::redis::Cx;
 use crate::redis::data::keyspace::{Object, StringEncoding};
@@ -22,7 +22,7 @@ fn bit_offset(word: &[u8]) -> Result<(usize, u8), Value> {
 /// GETBIT key offset. redis: getbitCommand @7.0.15
 pub fn getbit(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let (byte, bit) = granted!(bit_offset(&args[2]));
-    let found = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::string));
+    let found = granted!(check_type(server.lookup_read(cx, caller, &args[1]), Object::string));
     let value = found.and_then(|v| v.get(byte)).map_or(0, |b| b >> bit & 1);
     Some(Value::Int(value.into()))
 }
@@ -34,7 +34,7 @@ pub fn setbit(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comma
         return refuse("bit is not an integer or out of range");
     };
     let on = on as u8;
-    let found = granted!(typed(server.lookup_write(cx, caller, &args[1]), Object::string));
+    let found = granted!(check_type(server.lookup_write(cx, caller, &args[1]), Object::string));
     let old = found.cloned().unwrap_or(Bytes::EMPTY);
     let mut new = zero_padded(&old, byte + 1);
     let before = new[byte] >> bit & 1;
@@ -56,7 +56,7 @@ fn bit_range(len: usize, by_bit: bool, from: i64, to: i64) -> Option<(usize, usi
     (from <= to).then_some(((from * unit) as usize, (to * unit + unit - 1) as usize))
 }
 /// Parses the optional unit of a range. Returns true for BIT and false for BYTE.
-fn is_by_bit(unit: Option<&Bytes>) -> Result<bool, Value> {
+fn parse_bit_unit(unit: Option<&Bytes>) -> Result<bool, Value> {
     match unit.map(|w| w.to_ascii_lowercase()).as_deref() {
         None | Some(b"byte") => Ok(false),
         Some(b"bit") => Ok(true),
@@ -66,7 +66,7 @@ fn is_by_bit(unit: Option<&Bytes>) -> Result<bool, Value> {
 
 /// BITCOUNT key [start end [BYTE | BIT]]. redis: bitcountCommand @7.0.15
 pub fn bitcount(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let found = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::string));
+    let found = granted!(check_type(server.lookup_read(cx, caller, &args[1]), Object::string));
     let Some(value) = found.cloned() else { return Some(Value::Int(0)) };
     let ones = |bytes: &[u8]| bytes.iter().map(|b| i64::from(b.count_ones())).sum::<i64>();
     let (from, to) = match args.len() {
@@ -77,7 +77,7 @@ pub fn bitcount(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Com
     if from < 0 && to < 0 && from > to {
         return Some(Value::Int(0));
     }
-    let by_bit = granted!(is_by_bit(args.get(4)));
+    let by_bit = granted!(parse_bit_unit(args.get(4)));
     let Some((from, to)) = bit_range(value.len(), by_bit, from, to) else {
         return Some(Value::Int(0));
     };
@@ -95,13 +95,13 @@ pub fn bitpos(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comma
         1 => true,
         _ => return refuse("The bit argument must be 1 or 0."),
     };
-    let found = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::string));
+    let found = granted!(check_type(server.lookup_read(cx, caller, &args[1]), Object::string));
     let Some(value) = found else { return Some(Value::Int(if on { -1 } else { 0 })) };
     if args.len() > 6 {
         return refuse(SYNTAX);
     }
     let from = granted!(args.get(3).map_or(Ok(0), |w| int(w)));
-    let by_bit = granted!(is_by_bit(args.get(5)));
+    let by_bit = granted!(parse_bit_unit(args.get(5)));
     let to = granted!(args.get(4).map_or(Ok(-1), |w| int(w)));
     let Some((from, to)) = bit_range(value.len(), by_bit, from, to) else {
         return Some(Value::Int(-1));
@@ -137,7 +137,7 @@ pub fn bitop(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
     };
     let mut sources = Vec::new();
     for key in &args[3..] {
-        let found = granted!(typed(server.lookup_read(cx, caller, key), Object::string));
+        let found = granted!(check_type(server.lookup_read(cx, caller, key), Object::string));
         sources.push(found.cloned().unwrap_or(Bytes::EMPTY));
     }
     let len = sources.iter().map(|source| source.len()).max().unwrap_or(0);

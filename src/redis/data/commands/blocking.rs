@@ -1,9 +1,9 @@
 //! Commands that pop from the first non-empty key among several: LMPOP, ZMPOP, and blocking
 //! commands such as BLPOP.
 
-use super::lists::{is_left, move_element, pop_elements};
-use super::zsets::{double, pop_members};
-use super::{positive, variants, wrong_type};
+use super::lists::{move_element, parse_is_left, pop_elements};
+use super::zsets::{pop_members, score_reply};
+use super::{parse_positive, variants, wrong_type};
 use crate::base::Bytes;
 use crate::redis::Cx;
 use crate::redis::data::keyspace::{Kind, Score};
@@ -19,7 +19,7 @@ pub struct Pop {
     pub kind: Kind,
     /// Whether to pop from the head of a list (or the lowest scores of a sorted set) rather than
     /// the other end.
-    first: bool,
+    from_front: bool,
     pub target: Target,
 }
 
@@ -53,8 +53,9 @@ pub fn pop(
         Target::One => 1,
         Target::Several(count) => *count,
         Target::Move(to, left) => {
-            let item = move_element(server, cx, caller, [key, to], [pop.first, *left])?;
-            let replicated = [word("LMOVE"), key.clone(), to.clone(), end(pop.first), end(*left)];
+            let item = move_element(server, cx, caller, [key, to], [pop.from_front, *left])?;
+            let replicated =
+                [word("LMOVE"), key.clone(), to.clone(), end(pop.from_front), end(*left)];
             server.rewritten = Some(replicated.into());
             return Ok(item);
         }
@@ -66,22 +67,23 @@ pub fn pop(
     };
     let one = matches!(pop.target, Target::One);
     let (name, popped, reply): (_, _, Vec<Value>) = if pop.kind == Kind::List {
-        let items = pop_elements(server, cx, caller, key, pop.first, count)?;
+        let items = pop_elements(server, cx, caller, key, pop.from_front, count)?;
         let popped = items.len();
         let items = items.into_iter().map(Value::bulk);
         let reply = if one { items.collect() } else { vec![Value::Array(items.collect())] };
-        (if pop.first { "LPOP" } else { "RPOP" }, popped, reply)
+        (if pop.from_front { "LPOP" } else { "RPOP" }, popped, reply)
     } else {
-        let members = pop_members(server, cx, caller, key, pop.first, count)?;
+        let members = pop_members(server, cx, caller, key, pop.from_front, count)?;
         let popped = members.len();
-        let pairs =
-            members.into_iter().map(|(score, member)| vec![Value::bulk(member), double(score)]);
+        let pairs = members
+            .into_iter()
+            .map(|(score, member)| vec![Value::bulk(member), score_reply(score)]);
         let reply = if one {
             pairs.flatten().collect()
         } else {
             vec![Value::Array(pairs.map(Value::Array).collect())]
         };
-        (if pop.first { "ZPOPMIN" } else { "ZPOPMAX" }, popped, reply)
+        (if pop.from_front { "ZPOPMIN" } else { "ZPOPMAX" }, popped, reply)
     };
     let mut replicated = vec![word(name), key.clone()];
     if !one {
@@ -124,7 +126,7 @@ fn pop_or_block(
 /// Parses a timeout in seconds. Returns the deadline as a Unix time in ms, or 0 for no timeout.
 ///
 /// redis: getTimeoutFromObjectOrReply @7.0.15
-fn deadline(cx: &Cx<'_>, seconds: &[u8]) -> Result<u64, Value> {
+fn parse_deadline(cx: &Cx<'_>, seconds: &[u8]) -> Result<u64, Value> {
     match Score::parse(seconds).and_then(Score::thousandths) {
         None => Err(error("timeout is not a float or out of range")),
         Some(..0) => Err(error("timeout is negative")),
@@ -143,14 +145,14 @@ fn pop_one(
     first: bool,
 ) -> Reply {
     let (timeout, keys) = args[1..].split_last().expect("its arity");
-    let deadline_ms = granted!(deadline(cx, timeout));
+    let deadline_ms = granted!(parse_deadline(cx, timeout));
     pop_or_block(
         server,
         cx,
         caller,
         keys,
         Some(deadline_ms),
-        Pop { kind, first, target: Target::One },
+        Pop { kind, from_front: first, target: Target::One },
     )
 }
 
@@ -163,17 +165,19 @@ variants! {
 
 /// BLMOVE source destination (LEFT | RIGHT) (LEFT | RIGHT) timeout
 pub fn blmove(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let first = granted!(is_left(&args[3]));
-    let left = granted!(is_left(&args[4]));
-    let deadline_ms = granted!(deadline(cx, &args[5]));
-    let wanted = Pop { kind: Kind::List, first, target: Target::Move(args[2].clone(), left) };
+    let first = granted!(parse_is_left(&args[3]));
+    let left = granted!(parse_is_left(&args[4]));
+    let deadline_ms = granted!(parse_deadline(cx, &args[5]));
+    let wanted =
+        Pop { kind: Kind::List, from_front: first, target: Target::Move(args[2].clone(), left) };
     pop_or_block(server, cx, caller, &args[1..2], Some(deadline_ms), wanted)
 }
 
 /// BRPOPLPUSH source destination timeout
 pub fn brpoplpush(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let deadline_ms = granted!(deadline(cx, &args[3]));
-    let wanted = Pop { kind: Kind::List, first: false, target: Target::RPopLPush(args[2].clone()) };
+    let deadline_ms = granted!(parse_deadline(cx, &args[3]));
+    let wanted =
+        Pop { kind: Kind::List, from_front: false, target: Target::RPopLPush(args[2].clone()) };
     pop_or_block(server, cx, caller, &args[1..2], Some(deadline_ms), wanted)
 }
 
@@ -190,12 +194,12 @@ fn mpop(
     blocks: bool,
 ) -> Reply {
     let words = &args[1 + usize::from(blocks)..];
-    let number = granted!(positive(&words[0], "numkeys should be greater than 0"));
+    let number = granted!(parse_positive(&words[0], "numkeys should be greater than 0"));
     let Some((keys, [end, options @ ..])) = words[1..].split_at_checked(number) else {
         return refuse(SYNTAX);
     };
     let first = match (kind, end.to_ascii_lowercase().as_slice()) {
-        (Kind::List, _) => granted!(is_left(end)),
+        (Kind::List, _) => granted!(parse_is_left(end)),
         (_, b"min") => true,
         (_, b"max") => false,
         _ => return refuse(SYNTAX),
@@ -203,21 +207,21 @@ fn mpop(
     let count = match options {
         [] => 1,
         [option, count, ..] if option.eq_ignore_ascii_case(b"count") => {
-            granted!(positive(count, "count should be greater than 0"))
+            granted!(parse_positive(count, "count should be greater than 0"))
         }
         _ => return refuse(SYNTAX),
     };
     if options.len() > 2 {
         return refuse(SYNTAX);
     }
-    let deadline_ms = if blocks { Some(granted!(deadline(cx, &args[1]))) } else { None };
+    let deadline_ms = if blocks { Some(granted!(parse_deadline(cx, &args[1]))) } else { None };
     pop_or_block(
         server,
         cx,
         caller,
         keys,
         deadline_ms,
-        Pop { kind, first, target: Target::Several(count) },
+        Pop { kind, from_front: first, target: Target::Several(count) },
     )
 }
 

@@ -13,27 +13,27 @@ use crate::resp::Value;
 const SAME: &str = "source and destination objects are the same";
 
 /// redis: getIntFromObjectOrReply @7.0.15
-fn number(word: &[u8]) -> Result<i32, Value> {
+fn parse_i32(word: &[u8]) -> Result<i32, Value> {
     i32::try_from(int(word)?).map_err(|_| {
         error(&format!("value is out of range, value must between {} and {}", i32::MIN, i32::MAX))
     })
 }
 
 impl Server {
-    pub(crate) fn database(&self, word: &[u8]) -> Result<u32, Value> {
-        self.check_database(number(word)?)
+    pub(crate) fn parse_database(&self, word: &[u8]) -> Result<u32, Value> {
+        self.check_database(parse_i32(word)?)
     }
     /// Returns the number of databases. Redis allocates all of them even in cluster mode, where
     /// only database 0 is usable.
     ///
     /// valkey: server.c initServer @9.0.0
-    pub(crate) fn databases(&self) -> u32 {
+    pub(crate) fn database_count(&self) -> u32 {
         let own = if self.cluster_enabled { self.conf.value(CLUSTER_DATABASES) } else { None };
         own.and_then(|number| number.parse().ok()).unwrap_or(self.conf.databases)
     }
     /// redis: selectDb @7.0.15
     fn check_database(&self, number: i32) -> Result<u32, Value> {
-        let valid = u32::try_from(number).ok().filter(|&n| n < self.databases());
+        let valid = u32::try_from(number).ok().filter(|&n| n < self.database_count());
         valid.ok_or_else(|| error("DB index is out of range"))
     }
 }
@@ -44,7 +44,7 @@ fn has_one_database(server: &Server, cx: &Cx<'_>) -> bool {
 
 /// SELECT index. redis: selectCommand @7.0.15
 pub fn select(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let number = granted!(number(&args[1]));
+    let number = granted!(parse_i32(&args[1]));
     if has_one_database(server, cx) && number != 0 {
         return refuse("SELECT is not allowed in cluster mode");
     }
@@ -67,7 +67,7 @@ fn copy_to(
     replace: bool,
 ) -> bool {
     let Some(object) = found else { return false };
-    let here = server.db.number();
+    let here = server.db.selected_number();
     let encoding = server.db.string_encoding(key);
     let expiry = server.db.expire_at(key);
     server.db.select(db);
@@ -86,13 +86,13 @@ pub fn copy(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
     let from = &args[1];
     let to = &args[2];
     let mut replace = false;
-    let mut db = server.db.number();
+    let mut db = server.db.selected_number();
     let mut rest = &args[3..];
     while let Some(option) = rest.split_off_first() {
         match (option.to_ascii_lowercase().as_slice(), rest) {
             (b"replace", _) => replace = true,
             (b"db", [word, more @ ..]) => {
-                db = granted!(server.database(word));
+                db = granted!(server.parse_database(word));
                 rest = more;
             }
             _ => return refuse(SYNTAX),
@@ -101,7 +101,7 @@ pub fn copy(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
     if db != 0 && has_one_database(server, cx) {
         return refuse("Copying to another database is not allowed in cluster mode");
     }
-    if db == server.db.number() && from == to {
+    if db == server.db.selected_number() && from == to {
         return refuse(SAME);
     }
     let found = server.lookup_read(cx, caller, from).cloned();
@@ -114,8 +114,8 @@ pub fn move_key(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Com
         return refuse("MOVE is not allowed in cluster mode");
     }
     let key = &args[1];
-    let db = granted!(server.database(&args[2]));
-    if db == server.db.number() {
+    let db = granted!(server.parse_database(&args[2]));
+    if db == server.db.selected_number() {
         return refuse(SAME);
     }
     let found = server.lookup_write(cx, caller, key).cloned();
@@ -132,11 +132,11 @@ pub fn swapdb(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -
     if server.cluster_enabled {
         return refuse("SWAPDB is not allowed in cluster mode");
     }
-    let first = granted!(number(&args[1]).map_err(|_| error("invalid first DB index")));
-    let second = granted!(number(&args[2]).map_err(|_| error("invalid second DB index")));
+    let first = granted!(parse_i32(&args[1]).map_err(|_| error("invalid first DB index")));
+    let second = granted!(parse_i32(&args[2]).map_err(|_| error("invalid second DB index")));
     let first = granted!(server.check_database(first));
     let second = granted!(server.check_database(second));
-    let here = server.db.number();
+    let here = server.db.selected_number();
     if first != second {
         for (number, other) in [(first, second), (second, first)] {
             let incoming = server.db.database(other).map(Keyspace::snapshot);
@@ -183,7 +183,7 @@ pub fn flushdb(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) 
 pub fn flushall(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     granted!(check_flush_options(args));
     server.all_replaced(None, cx.now.ms());
-    server.dirty += server.db.total().0;
+    server.dirty += server.db.keys_and_bytes().0;
     server.db.clear_all();
     server.cancel_slot_migrations(cx, &args[0]);
     server.force_propagation = true;

@@ -72,7 +72,7 @@ pub fn restore(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comm
         }
         return Some(Value::ok());
     }
-    db.now = (i64::from(db.now) - idle.unwrap_or(0)).max(1) as u32;
+    db.now_unix = (i64::from(db.now_unix) - idle.unwrap_or(0)).max(1) as u32;
     db.set(key, object);
     if at != 0 {
         db.set_expire(key, at);

@@ -3,7 +3,7 @@
 
 use crate::base::Bytes;
 use crate::redis::Cx;
-use crate::redis::data::keyspace::rdb::{seal, verify};
+use crate::redis::data::keyspace::rdb::{append_footer, verify};
 use crate::redis::request::Command;
 use crate::redis::server::Server;
 use crate::redis::server::command::{Caller, Reply, Spec, flags, sub};
@@ -31,7 +31,7 @@ pub const SUBS: &[Spec] = &[
 
 /// redis: functionDumpCommand @7.0.15
 fn dump(_: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    Some(Value::Bulk(seal(Vec::new())))
+    Some(Value::Bulk(append_footer(Vec::new())))
 }
 
 /// redis: functionFlushCommand @7.0.15

@@ -1,8 +1,9 @@
 //! Hash commands.
 
-use super::strings::{float_sum, long_double};
+use super::strings::{float_sum, parse_long_double};
 use super::{
-    CollectionType, change, parse_random_options, reads, remove_elements, signal_modified, typed,
+    CollectionType, check_type, modify_or_create, parse_random_options, reads, remove_elements,
+    signal_modified,
 };
 use crate::base::Bytes;
 use crate::redis::Cx;
@@ -25,8 +26,8 @@ pub fn hset(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
         return wrong_arity(&shown(&args[0]));
     }
     let pairs = &args[2..];
-    let created = granted!(change(server, cx, caller, &args[1], HASH, |hash| {
-        hash.convert_for(pairs.iter().map(|w| &w[..]));
+    let created = granted!(modify_or_create(server, cx, caller, &args[1], HASH, |hash| {
+        hash.convert_if_too_long(pairs.iter().map(|w| &w[..]));
         let mut created = 0;
         for pair in pairs.chunks_exact(2) {
             if hash.set(Bytes::from(&pair[0][..]), Bytes::from(&pair[1][..])) {
@@ -40,7 +41,7 @@ pub fn hset(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
 }
 
 pub fn hsetnx(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let created = granted!(change(server, cx, caller, &args[1], HASH, |hash| {
+    let created = granted!(modify_or_create(server, cx, caller, &args[1], HASH, |hash| {
         hash.get(&args[2]).is_none()
             && hash.set(Bytes::from(&args[2][..]), Bytes::from(&args[3][..]))
     }));
@@ -70,7 +71,7 @@ reads! { Object::hash;
 /// deviates: fields of a large hash are ordered by a fixed hash function; Redis seeds its hash
 /// function randomly.
 pub fn hgetall(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let hash = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::hash));
+    let hash = granted!(check_type(server.lookup_read(cx, caller, &args[1]), Object::hash));
     let pairs =
         hash.into_iter().flat_map(Hash::iter).map(|(k, v)| (Value::bulk(&**k), Value::bulk(&**v)));
     Some(Value::Map(pairs.collect()))
@@ -79,7 +80,7 @@ pub fn hgetall(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comm
 /// HINCRBY key field increment. redis: hincrbyCommand @7.0.15
 pub fn hincrby(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let by = granted!(int(&args[3]));
-    let sum = granted!(change(server, cx, caller, &args[1], HASH, |hash| {
+    let sum = granted!(modify_or_create(server, cx, caller, &args[1], HASH, |hash| {
         let old = hash
             .get(&args[2])
             .map_or(Some(0), |v| integer(v))
@@ -95,11 +96,11 @@ pub fn hincrby(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comm
 
 /// HINCRBYFLOAT key field increment. redis: hincrbyfloatCommand @7.0.15
 pub fn hincrbyfloat(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let by = granted!(long_double(&args[3]));
+    let by = granted!(parse_long_double(&args[3]));
     if !by.is_finite() {
         return refuse("value is NaN or Infinity");
     }
-    let sum = granted!(change(server, cx, caller, &args[1], HASH, |hash| {
+    let sum = granted!(modify_or_create(server, cx, caller, &args[1], HASH, |hash| {
         let old = hash.get(&args[2]).map_or(Some(LongDouble::ZERO), |v| LongDouble::parse(v));
         let new = float_sum(old.ok_or("hash value is not a float")?, by)?;
         hash.set(Bytes::from(&args[2][..]), Bytes::from(new.as_bytes()));
@@ -118,14 +119,14 @@ pub fn hincrbyfloat(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: 
 /// deviates: with a positive count, fields are returned in the hash's iteration order.
 pub fn hrandfield(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let (count, with_values) = granted!(parse_random_options(&args[2..], b"withvalues"));
-    let hash = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::hash));
+    let hash = granted!(check_type(server.lookup_read(cx, caller, &args[1]), Object::hash));
     let fields: Vec<(Bytes, Bytes)> =
         hash.into_iter().flat_map(Hash::iter).map(|(k, v)| (k.clone(), v.clone())).collect();
     let Some(count) = count else {
         let chosen = server.random_indexes(fields.len(), -1);
         return Some(chosen.first().map_or(Value::Nil, |&i| Value::bulk(&*fields[i].0)));
     };
-    let nested = server.speaks_resp3(caller);
+    let nested = server.uses_resp3(caller);
     let mut items = Vec::new();
     for i in server.random_indexes(fields.len(), count) {
         let (field, value) = &fields[i];

@@ -1,6 +1,6 @@
 //! Commands on keys of any type: deletion, expiry, renaming, and listing.
 
-use super::strings::{EX, EXAT, ExpiryUnit, PX, PXAT, bad_expiry};
+use super::strings::{EX, EXAT, ExpiryUnit, PX, PXAT, invalid_expiry_error};
 use super::{signal_modified, variants};
 use crate::base::Bytes;
 use crate::redis::Cx;
@@ -20,13 +20,13 @@ pub const OBJECT: &[Spec] = &[
         "Return the kind of internal representation used in order to store the value\nassociated with a <key>.",
         "generic 2.2.3 O(1) ~output | key").keys(&[key(2, "r")]),
     sub("freq", 3, flags!(READONLY),
-        |server, cx, caller, args| last_use(server, cx, caller, args, true),
+        |server, cx, caller, args| freq_or_idletime(server, cx, caller, args, true),
         "FREQ <key>",
         "Return the access frequency index of the <key>. The returned integer is\n\
          proportional to the logarithm of the recent access frequency of the key.",
         "generic 4.0.0 O(1) ~output | key").keys(&[key(2, "r")]),
     sub("idletime", 3, flags!(READONLY),
-        |server, cx, caller, args| last_use(server, cx, caller, args, false),
+        |server, cx, caller, args| freq_or_idletime(server, cx, caller, args, false),
         "IDLETIME <key>",
         "Return the idle time of the <key>, that is the approximated number of\n\
          seconds elapsed since the last access to the key.",
@@ -56,7 +56,7 @@ pub fn refcount(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Com
 /// redis: objectCommand @7.0.15
 /// deviates: frequencies are not counted, so FREQ always fails. Loading a simulated dump does not
 /// reset idle times.
-fn last_use(
+fn freq_or_idletime(
     server: &mut Server,
     cx: &mut Cx<'_>,
     caller: Caller,
@@ -81,7 +81,7 @@ fn last_use(
 
 /// Returns the number of seconds since the key was last accessed.
 pub(crate) fn idle_time(server: &Server, cx: &Cx<'_>, key: &[u8]) -> u64 {
-    cx.now.unix().saturating_sub(server.db.last_use(key).unwrap_or(server.started_unix))
+    cx.now.unix().saturating_sub(server.db.last_access(key).unwrap_or(server.started_unix))
 }
 
 /// DEL and UNLINK key... redis: delGenericCommand @7.0.15
@@ -99,15 +99,19 @@ pub fn del(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
 /// EXISTS and TOUCH.
 pub fn exists(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let touch = args[0].eq_ignore_ascii_case(b"touch");
-    let count =
-        args[1..].iter().filter(|key| server.read_key(cx, caller, key, touch).is_some()).count();
+    let count = args[1..]
+        .iter()
+        .filter(|key| server.lookup_read_generic(cx, caller, key, touch).is_some())
+        .count();
     Some(Value::Int(count as i64))
 }
 
 /// TYPE key
 pub fn kind(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     Some(Value::status(
-        server.read_key(cx, caller, &args[1], false).map_or("none", |object| object.kind().name()),
+        server
+            .lookup_read_generic(cx, caller, &args[1], false)
+            .map_or("none", |object| object.kind().name()),
     ))
 }
 
@@ -141,7 +145,9 @@ fn expire_generic(
     if gt && lt {
         return refuse("GT and LT options at the same time are not compatible");
     }
-    let Some(at) = unit.unix_ms(cx, granted!(int(&args[2]))) else { return Some(bad_expiry(args)) };
+    let Some(at) = unit.unix_ms(cx, granted!(int(&args[2]))) else {
+        return Some(invalid_expiry_error(args));
+    };
     let key = &args[1];
     if server.lookup_write(cx, caller, key).is_none() {
         return Some(Value::Int(0));
@@ -191,7 +197,7 @@ fn ttl_generic(
     args: &Command,
     format: Format,
 ) -> Reply {
-    if server.read_key(cx, caller, &args[1], false).is_none() {
+    if server.lookup_read_generic(cx, caller, &args[1], false).is_none() {
         return Some(Value::Int(-2));
     }
     Some(Value::Int(match server.db.expire_at(&args[1]) {
@@ -227,7 +233,9 @@ pub fn persist(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comm
 pub fn keys(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let now = cx.now.ms();
     let matches = |key: &&Bytes| {
-        glob_match(&args[1], key, false) && !server.has_expired(key, now) && !server.db.hides(key)
+        glob_match(&args[1], key, false)
+            && !server.has_expired(key, now)
+            && !server.db.is_hidden(key)
     };
     Some(Value::bulks(server.db.iter().map(|(key, _)| key).filter(matches)))
 }
@@ -243,7 +251,7 @@ pub fn randomkey(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Comma
         }
         let n = server.random.below64(server.db.len());
         let Some(key) = server.db.nth_key(n).cloned() else { break };
-        if server.db.hides(&key) {
+        if server.db.is_hidden(&key) {
             continue;
         }
         if server.peek(cx, caller, &key).is_some() || (server.repl.is_replica() && tries >= 100) {

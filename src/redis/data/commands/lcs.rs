@@ -22,9 +22,9 @@ impl LcsTable {
         for (i, x) in a.iter().enumerate() {
             for (j, y) in b.iter().enumerate() {
                 let longest = if x == y {
-                    table.at(i, j) + 1
+                    table.length(i, j) + 1
                 } else {
-                    table.at(i, j + 1).max(table.at(i + 1, j))
+                    table.length(i, j + 1).max(table.length(i + 1, j))
                 };
                 table.cells[(i + 1) * width + j + 1] = longest;
             }
@@ -33,7 +33,7 @@ impl LcsTable {
     }
     /// Returns the length of the longest common subsequence of the first `i` bytes of one string
     /// and the first `j` bytes of the other.
-    fn at(&self, i: usize, j: usize) -> u32 {
+    fn length(&self, i: usize, j: usize) -> u32 {
         self.cells[i * self.width + j]
     }
 }
@@ -64,7 +64,7 @@ fn subsequence(a: &[u8], b: &[u8], table: &LcsTable) -> (Vec<u8>, Vec<Match>) {
             text.push(a[i - 1]);
             i -= 1;
             j -= 1;
-        } else if table.at(i - 1, j) > table.at(i, j - 1) {
+        } else if table.length(i - 1, j) > table.length(i, j - 1) {
             i -= 1;
         } else {
             j -= 1;
@@ -109,7 +109,7 @@ pub fn lcs(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
         return refuse("Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");
     }
     let table = LcsTable::new(&a, &b);
-    let len = Value::Int(table.at(a.len(), b.len()).into());
+    let len = Value::Int(table.length(a.len(), b.len()).into());
     if length_only {
         return Some(len);
     }

@@ -1,8 +1,8 @@
 //! List commands.
 
 use super::{
-    CollectionType, change, change_existing, range, remove_elements, signal_modified, typed,
-    variants,
+    CollectionType, check_type, index_range, modify_existing, modify_or_create, remove_elements,
+    signal_modified, variants,
 };
 use crate::base::Bytes;
 use crate::redis::Cx;
@@ -27,11 +27,11 @@ fn push(
     only_if_exists: bool,
 ) -> Reply {
     if only_if_exists
-        && granted!(typed(server.lookup_write(cx, caller, &args[1]), Object::list)).is_none()
+        && granted!(check_type(server.lookup_write(cx, caller, &args[1]), Object::list)).is_none()
     {
         return Some(Value::Int(0));
     }
-    let len = granted!(change(server, cx, caller, &args[1], LIST, |list| {
+    let len = granted!(modify_or_create(server, cx, caller, &args[1], LIST, |list| {
         for item in &args[2..] {
             list.push(Bytes::from(&item[..]), front);
         }
@@ -57,7 +57,7 @@ pub(super) fn pop_elements(
     front: bool,
     count: usize,
 ) -> Result<Vec<Bytes>, Value> {
-    let popped = change_existing(server, cx, caller, key, LIST, |list| {
+    let popped = modify_existing(server, cx, caller, key, LIST, |list| {
         (0..count).map_while(|_| list.pop(front)).collect::<Vec<_>>()
     })?;
     let popped = popped.unwrap_or_default();
@@ -71,7 +71,7 @@ fn pop(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, front: 
         return wrong_arity(&shown(&args[0]));
     }
     let count = granted!(args.get(2).map(|word| not_negative(word, NOT_POSITIVE)).transpose());
-    let found = granted!(typed(server.lookup_write(cx, caller, &args[1]), Object::list));
+    let found = granted!(check_type(server.lookup_write(cx, caller, &args[1]), Object::list));
     if found.is_none() {
         return Some(if count.is_some() { Value::NilArray } else { Value::Nil });
     }
@@ -93,20 +93,20 @@ variants! {
 pub fn lrange(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let from = granted!(int(&args[2]));
     let to = granted!(int(&args[3]));
-    let list = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::list));
+    let list = granted!(check_type(server.lookup_read(cx, caller, &args[1]), Object::list));
     let Some(list) = list else { return Some(Value::Array(Vec::new())) };
-    let range = range(list.len(), from, to);
+    let range = index_range(list.len(), from, to);
     Some(Value::bulks(list.iter().skip(range.start).take(range.len())))
 }
 
 pub fn llen(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let list = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::list));
+    let list = granted!(check_type(server.lookup_read(cx, caller, &args[1]), Object::list));
     Some(Value::Int(list.map_or(0, |l| l.len() as i64)))
 }
 
 /// redis: lindexCommand @7.0.15
 pub fn lindex(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let list = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::list));
+    let list = granted!(check_type(server.lookup_read(cx, caller, &args[1]), Object::list));
     let Some(list) = list else { return Some(Value::Nil) };
     let index = granted!(int(&args[2]));
     let at = if index < 0 { index.checked_add(list.len() as i64) } else { Some(index) };
@@ -116,7 +116,7 @@ pub fn lindex(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comma
 
 /// LSET key index element. redis: lsetCommand @7.0.15
 pub fn lset(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let list = granted!(typed(server.lookup_write(cx, caller, &args[1]), Object::list));
+    let list = granted!(check_type(server.lookup_write(cx, caller, &args[1]), Object::list));
     let Some(list) = list else { return refuse("no such key") };
     let len = list.len();
     let index = granted!(int(&args[2]));
@@ -125,7 +125,7 @@ pub fn lset(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
         return refuse("index out of range");
     };
     let element = Bytes::from(&args[3][..]);
-    granted!(change_existing(server, cx, caller, &args[1], LIST, |list| list.set(at, element)));
+    granted!(modify_existing(server, cx, caller, &args[1], LIST, |list| list.set(at, element)));
     signal_modified(server, &args[1], 1);
     Some(Value::ok())
 }
@@ -134,9 +134,9 @@ pub fn lset(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
 pub fn ltrim(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let from = granted!(int(&args[2]));
     let to = granted!(int(&args[3]));
-    let removed = granted!(change_existing(server, cx, caller, &args[1], LIST, |list| {
+    let removed = granted!(modify_existing(server, cx, caller, &args[1], LIST, |list| {
         let len = list.len();
-        let keep = range(len, from, to);
+        let keep = index_range(len, from, to);
         let front = if keep.is_empty() { len } else { keep.start };
         for _ in 0..front {
             list.pop(true);
@@ -181,7 +181,7 @@ pub fn linsert(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comm
         b"before" => 0,
         _ => return refuse(SYNTAX),
     };
-    let inserted = granted!(change_existing(server, cx, caller, &args[1], LIST, |list| {
+    let inserted = granted!(modify_existing(server, cx, caller, &args[1], LIST, |list| {
         let at = list.iter().position(|item| **item == *args[3])?;
         list.insert(at + after, Bytes::from(&args[4][..]));
         Some(list.len() as i64)
@@ -193,7 +193,7 @@ pub fn linsert(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comm
 }
 
 /// Parses LEFT as true and RIGHT as false. redis: getListPositionFromObjectOrReply @7.0.15
-pub(super) fn is_left(word: &[u8]) -> Result<bool, Value> {
+pub(super) fn parse_is_left(word: &[u8]) -> Result<bool, Value> {
     match word.to_ascii_lowercase().as_slice() {
         b"left" => Ok(true),
         b"right" => Ok(false),
@@ -212,23 +212,23 @@ pub(super) fn move_element(
     [from, to]: [&[u8]; 2],
     left: [bool; 2],
 ) -> Result<Value, Value> {
-    if typed(server.lookup_write(cx, caller, from), Object::list)?.is_none() {
+    if check_type(server.lookup_write(cx, caller, from), Object::list)?.is_none() {
         return Ok(Value::Nil);
     }
-    typed(server.lookup_write(cx, caller, to), Object::list)?;
+    check_type(server.lookup_write(cx, caller, to), Object::list)?;
     let item = if from == to {
         // Rotate in place, so that a single-element list is not deleted between the pop and the
         // push.
-        change_existing(server, cx, caller, from, LIST, |list| {
+        modify_existing(server, cx, caller, from, LIST, |list| {
             let item = list.pop(left[0])?;
             list.push(item.clone(), left[1]);
             Some(item)
         })?
     } else {
         let item =
-            change_existing(server, cx, caller, from, LIST, |list| list.pop(left[0]))?.flatten();
+            modify_existing(server, cx, caller, from, LIST, |list| list.pop(left[0]))?.flatten();
         if let Some(item) = item.clone() {
-            change(server, cx, caller, to, LIST, |list| list.push(item, left[1]))?;
+            modify_or_create(server, cx, caller, to, LIST, |list| list.push(item, left[1]))?;
         }
         Some(item)
     };
@@ -240,7 +240,7 @@ pub(super) fn move_element(
 
 /// LMOVE source destination LEFT | RIGHT LEFT | RIGHT
 pub fn lmove(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let left = [granted!(is_left(&args[3])), granted!(is_left(&args[4]))];
+    let left = [granted!(parse_is_left(&args[3])), granted!(parse_is_left(&args[4]))];
     Some(granted!(move_element(server, cx, caller, [&args[1], &args[2]], left)))
 }
 pub fn rpoplpush(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
@@ -269,7 +269,7 @@ pub fn lpos(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
             _ => return refuse(SYNTAX),
         }
     }
-    let list = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::list));
+    let list = granted!(check_type(server.lookup_read(cx, caller, &args[1]), Object::list));
     let none = if count.is_some() { Value::Array(Vec::new()) } else { Value::Nil };
     let Some(list) = list else { return Some(none) };
     let max_len = if max_len == 0 { usize::MAX } else { max_len };

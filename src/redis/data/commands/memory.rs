@@ -42,7 +42,7 @@ const MIN_EXAMINED: u64 = 5 << 20;
 /// redis: getMemoryDoctorReport @7.0.15
 /// deviates: never reports a problem, because the allocator is not modelled.
 pub fn doctor(server: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    let (_, data) = server.db.total();
+    let (_, data) = server.db.keys_and_bytes();
     Some(Value::text(if data < MIN_EXAMINED {
         "Hi Sam, this instance is empty or is using very little memory, my issues detector can't \
          be used in these conditions. Please, leave for your mission on Earth and fill it with \
@@ -58,7 +58,7 @@ pub fn doctor(server: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Re
 /// deviates: only the dataset, the replication backlog and the AOF buffer use memory, and there is
 /// no allocator overhead.
 pub fn stats(server: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    let (keys, data) = server.db.total();
+    let (keys, data) = server.db.keys_and_bytes();
     let backlog = server.backlog_memory();
     let aof = server.persist.aof.buffer;
     let total = data + backlog + aof;
@@ -97,8 +97,9 @@ pub fn stats(server: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Rep
     };
     let mut fields: Vec<_> =
         numbers.iter().map(|&(name, n)| (Value::bulk(name), value(name, n))).collect();
-    for (number, db) in server.db.each().filter(|(_, db)| !db.is_empty()) {
-        let table = |entries: u64| if entries == 0 { 0 } else { dict(entries as usize) - DICT };
+    for (number, db) in server.db.non_empty().filter(|(_, db)| !db.is_empty()) {
+        let table =
+            |entries: u64| if entries == 0 { 0 } else { dict_size(entries as usize) - DICT };
         let sizes = [
             ("overhead.hashtable.main", table(db.len()) + OBJECT * db.len()),
             ("overhead.hashtable.expires", table(db.expires_len())),
@@ -121,7 +122,7 @@ pub fn usage(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> 
     let size = server
         .db
         .get(key)
-        .map(|object| sds(key) + ENTRY + object_size(object, server.db.string_encoding(key)));
+        .map(|object| sds_size(key) + ENTRY + object_size(object, server.db.string_encoding(key)));
     Some(size.map_or(Value::Nil, |bytes| Value::Int(bytes as i64)))
 }
 
@@ -141,7 +142,7 @@ const LIST_NODE_BYTES: u64 = 8192;
 
 /// Returns the size of an SDS string, including its header. redis: sds.c sdsReqType,
 /// sdsHdrSize @7.0.15
-fn sds(text: &[u8]) -> u64 {
+fn sds_size(text: &[u8]) -> u64 {
     let header = match text.len() {
         1..32 => 1,
         0..256 => 3,
@@ -151,11 +152,11 @@ fn sds(text: &[u8]) -> u64 {
     usable(header + text.len() as u64 + 1)
 }
 
-fn dict(entries: usize) -> u64 {
+fn dict_size(entries: usize) -> u64 {
     DICT + 8 * (entries as u64).next_power_of_two().max(4) + ENTRY * entries as u64
 }
 
-fn listpack<'a>(words: impl Iterator<Item = &'a [u8]>) -> u64 {
+fn listpack_size<'a>(words: impl Iterator<Item = &'a [u8]>) -> u64 {
     usable(Listpack::of(words).len() as u64)
 }
 
@@ -167,7 +168,7 @@ fn object_size(object: &Object, encoding: StringEncoding) -> u64 {
             Object::String(string) => match object.encoding(encoding) {
                 "int" => 0,
                 "embstr" => usable(OBJECT + 3 + string.len() as u64 + 1) - OBJECT,
-                _ => sds(string),
+                _ => sds_size(string),
             },
             Object::List(list) => {
                 let bytes = Listpack::of(list.iter().map(|item| &**item)).len() as u64;
@@ -176,29 +177,35 @@ fn object_size(object: &Object, encoding: StringEncoding) -> u64 {
                 LIST + full * (LIST_NODE + LIST_NODE_BYTES) + LIST_NODE + usable(last)
             }
             Object::Hash(hash) if hash.is_listpack() => {
-                listpack(hash.iter().flat_map(|(field, value)| [&**field, &**value]))
+                listpack_size(hash.iter().flat_map(|(field, value)| [&**field, &**value]))
             }
             Object::Hash(hash) => {
-                dict(hash.len())
-                    + hash.iter().map(|(field, value)| sds(field) + sds(value)).sum::<u64>()
+                dict_size(hash.len())
+                    + hash
+                        .iter()
+                        .map(|(field, value)| sds_size(field) + sds_size(value))
+                        .sum::<u64>()
             }
             Object::Set(set) => match set.integers() {
                 Some(numbers) => {
                     usable(8 + u64::from(intset_width(numbers)) * numbers.len() as u64)
                 }
-                None => dict(set.len()) + set.iter().map(|member| sds(&member)).sum::<u64>(),
+                None => {
+                    dict_size(set.len()) + set.iter().map(|member| sds_size(&member)).sum::<u64>()
+                }
             },
             Object::ZSet(zset) if zset.is_listpack() => {
                 let scores: Vec<String> = zset.iter().map(|(score, _)| score.text()).collect();
-                listpack(
+                listpack_size(
                     zset.iter()
                         .zip(&scores)
                         .flat_map(|((_, member), score)| [&**member, score.as_bytes()]),
                 )
             }
             Object::ZSet(zset) => {
-                let nodes: u64 = zset.iter().map(|(_, member)| sds(member) + SKIPLIST_NODE).sum();
-                SKIPLIST + dict(zset.len()) + nodes
+                let nodes: u64 =
+                    zset.iter().map(|(_, member)| sds_size(member) + SKIPLIST_NODE).sum();
+                SKIPLIST + dict_size(zset.len()) + nodes
             }
         }
 }

@@ -54,7 +54,7 @@ macro_rules! reads {
             caller: Caller,
             $args: &Command,
         ) -> Reply {
-            let $value = granted!(typed(server.lookup_read(cx, caller, &$args[1]), $type));
+            let $value = granted!(check_type(server.lookup_read(cx, caller, &$args[1]), $type));
             Some($reply)
         }
     )+};
@@ -69,7 +69,7 @@ pub(super) fn wrong_type() -> Value {
 }
 
 /// Parses a positive integer, or fails with the message `why`.
-pub(super) fn positive(word: &[u8], why: &str) -> Result<usize, Value> {
+pub(super) fn parse_positive(word: &[u8], why: &str) -> Result<usize, Value> {
     not_negative(word, why).and_then(|n| if n == 0 { Err(error(why)) } else { Ok(n) })
 }
 
@@ -110,7 +110,7 @@ pub(super) fn parse_random_options(
 const MAX_REPEATED: u64 = 1 << 20;
 
 impl Server {
-    pub(super) fn speaks_resp3(&self, caller: Caller) -> bool {
+    pub(super) fn uses_resp3(&self, caller: Caller) -> bool {
         self.client(caller.conn).is_some_and(|c| c.protocol == Protocol::Resp3)
     }
 
@@ -142,7 +142,7 @@ impl Server {
 
 /// Downcasts a value to the type that the command expects, or fails with WRONGTYPE. redis:
 /// checkType @7.0.15
-pub(super) fn typed<'a, T: ?Sized>(
+pub(super) fn check_type<'a, T: ?Sized>(
     found: Option<&'a Object>,
     view: fn(&'a Object) -> Option<&'a T>,
 ) -> Result<Option<&'a T>, Value> {
@@ -150,7 +150,7 @@ pub(super) fn typed<'a, T: ?Sized>(
 }
 
 /// Modifies the collection stored at `key`. A missing key is created if `change` adds elements.
-pub(super) fn change<T, R>(
+pub(super) fn modify_or_create<T, R>(
     server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
@@ -166,7 +166,7 @@ pub(super) fn change<T, R>(
     if new {
         db.set(key, kind.empty());
     }
-    let done = db.change(key, |o| change(view(o).expect("its type was tested")));
+    let done = db.modify(key, |o| modify_or_create(view(o).expect("its type was tested")));
     if new && db.get(key).is_some_and(Object::is_empty) {
         db.remove(key);
     }
@@ -175,7 +175,7 @@ pub(super) fn change<T, R>(
 
 /// Modifies the collection stored at `key`, and deletes the key if it ends up empty. Returns `None`
 /// if the key is missing.
-pub(super) fn change_existing<T, R>(
+pub(super) fn modify_existing<T, R>(
     server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
@@ -189,7 +189,7 @@ pub(super) fn change_existing<T, R>(
         Some(_) => {}
     }
     let db = &mut server.db;
-    let done = db.change(key, |o| change(view(o).expect("its type was tested")));
+    let done = db.modify(key, |o| change(view(o).expect("its type was tested")));
     if db.get(key).is_some_and(Object::is_empty) {
         db.remove(key);
     }
@@ -213,7 +213,7 @@ fn remove_elements<T>(
     view: CollectionType<T>,
     remove: impl FnOnce(&mut T) -> usize,
 ) -> Reply {
-    let removed = granted!(change_existing(server, cx, caller, key, view, remove)).unwrap_or(0);
+    let removed = granted!(modify_existing(server, cx, caller, key, view, remove)).unwrap_or(0);
     signal_modified(server, key, removed as u64);
     Some(Value::Int(removed as i64))
 }
@@ -222,7 +222,7 @@ fn remove_elements<T>(
 /// elements.
 ///
 /// redis: setKey, dbDelete @7.0.15
-pub(super) fn store(
+pub(super) fn store_or_delete(
     server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
@@ -243,7 +243,7 @@ pub(super) fn store(
 
 /// Converts the start and stop arguments of a command to a range. Negative arguments count from the
 /// end.
-pub(super) fn range(len: usize, from: i64, to: i64) -> std::ops::Range<usize> {
+pub(super) fn index_range(len: usize, from: i64, to: i64) -> std::ops::Range<usize> {
     let len = len as i64;
     let at = |i: i64| if i < 0 { len.saturating_add(i) } else { i };
     let from = at(from).max(0);

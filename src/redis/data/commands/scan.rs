@@ -11,7 +11,7 @@ use crate::redis::server::commands::{SYNTAX, error, granted, int};
 use crate::resp::{Value, glob_match};
 
 /// redis: parseScanCursorOrReply @7.0.15
-fn cursor(word: &[u8]) -> Result<u64, Value> {
+fn parse_cursor(word: &[u8]) -> Result<u64, Value> {
     let number = std::str::from_utf8(word).ok().and_then(|text| text.parse::<i128>().ok());
     let number = number.filter(|n| n.unsigned_abs() <= u64::MAX.into());
     // `strtoul` wraps negative numbers, and parses an empty string as zero.
@@ -58,13 +58,13 @@ fn reply(next: u64, found: Vec<Value>) -> Reply {
 /// deviates: each call returns COUNT keys, ordered by slot and then by a fixed hash; Redis returns
 /// whole buckets.
 pub fn scan(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let from = granted!(cursor(&args[1]));
+    let from = granted!(parse_cursor(&args[1]));
     let options = granted!(Options::parse(&args[2..], true));
     let (next, found) = server.db.scan(from, options.count);
     let matches = |(key, object): &(&Bytes, &Object)| {
         let kind = object.kind().name().as_bytes();
         options.matches(key)
-            && !server.db.hides(key)
+            && !server.db.is_hidden(key)
             && options.kind.is_none_or(|wanted| wanted.eq_ignore_ascii_case(kind))
     };
     let found: Vec<Bytes> = found.into_iter().filter(matches).map(|(key, _)| key.clone()).collect();
@@ -80,7 +80,7 @@ fn scan_elements(
     args: &Command,
     kind: Kind,
 ) -> Reply {
-    let from = granted!(cursor(&args[2]));
+    let from = granted!(parse_cursor(&args[2]));
     let Some(object) = server.lookup_read(cx, caller, &args[1]) else {
         return reply(0, Vec::new());
     };

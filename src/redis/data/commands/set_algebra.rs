@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{positive, typed, variants};
+use super::{check_type, parse_positive, variants};
 use crate::base::Bytes;
 use crate::redis::Cx;
 use crate::redis::data::keyspace::{Object, Set};
@@ -20,7 +20,7 @@ pub(super) enum Op {
 }
 
 /// Returns the set stored at each key, or `None` for a missing key.
-fn sets(
+fn lookup_sets(
     server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
@@ -28,7 +28,7 @@ fn sets(
 ) -> Result<Vec<Option<Object>>, Value> {
     let set = |key: &Bytes| {
         let object = server.lookup_read(cx, caller, key);
-        typed(object, Object::set).map(|_| object.cloned())
+        check_type(object, Object::set).map(|_| object.cloned())
     };
     keys.iter().map(set).collect()
 }
@@ -67,29 +67,41 @@ fn combine(keys: &[Bytes], sets: &[Option<Object>], op: Op) -> Set {
     out
 }
 
-fn reply(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, op: Op) -> Reply {
-    let sets = granted!(sets(server, cx, caller, &args[1..]));
+fn combine_and_reply(
+    server: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    args: &Command,
+    op: Op,
+) -> Reply {
+    let sets = granted!(lookup_sets(server, cx, caller, &args[1..]));
     Some(Value::Set(combine(&args[1..], &sets, op).iter().map(Value::Bulk).collect()))
 }
 
-fn store(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, op: Op) -> Reply {
-    let sets = granted!(sets(server, cx, caller, &args[2..]));
+fn combine_and_store(
+    server: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    args: &Command,
+    op: Op,
+) -> Reply {
+    let sets = granted!(lookup_sets(server, cx, caller, &args[2..]));
     let result = Object::Set(Arc::new(combine(&args[2..], &sets, op)));
-    Some(Value::Int(super::store(server, cx, caller, &args[1], result) as i64))
+    Some(Value::Int(super::store_or_delete(server, cx, caller, &args[1], result) as i64))
 }
 
 variants! {
-    sinter = reply(Op::Inter);
-    sunion = reply(Op::Union);
-    sdiff = reply(Op::Diff);
-    sinterstore = store(Op::Inter);
-    sunionstore = store(Op::Union);
-    sdiffstore = store(Op::Diff);
+    sinter = combine_and_reply(Op::Inter);
+    sunion = combine_and_reply(Op::Union);
+    sdiff = combine_and_reply(Op::Diff);
+    sinterstore = combine_and_store(Op::Inter);
+    sunionstore = combine_and_store(Op::Union);
+    sdiffstore = combine_and_store(Op::Diff);
 }
 
 /// SINTERCARD numkeys key [key...] [LIMIT limit]. redis: sinterCardCommand @7.0.15
 pub fn sintercard(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let count = granted!(positive(&args[1], "numkeys should be greater than 0"));
+    let count = granted!(parse_positive(&args[1], "numkeys should be greater than 0"));
     if count > args.len() - 2 {
         return refuse("Number of keys can't be greater than number of args");
     }
@@ -102,7 +114,7 @@ pub fn sintercard(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &C
         }
         limit = granted!(not_negative(value, "LIMIT can't be negative"));
     }
-    let sets = granted!(sets(server, cx, caller, keys));
+    let sets = granted!(lookup_sets(server, cx, caller, keys));
     let len = combine(keys, &sets, Op::Inter).len();
     Some(Value::Int(if limit == 0 { len } else { len.min(limit) } as i64))
 }

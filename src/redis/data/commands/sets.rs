@@ -1,8 +1,8 @@
 //! Set commands.
 
 use super::{
-    CollectionType, change, change_existing, parse_random_count, reads, remove_elements,
-    signal_modified, typed,
+    CollectionType, check_type, modify_existing, modify_or_create, parse_random_count, reads,
+    remove_elements, signal_modified,
 };
 use crate::base::Bytes;
 use crate::redis::Cx;
@@ -16,7 +16,7 @@ use crate::resp::Value;
 const SET: CollectionType<Set> = (Kind::Set, Object::set_mut);
 
 pub fn sadd(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let added = granted!(change(server, cx, caller, &args[1], SET, |set| {
+    let added = granted!(modify_or_create(server, cx, caller, &args[1], SET, |set| {
         args[2..].iter().filter(|m| set.add(m)).count() as u64
     }));
     signal_modified(server, &args[1], added);
@@ -44,7 +44,7 @@ reads! { Object::set;
 /// deviates: unless all members are integers, they are ordered by a fixed hash; Redis seeds its
 /// hash function randomly.
 pub fn smembers(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let set = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::set));
+    let set = granted!(check_type(server.lookup_read(cx, caller, &args[1]), Object::set));
     Some(Value::Set(set.into_iter().flat_map(Set::iter).map(Value::Bulk).collect()))
 }
 
@@ -55,16 +55,16 @@ pub fn smove(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
     let member = &args[3];
     let found = server.lookup_write(cx, caller, from).cloned();
     let target = server.lookup_write(cx, caller, to).cloned();
-    let Some(set) = granted!(typed(found.as_ref(), Object::set)) else {
+    let Some(set) = granted!(check_type(found.as_ref(), Object::set)) else {
         return Some(Value::Int(0));
     };
-    granted!(typed(target.as_ref(), Object::set));
+    granted!(check_type(target.as_ref(), Object::set));
     if from == to || !set.contains(member) {
         return Some(Value::Int(set.contains(member).into()));
     }
     drop((found, target));
-    granted!(change_existing(server, cx, caller, from, SET, |set| set.remove(member)));
-    let added = granted!(change(server, cx, caller, to, SET, |set| set.add(member)));
+    granted!(modify_existing(server, cx, caller, from, SET, |set| set.remove(member)));
+    let added = granted!(modify_or_create(server, cx, caller, to, SET, |set| set.add(member)));
     signal_modified(server, from, 1);
     signal_modified(server, to, added.into());
     Some(Value::Int(1))
@@ -80,7 +80,7 @@ pub fn spop(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
         [word] => Some(granted!(not_negative(word, NOT_POSITIVE))),
         _ => return refuse(SYNTAX),
     };
-    let set = granted!(typed(server.lookup_write(cx, caller, key), Object::set));
+    let set = granted!(check_type(server.lookup_write(cx, caller, key), Object::set));
     let members: Vec<Vec<u8>> = set.into_iter().flat_map(Set::iter).collect();
     if members.is_empty() || count == Some(0) {
         return Some(if count.is_some() { Value::Set(Vec::new()) } else { Value::Nil });
@@ -88,7 +88,7 @@ pub fn spop(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
     let chosen =
         server.random_indexes(members.len(), count.map_or(-1, |n| n.min(members.len()) as i64));
     let chosen: Vec<&Vec<u8>> = chosen.into_iter().map(|i| &members[i]).collect();
-    granted!(change_existing(server, cx, caller, key, SET, |set| {
+    granted!(modify_existing(server, cx, caller, key, SET, |set| {
         for member in &chosen {
             set.remove(member);
         }
@@ -122,7 +122,7 @@ pub fn srandmember(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &
         [word] => Some(granted!(parse_random_count(word))),
         _ => return refuse(SYNTAX),
     };
-    let set = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::set));
+    let set = granted!(check_type(server.lookup_read(cx, caller, &args[1]), Object::set));
     let members: Vec<Vec<u8>> = set.into_iter().flat_map(Set::iter).collect();
     let chosen = server.random_indexes(members.len(), count.unwrap_or(-1));
     let mut chosen = chosen.into_iter().map(|i| Value::bulk(&*members[i]));

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{store, variants, wrong_type};
+use super::{store_or_delete, variants, wrong_type};
 use crate::base::Bytes;
 use crate::redis::Cx;
 use crate::redis::data::keyspace::{List, Object, Score};
@@ -90,7 +90,7 @@ fn lookup_by_pattern(
 }
 
 /// Parses a weight like `strtod`. redis: sortCommandGeneric @7.0.15
-fn weight(text: &[u8]) -> Option<Score> {
+fn parse_weight(text: &[u8]) -> Option<Score> {
     if text.is_empty() { Some(Score::ZERO) } else { Score::parse(text.trim_ascii_start()) }
 }
 
@@ -139,7 +139,8 @@ fn sort_generic(
             weighted.sort_by(|a, b| a.0.cmp(&b.0));
         } else {
             for (text, score, _) in &mut weighted {
-                let Some(number) = text.as_ref().map_or(Some(Score::ZERO), |text| weight(text))
+                let Some(number) =
+                    text.as_ref().map_or(Some(Score::ZERO), |text| parse_weight(text))
                 else {
                     return refuse("One or more scores can't be converted into double");
                 };
@@ -174,7 +175,7 @@ fn sort_generic(
     for value in out {
         list.push(value.unwrap_or(Bytes::EMPTY), false);
     }
-    let len = store(server, cx, caller, to, Object::List(Arc::new(list)));
+    let len = store_or_delete(server, cx, caller, to, Object::List(Arc::new(list)));
     // Redis counts one change for each element, and `store` has counted only one.
     server.dirty += len.saturating_sub(1) as u64;
     Some(Value::Int(len as i64))

@@ -1,6 +1,6 @@
 //! String and counter commands.
 
-use super::{signal_modified, typed, variants, wrong_type};
+use super::{check_type, signal_modified, variants, wrong_type};
 use crate::base::Bytes;
 use crate::redis::Cx;
 use crate::redis::data::keyspace::{LongDouble, Object, StringEncoding};
@@ -36,16 +36,16 @@ impl ExpiryUnit {
     }
 }
 
-pub(super) fn bad_expiry(args: &Command) -> Value {
+pub(super) fn invalid_expiry_error(args: &Command) -> Value {
     error(&format!("invalid expire time in '{}' command", shown(&args[0]).to_ascii_lowercase()))
 }
 
 /// Converts an expiry argument to a Unix time in ms. redis: getExpireMillisecondsOrReply @7.0.15
-fn expiry(cx: &Cx<'_>, args: &Command, word: &[u8], unit: ExpiryUnit) -> Result<u64, Value> {
+fn parse_expiry(cx: &Cx<'_>, args: &Command, word: &[u8], unit: ExpiryUnit) -> Result<u64, Value> {
     let given = int(word)?;
     match unit.unix_ms(cx, given) {
         Some(at) if given > 0 => Ok(at as u64),
-        _ => Err(bad_expiry(args)),
+        _ => Err(invalid_expiry_error(args)),
     }
 }
 
@@ -93,7 +93,7 @@ fn parse_options(mut rest: &[Bytes], set: bool) -> Result<Options<'_>, Value> {
 }
 
 /// redis: setKey @7.0.15
-fn store(server: &mut Server, key: &[u8], value: Bytes, keep_ttl: bool) {
+fn set_key(server: &mut Server, key: &[u8], value: Bytes, keep_ttl: bool) {
     server.db.set(key, Object::String(value));
     if !keep_ttl {
         server.db.persist(key);
@@ -107,7 +107,7 @@ fn get_generic(
     caller: Caller,
     key: &[u8],
 ) -> Result<Value, Value> {
-    let found = typed(server.lookup_read(cx, caller, key), Object::string)?;
+    let found = check_type(server.lookup_read(cx, caller, key), Object::string)?;
     Ok(found.map_or(Value::Nil, |v| Value::bulk(&**v)))
 }
 
@@ -125,7 +125,8 @@ fn set_generic(
     options: &Options<'_>,
     (done, not_done): (Value, Value),
 ) -> Reply {
-    let at = granted!(options.expire.map(|(unit, time)| expiry(cx, args, time, unit)).transpose());
+    let at =
+        granted!(options.expire.map(|(unit, time)| parse_expiry(cx, args, time, unit)).transpose());
     let old = if options.get { Some(granted!(get_generic(server, cx, caller, key))) } else { None };
     if options.nx || options.xx {
         let found = server.lookup_write(cx, caller, key).is_some();
@@ -135,7 +136,7 @@ fn set_generic(
     } else {
         server.expire_if_needed(cx, caller, key, true);
     }
-    store(server, key, value.clone(), options.keep_ttl);
+    set_key(server, key, value.clone(), options.keep_ttl);
     server.dirty += 1;
     if let Some(at) = at {
         server.db.set_expire(key, at);
@@ -156,7 +157,7 @@ pub fn set(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
     if let [_, key, value] = &**args {
         // The fast path for a plain SET.
         server.expire_if_needed(cx, caller, key, true);
-        store(server, key, value.clone(), false);
+        set_key(server, key, value.clone(), false);
         server.dirty += 1;
         return Some(Value::ok());
     }
@@ -202,7 +203,7 @@ pub fn getex(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
         return Some(value);
     }
     if let Some((unit, time)) = options.expire {
-        let at = granted!(expiry(cx, args, time, unit));
+        let at = granted!(parse_expiry(cx, args, time, unit));
         let db = &mut server.db;
         if !unit.relative && at <= cx.now.ms() && !server.repl.is_replica() {
             db.remove(key);
@@ -233,7 +234,7 @@ pub fn getdel(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comma
 /// redis: getsetCommand @7.0.15
 pub fn getset(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let value = granted!(get_generic(server, cx, caller, &args[1]));
-    store(server, &args[1], args[2].clone(), false);
+    set_key(server, &args[1], args[2].clone(), false);
     server.dirty += 1;
     server.rewritten = Some([Bytes::from("SET"), args[1].clone(), args[2].clone()].into());
     Some(value)
@@ -262,7 +263,7 @@ fn mset_generic(
     }
     for pair in args[1..].chunks_exact(2) {
         server.lookup_write(cx, caller, &pair[0]);
-        store(server, &pair[0], pair[1].clone(), false);
+        set_key(server, &pair[0], pair[1].clone(), false);
     }
     server.dirty += (args.len() / 2) as u64;
     Some(if nx { Value::Int(1) } else { Value::ok() })
@@ -274,7 +275,7 @@ variants! {
 }
 
 pub fn strlen(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let found = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::string));
+    let found = granted!(check_type(server.lookup_read(cx, caller, &args[1]), Object::string));
     Some(Value::Int(found.map_or(0, |v| v.len() as i64)))
 }
 
@@ -282,7 +283,7 @@ pub fn strlen(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comma
 pub fn append(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let key = &args[1];
     let more = &args[2];
-    let found = granted!(typed(server.lookup_write(cx, caller, key), Object::string));
+    let found = granted!(check_type(server.lookup_write(cx, caller, key), Object::string));
     let encoding = if found.is_some() { StringEncoding::Raw } else { StringEncoding::Shortest };
     let new: Bytes = match found {
         None => Bytes::from(&more[..]),
@@ -299,7 +300,7 @@ pub fn append(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comma
 pub fn getrange(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let from = granted!(int(&args[2]));
     let to = granted!(int(&args[3]));
-    let found = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::string));
+    let found = granted!(check_type(server.lookup_read(cx, caller, &args[1]), Object::string));
     let Some(value) = found else { return Some(Value::bulk("")) };
     // redis: getrangeCommand: unlike LRANGE, this clamps an end index that falls before the start
     // of the string to the first byte.
@@ -315,7 +316,13 @@ pub fn getrange(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Com
 }
 
 /// redis: incrDecrCommand @7.0.15
-fn add(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, by: i64) -> Reply {
+fn incr_generic(
+    server: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    args: &Command,
+    by: i64,
+) -> Reply {
     let key = &args[1];
     let old = match server.lookup_write(cx, caller, key) {
         None => 0,
@@ -331,19 +338,19 @@ fn add(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, by: i64
 }
 
 variants! {
-    incr = add(1);
-    decr = add(-1);
+    incr = incr_generic(1);
+    decr = incr_generic(-1);
 }
 
 pub fn incrby(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    add(server, cx, caller, args, granted!(int(&args[2])))
+    incr_generic(server, cx, caller, args, granted!(int(&args[2])))
 }
 
 /// redis: decrbyCommand @7.0.15
 pub fn decrby(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     match granted!(int(&args[2])).checked_neg() {
         None => refuse("decrement would overflow"),
-        Some(by) => add(server, cx, caller, args, by),
+        Some(by) => incr_generic(server, cx, caller, args, by),
     }
 }
 
@@ -367,7 +374,7 @@ pub fn setrange(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Com
     let Ok(offset) = usize::try_from(granted!(int(&args[2]))) else {
         return refuse("offset is out of range");
     };
-    let old = granted!(typed(server.lookup_write(cx, caller, key), Object::string)).cloned();
+    let old = granted!(check_type(server.lookup_write(cx, caller, key), Object::string)).cloned();
     let old = old.unwrap_or(Bytes::EMPTY);
     if value.is_empty() {
         return Some(Value::Int(old.len() as i64));
@@ -385,7 +392,7 @@ pub fn setrange(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Com
 }
 
 /// redis: getLongDoubleFromObjectOrReply @7.0.15
-pub(super) fn long_double(word: &[u8]) -> Result<LongDouble, Value> {
+pub(super) fn parse_long_double(word: &[u8]) -> Result<LongDouble, Value> {
     LongDouble::parse(word).ok_or_else(|| error("value is not a valid float"))
 }
 
@@ -398,9 +405,9 @@ pub(super) fn float_sum(a: LongDouble, b: LongDouble) -> Result<String, &'static
 /// INCRBYFLOAT key increment. redis: incrbyfloatCommand @7.0.15
 pub fn incrbyfloat(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let key = &args[1];
-    let old = granted!(typed(server.lookup_write(cx, caller, key), Object::string));
-    let old = granted!(old.map_or(Ok(LongDouble::ZERO), |value| long_double(value)));
-    let by = granted!(long_double(&args[2]));
+    let old = granted!(check_type(server.lookup_write(cx, caller, key), Object::string));
+    let old = granted!(old.map_or(Ok(LongDouble::ZERO), |value| parse_long_double(value)));
+    let by = granted!(parse_long_double(&args[2]));
     let new = granted!(float_sum(old, by).map_err(error)).into_bytes();
     set_string(server, key, Bytes::from(&new[..]), StringEncoding::Text);
     signal_modified(server, key, 1);

@@ -177,10 +177,16 @@ fn combine(mut request: Request, op: Op) -> ZSet {
     result
 }
 
-fn reply(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, op: Op) -> Reply {
+fn combine_and_reply(
+    server: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    args: &Command,
+    op: Op,
+) -> Reply {
     let request = granted!(parse(server, cx, caller, (&args[0], &args[1..]), op, Purpose::Reply));
     let with_scores = request.with_scores;
-    let nested = server.speaks_resp3(caller);
+    let nested = server.uses_resp3(caller);
     let result = combine(request, op);
     Some(members_reply(
         result.iter().map(|(score, member)| (*score, &**member)),
@@ -189,19 +195,25 @@ fn reply(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, op: O
     ))
 }
 
-fn store(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, op: Op) -> Reply {
+fn combine_and_store(
+    server: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    args: &Command,
+    op: Op,
+) -> Reply {
     let request = granted!(parse(server, cx, caller, (&args[0], &args[2..]), op, Purpose::Store));
     let result = Object::ZSet(Arc::new(combine(request, op)));
-    Some(Value::Int(super::store(server, cx, caller, &args[1], result) as i64))
+    Some(Value::Int(super::store_or_delete(server, cx, caller, &args[1], result) as i64))
 }
 
 variants! {
-    zinter = reply(Op::Inter);
-    zunion = reply(Op::Union);
-zdiff = reply(Op::Diff);
-    zinterstore = store(Op::Inter);
-    zunionstore = store(Op::Union);
-    zdiffstore = store(Op::Diff);
+    zinter = combine_and_reply(Op::Inter);
+    zunion = combine_and_reply(Op::Union);
+zdiff = combine_and_reply(Op::Diff);
+    zinterstore = combine_and_store(Op::Inter);
+    zunionstore = combine_and_store(Op::Union);
+    zdiffstore = combine_and_store(Op::Diff);
 }
 
 /// ZINTERCARD numkeys key [key ...] [LIMIT limit]

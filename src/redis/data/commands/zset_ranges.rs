@@ -4,7 +4,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use super::zsets::{ZSET, members_reply};
-use super::{range, remove_elements, store, typed, variants};
+use super::{check_type, index_range, remove_elements, store_or_delete, variants};
 use crate::base::Bytes;
 use crate::redis::Cx;
 use crate::redis::data::keyspace::{Object, Score, ZSet};
@@ -65,7 +65,7 @@ impl<'a> LexBound<'a> {
         }
     }
     /// Returns whether `member` satisfies this bound when it is used as the lower bound.
-    fn is_below(self, member: &[u8]) -> bool {
+    fn admits_as_min(self, member: &[u8]) -> bool {
         match self {
             LexBound::Min => true,
             LexBound::Max => false,
@@ -74,7 +74,7 @@ impl<'a> LexBound<'a> {
         }
     }
     /// Returns whether `member` satisfies this bound when it is used as the upper bound.
-    fn is_above(self, member: &[u8]) -> bool {
+    fn admits_as_max(self, member: &[u8]) -> bool {
         match self {
             LexBound::Min => false,
             LexBound::Max => true,
@@ -116,7 +116,7 @@ impl<'a> Range<'a> {
             }
         };
         match *self {
-            Range::Rank(from, to) => by_rank(set, range(set.len(), from, to), reverse),
+            Range::Rank(from, to) => by_rank(set, index_range(set.len(), from, to), reverse),
             Range::Score(min, max) => {
                 // The set is ordered by score, then by member, and the empty string sorts first. So
                 // `(score, "")` is a bound just before all members with that score.
@@ -130,7 +130,7 @@ impl<'a> Range<'a> {
             Range::Lex(min, max) => {
                 let Some((lowest, first)) = set.iter().next() else { return Vec::new() };
                 let Some((highest, last)) = set.iter().next_back() else { return Vec::new() };
-                if !min.is_below(last) || !max.is_above(first) {
+                if !min.admits_as_min(last) || !max.admits_as_max(first) {
                     return Vec::new();
                 }
                 if lowest != highest {
@@ -178,11 +178,11 @@ fn lex_with_different_scores<'z>(
     take: usize,
 ) -> Vec<&'z (Score, Bytes)> {
     if reverse {
-        let from = set.iter().rev().skip_while(|(_, m)| !max.is_above(m)).skip(skip);
-        from.take_while(|(_, m)| min.is_below(m)).take(take).collect()
+        let from = set.iter().rev().skip_while(|(_, m)| !max.admits_as_max(m)).skip(skip);
+        from.take_while(|(_, m)| min.admits_as_min(m)).take(take).collect()
     } else {
-        let from = set.iter().skip_while(|(_, m)| !min.is_below(m)).skip(skip);
-        from.take_while(|(_, m)| max.is_above(m)).take(take).collect()
+        let from = set.iter().skip_while(|(_, m)| !min.admits_as_min(m)).skip(skip);
+        from.take_while(|(_, m)| max.admits_as_max(m)).take(take).collect()
     }
 }
 
@@ -236,7 +236,7 @@ fn parse(
     Ok(Query { range, reverse, with_scores, skip: or_max(offset), take: or_max(limit) })
 }
 
-fn reply(
+fn zrange_generic(
     server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
@@ -245,8 +245,8 @@ fn reply(
     reverse: Option<bool>,
 ) -> Reply {
     let query = granted!(parse(&args[2..], by, reverse, false));
-    let nested = server.speaks_resp3(caller);
-    let set = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::zset));
+    let nested = server.uses_resp3(caller);
+    let set = granted!(check_type(server.lookup_read(cx, caller, &args[1]), Object::zset));
     let chosen = set
         .map_or(Vec::new(), |set| query.range.select(set, query.reverse, query.skip, query.take));
     Some(members_reply(
@@ -257,40 +257,54 @@ fn reply(
 }
 
 variants! {
-    zrange = reply(None, None);
-    zrevrange = reply(Some(By::Rank), Some(true));
-    zrangebyscore = reply(Some(By::Score), Some(false));
-    zrevrangebyscore = reply(Some(By::Score), Some(true));
-    zrangebylex = reply(Some(By::Lex), Some(false));
-    zrevrangebylex = reply(Some(By::Lex), Some(true));
+    zrange = zrange_generic(None, None);
+    zrevrange = zrange_generic(Some(By::Rank), Some(true));
+    zrangebyscore = zrange_generic(Some(By::Score), Some(false));
+    zrevrangebyscore = zrange_generic(Some(By::Score), Some(true));
+    zrangebylex = zrange_generic(Some(By::Lex), Some(false));
+    zrevrangebylex = zrange_generic(Some(By::Lex), Some(true));
 }
 
 /// ZRANGESTORE destination source min max \[BYSCORE | BYLEX\] \[REV\] \[LIMIT offset count\]
 pub fn zrangestore(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let query = granted!(parse(&args[3..], None, None, true));
-    let set = granted!(typed(server.lookup_read(cx, caller, &args[2]), Object::zset));
+    let set = granted!(check_type(server.lookup_read(cx, caller, &args[2]), Object::zset));
     let mut result = ZSet::default();
     for (score, member) in
         set.map_or(Vec::new(), |set| query.range.select(set, query.reverse, query.skip, query.take))
     {
         result.set(member, *score);
     }
-    Some(Value::Int(store(server, cx, caller, &args[1], Object::ZSet(Arc::new(result))) as i64))
+    Some(Value::Int(
+        store_or_delete(server, cx, caller, &args[1], Object::ZSet(Arc::new(result))) as i64
+    ))
 }
 
-fn count(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, by: By) -> Reply {
+fn count_generic(
+    server: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    args: &Command,
+    by: By,
+) -> Reply {
     let range = granted!(Range::parse(by, &args[2], &args[3]));
-    let set = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::zset));
+    let set = granted!(check_type(server.lookup_read(cx, caller, &args[1]), Object::zset));
     Some(Value::Int(set.map_or(0, |set| range.select(set, false, 0, usize::MAX).len() as i64)))
 }
 
 variants! {
-    zcount = count(By::Score);
-    zlexcount = count(By::Lex);
+    zcount = count_generic(By::Score);
+    zlexcount = count_generic(By::Lex);
 }
 
 /// redis: zremrangeGenericCommand @7.0.15
-fn remove(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, by: By) -> Reply {
+fn zremrange_generic(
+    server: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    args: &Command,
+    by: By,
+) -> Reply {
     let range = granted!(Range::parse(by, &args[2], &args[3]));
     remove_elements(server, cx, caller, &args[1], ZSET, |set| {
         let chosen =
@@ -301,7 +315,7 @@ fn remove(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, by: 
 }
 
 variants! {
-    zremrangebyrank = remove(By::Rank);
-    zremrangebyscore = remove(By::Score);
-    zremrangebylex = remove(By::Lex);
+    zremrangebyrank = zremrange_generic(By::Rank);
+    zremrangebyscore = zremrange_generic(By::Score);
+    zremrangebylex = zremrange_generic(By::Lex);
 }

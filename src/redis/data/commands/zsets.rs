@@ -1,8 +1,8 @@
 //! Sorted set commands.
 
 use super::{
-    CollectionType, change, change_existing, parse_random_options, reads, remove_elements,
-    signal_modified, typed, variants,
+    CollectionType, check_type, modify_existing, modify_or_create, parse_random_options, reads,
+    remove_elements, signal_modified, variants,
 };
 use crate::base::Bytes;
 use crate::redis::Cx;
@@ -17,7 +17,7 @@ use crate::resp::Value;
 
 pub(super) const ZSET: CollectionType<ZSet> = (Kind::ZSet, Object::zset_mut);
 
-pub(super) fn double(score: Score) -> Value {
+pub(super) fn score_reply(score: Score) -> Value {
     Value::Double(score.text())
 }
 
@@ -33,8 +33,8 @@ pub(super) fn members_reply<'a>(
         let member = Value::bulk(member);
         match (with_scores, nested) {
             (false, _) => items.push(member),
-            (true, false) => items.extend([member, double(score)]),
-            (true, true) => items.push(Value::Array(vec![member, double(score)])),
+            (true, false) => items.extend([member, score_reply(score)]),
+            (true, true) => items.push(Value::Array(vec![member, score_reply(score)])),
         }
     }
     Value::Array(items)
@@ -132,10 +132,11 @@ fn add_generic(
     let scores: Option<Vec<Score>> = pairs.iter().step_by(2).map(|w| Score::parse(w)).collect();
     let Some(scores) = scores else { return refuse("value is not a valid float") };
     let members = || pairs.iter().skip(1).step_by(2).zip(&scores);
-    let found = granted!(typed(server.lookup_write(cx, caller, &args[1]), Object::zset)).is_some();
+    let found =
+        granted!(check_type(server.lookup_write(cx, caller, &args[1]), Object::zset)).is_some();
     let mut done: Result<Vec<AddOutcome>, &str> = Ok(Vec::new());
     if found || !options.xx {
-        done = granted!(change(server, cx, caller, &args[1], ZSET, |set| {
+        done = granted!(modify_or_create(server, cx, caller, &args[1], ZSET, |set| {
             members().map(|(member, score)| add_member(set, member, *score, options)).collect()
         }));
     }
@@ -149,7 +150,7 @@ fn add_generic(
             Some(
                 AddOutcome::New(score) | AddOutcome::Updated(score) | AddOutcome::Unchanged(score),
             ),
-        ) => double(*score),
+        ) => score_reply(*score),
         (true, _) => Value::Nil,
         (false, _) => Value::Int(if count_updates { added + updated } else { added } as i64),
     })
@@ -168,9 +169,9 @@ pub fn zrem(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
 
 reads! { Object::zset;
     zcard = |set, args| Value::Int(set.map_or(0, |z| z.len() as i64));
-    zscore = |set, args| set.and_then(|z| z.score(&args[2])).map_or(Value::Nil, double);
+    zscore = |set, args| set.and_then(|z| z.score(&args[2])).map_or(Value::Nil, score_reply);
     zmscore = |set, args| {
-        let score = |m: &Bytes| set.and_then(|z| z.score(m)).map_or(Value::Nil, double);
+        let score = |m: &Bytes| set.and_then(|z| z.score(m)).map_or(Value::Nil, score_reply);
         Value::Array(args[2..].iter().map(score).collect())
     };
 }
@@ -194,13 +195,13 @@ fn rank(
         [_] => return refuse(SYNTAX),
         _ => return wrong_arity(&shown(&args[0])),
     };
-    let set = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::zset));
+    let set = granted!(check_type(server.lookup_read(cx, caller, &args[1]), Object::zset));
     let found = set.and_then(|set| Some((position(set, &args[2])?, set.score(&args[2])?)));
     Some(match found {
         None if with_score => Value::NilArray,
         None => Value::Nil,
         Some((rank, score)) if with_score => {
-            Value::Array(vec![Value::Int(rank as i64), double(score)])
+            Value::Array(vec![Value::Int(rank as i64), score_reply(score)])
         }
         Some((rank, _)) => Value::Int(rank as i64),
     })
@@ -215,7 +216,7 @@ pub(super) fn pop_members(
     lowest: bool,
     count: usize,
 ) -> Result<Vec<(Score, Bytes)>, Value> {
-    let popped = change_existing(server, cx, caller, key, ZSET, |set| {
+    let popped = modify_existing(server, cx, caller, key, ZSET, |set| {
         let chosen: Vec<(Score, Bytes)> = if lowest {
             set.iter().take(count).cloned().collect()
         } else {
@@ -238,7 +239,7 @@ fn pop(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, lowest:
     }
     let count = granted!(args.get(2).map(|word| not_negative(word, NOT_POSITIVE)).transpose());
     let popped = granted!(pop_members(server, cx, caller, &args[1], lowest, count.unwrap_or(1)));
-    let nested = count.is_some() && server.speaks_resp3(caller);
+    let nested = count.is_some() && server.uses_resp3(caller);
     Some(members_reply(popped.iter().map(|(score, member)| (*score, &**member)), true, nested))
 }
 
@@ -253,8 +254,8 @@ variants! {
 /// deviates: with a positive count, members come in descending order.
 pub fn zrandmember(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let (count, with_scores) = granted!(parse_random_options(&args[2..], b"withscores"));
-    let nested = server.speaks_resp3(caller);
-    let set = granted!(typed(server.lookup_read(cx, caller, &args[1]), Object::zset));
+    let nested = server.uses_resp3(caller);
+    let set = granted!(check_type(server.lookup_read(cx, caller, &args[1]), Object::zset));
     let members: Vec<(Score, Bytes)> =
         set.into_iter().flat_map(|z| z.iter().rev()).cloned().collect();
     let chosen = server.random_indexes(members.len(), count.unwrap_or(-1));

@@ -13,71 +13,71 @@ const MAX_LINE: usize = 1024;
 pub struct AofReader<'a> {
     file: &'a [u8],
     /// The byte offset just past the last command read.
-    pub at: usize,
+    pub offset: usize,
 }
 
 impl<'a> AofReader<'a> {
     /// Creates a reader that starts at byte offset `at`.
     pub fn new(file: &'a [u8], at: usize) -> AofReader<'a> {
-        AofReader { file, at }
+        AofReader { file, offset: at }
     }
 
     /// Reads the next command, or returns `None` at the end. Skips timestamps. redis:
     /// loadSingleAppendOnlyFile @7.0.15
     pub fn next_command(&mut self) -> Result<Option<Command>, FileError> {
-        let mut at = self.at;
+        let mut at = self.offset;
         while self.file.get(at) == Some(&b'#') {
-            self.line(&mut at)?;
+            self.read_line(&mut at)?;
         }
         if at == self.file.len() {
-            self.at = at;
+            self.offset = at;
             return Ok(None);
         }
         let expected = "expected a command, which begins with '*' and the number of its words";
-        let count = self.number(&mut at, b'*', expected)?;
+        let count = self.read_number(&mut at, b'*', expected)?;
         // Don't preallocate, because the count may be corrupt.
         let mut words = Vec::new();
         for _ in 0..count {
-            let len = self.number(
+            let len = self.read_number(
                 &mut at,
                 b'$',
                 "expected a word, which begins with '$' and its length",
             )?;
             let word = self.file.get(at..).and_then(|rest| rest.get(..len.checked_add(2)?));
-            let word = word.ok_or_else(|| self.truncated())?;
+            let word = word.ok_or_else(|| self.truncation_error())?;
             words.push(Bytes::from(&word[..len]));
             at += word.len();
         }
         if words.is_empty() {
-            return Err(FileError::at(self.at as u64, "the command is empty"));
+            return Err(FileError::at(self.offset as u64, "the command is empty"));
         }
-        self.at = at;
+        self.offset = at;
         Ok(Some(words.into()))
     }
 
-    fn truncated(&self) -> FileError {
-        FileError::truncated(self.at as u64, "the file ends in the middle of this command")
+    fn truncation_error(&self) -> FileError {
+        FileError::truncated(self.offset as u64, "the file ends in the middle of this command")
     }
 
     /// Returns the line starting at `at`, without its line break, and advances `at` past it.
-    fn line(&self, at: &mut usize) -> Result<&'a [u8], FileError> {
+    fn read_line(&self, at: &mut usize) -> Result<&'a [u8], FileError> {
         let rest = &self.file[*at..];
         match memchr(b'\n', &rest[..rest.len().min(MAX_LINE)]) {
             Some(end) => {
                 *at += end + 1;
                 Ok(rest[..end].strip_suffix(b"\r").unwrap_or(&rest[..end]))
             }
-            None if rest.len() < MAX_LINE => Err(self.truncated()),
+            None if rest.len() < MAX_LINE => Err(self.truncation_error()),
             None => Err(FileError::at(*at as u64, "the line is longer than 1024 bytes")),
         }
     }
 
-    fn number(&self, at: &mut usize, prefix: u8, expected: &str) -> Result<usize, FileError> {
+    fn read_number(&self, at: &mut usize, prefix: u8, expected: &str) -> Result<usize, FileError> {
         let begin = *at as u64;
-        if *self.file.get(*at).ok_or_else(|| self.truncated())? != prefix {
+        if *self.file.get(*at).ok_or_else(|| self.truncation_error())? != prefix {
             return Err(FileError::at(begin, expected));
         }
-        let digits = std::str::from_utf8(&self.line(at)?[1..]).ok();
+        let digits = std::str::from_utf8(&self.read_line(at)?[1..]).ok();
         digits.and_then(|digits| digits.parse().ok()).ok_or_else(|| FileError::at(begin, expected))
     }
 }

@@ -12,7 +12,7 @@ const MAX_LINE: usize = 1024;
 pub struct AofFile {
     pub file: String,
     /// The sequence number. Bases and incremental files are numbered separately.
-    pub number: u64,
+    pub sequence: u64,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -21,7 +21,7 @@ pub struct Manifest {
     /// Files superseded by a rewrite and awaiting deletion.
     pub history: Vec<AofFile>,
     /// The incremental files, which contain commands, in ascending order.
-    pub commands: Vec<AofFile>,
+    pub incremental: Vec<AofFile>,
 }
 
 /// Returns the name of the manifest. redis: getAofManifestFileName @7.0.15
@@ -34,21 +34,27 @@ impl Manifest {
     ///
     /// redis: getNewBaseFileNameAndMarkPreAsHistory, getNewIncrAofName @7.0.15
     pub fn of(appendfilename: &str, image: &AofImage) -> Manifest {
-        let part =
-            |number, end| AofFile { file: format!("{appendfilename}.{number}.{end}"), number };
+        let part = |number, end| AofFile {
+            file: format!("{appendfilename}.{number}.{end}"),
+            sequence: number,
+        };
         let mut commands = Vec::new();
         if image.incremental > 0 {
             commands.push(part(image.incremental, "incr.aof"));
         }
-        Manifest { base: Some(part(image.sequence, "base.rdb")), history: Vec::new(), commands }
+        Manifest {
+            base: Some(part(image.sequence, "base.rdb")),
+            history: Vec::new(),
+            incremental: commands,
+        }
     }
 
     /// Returns a manifest that uses a single pre-Redis 7 append-only file as its base file.
     ///
     /// redis: aofUpgradePrepare @7.0.15
-    pub fn of_single(appendfilename: &str) -> Manifest {
+    pub fn from_legacy_file(appendfilename: &str) -> Manifest {
         Manifest {
-            base: Some(AofFile { file: appendfilename.into(), number: 1 }),
+            base: Some(AofFile { file: appendfilename.into(), sequence: 1 }),
             ..Manifest::default()
         }
     }
@@ -57,11 +63,13 @@ impl Manifest {
     pub fn text(&self) -> String {
         let parts = |parts: &[AofFile], kind: char| -> String {
             let line = |p: &AofFile| {
-                format!("file {} seq {} type {kind}\n", quote_if_needed(&p.file), p.number)
+                format!("file {} seq {} type {kind}\n", quote_if_needed(&p.file), p.sequence)
             };
             parts.iter().map(line).collect()
         };
-        parts(self.base.as_slice(), 'b') + &parts(&self.history, 'h') + &parts(&self.commands, 'i')
+        parts(self.base.as_slice(), 'b')
+            + &parts(&self.history, 'h')
+            + &parts(&self.incremental, 'i')
     }
 
     /// redis: aofLoadManifestFromFile @7.0.15
@@ -91,10 +99,14 @@ impl Manifest {
                 b'b' if found.base.is_some() => return wrong("there is a second base (type b)"),
                 b'b' => found.base = Some(part),
                 b'h' => found.history.push(part),
-                b'i' if found.commands.last().is_some_and(|last| last.number >= part.number) => {
+                b'i' if found
+                    .incremental
+                    .last()
+                    .is_some_and(|last| last.sequence >= part.sequence) =>
+                {
                     return wrong("files of type i must be in ascending order of seq");
                 }
-                b'i' => found.commands.push(part),
+                b'i' => found.incremental.push(part),
                 _ => return wrong("the type must be b (base), h (history) or i (incremental)"),
             }
         }
@@ -106,15 +118,15 @@ impl Manifest {
 fn parse_line(line: &[u8]) -> Option<(AofFile, u8)> {
     let words = split_args(line).ok()?;
     let (pairs, []) = words.as_chunks::<2>() else { return None };
-    let mut part = AofFile { file: String::new(), number: 0 };
+    let mut part = AofFile { file: String::new(), sequence: 0 };
     let mut kind = None;
     for [name, value] in pairs {
         match name.to_ascii_lowercase().as_slice() {
             b"file" => part.file = String::from_utf8(value.clone()).ok()?,
-            b"seq" => part.number = std::str::from_utf8(value).ok()?.parse().ok()?,
+            b"seq" => part.sequence = std::str::from_utf8(value).ok()?.parse().ok()?,
             b"type" => kind = value.first().copied(),
             _ => {}
         }
     }
-    (!part.file.is_empty() && part.number > 0).then_some((part, kind?))
+    (!part.file.is_empty() && part.sequence > 0).then_some((part, kind?))
 }

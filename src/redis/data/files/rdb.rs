@@ -36,7 +36,7 @@ pub struct RdbFile {
     /// when writing.
     pub libraries: Vec<Bytes>,
     /// When the file was written, in Unix seconds.
-    pub written: u64,
+    pub created_at: u64,
     /// The server's memory usage when the file was written, in bytes.
     pub used_memory: u64,
     /// Whether the file is the base of an append-only file.
@@ -45,7 +45,7 @@ pub struct RdbFile {
 
 impl RdbFile {
     pub fn new(rdb: Rdb, written: u64, used_memory: u64) -> RdbFile {
-        RdbFile { rdb, libraries: Vec::new(), written, used_memory, is_base: false }
+        RdbFile { rdb, libraries: Vec::new(), created_at: written, used_memory, is_base: false }
     }
 
     // ---- writing --------------------------------------------------------------------------------
@@ -63,7 +63,7 @@ impl RdbFile {
         };
         field("redis-ver", &Release::default().version_text());
         field("redis-bits", "64");
-        field("ctime", &self.written.to_string());
+        field("ctime", &self.created_at.to_string());
         field("used-mem", &self.used_memory.to_string());
         if let Some((id, offset, db)) = &self.rdb.repl {
             field("repl-stream-db", &db.to_string());
@@ -75,7 +75,7 @@ impl RdbFile {
             out.bytes.push(opcode::LIBRARY);
             out.string(library);
         }
-        for (number, keys) in self.rdb.data.each() {
+        for (number, keys) in self.rdb.data.non_empty() {
             out.bytes.push(opcode::SELECT);
             out.length(u64::from(number));
             out.bytes.push(opcode::RESIZE);
@@ -101,14 +101,14 @@ impl RdbFile {
 
     /// Parses an RDB file, ignoring any trailing bytes. Expired keys are kept.
     pub fn read(file: &[u8]) -> Result<RdbFile, FileError> {
-        RdbFile::read_front(file).map(|(rdb, _)| rdb)
+        RdbFile::read_preamble(file).map(|(rdb, _)| rdb)
     }
 
     /// Reads the RDB data at the start of a file, and returns it with its length in bytes. Commands
     /// may follow the RDB data.
     ///
     /// redis: rdbLoadRio, rdbLoadRioWithLoadingCtx @7.0.15
-    pub fn read_front(file: &[u8]) -> Result<(RdbFile, usize), FileError> {
+    pub fn read_preamble(file: &[u8]) -> Result<(RdbFile, usize), FileError> {
         let mut rest = file;
         let mut reader = RdbReader::start(&mut rest)?;
         let mut databases = Databases::default();
@@ -126,7 +126,7 @@ impl RdbFile {
                         "the file has data of the module {name}, but the simulator does not \
                          support modules"
                     );
-                    return Err(FileError::at(reader.at, text));
+                    return Err(FileError::at(reader.offset, text));
                 }
                 Item::End => break,
             }
@@ -150,7 +150,7 @@ impl RdbFile {
         Ok((found, end + 8))
     }
 
-    fn history(&mut self) -> &mut (ReplId, i64, u32) {
+    fn repl_info_mut(&mut self) -> &mut (ReplId, i64, u32) {
         self.rdb.repl.get_or_insert_default()
     }
 
@@ -159,14 +159,14 @@ impl RdbFile {
         let text = std::str::from_utf8(value).unwrap_or_default();
         let number = text.parse().unwrap_or(0);
         match name.to_ascii_lowercase().as_slice() {
-            b"ctime" => self.written = number,
+            b"ctime" => self.created_at = number,
             b"used-mem" => self.used_memory = number,
             b"aof-base" => self.is_base = number != 0,
-            b"repl-stream-db" => self.history().2 = number as u32,
-            b"repl-offset" => self.history().1 = number as i64,
+            b"repl-stream-db" => self.repl_info_mut().2 = number as u32,
+            b"repl-offset" => self.repl_info_mut().1 = number as i64,
             b"repl-id" => {
                 if let Some(id) = NodeName::from_hex(text) {
-                    self.history().0 = id.0;
+                    self.repl_info_mut().0 = id.0;
                 }
             }
             _ => {}
@@ -195,14 +195,14 @@ pub struct Entry<'a> {
     kind: u8,
     pub value: &'a [u8],
     /// The offset of the value in the file.
-    at: u64,
+    offset: u64,
 }
 
 impl Entry<'_> {
     /// redis: dbAddRDBLoad, setExpire @7.0.15
     fn insert_into(&self, keys: &mut Keyspace) -> Result<(), FileError> {
         let wrong =
-            |text: String| Err(FileError::at(self.at, format!("key {} {text}", self.name())));
+            |text: String| Err(FileError::at(self.offset, format!("key {} {text}", self.name())));
         let unsupported = match self.kind {
             kind::STREAM | kind::STREAM_2 | kind::STREAM_3 => Some("a stream"),
             kind::MODULE_2 => Some("a module type"),
@@ -241,7 +241,7 @@ impl Entry<'_> {
 #[derive(Clone, Debug)]
 pub struct RdbReader {
     /// The number of bytes read.
-    pub at: u64,
+    pub offset: u64,
     db: u32,
 }
 
@@ -274,7 +274,7 @@ impl RdbReader {
             }
             Some(_) => {
                 *rest = more;
-                Ok(RdbReader { at: head.len() as u64, db: 0 })
+                Ok(RdbReader { offset: head.len() as u64, db: 0 })
             }
         }
     }
@@ -297,13 +297,13 @@ impl RdbReader {
     pub fn next<'a>(&mut self, rest: &mut &'a [u8]) -> Result<Item<'a>, FileError> {
         let mut input = Input(rest);
         let mut db = self.db;
-        let before = self.at;
+        let before = self.offset;
         let len = rest.len();
         let offset = |input: &Input<'_>| before + (len - input.0.len()) as u64;
         let mut item =
             next_item(&mut input, &mut db).map_err(|reason| (reason, "an entry".to_string()));
         if let Ok(Item::Key(entry)) = &mut item {
-            entry.at = offset(&input);
+            entry.offset = offset(&input);
             match input.skip_value(entry.kind) {
                 Ok(value) => entry.value = value,
                 Err(reason) => item = Err((reason, format!("the value of key {}", entry.name()))),
@@ -312,7 +312,7 @@ impl RdbReader {
         let at = offset(&input);
         match item {
             Ok(item) => {
-                self.at = at;
+                self.offset = at;
                 self.db = db;
                 *rest = input.0;
                 Ok(item)
@@ -359,7 +359,14 @@ fn next_item<'a>(input: &mut Input<'a>, db: &mut u32) -> Result<Item<'a>, Reason
             opcode::END => return Ok(Item::End),
             kind => {
                 let key = input.string()?;
-                return Ok(Item::Key(Entry { db: *db, key, expire_at, kind, value: &[], at: 0 }));
+                return Ok(Item::Key(Entry {
+                    db: *db,
+                    key,
+                    expire_at,
+                    kind,
+                    value: &[],
+                    offset: 0,
+                }));
             }
         }
     }

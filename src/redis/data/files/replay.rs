@@ -29,7 +29,7 @@ pub fn load(
     let mut base_bytes = 0;
     let mut bytes = 0;
     let mut truncation = None;
-    let parts: Vec<_> = manifest.base.iter().chain(&manifest.commands).collect();
+    let parts: Vec<_> = manifest.base.iter().chain(&manifest.incremental).collect();
     for (i, part) in parts.iter().enumerate() {
         let missing = || {
             FileError::at(0, "the manifest lists this file, but it is missing").in_file(&part.file)
@@ -37,7 +37,7 @@ pub fn load(
         let file = open(&part.file).ok_or_else(missing)?;
         let is_last = i + 1 == parts.len();
         let valid = replay
-            .file(&file, allow_truncated && is_last)
+            .replay_file(&file, allow_truncated && is_last)
             .map_err(|error| error.in_file(&part.file))?;
         if valid < file.len() {
             truncation = Some((part.file.clone(), valid as u64));
@@ -48,7 +48,7 @@ pub fn load(
         }
     }
     let data = StoredData::Data(Arc::new(replay.finish()));
-    let number = |part: Option<&AofFile>| part.map_or(0, |part| part.number);
+    let number = |part: Option<&AofFile>| part.map_or(0, |part| part.sequence);
     let image = AofImage {
         written: data.clone(),
         synced: data,
@@ -56,7 +56,7 @@ pub fn load(
         bytes,
         synced_bytes: bytes,
         sequence: number(manifest.base.as_ref()),
-        incremental: number(manifest.commands.last()),
+        incremental: number(manifest.incremental.last()),
         offsets: (0, None),
     };
     Ok((image, truncation))
@@ -135,18 +135,18 @@ impl Replay {
     /// redis: loadSingleAppendOnlyFile @7.0.15
     /// deviates: ignores an incomplete transaction. If the file ends mid-command, Redis leaves the
     /// start of the transaction in the file and treats commands appended later as part of it.
-    pub fn file(&mut self, file: &[u8], allow_truncated: bool) -> Result<usize, FileError> {
+    pub fn replay_file(&mut self, file: &[u8], allow_truncated: bool) -> Result<usize, FileError> {
         let mut reader = AofReader::new(file, 0);
         // Every file starts in database 0.
         self.server.repl.master_db = 0;
         if file.starts_with(b"REDIS") {
-            let (base, len) = RdbFile::read_front(file)?;
-            reader.at = len;
+            let (base, len) = RdbFile::read_preamble(file)?;
+            reader.offset = len;
             self.server.db = Arc::unwrap_or_clone(base.rdb.data);
         }
         let mut transaction: Option<(usize, Vec<(usize, Command)>)> = None;
         let error = loop {
-            let at = reader.at;
+            let at = reader.offset;
             match reader.next_command() {
                 Ok(Some(command)) if command[0].eq_ignore_ascii_case(b"multi") => {
                     transaction.get_or_insert((at, Vec::new()));
@@ -171,7 +171,7 @@ impl Replay {
                 (at, FileError::truncated(at as u64, "this transaction has no EXEC"))
             }
             (Some((at, _)), Some(error)) => (at, error),
-            (None, Some(error)) => (reader.at, error),
+            (None, Some(error)) => (reader.offset, error),
         };
         if error.truncated && allow_truncated { Ok(at) } else { Err(error) }
     }
@@ -192,7 +192,7 @@ impl Replay {
         if !arity_ok(found.spec.arity, command.len()) {
             return wrong("has the wrong number of arguments");
         }
-        if found.spec.name == "select" && self.server.database(&command[1]).is_err() {
+        if found.spec.name == "select" && self.server.parse_database(&command[1]).is_err() {
             return wrong("has an invalid database index");
         }
         self.env.run(|cx| self.server.apply_replicated(cx, command));

@@ -16,7 +16,7 @@ use crate::redis::{AofImage, Databases, Rdb, StoredData, request::request};
 /// Lists every key with its database, value and expiry.
 fn entries(databases: &Databases) -> Vec<(u32, Bytes, Object, Option<u64>)> {
     let mut all = Vec::new();
-    for (number, keys) in databases.each() {
+    for (number, keys) in databases.non_empty() {
         all.extend(
             keys.iter()
                 .map(|(key, object)| (number, key.clone(), object.clone(), keys.expire_at(key))),
@@ -48,7 +48,7 @@ fn sample_rdb(databases: Databases) -> RdbFile {
         libraries: vec![Bytes::from(
             "#!lua name=x\nredis.register_function('f', function() return 1 end)",
         )],
-        written: 1_700_000_000,
+        created_at: 1_700_000_000,
         used_memory: 1_000_000,
         is_base: true,
     }
@@ -136,13 +136,13 @@ fn loads_a_truncated_aof() {
     let mut ends = Vec::new();
     let mut reader = AofReader::new(&log, 0);
     while let Some(command) = reader.next_command().unwrap() {
-        ends.push((command[0].clone(), reader.at));
+        ends.push((command[0].clone(), reader.offset));
     }
     let begin = |name: &[u8]| ends[ends.iter().position(|(n, _)| n == name).unwrap() - 1].1;
     let end = |name: &[u8]| ends.iter().find(|(n, _)| n == name).unwrap().1;
     for len in 0..log.len() {
         let mut replay = Replay::default();
-        let valid = replay.file(&log[..len], true).unwrap();
+        let valid = replay.replay_file(&log[..len], true).unwrap();
         let open = (end(b"MULTI")..end(b"EXEC")).contains(&len);
         let last = ends.iter().map(|(_, end)| *end).filter(|&end| end <= len).max().unwrap_or(0);
         // The valid prefix may extend past the last command, because a timestamp annotation can
@@ -153,13 +153,18 @@ fn loads_a_truncated_aof() {
         );
         let after = keys(&replay.finish());
         assert_eq!(after.contains("0:h"), len >= end(b"EXEC"), "{len}: {after}");
-        assert_eq!(Replay::default().file(&log[..len], false).is_ok(), valid == len, "{len}");
+        assert_eq!(
+            Replay::default().replay_file(&log[..len], false).is_ok(),
+            valid == len,
+            "{len}"
+        );
     }
 }
 
 #[test]
 fn reports_the_position_of_errors() {
-    let log = |text: &str| Replay::default().file(text.as_bytes(), true).unwrap_err().to_string();
+    let log =
+        |text: &str| Replay::default().replay_file(text.as_bytes(), true).unwrap_err().to_string();
     assert_eq!(
         log("SET a 1\r\n"),
         "byte 0: expected a command, which begins with '*' and the number of its words"
@@ -261,7 +266,7 @@ proptest! {
     #[test]
     fn reads_or_rejects_mutated_aof_files(changes in fuzz::changes(), truncated in any::<bool>()) {
         let file = fuzz::mutate(&sample_aof(), &changes);
-        match Replay::default().file(&file, truncated) {
+        match Replay::default().replay_file(&file, truncated) {
             Ok(valid) => prop_assert!(valid == file.len() || truncated && valid < file.len()),
             Err(error) => prop_assert!(error.to_string().len() < 500),
         }

@@ -17,7 +17,7 @@ pub struct Databases {
     others: BTreeMap<u32, Keyspace>,
     /// The id and slots of each migration being imported. Clients cannot see keys in these slots
     /// yet.
-    pub(crate) arrivals: Vec<(ReplId, Arc<SlotSet>)>,
+    pub(crate) imports: Vec<(ReplId, Arc<SlotSet>)>,
 }
 
 impl Deref for Databases {
@@ -35,14 +35,14 @@ impl DerefMut for Databases {
 impl PartialEq for Databases {
     /// Compares the data, ignoring which database is selected.
     fn eq(&self, other: &Self) -> bool {
-        self.each().eq(other.each())
+        self.non_empty().eq(other.non_empty())
     }
 }
 impl Eq for Databases {}
 
 impl Databases {
     /// Returns the number of the selected database.
-    pub fn number(&self) -> u32 {
+    pub fn selected_number(&self) -> u32 {
         self.number
     }
 
@@ -50,7 +50,7 @@ impl Databases {
         if number != self.number {
             self.exchange(number, self.number);
             self.number = number;
-            self.selected.continue_journal(number);
+            self.selected.record_selection(number);
         }
     }
 
@@ -69,14 +69,14 @@ impl Databases {
         let next = self.others.remove(&next).unwrap_or_default();
         let mut before = std::mem::replace(&mut self.selected, next);
         self.selected.journal = before.journal.take();
-        self.selected.now = before.now;
+        self.selected.now_unix = before.now_unix;
         self.others.insert(last, before);
     }
 
     /// Deletes every key of every database. redis: emptyDbStructure @7.0.15
     pub fn clear_all(&mut self) {
         let here = self.number;
-        for number in self.each().map(|(number, _)| number).collect::<Vec<_>>() {
+        for number in self.non_empty().map(|(number, _)| number).collect::<Vec<_>>() {
             self.select(number);
             self.clear();
         }
@@ -94,7 +94,7 @@ impl Databases {
     }
 
     /// Iterates over the non-empty databases in ascending order.
-    pub fn each(&self) -> impl Iterator<Item = (u32, &Keyspace)> {
+    pub fn non_empty(&self) -> impl Iterator<Item = (u32, &Keyspace)> {
         let below = self.others().take_while(|&(number, _)| number < self.number);
         let above = self.others().skip_while(|&(number, _)| number < self.number);
         below.chain([(self.number, &self.selected)]).chain(above).filter(|(_, db)| !db.is_empty())
@@ -113,13 +113,13 @@ impl Databases {
     // ---- slots, which can have keys in each database --------------------------------------------
 
     /// Returns whether any database has keys in the slot.
-    pub fn holds_slot(&self, slot: u16) -> bool {
-        self.each().any(|(_, db)| db.count_in_slot(slot) > 0)
+    pub fn has_keys_in_slot(&self, slot: u16) -> bool {
+        self.non_empty().any(|(_, db)| db.count_in_slot(slot) > 0)
     }
 
     /// Returns the number of keys in the slot, in all databases.
     pub fn total_in_slot(&self, slot: u16) -> u64 {
-        self.each().map(|(_, db)| db.count_in_slot(slot)).sum()
+        self.non_empty().map(|(_, db)| db.count_in_slot(slot)).sum()
     }
 
     /// Iterates over the slots that have keys in any database: first the selected database's slots,
@@ -138,7 +138,7 @@ impl Databases {
     pub fn clear_slot(&mut self, slot: u16) -> u64 {
         let here = self.number;
         let mut removed = 0;
-        for number in self.each().map(|(number, _)| number).collect::<Vec<_>>() {
+        for number in self.non_empty().map(|(number, _)| number).collect::<Vec<_>>() {
             self.select(number);
             removed += self.selected.clear_slot(slot);
         }
@@ -148,30 +148,31 @@ impl Databases {
 
     /// Returns the number of keys in all databases, and the approximate size of their RDB file in
     /// bytes.
-    pub fn total(&self) -> (u64, u64) {
-        self.each().fold((0, 0), |(keys, bytes), (_, db)| (keys + db.len(), bytes + db.bytes()))
+    pub fn keys_and_bytes(&self) -> (u64, u64) {
+        self.non_empty()
+            .fold((0, 0), |(keys, bytes), (_, db)| (keys + db.len(), bytes + db.bytes()))
     }
 
     /// Returns a copy without the journal, with database 0 selected.
     pub fn snapshot(&self) -> Databases {
         let selected = self.selected.snapshot();
         let others = self.others.clone();
-        let arrivals = self.arrivals.clone();
-        let mut all = Databases { selected, number: self.number, others, arrivals };
+        let arrivals = self.imports.clone();
+        let mut all = Databases { selected, number: self.number, others, imports: arrivals };
         all.select(0);
         all
     }
 
     /// Returns the slots that are being imported. Clients can't see their keys yet.
-    pub(crate) fn arriving(&self) -> SlotSet {
+    pub(crate) fn importing_slots(&self) -> SlotSet {
         let mut all = SlotSet::EMPTY;
-        for (_, slots) in &self.arrivals {
+        for (_, slots) in &self.imports {
             all.insert_all(slots);
         }
         all
     }
     /// Returns whether the key is hidden from clients because its slot is still being imported.
-    pub(crate) fn hides(&self, key: &[u8]) -> bool {
-        self.arrivals.iter().any(|(_, slots)| slots.contains(key_slot(key)))
+    pub(crate) fn is_hidden(&self, key: &[u8]) -> bool {
+        self.imports.iter().any(|(_, slots)| slots.contains(key_slot(key)))
     }
 }

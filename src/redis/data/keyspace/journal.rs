@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 
 use triomphe::Arc;
 
-use super::{Bytes, Databases, Entry, Keyspace, Trie, place};
+use super::{Bytes, Databases, Entry, Keyspace, Trie, sort_key};
 
 /// Identifies an earlier state of a dataset by the number of changes made up to that point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -35,7 +35,7 @@ pub(super) struct Journal {
     /// The index of the currently selected database.
     selected: u32,
     /// The index of the most recently changed database.
-    latest: u32,
+    last_changed: u32,
 }
 
 impl Journal {
@@ -43,9 +43,9 @@ impl Journal {
         Moment(self.dropped + self.changes.len() as u64)
     }
     fn push(&mut self, change: Undo) {
-        if self.latest != self.selected {
-            self.changes.push_back(Undo::Selected(self.latest));
-            self.latest = self.selected;
+        if self.last_changed != self.selected {
+            self.changes.push_back(Undo::Selected(self.last_changed));
+            self.last_changed = self.selected;
         }
         self.changes.push_back(change);
     }
@@ -65,7 +65,7 @@ pub(super) fn record(
 
 impl Keyspace {
     /// Discards the journal entries from before `moment`.
-    pub fn forget_before(&mut self, moment: Moment) {
+    pub fn trim_journal(&mut self, moment: Moment) {
         let Some(journal) = self.journal.as_mut().map(Arc::make_mut) else { return };
         let outdated =
             (moment.0.saturating_sub(journal.dropped) as usize).min(journal.changes.len());
@@ -74,17 +74,17 @@ impl Keyspace {
     }
 
     /// Discards the journal and stops recording changes.
-    pub fn forget(&mut self) {
+    pub fn stop_journal(&mut self) {
         self.journal = None;
     }
 
     /// Returns whether changes are being journalled.
-    pub fn remembers(&self) -> bool {
+    pub fn has_journal(&self) -> bool {
         self.journal.is_some()
     }
 
     /// Returns the number of recorded changes.
-    pub fn remembered(&self) -> u64 {
+    pub fn journal_len(&self) -> u64 {
         self.journal.as_ref().map_or(0, |j| j.changes.len() as u64)
     }
 
@@ -96,14 +96,14 @@ impl Keyspace {
             inserted: self.inserted,
             bytes: self.bytes,
             journal: None,
-            now: self.now,
+            now_unix: self.now_unix,
         }
     }
 
     /// Records the state of a key before a change.
     pub(super) fn record(&mut self, key: &[u8]) {
         if self.journal.is_some() {
-            self.record_at(place(key), key);
+            self.record_at(sort_key(key), key);
         }
     }
     pub(super) fn record_at(&mut self, place: u64, key: &[u8]) {
@@ -128,7 +128,7 @@ impl Keyspace {
     }
 
     /// Records in the journal that database `number` is now selected.
-    pub(super) fn continue_journal(&mut self, number: u32) {
+    pub(super) fn record_selection(&mut self, number: u32) {
         if let Some(journal) = &mut self.journal {
             Arc::make_mut(journal).selected = number;
         }
@@ -142,7 +142,7 @@ impl Keyspace {
     fn restore_key(&mut self, key: &Bytes, entry: Option<&Entry>, expires: Option<u64>) {
         let existed = self.remove(key).is_some();
         match entry {
-            Some(entry) => self.add_at(place(key), key.clone(), entry.clone()),
+            Some(entry) => self.add_at(sort_key(key), key.clone(), entry.clone()),
             None if existed => self.inserted -= 1,
             None => {}
         }
@@ -153,20 +153,21 @@ impl Keyspace {
 }
 
 impl Databases {
-    /// Starts the journal if needed, and returns a marker from which [`at`](Self::at) can restore
+    /// Starts the journal if needed, and returns a marker from which [`as_of`](Self::at) can restore
     /// the current state.
-    pub fn remember(&mut self) -> Moment {
-        let number = self.number();
-        let new = || Arc::new(Journal { selected: number, latest: number, ..Journal::default() });
+    pub fn mark_moment(&mut self) -> Moment {
+        let number = self.selected_number();
+        let new =
+            || Arc::new(Journal { selected: number, last_changed: number, ..Journal::default() });
         self.selected.journal.get_or_insert_with(new).now()
     }
 
     /// Reconstructs the dataset as of `moment`, with database 0 selected. If the journal no longer
     /// reaches back that far, returns the earliest state available.
-    pub fn at(&self, moment: Moment) -> Databases {
+    pub fn as_of(&self, moment: Moment) -> Databases {
         let mut then = self.snapshot();
         let Some(journal) = &self.journal else { return then };
-        then.select(journal.latest);
+        then.select(journal.last_changed);
         let since = moment.0.saturating_sub(journal.dropped) as usize;
         for change in journal.changes.iter().skip(since).rev() {
             match change {
@@ -227,7 +228,7 @@ mod tests {
                 match op {
                     Op::Set(k, v) => db.set(&key(k), Object::String(Bytes::from(&[v][..]))),
                     Op::Grow(k) => {
-                        db.change(&key(k), |o| *o = Object::String(Bytes::from(&[b'x'; 9][..])));
+                        db.modify(&key(k), |o| *o = Object::String(Bytes::from(&[b'x'; 9][..])));
                     }
                     Op::Remove(k) => {
                         db.remove(&key(k));
@@ -240,24 +241,24 @@ mod tests {
                     Op::Select(number) => db.select(number),
                     Op::Swap(other) => db.swap(other),
                     Op::Remember => {
-                        let moment = db.remember();
+                        let moment = db.mark_moment();
                         kept.push_back((moment, db.snapshot()));
                     }
                     Op::ForgetFirst => {
                         kept.pop_front();
                         match kept.front() {
-                            Some((moment, _)) => db.forget_before(*moment),
-                            None => db.forget(),
+                            Some((moment, _)) => db.trim_journal(*moment),
+                            None => db.stop_journal(),
                         }
                     }
                 }
                 for (moment, then) in &kept {
-                    let restored = db.at(*moment);
+                    let restored = db.as_of(*moment);
                     let all = |d: &Databases| -> Vec<_> {
-                        d.each().map(|(number, db)| (number, db.clone(), db.bytes, db.inserted)).collect()
+                        d.non_empty().map(|(number, db)| (number, db.clone(), db.bytes, db.inserted)).collect()
                     };
                     prop_assert_eq!(all(&restored), all(then));
-                    prop_assert_eq!(restored.number(), 0);
+                    prop_assert_eq!(restored.selected_number(), 0);
                 }
             }
         }

@@ -15,7 +15,7 @@ const MAX_RUN: usize = 1 << 5;
 const TABLE_SIZE: usize = 1 << 16;
 
 /// Returns the hash table index for the three bytes at offset `at`.
-fn slot(text: &[u8], at: usize) -> usize {
+fn table_index(text: &[u8], at: usize) -> usize {
     let h = u32::from_be_bytes([0, text[at], text[at + 1], text[at + 2]]);
     (h >> 8).wrapping_sub(h.wrapping_mul(5)) as usize & (TABLE_SIZE - 1)
 }
@@ -70,7 +70,7 @@ fn compress(text: &[u8], table: &mut [u32], begin: u32) -> Option<Vec<u8>> {
     let mut at = 0;
     let mut literals = 0;
     while at + 2 < end {
-        let earlier = std::mem::replace(&mut table[slot(text, at)], begin + at as u32);
+        let earlier = std::mem::replace(&mut table[table_index(text, at)], begin + at as u32);
         let earlier = earlier.saturating_sub(begin) as usize;
         // Offset 0 is never referenced, because 0 marks an empty entry of the hash table.
         let found = earlier > 0
@@ -101,7 +101,7 @@ fn compress(text: &[u8], table: &mut [u32], begin: u32) -> Option<Vec<u8>> {
             break;
         }
         for offset in [at - 2, at - 1] {
-            table[slot(text, offset)] = begin + offset as u32;
+            table[table_index(text, offset)] = begin + offset as u32;
         }
     }
     if out.len() + 3 > room {

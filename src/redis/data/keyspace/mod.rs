@@ -38,7 +38,7 @@ pub use zset::ZSet;
 /// One database.
 #[derive(Clone, Debug, Default)]
 pub struct Keyspace {
-    /// Ordered by slot, then by hash. See [`place`].
+    /// Ordered by slot, then by hash. See [`sort_key`].
     keys: Trie<Entry>,
     /// Expiry times, as Unix times in ms.
     expires: Trie<u64>,
@@ -49,7 +49,7 @@ pub struct Keyspace {
     journal: Option<Arc<Journal>>,
     /// The current command's time in Unix seconds, stored as the last access time of any key that
     /// it reads or writes.
-    pub(crate) now: u32,
+    pub(crate) now_unix: u32,
 }
 
 #[derive(Clone, Debug)]
@@ -57,17 +57,17 @@ struct Entry {
     object: Object,
     /// The insertion sequence number (from `Keyspace::inserted`), which orders the keys within a
     /// slot.
-    number: u64,
+    sequence: u64,
     encoding: StringEncoding,
     /// The last access time in Unix seconds. `None` if the key was loaded from a real file and has
     /// not been accessed since.
-    used: Option<NonZeroU32>,
+    last_access: Option<NonZeroU32>,
 }
 
 impl PartialEq for Entry {
     /// Compares all fields except the encoding and the last access time.
     fn eq(&self, other: &Self) -> bool {
-        self.object == other.object && self.number == other.number
+        self.object == other.object && self.sequence == other.sequence
     }
 }
 impl Eq for Entry {}
@@ -77,7 +77,7 @@ const EXPIRY_BYTES: u64 = 9;
 
 /// Returns the approximate size of a key in an RDB file, in bytes, including its type and value.
 fn entry_bytes(key: &[u8], object: &Object) -> u64 {
-    1 + object::stored(key.len()) + object.bytes()
+    1 + object::rdb_string_size(key.len()) + object.bytes()
 }
 
 impl Keyspace {
@@ -89,7 +89,7 @@ impl Keyspace {
     }
 
     fn entry(&self, key: &[u8]) -> Option<&Entry> {
-        self.keys.get_at(place(key), key)
+        self.keys.get_at(sort_key(key), key)
     }
 
     pub fn get(&self, key: &[u8]) -> Option<&Object> {
@@ -101,13 +101,13 @@ impl Keyspace {
 
     /// Returns a key's value and updates its last access time. redis: db.c lookupKey @7.0.15
     pub(crate) fn touch(&mut self, key: &[u8]) -> Option<&Object> {
-        let entry = self.keys.get_mut_at(place(key), key)?;
-        entry.used = NonZeroU32::new(self.now);
+        let entry = self.keys.get_mut_at(sort_key(key), key)?;
+        entry.last_access = NonZeroU32::new(self.now_unix);
         Some(&entry.object)
     }
     /// Returns a key's last access time in Unix seconds, or `None` if it is unknown.
-    pub(crate) fn last_use(&self, key: &[u8]) -> Option<u64> {
-        Some(self.entry(key)?.used?.get().into())
+    pub(crate) fn last_access(&self, key: &[u8]) -> Option<u64> {
+        Some(self.entry(key)?.last_access?.get().into())
     }
 
     pub fn string_encoding(&self, key: &[u8]) -> StringEncoding {
@@ -120,14 +120,14 @@ impl Keyspace {
             return;
         }
         self.record(key);
-        if let Some(entry) = self.keys.get_mut_at(place(key), key) {
+        if let Some(entry) = self.keys.get_mut_at(sort_key(key), key) {
             entry.encoding = encoding;
         }
     }
 
     /// Changes the value of a key in place. Returns `None` if the key is missing.
-    pub fn change<R>(&mut self, key: &[u8], change: impl FnOnce(&mut Object) -> R) -> Option<R> {
-        let place = place(key);
+    pub fn modify<R>(&mut self, key: &[u8], change: impl FnOnce(&mut Object) -> R) -> Option<R> {
+        let place = sort_key(key);
         self.record_at(place, key);
         let entry = self.keys.get_mut_at(place, key)?;
         let before = entry.object.bytes();
@@ -142,16 +142,16 @@ impl Keyspace {
     ///
     /// redis: dbAdd, dbOverwrite @7.0.15
     pub fn set(&mut self, key: &[u8], object: Object) {
-        self.set_at(place(key), &Bytes::from(key), object);
+        self.set_at(sort_key(key), &Bytes::from(key), object);
     }
-    /// Like [`set`](Self::set), but takes the key's precomputed [`place`].
+    /// Like [`set`](Self::set), but takes the key's precomputed [`sort_key`].
     pub fn set_at(&mut self, place: u64, key: &Bytes, object: Object) {
         if let Some(entry) = self.keys.get_mut_at(place, key) {
             journal::record(&mut self.journal, &self.expires, key, Some(&*entry));
             self.bytes = self.bytes - entry.object.bytes() + object.bytes();
             entry.object = object;
             entry.encoding = StringEncoding::default();
-            entry.used = NonZeroU32::new(self.now);
+            entry.last_access = NonZeroU32::new(self.now_unix);
             return;
         }
         journal::record(&mut self.journal, &self.expires, key, None);
@@ -159,9 +159,9 @@ impl Keyspace {
         self.inserted += 1;
         let entry = Entry {
             object,
-            number,
+            sequence: number,
             encoding: StringEncoding::default(),
-            used: NonZeroU32::new(self.now),
+            last_access: NonZeroU32::new(self.now_unix),
         };
         self.add_at(place, key.clone(), entry);
     }
@@ -179,7 +179,7 @@ impl Keyspace {
         }
         self.persist(key);
         self.record(key);
-        let removed = self.keys.remove_at(place(key), key)?.object;
+        let removed = self.keys.remove_at(sort_key(key), key)?.object;
         self.bytes -= entry_bytes(key, &removed);
         Some(removed)
     }
@@ -222,7 +222,7 @@ impl Keyspace {
     /// Iterates over the keys that have an expiry, in keyspace order, starting at position `place`.
     /// Yields the position, the key, and its expiry as a Unix time in ms.
     pub fn expires_from(&self, place: u64) -> impl Iterator<Item = (u64, &Bytes, u64)> {
-        self.expires.from_place(place).map(|(place, key, at)| (place, key, *at))
+        self.expires.iter_from(place).map(|(place, key, at)| (place, key, *at))
     }
     /// Returns the average time to live of keys with an expiry, in ms.
     pub fn mean_ttl(&self, now_ms: u64) -> u64 {
@@ -233,7 +233,7 @@ impl Keyspace {
     // ---- slots ----------------------------------------------------------------------------------
 
     fn slot_entries(&self, slot: u16) -> impl Iterator<Item = (&Bytes, &Entry)> {
-        let from = self.keys.from_place(first_place(slot));
+        let from = self.keys.iter_from(first_sort_key(slot));
         from.take_while(move |&(place, ..)| slot_of(place) == slot)
             .map(|(_, key, entry)| (key, entry))
     }
@@ -247,7 +247,7 @@ impl Keyspace {
     /// deviates: loading an RDB file preserves this order; Redis inserts keys in hash table order.
     pub fn keys_in_slot(&self, slot: u16) -> Vec<&Bytes> {
         let mut keys: Vec<_> = self.slot_entries(slot).collect();
-        keys.sort_unstable_by_key(|(_, entry)| std::cmp::Reverse(entry.number));
+        keys.sort_unstable_by_key(|(_, entry)| std::cmp::Reverse(entry.sequence));
         keys.into_iter().map(|(key, _)| key).collect()
     }
     /// Removes all keys in a slot and returns how many there were. redis: delKeysInSlot @7.0.15
@@ -265,7 +265,7 @@ impl Keyspace {
             if next >= SLOTS {
                 return None;
             }
-            let (place, ..) = self.keys.from_place(first_place(next)).next()?;
+            let (place, ..) = self.keys.iter_from(first_sort_key(next)).next()?;
             let slot = slot_of(place);
             next = slot + 1;
             Some(slot)
@@ -298,13 +298,13 @@ const HASH_BITS: u32 = 64 - SLOT_BITS;
 
 /// Returns a key's sort position in the keyspace: its slot in the top bits, followed by the high
 /// bits of its hash.
-pub fn place(key: &[u8]) -> u64 {
-    first_place(key_slot(key)) | trie::hash(key) >> SLOT_BITS
+pub fn sort_key(key: &[u8]) -> u64 {
+    first_sort_key(key_slot(key)) | trie::hash(key) >> SLOT_BITS
 }
-fn first_place(slot: u16) -> u64 {
+fn first_sort_key(slot: u16) -> u64 {
     u64::from(slot) << HASH_BITS
 }
-/// Extracts the slot from a [`place`].
+/// Extracts the slot from a [`sort_key`].
 pub fn slot_of(place: u64) -> u16 {
     (place >> HASH_BITS) as u16
 }
@@ -350,7 +350,7 @@ mod tests {
         db.set_expire(b"k", 5);
         db.set_expire(b"nokey", 5);
         assert_eq!((db.bytes(), db.expires_len()), (18, 1));
-        db.change(b"k", |o| *o = value(&"x".repeat(100)));
+        db.modify(b"k", |o| *o = value(&"x".repeat(100)));
         assert_eq!(db.bytes(), 18 - 6 + 102);
         db.remove(b"k");
         assert_eq!((db.bytes(), db.expires_len(), db.len()), (0, 0, 0));

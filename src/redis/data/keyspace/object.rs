@@ -161,7 +161,7 @@ impl Object {
     /// Returns the approximate size in an RDB file, in bytes. See `stored`.
     pub fn bytes(&self) -> u64 {
         match self {
-            Object::String(string) => stored(string.len()),
+            Object::String(string) => rdb_string_size(string.len()),
             Object::List(list) => 1 + list.bytes,
             Object::Hash(hash) => 1 + hash.bytes,
             Object::Set(set) => 1 + set.bytes,
@@ -172,7 +172,7 @@ impl Object {
 
 /// Returns the size of a string in an RDB file, including its length prefix. Does not account for
 /// integer packing or compression. redis: rdbSaveLen @7.0.15
-pub fn stored(len: usize) -> u64 {
+pub fn rdb_string_size(len: usize) -> u64 {
     let prefix = match len {
         0..64 => 1,
         64..16_384 => 2,
@@ -200,27 +200,27 @@ impl List {
         self.items.iter()
     }
     pub fn push(&mut self, item: Bytes, front: bool) {
-        self.bytes += stored(item.len());
+        self.bytes += rdb_string_size(item.len());
         if front { self.items.push_front(item) } else { self.items.push_back(item) }
     }
     pub fn pop(&mut self, front: bool) -> Option<Bytes> {
         let item = if front { self.items.pop_front() } else { self.items.pop_back() }?;
-        self.bytes -= stored(item.len());
+        self.bytes -= rdb_string_size(item.len());
         Some(item)
     }
     pub fn set(&mut self, i: usize, item: Bytes) {
         if let Some(old) = self.items.get_mut(i) {
-            self.bytes = self.bytes - stored(old.len()) + stored(item.len());
+            self.bytes = self.bytes - rdb_string_size(old.len()) + rdb_string_size(item.len());
             *old = item;
         }
     }
     pub fn insert(&mut self, i: usize, item: Bytes) {
-        self.bytes += stored(item.len());
+        self.bytes += rdb_string_size(item.len());
         self.items.insert(i, item);
     }
     pub fn remove(&mut self, i: usize) {
         if let Some(item) = self.items.remove(i) {
-            self.bytes -= stored(item.len());
+            self.bytes -= rdb_string_size(item.len());
         }
     }
 }
@@ -264,21 +264,21 @@ impl Hash {
     }
     /// Converts to a hash table if any of `words` is too long for a listpack. redis:
     /// hashTypeTryConversion @7.0.15
-    pub fn convert_for<'a>(&mut self, mut words: impl Iterator<Item = &'a [u8]>) {
+    pub fn convert_if_too_long<'a>(&mut self, mut words: impl Iterator<Item = &'a [u8]>) {
         if self.is_listpack() && words.any(|w| w.len() > LISTPACK_VALUE) {
-            self.convert();
+            self.convert_to_table();
         }
     }
-    fn convert(&mut self) {
+    fn convert_to_table(&mut self) {
         if let Fields::Listpack(pairs) = &mut self.fields {
             self.fields = Fields::Table(pairs.drain(..).collect());
         }
     }
     /// Sets a field. Returns true if it is new. redis: hashTypeSet @7.0.15
     pub fn set(&mut self, field: Bytes, value: Bytes) -> bool {
-        self.convert_for([&*field, &*value].into_iter());
-        self.bytes += stored(value.len());
-        let added = stored(field.len());
+        self.convert_if_too_long([&*field, &*value].into_iter());
+        self.bytes += rdb_string_size(value.len());
+        let added = rdb_string_size(field.len());
         let old = match &mut self.fields {
             Fields::Listpack(pairs) => match pairs.iter_mut().find(|(k, _)| *k == field) {
                 Some((_, v)) => Some(std::mem::replace(v, value)),
@@ -290,11 +290,11 @@ impl Hash {
             Fields::Table(table) => table.insert(field, value),
         };
         match &old {
-            Some(v) => self.bytes -= stored(v.len()),
+            Some(v) => self.bytes -= rdb_string_size(v.len()),
             None => self.bytes += added,
         }
         if self.is_listpack() && self.len() > HASH_LISTPACK_ENTRIES {
-            self.convert();
+            self.convert_to_table();
         }
         old.is_none()
     }
@@ -306,7 +306,7 @@ impl Hash {
             Fields::Table(table) => table.remove(field),
         };
         if let Some(v) = &old {
-            self.bytes -= stored(v.len()) + stored(field.len());
+            self.bytes -= rdb_string_size(v.len()) + rdb_string_size(field.len());
         }
         old.is_some()
     }
@@ -361,7 +361,7 @@ impl Set {
             Members::Table(table) => table.contains(member),
         }
     }
-    fn convert(&mut self) {
+    fn convert_to_table(&mut self) {
         if let Members::Intset(numbers) = &self.members {
             self.members = Members::Table(
                 numbers.iter().map(|n| (Bytes::from(n.to_string().as_bytes()), ())).collect(),
@@ -372,7 +372,7 @@ impl Set {
     pub fn add(&mut self, member: &[u8]) -> bool {
         let number = if self.is_intset() { integer(member) } else { None };
         if number.is_none() {
-            self.convert();
+            self.convert_to_table();
         }
         let added = match &mut self.members {
             Members::Intset(numbers) => {
@@ -389,10 +389,10 @@ impl Set {
             Members::Table(table) => table.insert(Bytes::from(member), ()).is_none(),
         };
         if added {
-            self.bytes += stored(member.len());
+            self.bytes += rdb_string_size(member.len());
         }
         if self.is_intset() && self.len() > INTSET_ENTRIES {
-            self.convert();
+            self.convert_to_table();
         }
         added
     }
@@ -413,7 +413,7 @@ impl Set {
             Members::Table(table) => table.remove(member).is_some(),
         };
         if removed {
-            self.bytes -= stored(member.len());
+            self.bytes -= rdb_string_size(member.len());
         }
         removed
     }

@@ -62,11 +62,11 @@ pub fn dump(object: &Object) -> Vec<u8> {
     let mut out = Output::default();
     out.bytes.push(kind_of(object));
     out.value(object);
-    seal(out.bytes)
+    append_footer(out.bytes)
 }
 
 /// Appends the version and the checksum.
-pub fn seal(mut out: Vec<u8>) -> Vec<u8> {
+pub fn append_footer(mut out: Vec<u8>) -> Vec<u8> {
     out.extend_from_slice(&VERSION.to_le_bytes());
     let sum = checksum(&out);
     out.extend_from_slice(&sum.to_le_bytes());
@@ -89,11 +89,11 @@ pub fn digest(object: Option<&Object>) -> String {
 ///
 /// redis: debug.c computeDatasetDigest @7.0.15
 /// deviates: computes a different digest.
-pub fn digest_of_all(all: &Databases) -> String {
+pub fn dataset_digest(all: &Databases) -> String {
     let mut first = 0u64;
     let mut second = 0u64;
     let mut bytes = 0u32;
-    for (number, db) in all.each() {
+    for (number, db) in all.non_empty() {
         for (key, object) in db.iter() {
             let mut entry = dump(object);
             entry.push(db.expire_at(key).is_some().into());
@@ -153,12 +153,12 @@ impl Output {
         match len {
             0..64 => self.bytes.push(len as u8),
             64..16_384 => self.bytes.extend_from_slice(&[(len >> 8) as u8 | 0x40, len as u8]),
-            _ => self.coded(0x80, &(len as u32).to_be_bytes()),
+            _ => self.write_encoded(0x80, &(len as u32).to_be_bytes()),
         }
     }
 
     /// Writes the encoding byte `code`, followed by the encoded number.
-    fn coded(&mut self, code: u8, number: &[u8]) {
+    fn write_encoded(&mut self, code: u8, number: &[u8]) {
         self.bytes.push(code);
         self.bytes.extend_from_slice(number);
     }
@@ -167,9 +167,13 @@ impl Output {
     pub fn string(&mut self, text: &[u8]) {
         let number = if text.len() <= 11 { integer(text) } else { None };
         match number {
-            Some(n) if i8::try_from(n).is_ok() => self.coded(0xc0, &[n as u8]),
-            Some(n) if i16::try_from(n).is_ok() => self.coded(0xc1, &(n as i16).to_le_bytes()),
-            Some(n) if i32::try_from(n).is_ok() => self.coded(0xc2, &(n as i32).to_le_bytes()),
+            Some(n) if i8::try_from(n).is_ok() => self.write_encoded(0xc0, &[n as u8]),
+            Some(n) if i16::try_from(n).is_ok() => {
+                self.write_encoded(0xc1, &(n as i16).to_le_bytes())
+            }
+            Some(n) if i32::try_from(n).is_ok() => {
+                self.write_encoded(0xc2, &(n as i32).to_le_bytes())
+            }
             _ => {
                 let compressed =
                     if text.len() > 20 { self.compressor.compress(text) } else { None };
@@ -261,7 +265,7 @@ pub fn check_len(len: u64) -> Result<usize, Reason> {
 
 impl Input<'_> {
     /// redis: rdbLoadLenByRef @7.0.15
-    pub fn any_len(&mut self) -> Result<Len, Reason> {
+    pub fn length_or_encoding(&mut self) -> Result<Len, Reason> {
         let first = self.byte()?;
         Ok(match first >> 6 {
             0 => Len::Plain(u64::from(first & 0x3f)),
@@ -274,7 +278,7 @@ impl Input<'_> {
     }
     /// Reads an integer stored in the RDB length encoding.
     pub fn count(&mut self) -> Result<u64, Reason> {
-        match self.any_len()? {
+        match self.length_or_encoding()? {
             Len::Plain(n) => Ok(n),
             Len::Encoded(_) => Err(INVALID_LENGTH),
         }
@@ -284,7 +288,7 @@ impl Input<'_> {
     }
     /// redis: rdbGenericLoadStringObject @7.0.15
     pub fn string(&mut self) -> Result<Vec<u8>, Reason> {
-        Ok(match self.any_len()? {
+        Ok(match self.length_or_encoding()? {
             Len::Plain(n) => self.take(check_len(n)?)?.to_vec(),
             Len::Encoded(code @ 0..3) => self.integer(1 << code)?.to_string().into_bytes(),
             Len::Encoded(3) => {
@@ -389,7 +393,7 @@ fn pairs(words: &[Bytes]) -> Result<&[[Bytes; 2]], Reason> {
 fn hash_of(words: &[Bytes]) -> Result<Object, Reason> {
     let mut hash = Hash::default();
     if words.len() / 2 > HASH_LISTPACK_ENTRIES {
-        hash.convert_for(std::iter::once(&[0; 65][..]));
+        hash.convert_if_too_long(std::iter::once(&[0; 65][..]));
     }
     for [field, value] in pairs(words)? {
         if !hash.set(field.clone(), value.clone()) {

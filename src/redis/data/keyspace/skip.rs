@@ -53,7 +53,7 @@ impl<'a> Input<'a> {
         Ok(())
     }
     fn skip_string(&mut self) -> Result<(), Reason> {
-        match self.any_len()? {
+        match self.length_or_encoding()? {
             Len::Plain(n) => self.skip(n),
             Len::Encoded(code @ 0..3) => self.skip(1 << code),
             Len::Encoded(3) => {

@@ -8,7 +8,7 @@ use triomphe::Arc;
 
 use crate::base::Bytes;
 
-/// The number of bits of `Item::place` consumed at each level of the trie.
+/// The number of bits of `Item::sort_key` consumed at each level of the trie.
 const BITS: u32 = 4;
 const CHILDREN: usize = 1 << BITS;
 /// Maximum number of items in a leaf. A leaf with more items is split.
@@ -29,25 +29,25 @@ enum Node<T> {
 
 #[derive(Clone, Debug)]
 struct Item<T> {
-    place: u64,
+    sort_key: u64,
     key: Bytes,
     value: T,
 }
 
 /// Binary-searches a leaf. Returns `Ok` with the key's index, or `Err` with the insertion point.
 fn search<T>(leaf: &[Item<T>], place: u64, key: &[u8]) -> Result<usize, usize> {
-    leaf.binary_search_by(|item| item.place.cmp(&place).then_with(|| (*item.key).cmp(key)))
+    leaf.binary_search_by(|item| item.sort_key.cmp(&place).then_with(|| (*item.key).cmp(key)))
 }
 
 /// Returns which child of a branch at `depth` contains `place`.
-fn child(place: u64, depth: u32) -> usize {
+fn child_index(place: u64, depth: u32) -> usize {
     (place >> (64 - BITS * (depth + 1))) as usize & (CHILDREN - 1)
 }
 
 fn split<T>(leaf: Vec<Item<T>>, depth: u32) -> Node<T> {
     let mut parts: [Vec<Item<T>>; CHILDREN] = std::array::from_fn(|_| Vec::new());
     for item in leaf {
-        parts[child(item.place, depth)].push(item);
+        parts[child_index(item.sort_key, depth)].push(item);
     }
     Node::Branch(parts.map(|part| (!part.is_empty()).then(|| Arc::new(Node::Leaf(part)))))
 }
@@ -90,7 +90,7 @@ impl<T> Trie<T> {
         loop {
             match node {
                 Node::Leaf(leaf) => return search(leaf, place, key).ok().map(|i| &leaf[i].value),
-                Node::Branch(children) => node = children[child(place, depth)].as_deref()?,
+                Node::Branch(children) => node = children[child_index(place, depth)].as_deref()?,
             }
             depth += 1;
         }
@@ -100,14 +100,14 @@ impl<T> Trie<T> {
         self.get(key).is_some()
     }
 
-    /// Iterates over keys and values, ordered by `Item::place`.
+    /// Iterates over keys and values, ordered by `Item::sort_key`.
     pub fn iter(&self) -> impl Iterator<Item = (&Bytes, &T)> {
-        self.from_place(0).map(|(_, key, value)| (key, value))
+        self.iter_from(0).map(|(_, key, value)| (key, value))
     }
 
     /// Iterates in order over the items whose place (their sort key) is at least `from`. Yields
     /// place, key and value.
-    pub fn from_place(&self, from: u64) -> impl Iterator<Item = (u64, &Bytes, &T)> {
+    pub fn iter_from(&self, from: u64) -> impl Iterator<Item = (u64, &Bytes, &T)> {
         let mut iter = Iter { stack: Vec::new() };
         let mut next = self.root.as_deref();
         let mut depth = 0;
@@ -115,17 +115,17 @@ impl<T> Trie<T> {
             next = None;
             iter.stack.push(match node {
                 Node::Leaf(leaf) => {
-                    Level::Leaf(leaf[leaf.partition_point(|item| item.place < from)..].iter())
+                    Level::Leaf(leaf[leaf.partition_point(|item| item.sort_key < from)..].iter())
                 }
                 Node::Branch(children) => {
-                    let i = child(from, depth);
+                    let i = child_index(from, depth);
                     next = children[i].as_deref();
                     Level::Branch(children[i + 1..].iter())
                 }
             });
             depth += 1;
         }
-        iter.map(|item| (item.place, &item.key, &item.value))
+        iter.map(|item| (item.sort_key, &item.key, &item.value))
     }
 
     /// Returns the next cursor (0 at the end) and at least `count` items starting at `cursor`, or
@@ -145,7 +145,7 @@ impl<T> Trie<T> {
         const UNUSED: u32 = 16;
         let mut found = Vec::new();
         let mut last = 0;
-        for (place, key, value) in self.from_place(cursor << UNUSED) {
+        for (place, key, value) in self.iter_from(cursor << UNUSED) {
             // Items with the same cursor have to be returned together.
             let cursor = place >> UNUSED;
             if found.len() >= count && cursor != last {
@@ -174,7 +174,7 @@ impl<T: Clone> Trie<T> {
             match node {
                 Node::Leaf(leaf) => return Some(leaf),
                 Node::Branch(children) => {
-                    node = Arc::make_mut(children[child(place, depth)].as_mut()?)
+                    node = Arc::make_mut(children[child_index(place, depth)].as_mut()?)
                 }
             }
             depth += 1;
@@ -199,13 +199,15 @@ impl<T: Clone> Trie<T> {
                 Node::Leaf(leaf) => match search(leaf, place, &key) {
                     Ok(i) => return Some(std::mem::replace(&mut leaf[i].value, value)),
                     Err(i) => {
-                        leaf.insert(i, Item { place, key, value });
+                        leaf.insert(i, Item { sort_key: place, key, value });
                         self.len += 1;
                         return None;
                     }
                 },
                 Node::Branch(children) => {
-                    node = Arc::make_mut(children[child(place, depth)].get_or_insert_with(empty));
+                    node = Arc::make_mut(
+                        children[child_index(place, depth)].get_or_insert_with(empty),
+                    );
                 }
             }
             depth += 1;
@@ -338,14 +340,14 @@ mod tests {
         for n in 0..1000 {
             t.insert(key(n), n);
         }
-        let all: Vec<u64> = t.from_place(0).map(|(h, ..)| h).collect();
+        let all: Vec<u64> = t.iter_from(0).map(|(h, ..)| h).collect();
         assert_eq!(all.len(), 1000);
         assert!(all.is_sorted());
         for at in [0, 1, 500, 999] {
-            let rest: Vec<u64> = t.from_place(all[at]).map(|(h, ..)| h).collect();
+            let rest: Vec<u64> = t.iter_from(all[at]).map(|(h, ..)| h).collect();
             assert_eq!(rest, all[at..]);
         }
-        assert_eq!(t.from_place(all[999] + 1).count(), 0);
+        assert_eq!(t.iter_from(all[999] + 1).count(), 0);
     }
 
     #[test]

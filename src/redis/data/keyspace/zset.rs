@@ -4,7 +4,7 @@
 
 use std::{collections::BTreeSet, ops::Bound};
 
-use super::object::{LISTPACK_VALUE, ZSET_LISTPACK_ENTRIES, stored};
+use super::object::{LISTPACK_VALUE, ZSET_LISTPACK_ENTRIES, rdb_string_size};
 use super::{score::Score, trie::Trie};
 use crate::base::Bytes;
 
@@ -38,7 +38,7 @@ impl ZSet {
         }
         let member: Bytes = Bytes::from(member);
         self.skiplist |= member.len() > LISTPACK_VALUE || self.len() >= ZSET_LISTPACK_ENTRIES;
-        self.bytes += stored(member.len()) + 8;
+        self.bytes += rdb_string_size(member.len()) + 8;
         self.scores.insert(member.clone(), score);
         self.order.insert((score, member));
         true
@@ -46,7 +46,7 @@ impl ZSet {
     pub fn remove(&mut self, member: &[u8]) -> bool {
         let Some(score) = self.scores.remove(member) else { return false };
         self.order.remove(&(score, Bytes::from(member)));
-        self.bytes -= stored(member.len()) + 8;
+        self.bytes -= rdb_string_size(member.len()) + 8;
         true
     }
     /// Iterates in ascending order of score, then of member.

@@ -5,7 +5,7 @@ use mlua::{Lua, MultiValue, Result, Value};
 use super::arguments::Args;
 use super::errors::{error_table, redis_error};
 use super::replies::{format_number, from_reply};
-use super::state::{spend, with};
+use super::state::{charge_instructions, with};
 use crate::base::Bytes;
 use crate::redis::server::command::{Caller, CommandFlags, ResolvedCommand, Spec, find};
 use crate::redis::server::{
@@ -75,7 +75,7 @@ impl RunCtx<'_, '_> {
             refuse("In this simulator MIGRATE is not allowed from script")
         } else if self.server.is_cut_off() && !spec.is(CommandFlags::STALE) {
             refuse("Can not execute the command on a stale replica")
-        } else if let Some(why) = self.denial(&found, &words) {
+        } else if let Some(why) = self.acl_error(&found, &words) {
             refuse(&why)
         } else if self.read_only && spec.is(CommandFlags::WRITE | CommandFlags::MAY_REPLICATE) {
             refuse("Write commands are not allowed from read-only scripts.")
@@ -99,8 +99,8 @@ impl RunCtx<'_, '_> {
 
     /// Returns the error if ACL rules forbid the script's user to run this command. redis:
     /// scriptVerifyACL @7.0.15
-    fn denial(&self, found: &ResolvedCommand, words: &Command) -> Option<String> {
-        self.server.denial(self.cx, self.caller.conn, found, words, Denial::in_script)
+    fn acl_error(&self, found: &ResolvedCommand, words: &Command) -> Option<String> {
+        self.server.denial(self.cx, self.caller.conn, found, words, Denial::text_in_script)
     }
 
     /// redis: scriptVerifyWriteCommandAllow @7.0.15
@@ -167,7 +167,7 @@ impl RunCtx<'_, '_> {
     /// Implements `redis.call`, and `redis.pcall` if `catch` is true. redis:
     /// luaRedisGenericCommand @7.0.15
     pub fn call(&mut self, lua: &Lua, values: MultiValue, catch: bool) -> Result<Value> {
-        spend(lua, COMMAND_COST)?;
+        charge_instructions(lua, COMMAND_COST)?;
         let args = Args { lua, values };
         let fail = |text: &str, counted| {
             if catch {
@@ -176,7 +176,7 @@ impl RunCtx<'_, '_> {
                 Err(redis_error(lua, text, counted))
             }
         };
-        let words = match words(&args) {
+        let words = match to_command(&args) {
             Ok(words) => words,
             Err(why) => return fail(why, false),
         };
@@ -189,8 +189,8 @@ impl RunCtx<'_, '_> {
         if words[0].eq_ignore_ascii_case(b"time") {
             // Only TIME sees the clock advance. All other commands use the time at which the script
             // started.
-            spend(lua, TIME_COST)?;
-            self.cx.now += with(lua, |state| state.time());
+            charge_instructions(lua, TIME_COST)?;
+            self.cx.now += with(lua, |state| state.elapsed());
         }
         let reply = self.run(words);
         self.cx.now = start;
@@ -210,8 +210,8 @@ impl RunCtx<'_, '_> {
 
     /// Implements `redis.acl_check_cmd`. redis: luaRedisAclCheckCmdPermissionsCommand @7.0.15
     pub fn acl_check_cmd(&self, lua: &Lua, values: MultiValue) -> Result<Value> {
-        let allowed = words(&Args { lua, values }).and_then(|words| match find(&words) {
-            Some(found) => Ok(Value::Boolean(self.denial(&found, &words).is_none())),
+        let allowed = to_command(&Args { lua, values }).and_then(|words| match find(&words) {
+            Some(found) => Ok(Value::Boolean(self.acl_error(&found, &words).is_none())),
             None => Err("ERR Invalid command passed to redis.acl_check_cmd()"),
         });
         allowed.map_err(|why| redis_error(lua, why, false))
@@ -231,7 +231,7 @@ fn refuse<T>(why: &str) -> std::result::Result<T, String> {
 }
 
 /// Converts Lua arguments to a Redis command. redis: luaArgsToRedisArgv @7.0.15
-fn words(args: &Args<'_>) -> std::result::Result<Command, &'static str> {
+fn to_command(args: &Args<'_>) -> std::result::Result<Command, &'static str> {
     if args.len() == 0 {
         return Err("ERR Please specify at least one argument for this redis lib call");
     }

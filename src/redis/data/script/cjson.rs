@@ -6,7 +6,7 @@ use mlua::{Function, Lua, MultiValue, Result, Table, Value};
 
 use super::arguments::{Args, LibraryFn, type_name};
 use super::errors::lua_error;
-use super::state::{spend, with};
+use super::state::{charge_instructions, with};
 use crate::redis::data::keyspace::Score;
 
 /// redis: lua_cjson.c lua_cjson_new @7.0.15
@@ -157,13 +157,13 @@ fn encode(args: &Args<'_>) -> Result<MultiValue> {
                 encoder.out.push(if len.is_some() { b'[' } else { b'{' });
                 open.push(OpenTable { table, len, key: Value::Nil, is_first: true });
             }
-            other => encoder.scalar(&other)?,
+            other => encoder.write_scalar(&other)?,
         }
         value = loop {
             let Some(table) = open.last_mut() else {
                 return args.results(args.new_string(encoder.out)?);
             };
-            if let Some(value) = encoder.element(table)? {
+            if let Some(value) = encoder.next_element(table)? {
                 break value;
             }
             encoder.out.push(if table.len.is_some() { b']' } else { b'}' });
@@ -181,7 +181,7 @@ impl Encoder<'_> {
     /// Returns the element's value, or `None` at the end.
     ///
     /// redis: lua_cjson.c json_append_array, json_append_object @7.0.15
-    fn element(&mut self, open: &mut OpenTable) -> Result<Option<Value>> {
+    fn next_element(&mut self, open: &mut OpenTable) -> Result<Option<Value>> {
         let (key, value) = match (open.len, &open.key) {
             (Some(len), key) => {
                 let i = key.as_integer().unwrap_or(0) + 1;
@@ -200,10 +200,10 @@ impl Encoder<'_> {
         }
         if open.len.is_none() {
             match &key {
-                Value::String(text) => self.text(&text.as_bytes()),
+                Value::String(text) => self.write_string(&text.as_bytes()),
                 Value::Integer(_) | Value::Number(_) => {
                     self.out.push(b'"');
-                    self.scalar(&key)?;
+                    self.write_scalar(&key)?;
                     self.out.push(b'"');
                 }
                 other => return self.error(other, "table key must be a number or string"),
@@ -221,13 +221,13 @@ impl Encoder<'_> {
         let mut items = 0;
         for pair in table.pairs::<Value, Value>() {
             let Value::Integer(i @ 1..) = pair?.0 else {
-                spend(self.lua, items as u64)?;
+                charge_instructions(self.lua, items as u64)?;
                 return Ok(None);
             };
             max = max.max(i);
             items += 1;
         }
-        spend(self.lua, items as u64)?;
+        charge_instructions(self.lua, items as u64)?;
         let options = &self.options;
         let ratio = i64::from(options.sparse_ratio);
         let safe = i64::from(options.sparse_safe);
@@ -238,13 +238,13 @@ impl Encoder<'_> {
         Ok((!sparse && max > 0).then_some(max))
     }
 
-    fn scalar(&mut self, value: &Value) -> Result<()> {
+    fn write_scalar(&mut self, value: &Value) -> Result<()> {
         let number = match value {
-            Value::Nil => return self.word("null"),
-            null if null.is_null() => return self.word("null"),
-            Value::Boolean(yes) => return self.word(if *yes { "true" } else { "false" }),
+            Value::Nil => return self.write_raw("null"),
+            null if null.is_null() => return self.write_raw("null"),
+            Value::Boolean(yes) => return self.write_raw(if *yes { "true" } else { "false" }),
             Value::String(text) => {
-                self.text(&text.as_bytes());
+                self.write_string(&text.as_bytes());
                 return Ok(());
             }
             Value::Integer(i) => *i as f64,
@@ -253,21 +253,21 @@ impl Encoder<'_> {
         };
         match (number.is_finite(), self.options.encode_invalid) {
             (false, 0) => self.error(value, "must not be NaN or Inf"),
-            (false, 2) => self.word("null"),
+            (false, 2) => self.write_raw("null"),
             _ => match Score::from_bits(number.to_bits()) {
-                Some(number) => self.word(&number.format(self.options.precision as usize)),
-                None => self.word("nan"),
+                Some(number) => self.write_raw(&number.format(self.options.precision as usize)),
+                None => self.write_raw("nan"),
             },
         }
     }
 
-    fn word(&mut self, word: &str) -> Result<()> {
+    fn write_raw(&mut self, word: &str) -> Result<()> {
         self.out.extend_from_slice(word.as_bytes());
         Ok(())
     }
 
     /// redis: lua_cjson.c json_append_string, char2escape @7.0.15
-    fn text(&mut self, text: &[u8]) {
+    fn write_string(&mut self, text: &[u8]) {
         self.out.push(b'"');
         for &byte in text {
             match byte {
@@ -321,7 +321,7 @@ struct Reader<'a> {
     text: &'a [u8],
     at: usize,
     /// The offset of the most recent token, or of the error if the token is an invalid string.
-    begin: usize,
+    token_start: usize,
     /// Whether numbers may be NaN, infinite or hexadecimal.
     invalid_numbers: bool,
 }
@@ -336,7 +336,7 @@ impl Reader<'_> {
         while matches!(self.peek(0), b' ' | b'\t' | b'\n' | b'\r') {
             self.at += 1;
         }
-        self.begin = self.at;
+        self.token_start = self.at;
         let rest = &self.text[self.at..];
         let words: [(&[u8], Token); 3] = [
             (b"true", Token::Boolean(true)),
@@ -350,7 +350,7 @@ impl Reader<'_> {
                 Token::Punctuation(byte)
             }
             b'"' => self.string().unwrap_or_else(|why| {
-                self.begin = self.at;
+                self.token_start = self.at;
                 Token::Invalid(why)
             }),
             b'-' | b'0'..=b'9' if !self.invalid_numbers && is_invalid_number(rest) => {
@@ -512,10 +512,14 @@ fn decode(args: &Args<'_>) -> Result<MultiValue> {
         return Err(lua_error(lua, "JSON parser does not support UTF-16 or UTF-32"));
     }
     let options = with(lua, |state| state.json);
-    let mut reader = Reader { text, at: 0, begin: 0, invalid_numbers: options.decode_invalid == 1 };
+    let mut reader =
+        Reader { text, at: 0, token_start: 0, invalid_numbers: options.decode_invalid == 1 };
     let expected = |reader: &Reader<'_>, what: &str, got: &Token| {
-        let text =
-            format!("Expected {what} but found {} at character {}", got.name(), reader.begin + 1);
+        let text = format!(
+            "Expected {what} but found {} at character {}",
+            got.name(),
+            reader.token_start + 1
+        );
         lua_error(lua, text)
     };
     // Converts a key token to a Lua string and consumes the colon that follows.

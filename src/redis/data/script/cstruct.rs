@@ -18,7 +18,7 @@ struct Format<'a> {
     args: &'a Args<'a>,
     text: Vec<u8>,
     at: usize,
-    big: bool,
+    big_endian: bool,
     align: usize,
 }
 
@@ -34,7 +34,7 @@ impl<'a> Format<'a> {
     fn new(args: &'a Args<'a>) -> Result<Format<'a>> {
         let text = args.string(1)?;
         let text = text.as_bytes().iter().copied().take_while(|&b| b != 0).collect();
-        Ok(Format { args, text, at: 0, big: false, align: 1 })
+        Ok(Format { args, text, at: 0, big_endian: false, align: 1 })
     }
 
     /// redis: lua_struct.c getnum @7.0.15
@@ -81,11 +81,11 @@ impl<'a> Format<'a> {
     }
 
     /// Applies a byte order or alignment option. redis: lua_struct.c controloptions @7.0.15
-    fn control(&mut self, letter: u8) -> Result<()> {
+    fn apply_control_option(&mut self, letter: u8) -> Result<()> {
         match letter {
             b' ' => {}
-            b'>' => self.big = true,
-            b'<' => self.big = false,
+            b'>' => self.big_endian = true,
+            b'<' => self.big_endian = false,
             b'!' => {
                 let align = self.number(DEFAULT_ALIGN)?;
                 if !align.is_power_of_two() {
@@ -103,8 +103,8 @@ impl<'a> Format<'a> {
     }
 
     /// Converts between little-endian and the format string's current byte order.
-    fn ordered(&self, mut bytes: Vec<u8>) -> Vec<u8> {
-        if self.big {
+    fn in_byte_order(&self, mut bytes: Vec<u8>) -> Vec<u8> {
+        if self.big_endian {
             bytes.reverse();
         }
         bytes
@@ -131,13 +131,15 @@ fn pack(args: &Args<'_>) -> Result<MultiValue> {
                 let number = if number < 0.0 { to_i64(number) as u64 } else { number as u64 };
                 let mut bytes = number.to_le_bytes().to_vec();
                 bytes.resize(size, 0);
-                out.extend(format.ordered(bytes));
+                out.extend(format.in_byte_order(bytes));
             }
             b'x' => out.push(0),
-            b'f' => {
-                out.extend(format.ordered((args.number(argument())? as f32).to_le_bytes().to_vec()))
+            b'f' => out.extend(
+                format.in_byte_order((args.number(argument())? as f32).to_le_bytes().to_vec()),
+            ),
+            b'd' => {
+                out.extend(format.in_byte_order(args.number(argument())?.to_le_bytes().to_vec()))
             }
-            b'd' => out.extend(format.ordered(args.number(argument())?.to_le_bytes().to_vec())),
             b'c' | b's' => {
                 let text = args.string(argument())?;
                 let text = text.as_bytes();
@@ -150,7 +152,7 @@ fn pack(args: &Args<'_>) -> Result<MultiValue> {
                     out.push(0);
                 }
             }
-            other => format.control(other)?,
+            other => format.apply_control_option(other)?,
         }
     }
     args.results(args.new_string(out)?)
@@ -174,7 +176,7 @@ fn unpack(args: &Args<'_>) -> Result<MultiValue> {
             let bytes = at.checked_add(size).and_then(|end| data.get(at..end));
             bytes.ok_or_else(|| args.argument_error(2, SHORT))
         };
-        let part = format.ordered(bytes(size)?.to_vec());
+        let part = format.in_byte_order(bytes(size)?.to_vec());
         let low = |len: usize| part.iter().take(len).rev().fold(0, |n, b| n << 8 | u64::from(*b));
         match letter {
             b'b' | b'B' | b'h' | b'H' | b'l' | b'L' | b'T' | b'i' | b'I' => {
@@ -207,7 +209,7 @@ fn unpack(args: &Args<'_>) -> Result<MultiValue> {
                 values.push_back(args.new_string(&data[at..at + len])?);
                 size = len + 1;
             }
-            other => format.control(other)?,
+            other => format.apply_control_option(other)?,
         }
         at += size;
     }
@@ -225,7 +227,7 @@ fn size(args: &Args<'_>) -> Result<MultiValue> {
             b'c' if size == 0 => {
                 return Err(args.argument_error(1, "option 'c0' has no fixed size"));
             }
-            other if !other.is_ascii_alphanumeric() => format.control(other)?,
+            other if !other.is_ascii_alphanumeric() => format.apply_control_option(other)?,
             _ => {}
         }
         len = len.saturating_add(padding + size);

@@ -8,7 +8,7 @@ use mlua::{
 
 use super::arguments::{Args, LibraryFn, register, to_i64, type_name};
 use super::errors::{error_table, lua_error, raise, redis_error, to_value};
-use super::state::{self, State, spend};
+use super::state::{self, State, charge_instructions};
 use super::{Rand48, bit, cjson, cmsgpack, cstruct, sha1};
 use crate::base::Hex;
 use crate::redis::rules::Rules;
@@ -122,7 +122,7 @@ fn missing_global(lua: &Lua, (globals, name): (Table, Value)) -> Result<Value> {
 
 /// Implements the `caught` function described in `prelude.lua`. redis: luaRedisPcall @7.0.15
 fn caught(lua: &Lua, (message_only, error): (bool, Value)) -> Result<Value> {
-    spend(lua, 0)?;
+    charge_instructions(lua, 0)?;
     let error = to_value(lua, error)?;
     if message_only && let Value::Table(table) = &error {
         return Ok(lua.coerce_string(table.raw_get("err")?)?.map_or(error, Value::String));
@@ -161,9 +161,11 @@ pub fn to_string(lua: &Lua, value: &Value) -> Result<LuaString> {
         Value::Nil => lua.create_string("nil"),
         Value::Boolean(yes) => lua.create_string(if *yes { "true" } else { "false" }),
         Value::LightUserData(_) => lua.create_string("userdata: (nil)"),
-        Value::Table(_) | Value::Function(_) | Value::Thread(_) => {
-            lua.create_string(format!("{}: 0x{:x}", type_name(value), state::address(lua, value)?))
-        }
+        Value::Table(_) | Value::Function(_) | Value::Thread(_) => lua.create_string(format!(
+            "{}: 0x{:x}",
+            type_name(value),
+            state::fake_address(lua, value)?
+        )),
         _ => lua
             .coerce_string(value.clone())?
             .map_or_else(|| lua.create_string(type_name(value)), Ok),

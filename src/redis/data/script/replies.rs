@@ -3,7 +3,7 @@
 use mlua::{Lua, LuaString, Result, Table, Value};
 
 use super::errors::{error_table, is_counted};
-use super::{arguments::to_i64, state::spend};
+use super::{arguments::to_i64, state::charge_instructions};
 use crate::redis::data::keyspace::Score;
 use crate::resp;
 
@@ -70,7 +70,7 @@ pub fn from_reply(lua: &Lua, reply: &resp::Value, resp3: bool) -> Result<Value> 
 /// deviates: nesting is limited to 256 levels instead of a few thousand; a large number is returned
 /// as a string.
 pub fn to_reply(lua: &Lua, value: &Value, resp3: bool, depth: usize) -> Result<resp::Value> {
-    spend(lua, ELEMENT_COST)?;
+    charge_instructions(lua, ELEMENT_COST)?;
     if depth > MAX_DEPTH {
         return Ok(resp::Value::error("ERR reached lua stack limit"));
     }

@@ -78,7 +78,7 @@ impl Server {
         if let Some(why) = self.script_refusal(flags, request.read_only) {
             return resp::Value::error(why);
         }
-        let database = self.db.number();
+        let database = self.db.selected_number();
         let saved = self.client(caller.conn).map(|client| (client.db, client.protocol));
         let in_exec = std::mem::replace(&mut self.in_exec, true);
         self.scripts.running = true;
@@ -159,7 +159,7 @@ fn interpret(run: RunCtx<'_, '_>, request: &Request<'_>) -> mlua::Result<Outcome
                 failure_reply(&lua, request.sha1, &to_value(&lua, Value::Error(Box::new(error)))?)
             }
         };
-        let (random, time) = state::with(&lua, |state| (state.random, state.time()));
+        let (random, time) = state::with(&lua, |state| (state.random, state.elapsed()));
         Ok(Outcome { reply, counted, random, time })
     })?;
     let mut run = run.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);

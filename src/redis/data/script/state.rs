@@ -34,9 +34,9 @@ pub struct State {
     addresses: Table,
     last_address: usize,
     /// Number of instructions that the script has run.
-    done: u64,
+    instructions: u64,
     /// Maximum number of instructions.
-    limit: u64,
+    max_instructions: u64,
 }
 
 impl State {
@@ -58,17 +58,19 @@ impl State {
             read_only: Vec::new(),
             addresses,
             last_address: 0x7f00_0000_0000,
-            done: 0,
-            limit: limit_ms * INSTRUCTIONS_PER_MS,
+            instructions: 0,
+            max_instructions: limit_ms * INSTRUCTIONS_PER_MS,
         });
         lua.set_memory_limit(MAX_MEMORY)?;
         let hook = HookTriggers::new().every_nth_instruction(HOOK_INTERVAL as u32);
-        lua.set_global_hook(hook, |lua, _| spend(lua, HOOK_INTERVAL).map(|()| VmState::Continue))
+        lua.set_global_hook(hook, |lua, _| {
+            charge_instructions(lua, HOOK_INTERVAL).map(|()| VmState::Continue)
+        })
     }
 
     /// Returns the simulated time that the script took, in whole milliseconds.
-    pub fn time(&self) -> Dur {
-        Dur::ms(self.done.min(self.limit) / INSTRUCTIONS_PER_MS)
+    pub fn elapsed(&self) -> Dur {
+        Dur::ms(self.instructions.min(self.max_instructions) / INSTRUCTIONS_PER_MS)
     }
 }
 
@@ -78,16 +80,16 @@ pub fn with<T>(lua: &Lua, f: impl FnOnce(&mut State) -> T) -> T {
 }
 
 /// Charges `instructions` to the script's budget. Once the budget is exceeded, every call fails.
-pub fn spend(lua: &Lua, instructions: u64) -> Result<()> {
+pub fn charge_instructions(lua: &Lua, instructions: u64) -> Result<()> {
     let is_over = with(lua, |state| {
-        state.done += instructions;
-        state.done > state.limit
+        state.instructions += instructions;
+        state.instructions > state.max_instructions
     });
     if is_over { Err(redis_error(lua, KILLED, false)) } else { Ok(()) }
 }
 
 /// Returns the fake address that `tostring` shows for an object.
-pub fn address(lua: &Lua, object: &Value) -> Result<usize> {
+pub fn fake_address(lua: &Lua, object: &Value) -> Result<usize> {
     let addresses = with(lua, |state| state.addresses.clone());
     if let Some(known) = addresses.raw_get::<Option<usize>>(object)? {
         return Ok(known);

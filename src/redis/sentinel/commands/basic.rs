@@ -54,7 +54,7 @@ pub const CLIENT: &[Spec] = &[
 /// deviates: buffers are not modelled, so their sizes are zero.
 fn line(sentinel: &Sentinel, now: u64, conn: ConnId, client: &Client) -> String {
     let [sub, psub, _] = sentinel.pubsub.counts(conn);
-    let flags = if sentinel.pubsub.listens(conn) { "P" } else { "N" };
+    let flags = if sentinel.pubsub.is_subscribed(conn) { "P" } else { "N" };
     let resp = if client.protocol == Protocol::Resp3 { 3 } else { 2 };
     let here = Addr { ip: sentinel.ip, port: sentinel.conf.port };
     let id = client.id;
@@ -89,7 +89,8 @@ fn kill(sentinel: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -
         match what.as_str() {
             "skipme" => skip_me = !value.eq_ignore_ascii_case("no"),
             "user"
-                if value != DEFAULT && sentinel.access.users.named(value.as_bytes()).is_none() =>
+                if value != DEFAULT
+                    && sentinel.access.users.shared_name(value.as_bytes()).is_none() =>
             {
                 return refuse(format!("No such user '{value}'"));
             }
@@ -128,7 +129,7 @@ fn matches(
     what: &str,
     value: &str,
 ) -> Option<bool> {
-    let listens = sentinel.pubsub.listens(conn);
+    let listens = sentinel.pubsub.is_subscribed(conn);
     match what {
         "id" => Some(client.id.to_string() == value),
         "addr" => Some(client.peer.bracketed() == value),
@@ -204,7 +205,7 @@ pub fn ping(sentinel: &mut Sentinel, _: &mut Cx<'_>, conn: ConnId, words: &Words
     let is_resp2 =
         sentinel.clients.get(&conn).is_some_and(|client| client.protocol == Protocol::Resp2);
     match words.len() {
-        1 | 2 => Some(pong(is_resp2 && sentinel.pubsub.listens(conn), words.get(1))),
+        1 | 2 => Some(pong(is_resp2 && sentinel.pubsub.is_subscribed(conn), words.get(1))),
         _ => wrong_arity("ping"),
     }
 }
@@ -222,7 +223,7 @@ fn log_in(sentinel: &mut Sentinel, conn: ConnId, words: &Words) -> Reply {
     {
         client.authenticated = true;
         client.user = match words {
-            [name, _, ..] => sentinel.access.users.named(name),
+            [name, _, ..] => sentinel.access.users.shared_name(name),
             _ => None,
         };
     }

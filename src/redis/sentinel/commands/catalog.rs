@@ -83,7 +83,7 @@ fn entry(container: Option<&Spec>, spec: &Spec) -> Entry {
     );
     // The server catalog already describes the commands that sentinels share with servers.
     let subs = spec.subs.iter().map(|sub| entry(Some(spec), sub)).collect();
-    match catalog::CATALOG.named(name.as_bytes(), Release::default()) {
+    match catalog::CATALOG.find_by_full_name(name.as_bytes(), Release::default()) {
         Some(same) => Entry { arity: spec.arity, subs, ..same },
         None => {
             let props = command_flags(&name);

@@ -59,8 +59,8 @@ fn section(sentinel: &Sentinel, cx: &Cx<'_>, name: &str, out: &mut InfoText) {
         "stats" => {
             out.put("total_connections_received", sentinel.connections);
             out.put("total_commands_processed", sentinel.commands);
-            out.put("pubsub_channels", sentinel.pubsub.total(Table::Channels));
-            out.put("pubsub_patterns", sentinel.pubsub.total(Table::Patterns));
+            out.put("pubsub_channels", sentinel.pubsub.subscribed_name_count(Table::Channels));
+            out.put("pubsub_patterns", sentinel.pubsub.subscribed_name_count(Table::Patterns));
         }
         "cpu" => {
             for of in [

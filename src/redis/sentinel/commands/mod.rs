@@ -158,7 +158,7 @@ impl Sentinel {
         if !coordinated && !arity_ok(spec.arity, words.len()) {
             return wrong_arity(&full_name);
         }
-        let subscribed = self.pubsub.listens(conn);
+        let subscribed = self.pubsub.is_subscribed(conn);
         let client = self.clients.get_mut(&conn)?;
         client.last_io = cx.now.unix();
         if !client.authenticated
@@ -172,7 +172,7 @@ impl Sentinel {
             };
         }
         let user = client.user.as_deref().unwrap_or(DEFAULT);
-        if self.access.users.limited
+        if self.access.users.has_restricted_user
             && !matches!(spec.name, "auth" | "hello" | "quit" | "reset")
             && let Some(denial) = self.access.users.denial(user, &full_name, words, &[])
         {

@@ -41,7 +41,7 @@ pub fn reset(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) 
     }
     select(server, cx, caller, &[Bytes::from(b"SELECT"), Bytes::from(b"0")].into());
     server.discard_transaction(caller.conn);
-    server.sessions.pubsub.client_gone(caller.conn);
+    server.sessions.pubsub.remove_client(caller.conn);
     server.sessions.tracking.forget(caller.conn);
     server.sessions.monitors.retain(|&conn| conn != caller.conn);
     server.sessions.mutes.retain(|(conn, _)| *conn != caller.conn);

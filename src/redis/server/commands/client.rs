@@ -185,7 +185,7 @@ enum ClientType {
 fn type_of(server: &Server, conn: ConnId) -> ClientType {
     if is_replica(server, conn) {
         ClientType::Replica
-    } else if server.sessions.pubsub.listens(conn) {
+    } else if server.sessions.pubsub.is_subscribed(conn) {
         ClientType::Pubsub
     } else {
         ClientType::Normal
@@ -219,7 +219,7 @@ fn line(server: &Server, cx: &Cx<'_>, conn: ConnId, client: &Client) -> String {
     let marks = [
         (server.sessions.monitors.contains(&conn), 'O'),
         (is_replica(server, conn), 'S'),
-        (server.sessions.pubsub.listens(conn), 'P'),
+        (server.sessions.pubsub.is_subscribed(conn), 'P'),
         (client.multi.is_some(), 'x'),
         (client.blocked, 'b'),
         (tracked.is_some(), 't'),
@@ -285,7 +285,7 @@ fn log_in(server: &mut Server, caller: Caller, words: &[Bytes]) -> Option<Value>
     {
         client.authenticated = true;
         client.user = match words {
-            [name, _, ..] => server.sessions.access.users.named(name),
+            [name, _, ..] => server.sessions.access.users.shared_name(name),
             _ => None,
         };
     }
@@ -304,7 +304,7 @@ pub fn hello(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
     }
     let role = if server.repl.is_replica() { "replica" } else { "master" };
     let mode = if server.cluster_enabled { "cluster" } else { "standalone" };
-    let open = server.sessions.access.users.is_open(&server.conf);
+    let open = server.sessions.access.users.needs_no_password(&server.conf);
     let client = server.client_mut(caller.conn)?;
     if !client.authenticated && !open {
         return Some(Value::error(HELLO_NOAUTH));

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::base::Dur;
 use crate::redis::data::commands::keys::idle_time;
-use crate::redis::data::keyspace::rdb::{Output, digest, digest_of_all};
+use crate::redis::data::keyspace::rdb::{Output, dataset_digest, digest};
 use crate::redis::{Effect, bus::packet::Kind, data::keyspace::Object};
 
 /// The longest that DEBUG SLEEP can block: one year.
@@ -24,7 +24,7 @@ const UNSUPPORTED: &str = "aof-flush-sleep assert change-repl-id client-eviction
 pub fn debug(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     match (args[1].to_ascii_lowercase().as_slice(), &args[2..]) {
         (b"sleep", [seconds]) => sleep(cx, seconds),
-        (b"digest", []) => return Some(Value::status(digest_of_all(&server.db))),
+        (b"digest", []) => return Some(Value::status(dataset_digest(&server.db))),
         (b"digest-value", keys) => {
             return Some(Value::Array(
                 keys.iter().map(|key| Value::status(digest(server.db.get(key)))).collect(),

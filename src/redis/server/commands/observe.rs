@@ -172,7 +172,8 @@ impl Server {
         let seconds = cx.now.0 / 1_000_000;
         let us = cx.now.0 % 1_000_000;
         let peer = if self.scripts.running { "lua".to_string() } else { self.peer_of(by) };
-        let line = format!("{seconds}.{us:06} [{} {peer}] {}", self.db.number(), words.join(" "));
+        let line =
+            format!("{seconds}.{us:06} [{} {peer}] {}", self.db.selected_number(), words.join(" "));
         for &conn in &self.sessions.monitors {
             let line = Value::status(line.clone());
             if conn == by {

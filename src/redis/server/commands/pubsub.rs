@@ -14,7 +14,7 @@ pub const SUBS: &[Spec] = &[
         "Return the currently active channels matching a <pattern> (default: '*').",
         "pubsub 2.8.0 O(N) | [pattern]"),
     sub("numpat", 2, flags!(ANYTIME | PUBSUB),
-        |server, _, _, _| Some(Value::Int(server.sessions.pubsub.total(Table::Patterns) as i64)),
+        |server, _, _, _| Some(Value::Int(server.sessions.pubsub.subscribed_name_count(Table::Patterns) as i64)),
         "NUMPAT",
         "Return number of subscriptions to patterns.",
         "pubsub 2.8.0 O(1)"),
@@ -81,7 +81,7 @@ fn names(server: &Server, which: Table, args: &Command) -> Reply {
 /// PUBSUB NUMSUB [channel...], PUBSUB SHARDNUMSUB [shardchannel...]
 fn audiences(server: &Server, which: Table, args: &Command) -> Reply {
     let one = |name: &Bytes| {
-        [Value::bulk(name), Value::Int(server.sessions.pubsub.audience(which, name) as i64)]
+        [Value::bulk(name), Value::Int(server.sessions.pubsub.subscriber_count(which, name) as i64)]
     };
     Some(Value::Array(args[2..].iter().flat_map(one).collect()))
 }

@@ -124,7 +124,7 @@ impl Aof {
 
     /// Records that the file matches the current dataset.
     pub(super) fn mark_written(&mut self, db: &mut Databases) {
-        self.written = StoredData::AsOf(db.remember());
+        self.written = StoredData::AsOf(db.mark_moment());
     }
 
     /// Records that the kernel has written the whole file to disk.
@@ -151,15 +151,15 @@ impl Aof {
     /// Trims journal entries that the AOF no longer needs. If the journal has grown too long,
     /// replaces it with snapshots of the dataset.
     fn release(&mut self, db: &mut Databases) {
-        if db.remembered() > db.total().0.max(MAX_JOURNAL) {
-            let now = Some(db.remember());
+        if db.journal_len() > db.keys_and_bytes().0.max(MAX_JOURNAL) {
+            let now = Some(db.mark_moment());
             for held in self.held().filter(|held| held.then() != now) {
                 held.settle(db);
             }
         }
         match self.held().filter_map(|held| held.then()).min() {
-            Some(first) => db.forget_before(first),
-            None if db.remembers() => db.forget(),
+            Some(first) => db.trim_journal(first),
+            None if db.has_journal() => db.stop_journal(),
             None => {}
         }
     }
@@ -188,7 +188,7 @@ impl Server {
     /// deviates: with `repl.offset-from-aof`, the offsets are not stored in the manifests that
     /// `slotscope serve` writes. Writes before the first replica connects don't advance the offset.
     pub(super) fn open_aof(&mut self, cx: &mut Cx<'_>, found: Option<&AofImage>) {
-        let (keys, bytes) = self.db.total();
+        let (keys, bytes) = self.db.keys_and_bytes();
         let base = if keys == 0 { EMPTY_BASE } else { bytes };
         let aof = &mut self.persist.aof;
         aof.on = true;
@@ -314,7 +314,7 @@ impl Server {
                 _ => {}
             }
         }
-        if !everysec || self.db.remembered() > MAX_JOURNAL {
+        if !everysec || self.db.journal_len() > MAX_JOURNAL {
             aof.release(&mut self.db);
         }
         if !aof.dirty {
@@ -391,7 +391,7 @@ impl Server {
             }
         }
         let since = aof.bytes.saturating_sub(child.aof_bytes);
-        aof.base_bytes = if child.data.total().0 == 0 { EMPTY_BASE } else { child.bytes };
+        aof.base_bytes = if child.data.keys_and_bytes().0 == 0 { EMPTY_BASE } else { child.bytes };
         aof.bytes = aof.base_bytes + since;
         aof.base_size = aof.bytes;
         aof.sequence += 1;
@@ -437,7 +437,7 @@ impl Server {
     pub(super) fn stop_aof(&mut self, cx: &mut Cx<'_>) {
         let aof = &mut self.persist.aof;
         aof.on = false;
-        if self.db.remembers() {
+        if self.db.has_journal() {
             for held in aof.held() {
                 held.settle(&self.db);
             }

@@ -42,7 +42,7 @@ impl Loading {
             return;
         }
         let Some(data) = &self.data else { return };
-        let keys = data.total().0;
+        let keys = data.keys_and_bytes().0;
         let time = self.time.saturating_sub(key_delay(self.delay, keys)) + key_delay(delay, keys);
         let left = u128::from(self.left.0) * u128::from(time.0) / u128::from(self.time.0.max(1));
         self.time = time;
@@ -94,7 +94,7 @@ impl Server {
                 self.repl.backlog = Some(Backlog::new(offset));
             }
         }
-        self.begin_loading(cx, rdb.data.clone(), rdb.data.total().1, LoadSource::Rdb);
+        self.begin_loading(cx, rdb.data.clone(), rdb.data.keys_and_bytes().1, LoadSource::Rdb);
     }
 
     fn begin_loading(
@@ -105,7 +105,7 @@ impl Server {
         from: LoadSource,
     ) {
         let since = cx.now.unix();
-        let time = cx.machine.load(data.total().0, bytes);
+        let time = cx.machine.load(data.keys_and_bytes().0, bytes);
         let data = Some(data);
         let mut loading =
             Loading { since, bytes, time, left: time, delay: 0, data, swap: false, from };
@@ -149,9 +149,9 @@ impl Server {
         let Some(loading) = self.persist.loading.take() else { return };
         let Some(data) = loading.data else { return };
         self.loading = false;
-        let keys = data.total().0;
+        let keys = data.keys_and_bytes().0;
         self.keys_loaded = keys;
-        let moves = !self.slot_migrations.is_idle() || !data.arrivals.is_empty();
+        let moves = !self.slot_migrations.is_idle() || !data.imports.is_empty();
         self.all_replaced(Some(&data), cx.now.ms());
         if loading.from == LoadSource::Master {
             self.stop_aof(cx);
@@ -183,10 +183,10 @@ impl Server {
     /// Starts serving clients after the dataset has been loaded.
     fn serve(&mut self, cx: &mut Cx<'_>) {
         // redis: server.c main @7.0.15
-        let most = if cx.rules.texts.cluster_databases { self.databases() } else { 1 };
+        let most = if cx.rules.texts.cluster_databases { self.database_count() } else { 1 };
         if self.is_master()
             && self.cluster_enabled
-            && self.db.each().any(|(number, _)| number >= most)
+            && self.db.non_empty().any(|(number, _)| number >= most)
         {
             cx.emit(Fact::KeysOutsideDb0);
             cx.out.push(Effect::Exit(1));
@@ -227,7 +227,7 @@ impl Server {
     /// Loads the dataset from a full synchronisation once all of it has arrived. redis:
     /// readSyncBulkPayload @7.0.15
     pub(crate) fn load_from_master(&mut self, cx: &mut Cx<'_>, data: Arc<Databases>, parsed: bool) {
-        let (_, bytes) = data.total();
+        let (_, bytes) = data.keys_and_bytes();
         if parsed {
             // The data was parsed as it arrived, so the only remaining time is `key-load-delay`.
             if let Some(loading) = &mut self.persist.loading {
@@ -278,7 +278,7 @@ impl Server {
     fn flush_old(&mut self, cx: &mut Cx<'_>) {
         cx.emit(Fact::SyncFlushing);
         if !self.conf.replica_lazy_flush {
-            cx.busy(cx.machine.flush(self.db.total().0));
+            cx.busy(cx.machine.flush(self.db.keys_and_bytes().0));
         }
     }
 }

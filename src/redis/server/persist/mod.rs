@@ -80,7 +80,7 @@ impl Persist {
 impl Server {
     /// Forks a child process. redis: redisFork @7.0.15
     pub(super) fn fork(&mut self, cx: &mut Cx<'_>, job: Job) {
-        let (keys, bytes) = self.db.total();
+        let (keys, bytes) = self.db.keys_and_bytes();
         let stall = cx.machine.fork(bytes);
         cx.busy(stall);
         self.persist.last_fork = stall;
@@ -140,7 +140,7 @@ impl Server {
         let len = part_len(total).min(total - child.sent);
         child.sent += len + u64::from(total == 0);
         let last = child.sent >= total;
-        let keys = child.data.total().0;
+        let keys = child.data.keys_and_bytes().0;
         let file = last.then(|| file_of(child));
         self.repl.relay(cx, len.max(1), file);
         // Send the next chunk once the child has produced it and the slowest replica has read this

@@ -56,7 +56,7 @@ impl Server {
     /// Saves synchronously. Returns false on failure. redis: rdbSave @7.0.15
     pub fn save(&mut self, cx: &mut Cx<'_>) -> bool {
         self.stats.rdb_saves += 1;
-        let (keys, bytes) = self.db.total();
+        let (keys, bytes) = self.db.keys_and_bytes();
         let time = cx.machine.dump(keys, bytes, true);
         cx.busy(time);
         if cx.disk_full || cx.refused.dump {

@@ -41,7 +41,7 @@ impl Server {
     /// deviates: a list that replaces a string also wakes clients.
     pub(crate) fn signal(&mut self, key: &[u8]) {
         if self.db.get(key).is_some_and(|object| matches!(object.kind(), Kind::List | Kind::ZSet)) {
-            self.sessions.key_waits.signal(self.db.number(), key);
+            self.sessions.key_waits.signal(self.db.selected_number(), key);
         }
     }
 
@@ -259,7 +259,7 @@ impl Server {
     pub(crate) fn forget_client(&mut self, conn: ConnId) {
         self.unwatch(conn);
         self.sessions.clients.remove(&conn);
-        self.sessions.pubsub.client_gone(conn);
+        self.sessions.pubsub.remove_client(conn);
         self.sessions.tracking.forget(conn);
         self.sessions.monitors.retain(|&c| c != conn);
         self.sessions.mutes.retain(|(c, _)| *c != conn);

@@ -119,7 +119,7 @@ impl Server {
 
     /// redis: watchForKey @7.0.15
     pub(crate) fn watch(&mut self, conn: ConnId, key: &[u8], now_ms: u64) {
-        let db = self.db.number();
+        let db = self.db.selected_number();
         let expired = self.has_expired(key, now_ms);
         let Some(client) = self.client_mut(conn) else { return };
         if client.watched.iter().any(|watch| watch.db == db && watch.key == key) {
@@ -169,7 +169,7 @@ impl Server {
     }
 
     fn tell_watchers(&mut self, key: &[u8]) {
-        let db = self.db.number();
+        let db = self.db.selected_number();
         let Some(watchers) = self.sessions.watchers.get(&(db, Bytes::from(key))).cloned() else {
             return;
         };
@@ -208,7 +208,7 @@ impl Server {
     ///
     /// redis: touchAllWatchedKeysInDb @7.0.15
     pub(crate) fn all_touched(&mut self, new: Option<&Keyspace>, now_ms: u64) {
-        let number = self.db.number();
+        let number = self.db.selected_number();
         for ((_, key), conns) in
             self.sessions.watchers.clone().into_iter().filter(|((db, _), _)| *db == number)
         {
@@ -243,7 +243,7 @@ impl Server {
         if !self.sessions.tracking.is_idle() {
             self.sessions.tracking.note(None);
         }
-        let here = self.db.number();
+        let here = self.db.selected_number();
         let mut numbers: Vec<u32> = self.sessions.watchers.iter().map(|((db, _), _)| *db).collect();
         numbers.dedup();
         for number in numbers {

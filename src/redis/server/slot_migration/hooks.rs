@@ -96,7 +96,7 @@ impl Server {
             let owner = bus.owners.get(*slot);
             owner.is_some_and(|owner| owner != me) && !bus.importing_from.contains_key(slot)
         };
-        let arriving = self.db.arriving();
+        let arriving = self.db.importing_slots();
         let slots =
             self.db.used_slots().filter(|slot| is_foreign(slot) && !arriving.contains(*slot));
         for slot in slots.collect::<Vec<u16>>() {

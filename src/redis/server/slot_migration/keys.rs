@@ -16,7 +16,7 @@ const ITEMS_PER_COMMAND: usize = 64;
 pub(super) fn rewrite_commands(db: &Databases, slots: &SlotSet) -> (u64, Vec<(u32, Command)>) {
     let mut keys = 0;
     let mut all = Vec::new();
-    for (number, db) in db.each() {
+    for (number, db) in db.non_empty() {
         let mut out = Vec::new();
         for key in slots.iter().flat_map(|slot| db.keys_in_slot(slot)) {
             let Some(object) = db.get(key) else { continue };

@@ -201,9 +201,9 @@ impl Server {
     /// deviates: replicates the deletion of each key, not of whole slots.
     pub(super) fn delete_slot_keys(&mut self, slot: u16, lazily: bool) -> u32 {
         let command: &[u8] = if lazily { b"UNLINK" } else { b"DEL" };
-        let here = self.db.number();
+        let here = self.db.selected_number();
         let mut count = 0;
-        for number in self.db.each().map(|(number, _)| number).collect::<Vec<u32>>() {
+        for number in self.db.non_empty().map(|(number, _)| number).collect::<Vec<u32>>() {
             self.db.select(number);
             let keys: Vec<Bytes> = self.db.keys_in_slot(slot).into_iter().cloned().collect();
             for key in &keys {
@@ -223,7 +223,7 @@ impl Server {
     /// Returns whether commands such as CLUSTER COUNTKEYSINSLOT ignore the slot's keys because it
     /// is being imported (Redis only).
     pub(super) fn hides_slot(&self, cx: &Cx<'_>, slot: u16) -> bool {
-        !cx.release().valkey && self.db.arriving().contains(slot)
+        !cx.release().valkey && self.db.importing_slots().contains(slot)
     }
 
     /// Returns the number of keys that clients can see in a database, and how many of them have an
@@ -231,7 +231,7 @@ impl Server {
     pub(crate) fn visible_keys(&self, db: &Keyspace) -> (u64, u64) {
         let mut all = db.len();
         let mut expiring = db.expires_len();
-        for key in self.db.arriving().iter().flat_map(|slot| db.keys_in_slot(slot)) {
+        for key in self.db.importing_slots().iter().flat_map(|slot| db.keys_in_slot(slot)) {
             all -= 1;
             expiring -= u64::from(db.expire_at(key).is_some());
         }

@@ -7,13 +7,13 @@ use crate::base::{Address, Rng};
 use crate::redis::Cx;
 use crate::slot::{SLOTS, SlotSet};
 
-/// A layout under construction. Nodes are identified by their index in [`Tool::list`].
+/// A layout under construction. Nodes are identified by their index in [`Tool::cluster_nodes`].
 struct Layout {
     ips: Vec<Address>,
     /// The master that each node has been assigned to, if any.
     master: Vec<Option<usize>>,
     /// Nodes that will become replicas but have not been assigned a master yet.
-    left: VecDeque<usize>,
+    unassigned: VecDeque<usize>,
 }
 
 /// A node's place in the layout. The order of the fields is the sort order.
@@ -30,7 +30,7 @@ struct Member {
 ///
 /// redis: redis-cli.c clusterManagerCommandCreate @7.0.15
 pub(super) fn allocate(tool: &mut Tool, cx: &mut Cx<'_>) -> bool {
-    let n = tool.list.len();
+    let n = tool.cluster_nodes.len();
     let replicas = tool.options.replicas as usize;
     let masters = n / (replicas + 1);
     if masters < 3 {
@@ -41,31 +41,31 @@ pub(super) fn allocate(tool: &mut Tool, cx: &mut Cx<'_>) -> bool {
         return false;
     }
     say!(tool, cx, ">>> Performing hash slots allocation on {n} nodes...");
-    let ips = tool.list.iter().map(|&node| tool.nodes[node].addr.ip).collect();
-    let mut layout = Layout { ips, master: vec![None; n], left: VecDeque::new() };
+    let ips = tool.cluster_nodes.iter().map(|&node| tool.nodes[node].addr.ip).collect();
+    let mut layout = Layout { ips, master: vec![None; n], unassigned: VecDeque::new() };
     let order = if tool.options.masters_first { (0..n).collect() } else { layout.interleave() };
     for (i, &m) in order[..masters].iter().enumerate() {
         let (first, last) = master_range(i as u32, masters as u32);
-        let node = &mut tool.nodes[tool.list[m]];
+        let node = &mut tool.nodes[tool.cluster_nodes[m]];
         node.slots = SlotSet::from_range(first..=last);
         node.slots_count = last - first + 1;
         node.dirty = true;
         say!(tool, cx, "Master[{i}] -> Slots {first} - {last}");
     }
-    layout.left = order[masters..].iter().copied().collect();
-    if !layout.left.is_empty() {
-        layout.left.rotate_left(1);
+    layout.unassigned = order[masters..].iter().copied().collect();
+    if !layout.unassigned.is_empty() {
+        layout.unassigned.rotate_left(1);
     }
-    layout.follow(tool, cx, &order[..masters], replicas);
-    if !layout.left.is_empty() {
+    layout.assign_replicas(tool, cx, &order[..masters], replicas);
+    if !layout.unassigned.is_empty() {
         tool.println(cx, "Adding extra replicas...");
-        layout.follow(tool, cx, &order[..masters], 1);
+        layout.assign_replicas(tool, cx, &order[..masters], 1);
     }
-    layout.spread(tool, cx, &order[..masters]);
+    layout.optimize_anti_affinity(tool, cx, &order[..masters]);
     for (i, master) in layout.master.iter().enumerate() {
         if let Some(m) = master {
-            let id = tool.nodes[tool.list[*m]].id.clone();
-            let node = &mut tool.nodes[tool.list[i]];
+            let id = tool.nodes[tool.cluster_nodes[*m]].id.clone();
+            let node = &mut tool.nodes[tool.cluster_nodes[i]];
             node.replicate = Some(id);
             node.dirty = true;
         }
@@ -94,18 +94,24 @@ impl Layout {
 
     /// Assigns `count` of the remaining nodes to each master as replicas, preferring nodes on other
     /// hosts.
-    fn follow(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, masters: &[usize], count: usize) {
+    fn assign_replicas(
+        &mut self,
+        tool: &mut Tool,
+        cx: &mut Cx<'_>,
+        masters: &[usize],
+        count: usize,
+    ) {
         for &m in masters {
             for _ in 0..count {
-                let elsewhere = self.left.iter().position(|&i| self.ips[i] != self.ips[m]);
-                let Some(i) = self.left.remove(elsewhere.unwrap_or(0)) else { break };
+                let elsewhere = self.unassigned.iter().position(|&i| self.ips[i] != self.ips[m]);
+                let Some(i) = self.unassigned.remove(elsewhere.unwrap_or(0)) else { break };
                 self.master[i] = Some(m);
                 say!(
                     tool,
                     cx,
                     "Adding replica {} to {}",
-                    tool.addr(tool.list[i]),
-                    tool.addr(tool.list[m])
+                    tool.addr(tool.cluster_nodes[i]),
+                    tool.addr(tool.cluster_nodes[m])
                 );
             }
         }
@@ -115,7 +121,7 @@ impl Layout {
     /// Also returns one offending replica from each group of nodes that share a shard and a host.
     ///
     /// redis: redis-cli.c clusterManagerGetAntiAffinityScore @7.0.15
-    fn score(
+    fn anti_affinity_score(
         &self,
         masters: &[usize],
         rank: &[usize],
@@ -155,13 +161,13 @@ impl Layout {
     ///
     /// deviates: tries at most 4,000 swaps, and only 10 per node if all nodes share a host.
     /// redis-cli tries 500 per node.
-    fn spread(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, masters: &[usize]) {
+    fn optimize_anti_affinity(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, masters: &[usize]) {
         let mut rank = vec![usize::MAX; self.ips.len()];
         for (shard, &master) in masters.iter().enumerate() {
             rank[master] = shard;
         }
         let mut members = Vec::new();
-        let (mut score, mut offenders) = self.score(masters, &rank, &mut members);
+        let (mut score, mut offenders) = self.anti_affinity_score(masters, &rank, &mut members);
         if score == 0 {
             return;
         }
@@ -183,7 +189,7 @@ impl Layout {
             let second = rng.below(replicas.len() as u32 - 1) as usize;
             let second = replicas[second + usize::from(replicas[second] >= first)];
             self.master.swap(first, second);
-            let (new_score, new_offenders) = self.score(masters, &rank, &mut members);
+            let (new_score, new_offenders) = self.anti_affinity_score(masters, &rank, &mut members);
             if new_score > score {
                 self.master.swap(first, second);
             } else {

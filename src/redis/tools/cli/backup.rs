@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::node::{Node, ranges};
+use super::node::{Node, format_slot_ranges};
 use super::step::{Event, Flow};
 use super::tool::Tool;
 
@@ -15,45 +15,45 @@ use crate::redis::{Cx, DiskWrite, Effect, File};
 #[derive(Clone, Debug)]
 pub(super) struct Backup {
     dir: String,
-    /// Index in [`Tool::list`] of the master that is sending its data.
-    at: Option<usize>,
+    /// Index in [`Tool::cluster_nodes`] of the master that is sending its data.
+    current_master: Option<usize>,
     /// Number of errors found by the cluster check.
     errors: usize,
     /// The JSON for each node processed so far.
     nodes: Vec<String>,
-    begun: bool,
+    is_receiving: bool,
 }
 
 impl Backup {
     pub fn new(dir: String) -> Backup {
-        Backup { dir, at: None, errors: 0, nodes: Vec::new(), begun: false }
+        Backup { dir, current_master: None, errors: 0, nodes: Vec::new(), is_receiving: false }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
-        if let Some(i) = self.at {
-            return self.hear(tool, cx, i, event);
+        if let Some(i) = self.current_master {
+            return self.receive_dump(tool, cx, i, event);
         }
         self.errors = if tool.ok { 0 } else { tool.errors.len() };
-        self.next(tool, cx, 0)
+        self.request_next_dump(tool, cx, 0)
     }
 
     /// Appends the JSON for each node up to the next master, then requests that master's dump.
-    fn next(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, from: usize) -> Flow {
-        for i in from..tool.list.len() {
-            let node = tool.list[i];
-            self.nodes.push(json(&tool.nodes[node], self.errors));
+    fn request_next_dump(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, from: usize) -> Flow {
+        for i in from..tool.cluster_nodes.len() {
+            let node = tool.cluster_nodes[i];
+            self.nodes.push(node_json(&tool.nodes[node], self.errors));
             if tool.nodes[node].replicate.is_none() {
                 say!(tool, cx, ">>> Node {addr} -> Saving RDB...", addr = tool.addr(node));
-                self.at = Some(i);
-                self.begun = false;
+                self.current_master = Some(i);
+                self.is_receiving = false;
                 return Flow::ask(node, "SYNC");
             }
         }
         self.finish(tool, cx)
     }
 
-    fn hear(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize, event: Event) -> Flow {
-        let node = tool.list[i];
+    fn receive_dump(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize, event: Event) -> Flow {
+        let node = tool.cluster_nodes[i];
         let part = match event {
             Event::Bulk(part) => part,
             Event::Reply(value) => {
@@ -64,7 +64,11 @@ impl Backup {
                 let lost = "I/O Error reading RDB payload from socket";
                 tool.println(
                     cx,
-                    if self.begun { lost } else { "Error reading bulk length while SYNCing" },
+                    if self.is_receiving {
+                        lost
+                    } else {
+                        "Error reading bulk length while SYNCing"
+                    },
                 );
                 return Flow::Exit(1);
             }
@@ -72,8 +76,8 @@ impl Backup {
         let Node { addr, id, .. } = &tool.nodes[node];
         let name = format!("redis-node-{}-{}-{id}.rdb", addr.ip, addr.port);
         let name = in_dir(&self.dir, &name);
-        if !self.begun {
-            self.begun = true;
+        if !self.is_receiving {
+            self.is_receiving = true;
             say!(
                 tool,
                 cx,
@@ -86,7 +90,7 @@ impl Backup {
         tool.disconnect(cx, node);
         cx.persist(DiskWrite::File(name, File::Rdb(file.clone())));
         cx.out.push(Effect::FsyncNow);
-        self.next(tool, cx, i + 1)
+        self.request_next_dump(tool, cx, i + 1)
     }
 
     fn finish(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
@@ -109,9 +113,9 @@ fn in_dir(dir: &str, name: &str) -> String {
 }
 
 /// redis: redis-cli.c clusterManagerNodeGetJSON @7.0.15
-fn json(node: &Node, errors: usize) -> String {
+fn node_json(node: &Node, errors: usize) -> String {
     let replicate = node.replicate.as_ref().map_or("null".to_string(), |id| format!("\"{id}\""));
-    let slots = ranges(&node.slots).replace('-', ",");
+    let slots = format_slot_ranges(&node.slots).replace('-', ",");
     let mut text = format!(
         "  {{\n    \"name\": \"{}\",\n    \"host\": \"{}\",\n    \"port\": {},\n    \
          \"replicate\": {replicate},\n    \"slots\": [{slots}],\n    \"slots_count\": {},\n    \
@@ -150,14 +154,14 @@ mod tests {
         );
         let lines = parse_nodes(&line).expect("a line").nodes;
         let mut node = Node::new(Node::address_in(&lines[0]).expect("an address"));
-        node.learn(&lines[0]);
+        node.update_from(&lines[0]);
         let wanted = format!(
             "  {{\n    \"name\": \"{a}\",\n    \"host\": \"10.0.0.1\",\n    \"port\": 7000,\n    \
              \"replicate\": null,\n    \"slots\": [[0,5460],[5462]],\n    \"slots_count\": \
              5462,\n    \"flags\": \"master\",\n    \"current_epoch\": 3,\n    \
              \"cluster_errors\": 1,\n    \"migrating\": {{\"5462\": \"{b}\"}}\n  }}"
         );
-        assert_eq!(json(&node, 1), wanted);
+        assert_eq!(node_json(&node, 1), wanted);
         assert_eq!(in_dir("/backup", "x"), in_dir("/backup/", "x"));
     }
 }

@@ -28,7 +28,7 @@ impl Call {
                     Some(_) => !masters,
                     None => !replicas,
                 };
-                self.nodes = tool.list.iter().copied().filter(|&n| wanted(n)).collect();
+                self.nodes = tool.cluster_nodes.iter().copied().filter(|&n| wanted(n)).collect();
             }
             event => {
                 let addr = tool.addr(self.nodes[self.asked]);
@@ -48,7 +48,7 @@ impl Call {
 #[derive(Clone, Debug)]
 pub(super) struct SetTimeout {
     ms: u32,
-    at: Stage,
+    stage: Stage,
     ok: u32,
     errors: u32,
 }
@@ -62,7 +62,7 @@ enum Stage {
 
 impl SetTimeout {
     pub fn new(ms: u32) -> SetTimeout {
-        SetTimeout { ms, at: Stage::Begin, ok: 0, errors: 0 }
+        SetTimeout { ms, stage: Stage::Begin, ok: 0, errors: 0 }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
@@ -71,17 +71,17 @@ impl SetTimeout {
             Event::Lost => Some(String::new()),
             _ => None,
         };
-        match self.at {
+        match self.stage {
             Stage::Begin => {
                 tool.println(cx, ">>> Reconfiguring node timeout in every cluster node...");
                 self.next(tool, cx, 0)
             }
             Stage::Set(i) if error.is_none() => {
-                self.at = Stage::Rewrite(i);
-                Flow::ask(tool.list[i], "CONFIG REWRITE")
+                self.stage = Stage::Rewrite(i);
+                Flow::ask(tool.cluster_nodes[i], "CONFIG REWRITE")
             }
             Stage::Set(i) | Stage::Rewrite(i) => {
-                let addr = tool.addr(tool.list[i]);
+                let addr = tool.addr(tool.cluster_nodes[i]);
                 if let Some(error) = error {
                     say!(tool, cx, "ERR setting node-timeout for {addr}: {error}");
                     self.errors += 1;
@@ -95,11 +95,11 @@ impl SetTimeout {
     }
 
     fn next(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
-        let Some(&node) = tool.list.get(i) else {
+        let Some(&node) = tool.cluster_nodes.get(i) else {
             say!(tool, cx, ">>> New node timeout set. {} OK, {} ERR.", self.ok, self.errors);
             return Flow::Done;
         };
-        self.at = Stage::Set(i);
+        self.stage = Stage::Set(i);
         Flow::ask(node, format!("CONFIG SET cluster-node-timeout {}", self.ms))
     }
 }

@@ -14,7 +14,7 @@ use crate::slot::{SLOTS, SlotSet};
 /// redis: redis-cli.c clusterManagerCommandInfo, clusterManagerShowClusterInfo @7.0.15
 #[derive(Clone, Debug, Default)]
 pub(super) struct ShowInfo {
-    at: usize,
+    asked: usize,
     masters: Vec<usize>,
     keys: u32,
 }
@@ -24,15 +24,15 @@ impl ShowInfo {
         match event {
             Event::Go => self.masters = tool.masters(),
             event => {
-                let node = self.masters[self.at];
-                let Some(keys) = tool.checked(cx, node, event).and_then(|v| v.as_int()) else {
+                let node = self.masters[self.asked];
+                let Some(keys) = tool.check_reply(cx, node, event).and_then(|v| v.as_int()) else {
                     return Flow::Done;
                 };
                 let master = &tool.nodes[node];
                 let is_replica = |&&i: &&usize| {
                     tool.nodes[i].slave && tool.nodes[i].replicate.as_ref() == Some(&master.id)
                 };
-                let replicas = tool.list.iter().filter(is_replica).count();
+                let replicas = tool.cluster_nodes.iter().filter(is_replica).count();
                 let id = master.id.get(..8).unwrap_or("");
                 let addr = master.addr;
                 let slots = master.slots_count;
@@ -42,10 +42,10 @@ impl ShowInfo {
                     "{addr} ({id}...) -> {keys} keys | {slots} slots | {replicas} slaves."
                 );
                 self.keys += keys as u32;
-                self.at += 1;
+                self.asked += 1;
             }
         }
-        if let Some(&node) = self.masters.get(self.at) {
+        if let Some(&node) = self.masters.get(self.asked) {
             return Flow::ask(node, "DBSIZE");
         }
         say!(tool, cx, "[OK] {} keys in {} masters.", self.keys, self.masters.len());
@@ -69,8 +69,8 @@ impl ShowInfo {
 pub(super) struct Check {
     quiet: bool,
     /// Whether a failed check makes the subcommand fail.
-    decides: bool,
-    at: Stage,
+    sets_exit_code: bool,
+    stage: Stage,
     result: bool,
     open: Vec<u16>,
     owners: Vec<usize>,
@@ -99,25 +99,25 @@ impl Check {
 
     /// Creates the check for the `check` and `fix` subcommands, where a failed check makes the
     /// subcommand fail.
-    pub fn decisive() -> Check {
-        Check { decides: true, ..Check::new(false) }
+    pub fn standalone() -> Check {
+        Check { sets_exit_code: true, ..Check::new(false) }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         let failed = matches!(event, Event::Failed);
-        match self.at {
+        match self.stage {
             Stage::Begin if failed => Flow::Fail,
             Stage::Begin => {
                 say!(
                     tool,
                     cx,
                     ">>> Performing Cluster Check (using node {})",
-                    tool.addr(tool.list[0])
+                    tool.addr(tool.cluster_nodes[0])
                 );
                 if !self.quiet {
                     tool.show_nodes(cx);
                 }
-                self.at = Stage::Agree;
+                self.stage = Stage::Agree;
                 Flow::Call(vec![Consistent::default().into()])
             }
             Stage::Agree => {
@@ -127,26 +127,26 @@ impl Check {
                     tool.on_error(cx, "[ERR] Nodes don't agree about configuration!".into());
                     self.result = false;
                 }
-                self.open_slots(tool, cx)
+                self.check_open_slots(tool, cx)
             }
             Stage::FixOpen(i) => {
                 self.result = !failed;
                 match self.open.get(i) {
                     Some(&slot) if !failed => {
-                        self.at = Stage::FixOpen(i + 1);
+                        self.stage = Stage::FixOpen(i + 1);
                         Flow::Call(vec![FixOpen::slot(slot).into()])
                     }
-                    _ => self.coverage(tool, cx),
+                    _ => self.check_coverage(tool, cx),
                 }
             }
             Stage::Coverage => {
                 self.result |= tool.ok && !failed;
-                self.owners(tool, cx)
+                self.check_owners(tool, cx)
             }
             Stage::Owners => {
                 let node = tool.masters()[self.asked];
                 if tool
-                    .checked(cx, node, event)
+                    .check_reply(cx, node, event)
                     .and_then(|v| v.as_int())
                     .is_some_and(|keys| keys > 0)
                 {
@@ -159,18 +159,22 @@ impl Check {
                 self.result = !failed && tool.ok;
                 if !self.result {
                     say!(tool, cx, "Failed to fix multiple owners for slot {}", self.slot);
-                    return self.end(tool, cx);
+                    return self.finish_owner_check(tool, cx);
                 }
                 self.shared_slots -= 1;
-                if self.next_slot() { self.next_owner(tool, cx) } else { self.end(tool, cx) }
+                if self.next_slot() {
+                    self.next_owner(tool, cx)
+                } else {
+                    self.finish_owner_check(tool, cx)
+                }
             }
         }
     }
 
-    fn open_slots(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn check_open_slots(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         tool.println(cx, ">>> Check for open slots...");
         let mut open = SlotSet::EMPTY;
-        for node in tool.list.clone() {
+        for node in tool.cluster_nodes.clone() {
             let lists = [
                 ("migrating", tool.nodes[node].migrating.clone()),
                 ("importing", tool.nodes[node].importing.clone()),
@@ -194,39 +198,39 @@ impl Check {
             let slots: Vec<String> = self.open.iter().map(u16::to_string).collect();
             say!(tool, cx, "[WARNING] The following slots are open: {}.", slots.join(","));
             if tool.fixing {
-                self.at = Stage::FixOpen(1);
+                self.stage = Stage::FixOpen(1);
                 return Flow::Call(vec![FixOpen::slot(self.open[0]).into()]);
             }
         }
-        self.coverage(tool, cx)
+        self.check_coverage(tool, cx)
     }
 
     /// redis: redis-cli.c clusterManagerGetCoveredSlots @7.0.15
-    fn coverage(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn check_coverage(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         tool.println(cx, ">>> Check slots coverage...");
         let mut covered = SlotSet::EMPTY;
-        for &node in &tool.list {
+        for &node in &tool.cluster_nodes {
             covered.insert_all(&tool.nodes[node].slots);
         }
         if covered.len() == SLOTS {
             tool.println(cx, "[OK] All 16384 slots covered.");
-            return self.owners(tool, cx);
+            return self.check_owners(tool, cx);
         }
         tool.on_error(cx, "[ERR] Not all 16384 slots are covered by nodes.\n".into());
         self.result = false;
         if !tool.fixing {
-            return self.owners(tool, cx);
+            return self.check_owners(tool, cx);
         }
-        self.at = Stage::Coverage;
+        self.stage = Stage::Coverage;
         let uncovered = (0..SLOTS).filter(|&slot| !covered.contains(slot)).collect();
         Flow::Call(vec![FixCoverage::of(uncovered).into()])
     }
 
     // ---- multiple owners ------------------------------------------------------------------------
 
-    fn owners(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn check_owners(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         if !tool.options.search_multiple_owners {
-            return self.result(tool);
+            return self.finish(tool);
         }
         tool.println(cx, ">>> Check for multiple slot owners...");
         self.next_owner(tool, cx)
@@ -235,7 +239,7 @@ impl Check {
     /// Continues the search for slots with several owners. A master that has keys in a slot counts
     /// as an owner.
     fn next_owner(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        self.at = Stage::Owners;
+        self.stage = Stage::Owners;
         let masters = tool.masters();
         loop {
             while let Some(&node) = masters.get(self.asked) {
@@ -253,12 +257,12 @@ impl Check {
                 }
                 self.shared_slots += 1;
                 if tool.fixing {
-                    self.at = Stage::FixOwners;
+                    self.stage = Stage::FixOwners;
                     return Flow::Call(vec![FixOwners::of(self.slot, self.owners.clone()).into()]);
                 }
             }
             if !self.next_slot() {
-                return self.end(tool, cx);
+                return self.finish_owner_check(tool, cx);
             }
         }
     }
@@ -271,15 +275,15 @@ impl Check {
         self.slot < SLOTS
     }
 
-    fn end(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn finish_owner_check(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         if self.shared_slots == 0 {
             tool.println(cx, "[OK] No multiple owners found.");
         }
-        self.result(tool)
+        self.finish(tool)
     }
 
-    fn result(&self, tool: &mut Tool) -> Flow {
+    fn finish(&self, tool: &mut Tool) -> Flow {
         tool.ok = self.result;
-        if self.decides && !self.result { Flow::Fail } else { Flow::Done }
+        if self.sets_exit_code && !self.result { Flow::Fail } else { Flow::Done }
     }
 }

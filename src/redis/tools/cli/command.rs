@@ -1,6 +1,6 @@
 //! redis-cli without `--cluster`: sends one command to one server and prints the reply.
 
-use super::no_connection;
+use super::connect_error;
 use super::step::{Event, Flow};
 use super::tool::Tool;
 use crate::base::{Address, tr};
@@ -16,9 +16,9 @@ const ENDLESS: [&str; 4] = ["subscribe", "psubscribe", "ssubscribe", "monitor"];
 /// A command with the options that say where to send it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Invocation {
-    pub at: Addr,
+    pub addr: Addr,
     /// Whether to follow MOVED and ASK.
-    pub follows: bool,
+    pub follows_redirects: bool,
     pub database: u32,
     pub words: Vec<String>,
 }
@@ -30,16 +30,17 @@ impl Invocation {
     /// deviates: the only options are -h, -p, -c and -n, and there is no interactive mode.
     pub(super) fn parse(words: &[String]) -> Result<Invocation, String> {
         let at = Addr { ip: Address::LOCALHOST, port: DEFAULT_PORT };
-        let mut call = Invocation { at, follows: false, database: 0, words: Vec::new() };
+        let mut call =
+            Invocation { addr: at, follows_redirects: false, database: 0, words: Vec::new() };
         let mut rest = words.iter().peekable();
         while let Some(option) = rest.next_if(|word| word.starts_with('-')) {
-            let missing = || super::line::unrecognized(option);
+            let missing = || super::line::unrecognized_option(option);
             let mut value = || rest.next().ok_or_else(missing);
             match option.as_str() {
-                "-c" => call.follows = true,
+                "-c" => call.follows_redirects = true,
                 "-h" => match value()?.as_str() {
-                    "localhost" => call.at.ip = at.ip,
-                    host => call.at.ip = Address::parse(host),
+                    "localhost" => call.addr.ip = at.ip,
+                    host => call.addr.ip = Address::parse(host),
                 },
                 "-p" => {
                     let port = value()?;
@@ -49,9 +50,9 @@ impl Invocation {
                             "-p: `{port}` 既不是端口，也不是节点名"
                         )
                     };
-                    call.at.port = port.parse().map_err(wrong)?;
+                    call.addr.port = port.parse().map_err(wrong)?;
                 }
-                "-n" => call.database = super::line::number(option, value()?)?,
+                "-n" => call.database = super::line::parse_number(option, value()?)?,
                 _ => {
                     return Err(tr!(
                         "The simulated redis-cli has no option `{option}`. It has -h, -p, -c, -n \
@@ -73,7 +74,7 @@ impl Invocation {
         Ok(call)
     }
 
-    fn is(&self, command: &str) -> bool {
+    fn is_command(&self, command: &str) -> bool {
         self.words[0].eq_ignore_ascii_case(command)
     }
 }
@@ -103,27 +104,28 @@ pub(super) struct Issue {
     node: usize,
     phase: Phase,
     /// Whether the last redirection was ASK.
-    asks: bool,
+    needs_asking: bool,
 }
 
 impl Issue {
     pub fn new(tool: &mut Tool, cx: &Cx<'_>, call: Invocation) -> Issue {
         // Simulated machines have no loopback interface, so 127.0.0.1 means this machine.
-        let is_local = call.at.ip == Address::LOCALHOST && !cx.ip.is_loopback();
-        let node = tool.add(if is_local { Addr { ip: cx.ip, ..call.at } } else { call.at });
-        Issue { call, node, phase: Phase::Connecting, asks: false }
+        let is_local = call.addr.ip == Address::LOCALHOST && !cx.ip.is_loopback();
+        let node =
+            tool.add_node(if is_local { Addr { ip: cx.ip, ..call.addr } } else { call.addr });
+        Issue { call, node, phase: Phase::Connecting, needs_asking: false }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match event {
             Event::Go => Flow::Connect(self.node),
-            Event::Refused(error) => tool.fail(cx, no_connection(self.call.at, error)),
+            Event::Refused(error) => tool.fail(cx, connect_error(self.call.addr, error)),
             Event::Connected if self.call.database != 0 => {
                 self.phase = Phase::Selecting;
                 Flow::Issue(self.node, request(&["SELECT", &self.call.database.to_string()]))
             }
             Event::Connected => self.send(),
-            Event::Reply(value) if self.phase == Phase::Sent => self.replied(tool, cx, &value),
+            Event::Reply(value) if self.phase == Phase::Sent => self.handle_reply(tool, cx, &value),
             Event::Reply(value) => {
                 if let Value::Error(error) = value {
                     match self.phase {
@@ -135,7 +137,7 @@ impl Issue {
                 }
                 self.send()
             }
-            Event::Lost if self.call.is("shutdown") => Flow::Done,
+            Event::Lost if self.call.is_command("shutdown") => Flow::Done,
             Event::Lost => tool.fail(cx, "Error: Server closed the connection"),
             Event::Bulk(_) | Event::TimerFired | Event::Failed => Flow::Listen(self.node),
         }
@@ -143,7 +145,7 @@ impl Issue {
 
     /// Sends the command, or first ASKING if that is due.
     fn send(&mut self) -> Flow {
-        if std::mem::take(&mut self.asks) {
+        if std::mem::take(&mut self.needs_asking) {
             self.phase = Phase::Asking;
             return Flow::Issue(self.node, request(&["ASKING"]));
         }
@@ -152,11 +154,11 @@ impl Issue {
         Flow::Issue(self.node, request(&words))
     }
 
-    fn replied(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, value: &Value) -> Flow {
+    fn handle_reply(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, value: &Value) -> Flow {
         if let Value::Error(error) = value
-            && self.call.follows
+            && self.call.follows_redirects
             && tool.redirects.len() < MAX_REDIRECTS
-            && let Some(to) = target(error, tool.addr(self.node))
+            && let Some(to) = redirect_target(error, tool.addr(self.node))
         {
             tool.redirects.push(Redirect {
                 from: tool.addr(self.node),
@@ -164,27 +166,28 @@ impl Issue {
                 error: error.to_string(),
             });
             tool.disconnect(cx, self.node);
-            self.node = tool.add(to);
-            self.call.at = to;
-            self.asks = error.starts_with("ASK");
+            self.node = tool.add_node(to);
+            self.call.addr = to;
+            self.needs_asking = error.starts_with("ASK");
             self.phase = Phase::Connecting;
             return Flow::Connect(self.node);
         }
-        let is_endless = !value.is_error() && ENDLESS.iter().any(|command| self.call.is(command));
-        if is_endless && !tool.listens && !self.call.is("monitor") {
+        let is_endless =
+            !value.is_error() && ENDLESS.iter().any(|command| self.call.is_command(command));
+        if is_endless && !tool.is_listening && !self.call.is_command("monitor") {
             tool.println(cx, "Reading messages... (press Ctrl-C to quit)");
         }
         for line in value.to_string().lines() {
-            tool.routine();
+            tool.mark_routine();
             tool.println(cx, line.trim_end_matches('\r'));
         }
-        tool.listens |= is_endless;
-        if tool.listens { Flow::Listen(self.node) } else { Flow::Done }
+        tool.is_listening |= is_endless;
+        if tool.is_listening { Flow::Listen(self.node) } else { Flow::Done }
     }
 }
 
 /// Returns the address in a MOVED or ASK error of the server at `from`.
-fn target(error: &str, from: Addr) -> Option<Addr> {
+fn redirect_target(error: &str, from: Addr) -> Option<Addr> {
     let rest = error.strip_prefix("MOVED ").or(error.strip_prefix("ASK "))?;
     let (_slot, endpoint) = rest.split_once(' ')?;
     let (host, port) = endpoint.rsplit_once(':')?;

@@ -6,16 +6,16 @@ use super::load::{Join, Load};
 use super::step::{Event, Flow};
 use super::tool::Tool;
 use crate::redis::Cx;
-use crate::redis::slot_words::add_slots;
+use crate::redis::slot_words::addslots_command;
 
 /// redis: redis-cli.c clusterManagerCommandCreate, clusterManagerFlushNodeConfig,
 /// clusterManagerAddSlots @7.0.15
 #[derive(Clone, Debug, Default)]
 pub(super) struct Create {
-    at: Stage,
+    stage: Stage,
 }
 
-/// The progress of `create`. The numbers are indices into [`Tool::list`].
+/// The progress of `create`. The numbers are indices into [`Tool::cluster_nodes`].
 #[derive(Clone, Copy, Debug, Default)]
 enum Stage {
     #[default]
@@ -29,7 +29,7 @@ enum Stage {
 
 impl Create {
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
-        match self.at {
+        match self.stage {
             Stage::Begin => {
                 if !allocate(tool, cx) {
                     return Flow::Fail;
@@ -41,25 +41,25 @@ impl Create {
                 self.assign(tool, cx, 0)
             }
             Stage::Assign(i) => {
-                let node = tool.list[i];
+                let node = tool.cluster_nodes[i];
                 match event {
                     Event::Reply(ref value) if !value.is_error() => tool.nodes[node].dirty = false,
                     // The replica does not know its master yet, so CLUSTER REPLICATE fails. It is
                     // sent again later.
                     _ if tool.nodes[node].replicate.is_some() => {}
                     event => {
-                        tool.checked(cx, node, event);
+                        tool.check_reply(cx, node, event);
                         return Flow::Fail;
                     }
                 }
                 self.assign(tool, cx, i + 1)
             }
-            Stage::Epoch(i) => self.epoch(tool, cx, i + 1),
+            Stage::Epoch(i) => self.set_epoch(tool, cx, i + 1),
             Stage::Meet(i) => {
                 if matches!(event, Event::Lost) {
                     tool.println(cx, "Failed to send CLUSTER MEET command.");
                 }
-                if tool.checked(cx, tool.list[i], event).is_none() {
+                if tool.check_reply(cx, tool.cluster_nodes[i], event).is_none() {
                     return Flow::Fail;
                 }
                 self.meet(tool, i + 1)
@@ -71,56 +71,56 @@ impl Create {
     }
 
     fn assign(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
-        let Some(&node) = tool.list.get(i) else {
+        let Some(&node) = tool.cluster_nodes.get(i) else {
             tool.println(cx, ">>> Nodes configuration updated");
             tool.println(cx, ">>> Assign a different config epoch to each node");
-            return self.epoch(tool, cx, 0);
+            return self.set_epoch(tool, cx, 0);
         };
-        self.at = Stage::Assign(i);
+        self.stage = Stage::Assign(i);
         match &tool.nodes[node].replicate {
             Some(master) => Flow::ask(node, format!("CLUSTER REPLICATE {master}")),
-            None => Flow::Ask(node, add_slots(&tool.nodes[node].slots)),
+            None => Flow::Ask(node, addslots_command(&tool.nodes[node].slots)),
         }
     }
 
-    fn epoch(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
-        let Some(&node) = tool.list.get(i) else {
+    fn set_epoch(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
+        let Some(&node) = tool.cluster_nodes.get(i) else {
             tool.println(cx, ">>> Sending CLUSTER MEET messages to join the cluster");
             return self.meet(tool, 1);
         };
-        self.at = Stage::Epoch(i);
+        self.stage = Stage::Epoch(i);
         Flow::ask(node, format!("cluster set-config-epoch {}", i + 1))
     }
 
     fn meet(&mut self, tool: &mut Tool, i: usize) -> Flow {
-        let Some(&node) = tool.list.get(i) else {
-            self.at = Stage::Joined;
+        let Some(&node) = tool.cluster_nodes.get(i) else {
+            self.stage = Stage::Joined;
             return Flow::Call(vec![Join::default().into()]);
         };
-        self.at = Stage::Meet(i);
-        Flow::ask(node, format!("cluster meet {}", meeting_point(tool, tool.list[0])))
+        self.stage = Stage::Meet(i);
+        Flow::ask(node, format!("cluster meet {}", meet_arguments(tool, tool.cluster_nodes[0])))
     }
 
     fn replicate(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
         if let Some((i, &node)) =
-            tool.list.iter().enumerate().skip(i).find(|(_, n)| tool.nodes[**n].dirty)
+            tool.cluster_nodes.iter().enumerate().skip(i).find(|(_, n)| tool.nodes[**n].dirty)
         {
-            self.at = Stage::Replicate(i);
+            self.stage = Stage::Replicate(i);
             let master = tool.nodes[node].replicate.clone().unwrap_or_default();
             return Flow::ask(node, format!("CLUSTER REPLICATE {master}"));
         }
         // Loading the cluster reconnects to every node except the first, so close the old
         // connections.
-        for i in 1..tool.list.len() {
-            tool.disconnect(cx, tool.list[i]);
+        for i in 1..tool.cluster_nodes.len() {
+            tool.disconnect(cx, tool.cluster_nodes[i]);
         }
-        Flow::ReplaceWith(vec![Load::from(tool.list[0]).into(), Check::new(false).into()])
+        Flow::ReplaceWith(vec![Load::from(tool.cluster_nodes[0]).into(), Check::new(false).into()])
     }
 }
 
 /// Returns a node's address as arguments for CLUSTER MEET. The bus port is included only if it is
 /// not the default.
-pub(super) fn meeting_point(tool: &Tool, node: usize) -> String {
+pub(super) fn meet_arguments(tool: &Tool, node: usize) -> String {
     let node = &tool.nodes[node];
     let default_port = node.addr.port.wrapping_add(10_000);
     let bus = if node.cport == default_port { String::new() } else { format!(" {}", node.cport) };

@@ -10,7 +10,7 @@ use crate::redis::Cx;
 #[derive(Clone, Debug, Default)]
 pub(super) struct FixOpen {
     slot: u16,
-    at: Stage,
+    stage: Stage,
     masters: Vec<usize>,
     asked: usize,
     /// Nodes that own the slot or have keys in it.
@@ -18,7 +18,7 @@ pub(super) struct FixOpen {
     migrating: Vec<usize>,
     importing: Vec<usize>,
     /// The addresses of the migrating nodes and of the importing nodes, formatted for output.
-    states: [String; 2],
+    address_lists: [String; 2],
     owner: Option<usize>,
     /// The node that will receive the slot in case 3: the migrating node's target, if it is
     /// importing the slot.
@@ -43,7 +43,7 @@ enum Stage {
 /// `--cluster-fix-with-unreachable-masters` is set.
 ///
 /// redis: redis-cli.c CLUSTER_MANAGER_CMD_FLAG_FIX_WITH_UNREACHABLE_MASTERS @7.0.15
-pub(super) fn refuses_unreachable(tool: &mut Tool, cx: &mut Cx<'_>, what: &str) -> bool {
+pub(super) fn refuse_if_masters_unreachable(tool: &mut Tool, cx: &mut Cx<'_>, what: &str) -> bool {
     let n = tool.unreachable_masters;
     if n == 0 || tool.options.fix_with_unreachable_masters {
         return false;
@@ -65,36 +65,36 @@ impl FixOpen {
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
-        match self.at {
+        match self.stage {
             Stage::Begin => {
-                if refuses_unreachable(tool, cx, "open slots") {
+                if refuse_if_masters_unreachable(tool, cx, "open slots") {
                     return Flow::Exit(1);
                 }
                 say!(tool, cx, ">>> Fixing open slot {}", self.slot);
                 self.masters = tool.masters();
-                self.at = Stage::Owners;
+                self.stage = Stage::Owners;
                 self.next_owner(tool, cx)
             }
             Stage::Owners | Stage::States | Stage::Importing => {
-                let node = match self.at {
+                let node = match self.stage {
                     Stage::Importing => self.importing[self.asked],
                     _ => self.masters[self.asked],
                 };
-                match tool.checked(cx, node, event).and_then(|v| v.as_int()) {
-                    None if self.at != Stage::Importing => Flow::Fail,
-                    keys => self.counted(tool, cx, node, keys.unwrap_or(0)),
+                match tool.check_reply(cx, node, event).and_then(|v| v.as_int()) {
+                    None if self.stage != Stage::Importing => Flow::Fail,
+                    keys => self.handle_key_count(tool, cx, node, keys.unwrap_or(0)),
                 }
             }
-            Stage::Choose => self.choose(tool, cx),
+            Stage::Choose => self.assign_chosen_owner(tool, cx),
             Stage::Chosen => {
                 let owner = self.owner.unwrap_or_default();
                 tool.nodes[owner].slots.insert(self.slot);
                 self.migrating.retain(|&n| n != owner);
                 self.importing.retain(|&n| n != owner);
-                self.make_single(tool, cx)
+                self.remove_other_owners(tool, cx)
             }
-            Stage::SingleOwner => self.cases(tool, cx),
-            Stage::MigratingKeys => match tool.checked(cx, self.migrating[0], event) {
+            Stage::SingleOwner => self.fix_by_case(tool, cx),
+            Stage::MigratingKeys => match tool.check_reply(cx, self.migrating[0], event) {
                 Some(keys) if keys.as_array().is_some_and(|k| k.is_empty()) => self.close(tool, cx),
                 Some(_) => self.give_up(tool, cx),
                 None => Flow::Fail,
@@ -102,10 +102,16 @@ impl FixOpen {
         }
     }
 
-    fn counted(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, node: usize, keys: i64) -> Flow {
+    fn handle_key_count(
+        &mut self,
+        tool: &mut Tool,
+        cx: &mut Cx<'_>,
+        node: usize,
+        keys: i64,
+    ) -> Flow {
         let addr = tool.addr(node);
         let slot = self.slot;
-        match self.at {
+        match self.stage {
             Stage::Owners => {
                 if keys > 0 {
                     say!(tool, cx, "*** Found keys about slot {slot} in non-owner node {addr}!");
@@ -117,7 +123,7 @@ impl FixOpen {
             Stage::States => {
                 if keys > 0 {
                     say!(tool, cx, "*** Found keys about slot {slot} in node {addr}!");
-                    self.note(tool, 1, node);
+                    self.record_state(tool, 1, node);
                 }
                 self.asked += 1;
                 self.next_state(tool, cx)
@@ -148,7 +154,7 @@ impl FixOpen {
         if let [one] = self.owners[..] {
             self.owner = Some(one);
         }
-        self.at = Stage::States;
+        self.stage = Stage::States;
         self.asked = 0;
         self.next_state(tool, cx)
     }
@@ -159,44 +165,44 @@ impl FixOpen {
         while let Some(&node) = self.masters.get(self.asked) {
             let has = |list: &[(u16, String)]| list.iter().any(|(slot, _)| *slot == self.slot);
             if has(&tool.nodes[node].migrating) {
-                self.note(tool, 0, node);
+                self.record_state(tool, 0, node);
             } else if has(&tool.nodes[node].importing) {
-                self.note(tool, 1, node);
+                self.record_state(tool, 1, node);
             } else if self.owner != Some(node) {
                 return Flow::count_keys(node, self.slot);
             }
             self.asked += 1;
         }
-        for (state, nodes) in ["migrating", "importing"].into_iter().zip(&self.states) {
+        for (state, nodes) in ["migrating", "importing"].into_iter().zip(&self.address_lists) {
             if !nodes.is_empty() {
                 say!(tool, cx, "Set as {state} in: {nodes}");
             }
         }
         if self.owner.is_some() {
-            return self.make_single(tool, cx);
+            return self.remove_other_owners(tool, cx);
         }
         tool.println(
             cx,
             ">>> No single clear owner for the slot, selecting an owner by # of keys...",
         );
-        self.at = Stage::Choose;
-        Flow::Call(vec![MostKeys::new(tool, &tool.list, self.slot).into()])
+        self.stage = Stage::Choose;
+        Flow::Call(vec![MostKeys::new(tool, &tool.cluster_nodes, self.slot).into()])
     }
 
-    fn note(&mut self, tool: &Tool, state: usize, node: usize) {
+    fn record_state(&mut self, tool: &Tool, state: usize, node: usize) {
         let list = if state == 0 { &mut self.migrating } else { &mut self.importing };
         let comma = if list.is_empty() { "" } else { "," };
-        self.states[state] += &format!("{comma}{}", tool.addr(node));
+        self.address_lists[state] += &format!("{comma}{}", tool.addr(node));
         list.push(node);
     }
 
-    fn choose(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn assign_chosen_owner(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         self.owner = tool.found;
         let Some(owner) = self.owner else {
             return tool.fail(cx, "[ERR] Can't select a slot owner. Impossible to fix.");
         };
         say!(tool, cx, "*** Configuring {addr} as the slot owner", addr = tool.addr(owner));
-        self.at = Stage::Chosen;
+        self.stage = Stage::Chosen;
         let slot = self.slot;
         Flow::Call(vec![
             SetSlot::stable(owner, slot).into(),
@@ -205,12 +211,12 @@ impl FixOpen {
     }
 
     /// Leaves the slot with a single owner. The other owners release it and mark it as importing.
-    fn make_single(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn remove_other_owners(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         let slot = self.slot;
         let owner = self.owner.unwrap_or_default();
-        self.at = Stage::SingleOwner;
+        self.stage = Stage::SingleOwner;
         if self.owners.len() < 2 {
-            return self.cases(tool, cx);
+            return self.fix_by_case(tool, cx);
         }
         let mut steps: Vec<Step> = Vec::new();
         for &node in self.owners.iter().filter(|&&n| n != owner) {
@@ -225,7 +231,7 @@ impl FixOpen {
         Flow::Call(steps)
     }
 
-    fn cases(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn fix_by_case(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         let slot = self.slot;
         match (self.migrating.len(), self.importing.len()) {
             (1, 1) => {
@@ -243,13 +249,13 @@ impl FixOpen {
             }
             (0, 1..) => self.gather_at_owner(tool, cx),
             (1, 2..) => {
-                self.at = Stage::Importing;
+                self.stage = Stage::Importing;
                 self.asked = 0;
                 self.next_importing(tool, cx)
             }
             (1, 0) if self.owner == Some(self.migrating[0]) => self.close(tool, cx),
             (1, 0) => {
-                self.at = Stage::MigratingKeys;
+                self.stage = Stage::MigratingKeys;
                 Flow::ask(self.migrating[0], format!("CLUSTER GETKEYSINSLOT {slot} 10"))
             }
             _ => self.give_up(tool, cx),
@@ -315,7 +321,7 @@ impl FixOpen {
 
     fn give_up(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         let owner = tool.addr(self.owner.unwrap_or_default());
-        let [migrating, importing] = &self.states;
+        let [migrating, importing] = &self.address_lists;
         let sorry = "[ERR] Sorry, redis-cli can't fix this slot yet (work in progress).";
         let states = format!("as migrating in {migrating}, as importing in {importing}");
         tool.fail(cx, format!("{sorry} Slot is set {states}, owner is {owner}"))

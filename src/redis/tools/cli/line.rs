@@ -121,7 +121,7 @@ impl CommandLine {
         let plain = |w: &&String| !w.starts_with('-');
         while let Some(word) = rest.next() {
             let mut value = || {
-                let missing = || unrecognized(word);
+                let missing = || unrecognized_option(word);
                 rest.next().cloned().ok_or_else(missing)
             };
             match word.as_str() {
@@ -129,19 +129,19 @@ impl CommandLine {
                     name = Some(value()?);
                     args.extend(std::iter::from_fn(|| rest.next_if(plain)).cloned());
                 }
-                "--cluster-replicas" => options.replicas = number(word, &value()?)?,
+                "--cluster-replicas" => options.replicas = parse_number(word, &value()?)?,
                 "--cluster-master-id" => options.master_id = Some(value()?),
                 "--cluster-from" => options.from = Some(value()?),
                 "--cluster-to" => options.to = Some(value()?),
-                "--cluster-slots" => options.slots = number(word, &value()?)?,
-                "--cluster-timeout" => options.timeout = number(word, &value()?)?,
-                "--cluster-pipeline" => options.pipeline = number(word, &value()?)?,
-                "--cluster-threshold" => options.threshold = fraction(word, &value()?)?,
+                "--cluster-slots" => options.slots = parse_number(word, &value()?)?,
+                "--cluster-timeout" => options.timeout = parse_number(word, &value()?)?,
+                "--cluster-pipeline" => options.pipeline = parse_number(word, &value()?)?,
+                "--cluster-threshold" => options.threshold = parse_fraction(word, &value()?)?,
                 "--cluster-weight" => {
                     while let Some(pair) = rest.next_if(|w| !w.starts_with("--") && w.contains('='))
                     {
                         let (node, weight) = pair.split_once('=').unwrap_or_default();
-                        options.weights.push((node.to_string(), fraction(word, weight)?));
+                        options.weights.push((node.to_string(), parse_fraction(word, weight)?));
                     }
                 }
                 "--cluster-yes" => options.yes = true,
@@ -158,7 +158,7 @@ impl CommandLine {
                 ATOMIC => options.atomic = true,
                 "-c" => {}
                 other if other.starts_with('-') => {
-                    return Err(unrecognized(other));
+                    return Err(unrecognized_option(other));
                 }
                 _ if name.is_some() && args.is_empty() => {
                     args.push(word.clone());
@@ -210,26 +210,28 @@ fn operation(name: &str, args: &[String]) -> Result<Operation, String> {
         _ => !args.is_empty(),
     };
     if !arity_is_right {
-        return Err(refusal("[ERR] Wrong number of arguments for specified --cluster sub command"));
+        return Err(cli_error(
+            "[ERR] Wrong number of arguments for specified --cluster sub command",
+        ));
     }
-    let first = || host(&args[..1]);
+    let first = || parse_host(&args[..1]);
     let node =
-        |a: &String| address(a).ok_or_else(|| refusal(&format!("Invalid address format: {a}")));
+        |a: &String| address(a).ok_or_else(|| cli_error(&format!("Invalid address format: {a}")));
     Ok(match name {
         "create" => Operation::Create { nodes: args.iter().map(node).collect::<Result<_, _>>()? },
-        "check" => Operation::Check { at: host(args)? },
-        "info" => Operation::Info { at: host(args)? },
-        "fix" => Operation::Fix { at: host(args)? },
-        "reshard" => Operation::Reshard { at: host(args)? },
-        "rebalance" => Operation::Rebalance { at: host(args)? },
-        "add-node" => Operation::AddNode { new: first()?, at: host(&args[1..])? },
+        "check" => Operation::Check { at: parse_host(args)? },
+        "info" => Operation::Info { at: parse_host(args)? },
+        "fix" => Operation::Fix { at: parse_host(args)? },
+        "reshard" => Operation::Reshard { at: parse_host(args)? },
+        "rebalance" => Operation::Rebalance { at: parse_host(args)? },
+        "add-node" => Operation::AddNode { new: first()?, at: parse_host(&args[1..])? },
         "del-node" => Operation::DelNode { at: first()?, id: args[1].clone() },
         "backup" => Operation::Backup { at: first()?, dir: args[1].clone() },
         "call" => Operation::Call { at: first()?, words: args[1..].to_vec() },
-        _ => match number("set-timeout", &args[1])? {
+        _ => match parse_number("set-timeout", &args[1])? {
             ms if ms >= 100 => Operation::SetTimeout { at: first()?, ms },
             _ => {
-                return Err(refusal(
+                return Err(cli_error(
                     "Setting a node timeout of less than 100 milliseconds is a bad idea.",
                 ));
             }
@@ -237,22 +239,22 @@ fn operation(name: &str, args: &[String]) -> Result<Operation, String> {
     })
 }
 
-fn host(args: &[String]) -> Result<Addr, String> {
+fn parse_host(args: &[String]) -> Result<Addr, String> {
     let found = match args {
         [one] => address(one),
         [ip, port, ..] => address(&format!("{ip}:{port}")),
         [] => None,
     };
-    found.ok_or_else(|| refusal(HOST_ARG))
+    found.ok_or_else(|| cli_error(HOST_ARG))
 }
 
 /// Returns an error in the words of the real redis-cli.
-fn refusal(message: &str) -> String {
+fn cli_error(message: &str) -> String {
     crate::report::reported_by("redis-cli", message)
 }
 
-pub(super) fn unrecognized(option: &str) -> String {
-    refusal(&format!("Unrecognized option or bad number of args for: '{option}'"))
+pub(super) fn unrecognized_option(option: &str) -> String {
+    cli_error(&format!("Unrecognized option or bad number of args for: '{option}'"))
 }
 
 /// Parses `ip:port` or `ip:port@cport`.
@@ -263,12 +265,12 @@ fn address(text: &str) -> Option<Addr> {
     Some(Addr { ip: Address::parse_ip(ip)?, port })
 }
 
-pub(super) fn number(option: &str, text: &str) -> Result<u32, String> {
+pub(super) fn parse_number(option: &str, text: &str) -> Result<u32, String> {
     text.parse()
         .map_err(|_| tr!("{option}: `{text}` is not a number", "{option}: `{text}` 不是数字"))
 }
 
-fn fraction(option: &str, text: &str) -> Result<SoftFloat, String> {
+fn parse_fraction(option: &str, text: &str) -> Result<SoftFloat, String> {
     SoftFloat::parse(text).ok_or_else(|| {
         tr!(
             "{option}: `{text}` is not a number such as 1 or 2.5",

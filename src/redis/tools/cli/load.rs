@@ -14,7 +14,7 @@ const BEFORE_JOIN: Dur = Dur::secs(1);
 const JOIN_POLL: Dur = Dur::secs(1);
 
 /// Looks up a field in an INFO reply. redis: redis-cli.c getInfoField @7.0.15
-pub(super) fn field<'a>(info: &'a str, name: &str) -> Option<&'a str> {
+pub(super) fn info_field<'a>(info: &'a str, name: &str) -> Option<&'a str> {
     // The first line is a heading, so each field follows a newline.
     let begin = ["\n", name, ":"].concat();
     let value = &info[memchr::memmem::find(info.as_bytes(), begin.as_bytes())? + begin.len()..];
@@ -30,8 +30,8 @@ fn text_of(value: &Value) -> &str {
 /// redis: redis-cli.c clusterManagerLoadInfoFromNode @7.0.15
 #[derive(Clone, Debug)]
 pub(super) struct Load {
-    start: usize,
-    at: Stage,
+    seed: usize,
+    stage: Stage,
     friends: Vec<usize>,
 }
 
@@ -48,94 +48,94 @@ enum Stage {
 
 impl Load {
     pub fn from(start: usize) -> Load {
-        Load { start, at: Stage::Connect, friends: Vec::new() }
+        Load { seed: start, stage: Stage::Connect, friends: Vec::new() }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
-        match (self.at, event) {
+        match (self.stage, event) {
             (Stage::Connect, Event::Refused(error)) => {
-                tool.fail(cx, no_connection(tool.addr(self.start), error))
+                tool.fail(cx, connect_error(tool.addr(self.seed), error))
             }
-            (Stage::Connect, Event::Go) if tool.nodes[self.start].conn.is_none() => {
-                Flow::Connect(self.start)
+            (Stage::Connect, Event::Go) if tool.nodes[self.seed].conn.is_none() => {
+                Flow::Connect(self.seed)
             }
             (Stage::Connect, _) => {
-                self.at = Stage::Info;
-                Flow::ask(self.start, "INFO")
+                self.stage = Stage::Info;
+                Flow::ask(self.seed, "INFO")
             }
             (Stage::Info, event) => {
-                if !is_cluster(tool, cx, self.start, event) {
+                if !is_cluster(tool, cx, self.seed, event) {
                     return Flow::Fail;
                 }
-                self.at = Stage::Nodes;
-                Flow::ask(self.start, "CLUSTER NODES")
+                self.stage = Stage::Nodes;
+                Flow::ask(self.seed, "CLUSTER NODES")
             }
             (Stage::Nodes, event) => {
-                let Some(reply) = tool.checked(cx, self.start, event) else { return Flow::Fail };
+                let Some(reply) = tool.check_reply(cx, self.seed, event) else { return Flow::Fail };
                 let Ok(nodes) = parse_nodes(text_of(&reply)) else {
                     return tool.fail(cx, "Error: invalid CLUSTER NODES reply");
                 };
-                tool.list = vec![self.start];
+                tool.cluster_nodes = vec![self.seed];
                 for line in &nodes.nodes {
                     match Node::address_in(line) {
                         _ if line.flags.has(NodeFlags::MYSELF) => {
-                            tool.nodes[self.start].learn(line)
+                            tool.nodes[self.seed].update_from(line)
                         }
                         Some(addr) => {
-                            let friend = tool.add(addr);
-                            tool.nodes[friend].learn(line);
+                            let friend = tool.add_node(addr);
+                            tool.nodes[friend].update_from(line);
                             self.friends.push(friend);
                         }
                         None if !line.flags.has(NodeFlags::SLAVE) => tool.unreachable_masters += 1,
                         None => {}
                     }
                 }
-                self.friend(tool, cx, 0)
+                self.connect_to_friend(tool, cx, 0)
             }
             (Stage::Friend(i), Event::Refused(error)) => {
-                tool.println(cx, no_connection(tool.addr(self.friends[i]), error));
-                self.lost_friend(tool, cx, i)
+                tool.println(cx, connect_error(tool.addr(self.friends[i]), error));
+                self.skip_friend(tool, cx, i)
             }
             (Stage::Friend(i), _) => {
-                self.at = Stage::FriendNodes(i);
+                self.stage = Stage::FriendNodes(i);
                 Flow::ask(self.friends[i], "CLUSTER NODES")
             }
             (Stage::FriendNodes(i), event) => {
                 let friend = self.friends[i];
-                if !learn_itself(tool, friend, &event) {
+                if !load_own_line(tool, friend, &event) {
                     say!(tool, cx, "[ERR] Unable to load info for node {}", tool.addr(friend));
-                    return self.lost_friend(tool, cx, i);
+                    return self.skip_friend(tool, cx, i);
                 }
                 // Nodes that the first node considers failed are left out, even if they reply.
                 if tool.nodes[friend].failed {
-                    return self.lost_friend(tool, cx, i);
+                    return self.skip_friend(tool, cx, i);
                 }
-                tool.list.push(friend);
-                self.friend(tool, cx, i + 1)
+                tool.cluster_nodes.push(friend);
+                self.connect_to_friend(tool, cx, i + 1)
             }
         }
     }
 
-    fn friend(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
+    fn connect_to_friend(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
         let Some(&friend) = self.friends.get(i) else {
             tool.count_replicas(cx);
             return Flow::Done;
         };
-        self.at = Stage::Friend(i);
+        self.stage = Stage::Friend(i);
         Flow::Connect(friend)
     }
 
-    fn lost_friend(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
+    fn skip_friend(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
         let friend = self.friends[i];
         tool.unreachable_masters += u32::from(!tool.nodes[friend].slave);
         tool.disconnect(cx, friend);
-        self.friend(tool, cx, i + 1)
+        self.connect_to_friend(tool, cx, i + 1)
     }
 }
 
 /// Returns redis-cli's error message for a failed connection. redis: redis-cli.c
 /// clusterManagerNodeConnect @7.0.15
-pub fn no_connection(addr: Addr, error: &str) -> String {
+pub fn connect_error(addr: Addr, error: &str) -> String {
     format!("Could not connect to Redis at {addr}: {error}")
 }
 
@@ -145,7 +145,7 @@ fn is_cluster(tool: &mut Tool, cx: &mut Cx<'_>, node: usize, event: Event) -> bo
     let error = match &event {
         Event::Reply(Value::Error(error)) => error.as_str(),
         Event::Reply(value)
-            if field(text_of(value), "cluster_enabled").is_some_and(|v| v != "0") =>
+            if info_field(text_of(value), "cluster_enabled").is_some_and(|v| v != "0") =>
         {
             return true;
         }
@@ -156,7 +156,7 @@ fn is_cluster(tool: &mut Tool, cx: &mut Cx<'_>, node: usize, event: Event) -> bo
 }
 
 /// Updates a node from its own line of CLUSTER NODES. Returns false if there is no valid reply.
-fn learn_itself(tool: &mut Tool, node: usize, event: &Event) -> bool {
+fn load_own_line(tool: &mut Tool, node: usize, event: &Event) -> bool {
     let Event::Reply(value) = event else { return false };
     // Parse only the node's own line, because parsing all lines would be slow in a large cluster.
     let is_mine =
@@ -165,7 +165,7 @@ fn learn_itself(tool: &mut Tool, node: usize, event: &Event) -> bool {
         return false;
     };
     if let Some(line) = nodes.myself() {
-        tool.nodes[node].learn(line);
+        tool.nodes[node].update_from(line);
     }
     !value.is_error()
 }
@@ -179,12 +179,12 @@ pub(super) struct Inspect {
     node: usize,
     /// Number of replies so far. The requests are INFO, CLUSTER NODES, INFO and CLUSTER INFO, in
     /// this order.
-    question: u8,
+    replies: u8,
 }
 
 impl Inspect {
     pub fn node(node: usize) -> Inspect {
-        Inspect { node, question: 0 }
+        Inspect { node, replies: 0 }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
@@ -194,23 +194,23 @@ impl Inspect {
             Event::Go | Event::Connected => return Flow::ask(node, "INFO"),
             Event::Refused(error) => {
                 tool.error = Some(error.to_string());
-                return tool.fail(cx, no_connection(tool.addr(node), error));
+                return tool.fail(cx, connect_error(tool.addr(node), error));
             }
             _ => {}
         }
-        self.question += 1;
+        self.replies += 1;
         let info = match &event {
             Event::Reply(value) => Some(text_of(value)),
             _ => None,
         };
-        match self.question {
+        match self.replies {
             1 if is_cluster(tool, cx, node, event.clone()) => Flow::ask(node, "CLUSTER NODES"),
-            2 => match tool.checked(cx, node, event.clone()) {
-                Some(_) if learn_itself(tool, node, &event) => Flow::ask(node, "INFO"),
+            2 => match tool.check_reply(cx, node, event.clone()) {
+                Some(_) if load_own_line(tool, node, &event) => Flow::ask(node, "INFO"),
                 _ => Flow::Fail,
             },
             3 if info.is_some_and(|info| !info.contains("db0:")) => Flow::ask(node, "CLUSTER INFO"),
-            4 if info.and_then(|info| field(info, "cluster_known_nodes")) == Some("1") => {
+            4 if info.and_then(|info| info_field(info, "cluster_known_nodes")) == Some("1") => {
                 Flow::Done
             }
             1 => Flow::Fail,
@@ -234,27 +234,27 @@ impl Inspect {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Consistent {
     asked: usize,
-    first: Option<String>,
+    first_signature: Option<String>,
 }
 
 impl Consistent {
     pub fn run(&mut self, tool: &mut Tool, _: &mut Cx<'_>, event: Event) -> Flow {
         tool.ok = true;
-        if tool.list.len() <= 1 {
+        if tool.cluster_nodes.len() <= 1 {
             return Flow::Done;
         }
         match event {
-            Event::Go => return Flow::ask(tool.list[0], "CLUSTER NODES"),
+            Event::Go => return Flow::ask(tool.cluster_nodes[0], "CLUSTER NODES"),
             Event::Reply(value) if !value.is_error() => {
                 let found = signature(text_of(&value));
                 tool.ok = found.is_some()
-                    && self.first.as_ref().is_none_or(|f| Some(f) == found.as_ref());
-                self.first = self.first.take().or(found);
+                    && self.first_signature.as_ref().is_none_or(|f| Some(f) == found.as_ref());
+                self.first_signature = self.first_signature.take().or(found);
             }
             _ => tool.ok = false,
         }
         self.asked += 1;
-        match tool.list.get(self.asked) {
+        match tool.cluster_nodes.get(self.asked) {
             Some(&node) if tool.ok => Flow::ask(node, "CLUSTER NODES"),
             _ => Flow::Done,
         }
@@ -267,10 +267,10 @@ impl Consistent {
 /// redis: redis-cli.c clusterManagerWaitForClusterJoin, clusterManagerGetLinkStatus @7.0.15
 #[derive(Clone, Debug, Default)]
 pub(super) struct Join {
-    at: JoinStage,
+    stage: JoinStage,
     rounds: u32,
     /// Unreachable addresses, each with the nodes that have no link to it.
-    links: Vec<(String, Vec<String>)>,
+    unreachable: Vec<(String, Vec<String>)>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -285,14 +285,14 @@ enum JoinStage {
 
 impl Join {
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
-        match self.at {
+        match self.stage {
             JoinStage::Begin => {
-                self.at = JoinStage::Waited;
+                self.stage = JoinStage::Waited;
                 Flow::Sleep(BEFORE_JOIN)
             }
             JoinStage::Waited => {
                 tool.println(cx, "Waiting for the cluster to join");
-                self.look()
+                self.check_consistency()
             }
             JoinStage::Asked if tool.ok => {
                 tool.print(cx, "\n");
@@ -300,39 +300,39 @@ impl Join {
             }
             JoinStage::Asked => {
                 tool.print(cx, ".");
-                self.at = JoinStage::Slept;
+                self.stage = JoinStage::Slept;
                 Flow::Sleep(JOIN_POLL)
             }
             JoinStage::Slept => {
                 self.rounds += 1;
-                if self.rounds > 20 + tool.list.len() as u32 * 15 / 100 {
+                if self.rounds > 20 + tool.cluster_nodes.len() as u32 * 15 / 100 {
                     self.rounds = 0;
-                    self.links.clear();
-                    self.at = JoinStage::Links(0);
-                    return Flow::ask(tool.list[0], "CLUSTER NODES");
+                    self.unreachable.clear();
+                    self.stage = JoinStage::Links(0);
+                    return Flow::ask(tool.cluster_nodes[0], "CLUSTER NODES");
                 }
-                self.look()
+                self.check_consistency()
             }
             JoinStage::Links(i) => {
-                if let Some(value) = tool.checked(cx, tool.list[i], event) {
-                    self.note_links(tool, tool.list[i], text_of(&value));
+                if let Some(value) = tool.check_reply(cx, tool.cluster_nodes[i], event) {
+                    self.record_unreachable(tool, tool.cluster_nodes[i], text_of(&value));
                 }
-                if let Some(&next) = tool.list.get(i + 1) {
-                    self.at = JoinStage::Links(i + 1);
+                if let Some(&next) = tool.cluster_nodes.get(i + 1) {
+                    self.stage = JoinStage::Links(i + 1);
                     return Flow::ask(next, "CLUSTER NODES");
                 }
-                self.show_links(tool, cx);
-                self.look()
+                self.show_unreachable(tool, cx);
+                self.check_consistency()
             }
         }
     }
 
-    fn look(&mut self) -> Flow {
-        self.at = JoinStage::Asked;
+    fn check_consistency(&mut self) -> Flow {
+        self.stage = JoinStage::Asked;
         Flow::Call(vec![Step::from(Consistent::default())])
     }
 
-    fn note_links(&mut self, tool: &Tool, node: usize, nodes: &str) {
+    fn record_unreachable(&mut self, tool: &Tool, node: usize, nodes: &str) {
         let Ok(nodes) = parse_nodes(nodes) else { return };
         for line in nodes.nodes.iter().filter(|l| !l.flags.has(NodeFlags::MYSELF)) {
             if line.connected && !line.flags.has(NodeFlags::HANDSHAKE) {
@@ -340,9 +340,9 @@ impl Join {
             }
             let address = format!("{}:{}@{}", line.ip, line.port, line.cport);
             let from = tool.addr(node).to_string();
-            match self.links.iter_mut().find(|(a, _)| *a == address) {
+            match self.unreachable.iter_mut().find(|(a, _)| *a == address) {
                 Some((_, list)) => list.push(from),
-                None => self.links.push((address, vec![from])),
+                None => self.unreachable.push((address, vec![from])),
             }
         }
     }
@@ -350,12 +350,12 @@ impl Join {
     /// redis: redis-cli.c clusterManagerGetDisconnectedLinks @7.0.15
     ///
     /// deviates: nodes are listed in order of discovery. redis-cli uses hash table order.
-    fn show_links(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) {
-        if self.links.is_empty() {
+    fn show_unreachable(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) {
+        if self.unreachable.is_empty() {
             return;
         }
-        say!(tool, cx, "\nWarning: {} node(s) may be unreachable", self.links.len());
-        for (address, from) in &self.links {
+        say!(tool, cx, "\nWarning: {} node(s) may be unreachable", self.unreachable.len());
+        for (address, from) in &self.unreachable {
             let (host, cport) = address.rsplit_once('@').unwrap_or((address, ""));
             let ip = host.rsplit_once(':').map_or(host, |(ip, _)| ip);
             say!(tool, cx, " - The port {cport} of node {ip} may be unreachable from:");

@@ -1,6 +1,6 @@
 //! `add-node` and `del-node`.
 
-use super::create::meeting_point;
+use super::create::meet_arguments;
 use super::load::{Inspect, Join};
 use super::step::{Event, Flow};
 use super::tool::Tool;
@@ -13,8 +13,8 @@ use crate::resp::Value;
 pub(super) struct AddNode {
     new: Addr,
     /// Index of the cluster node that was given on the command line.
-    known: usize,
-    at: AddStage,
+    seed: usize,
+    stage: AddStage,
     node: usize,
     master: Option<usize>,
     functions: Vec<u8>,
@@ -34,13 +34,20 @@ enum AddStage {
 
 impl AddNode {
     pub fn new(new: Addr, known: usize) -> AddNode {
-        AddNode { new, known, at: AddStage::Begin, node: 0, master: None, functions: Vec::new() }
+        AddNode {
+            new,
+            seed: known,
+            stage: AddStage::Begin,
+            node: 0,
+            master: None,
+            functions: Vec::new(),
+        }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         let new = self.new;
         if matches!(event, Event::Failed) {
-            if self.at == AddStage::Inspected
+            if self.stage == AddStage::Inspected
                 && tool.nodes[self.node].conn.is_none()
                 && tool.error.is_some()
             {
@@ -48,25 +55,25 @@ impl AddNode {
             }
             return Flow::Fail;
         }
-        match self.at {
+        match self.stage {
             AddStage::Begin => {
                 if !tool.ok || !self.choose_master(tool, cx) {
                     return Flow::Fail;
                 }
-                self.node = tool.add(new);
+                self.node = tool.add_node(new);
                 tool.error = None;
-                self.at = AddStage::Inspected;
+                self.stage = AddStage::Inspected;
                 Flow::Call(vec![Inspect::node(self.node).into()])
             }
             AddStage::Inspected => {
-                tool.list.push(self.node);
+                tool.cluster_nodes.push(self.node);
                 if self.master.is_some() {
                     return self.meet(tool, cx);
                 }
                 // Only a new master needs the functions. A replica gets them from its master.
                 tool.println(cx, ">>> Getting functions from cluster");
-                self.at = AddStage::Dump;
-                Flow::ask(self.known, "FUNCTION DUMP")
+                self.stage = AddStage::Dump;
+                Flow::ask(self.seed, "FUNCTION DUMP")
             }
             AddStage::Dump => match event {
                 Event::Reply(Value::Bulk(dump)) => {
@@ -76,7 +83,7 @@ impl AddNode {
                         cx,
                         ">>> Send FUNCTION LIST to {new} to verify there is no functions in it"
                     );
-                    self.at = AddStage::List;
+                    self.stage = AddStage::List;
                     Flow::ask(self.node, "FUNCTION LIST")
                 }
                 event => {
@@ -89,7 +96,7 @@ impl AddNode {
             AddStage::List => match event {
                 Event::Reply(Value::Array(found)) if found.is_empty() => {
                     say!(tool, cx, ">>> Send FUNCTION RESTORE to {new}");
-                    self.at = AddStage::Restore;
+                    self.stage = AddStage::Restore;
                     let words = [
                         Bytes::from(b"FUNCTION"),
                         Bytes::from(b"RESTORE"),
@@ -113,12 +120,12 @@ impl AddNode {
                     event,
                 ),
             },
-            AddStage::Meet => match tool.checked(cx, self.node, event) {
+            AddStage::Meet => match tool.check_reply(cx, self.node, event) {
                 Some(_) if self.master.is_some() => {
-                    self.at = AddStage::Joined;
+                    self.stage = AddStage::Joined;
                     Flow::Call(vec![Join::default().into()])
                 }
-                Some(_) => Self::added(tool, cx),
+                Some(_) => Self::finish(tool, cx),
                 None => Flow::Fail,
             },
             AddStage::Joined => {
@@ -126,14 +133,14 @@ impl AddNode {
                 let addr = tool.addr(master);
                 let id = tool.nodes[master].id.clone();
                 say!(tool, cx, ">>> Configure node as replica of {addr}.");
-                self.at = AddStage::Replicate;
+                self.stage = AddStage::Replicate;
                 Flow::ask(self.node, format!("CLUSTER REPLICATE {id}"))
             }
             AddStage::Replicate => {
-                if tool.checked(cx, self.node, event).is_none() {
+                if tool.check_reply(cx, self.node, event).is_none() {
                     return Flow::Fail;
                 }
-                Self::added(tool, cx)
+                Self::finish(tool, cx)
             }
         }
     }
@@ -145,7 +152,8 @@ impl AddNode {
             return true;
         }
         let wanted = tool.options.master_id.clone();
-        self.master = wanted.as_ref().map_or_else(|| tool.least_replicas(), |id| tool.by_id(id));
+        self.master =
+            wanted.as_ref().map_or_else(|| tool.master_with_fewest_replicas(), |id| tool.by_id(id));
         match (wanted, self.master) {
             (Some(id), None) => say!(tool, cx, "[ERR] No such master ID {id}"),
             (None, Some(master)) => {
@@ -166,11 +174,11 @@ impl AddNode {
 
     fn meet(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         say!(tool, cx, ">>> Send CLUSTER MEET to node {} to make it join the cluster.", self.new);
-        self.at = AddStage::Meet;
-        Flow::ask(self.node, format!("CLUSTER MEET {}", meeting_point(tool, self.known)))
+        self.stage = AddStage::Meet;
+        Flow::ask(self.node, format!("CLUSTER MEET {}", meet_arguments(tool, self.seed)))
     }
 
-    fn added(tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn finish(tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         tool.println(cx, "[OK] New node added correctly.");
         Flow::Done
     }
@@ -180,11 +188,11 @@ impl AddNode {
 #[derive(Clone, Debug)]
 pub(super) struct DelNode {
     id: String,
-    at: DelStage,
+    stage: DelStage,
     node: usize,
 }
 
-/// The progress of `del-node`. The numbers are indices into [`Tool::list`].
+/// The progress of `del-node`. The numbers are indices into [`Tool::cluster_nodes`].
 #[derive(Clone, Copy, Debug)]
 enum DelStage {
     Begin,
@@ -195,11 +203,11 @@ enum DelStage {
 
 impl DelNode {
     pub fn new(id: String) -> DelNode {
-        DelNode { id, at: DelStage::Begin, node: 0 }
+        DelNode { id, stage: DelStage::Begin, node: 0 }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
-        match self.at {
+        match self.stage {
             DelStage::Begin => {
                 let Some(node) = tool.by_id(&self.id) else {
                     return tool.fail(cx, format!("[ERR] No such node ID {}", self.id));
@@ -212,15 +220,15 @@ impl DelNode {
                 tool.println(cx, ">>> Sending CLUSTER FORGET messages to the cluster...");
                 self.next(tool, cx, 0)
             }
-            DelStage::Replicate(i) => match tool.checked(cx, tool.list[i], event) {
+            DelStage::Replicate(i) => match tool.check_reply(cx, tool.cluster_nodes[i], event) {
                 Some(_) => self.forget(tool, i),
                 None => Flow::Fail,
             },
-            DelStage::Forget(i) => match tool.checked(cx, tool.list[i], event) {
+            DelStage::Forget(i) => match tool.check_reply(cx, tool.cluster_nodes[i], event) {
                 Some(_) => self.next(tool, cx, i + 1),
                 None => Flow::Fail,
             },
-            DelStage::Reset => match tool.checked(cx, self.node, event) {
+            DelStage::Reset => match tool.check_reply(cx, self.node, event) {
                 Some(_) => Flow::Done,
                 None => Flow::Fail,
             },
@@ -228,9 +236,9 @@ impl DelNode {
     }
 
     fn next(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
-        let Some(&node) = tool.list.get(i) else {
+        let Some(&node) = tool.cluster_nodes.get(i) else {
             tool.println(cx, ">>> Sending CLUSTER RESET SOFT to the deleted node.");
-            self.at = DelStage::Reset;
+            self.stage = DelStage::Reset;
             return Flow::ask(self.node, "CLUSTER RESET SOFT");
         };
         if node == self.node {
@@ -241,14 +249,14 @@ impl DelNode {
         if !is_its_replica {
             return self.forget(tool, i);
         }
-        let Some(master) = tool.least_replicas() else { return self.forget(tool, i) };
+        let Some(master) = tool.master_with_fewest_replicas() else { return self.forget(tool, i) };
         say!(tool, cx, ">>> {} as replica of {}", tool.addr(node), tool.addr(master));
-        self.at = DelStage::Replicate(i);
+        self.stage = DelStage::Replicate(i);
         Flow::ask(node, format!("CLUSTER REPLICATE {}", tool.nodes[master].id))
     }
 
     fn forget(&mut self, tool: &Tool, i: usize) -> Flow {
-        self.at = DelStage::Forget(i);
-        Flow::ask(tool.list[i], format!("CLUSTER FORGET {}", self.id))
+        self.stage = DelStage::Forget(i);
+        Flow::ask(tool.cluster_nodes[i], format!("CLUSTER FORGET {}", self.id))
     }
 }

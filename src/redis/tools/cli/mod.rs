@@ -39,12 +39,12 @@ mod tool;
 pub use allocate::master_range;
 pub use command::{DEFAULT_PORT, Invocation, Redirect};
 pub use line::{ATOMIC, CommandLine, Operation, Options, has_subcommand};
-pub use load::no_connection;
+pub use load::connect_error;
 
 use std::sync::Arc;
 
 use crate::base::Dur;
-use crate::redis::{Addr, Cx, Effect, Input, Message, Timer, pubsub::published};
+use crate::redis::{Addr, Cx, Effect, Input, Message, Timer, pubsub::message_reply};
 use crate::trace::{ConnId, Fact};
 use step::{Event, Flow, Step};
 use tool::Tool;
@@ -71,10 +71,10 @@ pub struct Admin {
     line: Result<CommandLine, String>,
     tool: Tool,
     /// The stack of remaining steps. The next step to run is at the end.
-    script: Vec<Step>,
+    stack: Vec<Step>,
     waiting: Option<(Step, Wait)>,
     /// Whether to retry refused connections, because nodes may still be starting.
-    patient: bool,
+    retries_connections: bool,
     exit: Option<u8>,
 }
 
@@ -90,7 +90,14 @@ impl Admin {
         let options =
             line.as_ref().map_or_else(|_| Options::default(), |line| line.options.clone());
         let tool = Tool::new(options, answers);
-        Admin { line, tool, script: Vec::new(), waiting: None, patient: false, exit: None }
+        Admin {
+            line,
+            tool,
+            stack: Vec::new(),
+            waiting: None,
+            retries_connections: false,
+            exit: None,
+        }
     }
 
     /// Runs `redis-cli --cluster create nodes... --cluster-replicas replicas --cluster-yes` as soon
@@ -101,7 +108,7 @@ impl Admin {
     pub fn create(nodes: Vec<Addr>, replicas: u32) -> Admin {
         let options = Options { replicas, yes: true, masters_first: true, ..Options::default() };
         let line = CommandLine { operation: Operation::Create { nodes }, options };
-        Admin { patient: true, ..Admin::new(Ok(line), Vec::new()) }
+        Admin { retries_connections: true, ..Admin::new(Ok(line), Vec::new()) }
     }
 
     /// Sets the password, as if it had been passed in REDISCLI_AUTH.
@@ -123,7 +130,7 @@ impl Admin {
     }
 
     /// Returns the address of the server whose reply or connection redis-cli is waiting for.
-    pub fn waits_for(&self) -> Option<Addr> {
+    pub fn awaited_server(&self) -> Option<Addr> {
         match self.waiting.as_ref()?.1 {
             Wait::Reply(node) | Wait::Connection(node, _) if !self.is_listening() => {
                 Some(self.tool.addr(node))
@@ -133,7 +140,7 @@ impl Admin {
     }
     /// Returns whether redis-cli prints messages until it is interrupted, as after SUBSCRIBE.
     pub fn is_listening(&self) -> bool {
-        self.tool.listens
+        self.tool.is_listening
     }
     /// Returns whether redis-cli has given up because it could not connect.
     pub fn was_refused(&self) -> bool {
@@ -152,10 +159,10 @@ impl Admin {
         match input {
             Input::Boot(_) => match self.line.clone() {
                 Ok(line) => {
-                    self.script = self.tool.steps(cx, line.operation);
-                    self.script.reverse();
-                    if let Some(first) = self.script.pop() {
-                        self.go(cx, first, Event::Go);
+                    self.stack = self.tool.steps(cx, line.operation);
+                    self.stack.reverse();
+                    if let Some(first) = self.stack.pop() {
+                        self.run_steps(cx, first, Event::Go);
                     }
                 }
                 Err(why) => {
@@ -165,30 +172,30 @@ impl Admin {
             },
             Input::Connected { conn, .. } => {
                 if let Some((step, Wait::Connection(node, _))) =
-                    self.take_if(|wait| waits_for(wait, conn))
+                    self.take_waiting_if(|wait| is_waiting_for(wait, conn))
                 {
                     self.tool.nodes[node].conn = Some(conn);
-                    self.go(cx, step, Event::Connected);
+                    self.run_steps(cx, step, Event::Connected);
                 }
             }
             Input::ConnectFailed { conn, error, .. } => {
-                match self.take_if(|wait| waits_for(wait, conn)) {
-                    Some((step, Wait::Connection(node, _))) if self.patient => {
+                match self.take_waiting_if(|wait| is_waiting_for(wait, conn)) {
+                    Some((step, Wait::Connection(node, _))) if self.retries_connections => {
                         self.waiting = Some((step, Wait::Retry(node)));
                         cx.arm(TICK, RETRY);
                     }
-                    Some((step, _)) => self.go(cx, step, Event::Refused(error)),
+                    Some((step, _)) => self.run_steps(cx, step, Event::Refused(error)),
                     None => {}
                 }
             }
-            Input::Closed { conn, .. } => self.closed(cx, conn),
+            Input::Closed { conn, .. } => self.on_closed(cx, conn),
             Input::Message { message, conn, .. } => {
                 if matches!(self.waiting, Some((Step::Issue(_), _))) {
                     cx.out.push(Effect::Answered(conn, message.clone()));
                 }
                 let event = match message {
-                    Message::Published(words) if self.tool.listens => {
-                        Event::Reply(published(&words))
+                    Message::Published(words) if self.tool.is_listening => {
+                        Event::Reply(message_reply(&words))
                     }
                     Message::Reply(value) => Event::Reply(value),
                     Message::Bulk(part) => Event::Bulk(part),
@@ -199,13 +206,13 @@ impl Admin {
                     _ => false,
                 };
                 if let Some((step, _)) = self.waiting.take_if(|(_, wait)| asked(*wait)) {
-                    self.go(cx, step, event);
+                    self.run_steps(cx, step, event);
                 }
             }
             Input::Timer(TICK) => {
-                match self.take_if(|wait| matches!(wait, Wait::Time | Wait::Retry(_))) {
+                match self.take_waiting_if(|wait| matches!(wait, Wait::Time | Wait::Retry(_))) {
                     Some((step, Wait::Retry(node))) => self.connect(cx, step, node),
-                    Some((step, _)) => self.go(cx, step, Event::TimerFired),
+                    Some((step, _)) => self.run_steps(cx, step, Event::TimerFired),
                     None => {}
                 }
             }
@@ -213,15 +220,15 @@ impl Admin {
         }
     }
 
-    fn take_if(&mut self, is: impl Fn(Wait) -> bool) -> Option<(Step, Wait)> {
+    fn take_waiting_if(&mut self, is: impl Fn(Wait) -> bool) -> Option<(Step, Wait)> {
         self.waiting.take_if(|(_, wait)| is(*wait))
     }
 
-    fn closed(&mut self, cx: &mut Cx<'_>, conn: ConnId) {
+    fn on_closed(&mut self, cx: &mut Cx<'_>, conn: ConnId) {
         let Some(node) = self.tool.nodes.iter().position(|n| n.conn == Some(conn)) else { return };
         self.tool.nodes[node].conn = None;
-        if let Some((step, _)) = self.take_if(|wait| wait == Wait::Reply(node)) {
-            self.go(cx, step, Event::Lost);
+        if let Some((step, _)) = self.take_waiting_if(|wait| wait == Wait::Reply(node)) {
+            self.run_steps(cx, step, Event::Lost);
         }
     }
 
@@ -231,7 +238,7 @@ impl Admin {
     }
 
     /// Runs steps until one of them blocks.
-    fn go(&mut self, cx: &mut Cx<'_>, mut step: Step, mut event: Event) {
+    fn run_steps(&mut self, cx: &mut Cx<'_>, mut step: Step, mut event: Event) {
         let wait = loop {
             let flow = step.run(&mut self.tool, cx, event);
             let failed = matches!(flow, Flow::Fail);
@@ -260,21 +267,21 @@ impl Admin {
                     break Wait::Time;
                 }
                 Flow::Call(steps) => {
-                    self.script.push(step);
-                    self.script.extend(steps.into_iter().rev());
+                    self.stack.push(step);
+                    self.stack.extend(steps.into_iter().rev());
                 }
-                Flow::ReplaceWith(steps) => self.script.extend(steps.into_iter().rev()),
+                Flow::ReplaceWith(steps) => self.stack.extend(steps.into_iter().rev()),
                 Flow::Done => {}
                 Flow::Fail => {
-                    let handler = self.script.iter().rposition(Step::handles_failure);
-                    self.script.truncate(handler.map_or(0, |at| at + 1));
+                    let handler = self.stack.iter().rposition(Step::handles_failure);
+                    self.stack.truncate(handler.map_or(0, |at| at + 1));
                 }
                 Flow::Exit(code) => {
                     self.end(cx, code);
                     return;
                 }
             }
-            let Some(next) = self.script.pop() else {
+            let Some(next) = self.stack.pop() else {
                 self.end(cx, u8::from(failed));
                 return;
             };
@@ -285,7 +292,7 @@ impl Admin {
     }
 
     fn end(&mut self, cx: &mut Cx<'_>, code: u8) {
-        self.script.clear();
+        self.stack.clear();
         self.tool.flush(cx);
         for node in 0..self.tool.nodes.len() {
             self.tool.disconnect(cx, node);
@@ -295,6 +302,6 @@ impl Admin {
     }
 }
 
-fn waits_for(wait: Wait, conn: ConnId) -> bool {
+fn is_waiting_for(wait: Wait, conn: ConnId) -> bool {
     matches!(wait, Wait::Connection(_, c) if c == conn)
 }

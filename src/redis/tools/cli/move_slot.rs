@@ -104,7 +104,7 @@ impl OwnerOf {
         }
         tool.found = None;
         let no_reply = matches!(event, Event::Lost);
-        let Some(reply) = tool.checked(cx, self.node, event) else {
+        let Some(reply) = tool.check_reply(cx, self.node, event) else {
             tool.ok = no_reply;
             return Flow::Done;
         };
@@ -127,16 +127,16 @@ impl OwnerOf {
 pub(super) struct DelSlot {
     node: usize,
     slot: u16,
-    must: bool,
+    fails_on_error: bool,
     error: Option<String>,
 }
 
 impl DelSlot {
     pub fn new(node: usize, slot: u16) -> DelSlot {
-        DelSlot { node, slot, must: true, error: None }
+        DelSlot { node, slot, fails_on_error: true, error: None }
     }
     pub fn ignore_errors(self) -> DelSlot {
-        DelSlot { must: false, ..self }
+        DelSlot { fails_on_error: false, ..self }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
@@ -153,7 +153,7 @@ impl DelSlot {
             Event::Reply(_) => return Flow::Done,
             _ => {}
         }
-        if self.must { Flow::Fail } else { Flow::Done }
+        if self.fails_on_error { Flow::Fail } else { Flow::Done }
     }
 }
 
@@ -188,7 +188,7 @@ impl SetOwner {
         }
         let first = self.asked == 0;
         let last = self.asked + 1 == self.commands.len();
-        let reply = tool.checked(cx, self.node, event);
+        let reply = tool.check_reply(cx, self.node, event);
         if !last {
             if first && reply.is_none() {
                 return Flow::Fail;
@@ -210,35 +210,37 @@ impl SetOwner {
 /// redis: redis-cli.c clusterManagerGetNodeWithMostKeysInSlot @7.0.15
 #[derive(Clone, Debug)]
 pub(super) struct MostKeys {
-    among: Vec<usize>,
+    candidates: Vec<usize>,
     slot: u16,
     asked: usize,
-    most: i64,
+    max_keys: i64,
 }
 
 impl MostKeys {
     pub fn new(tool: &Tool, among: &[usize], slot: u16) -> MostKeys {
         let among = among.iter().copied().filter(|&n| tool.nodes[n].is_master()).collect();
-        MostKeys { among, slot, asked: 0, most: 0 }
+        MostKeys { candidates: among, slot, asked: 0, max_keys: 0 }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match event {
             Event::Go => tool.found = None,
             event => {
-                let node = self.among[self.asked];
-                let Some(keys) = tool.checked(cx, node, event).and_then(|v| v.as_int()) else {
+                let node = self.candidates[self.asked];
+                let Some(keys) = tool.check_reply(cx, node, event).and_then(|v| v.as_int()) else {
                     tool.found = None;
                     return Flow::Done;
                 };
-                if keys > self.most || tool.found.is_none() {
-                    self.most = keys;
+                if keys > self.max_keys || tool.found.is_none() {
+                    self.max_keys = keys;
                     tool.found = Some(node);
                 }
                 self.asked += 1;
             }
         }
-        self.among.get(self.asked).map_or(Flow::Done, |&node| Flow::count_keys(node, self.slot))
+        self.candidates
+            .get(self.asked)
+            .map_or(Flow::Done, |&node| Flow::count_keys(node, self.slot))
     }
 }
 
@@ -261,13 +263,13 @@ pub(super) struct MoveSlot {
     pub source: usize,
     pub target: usize,
     pub slot: u16,
-    pub how: MoveOptions,
+    pub options: MoveOptions,
     pub moved: bool,
 }
 
 impl MoveSlot {
     pub fn new(source: usize, target: usize, slot: u16, how: MoveOptions) -> MoveSlot {
-        MoveSlot { source, target, slot, how, moved: false }
+        MoveSlot { source, target, slot, options: how, moved: false }
     }
 
     /// Moves the keys, but leaves the owner and the state of the slot unchanged.
@@ -280,7 +282,7 @@ impl MoveSlot {
         let source = self.source;
         let target = self.target;
         let slot = self.slot;
-        let how = self.how;
+        let how = self.options;
         if self.moved {
             if how.update {
                 tool.nodes[source].slots.remove(slot);
@@ -293,15 +295,21 @@ impl MoveSlot {
         if !how.quiet {
             let from = tool.addr(source);
             let to = tool.addr(target);
-            tool.routine();
+            tool.mark_routine();
             tool.print(cx, format!("Moving slot {slot} from {from} to {to}: "));
         }
         let set = |node, state, other| SetSlot {
             print_errors: !how.keep_error,
             ..SetSlot::new(node, slot, state, other)
         };
-        let keys =
-            MigrateKeys { source, target, slot, how, databases: 1, ..MigrateKeys::default() };
+        let keys = MigrateKeys {
+            source,
+            target,
+            slot,
+            options: how,
+            databases: 1,
+            ..MigrateKeys::default()
+        };
         if how.cold {
             return Flow::Call(vec![keys.into()]);
         }
@@ -328,8 +336,8 @@ pub(super) struct MigrateKeys {
     source: usize,
     target: usize,
     slot: u16,
-    how: MoveOptions,
-    at: Stage,
+    options: MoveOptions,
+    stage: Stage,
     /// The database whose keys are being moved.
     db: u32,
     /// Number of databases on the source.
@@ -338,7 +346,7 @@ pub(super) struct MigrateKeys {
     /// The source's reply to DEBUG DIGEST-VALUE.
     digests: Vec<Value>,
     /// The error reply to MIGRATE, kept while the tool looks up the slot's owner.
-    refusal: String,
+    migrate_error: String,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -362,9 +370,9 @@ enum Stage {
 
 impl MigrateKeys {
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
-        match (self.at, event) {
+        match (self.stage, event) {
             (Stage::Begin, _) if cx.rules.texts.cluster_databases => {
-                self.at = Stage::Databases;
+                self.stage = Stage::Databases;
                 Flow::ask(self.source, format!("CONFIG GET {CLUSTER_DATABASES}"))
             }
             (Stage::Begin, _) => self.ask_keys(tool),
@@ -375,12 +383,12 @@ impl MigrateKeys {
                 self.ask_keys(tool)
             }
             (Stage::Selected | Stage::Retry, Event::Reply(Value::Error(error))) => {
-                self.refused(tool, cx, error)
+                self.fail_with_error(tool, cx, error)
             }
             (Stage::Selected, _) => self.ask_keys(tool),
             (Stage::End { moved }, _) => self.end(tool, cx, moved),
             (Stage::Keys, Event::Reply(Value::Error(error))) => {
-                if self.how.keep_error {
+                if self.options.keep_error {
                     tool.print_error(cx, self.source, &error);
                     tool.error = Some(error);
                 }
@@ -392,15 +400,15 @@ impl MigrateKeys {
                 if self.keys.is_empty() {
                     return self.next_database(tool, cx);
                 }
-                self.at = Stage::Migrate;
+                self.stage = Stage::Migrate;
                 self.migrate(tool, false)
             }
 
             (Stage::Migrate, Event::Reply(Value::Error(error))) => {
                 let busy = error.contains("BUSYKEY");
-                self.refusal = error;
+                self.migrate_error = error;
                 if !busy {
-                    self.at = Stage::Owner;
+                    self.stage = Stage::Owner;
                     return Flow::Call(vec![OwnerOf { node: self.source, slot: self.slot }.into()]);
                 }
                 tool.println(cx, "\n*** Target key exists");
@@ -408,17 +416,17 @@ impl MigrateKeys {
                     return self.replace(tool, cx);
                 }
                 tool.println(cx, "*** Checking key values on both nodes...");
-                self.at = Stage::SourceDigests;
+                self.stage = Stage::SourceDigests;
                 Flow::Ask(self.source, self.with_keys(&["DEBUG", "DIGEST-VALUE"]))
             }
             // redis-cli ignores a missing reply and carries on. The next request will then fail for
             // the same reason.
             (Stage::Migrate, Event::Lost) => self.ask_keys(tool),
-            (Stage::Migrate, _) => self.sent(tool, cx),
+            (Stage::Migrate, _) => self.finish_batch(tool, cx),
             (Stage::Owner, _) if tool.found.is_none() && tool.ok => {
-                self.at = Stage::SetOwner;
+                self.stage = Stage::SetOwner;
                 if !tool.fixing {
-                    return self.again(tool, false);
+                    return self.retry_migrate(tool, false);
                 }
                 say!(
                     tool,
@@ -430,29 +438,29 @@ impl MigrateKeys {
                 Flow::Call(vec![SetSlot { on_error: OnError::Continue, ..step }.into()])
             }
             (Stage::Owner, _) => {
-                let refusal = std::mem::take(&mut self.refusal);
-                self.refused(tool, cx, refusal)
+                let refusal = std::mem::take(&mut self.migrate_error);
+                self.fail_with_error(tool, cx, refusal)
             }
-            (Stage::SetOwner, _) => self.again(tool, false),
-            (Stage::SourceDigests, event) => match tool.checked(cx, self.source, event) {
+            (Stage::SetOwner, _) => self.retry_migrate(tool, false),
+            (Stage::SourceDigests, event) => match tool.check_reply(cx, self.source, event) {
                 Some(reply) => {
                     self.digests = reply.as_array().unwrap_or_default().to_vec();
-                    self.at = Stage::TargetDigests;
+                    self.stage = Stage::TargetDigests;
                     Flow::Ask(self.target, self.with_keys(&["DEBUG", "DIGEST-VALUE"]))
                 }
-                None => self.unchecked(tool, cx),
+                None => self.fail_value_check(tool, cx),
             },
-            (Stage::TargetDigests, event) => match tool.checked(cx, self.target, event) {
-                Some(reply) => self.compare(tool, cx, reply.as_array().unwrap_or_default()),
-                None => self.unchecked(tool, cx),
+            (Stage::TargetDigests, event) => match tool.check_reply(cx, self.target, event) {
+                Some(reply) => self.compare_digests(tool, cx, reply.as_array().unwrap_or_default()),
+                None => self.fail_value_check(tool, cx),
             },
-            (Stage::Retry, Event::Reply(_)) => self.sent(tool, cx),
+            (Stage::Retry, Event::Reply(_)) => self.finish_batch(tool, cx),
             (Stage::Databases | Stage::Keys | Stage::Retry, _) => self.fail(tool, cx),
         }
     }
 
     fn ask_keys(&mut self, tool: &Tool) -> Flow {
-        self.at = Stage::Keys;
+        self.stage = Stage::Keys;
         Flow::ask(
             self.source,
             format!("CLUSTER GETKEYSINSLOT {} {}", self.slot, tool.options.pipeline),
@@ -465,7 +473,7 @@ impl MigrateKeys {
             return self.end(tool, cx, true);
         }
         self.db += 1;
-        self.at = Stage::Selected;
+        self.stage = Stage::Selected;
         Flow::ask(self.source, format!("SELECT {}", self.db))
     }
 
@@ -486,21 +494,21 @@ impl MigrateKeys {
         Flow::Ask(self.source, self.with_keys(&words))
     }
 
-    fn sent(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        if self.how.verbose {
+    fn finish_batch(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+        if self.options.verbose {
             tool.print(cx, ".".repeat(self.keys.len()));
         }
         self.ask_keys(tool)
     }
 
-    fn again(&mut self, tool: &Tool, replace: bool) -> Flow {
-        self.at = Stage::Retry;
+    fn retry_migrate(&mut self, tool: &Tool, replace: bool) -> Flow {
+        self.stage = Stage::Retry;
         self.migrate(tool, replace)
     }
 
     fn replace(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         tool.println(cx, "*** Replacing target keys...");
-        self.again(tool, true)
+        self.retry_migrate(tool, true)
     }
 
     /// Builds a command from `words` followed by the keys in the current batch.
@@ -508,7 +516,7 @@ impl MigrateKeys {
         request(words).iter().chain(&self.keys).cloned().collect()
     }
 
-    fn compare(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, theirs: &[Value]) -> Flow {
+    fn compare_digests(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, theirs: &[Value]) -> Flow {
         let absent = "0".repeat(40);
         let mut differing = Vec::new();
         for ((ours, theirs), key) in self.digests.iter().zip(theirs).zip(&self.keys) {
@@ -541,15 +549,15 @@ impl MigrateKeys {
         self.fail(tool, cx)
     }
 
-    fn unchecked(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+    fn fail_value_check(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         tool.println(cx, "*** Value check failed!");
         self.fail(tool, cx)
     }
 
-    fn refused(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, error: String) -> Flow {
+    fn fail_with_error(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, error: String) -> Flow {
         tool.print(cx, "\n");
         tool.print_error(cx, self.source, &error);
-        if self.how.keep_error {
+        if self.options.keep_error {
             tool.error = Some(error);
         }
         self.fail(tool, cx)
@@ -561,10 +569,10 @@ impl MigrateKeys {
 
     fn end(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, moved: bool) -> Flow {
         if std::mem::take(&mut self.db) > 0 {
-            self.at = Stage::End { moved };
+            self.stage = Stage::End { moved };
             return Flow::ask(self.source, "SELECT 0");
         }
-        if !self.how.quiet {
+        if !self.options.quiet {
             tool.print(cx, "\n");
         }
         if moved { Flow::Done } else { Flow::Fail }

@@ -19,7 +19,7 @@ pub(super) struct AtomicMigration {
     source: usize,
     target: usize,
     slots: Box<SlotSet>,
-    at: Stage,
+    stage: Stage,
     /// The task id that Redis returned. `None` with Valkey.
     task: Option<String>,
 }
@@ -34,24 +34,28 @@ enum Stage {
 
 impl AtomicMigration {
     pub fn new(source: usize, target: usize, slots: SlotSet) -> AtomicMigration {
-        AtomicMigration { source, target, slots: Box::new(slots), at: Stage::Begin, task: None }
+        AtomicMigration { source, target, slots: Box::new(slots), stage: Stage::Begin, task: None }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
-        match (self.at, event) {
+        match (self.stage, event) {
             (Stage::Begin, _) => {
                 let from = tool.addr(self.source);
                 let to = tool.addr(self.target);
-                let ranges =
-                    self.bounds().chunks(2).map(|b| b.join("-")).collect::<Vec<_>>().join(",");
+                let ranges = self
+                    .range_arguments()
+                    .chunks(2)
+                    .map(|b| b.join("-"))
+                    .collect::<Vec<_>>()
+                    .join(",");
                 say!(
                     tool,
                     cx,
                     "Moving slot range {ranges} from {from} to {to} via atomic slot migration"
                 );
-                self.at = Stage::Requested;
+                self.stage = Stage::Requested;
                 let mut words = vec!["CLUSTER".into(), "MIGRATESLOTS".into(), "SLOTSRANGE".into()];
-                words.extend(self.bounds());
+                words.extend(self.range_arguments());
                 words.extend(["NODE".into(), tool.nodes[self.target].id.clone()]);
                 Flow::ask_words(self.source, &words)
             }
@@ -60,17 +64,17 @@ impl AtomicMigration {
             {
                 self.task = Some(String::new());
                 let words = ["CLUSTER", "MIGRATION", "IMPORT"].map(String::from);
-                Flow::ask_words(self.target, &[&words[..], &self.bounds()].concat())
+                Flow::ask_words(self.target, &[&words[..], &self.range_arguments()].concat())
             }
             (Stage::Requested, Event::Reply(value)) if !value.is_error() => {
                 if let Some(task) = &mut self.task {
                     *task = value.as_str().unwrap_or_default().into();
                 }
-                self.at = Stage::Waiting;
+                self.stage = Stage::Waiting;
                 Flow::Sleep(POLL_INTERVAL)
             }
             (Stage::Waiting, _) => {
-                self.at = Stage::Asked;
+                self.stage = Stage::Asked;
                 match &self.task {
                     None => Flow::ask(self.source, "CLUSTER GETSLOTMIGRATIONS"),
                     Some(id) => Flow::ask(self.target, format!("CLUSTER MIGRATION STATUS ID {id}")),
@@ -94,7 +98,7 @@ impl AtomicMigration {
                         Flow::Fail
                     }
                     _ => {
-                        self.at = Stage::Waiting;
+                        self.stage = Stage::Waiting;
                         Flow::Sleep(POLL_INTERVAL)
                     }
                 }
@@ -109,7 +113,7 @@ impl AtomicMigration {
         }
     }
 
-    fn bounds(&self) -> Vec<String> {
+    fn range_arguments(&self) -> Vec<String> {
         let ranges = self.slots.ranges().into_iter();
         ranges.flat_map(|range| [range.start().to_string(), range.end().to_string()]).collect()
     }

@@ -49,7 +49,7 @@ impl Node {
     /// marked `myself`.
     ///
     /// redis: redis-cli.c clusterManagerNodeLoadInfo @7.0.15
-    pub fn learn(&mut self, line: &NodeLine) {
+    pub fn update_from(&mut self, line: &NodeLine) {
         self.id = line.name.to_string();
         self.flags = line.flags;
         self.epoch = line.epoch;
@@ -97,7 +97,7 @@ impl Node {
         let role = if is_planned_replica || self.slave { 'S' } else { 'M' };
         let mut text = format!("{space}{role}: {} {}", self.id, self.addr);
         if !is_planned_replica {
-            let slots = ranges(&self.slots);
+            let slots = format_slot_ranges(&self.slots);
             let flags = self.flag_text();
             text += &format!("\n{space}   slots:{slots} ({} slots) {flags}", self.slots_count);
         }
@@ -118,7 +118,7 @@ impl Node {
 /// Formats slots as redis-cli does: `[0-5460],[5462]`.
 ///
 /// redis: redis-cli.c clusterManagerNodeSlotsString, clusterManagerPrintSlotsList @7.0.15
-pub(super) fn ranges(slots: &SlotSet) -> String {
+pub(super) fn format_slot_ranges(slots: &SlotSet) -> String {
     let each = |r: &std::ops::RangeInclusive<u16>| match (r.start(), r.end()) {
         (a, b) if a == b => format!("[{a}]"),
         (a, b) => format!("[{a}-{b}]"),
@@ -159,7 +159,7 @@ bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb 10.0.0.2:7000@17000 slave \
     fn describes_a_node_like_redis_cli() {
         let nodes = parse_nodes(TEXT).expect("two lines");
         let mut node = Node::new(Node::address_in(&nodes.nodes[0]).expect("an address"));
-        node.learn(&nodes.nodes[0]);
+        node.update_from(&nodes.nodes[0]);
         node.replicas = 1;
         assert_eq!(
             node.describe(4),

@@ -3,7 +3,7 @@
 use super::check::Check;
 use super::move_slot::{MoveOptions, MoveSlot};
 use super::move_slots::AtomicMigration;
-use super::reshard::table;
+use super::reshard::reshard_table;
 use super::single::SoftFloat;
 use super::step::{Event, Flow};
 use super::tool::Tool;
@@ -12,12 +12,12 @@ use crate::redis::Cx;
 /// redis: redis-cli.c clusterManagerCommandRebalance @7.0.15
 #[derive(Clone, Debug, Default)]
 pub(super) struct Rebalance {
-    at: Stage,
+    stage: Stage,
     /// The masters to balance, sorted by slot surplus once that is known.
     nodes: Vec<usize>,
     total_weight: SoftFloat,
     /// Indices of the current target and source in `nodes`.
-    ends: (usize, usize),
+    target_and_source: (usize, usize),
     /// The slots to move in the current transfer.
     table: Vec<u16>,
 }
@@ -35,18 +35,18 @@ impl Rebalance {
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         if matches!(event, Event::Failed) {
             if let Some(error) = tool.error.take()
-                && matches!(self.at, Stage::Moved(_))
+                && matches!(self.stage, Stage::Moved(_))
             {
                 say!(tool, cx, "*** clusterManagerMoveSlot: {error}");
             }
             return Flow::Fail;
         }
-        match self.at {
+        match self.stage {
             Stage::Begin => {
-                if !self.weigh(tool, cx) {
+                if !self.apply_weights(tool, cx) {
                     return Flow::Fail;
                 }
-                self.at = Stage::Checked;
+                self.stage = Stage::Checked;
                 Flow::Call(vec![Check::new(true).into()])
             }
             Stage::Checked => {
@@ -54,7 +54,7 @@ impl Rebalance {
                     return tool
                         .fail(cx, "*** Please fix your cluster problems before rebalancing");
                 }
-                if !self.balance(tool) {
+                if !self.compute_balances(tool) {
                     let threshold = tool.options.threshold;
                     say!(
                         tool,
@@ -67,8 +67,8 @@ impl Rebalance {
                 let n = self.nodes.len();
                 let weight = self.total_weight;
                 say!(tool, cx, ">>> Rebalancing across {n} nodes. Total weight = {weight}");
-                self.ends = (0, n - 1);
-                self.transfer(tool, cx)
+                self.target_and_source = (0, n - 1);
+                self.start_transfer(tool, cx)
             }
             Stage::Moved(i) => {
                 tool.print(cx, "#");
@@ -77,7 +77,7 @@ impl Rebalance {
         }
     }
 
-    fn weigh(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> bool {
+    fn apply_weights(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> bool {
         for (id, weight) in tool.options.weights.clone() {
             let Some(n) = tool.by_prefix(&id) else {
                 say!(tool, cx, "*** No such master node {id}");
@@ -85,7 +85,7 @@ impl Rebalance {
             };
             tool.nodes[n].weight = weight;
         }
-        for &n in &tool.list {
+        for &n in &tool.cluster_nodes {
             let node = &tool.nodes[n];
             if node.is_master() && (tool.options.use_empty_masters || node.slots_count > 0) {
                 self.total_weight = self.total_weight.add(node.weight);
@@ -97,7 +97,7 @@ impl Rebalance {
 
     /// Calculates each master's slot surplus. Returns whether any surplus or deficit exceeds the
     /// threshold.
-    fn balance(&mut self, tool: &mut Tool) -> bool {
+    fn compute_balances(&mut self, tool: &mut Tool) -> bool {
         let threshold = tool.options.threshold;
         let part = SoftFloat::from_int(16_384).div(self.total_weight);
         let mut over = false;
@@ -130,26 +130,27 @@ impl Rebalance {
 
     /// Starts the next transfer, from the master with the largest surplus to the one with the
     /// largest deficit.
-    fn transfer(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        while self.ends.0 < self.ends.1 {
-            let to = self.nodes[self.ends.0];
-            let from = self.nodes[self.ends.1];
+    fn start_transfer(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+        while self.target_and_source.0 < self.target_and_source.1 {
+            let to = self.nodes[self.target_and_source.0];
+            let from = self.nodes[self.target_and_source.1];
             let slots =
                 tool.nodes[to].balance.unsigned_abs().min(tool.nodes[from].balance.unsigned_abs());
             if slots == 0 {
-                self.settle(tool, 0);
+                self.record_transfer(tool, 0);
                 continue;
             }
             say!(tool, cx, "Moving {slots} slots from {} to {}", tool.addr(from), tool.addr(to));
-            self.table = table(tool, &[from], slots).into_iter().map(|(_, slot)| slot).collect();
+            self.table =
+                reshard_table(tool, &[from], slots).into_iter().map(|(_, slot)| slot).collect();
             if self.table.len() != slots as usize {
                 tool.print(cx, "*** Assertion failed: Reshard table != number of slots");
                 return Flow::Fail;
             }
-            tool.routine();
+            tool.mark_routine();
             if tool.options.simulate {
                 tool.println(cx, "#".repeat(slots as usize));
-                self.settle(tool, slots as i32);
+                self.record_transfer(tool, slots as i32);
                 continue;
             }
             return self.next(tool, cx, 0);
@@ -158,17 +159,17 @@ impl Rebalance {
     }
 
     fn next(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
-        let to = self.nodes[self.ends.0];
-        let from = self.nodes[self.ends.1];
+        let to = self.nodes[self.target_and_source.0];
+        let from = self.nodes[self.target_and_source.1];
         match self.table.get(i) {
             Some(_) if tool.options.atomic => {
-                self.at = Stage::Moved(self.table.len());
+                self.stage = Stage::Moved(self.table.len());
                 Flow::Call(vec![
                     AtomicMigration::new(from, to, self.table.iter().copied().collect()).into(),
                 ])
             }
             Some(&slot) => {
-                self.at = Stage::Moved(i + 1);
+                self.stage = Stage::Moved(i + 1);
                 let how = MoveOptions {
                     quiet: true,
                     update: true,
@@ -179,18 +180,19 @@ impl Rebalance {
             }
             None => {
                 tool.print(cx, "\n");
-                self.settle(tool, self.table.len() as i32);
-                self.transfer(tool, cx)
+                self.record_transfer(tool, self.table.len() as i32);
+                self.start_transfer(tool, cx)
             }
         }
     }
 
-    fn settle(&mut self, tool: &mut Tool, slots: i32) {
-        let to = self.nodes[self.ends.0];
-        let from = self.nodes[self.ends.1];
+    fn record_transfer(&mut self, tool: &mut Tool, slots: i32) {
+        let to = self.nodes[self.target_and_source.0];
+        let from = self.nodes[self.target_and_source.1];
         tool.nodes[to].balance += slots;
         tool.nodes[from].balance -= slots;
-        self.ends.0 += usize::from(tool.nodes[to].balance == 0);
-        self.ends.1 = self.ends.1.saturating_sub(usize::from(tool.nodes[from].balance == 0));
+        self.target_and_source.0 += usize::from(tool.nodes[to].balance == 0);
+        self.target_and_source.1 =
+            self.target_and_source.1.saturating_sub(usize::from(tool.nodes[from].balance == 0));
     }
 }

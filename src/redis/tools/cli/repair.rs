@@ -1,9 +1,9 @@
 //! The parts of `redis-cli --cluster fix` that repair uncovered slots and slots with multiple
 //! owners.
 
-use super::fix::refuses_unreachable;
+use super::fix::refuse_if_masters_unreachable;
 use super::move_slot::{DelSlot, MostKeys, MoveSlot, SetOwner, SetSlot};
-use super::node::ranges;
+use super::node::format_slot_ranges;
 use super::step::{Event, Flow, Step};
 use super::tool::Tool;
 use crate::redis::Cx;
@@ -18,7 +18,7 @@ use crate::redis::Cx;
 #[derive(Clone, Debug, Default)]
 pub(super) struct FixCoverage {
     uncovered: Vec<u16>,
-    at: Stage,
+    stage: Stage,
     masters: Vec<usize>,
     /// Index of the current slot in `uncovered`.
     slot: usize,
@@ -29,7 +29,7 @@ pub(super) struct FixCoverage {
     /// The uncovered slots, grouped by how many nodes have keys in them: none, one or several.
     groups: [Vec<(u16, Vec<usize>)>; 3],
     fixed: u32,
-    chosen: usize,
+    new_owner: usize,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -61,20 +61,24 @@ impl FixCoverage {
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
-        match self.at {
+        match self.stage {
             Stage::Begin => {
-                if refuses_unreachable(tool, cx, "slots coverage") {
+                if refuse_if_masters_unreachable(tool, cx, "slots coverage") {
                     return Flow::Exit(1);
                 }
                 tool.println(cx, ">>> Fixing slots coverage...");
-                self.masters =
-                    tool.list.iter().copied().filter(|&n| tool.nodes[n].is_master()).collect();
-                self.at = Stage::Keys;
+                self.masters = tool
+                    .cluster_nodes
+                    .iter()
+                    .copied()
+                    .filter(|&n| tool.nodes[n].is_master())
+                    .collect();
+                self.stage = Stage::Keys;
                 self.ask(tool, cx)
             }
             Stage::Keys => {
                 let node = self.masters[self.asked];
-                let Some(keys) = tool.checked(cx, node, event) else { return Flow::Fail };
+                let Some(keys) = tool.check_reply(cx, node, event) else { return Flow::Fail };
                 if keys.as_array().is_some_and(|k| !k.is_empty()) {
                     self.holders.push(node);
                 }
@@ -84,10 +88,14 @@ impl FixCoverage {
             Stage::Group(group) => self.next(tool, cx, group),
             Stage::Covered(group) => {
                 let (slot, holders) = self.groups[group].remove(0);
-                tool.nodes[self.chosen].slots.insert(slot);
+                tool.nodes[self.new_owner].slots.insert(slot);
                 self.fixed += 1;
-                self.at = Stage::Group(group);
-                if group < 2 { self.next(tool, cx, group) } else { self.gather(slot, &holders) }
+                self.stage = Stage::Group(group);
+                if group < 2 {
+                    self.next(tool, cx, group)
+                } else {
+                    self.move_keys_to_owner(slot, &holders)
+                }
             }
             Stage::MostKeys => {
                 let Some(target) = tool.found else { return Flow::Fail };
@@ -118,13 +126,13 @@ impl FixCoverage {
             tool.ok = self.fixed > 0;
             return Flow::Done;
         }
-        self.at = Stage::Group(group);
+        self.stage = Stage::Group(group);
         if self.groups[group].is_empty() {
             return self.begin_group(tool, cx, group + 1);
         }
         let slots = self.groups[group].iter().map(|(slot, _)| *slot).collect();
         tool.println(cx, TITLES[group]);
-        tool.println(cx, ranges(&slots));
+        tool.println(cx, format_slot_ranges(&slots));
         // redis-cli ignores --cluster-yes here.
         if !tool.confirm(cx, QUESTIONS[group]) {
             self.groups[group].clear();
@@ -147,24 +155,24 @@ impl FixCoverage {
             }
             1 => holders[0],
             _ => {
-                self.at = Stage::MostKeys;
+                self.stage = Stage::MostKeys;
                 return Flow::Call(vec![MostKeys::new(tool, holders, slot).into()]);
             }
         };
-        tool.routine();
+        tool.mark_routine();
         say!(tool, cx, ">>> Covering slot {slot} with {}", tool.addr(node));
         self.cover(group, node)
     }
 
     fn cover(&mut self, group: usize, node: usize) -> Flow {
-        self.chosen = node;
-        self.at = Stage::Covered(group);
+        self.new_owner = node;
+        self.stage = Stage::Covered(group);
         Flow::Call(vec![SetOwner::new(node, self.groups[group][0].0, group == 2).into()])
     }
 
     /// Moves the keys of the slot from all other nodes to the new owner.
-    fn gather(&self, slot: u16, holders: &[usize]) -> Flow {
-        let target = self.chosen;
+    fn move_keys_to_owner(&self, slot: u16, holders: &[usize]) -> Flow {
+        let target = self.new_owner;
         let mut steps: Vec<Step> = Vec::new();
         for &node in holders.iter().filter(|&&n| n != target) {
             steps.push(SetSlot::new(node, slot, "NODE", target).into());
@@ -184,7 +192,7 @@ impl FixCoverage {
 pub(super) struct FixOwners {
     slot: u16,
     owners: Vec<usize>,
-    at: OwnersStage,
+    stage: OwnersStage,
     owner: usize,
     others: Vec<usize>,
 }
@@ -200,20 +208,20 @@ enum OwnersStage {
 
 impl FixOwners {
     pub fn of(slot: u16, owners: Vec<usize>) -> FixOwners {
-        FixOwners { slot, owners, at: OwnersStage::Begin, owner: 0, others: Vec::new() }
+        FixOwners { slot, owners, stage: OwnersStage::Begin, owner: 0, others: Vec::new() }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         tool.ok = true;
         let slot = self.slot;
-        match (self.at, event) {
+        match (self.stage, event) {
             (_, Event::Failed) => {
                 tool.ok = false;
                 Flow::Done
             }
             (OwnersStage::Begin, _) => {
                 say!(tool, cx, ">>> Fixing multiple owners for slot {slot}...");
-                self.at = OwnersStage::MostKeys;
+                self.stage = OwnersStage::MostKeys;
                 Flow::Call(vec![MostKeys::new(tool, &self.owners, slot).into()])
             }
             (OwnersStage::MostKeys, _) => {
@@ -226,14 +234,14 @@ impl FixOwners {
                 );
                 self.others = tool.masters();
                 self.others.retain(|&n| n != self.owner);
-                self.at = OwnersStage::Owned;
+                self.stage = OwnersStage::Owned;
                 Flow::Call(vec![SetOwner::new(self.owner, slot, false).into()])
             }
-            (OwnersStage::Owned, _) => self.count(0),
-            (OwnersStage::Moved(i), _) => self.count(i + 1),
+            (OwnersStage::Owned, _) => self.count_keys(0),
+            (OwnersStage::Moved(i), _) => self.count_keys(i + 1),
             (OwnersStage::Count(i), event) => {
                 let node = self.others[i];
-                let Some(keys) = tool.checked(cx, node, event).and_then(|v| v.as_int()) else {
+                let Some(keys) = tool.check_reply(cx, node, event).and_then(|v| v.as_int()) else {
                     tool.ok = false;
                     return Flow::Done;
                 };
@@ -244,14 +252,14 @@ impl FixOwners {
                 if keys > 0 {
                     steps.push(MoveSlot::keys_only(node, self.owner, slot).into());
                 }
-                self.at = OwnersStage::Moved(i);
+                self.stage = OwnersStage::Moved(i);
                 Flow::Call(steps)
             }
         }
     }
 
-    fn count(&mut self, i: usize) -> Flow {
-        self.at = OwnersStage::Count(i);
+    fn count_keys(&mut self, i: usize) -> Flow {
+        self.stage = OwnersStage::Count(i);
         self.others.get(i).map_or(Flow::Done, |&node| Flow::count_keys(node, self.slot))
     }
 }

@@ -67,7 +67,7 @@ impl Reshard {
         for id in from.split(',').filter(|id| !id.is_empty()) {
             if id == "all" {
                 sources = tool
-                    .list
+                    .cluster_nodes
                     .iter()
                     .copied()
                     .filter(|&n| tool.nodes[n].is_master() && n != target)
@@ -96,17 +96,17 @@ impl Reshard {
         }
         tool.println(cx, "  Destination node:");
         tool.println(cx, tool.nodes[target].describe(4));
-        self.table = table(tool, &sources, options.slots);
+        self.table = reshard_table(tool, &sources, options.slots);
         tool.println(cx, "  Resharding plan:");
         for &(n, slot) in &self.table {
-            tool.routine();
+            tool.mark_routine();
             say!(tool, cx, "    Moving slot {slot} from {}", tool.nodes[n].id);
         }
         if options.yes {
             return true;
         }
         tool.print(cx, "Do you want to proceed with the proposed reshard plan (yes/no)? ");
-        tool.answers.pop_front().is_some_and(|a| a.starts_with("yes"))
+        tool.stdin_lines.pop_front().is_some_and(|a| a.starts_with("yes"))
     }
 }
 
@@ -126,7 +126,7 @@ fn node_for_resharding(tool: &mut Tool, cx: &mut Cx<'_>, id: &str) -> Option<usi
 ///
 /// deviates: sources with the same number of slots keep their order. redis-cli's `qsort` does not
 /// guarantee that.
-pub(super) fn table(tool: &Tool, sources: &[usize], slots: u32) -> Vec<(usize, u16)> {
+pub(super) fn reshard_table(tool: &Tool, sources: &[usize], slots: u32) -> Vec<(usize, u16)> {
     let mut sorted = sources.to_vec();
     sorted.sort_by_key(|&n| std::cmp::Reverse(tool.nodes[n].slots_count));
     let total: u32 = sources.iter().map(|&n| u32::from(tool.nodes[n].slots_count)).sum();

@@ -16,12 +16,12 @@ use crate::trace::{Fact, Level};
 pub(super) struct Tool {
     pub options: Options,
     /// The remaining lines of standard input.
-    pub answers: VecDeque<String>,
+    pub stdin_lines: VecDeque<String>,
     /// All nodes seen so far. Steps identify nodes by their index here.
     pub nodes: Vec<Node>,
     /// The cluster's nodes, in redis-cli's order: the one from the command line first, then the
     /// nodes that it knows.
-    pub list: Vec<usize>,
+    pub cluster_nodes: Vec<usize>,
     pub unreachable_masters: u32,
     /// Errors found by checks. Some subcommands refuse to run if there are any.
     pub errors: Vec<String>,
@@ -33,51 +33,52 @@ pub(super) struct Tool {
     /// The most recent error message, kept for the step that handles the failure.
     pub error: Option<String>,
     /// The current, unterminated line of output.
-    text: String,
+    current_line: String,
     /// Whether the current line is routine, repetitive output, which is traced at notice level
     /// instead of headline level.
-    routine: bool,
+    is_routine_line: bool,
     pub redirects: Vec<command::Redirect>,
     /// Whether redis-cli only prints messages from now on, as it does after SUBSCRIBE.
-    pub listens: bool,
+    pub is_listening: bool,
     /// All complete lines of output so far.
     pub output: Vec<Arc<str>>,
 }
 
 impl Tool {
     pub fn new(options: Options, answers: Vec<String>) -> Tool {
-        Tool { options, answers: answers.into(), ok: true, ..Tool::default() }
+        Tool { options, stdin_lines: answers.into(), ok: true, ..Tool::default() }
     }
 
     pub fn steps(&mut self, cx: &mut Cx<'_>, operation: Operation) -> Vec<Step> {
         self.fixing = matches!(operation, Operation::Fix { .. });
         match operation {
             Operation::Create { nodes } => {
-                self.list = nodes.into_iter().map(|addr| self.add(addr)).collect();
-                let inspections = self.list.iter().map(|&node| load::Inspect::node(node).into());
+                self.cluster_nodes = nodes.into_iter().map(|addr| self.add_node(addr)).collect();
+                let inspections =
+                    self.cluster_nodes.iter().map(|&node| load::Inspect::node(node).into());
                 inspections.chain([create::Create::default().into()]).collect()
             }
-            Operation::Info { at } => vec![self.load(at), check::ShowInfo::default().into()],
+            Operation::Info { at } => vec![self.load_step(at), check::ShowInfo::default().into()],
             Operation::Check { at } | Operation::Fix { at } => {
                 vec![
-                    self.load(at),
+                    self.load_step(at),
                     check::ShowInfo::default().into(),
-                    check::Check::decisive().into(),
+                    check::Check::standalone().into(),
                 ]
             }
             Operation::Reshard { at } => {
                 vec![
-                    self.load(at),
+                    self.load_step(at),
                     check::Check::new(false).into(),
                     reshard::Reshard::default().into(),
                 ]
             }
             Operation::Rebalance { at } => {
-                vec![self.load(at), rebalance::Rebalance::default().into()]
+                vec![self.load_step(at), rebalance::Rebalance::default().into()]
             }
             Operation::AddNode { new, at } => {
                 say!(self, cx, ">>> Adding node {new} to cluster {at}");
-                let load = self.load(at);
+                let load = self.load_step(at);
                 let known = self.nodes.len() - 1;
                 vec![
                     load,
@@ -87,28 +88,30 @@ impl Tool {
             }
             Operation::DelNode { at, id } => {
                 say!(self, cx, ">>> Removing node {id} from cluster {at}");
-                vec![self.load(at), members::DelNode::new(id).into()]
+                vec![self.load_step(at), members::DelNode::new(id).into()]
             }
             Operation::Backup { at, dir } => {
                 vec![
-                    self.load(at),
+                    self.load_step(at),
                     check::Check::new(false).into(),
                     backup::Backup::new(dir).into(),
                 ]
             }
-            Operation::Call { at, words } => vec![self.load(at), call::Call::new(words).into()],
+            Operation::Call { at, words } => {
+                vec![self.load_step(at), call::Call::new(words).into()]
+            }
             Operation::Command(call) => vec![command::Issue::new(self, cx, call).into()],
             Operation::SetTimeout { at, ms } => {
-                vec![self.load(at), call::SetTimeout::new(ms).into()]
+                vec![self.load_step(at), call::SetTimeout::new(ms).into()]
             }
         }
     }
 
-    fn load(&mut self, at: Addr) -> Step {
-        load::Load::from(self.add(at)).into()
+    fn load_step(&mut self, at: Addr) -> Step {
+        load::Load::from(self.add_node(at)).into()
     }
 
-    pub fn add(&mut self, addr: Addr) -> usize {
+    pub fn add_node(&mut self, addr: Addr) -> usize {
         self.nodes.push(Node::new(addr));
         self.nodes.len() - 1
     }
@@ -118,23 +121,23 @@ impl Tool {
     /// redis: redis-cli.c clusterManagerNodeByName @7.0.15
     pub fn by_id(&self, id: &str) -> Option<usize> {
         let id = id.to_lowercase();
-        self.list.iter().copied().find(|&n| !id.is_empty() && self.nodes[n].id == id)
+        self.cluster_nodes.iter().copied().find(|&n| !id.is_empty() && self.nodes[n].id == id)
     }
 
     /// redis: redis-cli.c clusterManagerNodeByAbbreviatedName @7.0.15
     pub fn by_prefix(&self, id: &str) -> Option<usize> {
         let id = id.to_lowercase();
-        self.list.iter().copied().find(|&n| self.nodes[n].id.starts_with(&id))
+        self.cluster_nodes.iter().copied().find(|&n| self.nodes[n].id.starts_with(&id))
     }
 
     /// Returns the nodes in `list` that have never been replicas.
     pub fn masters(&self) -> Vec<usize> {
-        self.list.iter().copied().filter(|&n| !self.nodes[n].slave).collect()
+        self.cluster_nodes.iter().copied().filter(|&n| !self.nodes[n].slave).collect()
     }
 
     /// Returns the master with the fewest replicas (the first, on a tie). redis: redis-cli.c
     /// clusterManagerNodeWithLeastReplicas @7.0.15
-    pub fn least_replicas(&self) -> Option<usize> {
+    pub fn master_with_fewest_replicas(&self) -> Option<usize> {
         self.masters().into_iter().min_by_key(|&n| self.nodes[n].replicas)
     }
 
@@ -156,12 +159,13 @@ impl Tool {
     ///
     /// redis: redis-cli.c clusterManagerLog @7.0.15
     pub fn print(&mut self, cx: &mut Cx<'_>, text: impl AsRef<str>) {
-        self.text += text.as_ref();
-        while let Some((line, rest)) = self.text.split_once('\n') {
+        self.current_line += text.as_ref();
+        while let Some((line, rest)) = self.current_line.split_once('\n') {
             let line: Arc<str> = line.into();
-            self.text = rest.to_string();
+            self.current_line = rest.to_string();
             self.output.push(line.clone());
-            let fact = Fact::Printed { text: line, routine: std::mem::take(&mut self.routine) };
+            let fact =
+                Fact::Printed { text: line, routine: std::mem::take(&mut self.is_routine_line) };
             let level = fact.level();
             if level == Level::Headline {
                 cx.emit(fact);
@@ -181,12 +185,12 @@ impl Tool {
     }
 
     /// Marks the current line as routine, repetitive output, so that it is traced at a lower level.
-    pub fn routine(&mut self) {
-        self.routine = true;
+    pub fn mark_routine(&mut self) {
+        self.is_routine_line = true;
     }
     /// Finishes the current line, if there is one.
     pub fn flush(&mut self, cx: &mut Cx<'_>) {
-        if !self.text.is_empty() {
+        if !self.current_line.is_empty() {
             self.print(cx, "\n");
         }
     }
@@ -196,7 +200,7 @@ impl Tool {
     /// redis: redis-cli.c confirmWithYes @7.0.15
     pub fn confirm(&mut self, cx: &mut Cx<'_>, question: &str) -> bool {
         self.print(cx, format!("{question} (type 'yes' to accept): "));
-        self.answers.pop_front().is_some_and(|a| a.starts_with("yes"))
+        self.stdin_lines.pop_front().is_some_and(|a| a.starts_with("yes"))
     }
 
     // ---- replies --------------------------------------------------------------------------------
@@ -209,7 +213,7 @@ impl Tool {
     /// Returns the reply, or `None` if it is missing or an error. Error replies are printed.
     ///
     /// redis: redis-cli.c clusterManagerCheckRedisReply @7.0.15
-    pub fn checked(&mut self, cx: &mut Cx<'_>, node: usize, event: Event) -> Option<Value> {
+    pub fn check_reply(&mut self, cx: &mut Cx<'_>, node: usize, event: Event) -> Option<Value> {
         match event {
             Event::Reply(Value::Error(error)) => {
                 self.print_error(cx, node, &error);
@@ -229,14 +233,14 @@ impl Tool {
 
     /// redis: redis-cli.c clusterManagerShowNodes @7.0.15
     pub fn show_nodes(&mut self, cx: &mut Cx<'_>) {
-        for n in self.list.clone() {
+        for n in self.cluster_nodes.clone() {
             self.println(cx, self.nodes[n].describe(0));
         }
     }
 
     /// Counts the replicas of each master. Prints a warning for replicas of unknown masters.
     pub fn count_replicas(&mut self, cx: &mut Cx<'_>) {
-        for n in self.list.clone() {
+        for n in self.cluster_nodes.clone() {
             let Some(id) = self.nodes[n].replicate.clone() else { continue };
             let addr = self.addr(n);
             match self.by_id(&id) {

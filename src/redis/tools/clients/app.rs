@@ -13,7 +13,7 @@ use super::library::{Backoff, LibraryRules, OnBusy, OnFailure, OnMoved};
 use super::links::{Expected, Links};
 use super::topology::{NO_INDEX, Node, Topology};
 use super::workload::{Chooser, Keys, Load};
-use super::{Outcome, SEND, target};
+use super::{Outcome, SEND, redirect_target};
 use crate::base::{Bytes, Dur, NodeTime, Rng};
 use crate::redis::request::{Command, request};
 use crate::redis::{Addr, Cx, Message, Timer};
@@ -48,7 +48,7 @@ pub struct AppSpec {
 
 impl AppSpec {
     /// Returns the prefix of a client's keys.
-    fn key_name(&self, client: &str) -> String {
+    fn key_prefix(&self, client: &str) -> String {
         match &self.keys.tag {
             Some(tag) => format!("{{{tag}}}:{client}:"),
             None => format!("{client}:"),
@@ -57,7 +57,7 @@ impl AppSpec {
 
     /// Returns the `n`th key of the named client.
     pub fn key(&self, client: &str, n: u32) -> Bytes {
-        Bytes::numbered(self.key_name(client).as_bytes(), n)
+        Bytes::numbered(self.key_prefix(client).as_bytes(), n)
     }
 }
 
@@ -87,7 +87,7 @@ pub(super) struct Lane {
     /// For a write, its sequence number. For a read, the sequence number of the key's last
     /// acknowledged write when the read began.
     version: u32,
-    write: bool,
+    is_write: bool,
     slot: u16,
     /// The target node for the current or next attempt.
     pub node: Node,
@@ -100,7 +100,7 @@ pub(super) struct Lane {
     pub failures: u32,
     /// Whether an earlier attempt got no reply. In that case, the command may already have been
     /// executed.
-    pub maybe: bool,
+    pub maybe_executed: bool,
     began: NodeTime,
 }
 
@@ -173,23 +173,23 @@ pub struct App {
     pub(super) links: Links,
     /// Grows to the largest number of commands that were in flight at once.
     pub(super) lanes: Vec<Lane>,
-    free: Vec<u32>,
+    free_lanes: Vec<u32>,
     pub(super) wakes: BTreeSet<(NodeTime, Wake)>,
     pub(super) wake_at: NodeTime,
     pub(super) expiry_at: NodeTime,
     pub(super) refresh: Option<Refresh>,
     pub(super) refreshed_at: NodeTime,
     /// When the map was last requested in the background.
-    pub(super) asked_at: Option<NodeTime>,
-    redirected: u32,
+    pub(super) background_refresh_at: Option<NodeTime>,
+    moved_since_refresh: u32,
     next_due: NodeTime,
     chooser: Chooser,
     /// The start of the names of all keys.
     prefix: Bytes,
     /// The first slot map that arrived. Outages are measured for each of its shards.
     pub(super) first_map: Option<Arc<Topology>>,
-    keys: Rng,
-    pub(super) chance: Rng,
+    workload_rng: Rng,
+    pub(super) retry_rng: Rng,
     running: bool,
 }
 
@@ -197,27 +197,27 @@ impl App {
     pub fn new(cx: &mut Cx<'_>, spec: &AppSpec, discovery: Discovery) -> App {
         let mut topology = Topology::default();
         for &seed in &spec.seeds {
-            topology.node(seed);
+            topology.add_node(seed);
         }
-        let key_name = spec.key_name(cx.names.host_name(cx.host));
+        let key_name = spec.key_prefix(cx.names.host_name(cx.host));
         App {
             history: History::default(),
             last_redirect: None,
             links: Links::default(),
             lanes: Vec::new(),
-            free: Vec::new(),
+            free_lanes: Vec::new(),
             wakes: BTreeSet::new(),
             wake_at: NEVER,
             expiry_at: NEVER,
             refresh: None,
             refreshed_at: cx.now,
-            asked_at: None,
-            redirected: 0,
+            background_refresh_at: None,
+            moved_since_refresh: 0,
             next_due: cx.now,
             chooser: Chooser::new(&spec.keys),
             first_map: None,
-            keys: cx.stream("keys"),
-            chance: cx.stream("retries"),
+            workload_rng: cx.stream("keys"),
+            retry_rng: cx.stream("retries"),
             running: true,
             discovery,
             topology,
@@ -235,7 +235,7 @@ impl App {
     }
 
     /// Returns the node of each command that has been sent, but not answered.
-    pub fn unanswered(&self) -> impl Iterator<Item = Node> + '_ {
+    pub fn nodes_awaiting_reply(&self) -> impl Iterator<Item = Node> + '_ {
         self.lanes.iter().filter(|lane| lane.stage == Stage::Sent).map(|lane| lane.node)
     }
 
@@ -244,21 +244,21 @@ impl App {
         self.running = false;
     }
     pub(super) fn branch(&mut self, salt: u64) {
-        self.keys.branch(salt);
-        self.chance.branch(salt);
+        self.workload_rng.branch(salt);
+        self.retry_rng.branch(salt);
     }
     pub fn key(&self, n: u32) -> Bytes {
         Bytes::numbered(&self.prefix, n)
     }
 
     /// Returns a free lane, unless the maximum number of commands is in flight.
-    fn free_lane(&mut self) -> Option<u32> {
+    fn take_free_lane(&mut self) -> Option<u32> {
         let count = self.lanes.len() as u32;
-        if self.free.is_empty() && count < self.spec.load.lanes().max(1) {
+        if self.free_lanes.is_empty() && count < self.spec.load.max_in_flight().max(1) {
             self.lanes.push(Lane::idle());
             return Some(count);
         }
-        self.free.pop()
+        self.free_lanes.pop()
     }
 
     /// Requests the slot map and starts the workload.
@@ -268,12 +268,12 @@ impl App {
             Load::Open { interval, .. } => {
                 // Start at a random offset, so that identical clients do not all send at the same
                 // time.
-                self.next_due = cx.now + Dur(self.keys.below64(interval.0.max(1)));
+                self.next_due = cx.now + Dur(self.workload_rng.below64(interval.0.max(1)));
                 cx.arm(Timer::Tick(SEND), self.next_due.since(cx.now));
             }
             Load::Closed { .. } => {
-                while let Some(lane) = self.free_lane() {
-                    self.start(cx, lane);
+                while let Some(lane) = self.take_free_lane() {
+                    self.start_command(cx, lane);
                 }
             }
         }
@@ -281,31 +281,32 @@ impl App {
 
     /// Sends the next scheduled command of an open-loop client, or drops it if too many commands
     /// are in progress.
-    pub fn due(&mut self, cx: &mut Cx<'_>) {
+    pub fn send_scheduled(&mut self, cx: &mut Cx<'_>) {
         if !self.running {
             return;
         }
-        match self.free_lane() {
-            Some(lane) => self.start(cx, lane),
+        match self.take_free_lane() {
+            Some(lane) => self.start_command(cx, lane),
             None => self.history.counts.dropped += 1,
         }
         // If the process was paused, skip the commands it missed instead of catching up.
-        self.next_due = (self.next_due + self.spec.load.gap(&mut self.keys)).max(cx.now);
+        self.next_due =
+            (self.next_due + self.spec.load.next_interval(&mut self.workload_rng)).max(cx.now);
         cx.arm(Timer::Tick(SEND), self.next_due.since(cx.now));
     }
 
-    fn start(&mut self, cx: &mut Cx<'_>, at: u32) {
+    fn start_command(&mut self, cx: &mut Cx<'_>, at: u32) {
         let key_count = self.spec.keys.count;
-        let write = self.spec.reads == 0 || self.keys.below(1000) >= self.spec.reads;
-        let mut key = self.chooser.draw(&mut self.keys) % key_count.max(1);
-        if write && self.history.register(key).busy {
+        let write = self.spec.reads == 0 || self.workload_rng.below(1000) >= self.spec.reads;
+        let mut key = self.chooser.draw(&mut self.workload_rng) % key_count.max(1);
+        if write && self.history.register(key).in_flight {
             // Only one write per key can be in flight, so use the next free key.
             let free = (1..key_count)
                 .map(|step| (key + step) % key_count)
-                .find(|&k| !self.history.register(k).busy);
+                .find(|&k| !self.history.register(k).in_flight);
             let Some(free) = free else {
                 self.history.counts.dropped += 1;
-                self.rest(cx, at, true);
+                self.release_lane(cx, at, true);
                 return;
             };
             key = free;
@@ -315,15 +316,15 @@ impl App {
             None => key_slot(&self.key(key)),
         };
         let version = if write {
-            self.history.begin(key, slot)
+            self.history.begin_write(key, slot)
         } else {
             self.history.counts.reads += 1;
             self.history.register(key).acked
         };
         let serial = self.lanes[at as usize].serial;
         self.lanes[at as usize] =
-            Lane { serial, key, version, write, slot, began: cx.now, ..Lane::idle() };
-        if let Some(age) = self.spec.rules.max_age
+            Lane { serial, key, version, is_write: write, slot, began: cx.now, ..Lane::idle() };
+        if let Some(age) = self.spec.rules.max_map_age
             && cx.now.since(self.refreshed_at) > age
         {
             self.refresh_in_background(cx, age);
@@ -333,7 +334,7 @@ impl App {
 
     /// Ends the command in this lane. If the lane belongs to a worker, its next command starts
     /// after a pause.
-    fn rest(&mut self, cx: &mut Cx<'_>, at: u32, failed: bool) {
+    fn release_lane(&mut self, cx: &mut Cx<'_>, at: u32, failed: bool) {
         // Bump the serial number, so that late replies to this command are ignored.
         let lane = &mut self.lanes[at as usize];
         lane.stage = Stage::Free;
@@ -343,20 +344,20 @@ impl App {
                 // The pause keeps a worker from spinning if its commands fail immediately.
                 let pause = if failed { think.max(Dur::ms(1)) } else { think };
                 if pause == Dur::ZERO {
-                    self.start(cx, at);
+                    self.start_command(cx, at);
                     return;
                 }
                 self.lanes[at as usize].stage = Stage::Thinking;
-                self.wake(cx, pause, Wake::Lane(at));
+                self.schedule_wake(cx, pause, Wake::Lane(at));
             }
-            _ => self.free.push(at),
+            _ => self.free_lanes.push(at),
         }
     }
 
     /// Starts a worker's next command after a pause, or frees the worker if the client has stopped.
     pub(super) fn resume_worker(&mut self, cx: &mut Cx<'_>, at: u32) {
         self.lanes[at as usize].stage = Stage::Free;
-        if self.running { self.start(cx, at) } else { self.free.push(at) }
+        if self.running { self.start_command(cx, at) } else { self.free_lanes.push(at) }
     }
 
     // ---- routing --------------------------------------------------------------------------------
@@ -370,18 +371,18 @@ impl App {
         }
         let lane = &self.lanes[at as usize];
         let slot = lane.slot;
-        let read = !lane.write;
+        let read = !lane.is_write;
         let node = match self.topology.shard(slot) {
             Some(shard)
                 if read
                     && self.spec.read_from == ReadFrom::Replica
                     && !shard.replicas.is_empty() =>
             {
-                shard.replicas[self.chance.below(shard.replicas.len() as u32) as usize]
+                shard.replicas[self.retry_rng.below(shard.replicas.len() as u32) as usize]
             }
             Some(shard) => shard.master,
             // The slot has no known owner, so try a random node, which may redirect us.
-            None => self.chance.below(self.topology.nodes.len() as u32) as Node,
+            None => self.retry_rng.below(self.topology.nodes.len() as u32) as Node,
         };
         self.send_to(cx, at, node);
     }
@@ -395,19 +396,19 @@ impl App {
         } else {
             let rules = &self.spec.rules;
             let timeout =
-                if self.waits_for_links() { rules.timeout } else { rules.connect_timeout };
+                if self.waits_for_reconnect() { rules.timeout } else { rules.connect_timeout };
             let deadline = timeout.map_or(NEVER, |t| cx.now + t);
             let lane = &mut self.lanes[at as usize];
             lane.stage = Stage::Connecting;
             lane.deadline = deadline;
-            self.links.wait(link, at);
-            self.expire_by(cx, deadline);
+            self.links.add_waiter(link, at);
+            self.schedule_expiry(cx, deadline);
         }
     }
 
     /// Returns whether commands wait while a lost connection is reopened.
-    pub(super) fn waits_for_links(&self) -> bool {
-        matches!(self.spec.rules.trouble, OnFailure::Reconnect { .. })
+    pub(super) fn waits_for_reconnect(&self) -> bool {
+        matches!(self.spec.rules.on_failure, OnFailure::Reconnect { .. })
     }
 
     /// Sends the command over its connection, which must already be open.
@@ -421,23 +422,23 @@ impl App {
         let serial = lane.serial;
         let asking = std::mem::take(&mut lane.asking);
         let name = Bytes::numbered(&self.prefix, lane.key);
-        let words: Command = if lane.write {
+        let words: Command = if lane.is_write {
             let value = history::value(lane.version, self.spec.value_size as usize);
             [Bytes::from(b"SET"), name, value].into()
         } else {
             [Bytes::from(b"GET"), name].into()
         };
         if asking {
-            self.links.words(cx, link, &["ASKING"], Expected::Nothing);
+            self.links.send_words(cx, link, &["ASKING"], Expected::Nothing);
         }
-        self.links.command(cx, link, Message::Request(words), at, serial);
-        self.expire_by(cx, deadline);
+        self.links.send_command(cx, link, Message::Request(words), at, serial);
+        self.schedule_expiry(cx, deadline);
     }
 
     // ---- answers --------------------------------------------------------------------------------
 
     /// Handles the reply to a command.
-    pub(super) fn answered(&mut self, cx: &mut Cx<'_>, at: u32, reply: &Value) {
+    pub(super) fn handle_command_reply(&mut self, cx: &mut Cx<'_>, at: u32, reply: &Value) {
         let lane = &self.lanes[at as usize];
         let link = lane.link;
         if lane.stage == Stage::WaitSent {
@@ -445,13 +446,13 @@ impl App {
                 .spec
                 .wait
                 .is_some_and(|(n, _)| reply.as_int().is_some_and(|got| got >= i64::from(n)));
-            self.links.give_back(link);
+            self.links.release(link);
             let outcome = if enough { Outcome::Acked } else { Outcome::Unknown };
-            self.end(cx, at, outcome, "too few replicas acknowledged");
+            self.finish_command(cx, at, outcome, "too few replicas acknowledged");
             return;
         }
         if !reply.is_error() {
-            if lane.write
+            if lane.is_write
                 && let Some((replicas, time)) = self.spec.wait
             {
                 let serial = lane.serial;
@@ -460,65 +461,69 @@ impl App {
                 lane.deadline = self.spec.rules.timeout.map_or(NEVER, |t| cx.now + t + time);
                 let deadline = lane.deadline;
                 let words = request(&["WAIT", &replicas.to_string(), &time.as_ms().to_string()]);
-                self.links.command(cx, link, Message::Request(words), at, serial);
-                self.expire_by(cx, deadline);
+                self.links.send_command(cx, link, Message::Request(words), at, serial);
+                self.schedule_expiry(cx, deadline);
                 return;
             }
-            self.links.give_back(link);
-            if !lane.write {
+            self.links.release(link);
+            if !lane.is_write {
                 let seen = reply.as_bytes().map_or(0, history::version);
                 self.history.counts.stale_reads += u64::from(seen < lane.version);
             }
-            self.end(cx, at, Outcome::Acked, "");
+            self.finish_command(cx, at, Outcome::Acked, "");
             return;
         }
-        self.links.give_back(link);
+        self.links.release(link);
         let text = reply.as_str().unwrap_or("");
         match text.split(' ').next().unwrap_or("") {
-            moved @ ("MOVED" | "ASK") => self.redirected(cx, at, moved == "ASK", text),
-            "CLUSTERDOWN" => self.busy(cx, at, self.spec.rules.cluster_down, true, text),
-            "TRYAGAIN" | "LOADING" => self.busy(cx, at, self.spec.rules.try_again, false, text),
+            moved @ ("MOVED" | "ASK") => self.handle_redirect(cx, at, moved == "ASK", text),
+            "CLUSTERDOWN" => {
+                self.handle_temporary_error(cx, at, self.spec.rules.on_cluster_down, true, text)
+            }
+            "TRYAGAIN" | "LOADING" => {
+                self.handle_temporary_error(cx, at, self.spec.rules.on_try_again, false, text)
+            }
             // The master has become a replica.
             "READONLY" if self.discovery != Discovery::Cluster => {
                 self.refresh_in_background(cx, DEMOTED_REFRESH);
-                self.end(cx, at, Outcome::Refused, text);
+                self.finish_command(cx, at, Outcome::Refused, text);
             }
-            _ => self.end(cx, at, Outcome::Refused, text),
+            _ => self.finish_command(cx, at, Outcome::Refused, text),
         }
     }
 
-    fn redirected(&mut self, cx: &mut Cx<'_>, at: u32, ask: bool, text: &str) {
+    fn handle_redirect(&mut self, cx: &mut Cx<'_>, at: u32, ask: bool, text: &str) {
         let rules = self.spec.rules;
         let from = self.lanes[at as usize].node;
         let lane = &mut self.lanes[at as usize];
         lane.failures = 0;
         self.history.counts.redirections += 1;
-        let spent = lane.redirections + if rules.one_budget { lane.retries } else { 0 };
-        let addr = match target(text) {
+        let spent = lane.redirections + if rules.shares_retry_budget { lane.retries } else { 0 };
+        let addr = match redirect_target(text) {
             Some(addr) if spent < rules.redirections => addr,
             _ => {
-                self.end(cx, at, Outcome::Refused, text);
+                self.finish_command(cx, at, Outcome::Refused, text);
                 return;
             }
         };
         lane.redirections += 1;
         lane.asking = ask;
         let slot = lane.slot;
-        let node = self.topology.node(addr);
+        let node = self.topology.add_node(addr);
         self.last_redirect = Some(Redirect { at: cx.now, from, to: node, is_ask: ask });
-        match rules.moved {
+        match rules.on_moved {
             OnMoved::Follow { refresh_after: Some(interval) } => {
                 self.refresh_in_background(cx, interval)
             }
             OnMoved::Patch { refresh_every } if !ask => {
-                self.redirected += 1;
-                if self.redirected >= refresh_every {
-                    self.redirected = 0;
+                self.moved_since_refresh += 1;
+                if self.moved_since_refresh >= refresh_every {
+                    self.moved_since_refresh = 0;
                     self.lanes[at as usize].node = NO_INDEX;
                     self.await_map(cx, at, None);
                     return;
                 }
-                self.topology.patch(slot, node);
+                self.topology.apply_moved(slot, node);
             }
             OnMoved::Refresh if !ask => {
                 // Use the node named by MOVED, even if the new slot map disagrees.
@@ -532,19 +537,26 @@ impl App {
     }
 
     /// Handles CLUSTERDOWN, TRYAGAIN and LOADING, which are temporary errors.
-    fn busy(&mut self, cx: &mut Cx<'_>, at: u32, policy: OnBusy, needs_map: bool, text: &str) {
+    fn handle_temporary_error(
+        &mut self,
+        cx: &mut Cx<'_>,
+        at: u32,
+        policy: OnBusy,
+        needs_map: bool,
+        text: &str,
+    ) {
         match policy {
-            OnBusy::Pause(pause) if self.may_retry(at) => {
+            OnBusy::Pause(pause) if self.consume_retry(at) => {
                 if needs_map {
                     self.lanes[at as usize].node = NO_INDEX;
                 }
                 self.sleep(cx, at, pause);
             }
-            OnBusy::Retry if self.may_retry(at) => {
+            OnBusy::Retry if self.consume_retry(at) => {
                 self.lanes[at as usize].failures += 1;
                 self.back_off(cx, at);
             }
-            _ => self.end(cx, at, Outcome::Refused, text),
+            _ => self.finish_command(cx, at, Outcome::Refused, text),
         }
     }
 
@@ -552,11 +564,11 @@ impl App {
 
     /// Handles a command that got no reply. The caller must already have closed the connection, if
     /// necessary.
-    pub(super) fn failed(&mut self, cx: &mut Cx<'_>, at: u32, why: Failure) {
+    pub(super) fn handle_failure(&mut self, cx: &mut Cx<'_>, at: u32, why: Failure) {
         let rules = self.spec.rules;
         let lane = &mut self.lanes[at as usize];
         lane.serial = lane.serial.wrapping_add(1);
-        lane.maybe |= matches!(lane.stage, Stage::Sent | Stage::WaitSent);
+        lane.maybe_executed |= matches!(lane.stage, Stage::Sent | Stage::WaitSent);
         lane.failures += 1;
         lane.deadline = NEVER;
         let failures = lane.failures;
@@ -569,13 +581,13 @@ impl App {
                 "timeout"
             }
         };
-        match rules.trouble {
+        match rules.on_failure {
             OnFailure::Fail { refresh_after } => {
                 self.refresh_in_background(cx, refresh_after);
-                self.end(cx, at, Outcome::Refused, text);
+                self.finish_command(cx, at, Outcome::Refused, text);
             }
-            OnFailure::Reconnect { .. } => self.end(cx, at, Outcome::Refused, text),
-            _ if !self.may_retry(at) => self.end(cx, at, Outcome::Refused, text),
+            OnFailure::Reconnect { .. } => self.finish_command(cx, at, Outcome::Refused, text),
+            _ if !self.consume_retry(at) => self.finish_command(cx, at, Outcome::Refused, text),
             OnFailure::RefreshAndRetry => {
                 self.lanes[at as usize].node = NO_INDEX;
                 self.await_map(cx, at, None);
@@ -591,10 +603,10 @@ impl App {
     }
 
     /// Consumes one retry. Returns false if none are left.
-    fn may_retry(&mut self, at: u32) -> bool {
+    fn consume_retry(&mut self, at: u32) -> bool {
         let rules = self.spec.rules;
         let lane = &mut self.lanes[at as usize];
-        let spent = lane.retries + if rules.one_budget { lane.redirections } else { 0 };
+        let spent = lane.retries + if rules.shares_retry_budget { lane.redirections } else { 0 };
         if spent >= rules.retries {
             return false;
         }
@@ -606,17 +618,17 @@ impl App {
     /// Delays a command's next attempt according to the library's backoff policy.
     fn back_off(&mut self, cx: &mut Cx<'_>, at: u32) {
         let lane = &self.lanes[at as usize];
-        let pause = match self.spec.rules.pause {
+        let pause = match self.spec.rules.backoff {
             Backoff::None => Dur::ZERO,
             Backoff::Exponential { min, max } => {
-                let part = self.chance.below64(min.0 << lane.retries.min(20));
+                let part = self.retry_rng.below64(min.0 << lane.retries.min(20));
                 Dur(min.0 + part).min(max)
             }
             Backoff::OfTimeLeft { total } => {
                 let left = total.saturating_sub(cx.now.since(lane.began)).as_ms();
                 let attempts =
                     u64::from(self.spec.rules.retries.saturating_sub(lane.retries)).max(1);
-                Dur::ms(self.chance.below64(left / (attempts * attempts) + 1))
+                Dur::ms(self.retry_rng.below64(left / (attempts * attempts) + 1))
             }
         };
         self.sleep(cx, at, pause);
@@ -626,28 +638,37 @@ impl App {
         let lane = &mut self.lanes[at as usize];
         lane.stage = Stage::Sleeping;
         lane.deadline = NEVER;
-        self.wake(cx, pause.max(Dur::us(1)), Wake::Lane(at));
+        self.schedule_wake(cx, pause.max(Dur::us(1)), Wake::Lane(at));
     }
 
     /// Records the final outcome of a command.
-    pub(super) fn end(&mut self, cx: &mut Cx<'_>, at: u32, outcome: Outcome, text: &str) {
+    pub(super) fn finish_command(
+        &mut self,
+        cx: &mut Cx<'_>,
+        at: u32,
+        outcome: Outcome,
+        text: &str,
+    ) {
         let lane = &self.lanes[at as usize];
         let key = lane.key;
         let version = lane.version;
         let node = lane.node;
         let slot = lane.slot;
         // If an earlier attempt may have been executed, a refusal leaves the outcome unknown.
-        let outcome =
-            if outcome == Outcome::Refused && lane.maybe { Outcome::Unknown } else { outcome };
+        let outcome = if outcome == Outcome::Refused && lane.maybe_executed {
+            Outcome::Unknown
+        } else {
+            outcome
+        };
         let ok = outcome == Outcome::Acked;
-        if lane.write {
+        if lane.is_write {
             match outcome {
-                Outcome::Acked => self.history.acked(key, version, node),
-                Outcome::Refused => self.history.refused(key, version),
-                Outcome::Unknown => self.history.unknown(key, version),
+                Outcome::Acked => self.history.record_ack(key, version, node),
+                Outcome::Refused => self.history.record_refusal(key, version),
+                Outcome::Unknown => self.history.record_unknown(key, version),
             }
-            let group = self.first_map.as_ref().map_or(0, |map| map.group(slot));
-            let has_changed = self.history.outage(group, ok, cx.now);
+            let group = self.first_map.as_ref().map_or(0, |map| map.outage_group(slot));
+            let has_changed = self.history.record_availability(group, ok, cx.now);
             let by = cx.host;
             if outcome == Outcome::Acked {
                 cx.note(Level::Debug, || Fact::WriteAcked { by, key, version, slot });
@@ -670,6 +691,6 @@ impl App {
         } else if !ok {
             self.history.counts.reads_failed += 1;
         }
-        self.rest(cx, at, !ok);
+        self.release_lane(cx, at, !ok);
     }
 }

@@ -24,17 +24,17 @@ impl Discovery {
         if *self == Discovery::Cluster {
             return;
         }
-        rules.trouble = if rules.retries > 0 {
+        rules.on_failure = if rules.retries > 0 {
             OnFailure::RefreshAndRetry
         } else {
-            LibraryRules::PLAIN.trouble
+            LibraryRules::PLAIN.on_failure
         };
         rules.sharing = Sharing::Pool;
         rules.sources = Sources::Configured;
     }
 
     /// Returns the command that asks the node at `addr` where the master is.
-    pub(super) fn question(&self, addr: Addr) -> Vec<&str> {
+    pub(super) fn discovery_command(&self, addr: Addr) -> Vec<&str> {
         match self {
             Discovery::Cluster => vec!["CLUSTER", "SLOTS"],
             Discovery::Sentinel { group, sentinels } if sentinels.contains(&addr) => {

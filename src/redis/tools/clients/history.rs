@@ -41,13 +41,13 @@ pub struct Register {
     pub acked: u32,
     pub slot: u16,
     /// The node that last acknowledged a write.
-    pub via: Node,
-    pub busy: bool,
+    pub acked_by: Node,
+    pub in_flight: bool,
 }
 
 impl Default for Register {
     fn default() -> Register {
-        Register { issued: 0, acked: 0, slot: 0, via: NO_INDEX, busy: false }
+        Register { issued: 0, acked: 0, slot: 0, acked_by: NO_INDEX, in_flight: false }
     }
 }
 
@@ -77,7 +77,7 @@ pub struct History {
     pub registers: SparseVec<Register>,
     /// Writes with an unknown outcome, as `(key, write number)`. Later writes to the same key may
     /// have been acknowledged.
-    pub holes: BTreeSet<(u32, u32)>,
+    pub unknown_writes: BTreeSet<(u32, u32)>,
     pub changes: Vec<Change>,
     /// The outages of each group of slots.
     pub outages: Vec<Outage>,
@@ -98,21 +98,21 @@ impl History {
     }
 
     /// Begins a write and returns its number.
-    pub fn begin(&mut self, key: u32, slot: u16) -> u32 {
+    pub fn begin_write(&mut self, key: u32, slot: u16) -> u32 {
         let register = self.registers.entry(key);
         register.slot = slot;
-        debug_assert!(!register.busy, "one write at a time to a key");
-        register.busy = true;
+        debug_assert!(!register.in_flight, "one write at a time to a key");
+        register.in_flight = true;
         register.issued += 1;
         self.counts.sent += 1;
         register.issued
     }
 
-    pub fn acked(&mut self, key: u32, version: u32, via: Node) {
+    pub fn record_ack(&mut self, key: u32, version: u32, via: Node) {
         let register = self.registers.entry(key);
-        register.busy = false;
-        if register.via != via {
-            register.via = via;
+        register.in_flight = false;
+        if register.acked_by != via {
+            register.acked_by = via;
             self.changes.push(Change { key, version, node: via });
         }
         debug_assert!(register.acked < version);
@@ -121,24 +121,24 @@ impl History {
     }
 
     /// Records a write that was not executed. The next write reuses its number.
-    pub fn refused(&mut self, key: u32, version: u32) {
+    pub fn record_refusal(&mut self, key: u32, version: u32) {
         let register = self.registers.entry(key);
-        register.busy = false;
+        register.in_flight = false;
         debug_assert_eq!(register.issued, version);
         register.issued -= 1;
         self.counts.refused += 1;
     }
 
     /// Records a write that may have been executed.
-    pub fn unknown(&mut self, key: u32, version: u32) {
-        self.registers.entry(key).busy = false;
-        self.holes.insert((key, version));
+    pub fn record_unknown(&mut self, key: u32, version: u32) {
+        self.registers.entry(key).in_flight = false;
+        self.unknown_writes.insert((key, version));
         self.counts.unknown += 1;
     }
 
     /// Records whether a write to a group of slots succeeded. Returns true if it is the first write
     /// to the group, or if the result differs from the previous one.
-    pub fn outage(&mut self, group: u16, ok: bool, now: NodeTime) -> bool {
+    pub fn record_availability(&mut self, group: u16, ok: bool, now: NodeTime) -> bool {
         let group = usize::from(group);
         if self.outages.len() <= group {
             self.outages.resize_with(group + 1, Outage::default);
@@ -170,14 +170,14 @@ impl History {
         if to <= from {
             return 0;
         }
-        let holes = self.holes.range((key, from + 1)..=(key, to)).count();
+        let holes = self.unknown_writes.range((key, from + 1)..=(key, to)).count();
         u64::from(to - from) - holes as u64
     }
 
     /// Returns the memory needed for a copy of the history, in bytes.
     pub fn bytes(&self) -> usize {
         self.registers.bytes()
-            + self.holes.len() * size_of::<(u32, u32)>()
+            + self.unknown_writes.len() * size_of::<(u32, u32)>()
             + self.changes.len() * size_of::<Change>()
     }
 }
@@ -213,16 +213,16 @@ mod tests {
     #[test]
     fn reuses_the_number_of_a_refused_write_only() {
         let mut h = History::default();
-        let write = |h: &mut History| h.begin(0, 0);
+        let write = |h: &mut History| h.begin_write(0, 0);
         let v = write(&mut h);
-        h.acked(0, v, 0);
+        h.record_ack(0, v, 0);
         let v = write(&mut h);
-        h.refused(0, v);
+        h.record_refusal(0, v);
         let v = write(&mut h);
         assert_eq!(v, 2, "the refused write's number is reused");
-        h.unknown(0, v);
+        h.record_unknown(0, v);
         let v = write(&mut h);
-        h.acked(0, v, 1);
+        h.record_ack(0, v, 1);
         assert_eq!(
             (h.register(0).acked, h.acked_between(0, 0, 3), h.acked_between(0, 1, 2)),
             (3, 2, 0)

@@ -65,7 +65,7 @@ impl Links {
     pub fn get_mut(&mut self, link: u32) -> &mut Link {
         &mut self.links[link as usize]
     }
-    pub fn has(&self, link: u32) -> bool {
+    pub fn exists(&self, link: u32) -> bool {
         (link as usize) < self.links.len()
     }
     pub fn is_up(&self, link: u32) -> bool {
@@ -93,12 +93,12 @@ impl Links {
         link
     }
 
-    pub fn wait(&mut self, link: u32, lane: u32) {
+    pub fn add_waiter(&mut self, link: u32, lane: u32) {
         self.get_mut(link).waiting.push(lane);
     }
 
     /// Puts a connection back into its pool, unless it is shared or closed.
-    pub fn give_back(&mut self, link: u32) {
+    pub fn release(&mut self, link: u32) {
         let Link { node, shared, up, .. } = *self.get(link);
         if !shared && up {
             self.pool(node).idle.push(link);
@@ -119,7 +119,7 @@ impl Links {
         std::mem::replace(self.get_mut(link), closed)
     }
 
-    pub fn command(
+    pub fn send_command(
         &mut self,
         cx: &mut Cx<'_>,
         link: u32,
@@ -129,7 +129,7 @@ impl Links {
     ) {
         self.send(cx, link, message, Expected::Command { lane, serial });
     }
-    pub fn words(&mut self, cx: &mut Cx<'_>, link: u32, words: &[&str], expected: Expected) {
+    pub fn send_words(&mut self, cx: &mut Cx<'_>, link: u32, words: &[&str], expected: Expected) {
         let words: Command = words.iter().map(|&w| Bytes::from(w)).collect();
         self.send(cx, link, Message::Request(words), expected);
     }

@@ -78,9 +78,9 @@ pub struct Client {
     pub spec: ClientSpec,
     /// Whether the client starts writing as soon as its process starts. Otherwise, it waits until
     /// the deployment is formed.
-    pub at_once: bool,
+    pub starts_at_boot: bool,
     /// The distribution of a prober's wake-up latency, and the random stream used to sample it.
-    pub late: Option<(Quantiles, Rng)>,
+    pub wake_latency: Option<(Quantiles, Rng)>,
     pub writes: Vec<Write>,
     /// Every change in a prober's outcome, as (time, new outcome).
     pub changes: Vec<(NodeTime, Answer)>,
@@ -88,7 +88,7 @@ pub struct Client {
     discovery: Discovery,
     app: Option<Box<App>>,
     running: bool,
-    began: bool,
+    has_begun: bool,
 }
 
 /// The `Timer::Tick` that sends the next command.
@@ -112,15 +112,15 @@ impl Client {
         }
         Client {
             spec,
-            at_once: false,
-            late: None,
+            starts_at_boot: false,
+            wake_latency: None,
             writes: Vec::new(),
             changes: Vec::new(),
             probe: probe::State::new(),
             discovery,
             app: None,
             running: false,
-            began: false,
+            has_begun: false,
         }
     }
 
@@ -163,17 +163,17 @@ impl Client {
 
     pub fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         match input {
-            Input::Boot(_) if self.at_once => self.begin(cx),
-            Input::Timer(Timer::Tick(SEND)) if !self.began => self.begin(cx),
+            Input::Boot(_) if self.starts_at_boot => self.begin(cx),
+            Input::Timer(Timer::Tick(SEND)) if !self.has_begun => self.begin(cx),
             input => match &mut self.app {
-                Some(app) => handle(app, cx, input),
-                None => self.probe(cx, input),
+                Some(app) => handle_app_input(app, cx, input),
+                None => self.handle_probe_input(cx, input),
             },
         }
     }
 
     fn begin(&mut self, cx: &mut Cx<'_>) {
-        self.began = true;
+        self.has_begun = true;
         self.running = true;
         match &self.spec {
             ClientSpec::App(spec) => {
@@ -186,23 +186,23 @@ impl Client {
     }
 }
 
-fn handle(app: &mut App, cx: &mut Cx<'_>, input: Input) {
+fn handle_app_input(app: &mut App, cx: &mut Cx<'_>, input: Input) {
     match input {
         Input::Message { conn, tag, message: Message::Reply(reply) } => {
-            app.reply(cx, conn, tag, &reply)
+            app.on_reply(cx, conn, tag, &reply)
         }
-        Input::Timer(Timer::Tick(SEND)) => app.due(cx),
-        Input::Timer(Timer::Tick(EXPIRE)) => app.expire(cx),
-        Input::Timer(Timer::Tick(WAKE)) => app.woken(cx),
-        Input::Connected { conn, tag } => app.connected(cx, conn, tag),
-        Input::ConnectFailed { conn, tag, .. } => app.lost(cx, conn, tag, true),
-        Input::Closed { conn, tag } => app.lost(cx, conn, tag, false),
+        Input::Timer(Timer::Tick(SEND)) => app.send_scheduled(cx),
+        Input::Timer(Timer::Tick(EXPIRE)) => app.expire_requests(cx),
+        Input::Timer(Timer::Tick(WAKE)) => app.wake_due_workers(cx),
+        Input::Connected { conn, tag } => app.on_connected(cx, conn, tag),
+        Input::ConnectFailed { conn, tag, .. } => app.on_connection_lost(cx, conn, tag, true),
+        Input::Closed { conn, tag } => app.on_connection_lost(cx, conn, tag, false),
         _ => {}
     }
 }
 
 /// Returns the address in a MOVED or ASK error, such as `MOVED 1234 10.0.0.1:7000`.
-fn target(error: &str) -> Option<Addr> {
+fn redirect_target(error: &str) -> Option<Addr> {
     let mut words = error.split(' ');
     let ("MOVED" | "ASK", _, at) = (words.next()?, words.next()?, words.next()?) else {
         return None;
@@ -211,10 +211,10 @@ fn target(error: &str) -> Option<Addr> {
     Some(Addr { ip: Address::from_reply(ip)?, port: port.parse().ok()? })
 }
 
-fn answer(reply: &Value) -> Answer {
+fn classify_reply(reply: &Value) -> Answer {
     if !reply.is_error() {
         return Answer::Ok;
     }
     let text = reply.as_str().unwrap_or("");
-    target(text).map_or_else(|| Answer::Error(text.into()), Answer::Moved)
+    redirect_target(text).map_or_else(|| Answer::Error(text.into()), Answer::Moved)
 }

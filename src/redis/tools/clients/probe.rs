@@ -1,7 +1,7 @@
 //! The writer and the prober, which mimic the clients used when recording real clusters. Each uses
 //! one node, one key and one connection.
 
-use super::{Answer, Client, ClientSpec, EXPIRE, Outcome, SEND, Write, answer};
+use super::{Answer, Client, ClientSpec, EXPIRE, Outcome, SEND, Write, classify_reply};
 use crate::base::{Dur, NodeTime};
 use crate::redis::request::request;
 use crate::redis::{Cx, Input, Message, Timer};
@@ -17,9 +17,9 @@ const PROBE_TIMEOUT: Dur = Dur::secs(1);
 pub(super) struct State {
     conn: ConnId,
     connected: bool,
-    next: u64,
+    next_member: u64,
     /// Index of the oldest write still awaiting a reply.
-    oldest: usize,
+    oldest_unanswered: usize,
     began: NodeTime,
     asked_at: NodeTime,
     waiting: bool,
@@ -41,41 +41,41 @@ impl Client {
         self.send(cx);
     }
 
-    pub(super) fn probe(&mut self, cx: &mut Cx<'_>, input: Input) {
+    pub(super) fn handle_probe_input(&mut self, cx: &mut Cx<'_>, input: Input) {
         match input {
             Input::Timer(Timer::Tick(SEND)) if self.running => self.send(cx),
-            Input::Timer(Timer::Tick(EXPIRE)) => self.expire(cx),
+            Input::Timer(Timer::Tick(EXPIRE)) => self.on_timeout(cx),
             Input::Connected { conn, .. } if conn == self.probe.conn => {
                 self.probe.connected = true;
                 if self.probe.waiting {
-                    self.put(cx);
+                    self.send_probe(cx);
                 }
             }
             Input::ConnectFailed { conn, .. } if conn == self.probe.conn => {
-                self.lost(cx, Outcome::Refused)
+                self.on_connection_lost(cx, Outcome::Refused)
             }
             Input::Closed { conn, .. } if conn == self.probe.conn => {
-                self.lost(cx, Outcome::Unknown)
+                self.on_connection_lost(cx, Outcome::Unknown)
             }
             Input::Message { message: Message::Reply(reply), conn, .. } => {
-                self.reply(cx, conn, &reply)
+                self.on_reply(cx, conn, &reply)
             }
             _ => {}
         }
     }
 
     /// Handles a lost connection. Writes still awaiting a reply get the outcome `unanswered`.
-    fn lost(&mut self, cx: &mut Cx<'_>, unanswered: Outcome) {
+    fn on_connection_lost(&mut self, cx: &mut Cx<'_>, unanswered: Outcome) {
         self.probe.conn = ConnId::NONE;
         self.probe.connected = false;
         if let ClientSpec::Writer { reconnects, .. } = self.spec {
-            for write in &mut self.writes[self.probe.oldest..] {
+            for write in &mut self.writes[self.probe.oldest_unanswered..] {
                 write.done = Some((cx.now, unanswered));
             }
-            self.probe.oldest = self.writes.len();
+            self.probe.oldest_unanswered = self.writes.len();
             self.running &= reconnects;
         } else {
-            self.answered(cx, Answer::NoConnection);
+            self.finish_probe(cx, Answer::NoConnection);
         }
     }
 
@@ -88,10 +88,10 @@ impl Client {
                 }
                 let slot = key_slot(key.as_bytes());
                 self.writes.push(Write { sent: cx.now, done: None, slot });
-                let member = self.probe.next.to_string();
+                let member = self.probe.next_member.to_string();
                 cx.send(self.probe.conn, Message::Request(request(&["SADD", &key, &member])));
-                self.probe.next += 1;
-                let due = self.probe.began + interval * self.probe.next;
+                self.probe.next_member += 1;
+                let due = self.probe.began + interval * self.probe.next_member;
                 cx.arm(Timer::Tick(SEND), due.since(cx.now));
             }
             ClientSpec::Prober { node, .. } => {
@@ -102,7 +102,7 @@ impl Client {
                     self.probe.connected = false;
                     self.probe.conn = cx.connect(node, 0);
                 } else if self.probe.connected {
-                    self.put(cx);
+                    self.send_probe(cx);
                 }
             }
             ClientSpec::App(_) | ClientSpec::Sentinel(_) | ClientSpec::Outside(_) => {}
@@ -110,32 +110,32 @@ impl Client {
     }
 
     /// Sends a prober's write over its open connection.
-    fn put(&mut self, cx: &mut Cx<'_>) {
+    fn send_probe(&mut self, cx: &mut Cx<'_>) {
         if let ClientSpec::Prober { key, .. } = &self.spec {
-            let n = self.probe.next.to_string();
-            self.probe.next += 1;
+            let n = self.probe.next_member.to_string();
+            self.probe.next_member += 1;
             cx.send(self.probe.conn, Message::Request(request(&["SADD", key, &n])));
         }
     }
 
-    fn reply(&mut self, cx: &mut Cx<'_>, conn: ConnId, reply: &Value) {
+    fn on_reply(&mut self, cx: &mut Cx<'_>, conn: ConnId, reply: &Value) {
         match &self.spec {
             ClientSpec::Writer { .. } => {
                 let outcome = if reply.is_error() { Outcome::Refused } else { Outcome::Acked };
-                self.note(cx, !reply.is_error(), reply);
-                if let Some(write) = self.writes.get_mut(self.probe.oldest) {
+                self.trace_write_status(cx, !reply.is_error(), reply);
+                if let Some(write) = self.writes.get_mut(self.probe.oldest_unanswered) {
                     write.done = Some((cx.now, outcome));
-                    self.probe.oldest += 1;
+                    self.probe.oldest_unanswered += 1;
                 }
             }
             ClientSpec::Prober { .. } if self.probe.waiting && conn == self.probe.conn => {
-                self.answered(cx, answer(reply));
+                self.finish_probe(cx, classify_reply(reply));
             }
             _ => {}
         }
     }
 
-    fn expire(&mut self, cx: &mut Cx<'_>) {
+    fn on_timeout(&mut self, cx: &mut Cx<'_>) {
         if !self.probe.waiting {
             return;
         }
@@ -144,11 +144,11 @@ impl Client {
             self.probe.conn = ConnId::NONE;
             self.probe.connected = false;
         }
-        self.answered(cx, Answer::Timeout);
+        self.finish_probe(cx, Answer::Timeout);
     }
 
     /// Records the result of a probe and schedules the next one.
-    fn answered(&mut self, cx: &mut Cx<'_>, answer: Answer) {
+    fn finish_probe(&mut self, cx: &mut Cx<'_>, answer: Answer) {
         let ClientSpec::Prober { period, .. } = self.spec else { return };
         if !self.probe.waiting {
             return;
@@ -160,17 +160,17 @@ impl Client {
         if self.running {
             // An epoll loop sleeps in whole milliseconds, with a minimum of one.
             let left = (self.probe.asked_at + period).since(cx.now).ceil_ms().max(Dur::ms(1));
-            let late = self.late.as_mut().map_or(Dur::ZERO, |(late, rng)| late.draw(rng));
+            let late = self.wake_latency.as_mut().map_or(Dur::ZERO, |(late, rng)| late.draw(rng));
             cx.arm(Timer::Tick(SEND), left + late);
         }
     }
 
-    fn note(&mut self, cx: &mut Cx<'_>, ok: bool, reply: &Value) {
+    fn trace_write_status(&mut self, cx: &mut Cx<'_>, ok: bool, reply: &Value) {
         if self.probe.last_ok.replace(ok) == Some(ok) {
             return;
         }
         let by = cx.host;
-        let slot = self.writes.get(self.probe.oldest).map_or(0, |write| write.slot);
+        let slot = self.writes.get(self.probe.oldest_unanswered).map_or(0, |write| write.slot);
         cx.emit(if ok {
             Fact::WriteAccepted { by, slot }
         } else {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use super::discovery::host_and_port;
 
 use crate::base::{Address, Dur, NodeTime};
-use crate::redis::pubsub::published;
+use crate::redis::pubsub::message_reply;
 use crate::redis::request::request;
 use crate::redis::{Addr, Cx, Input, Message, Timer};
 use crate::resp::Value;
@@ -123,7 +123,7 @@ pub struct SentinelClient {
     pub spec: SentinelClientSpec,
     /// Whether the client starts writing as soon as its process starts. Otherwise, it waits until
     /// the deployment is formed.
-    pub at_once: bool,
+    pub starts_at_boot: bool,
     /// For each acknowledged write: its number, the time, and the index into `addrs`.
     pub acks: Vec<(u64, NodeTime, usize)>,
     pub addrs: Vec<Addr>,
@@ -133,19 +133,19 @@ pub struct SentinelClient {
     phase: Phase,
     running: bool,
     conn: ConnId,
-    current: usize,
+    current_addr: usize,
     inflight: VecDeque<(u64, NodeTime)>,
     next_send: NodeTime,
-    order: Vec<usize>,
+    sentinel_order: Vec<usize>,
     sentinel_conns: Vec<ConnId>,
     /// Sentinels to which the client has lost its subscription, each with the time at which to
     /// resubscribe.
     lost_subscriptions: Vec<(NodeTime, usize)>,
     /// The last known master.
-    believed: Option<Addr>,
+    known_master: Option<Addr>,
     failures: u32,
     /// Whether the last write was acknowledged. `None` before the first one.
-    serves: Option<bool>,
+    last_write_ok: Option<bool>,
 }
 
 const SEND: u8 = 0;
@@ -180,7 +180,7 @@ impl SentinelClient {
         SentinelClient {
             spec,
             conn: ConnId::NONE,
-            order: (0..n).collect(),
+            sentinel_order: (0..n).collect(),
             sentinel_conns: vec![ConnId::NONE; n],
             ..SentinelClient::default()
         }
@@ -194,8 +194,10 @@ impl SentinelClient {
 
     pub fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         let starts = match input {
-            Input::Boot(_) => self.at_once,
-            Input::Timer(Timer::Tick(SEND)) => !self.running && self.sent == 0 && !self.at_once,
+            Input::Boot(_) => self.starts_at_boot,
+            Input::Timer(Timer::Tick(SEND)) => {
+                !self.running && self.sent == 0 && !self.starts_at_boot
+            }
             _ => false,
         };
         if starts {
@@ -206,38 +208,38 @@ impl SentinelClient {
                     self.subscribe(cx, sentinel);
                 }
             }
-            self.find(cx);
+            self.find_master(cx);
             return;
         }
         if !self.running {
             return;
         }
         match input {
-            Input::Timer(Timer::Tick(SEND)) => self.due(cx),
-            Input::Timer(Timer::Tick(EXPIRE)) => self.expire(cx),
-            Input::Timer(Timer::Tick(RESUBSCRIBE)) => self.listen_again(cx),
-            Input::Connected { conn, .. } if conn == self.conn => self.connected(cx),
+            Input::Timer(Timer::Tick(SEND)) => self.send_due_writes(cx),
+            Input::Timer(Timer::Tick(EXPIRE)) => self.on_timeout(cx),
+            Input::Timer(Timer::Tick(RESUBSCRIBE)) => self.resubscribe(cx),
+            Input::Connected { conn, .. } if conn == self.conn => self.on_connected(cx),
             Input::ConnectFailed { conn, .. } if conn == self.conn => {
                 self.conn = ConnId::NONE;
-                self.note(cx, "connect");
-                self.rest(cx);
+                self.count_error(cx, "connect");
+                self.schedule_retry(cx);
             }
             Input::Closed { conn, .. } if conn == self.conn => {
                 self.conn = ConnId::NONE;
                 self.drop_connection(cx, "closed");
-                self.find(cx);
+                self.find_master(cx);
             }
             Input::ConnectFailed { tag, .. } | Input::Closed { tag, .. } => {
-                self.sentinel_gone(cx, tag)
+                self.on_sentinel_lost(cx, tag)
             }
             Input::Message { message: Message::Published(words), .. } => {
-                self.hear(cx, &published(&words))
+                self.on_switch_master(cx, &message_reply(&words))
             }
             Input::Message { conn, message: Message::Reply(reply), .. } if conn == self.conn => {
-                self.answer(cx, &reply)
+                self.on_write_reply(cx, &reply)
             }
             Input::Message { tag, message: Message::Reply(reply), .. } => {
-                self.sentinel_answer(cx, tag, &reply)
+                self.on_sentinel_reply(cx, tag, &reply)
             }
             _ => {}
         }
@@ -245,10 +247,10 @@ impl SentinelClient {
 
     /// Returns the address that the client is writing to, or trying to.
     pub fn master(&self) -> Option<Addr> {
-        self.addrs.get(self.current).copied().or(self.spec.addr)
+        self.addrs.get(self.current_addr).copied().or(self.spec.addr)
     }
 
-    pub fn under_way(&self) -> u64 {
+    pub fn writes_in_flight(&self) -> u64 {
         self.inflight.len() as u64
     }
 
@@ -259,11 +261,11 @@ impl SentinelClient {
     }
 
     /// Records an event in the trace when writes start or stop being acknowledged.
-    fn tell(&mut self, cx: &mut Cx<'_>, n: u64, error: Option<&str>) {
+    fn trace_write_status(&mut self, cx: &mut Cx<'_>, n: u64, error: Option<&str>) {
         let ok = error.is_none();
-        let has_changed = self.serves != Some(ok) && (ok || self.serves.is_some());
-        self.serves = Some(ok);
-        if !has_changed || self.at_once {
+        let has_changed = self.last_write_ok != Some(ok) && (ok || self.last_write_ok.is_some());
+        self.last_write_ok = Some(ok);
+        if !has_changed || self.starts_at_boot {
             return;
         }
         let by = cx.host;
@@ -274,7 +276,7 @@ impl SentinelClient {
         });
     }
 
-    fn note(&mut self, cx: &Cx<'_>, class: &str) {
+    fn count_error(&mut self, cx: &Cx<'_>, class: &str) {
         let now = cx.now;
         let stats =
             self.errors.entry(class.into()).or_insert(Errors { count: 0, first: now, last: now });
@@ -284,21 +286,21 @@ impl SentinelClient {
 
     // ---- finding the master ---------------------------------------------------------------------
 
-    fn find(&mut self, cx: &mut Cx<'_>) {
-        match (self.spec.preset, self.spec.addr, self.believed) {
+    fn find_master(&mut self, cx: &mut Cx<'_>) {
+        match (self.spec.preset, self.spec.addr, self.known_master) {
             (Preset::Sticky, Some(addr), _) | (Preset::Jedis, _, Some(addr)) => {
                 self.connect(cx, addr)
             }
-            (Preset::Sticky, ..) => self.rest(cx),
-            _ => self.ask(cx, 0),
+            (Preset::Sticky, ..) => self.schedule_retry(cx),
+            _ => self.ask_sentinel(cx, 0),
         }
     }
 
     /// Asks the sentinel at index `i` of `order`.
-    fn ask(&mut self, cx: &mut Cx<'_>, i: usize) {
-        let Some(&sentinel) = self.order.get(i) else {
-            self.note(cx, "no-address");
-            self.rest(cx);
+    fn ask_sentinel(&mut self, cx: &mut Cx<'_>, i: usize) {
+        let Some(&sentinel) = self.sentinel_order.get(i) else {
+            self.count_error(cx, "no-address");
+            self.schedule_retry(cx);
             return;
         };
         self.phase = Phase::Asking(i);
@@ -314,33 +316,33 @@ impl SentinelClient {
         cx.arm(Timer::Tick(EXPIRE), select_time(ASK_TIMEOUT));
     }
 
-    fn sentinel_answer(&mut self, cx: &mut Cx<'_>, tag: u32, value: &Value) {
+    fn on_sentinel_reply(&mut self, cx: &mut Cx<'_>, tag: u32, value: &Value) {
         if matches!(value, Value::Push(_)) {
-            self.hear(cx, value);
+            self.on_switch_master(cx, value);
             return;
         }
         let Phase::Asking(i) = self.phase else { return };
-        if self.order.get(i) != Some(&(tag as usize)) {
+        if self.sentinel_order.get(i) != Some(&(tag as usize)) {
             return;
         }
         let found = match self.spec.preset {
-            Preset::RedisPy => self.in_masters(value),
+            Preset::RedisPy => self.address_in_masters_reply(value),
             _ => host_and_port(value),
         };
         let Some(addr) = found else {
-            self.ask(cx, i + 1);
+            self.ask_sentinel(cx, i + 1);
             return;
         };
         if self.spec.preset == Preset::RedisPy {
-            self.order[..=i].rotate_right(1);
+            self.sentinel_order[..=i].rotate_right(1);
         }
-        self.believed = Some(addr);
+        self.known_master = Some(addr);
         self.connect(cx, addr);
     }
 
     /// Returns the master's address from a reply to SENTINEL MASTERS, unless the sentinel considers
     /// the master down.
-    fn in_masters(&self, value: &Value) -> Option<Addr> {
+    fn address_in_masters_reply(&self, value: &Value) -> Option<Addr> {
         value.as_array()?.iter().find_map(|entry| {
             let pairs = entry.as_pairs()?;
             let field = |name: &str| {
@@ -356,7 +358,7 @@ impl SentinelClient {
         })
     }
 
-    fn sentinel_gone(&mut self, cx: &mut Cx<'_>, tag: u32) {
+    fn on_sentinel_lost(&mut self, cx: &mut Cx<'_>, tag: u32) {
         let sentinel = (tag % SUBSCRIPTION_TAG) as usize;
         if tag >= SUBSCRIPTION_TAG {
             self.lost_subscriptions.push((cx.now + RESUBSCRIBE_DELAY, sentinel));
@@ -367,9 +369,9 @@ impl SentinelClient {
             *conn = ConnId::NONE;
         }
         if let Phase::Asking(i) = self.phase
-            && self.order.get(i) == Some(&sentinel)
+            && self.sentinel_order.get(i) == Some(&sentinel)
         {
-            self.ask(cx, i + 1);
+            self.ask_sentinel(cx, i + 1);
         }
     }
 
@@ -381,7 +383,7 @@ impl SentinelClient {
     /// Resubscribes to sentinels after losing the connection to them.
     ///
     /// jedis: JedisSentinelPool.MasterListener.run, subscribeRetryWaitTimeMillis
-    fn listen_again(&mut self, cx: &mut Cx<'_>) {
+    fn resubscribe(&mut self, cx: &mut Cx<'_>) {
         let due: Vec<_> = self.lost_subscriptions.extract_if(.., |(at, _)| *at <= cx.now).collect();
         for (_, sentinel) in due {
             self.subscribe(cx, sentinel);
@@ -392,7 +394,7 @@ impl SentinelClient {
     }
 
     /// Handles `+switch-master name oldip oldport newip newport`.
-    fn hear(&mut self, cx: &mut Cx<'_>, value: &Value) {
+    fn on_switch_master(&mut self, cx: &mut Cx<'_>, value: &Value) {
         let Some([kind, _, message]) = value.as_array() else { return };
         if kind.as_str() != Some("message") {
             return;
@@ -402,14 +404,14 @@ impl SentinelClient {
         let [name, _, _, ip, port] = words.as_slice() else { return };
         let (Some(ip), Ok(port)) = (Address::from_reply(ip), port.parse()) else { return };
         let addr = Addr { ip, port };
-        if *name != self.spec.group || self.believed == Some(addr) {
+        if *name != self.spec.group || self.known_master == Some(addr) {
             return;
         }
-        self.believed = Some(addr);
+        self.known_master = Some(addr);
         if self.conn.is_some() {
             self.drop_connection(cx, "switched");
         }
-        self.find(cx);
+        self.find_master(cx);
     }
 
     // ---- the connection to the master -----------------------------------------------------------
@@ -417,18 +419,18 @@ impl SentinelClient {
     fn connect(&mut self, cx: &mut Cx<'_>, addr: Addr) {
         self.conn = cx.connect(addr, SUBSCRIPTION_TAG * 2);
         self.phase = Phase::Connecting;
-        self.current = self.addrs.iter().position(|a| *a == addr).unwrap_or_else(|| {
+        self.current_addr = self.addrs.iter().position(|a| *a == addr).unwrap_or_else(|| {
             self.addrs.push(addr);
             self.addrs.len() - 1
         });
         cx.arm(Timer::Tick(EXPIRE), select_time(self.spec.timeout));
     }
 
-    fn connected(&mut self, cx: &mut Cx<'_>) {
+    fn on_connected(&mut self, cx: &mut Cx<'_>) {
         self.phase = Phase::Connected;
         self.failures = 0;
         self.next_send = self.next_send.max(cx.now);
-        self.due(cx);
+        self.send_due_writes(cx);
     }
 
     fn close(&mut self, cx: &mut Cx<'_>) {
@@ -437,7 +439,7 @@ impl SentinelClient {
         }
     }
 
-    fn rest(&mut self, cx: &mut Cx<'_>) {
+    fn schedule_retry(&mut self, cx: &mut Cx<'_>) {
         self.phase = Phase::Pausing;
         let wait = match self.spec.preset {
             Preset::Lettuce => {
@@ -452,14 +454,14 @@ impl SentinelClient {
 
     fn drop_connection(&mut self, cx: &mut Cx<'_>, why: &str) {
         self.close(cx);
-        self.note(cx, why);
-        self.tell(cx, self.sent, Some(why));
+        self.count_error(cx, why);
+        self.trace_write_status(cx, self.sent, Some(why));
         self.unacked.extend(self.inflight.drain(..).map(|(n, _)| n));
         self.phase = Phase::Pausing;
     }
 
     /// Sends the writes that are due, up to the in-flight limit, and schedules the next one.
-    fn due(&mut self, cx: &mut Cx<'_>) {
+    fn send_due_writes(&mut self, cx: &mut Cx<'_>) {
         if self.phase != Phase::Connected {
             return;
         }
@@ -481,38 +483,38 @@ impl SentinelClient {
         }
     }
 
-    fn answer(&mut self, cx: &mut Cx<'_>, value: &Value) {
+    fn on_write_reply(&mut self, cx: &mut Cx<'_>, value: &Value) {
         let Some((n, _)) = self.inflight.pop_front() else { return };
         let Value::Error(text) = value else {
-            self.acks.push((n, cx.now, self.current));
-            self.tell(cx, n, None);
-            self.due(cx);
+            self.acks.push((n, cx.now, self.current_addr));
+            self.trace_write_status(cx, n, None);
+            self.send_due_writes(cx);
             return;
         };
         let class = text.split(' ').next().unwrap_or("").to_string();
         if self.spec.preset == Preset::Sticky {
-            self.note(cx, &class);
-            self.due(cx);
+            self.count_error(cx, &class);
+            self.send_due_writes(cx);
             return;
         }
         self.drop_connection(cx, &class);
-        self.rest(cx);
+        self.schedule_retry(cx);
     }
 
     /// Handles a timeout, or the end of a pause.
-    fn expire(&mut self, cx: &mut Cx<'_>) {
+    fn on_timeout(&mut self, cx: &mut Cx<'_>) {
         match self.phase {
-            Phase::Pausing => self.find(cx),
+            Phase::Pausing => self.find_master(cx),
             Phase::Asking(i) => {
-                let sentinel = self.order[i];
+                let sentinel = self.sentinel_order[i];
                 cx.close(self.sentinel_conns[sentinel]);
                 self.sentinel_conns[sentinel] = ConnId::NONE;
-                self.ask(cx, i + 1);
+                self.ask_sentinel(cx, i + 1);
             }
             Phase::Connecting => {
                 self.close(cx);
-                self.note(cx, "connect");
-                self.rest(cx);
+                self.count_error(cx, "connect");
+                self.schedule_retry(cx);
             }
             Phase::Connected => {
                 let late = self
@@ -521,7 +523,7 @@ impl SentinelClient {
                     .is_some_and(|(_, at)| cx.now.since(*at) > self.spec.timeout);
                 if late && self.spec.preset != Preset::Sticky {
                     self.drop_connection(cx, "reply-timeout");
-                    self.find(cx);
+                    self.find_master(cx);
                 } else if !self.inflight.is_empty() {
                     cx.arm(Timer::Tick(EXPIRE), select_time(TIMEOUT_CHECK));
                 }

@@ -143,10 +143,10 @@ pub struct Outside {
     /// When the deployment was formed. The clock of a client's host neither drifts nor jumps.
     formed: Option<NodeTime>,
     /// Pending actions to run when the timer fires.
-    due: Vec<(u32, ClientAction)>,
+    scheduled: Vec<(u32, ClientAction)>,
     conns: BTreeMap<u32, ConnId>,
-    /// Received data and events. `None` until [`Outside::listen`] is called.
-    heard: Option<Vec<(u32, Received)>>,
+    /// Received data and events. `None` until [`Outside::start_collecting`] is called.
+    received: Option<Vec<(u32, Received)>>,
 }
 
 impl Outside {
@@ -154,48 +154,50 @@ impl Outside {
         Outside { session: session.clone(), ..Outside::default() }
     }
 
-    /// Starts collecting received data and events for [`Outside::take`].
-    pub fn listen(&mut self) {
-        self.heard = Some(Vec::new());
+    /// Starts collecting received data and events for [`Outside::take_received`].
+    pub fn start_collecting(&mut self) {
+        self.received = Some(Vec::new());
     }
     /// Returns the data and events received since the last call, each with its connection number.
-    pub fn take(&mut self) -> Vec<(u32, Received)> {
-        self.heard.as_mut().map(std::mem::take).unwrap_or_default()
+    pub fn take_received(&mut self) -> Vec<(u32, Received)> {
+        self.received.as_mut().map(std::mem::take).unwrap_or_default()
     }
-    /// Returns the number of messages and events that [`Outside::take`] would return.
-    pub fn waiting(&self) -> usize {
-        self.heard.as_ref().map_or(0, Vec::len)
+    /// Returns the number of messages and events that [`Outside::take_received`] would return.
+    pub fn received_len(&self) -> usize {
+        self.received.as_ref().map_or(0, Vec::len)
     }
     pub fn conn(&self, number: u32) -> Option<ConnId> {
         self.conns.get(&number).copied()
     }
     /// Sets the actions to run when the timer fires.
     pub fn schedule(&mut self, actions: Vec<(u32, ClientAction)>) {
-        self.due = actions;
+        self.scheduled = actions;
     }
 
     pub fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         match input {
-            Input::Timer(Timer::Tick(_)) => self.act(cx),
-            Input::Message { tag, message, .. } => self.hear(tag, Received::Message(message)),
+            Input::Timer(Timer::Tick(_)) => self.run_due_actions(cx),
+            Input::Message { tag, message, .. } => {
+                self.collect_received(tag, Received::Message(message))
+            }
             Input::Closed { tag, .. } | Input::ConnectFailed { tag, .. } => {
                 self.conns.remove(&tag);
-                self.hear(tag, Received::Closed);
+                self.collect_received(tag, Received::Closed);
             }
             _ => {}
         }
     }
 
-    fn hear(&mut self, conn: u32, what: Received) {
-        if let Some(heard) = &mut self.heard {
+    fn collect_received(&mut self, conn: u32, what: Received) {
+        if let Some(heard) = &mut self.received {
             heard.push((conn, what));
         }
     }
 
-    fn act(&mut self, cx: &mut Cx<'_>) {
+    fn run_due_actions(&mut self, cx: &mut Cx<'_>) {
         let formed = *self.formed.get_or_insert(cx.now);
-        for (conn, what) in std::mem::take(&mut self.due) {
-            self.carry_out(cx, conn, what);
+        for (conn, what) in std::mem::take(&mut self.scheduled) {
+            self.run_action(cx, conn, what);
         }
         let session = self.session.clone();
         while let Some(action) = session.0.get(self.next) {
@@ -205,11 +207,11 @@ impl Outside {
                 return;
             }
             self.next += 1;
-            self.carry_out(cx, action.conn, action.what.clone());
+            self.run_action(cx, action.conn, action.what.clone());
         }
     }
 
-    fn carry_out(&mut self, cx: &mut Cx<'_>, number: u32, what: ClientAction) {
+    fn run_action(&mut self, cx: &mut Cx<'_>, number: u32, what: ClientAction) {
         match (what, self.conns.get(&number)) {
             (ClientAction::Open(addr), None) => {
                 let conn = cx.connect(addr, number);

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::target;
+use super::redirect_target;
 use crate::base::{Address, Bytes, Dur, NodeTime, Rng};
 use crate::redis::request::request;
 use crate::redis::{Addr, Cx, Effect, Input, Message, Timer};
@@ -56,9 +56,9 @@ pub struct Setter {
     spec: Spec,
     pub answers: Answers,
     /// Duration of each acknowledged write, including redirections.
-    pub took: Vec<Dur>,
+    pub latencies: Vec<Dur>,
     /// The last acknowledged value of each key.
-    pub last: BTreeMap<String, String>,
+    pub last_values: BTreeMap<String, String>,
     map: Vec<Addr>,
     conns: BTreeMap<Addr, ConnId>,
     state: State,
@@ -71,7 +71,7 @@ pub struct Setter {
     target: Addr,
     asking: bool,
     tries: u32,
-    front: usize,
+    chased_slot: usize,
     rng: Option<Rng>,
     stopped: bool,
 }
@@ -121,7 +121,7 @@ impl Setter {
     }
     /// Returns the owner of a slot according to the client's map, or the seed node if the client
     /// has no map yet.
-    pub fn believes(&self, slot: u16) -> Addr {
+    pub fn known_owner(&self, slot: u16) -> Addr {
         self.map.get(usize::from(slot)).copied().unwrap_or(self.spec.seed)
     }
 
@@ -131,16 +131,16 @@ impl Setter {
                 self.rng = Some(cx.stream("keys"));
                 self.target =
                     if self.spec.pick == Pick::All { self.spec.source } else { self.spec.seed };
-                self.put(cx);
+                self.send_next(cx);
             }
             Input::Connected { conn, .. } if self.conns.get(&self.target) == Some(&conn) => {
-                self.put(cx)
+                self.send_next(cx)
             }
-            Input::Message { message: Message::Reply(value), .. } => self.reply(cx, &value),
-            Input::Timer(DUE) if self.state == State::Idle => self.next(cx),
+            Input::Message { message: Message::Reply(value), .. } => self.on_reply(cx, &value),
+            Input::Timer(DUE) if self.state == State::Idle => self.start_next_write(cx),
             Input::Timer(PAUSE) if self.state == State::Pause => {
                 self.state = State::Set;
-                self.put(cx);
+                self.send_next(cx);
             }
             Input::Closed { conn, .. } | Input::ConnectFailed { conn, .. } => {
                 self.conns.retain(|_, c| *c != conn);
@@ -151,7 +151,7 @@ impl Setter {
     }
 
     /// Sends the next command for the current state. Opens a connection first if needed.
-    fn put(&mut self, cx: &mut Cx<'_>) {
+    fn send_next(&mut self, cx: &mut Cx<'_>) {
         let Some(&conn) = self.conns.get(&self.target) else {
             let conn = cx.connect(self.target, 0);
             self.conns.insert(self.target, conn);
@@ -163,7 +163,7 @@ impl Setter {
         }
         let mut send = |words: &[&str]| cx.send(conn, Message::Request(request(words)));
         match self.state {
-            State::Map if self.spec.pick == Pick::All => self.batch(cx, conn),
+            State::Map if self.spec.pick == Pick::All => self.send_batch(cx, conn),
             State::Map => send(&["CLUSTER", "SLOTS"]),
             _ if self.asking => {
                 self.state = State::Asking;
@@ -176,7 +176,7 @@ impl Setter {
         }
     }
 
-    fn batch(&mut self, cx: &mut Cx<'_>, conn: ConnId) {
+    fn send_batch(&mut self, cx: &mut Cx<'_>, conn: ConnId) {
         let per_slot = u64::from(self.spec.keys_per_slot);
         let all = self.spec.slots.len() as u64 * per_slot;
         let end = (self.written + u64::from(BATCH)).min(all);
@@ -194,11 +194,11 @@ impl Setter {
         self.written = end;
     }
 
-    fn reply(&mut self, cx: &mut Cx<'_>, value: &Value) {
+    fn on_reply(&mut self, cx: &mut Cx<'_>, value: &Value) {
         match self.state {
             State::Batch(1) => {
                 if let Some(&conn) = self.conns.get(&self.target) {
-                    self.batch(cx, conn);
+                    self.send_batch(cx, conn);
                 }
             }
             State::Batch(n) => self.state = State::Batch(n - 1),
@@ -210,9 +210,9 @@ impl Setter {
             }
             State::Asking => {
                 self.asking = false;
-                self.put(cx);
+                self.send_next(cx);
             }
-            State::Set => self.answered(cx, value),
+            State::Set => self.on_write_reply(cx, value),
             _ => {}
         }
     }
@@ -233,7 +233,7 @@ impl Setter {
     }
 
     /// Starts the next write, if it is due.
-    fn next(&mut self, cx: &mut Cx<'_>) {
+    fn start_next_write(&mut self, cx: &mut Cx<'_>) {
         if self.stopped {
             self.state = State::Done;
             return;
@@ -249,12 +249,12 @@ impl Setter {
         let Some(rng) = &mut self.rng else { return };
         let (slot, tag) = match self.spec.pick {
             Pick::Chaser => {
-                while self.front + 1 < slots.len()
-                    && self.map[usize::from(slots[self.front].0)] != self.spec.source
+                while self.chased_slot + 1 < slots.len()
+                    && self.map[usize::from(slots[self.chased_slot].0)] != self.spec.source
                 {
-                    self.front += 1;
+                    self.chased_slot += 1;
                 }
-                &slots[self.front]
+                &slots[self.chased_slot]
             }
             _ => &slots[rng.below(slots.len() as u32) as usize],
         };
@@ -266,21 +266,21 @@ impl Setter {
         self.tries = 0;
         self.sent_at = cx.now;
         self.state = State::Connecting;
-        self.put(cx);
+        self.send_next(cx);
     }
 
-    fn answered(&mut self, cx: &mut Cx<'_>, value: &Value) {
+    fn on_write_reply(&mut self, cx: &mut Cx<'_>, value: &Value) {
         self.tries += 1;
         let Value::Error(error) = value else {
             self.answers.ok += 1;
-            self.last.insert(self.key.clone(), format!("v{}", self.written));
-            self.took.push(cx.now.since(self.sent_at));
+            self.last_values.insert(self.key.clone(), format!("v{}", self.written));
+            self.latencies.push(cx.now.since(self.sent_at));
             self.state = State::Idle;
-            self.next(cx);
+            self.start_next_write(cx);
             return;
         };
         let code = error.split(' ').next().unwrap_or("");
-        match (code, target(error)) {
+        match (code, redirect_target(error)) {
             ("MOVED", Some(addr)) => {
                 self.answers.moved += 1;
                 self.map[usize::from(self.slot)] = addr;
@@ -304,10 +304,10 @@ impl Setter {
         }
         if self.tries >= MAX_TRIES {
             self.state = State::Idle;
-            self.next(cx);
+            self.start_next_write(cx);
             return;
         }
         self.state = State::Connecting;
-        self.put(cx);
+        self.send_next(cx);
     }
 }

@@ -35,14 +35,14 @@ pub struct Topology {
     by_addr: BTreeMap<Addr, Node>,
     shards: Vec<Shard>,
     /// The shard index for each slot. Empty until the first slot map arrives.
-    of_slot: Arc<Vec<u16>>,
+    shard_of_slot: Arc<Vec<u16>>,
     /// The slot ranges of the latest CLUSTER SLOTS reply, each with the index of its shard. Cleared
     /// when MOVED changes the map.
     ranges: Vec<(std::ops::Range<usize>, u16)>,
 }
 
 impl Topology {
-    pub fn node(&mut self, addr: Addr) -> Node {
+    pub fn add_node(&mut self, addr: Addr) -> Node {
         *self.by_addr.entry(addr).or_insert_with(|| {
             self.nodes.push(addr);
             (self.nodes.len() - 1) as Node
@@ -51,7 +51,7 @@ impl Topology {
 
     /// Returns whether a slot map has been received yet.
     pub fn is_known(&self) -> bool {
-        !self.of_slot.is_empty()
+        !self.shard_of_slot.is_empty()
     }
 
     pub fn shard(&self, slot: u16) -> Option<&Shard> {
@@ -62,19 +62,19 @@ impl Topology {
             ranges @ [_, ..] if ranges.len() <= MAX_LINEAR_RANGES => {
                 ranges.iter().rfind(|(range, _)| range.contains(&slot))?.1
             }
-            _ => *self.of_slot.get(slot)?,
+            _ => *self.shard_of_slot.get(slot)?,
         };
         self.shards.get(usize::from(shard))
     }
 
     /// Returns the group in which the slot's outages are recorded: its shard index, capped at
     /// `MAX_GROUP`.
-    pub fn group(&self, slot: u16) -> u16 {
-        self.of_slot.get(usize::from(slot)).copied().unwrap_or(0).min(MAX_GROUP)
+    pub fn outage_group(&self, slot: u16) -> u16 {
+        self.shard_of_slot.get(usize::from(slot)).copied().unwrap_or(0).min(MAX_GROUP)
     }
 
     /// Reassigns a slot to `node` in response to a MOVED redirect.
-    pub fn patch(&mut self, slot: u16, node: Node) {
+    pub fn apply_moved(&mut self, slot: u16, node: Node) {
         if !self.is_known() || self.shard(slot).is_some_and(|shard| shard.master == node) {
             return;
         }
@@ -89,12 +89,12 @@ impl Topology {
                 self.shards.push(Shard { master: node, replicas });
                 self.shards.len() - 1
             });
-        Arc::make_mut(&mut self.of_slot)[usize::from(slot)] = shard as u16;
+        Arc::make_mut(&mut self.shard_of_slot)[usize::from(slot)] = shard as u16;
         self.ranges.clear();
     }
 
     /// Applies a CLUSTER SLOTS reply from `from`. Returns false if the reply is malformed or empty.
-    pub fn replace(&mut self, slots: &Value, from: Addr) -> bool {
+    pub fn apply_slots_reply(&mut self, slots: &Value, from: Addr) -> bool {
         let Some(rows) = slots.as_array() else { return false };
         let mut ranges = Vec::new();
         let mut shards: Vec<Shard> = Vec::new();
@@ -102,9 +102,12 @@ impl Topology {
             let Some([first, last, master, replicas @ ..]) = row.as_array() else { return false };
             let (Some(first), Some(last)) = (first.as_int(), last.as_int()) else { return false };
             let Some(master) = address(master, from) else { continue };
-            let master = self.node(master);
-            let replicas =
-                replicas.iter().filter_map(|r| address(r, from)).map(|a| self.node(a)).collect();
+            let master = self.add_node(master);
+            let replicas = replicas
+                .iter()
+                .filter_map(|r| address(r, from))
+                .map(|a| self.add_node(a))
+                .collect();
             let shard =
                 shards.iter().position(|shard| shard.master == master).unwrap_or_else(|| {
                     shards.push(Shard { master, replicas });
@@ -124,8 +127,8 @@ impl Topology {
 
     /// Assigns all slots to one master, as in a deployment that is not a cluster.
     pub fn set_only_shard(&mut self, master: Addr, replicas: &[Addr]) {
-        let master = self.node(master);
-        let replicas = replicas.iter().map(|&addr| self.node(addr)).collect();
+        let master = self.add_node(master);
+        let replicas = replicas.iter().map(|&addr| self.add_node(addr)).collect();
         self.set(vec![Shard { master, replicas }], vec![(0..usize::from(SLOTS), 0)]);
     }
 
@@ -139,7 +142,7 @@ impl Topology {
                     part.fill(*shard);
                 }
             }
-            self.of_slot = Arc::new(of_slot);
+            self.shard_of_slot = Arc::new(of_slot);
             self.ranges = ranges;
         }
     }
@@ -177,15 +180,15 @@ mod tests {
             Value::Array(vec![Value::Int(0), Value::Int(99), node(1), node(3)]),
             Value::Array(vec![Value::Int(100), Value::Int(16383), node(2), node(4)]),
         ];
-        assert!(t.replace(&Value::Array(rows), addr(1)));
+        assert!(t.apply_slots_reply(&Value::Array(rows), addr(1)));
         t
     }
 
     #[test]
     fn moved_to_a_replica_changes_only_that_slot() {
         let mut t = map();
-        let promoted = t.node(addr(3));
-        t.patch(7, promoted);
+        let promoted = t.add_node(addr(3));
+        t.apply_moved(7, promoted);
         assert_eq!(t.shard(7).map(|s| t.nodes[usize::from(s.master)]), Some(addr(3)));
         assert_eq!(
             t.shard(7).map(|s| s.replicas.len()),
@@ -200,7 +203,7 @@ mod tests {
         let mut t = map();
         for bad in [Value::Array(vec![]), Value::error("ERR no"), Value::Array(vec![Value::Int(1)])]
         {
-            assert!(!t.replace(&bad, addr(1)));
+            assert!(!t.apply_slots_reply(&bad, addr(1)));
         }
         assert!(t.shard(0).is_some() && t.is_known());
     }

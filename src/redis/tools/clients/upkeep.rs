@@ -28,11 +28,11 @@ impl App {
             return link;
         }
         let link = self.links.add(node, shared);
-        self.open(cx, link);
+        self.open_link(cx, link);
         link
     }
 
-    fn open(&mut self, cx: &mut Cx<'_>, link: u32) {
+    fn open_link(&mut self, cx: &mut Cx<'_>, link: u32) {
         let addr = self.addr(self.links.get(link).node);
         let conn = cx.connect(addr, link);
         let state = self.links.get_mut(link);
@@ -42,10 +42,10 @@ impl App {
 
     /// Returns whether `conn` is still the current connection of the link identified by `tag`.
     pub(super) fn is_current(&self, conn: ConnId, tag: u32) -> bool {
-        self.links.has(tag) && self.links.get(tag).conn == conn
+        self.links.exists(tag) && self.links.get(tag).conn == conn
     }
 
-    pub(super) fn connected(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32) {
+    pub(super) fn on_connected(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32) {
         if !self.is_current(conn, tag) {
             return;
         }
@@ -54,10 +54,10 @@ impl App {
         state.attempts = 0;
         let waiting = std::mem::take(&mut state.waiting);
         if self.spec.read_from == ReadFrom::Replica && self.discovery == Discovery::Cluster {
-            self.links.words(cx, tag, &["READONLY"], Expected::Nothing);
+            self.links.send_words(cx, tag, &["READONLY"], Expected::Nothing);
         }
         if self.refresh.as_ref().is_some_and(|refresh| refresh.link == tag) {
-            self.ask_map(cx, tag);
+            self.request_map(cx, tag);
         }
         for lane in waiting {
             if self.lanes[lane as usize].waits_for(tag) {
@@ -66,13 +66,19 @@ impl App {
         }
     }
 
-    pub(super) fn lost(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32, refused: bool) {
+    pub(super) fn on_connection_lost(
+        &mut self,
+        cx: &mut Cx<'_>,
+        conn: ConnId,
+        tag: u32,
+        refused: bool,
+    ) {
         if !self.is_current(conn, tag) {
             return;
         }
         let refreshing = self.refresh.as_ref().is_some_and(|refresh| refresh.link == tag);
-        if self.links.get(tag).shared && self.waits_for_links() {
-            self.reopen(cx, tag);
+        if self.links.get(tag).shared && self.waits_for_reconnect() {
+            self.schedule_reconnect(cx, tag);
         } else {
             let gone = self.links.remove(tag);
             let why = if refused { Failure::Refused } else { Failure::Closed };
@@ -80,23 +86,23 @@ impl App {
                 if let Expected::Command { lane, serial } = expected
                     && self.lanes[lane as usize].serial == serial
                 {
-                    self.failed(cx, lane, why);
+                    self.handle_failure(cx, lane, why);
                 }
             }
             for lane in gone.waiting {
                 if self.lanes[lane as usize].waits_for(tag) {
-                    self.failed(cx, lane, why);
+                    self.handle_failure(cx, lane, why);
                 }
             }
         }
         if refreshing {
-            self.ask_next(cx);
+            self.ask_next_node(cx);
         }
     }
 
     /// Reconnects a shared connection after a delay. Its commands stay queued, including those sent
     /// but not yet answered.
-    fn reopen(&mut self, cx: &mut Cx<'_>, link: u32) {
+    fn schedule_reconnect(&mut self, cx: &mut Cx<'_>, link: u32) {
         let state = self.links.get_mut(link);
         state.up = false;
         state.conn = ConnId::NONE;
@@ -109,22 +115,22 @@ impl App {
                 {
                     command.stage = Stage::Connecting;
                     command.serial = command.serial.wrapping_add(1);
-                    command.maybe = true;
-                    self.links.wait(link, lane);
+                    command.maybe_executed = true;
+                    self.links.add_waiter(link, lane);
                 }
             }
         }
         if let OnFailure::Reconnect { refresh: Some((from, min_interval)) } =
-            self.spec.rules.trouble
+            self.spec.rules.on_failure
             && attempts >= from
         {
             self.refresh_in_background(cx, min_interval);
         }
         let delay = Dur::ms(1 << attempts.min(20)).min(RECONNECT_MAX);
-        self.wake(cx, delay, Wake::Link(link));
+        self.schedule_wake(cx, delay, Wake::Link(link));
     }
 
-    pub(super) fn reply(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32, reply: &Value) {
+    pub(super) fn on_reply(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32, reply: &Value) {
         if !self.is_current(conn, tag) {
             return;
         }
@@ -132,7 +138,7 @@ impl App {
             Some(Expected::Command { lane, serial })
                 if self.lanes[lane as usize].serial == serial =>
             {
-                self.answered(cx, lane, reply);
+                self.handle_command_reply(cx, lane, reply);
             }
             Some(Expected::Map) => self.receive_map(cx, tag, reply),
             _ => {}
@@ -153,17 +159,19 @@ impl App {
         }
         match &mut self.refresh {
             Some(refresh) => refresh.waiting.push(lane),
-            None => self.end(cx, lane, Outcome::Refused, "no node to ask for the slots"),
+            None => self.finish_command(cx, lane, Outcome::Refused, "no node to ask for the slots"),
         }
     }
 
     /// Refreshes the slot map in the background, unless a refresh is in progress or the last
     /// background refresh started less than `min_interval` ago.
     pub(super) fn refresh_in_background(&mut self, cx: &mut Cx<'_>, min_interval: Dur) {
-        if self.refresh.is_some() || self.asked_at.is_some_and(|t| cx.now.since(t) < min_interval) {
+        if self.refresh.is_some()
+            || self.background_refresh_at.is_some_and(|t| cx.now.since(t) < min_interval)
+        {
             return;
         }
-        self.asked_at = Some(cx.now);
+        self.background_refresh_at = Some(cx.now);
         self.start_refresh(cx, None);
     }
 
@@ -176,7 +184,7 @@ impl App {
         }
         if self.spec.rules.sources == Sources::Random {
             for i in (1..queue.len()).rev() {
-                queue.swap(i, self.chance.below(i as u32 + 1) as usize);
+                queue.swap(i, self.retry_rng.below(i as u32 + 1) as usize);
             }
         }
         queue.reverse();
@@ -186,20 +194,20 @@ impl App {
         }
         self.refresh =
             Some(Refresh { queue, link: u32::MAX, deadline: NEVER, waiting: Vec::new() });
-        self.ask_next(cx);
+        self.ask_next_node(cx);
     }
 
     /// Requests the slot map from the next node.
-    fn ask_next(&mut self, cx: &mut Cx<'_>) {
+    fn ask_next_node(&mut self, cx: &mut Cx<'_>) {
         let Some(node) = self.refresh.as_mut().and_then(|refresh| refresh.queue.pop()) else {
-            self.refreshed(cx, false);
+            self.finish_refresh(cx, false);
             return;
         };
         // If this node's shared connection is reconnecting, skip to the next node.
         let link = match self.links.take(node, self.spec.rules.sharing == Sharing::Shared) {
             Some(link) if self.links.is_up(link) => link,
             Some(_) => {
-                self.ask_next(cx);
+                self.ask_next_node(cx);
                 return;
             }
             None => self.link_to(cx, node),
@@ -211,30 +219,30 @@ impl App {
             refresh.link = link;
             refresh.deadline = deadline;
         }
-        self.expire_by(cx, deadline);
+        self.schedule_expiry(cx, deadline);
         if up {
-            self.ask_map(cx, link);
+            self.request_map(cx, link);
         }
     }
 
-    fn ask_map(&mut self, cx: &mut Cx<'_>, link: u32) {
+    fn request_map(&mut self, cx: &mut Cx<'_>, link: u32) {
         let deadline = self.spec.rules.timeout.map_or(NEVER, |t| cx.now + t);
         if let Some(refresh) = &mut self.refresh {
             refresh.deadline = deadline;
         }
-        let question = self.discovery.question(self.addr(self.links.get(link).node));
-        self.links.words(cx, link, &question, Expected::Map);
-        self.expire_by(cx, deadline);
+        let question = self.discovery.discovery_command(self.addr(self.links.get(link).node));
+        self.links.send_words(cx, link, &question, Expected::Map);
+        self.schedule_expiry(cx, deadline);
     }
 
     fn receive_map(&mut self, cx: &mut Cx<'_>, link: u32, reply: &Value) {
-        self.links.give_back(link);
+        self.links.release(link);
         if self.refresh.as_ref().is_none_or(|refresh| refresh.link != link) {
             return;
         }
         let from = self.addr(self.links.get(link).node);
         if !self.apply_map(reply, from) {
-            self.ask_next(cx);
+            self.ask_next_node(cx);
             return;
         }
         if self.first_map.is_none() {
@@ -243,13 +251,13 @@ impl App {
         }
         self.history.counts.refreshes += 1;
         self.refreshed_at = cx.now;
-        self.refreshed(cx, true);
+        self.finish_refresh(cx, true);
     }
 
-    /// Applies a reply to [`Discovery::question`]. Returns false if another node must be asked.
+    /// Applies a reply to [`Discovery::discovery_command`]. Returns false if another node must be asked.
     fn apply_map(&mut self, reply: &Value, from: Addr) -> bool {
         if self.discovery == Discovery::Cluster {
-            return self.topology.replace(reply, from);
+            return self.topology.apply_slots_reply(reply, from);
         }
         if let Some(replicas) = replicas_of_master(reply) {
             self.topology.set_only_shard(from, &replicas);
@@ -260,13 +268,13 @@ impl App {
             && let Some(refresh) = &mut self.refresh
             && master != from
         {
-            refresh.queue.push(self.topology.node(master));
+            refresh.queue.push(self.topology.add_node(master));
         }
         false
     }
 
     /// Resumes the commands waiting for a slot map once the refresh has succeeded or failed.
-    fn refreshed(&mut self, cx: &mut Cx<'_>, succeeded: bool) {
+    fn finish_refresh(&mut self, cx: &mut Cx<'_>, succeeded: bool) {
         let Some(refresh) = self.refresh.take() else { return };
         for lane in refresh.waiting {
             if self.lanes[lane as usize].stage != Stage::NeedsMap {
@@ -274,7 +282,7 @@ impl App {
             }
             let node = self.lanes[lane as usize].node;
             if !self.topology.is_known() || (!succeeded && self.spec.rules.needs_map) {
-                self.end(cx, lane, Outcome::Refused, "no node told the slots");
+                self.finish_command(cx, lane, Outcome::Refused, "no node told the slots");
             } else if node == NO_INDEX {
                 self.route(cx, lane);
             } else {
@@ -285,7 +293,7 @@ impl App {
 
     // ---- time -----------------------------------------------------------------------------------
 
-    pub(super) fn wake(&mut self, cx: &mut Cx<'_>, after: Dur, what: Wake) {
+    pub(super) fn schedule_wake(&mut self, cx: &mut Cx<'_>, after: Dur, what: Wake) {
         let at = cx.now + after;
         self.wakes.insert((at, what));
         if at < self.wake_at {
@@ -295,17 +303,17 @@ impl App {
     }
 
     /// Wakes all workers and connections whose delay has elapsed.
-    pub(super) fn woken(&mut self, cx: &mut Cx<'_>) {
+    pub(super) fn wake_due_workers(&mut self, cx: &mut Cx<'_>) {
         self.wake_at = NEVER;
         while let Some(&(at, what)) = self.wakes.first().filter(|(at, _)| *at <= cx.now) {
             self.wakes.remove(&(at, what));
             match what {
                 Wake::Lane(lane) => match self.lanes[lane as usize].stage {
                     Stage::Thinking => self.resume_worker(cx, lane),
-                    Stage::Sleeping => self.slept(cx, lane),
+                    Stage::Sleeping => self.retry_after_backoff(cx, lane),
                     _ => {}
                 },
-                Wake::Link(link) if self.is_current(ConnId::NONE, link) => self.open(cx, link),
+                Wake::Link(link) if self.is_current(ConnId::NONE, link) => self.open_link(cx, link),
                 Wake::Link(_) => {}
             }
         }
@@ -317,10 +325,10 @@ impl App {
         }
     }
 
-    fn slept(&mut self, cx: &mut Cx<'_>, lane: u32) {
+    fn retry_after_backoff(&mut self, cx: &mut Cx<'_>, lane: u32) {
         let node = self.lanes[lane as usize].node;
         let first = self.lanes[lane as usize].failures < 2;
-        match self.spec.rules.trouble {
+        match self.spec.rules.on_failure {
             // No node has been chosen yet, because these libraries refresh the slot map before
             // retrying.
             OnFailure::RefreshAndRetry | OnFailure::RetryThenRefresh if node == NO_INDEX => {
@@ -331,8 +339,8 @@ impl App {
         }
     }
 
-    /// Schedules [`App::expire`] to run no later than `deadline`.
-    pub(super) fn expire_by(&mut self, cx: &mut Cx<'_>, deadline: NodeTime) {
+    /// Schedules [`App::expire_requests`] to run no later than `deadline`.
+    pub(super) fn schedule_expiry(&mut self, cx: &mut Cx<'_>, deadline: NodeTime) {
         if deadline < self.expiry_at {
             self.expiry_at = deadline;
             cx.arm(Timer::Tick(EXPIRE), deadline.since(cx.now));
@@ -340,7 +348,7 @@ impl App {
     }
 
     /// Handles all requests that have timed out.
-    pub(super) fn expire(&mut self, cx: &mut Cx<'_>) {
+    pub(super) fn expire_requests(&mut self, cx: &mut Cx<'_>) {
         self.expiry_at = NEVER;
         if let Some(link) = self
             .refresh
@@ -349,16 +357,16 @@ impl App {
             .map(|refresh| refresh.link)
         {
             self.drop_link(cx, link);
-            self.ask_next(cx);
+            self.ask_next_node(cx);
         }
         for lane in 0..self.lanes.len() as u32 {
             let command = &self.lanes[lane as usize];
             if command.deadline <= cx.now && command.can_time_out() {
                 let link = command.link;
-                if !self.waits_for_links() {
+                if !self.waits_for_reconnect() {
                     self.drop_link(cx, link);
                 }
-                self.failed(cx, lane, Failure::Timeout);
+                self.handle_failure(cx, lane, Failure::Timeout);
             }
         }
         let pending = self.lanes.iter().filter(|lane| lane.can_time_out());
@@ -366,12 +374,12 @@ impl App {
             .map(|lane| lane.deadline)
             .chain(self.refresh.as_ref().map(|refresh| refresh.deadline))
             .min();
-        self.expire_by(cx, next.unwrap_or(NEVER));
+        self.schedule_expiry(cx, next.unwrap_or(NEVER));
     }
 
     /// Closes a connection, unless it is shared.
     fn drop_link(&mut self, cx: &mut Cx<'_>, link: u32) {
-        if self.links.has(link) && !self.links.get(link).shared {
+        if self.links.exists(link) && !self.links.get(link).shared {
             let gone = self.links.remove(link);
             if gone.conn.is_some() {
                 cx.close(gone.conn);

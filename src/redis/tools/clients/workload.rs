@@ -16,7 +16,7 @@ pub enum Load {
 
 impl Load {
     /// Returns the maximum number of concurrent commands.
-    pub fn lanes(&self) -> u32 {
+    pub fn max_in_flight(&self) -> u32 {
         match *self {
             Load::Open { in_flight, .. } => in_flight,
             Load::Closed { workers, .. } => workers,
@@ -24,7 +24,7 @@ impl Load {
     }
     /// Returns the time until the next command under [`Load::Open`]. The interval is random if
     /// `poisson` is set.
-    pub fn gap(&self, rng: &mut Rng) -> Dur {
+    pub fn next_interval(&self, rng: &mut Rng) -> Dur {
         match *self {
             Load::Open { interval, poisson: true, .. } => {
                 exponential(interval, rng.u32()).max(Dur::us(1))
@@ -163,7 +163,7 @@ mod tests {
     fn poisson_arrivals_keep_the_rate_and_vary() {
         let load = Load::Open { interval: Dur::ms(1), poisson: true, in_flight: 1 };
         let mut rng = Rng::named(1, "gaps");
-        let gaps: Vec<u64> = (0..20_000).map(|_| load.gap(&mut rng).0).collect();
+        let gaps: Vec<u64> = (0..20_000).map(|_| load.next_interval(&mut rng).0).collect();
         let mean = gaps.iter().sum::<u64>() / 20_000;
         assert!((970..=1030).contains(&mean), "{mean}");
         // About 5% (e^-3) of the gaps should be longer than three times the mean.

@@ -34,7 +34,7 @@ impl KillFilter {
             },
             b"user"
                 if value == DEFAULT.as_bytes()
-                    || server.sessions.access.users.named(value).is_some() =>
+                    || server.sessions.access.users.shared_name(value).is_some() =>
             {
                 self.user = Some(shown(value));
             }

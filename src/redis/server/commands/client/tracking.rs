@@ -200,7 +200,7 @@ impl Server {
         }
         let words = if speaks_resp3(self, to) {
             vec![Value::bulk("invalidate"), keys]
-        } else if to != conn && self.sessions.pubsub.listens(to) {
+        } else if to != conn && self.sessions.pubsub.is_subscribed(to) {
             vec![Value::bulk("message"), Value::bulk(CHANNEL), keys]
         } else {
             return;

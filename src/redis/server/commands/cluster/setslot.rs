@@ -79,7 +79,7 @@ fn parse(
         b"stable" => Some(SlotState::Stable),
         b"node" => {
             let r = node("Unknown node")?;
-            if mine && r != ME && s.db.holds_slot(slot) {
+            if mine && r != ME && s.db.has_keys_in_slot(slot) {
                 return Err(error(&format!(
                     "Can't assign hashslot {slot} to a different node while I still hold keys for \
                      this hash slot."
@@ -129,13 +129,13 @@ fn replicate_first(
     let offset = s.repl.offset + 1;
     let wait = ReplicaWait { conn, deadline_ms, replicas, offset, then: Some(args.clone()) };
     s.sessions.replica_waits.insert(0, wait);
-    s.repl.feed(s.db.number(), args.clone());
+    s.repl.feed(s.db.selected_number(), args.clone());
     s.ask_for_acks = true;
     true
 }
 
 fn set_state(s: &mut Server, cx: &mut Cx<'_>, slot: u16, state: SlotState) -> Reply {
-    let has_keys = s.db.holds_slot(slot);
+    let has_keys = s.db.has_keys_in_slot(slot);
     s.with_bus(cx, |bus, cx, host| {
         match state {
             SlotState::Migrating(r) => _ = bus.migrating_to.insert(slot, bus.row(r).id),

@@ -5,7 +5,7 @@ use super::super::{
     too_many_words, wrong_arity,
 };
 use crate::redis::bus::{Bus, Todo, node::Node};
-use crate::redis::slot_words::slots_of;
+use crate::redis::slot_words::cached_slots;
 use crate::slot::{SLOTS, SlotSet};
 
 pub(crate) const BAD_SLOT: &str = "Invalid or out of range slot";
@@ -17,7 +17,7 @@ pub(crate) fn slot(word: &[u8]) -> Option<u16> {
 
 /// CLUSTER ADDSLOTS slot..., CLUSTER DELSLOTS slot...
 pub fn each_slot(s: &mut Server, cx: &mut Cx<'_>, args: &Command, to: Option<Node>) -> Reply {
-    let named = slots_of(args);
+    let named = cached_slots(args);
     if let (Some(slots), Some(_)) = (&named, to) {
         let free = |bus: &Bus| {
             let ranges = slots.ranges().into_iter();

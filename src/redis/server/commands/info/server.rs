@@ -111,7 +111,7 @@ pub fn clients(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
             .sessions
             .clients
             .iter()
-            .filter(|(conn, _)| server.sessions.pubsub.listens(**conn))
+            .filter(|(conn, _)| server.sessions.pubsub.is_subscribed(**conn))
             .count(),
         watching: server
             .sessions

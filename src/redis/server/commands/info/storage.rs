@@ -32,7 +32,7 @@ fn decimal(hundredths: u64, out: &mut String) {
 /// redis: genRedisInfoString @7.0.15
 /// deviates: counts only keys, values and the backlog, without the allocator's overhead.
 pub fn memory(server: &Server, _: &Cx<'_>, out: &mut InfoText) {
-    let (_, data) = server.db.total();
+    let (_, data) = server.db.keys_and_bytes();
     let backlog = server.backlog_memory();
     out.put("used_memory", server.used_memory());
     out.put("used_memory_human", HumanBytes(server.used_memory()));
@@ -71,7 +71,7 @@ pub fn persistence(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
     out.put("current_fork_perc", "0.00");
     out.all([
         ("current_save_keys_processed", 0),
-        ("current_save_keys_total", child.map_or(0, |child| child.data.total().0)),
+        ("current_save_keys_total", child.map_or(0, |child| child.data.keys_and_bytes().0)),
         ("rdb_changes_since_last_save", server.dirty),
         ("rdb_bgsave_in_progress", u64::from(dump.is_some())),
         ("rdb_last_save_time", server.last_save),
@@ -138,7 +138,7 @@ pub(super) fn hundredths(part: u64, whole: u64) -> String {
 /// redis: genRedisInfoString @7.0.15
 /// deviates: the average TTL is exact; Redis samples it in the expire cycle.
 pub fn keyspace(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
-    for (number, db) in server.db.each() {
+    for (number, db) in server.db.non_empty() {
         // Redis counts keys that are being imported. Valkey does not.
         let (keys, expires) = if cx.release().valkey {
             server.visible_keys(db)

@@ -281,9 +281,9 @@ impl Server {
     fn set_task_hidden(&mut self, hides: bool) {
         let Some(task) = &self.slot_migrations.task else { return };
         let Some(name) = NodeName::from_hex(&task.id) else { return };
-        self.db.arrivals.retain(|(arriving, _)| *arriving != name.0);
+        self.db.imports.retain(|(arriving, _)| *arriving != name.0);
         if hides {
-            self.db.arrivals.push((name.0, task.ranges.slots.clone()));
+            self.db.imports.push((name.0, task.ranges.slots.clone()));
         }
     }
 
@@ -316,7 +316,7 @@ impl Server {
     }
 
     fn trim_task_archive(&mut self) {
-        let most = self.conf.number_of(MAX_ARCHIVED_TASKS).max(0) as usize;
+        let most = self.conf.number_or_zero(MAX_ARCHIVED_TASKS).max(0) as usize;
         self.slot_migrations.archive.truncate(most);
     }
 
@@ -392,9 +392,9 @@ impl Server {
             self.slot_migrations.leaving = (state != "failed").then_some(ranges);
             return;
         }
-        self.db.arrivals.retain(|(arriving, _)| *arriving != name.0);
+        self.db.imports.retain(|(arriving, _)| *arriving != name.0);
         if state != "failed" && state != "completed" {
-            self.db.arrivals.push((name.0, ranges.slots));
+            self.db.imports.push((name.0, ranges.slots));
         }
     }
 
@@ -402,7 +402,7 @@ impl Server {
     /// imports and from exports. redis: asmFinalizeMasterTask @8.4
     pub(crate) fn task_after_promotion(&mut self, cx: &mut Cx<'_>) {
         self.slot_migrations.trims.extend(self.slot_migrations.leaving.take());
-        for (_, slots) in std::mem::take(&mut self.db.arrivals) {
+        for (_, slots) in std::mem::take(&mut self.db.imports) {
             let ranges = Ranges::of(&slots);
             log!(cx, true, "Import task from old master failed: slots={}", ranges.text);
             self.slot_migrations.trims.push(ranges);

@@ -52,7 +52,7 @@ impl Server {
     ///
     /// redis: clusterSyncSlotsCommand, ack @8.4
     pub(super) fn handle_task_ack(&mut self, cx: &mut Cx<'_>, conn: ConnId, applied: u64) {
-        let most = self.conf.number_of(HANDOFF_MAX_LAG).max(0) as u64;
+        let most = self.conf.number_or_zero(HANDOFF_MAX_LAG).max(0) as u64;
         let Some(task) = self.slot_migrations.task.as_mut().filter(|task| task.main == conn) else {
             return;
         };
@@ -113,8 +113,8 @@ impl Server {
     /// redis: asmCron, the migrate task @8.4
     pub(super) fn source_cron(&mut self, cx: &mut Cx<'_>, is_silent: bool) {
         let now = ms(cx);
-        let drain = self.conf.number_of(DRAIN_TIMEOUT);
-        let pause = self.conf.number_of(PAUSE_TIMEOUT);
+        let drain = self.conf.number_or_zero(DRAIN_TIMEOUT);
+        let pause = self.conf.number_or_zero(PAUSE_TIMEOUT);
         let Some(task) = &self.slot_migrations.task else { return };
         let is_drain_late = task.caught_up.is_some_and(|caught_up| {
             let copy_time = caught_up - task.copied_since.unwrap_or(0);

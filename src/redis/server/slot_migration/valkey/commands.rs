@@ -214,7 +214,7 @@ fn establish(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
             }
             b"slotsrange" if found.is_none() => {
                 let (ranges, owner, next) = granted!(parse_ranges(server, args, at + 1));
-                let arriving = server.db.arriving();
+                let arriving = server.db.importing_slots();
                 if ranges.slots.iter().any(|slot| arriving.contains(slot)) {
                     return refuse(
                         "Slot is already being imported on the target by a different migration",

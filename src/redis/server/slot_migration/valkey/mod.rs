@@ -231,7 +231,7 @@ impl Server {
                 let why = job.message.clone().unwrap_or_else(|| "cancelled".into());
                 cx.emit(Fact::SlotMoveFailed { slots, why });
             }
-            self.db.arrivals.retain(|(arriving, _)| *arriving != name);
+            self.db.imports.retain(|(arriving, _)| *arriving != name);
             if is_master {
                 self.replicate_job_end(i);
             }

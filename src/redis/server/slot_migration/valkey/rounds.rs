@@ -34,7 +34,7 @@ impl Server {
 
     /// valkey: clusterCleanupSlotMigrationLog @9.1
     fn trim_job_log(&mut self) {
-        let most = self.conf.number_of(crate::params::MIGRATION_LOG_MAX_LEN).max(0) as usize;
+        let most = self.conf.number_or_zero(crate::params::MIGRATION_LOG_MAX_LEN).max(0) as usize;
         let jobs = &mut self.slot_migrations.jobs;
         while jobs.len() > most {
             let Some(oldest) = jobs.iter().rposition(|job| job.state.is_over()) else { return };

@@ -183,7 +183,7 @@ impl Server {
 
     /// Pauses writes once the target has nearly caught up. valkey: slotExportTryDoPause @9.1
     fn try_to_pause(&mut self, cx: &mut Cx<'_>, i: usize) {
-        let most = self.conf.number_of(MAX_FAILOVER_REPL_BYTES);
+        let most = self.conf.number_or_zero(MAX_FAILOVER_REPL_BYTES);
         let timeout =
             self.conf.set_number(MANUAL_TIMEOUT).unwrap_or(cx.rules.cluster.manual_timeout);
         let now = cx.now.ms();

@@ -11,7 +11,7 @@ impl Server {
     /// createSlotImportJob @9.1
     pub(super) fn add_import(&mut self, cx: &mut Cx<'_>, job: Job) {
         log!(cx, false, "New slot import job created: {}.", job.about);
-        self.db.arrivals.push((job.name, job.ranges.slots.clone()));
+        self.db.imports.push((job.name, job.ranges.slots.clone()));
         self.slot_migrations.jobs.insert(0, job);
         self.slot_migrations.under_way = true;
     }
@@ -136,7 +136,7 @@ impl Server {
     /// valkey: clusterCleanSlotImportsBeforeLoad, clusterRDBLoadSlotImport,
     /// clusterCleanSlotImportsAfterLoad @9.1
     pub(crate) fn jobs_after_load(&mut self, cx: &mut Cx<'_>) {
-        let arrivals = std::mem::take(&mut self.db.arrivals);
+        let arrivals = std::mem::take(&mut self.db.imports);
         self.slot_migrations.jobs.clear();
         for (name, slots) in arrivals {
             self.track_import(cx, name, Ranges::of(&slots));
