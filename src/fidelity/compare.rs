@@ -299,7 +299,7 @@ fn compare_except(
             .then(when(a).total_cmp(&when(b)))
             .then_with(|| a.metric.cmp(&b.metric))
     });
-    judge(&mut rows, &options);
+    set_verdicts(&mut rows, &options);
     let missing = trials.values().any(|t: &Trials| t.recorded > 0 && t.simulated == 0);
     let passes = !missing
         && rows.iter().all(|r| r.verdict != Verdict::Differs)
@@ -421,7 +421,7 @@ impl Pair<'_> {
 
 /// Applies Holm's correction and sets each row's verdict. Value tests and share tests are corrected
 /// separately, so that the share tests do not reduce the power of the value tests.
-fn judge(rows: &mut [Row], options: &Options) {
+fn set_verdicts(rows: &mut [Row], options: &Options) {
     for kind in [Kind::Value, Kind::Share] {
         let of_kind = |r: &&mut Row| r.kind == kind && r.p.is_some();
         let p: Vec<f64> = rows.iter_mut().filter(of_kind).filter_map(|r| r.p).collect();

@@ -45,14 +45,14 @@ impl Value {
     }
 
     /// Returns the sign that precedes the number.
-    pub(crate) fn mark(self) -> &'static str {
+    pub(crate) fn prefix(self) -> &'static str {
         if self.exact().is_some() { "" } else { "≥" }
     }
 }
 
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&format!("{}{}", self.mark(), number(self.low())))
+        f.pad(&format!("{}{}", self.prefix(), number(self.low())))
     }
 }
 
@@ -130,14 +130,14 @@ impl Sample {
             trials,
             share: n as f64 / trials as f64,
             share_interval: wilson(n, trials),
-            min: same(low.min, high.min),
-            p10: same(low.p10, high.p10),
-            median: same(low.median, high.median),
-            median_interval: spanning(low.median_interval, high.median_interval),
-            p90: same(low.p90, high.p90),
-            p90_interval: spanning(low.p90_interval, high.p90_interval),
-            p99: same(low.p99, high.p99),
-            max: same(low.max, high.max),
+            min: exact_or_nan(low.min, high.min),
+            p10: exact_or_nan(low.p10, high.p10),
+            median: exact_or_nan(low.median, high.median),
+            median_interval: union_of_intervals(low.median_interval, high.median_interval),
+            p90: exact_or_nan(low.p90, high.p90),
+            p90_interval: union_of_intervals(low.p90_interval, high.p90_interval),
+            p99: exact_or_nan(low.p99, high.p99),
+            max: exact_or_nan(low.max, high.max),
             mean: f64::NAN,
             difference: None,
         })
@@ -200,16 +200,16 @@ impl Differences {
             return Some(low);
         }
         let high = Difference::of(name, &self.high, bootstrap)?;
-        Some(Difference { median, interval: spanning(low.interval, high.interval) })
+        Some(Difference { median, interval: union_of_intervals(low.interval, high.interval) })
     }
 }
 
-fn same(low: f64, high: f64) -> f64 {
+fn exact_or_nan(low: f64, high: f64) -> f64 {
     if low == high { low } else { f64::NAN }
 }
 
 /// Returns the interval that contains both. An end is NaN if it depends on an unbounded value.
-fn spanning(low: Interval, high: Interval) -> Interval {
+fn union_of_intervals(low: Interval, high: Interval) -> Interval {
     let bounded = |x: f64| if x.abs() < UNBOUNDED.sqrt() { x } else { f64::NAN };
     Interval { low: bounded(low.low), high: bounded(high.high) }
 }

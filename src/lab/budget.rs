@@ -84,7 +84,7 @@ impl std::str::FromStr for Pauses {
 
 impl Pauses {
     /// Returns the share of pauses that last at least `least`, multiplied by 2^32.
-    fn beyond(&self, least: Dur) -> u64 {
+    fn share_at_least(&self, least: Dur) -> u64 {
         let mut low = 0u64;
         let mut high = 1u64 << 32;
         while low < high {
@@ -176,7 +176,7 @@ impl Detector {
     pub fn of(source: &Source) -> Result<Detector, String> {
         let scenario =
             scenario::parse(&source.name, &source.text, &source.dir).map_err(|d| d.to_string())?;
-        match masters(&scenario.plan).len() {
+        match initial_masters(&scenario.plan).len() {
             0 => Err(tr!(
                 "{}: this needs a cluster that exists from the start, or a master with sentinels",
                 "{}：需要一个从一开始就存在的集群，或一个有哨兵监控的主节点",
@@ -229,7 +229,7 @@ pub(crate) fn measure_timeouts(
         let setting = Setting { key: key.clone(), value: timeout.to_string() };
         let mut scenario = vary(&source.name, &source.text, &source.dir, &[setting])?;
         add_missing_fault(&mut scenario);
-        let Some(cost) = cost(&scenario, timeout, pauses, trials, tick) else { break };
+        let Some(cost) = measure_timeout(&scenario, timeout, pauses, trials, tick) else { break };
         out.push(cost);
     }
     Ok(out)
@@ -240,7 +240,7 @@ pub(crate) fn add_missing_fault(scenario: &mut Scenario) -> Option<String> {
     if scenario.plan.scheduled().any(|(_, step, _)| is_fault(&step.action)) {
         return None;
     }
-    let node = masters(&scenario.plan).first()?.to_string();
+    let node = initial_masters(&scenario.plan).first()?.to_string();
     let at =
         scenario.plan.steps.iter().map(|step| step.at).max().unwrap_or_default() + Dur::secs(5);
     Arc::make_mut(&mut scenario.plan)
@@ -251,7 +251,7 @@ pub(crate) fn add_missing_fault(scenario: &mut Scenario) -> Option<String> {
 }
 
 /// Returns the names of the initial masters.
-fn masters(plan: &Plan) -> Vec<&str> {
+fn initial_masters(plan: &Plan) -> Vec<&str> {
     let data = || plan.nodes.iter().filter(|n| n.start.is_by_itself() && n.sentinel.is_none());
     let count = match &plan.formation {
         Formation::RedisCli { replicas } => data().count() / (*replicas as usize + 1),
@@ -267,7 +267,7 @@ fn masters(plan: &Plan) -> Vec<&str> {
     data().take(count).map(|n| n.name.as_str()).collect()
 }
 
-fn cost(
+fn measure_timeout(
     scenario: &Scenario,
     timeout: u64,
     pauses: Pauses,
@@ -277,12 +277,13 @@ fn cost(
     let mut scenario = scenario.clone();
     scenario.script.expectations.clear();
     let formed = ClusterCache::default();
-    let beyond = pauses.beyond(Dur::ms(timeout / 2));
+    let beyond = pauses.share_at_least(Dur::ms(timeout / 2));
     let run = |k: usize| {
         let seed = trials.first_seed.wrapping_add(k as u64);
         let metrics =
             measure(&formed.run(&scenario, seed, Level::Notice, RunLength::UntilRecovered));
-        let failed_over = (beyond > 0).then(|| paused(&scenario, timeout, pauses, beyond, seed));
+        let failed_over =
+            (beyond > 0).then(|| pause_causes_failover(&scenario, timeout, pauses, beyond, seed));
         tick().then_some((metrics, failed_over))
     };
     let (runs, failed_over): (Vec<Metrics>, Vec<Option<bool>>) =
@@ -302,7 +303,8 @@ fn cost(
     let failovers = failed_over.iter().filter(|&&run| run == Some(true)).count();
     let share = beyond as f64 / (1u64 << 32) as f64;
     let chance = failovers as f64 / paused.max(1) as f64;
-    let long_pauses_per_week = pauses.per_week * masters(&scenario.plan).len() as f64 * share;
+    let long_pauses_per_week =
+        pauses.per_week * initial_masters(&scenario.plan).len() as f64 * share;
     let cost = Cost {
         timeout,
         phases: phases.iter().map(|(name, all)| (name.to_string(), all.exact().to_vec())).collect(),
@@ -324,14 +326,20 @@ fn cost(
 }
 
 /// Pauses a random master and returns whether that caused a failover. `beyond` is the share of
-/// pauses that are long enough to be simulated, multiplied by 2^32. See [`Pauses::beyond`].
-fn paused(scenario: &Scenario, timeout: u64, pauses: Pauses, beyond: u64, seed: u64) -> bool {
+/// pauses that are long enough to be simulated, multiplied by 2^32. See [`Pauses::share_at_least`].
+fn pause_causes_failover(
+    scenario: &Scenario,
+    timeout: u64,
+    pauses: Pauses,
+    beyond: u64,
+    seed: u64,
+) -> bool {
     let mut rng = Rng::named(seed, "pause");
     let u = ((1u64 << 32) - beyond + rng.below64(beyond)).min(u64::from(u32::MAX)) as u32;
     let length = pauses.length.at(u);
     let at = Dur::secs(2) + Dur::us(rng.below64(1_000_000));
     let mut plan = (*scenario.plan).clone();
-    let all = masters(&scenario.plan);
+    let all = initial_masters(&scenario.plan);
     let node = all[rng.below(all.len() as u32) as usize].to_string();
     plan.steps = vec![
         Step { at, action: Action::Pause { node: node.clone() } },
@@ -395,7 +403,7 @@ mod tests {
     #[test]
     fn parses_pauses_and_knows_the_share_of_long_ones() {
         let p: Pauses = "100 p50=100ms p90=1s p99=10s max=20s".parse().unwrap();
-        let share = |d| p.beyond(d) as f64 / (1u64 << 32) as f64;
+        let share = |d| p.share_at_least(d) as f64 / (1u64 << 32) as f64;
         assert!((share(Dur::secs(1)) - 0.1).abs() < 0.001, "{}", share(Dur::secs(1)));
         assert!((share(Dur::secs(15)) - 0.005).abs() < 0.001);
         assert_eq!((share(Dur::ZERO), share(Dur::secs(21))), (1.0, 0.0));

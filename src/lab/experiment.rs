@@ -156,7 +156,7 @@ pub struct Experiment {
     sources: Vec<Source>,
     /// The configuration files that they refer to.
     files: Vec<Named>,
-    formed: ClusterCache,
+    clusters: ClusterCache,
 }
 
 impl Grid {
@@ -203,26 +203,28 @@ impl Grid {
     }
 
     /// Returns the settings that the sweeps vary, with their values at this point of the grid.
-    pub(crate) fn swept(&self, point: usize) -> impl Iterator<Item = Setting> + '_ {
+    pub(crate) fn swept_settings(&self, point: usize) -> impl Iterator<Item = Setting> + '_ {
         let sweeps = self.identity.sweeps.iter().zip(&self.points[point].at);
         sweeps.map(|(sweep, &v)| Setting { key: sweep.key.clone(), value: sweep.values[v].clone() })
     }
 
     /// Returns the number of scenarios that the experiment compares, or 1.
-    pub(crate) fn scenarios(&self) -> usize {
+    pub(crate) fn scenario_count(&self) -> usize {
         let names = self.identity.sweeps.first().filter(|sweep| sweep.key == SCENARIO);
         names.map_or(1, |sweep| sweep.values.len())
     }
 
     /// Returns the index of a point's scenario.
     pub(crate) fn scenario_of(&self, point: usize) -> usize {
-        if self.scenarios() > 1 { self.points[point].at[0] } else { 0 }
+        if self.scenario_count() > 1 { self.points[point].at[0] } else { 0 }
     }
 
     /// Returns all settings that change the scenario at a point.
     pub(crate) fn settings(&self, point: usize) -> Vec<Setting> {
         let fixed = self.identity.settings.iter().filter_map(|setting| setting.parse().ok());
-        fixed.chain(self.swept(point).skip(usize::from(self.scenarios() > 1))).collect()
+        fixed
+            .chain(self.swept_settings(point).skip(usize::from(self.scenario_count() > 1)))
+            .collect()
     }
 
     /// Returns the index of the point with this label.
@@ -262,7 +264,7 @@ impl Experiment {
             setting.parse::<Setting>()?;
         }
         let mut grid = Grid::new(identity)?;
-        if grid.scenarios() != sources.len() {
+        if grid.scenario_count() != sources.len() {
             return Err(with_help(
                 tr!("`{SCENARIO}` is not a setting", "`{SCENARIO}` 不是一项设置"),
                 tr!(
@@ -290,7 +292,14 @@ impl Experiment {
                 files.push(file);
             }
         }
-        Ok(Experiment { grid, scenarios, lengths, sources, files, formed: ClusterCache::default() })
+        Ok(Experiment {
+            grid,
+            scenarios,
+            lengths,
+            sources,
+            files,
+            clusters: ClusterCache::default(),
+        })
     }
 
     /// Returns the deduplicated notes produced while parsing the scenarios.
@@ -341,7 +350,7 @@ impl Experiment {
         let scenario = &self.scenarios[point];
         // The names of some metrics contain sentences.
         Lang::En.scope(|| {
-            let outcome = self.formed.run(scenario, seed, scenario.explained_at(), length);
+            let outcome = self.clusters.run(scenario, seed, scenario.explained_at(), length);
             TrialRow {
                 trial: i,
                 seed,

@@ -30,9 +30,9 @@ pub(super) struct Journal {
 struct Writer {
     file: File,
     /// Length of the file up to the end of the last complete line.
-    whole: u64,
+    complete_len: u64,
     /// Set after an unrecoverable write error, after which no more rows can be added.
-    broken: Option<String>,
+    fatal_error: Option<String>,
 }
 
 impl Journal {
@@ -45,7 +45,7 @@ impl Journal {
         let fail = |e: io::Error| path_error(path, &e);
         let mut file =
             File::options().read(true).append(true).create(true).open(path).map_err(fail)?;
-        let lock = Lock::take(&file, path).map_err(|refusal| with_help(refusal, advice))?;
+        let lock = Lock::acquire(&file, path).map_err(|refusal| with_help(refusal, advice))?;
         let mut bytes = Vec::new();
         file.read_to_end(&mut bytes).map_err(fail)?;
         let length = bytes.len() as u64;
@@ -54,7 +54,7 @@ impl Journal {
         if whole < length {
             file.set_len(whole).map_err(fail)?;
         }
-        let writer = Mutex::new(Writer { file, whole, broken: None });
+        let writer = Mutex::new(Writer { file, complete_len: whole, fatal_error: None });
         Ok((Journal { _lock: lock, path: path.into(), writer }, lines))
     }
 
@@ -67,19 +67,19 @@ impl Journal {
         serde_json::to_writer(&mut line as &mut dyn Write, row).map_err(|e| e.to_string())?;
         line.push(b'\n');
         let mut writer = self.writer();
-        if let Some(why) = &writer.broken {
+        if let Some(why) = &writer.fatal_error {
             return Err(why.clone());
         }
         if let Err(e) = writer.file.write_all(&line) {
             let why = path_error(&self.path, &e);
             // Remove the incomplete line. Otherwise, the next row would be appended to it once disk
             // space is freed.
-            if writer.file.set_len(writer.whole).is_err() {
-                writer.broken = Some(why.clone());
+            if writer.file.set_len(writer.complete_len).is_err() {
+                writer.fatal_error = Some(why.clone());
             }
             return Err(why);
         }
-        writer.whole += line.len() as u64;
+        writer.complete_len += line.len() as u64;
         Ok(())
     }
 
@@ -90,7 +90,7 @@ impl Journal {
     pub fn clear(&self) -> Result<(), String> {
         let mut writer = self.writer();
         writer.file.set_len(0).map_err(|e| path_error(&self.path, &e))?;
-        writer.whole = 0;
+        writer.complete_len = 0;
         Ok(())
     }
 

@@ -16,7 +16,7 @@ const LOCK_TIMEOUT: Duration = Duration::from_secs(1);
 #[derive(Debug)]
 pub(super) struct Lock {
     /// The `.pid` file.
-    note: PathBuf,
+    pid_file: PathBuf,
 }
 
 impl Lock {
@@ -24,28 +24,28 @@ impl Lock {
     ///
     /// # Errors
     /// If another process holds the lock. The message identifies that process.
-    pub fn take(file: &File, path: &Path) -> Result<Lock, String> {
+    pub fn acquire(file: &File, path: &Path) -> Result<Lock, String> {
         let note = path.with_extension("pid");
         if !lock_within(file, LOCK_TIMEOUT) {
-            return Err(refusal(path, &note));
+            return Err(locked_message(path, &note));
         }
         // Ignore errors, since the only consequence is a less helpful message in other processes.
-        let _ = fs::write(&note, format!("{} {}", std::process::id(), host()));
-        Ok(Lock { note })
+        let _ = fs::write(&note, format!("{} {}", std::process::id(), host_name()));
+        Ok(Lock { pid_file: note })
     }
 }
 
 impl Drop for Lock {
     fn drop(&mut self) {
-        let _ = fs::remove_file(&self.note);
+        let _ = fs::remove_file(&self.pid_file);
     }
 }
 
-fn refusal(path: &Path, note: &Path) -> String {
+fn locked_message(path: &Path, note: &Path) -> String {
     let noted = fs::read_to_string(note).unwrap_or_default();
     let path = path.display();
     match noted.split_once(' ') {
-        Some((pid, at)) if at == host() => {
+        Some((pid, at)) if at == host_name() => {
             tr!("{path}: process {pid} is writing it", "{path}：进程 {pid} 正在写这个文件")
         }
         Some((pid, at)) => tr!(
@@ -58,7 +58,7 @@ fn refusal(path: &Path, note: &Path) -> String {
 
 /// Returns this machine's host name. The `.pid` file includes it, because the folder may be on a
 /// network share.
-fn host() -> String {
+fn host_name() -> String {
     let name = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     name.trim().to_string()
 }

@@ -25,9 +25,9 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
     let mut m = Metrics::new();
     m.insert(RECOVERED.into(), Some(f64::from(state == Recovery::Complete)));
     let (won, tried) = if w.plan.has_sentinels() {
-        sentinel_failovers(&mut m, w, state)
+        add_sentinel_failovers(&mut m, w, state)
     } else {
-        cluster_failovers(&mut m, w, state)
+        add_cluster_failovers(&mut m, w, state)
     };
     let mut count = |name: &str, n: u64| m.insert(name.to_string(), Some(n as f64));
     count("n_failovers", won as u64);
@@ -56,7 +56,7 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
         m.insert("bytes_bus_per_s".into(), rate(w.net.bus_bytes.iter().sum()));
         m.insert("bus_messages_per_s".into(), rate(w.net.bus_messages.iter().sum()));
     }
-    clients(&mut m, outcome);
+    add_client_metrics(&mut m, outcome);
     for verdict in &outcome.verdicts {
         // The same expectation can be checked at several times.
         let held = m.entry(format!("{HELD}{}", verdict.text)).or_insert(Some(1.0));
@@ -93,7 +93,7 @@ pub(super) fn client_groups(plan: &Plan) -> BTreeMap<&str, Vec<&str>> {
 }
 
 /// Adds the lost writes and the longest gap of each client that writes.
-fn clients(metrics: &mut Metrics, outcome: &check::Outcome) {
+fn add_client_metrics(metrics: &mut Metrics, outcome: &check::Outcome) {
     let w = &outcome.world;
     let Some(formed) = w.formed_at else { return };
     for (group, names) in client_groups(&w.plan) {
@@ -120,7 +120,7 @@ fn clients(metrics: &mut Metrics, outcome: &check::Outcome) {
 
 /// Returns how long the masters that are down have been down at least, in ms. `None` unless only a
 /// failover can end that.
-pub(super) fn down_for(w: &World, state: Recovery) -> Option<f64> {
+pub(super) fn downtime_lower_bound(w: &World, state: Recovery) -> Option<f64> {
     if !matches!(state, Recovery::MastersDown(_)) {
         return None;
     }
@@ -140,7 +140,7 @@ fn ms(time: Dur) -> f64 {
 
 /// Adds the metrics of a cluster's failovers. Returns how many had a winner, and how many there
 /// were.
-fn cluster_failovers(metrics: &mut Metrics, w: &World, state: Recovery) -> (usize, usize) {
+fn add_cluster_failovers(metrics: &mut Metrics, w: &World, state: Recovery) -> (usize, usize) {
     let failovers = explain::failovers(&w.trace, &w.names, &w.plan);
     let last_trouble = last_trouble(w);
     for (i, f) in failovers.iter().enumerate() {
@@ -168,7 +168,7 @@ fn cluster_failovers(metrics: &mut Metrics, w: &World, state: Recovery) -> (usiz
     let won = failovers.iter().filter(|f| f.winner.is_some()).count();
     if won == 0
         && w.is_cluster()
-        && let Some(bound) = down_for(w, state)
+        && let Some(bound) = downtime_lower_bound(w, state)
     {
         metrics.insert(OUTAGE_AT_LEAST.into(), Some(bound));
         metrics.insert(SLOTS_SERVED.into(), None);
@@ -203,7 +203,7 @@ fn is_final(w: &World, failover: &Failover, name: &str, is_only_one: bool) -> bo
 
 /// Adds the metrics of the sentinels' first successful failover. Returns how many attempts
 /// succeeded, and how many there were.
-fn sentinel_failovers(metrics: &mut Metrics, w: &World, state: Recovery) -> (usize, usize) {
+fn add_sentinel_failovers(metrics: &mut Metrics, w: &World, state: Recovery) -> (usize, usize) {
     let attempts = analyse(&w.trace, &w.names, &w.plan);
     let done: Vec<_> =
         attempts.iter().filter(|(a, _)| matches!(a.outcome, Outcome::Promoted(_))).collect();
@@ -211,16 +211,16 @@ fn sentinel_failovers(metrics: &mut Metrics, w: &World, state: Recovery) -> (usi
         |fact: &Fact| matches!(fact, Fact::Sentinel(e) if e.event == sentinel::Kind::Promoted);
     if let Some((first, recap)) = done.first() {
         metrics.insert(NEW_MASTER.into(), first.outage().map(ms));
-        phases(metrics, &first.phases);
+        add_phases(metrics, &first.phases);
         if !w.plan.clients.is_empty() {
-            first_write(metrics, &recap.milestones, state);
+            add_first_write(metrics, &recap.milestones, state);
         }
         if state != Recovery::Complete {
             // These phases end when the last sentinel and the first client have followed.
             metrics.remove(&format!("{PHASE}switch"));
             metrics.remove(&format!("{PHASE}first write"));
         }
-    } else if let Some(bound) = down_for(w, state)
+    } else if let Some(bound) = downtime_lower_bound(w, state)
         && !w.trace.events.iter().any(|event| is_promotion(&event.fact))
     {
         metrics.insert(OUTAGE_AT_LEAST.into(), Some(bound));
@@ -230,7 +230,7 @@ fn sentinel_failovers(metrics: &mut Metrics, w: &World, state: Recovery) -> (usi
 }
 
 /// Adds the outage that the clients of sentinels have, and its last phase.
-fn first_write(metrics: &mut Metrics, milestones: &Milestones, state: Recovery) {
+fn add_first_write(metrics: &mut Metrics, milestones: &Milestones, state: Recovery) {
     let is_pending = milestones.writable.is_none() && state == Recovery::ClientsWaiting;
     metrics.insert(FIRST_WRITE.into(), if is_pending { None } else { milestones.outage().map(ms) });
     for time in milestones.phases() {
@@ -251,10 +251,10 @@ pub fn moments(metrics: &mut Metrics, failover: &Failover, i: usize) {
         return;
     }
     metrics.insert("announced_delay".into(), failover.times.announced_delay_ms.map(|ms| ms as f64));
-    phases(metrics, &failover.phases);
+    add_phases(metrics, &failover.phases);
 }
 
-fn phases(metrics: &mut Metrics, phases: &[Phase]) {
+fn add_phases(metrics: &mut Metrics, phases: &[Phase]) {
     for (name, length) in explain::lengths(phases) {
         metrics.insert(format!("{PHASE}{name}"), Some(ms(length)));
     }

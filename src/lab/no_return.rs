@@ -136,12 +136,12 @@ impl Ending {
     /// Returns whether the run's outcome meets this condition, along with the metric's value or an
     /// explanation. The answer is `None` if the run has not recovered, and could go either way.
     /// A violation is described as it is stored, and everything else in the current language.
-    fn of(&self, outcome: &Outcome) -> (Option<bool>, String) {
+    fn evaluate(&self, outcome: &Outcome) -> (Option<bool>, String) {
         match self {
             Ending::Metric { name, operator, value } => {
                 match metric::value(&measure(outcome), name) {
                     Some(got) => {
-                        (operator.decides(got, *value), format!("{}{}", got.mark(), got.low()))
+                        (operator.decides(got, *value), format!("{}{}", got.prefix(), got.low()))
                     }
                     None => (Some(false), tr!("it did not happen", "没有发生")),
                 }
@@ -327,10 +327,12 @@ pub(crate) fn examine_runs_of_length(
     let mut whole = formed.clone();
     let end = whole.advance_to_end(script, length);
     let whole = whole.finish(script);
-    let (so, seen) = question.ending.of(&whole);
+    let (so, seen) = question.ending.evaluate(&whole);
     match so {
         Some(true) => {}
-        Some(false) => return not_so(question, length, &seen, go).map_or(Ok(None), Err),
+        Some(false) => {
+            return other_outcome_error(question, length, &seen, go).map_or(Ok(None), Err);
+        }
         None => {
             let Question { seed, ending, .. } = question;
             let end = end.rounded();
@@ -345,25 +347,25 @@ pub(crate) fn examine_runs_of_length(
         }
     }
     // The answer is also JSON, so it is in English.
-    let (_, seen) = Lang::En.scope(|| question.ending.of(&whole));
-    let events = events(&whole);
+    let (_, seen) = Lang::En.scope(|| question.ending.evaluate(&whole));
+    let events = headline_events(&whole);
     let last = question.moments.max(2) - 1;
     let times: Vec<Dur> = (0..=last).map(|i| Dur(end.0 * u64::from(i) / u64::from(last))).collect();
     let mut search = Search {
-        q: question,
+        question,
         length,
         events: &events,
-        runs: Vec::new(),
+        snapshots: Vec::new(),
         found: Vec::new(),
         unfinished: UnfinishedAt::new(),
-        go,
+        on_progress: go,
     };
     let mut run = formed;
     for &at in &times {
         run.advance(script, at);
-        search.runs.push((at, run.clone()));
+        search.snapshots.push((at, run.clone()));
     }
-    let mut moments = search.moments(&times);
+    let mut moments = search.branch_at(&times);
     let run = moments[0].of;
     if run == 0 {
         return Ok(None);
@@ -375,7 +377,8 @@ pub(crate) fn examine_runs_of_length(
         let mut after = moments[i + 1].clone();
         let mut gradual = false;
         while !is_stopped && after.at_us - before.at_us > CLOSE.0 {
-            let middle = search.moments(&[Dur(u64::midpoint(before.at_us, after.at_us))]).remove(0);
+            let middle =
+                search.branch_at(&[Dur(u64::midpoint(before.at_us, after.at_us))]).remove(0);
             if middle.of < question.futures {
                 is_stopped = true;
                 break;
@@ -397,7 +400,7 @@ pub(crate) fn examine_runs_of_length(
             }
         }
         let mut events: Vec<Named> =
-            search.between(&before, &after).take(MAX_NAMED_EVENTS).cloned().collect();
+            search.events_between(&before, &after).take(MAX_NAMED_EVENTS).cloned().collect();
         if events.is_empty() && !gradual && !is_stopped {
             events = packets(question, &before, &after);
         }
@@ -420,7 +423,7 @@ pub(crate) fn examine_runs_of_length(
 
 /// Returns the error message for a run without the requested outcome, listing seeds that do have
 /// it. Returns `None` if `go` cancels the search.
-fn not_so(
+fn other_outcome_error(
     question: &Question<'_>,
     length: RunLength,
     seen: &str,
@@ -431,7 +434,12 @@ fn not_so(
     let ends_so = |seed: u64| {
         question
             .ending
-            .of(&formed.run(question.scenario, seed, question.scenario.explained_at(), length))
+            .evaluate(&formed.run(
+                question.scenario,
+                seed,
+                question.scenario.explained_at(),
+                length,
+            ))
             .0
     };
     let answers = par_map_while(SEEDS_TRIED, |i| go(0).then(|| ends_so(i as u64 + 1)));
@@ -467,13 +475,13 @@ fn not_so(
 }
 
 /// Returns the headline events since the deployment was formed, sorted by time.
-fn events(whole: &Outcome) -> Vec<Named> {
+fn headline_events(whole: &Outcome) -> Vec<Named> {
     let w = &whole.world;
     let shown = w.trace.events.iter().filter(|e| e.fact.level() == Level::Headline);
-    shown.filter(|e| w.since_formed(e.at) >= 0).map(|e| named(w, e)).collect()
+    shown.filter(|e| w.since_formed(e.at) >= 0).map(|e| describe_event(w, e)).collect()
 }
 
-fn named(w: &World, event: &Event) -> Named {
+fn describe_event(w: &World, event: &Event) -> Named {
     Named {
         at_us: w.since_formed(event.at),
         host: w.names.host_name(event.host).to_string(),
@@ -484,12 +492,12 @@ fn named(w: &World, event: &Event) -> Named {
 /// Reruns the scenario with full tracing and returns up to eight events, including packets, between
 /// the two branch points.
 fn packets(question: &Question<'_>, before: &Moment, after: &Moment) -> Vec<Named> {
-    let (w, events) = traced(question, before, after);
-    events.iter().take(MAX_NAMED_EVENTS).map(|e| named(&w, e)).collect()
+    let (w, events) = trace_between(question, before, after);
+    events.iter().take(MAX_NAMED_EVENTS).map(|e| describe_event(&w, e)).collect()
 }
 
 /// Reruns the scenario with full tracing, and returns the events between two branch points.
-fn traced(question: &Question<'_>, before: &Moment, after: &Moment) -> (World, Vec<Event>) {
+fn trace_between(question: &Question<'_>, before: &Moment, after: &Moment) -> (World, Vec<Event>) {
     let mut run = Run::new(&question.scenario.plan, question.seed, Level::Packet);
     run.advance(&question.scenario.script, Dur(after.at_us));
     let w = run.world;
@@ -502,7 +510,7 @@ fn traced(question: &Question<'_>, before: &Moment, after: &Moment) -> (World, V
 /// Returns the events of a leap for people, in the current language. Only the most important kind
 /// is kept: headlines, or else decisions of nodes, or else packets.
 pub(crate) fn turning_events(question: &Question<'_>, leap: &Leap) -> Vec<Named> {
-    let (w, mut events) = traced(question, &leap.before, &leap.after);
+    let (w, mut events) = trace_between(question, &leap.before, &leap.after);
     let rank = |e: &Event| match e.fact {
         Fact::PacketSent { .. } | Fact::PacketReceived { .. } => 2,
         _ => u8::from(e.fact.level() != Level::Headline),
@@ -523,45 +531,45 @@ pub(crate) fn turning_events(question: &Question<'_>, leap: &Leap) -> Vec<Named>
     events
         .iter()
         .take(MAX_NAMED_EVENTS)
-        .map(|e| Named { text: text(&e.fact), ..named(&w, e) })
+        .map(|e| Named { text: text(&e.fact), ..describe_event(&w, e) })
         .collect()
 }
 
 struct Search<'a> {
-    q: &'a Question<'a>,
+    question: &'a Question<'a>,
     length: RunLength,
     events: &'a [Named],
     /// Snapshots of the run, sorted by time.
-    runs: Vec<(Dur, Run)>,
+    snapshots: Vec<(Dur, Run)>,
     /// Additional branch points examined during bisection.
     found: Vec<Moment>,
     unfinished: UnfinishedAt,
-    go: &'a (dyn Fn(u64) -> bool + Sync),
+    on_progress: &'a (dyn Fn(u64) -> bool + Sync),
 }
 
 impl Search<'_> {
     /// Returns the state of the run at `at`, by advancing the nearest earlier snapshot.
     fn run_at(&self, at: Dur) -> Run {
-        let i = self.runs.partition_point(|(t, _)| *t <= at);
-        let mut run = self.runs[i.saturating_sub(1)].1.clone();
-        run.advance(&self.q.scenario.script, at);
+        let i = self.snapshots.partition_point(|(t, _)| *t <= at);
+        let mut run = self.snapshots[i.saturating_sub(1)].1.clone();
+        run.advance(&self.question.scenario.script, at);
         run
     }
 
     /// Branches the run at each of `times` and simulates the branches. Stops early if `go` returns
     /// false, but still reports the same number of branches for each time.
-    fn moments(&mut self, times: &[Dur]) -> Vec<Moment> {
-        let script = &self.q.scenario.script;
+    fn branch_at(&mut self, times: &[Dur]) -> Vec<Moment> {
+        let script = &self.question.scenario.script;
         let runs: Vec<Run> = times.iter().map(|&t| self.run_at(t)).collect();
         // Go round-robin over the branch points, so that an interrupted search has results for all
         // of them.
-        let ended = par_map_while(times.len() * self.q.futures as usize, |i| {
+        let ended = par_map_while(times.len() * self.question.futures as usize, |i| {
             let mut run = runs[i % times.len()].clone();
             run.world.branch((i / times.len()) as u64 + 1);
             run.advance_to_end(script, self.length);
             let has_recovered = recovery(&run.world) == Recovery::Complete;
-            let (so, _) = self.q.ending.of(&run.finish(script));
-            (self.go)(1).then_some((so, has_recovered))
+            let (so, _) = self.question.ending.evaluate(&run.finish(script));
+            (self.on_progress)(1).then_some((so, has_recovered))
         });
         let whole = ended.len() / times.len();
         let mut moments = Vec::new();
@@ -582,7 +590,7 @@ impl Search<'_> {
     }
 
     /// Returns the events in the time range `(before, after]`.
-    fn between<'s>(
+    fn events_between<'s>(
         &'s self,
         before: &Moment,
         after: &Moment,
@@ -653,7 +661,7 @@ do.resume = "n1"
     fn the_outcome_is_certain_after_the_decisive_event() {
         let s = scenario::parse("coin.toml", COIN, Path::new(".")).unwrap();
         let so = |seed| {
-            "n_failovers > 0".parse::<Ending>().unwrap().of(&s.run(seed, Level::Headline)).0
+            "n_failovers > 0".parse::<Ending>().unwrap().evaluate(&s.run(seed, Level::Headline)).0
                 == Some(true)
         };
         // Use the second seed that fails over, because with the first, the failover is nearly

@@ -162,7 +162,7 @@ impl<'a> Differences<'a> {
 
     pub fn values<T: PartialEq + Display>(&mut self, what: &str, x: T, y: T) {
         if x != y {
-            self.add(&both(what, (&x, self.here), (&y, self.there)));
+            self.add(&describe_both(what, (&x, self.here), (&y, self.there)));
         }
     }
 
@@ -171,7 +171,7 @@ impl<'a> Differences<'a> {
     }
 
     pub fn lines(&mut self, what: &str, x: &[String], y: &[String]) {
-        if let Some(sentence) = lines_differ(what, x, y, self.here, self.there) {
+        if let Some(sentence) = describe_line_differences(what, x, y, self.here, self.there) {
             self.add(&sentence);
         }
     }
@@ -269,12 +269,12 @@ pub(super) fn settings_of(files: &[Named]) -> Files {
 fn lines(text: &str) -> Vec<String> {
     let read = parse_conf("", text).or_else(|_| parse_sentinel_conf("", text));
     // Ignore parse errors: a scenario with an invalid file cannot run, so it has no trials.
-    read.map_or(Vec::new(), |read| read.settings.iter().map(line).collect())
+    read.map_or(Vec::new(), |read| read.settings.iter().map(format_setting).collect())
 }
 
 /// Formats a setting. A password is replaced by a 16-bit hash, which is enough to notice a change
 /// but too short to recover the password.
-fn line(setting: &Setting) -> String {
+fn format_setting(setting: &Setting) -> String {
     let is_secret = |word: &String| {
         ["auth-pass", "sentinel-pass"].iter().any(|name| word.eq_ignore_ascii_case(name))
     };
@@ -309,13 +309,23 @@ fn or_none(words: &[String]) -> String {
 }
 
 /// Describes two values, each with where it comes from.
-fn both(what: &str, (x, here): (&dyn Display, &str), (y, there): (&dyn Display, &str)) -> String {
+fn describe_both(
+    what: &str,
+    (x, here): (&dyn Display, &str),
+    (y, there): (&dyn Display, &str),
+) -> String {
     let text = localized("{0}: {1} {2}, {3} {4}", "{0}：{2}为 {1}，{4}为 {3}");
     text.with(Lang::current(), &[&what, x, &here, y, &there])
 }
 
 /// Describes the lines that occur in only one of the two files, showing at most three per file.
-fn lines_differ(what: &str, x: &[String], y: &[String], here: &str, there: &str) -> Option<String> {
+fn describe_line_differences(
+    what: &str,
+    x: &[String],
+    y: &[String],
+    here: &str,
+    there: &str,
+) -> Option<String> {
     if x == y {
         return None;
     }
@@ -325,7 +335,7 @@ fn lines_differ(what: &str, x: &[String], y: &[String], here: &str, there: &str)
         let mine: Vec<&str> = x.iter().map(|line| line.trim()).filter(is_mine).collect();
         let rest = mine.len().saturating_sub(3);
         let mut shown: Vec<String> =
-            mine.iter().take(3).map(|line| format!("`{}`", short(line))).collect();
+            mine.iter().take(3).map(|line| format!("`{}`", truncate_line(line))).collect();
         if rest > 0 {
             shown.push(tr!("{rest} more", "另外 {rest} 行"));
         }
@@ -339,11 +349,11 @@ fn lines_differ(what: &str, x: &[String], y: &[String], here: &str, there: &str)
         }
         (mine, "") => tr!("{what}: {mine} only {here}", "{what}：只有{here}才有 {mine}"),
         ("", others) => tr!("{what}: {others} only {there}", "{what}：只有{there}才有 {others}"),
-        (mine, others) => both(what, (&mine, here), (&others, there)),
+        (mine, others) => describe_both(what, (&mine, here), (&others, there)),
     })
 }
 
-fn short(line: &str) -> String {
+fn truncate_line(line: &str) -> String {
     const WIDE: usize = 100;
     line.char_indices()
         .nth(WIDE)

@@ -157,7 +157,7 @@ fn added_delay(w: &World, a: HostId, b: HostId) -> Dur {
 /// Returns whether a step has held up the reply to a ping for more than half the timeout. Later
 /// pings don't count, because a bad network delays one now and then. `sent_ms` is on the clock of
 /// `host`, and 0 if no ping is unanswered.
-fn is_held_up(w: &World, host: HostId, sent_ms: u64, timeout_ms: u64) -> bool {
+fn is_ping_delayed(w: &World, host: HostId, sent_ms: u64, timeout_ms: u64) -> bool {
     let age = Dur::ms(w.hosts[host].clock.read(w.now()).ms().saturating_sub(sent_ms));
     sent_ms != 0 && age > Dur::ms(timeout_ms / 2) && age >= w.now().since(end_of_steps(w))
 }
@@ -205,7 +205,7 @@ fn cluster(w: &World) -> Recovery {
             && dead.iter().all(has_failed)
             && !bus.manual.is_running()
             && bus.owners.same_as(&reference.owners)
-            && !doubts_a_master(w, host, bus)
+            && !suspects_a_master(w, host, bus)
     };
     let takes_writes = |(_, bus): &(HostId, &Bus)| bus.me().may_vote() && bus.state_ok;
     if majority.iter().all(is_calm) && !minority.iter().any(takes_writes) {
@@ -227,7 +227,7 @@ fn replaced_since_last_fault(w: &World) -> Vec<NodeId> {
 }
 
 /// Returns whether a node suspects a master that it could reach, or is about to.
-fn doubts_a_master(w: &World, host: HostId, bus: &Bus) -> bool {
+fn suspects_a_master(w: &World, host: HostId, bus: &Bus) -> bool {
     for (node, row) in bus.nodes.all().filter(|(_, row)| row.may_vote()) {
         if row.failed() {
             return true;
@@ -237,7 +237,7 @@ fn doubts_a_master(w: &World, host: HostId, bus: &Bus) -> bool {
             Some(sent) => sent.ms().max(Mstime::or_zero(row.data_received)),
             None => 0,
         };
-        let is_late = is_held_up(w, host, silent_since, bus.conf.cluster_node_timeout);
+        let is_late = is_ping_delayed(w, host, silent_since, bus.conf.cluster_node_timeout);
         let is_reachable = w.names.owner(row.id).is_some_and(|at| are_connected(w, host, at));
         if is_reachable && (row.timed_out() || is_late) {
             return true;
@@ -306,7 +306,7 @@ fn monitored_master(w: &World, watchers: &[Watcher<'_>]) -> Recovery {
         let theirs = &watcher.sentinel.groups[watcher.group];
         let seen = watcher.sentinel.master(watcher.group);
         let ping_sent = watcher.sentinel.link(theirs.me).act_ping.unwrap_or(0);
-        let is_late = is_held_up(w, watcher.host, ping_sent as u64, seen.down_after as u64);
+        let is_late = is_ping_delayed(w, watcher.host, ping_sent as u64, seen.down_after as u64);
         seen.addr == address
             && theirs.state == FailoverState::None
             && !seen.is(InstanceFlags::S_DOWN)

@@ -432,16 +432,16 @@ impl Resampler {
         // The bias from scaling is below n / 2^32, far less than the bootstrap's own error.
         let value = |fraction: u32| values[scale(fraction, values.len())];
         if lo == hi || between == 0.0 {
-            return value(self.at(all, lo));
+            return value(self.draw_at_rank(all, lo));
         }
-        let (low, high) = self.at_and_after(all, lo);
+        let (low, high) = self.draws_at_rank_and_next(all, lo);
         value(low) + (value(high) - value(low)) * between
     }
 
     /// Returns the draw with the given zero-based rank in ascending order.
-    fn at(&mut self, mut draws: Draws, mut rank: usize) -> u32 {
+    fn draw_at_rank(&mut self, mut draws: Draws, mut rank: usize) -> u32 {
         while draws.bits_left > 0 && draws.count > 1 {
-            let zeros = self.zeros(draws.count);
+            let zeros = self.count_next_zeros(draws.count);
             (draws, rank) = draws.half_with(rank, zeros);
         }
         // If only one draw is left, its remaining bits are random.
@@ -449,11 +449,14 @@ impl Resampler {
     }
 
     /// Returns the draws with ranks `rank` and `rank + 1`.
-    fn at_and_after(&mut self, mut draws: Draws, mut rank: usize) -> (u32, u32) {
+    fn draws_at_rank_and_next(&mut self, mut draws: Draws, mut rank: usize) -> (u32, u32) {
         while draws.bits_left > 0 {
-            let zeros = self.zeros(draws.count);
+            let zeros = self.count_next_zeros(draws.count);
             if rank + 1 == zeros {
-                return (self.at(draws.low(zeros), rank), self.at(draws.high(zeros), 0));
+                return (
+                    self.draw_at_rank(draws.low(zeros), rank),
+                    self.draw_at_rank(draws.high(zeros), 0),
+                );
             }
             (draws, rank) = draws.half_with(rank, zeros);
         }
@@ -461,7 +464,7 @@ impl Resampler {
     }
 
     /// Generates the next bit of each draw and returns the number of zeros.
-    fn zeros(&mut self, draws: usize) -> usize {
+    fn count_next_zeros(&mut self, draws: usize) -> usize {
         const WORD: usize = 64;
         let mut zeros = 0;
         let mut left = draws;

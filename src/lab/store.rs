@@ -148,7 +148,7 @@ impl Store {
         }
         // If the folder contains other shards, keep the old provenance, because their trials were
         // not checked.
-        if changed.is_empty() && parts(dir)?.len() == 1 {
+        if changed.is_empty() && trial_files(dir)?.len() == 1 {
             files::write_whole(&dir.join(PROVENANCE), text(&provenance)?.as_bytes())?;
         }
         // The results are mixed if only the first or only the last trial changed, or if new trials
@@ -158,7 +158,7 @@ impl Store {
         if rows.is_empty() {
             return Ok(opened);
         }
-        let note = || older_folder(dir, is_complete, &changed, is_mixed);
+        let note = || older_folder_note(dir, is_complete, &changed, is_mixed);
         if is_mixed && !changed.is_empty() {
             opened.mixed = Some(note());
             opened.mixed_in_english = Some(Lang::En.scope(note));
@@ -224,7 +224,7 @@ pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
             provenances.push((dir, provenance.clone()));
         }
         older += usize::from(!provenance.is_complete());
-        for path in parts(dir)? {
+        for path in trial_files(dir)? {
             let (more, damaged) = Lines::read(&path)?.parse::<TrialRow>("trial")?;
             rows.extend(more);
             notes.extend(damaged);
@@ -257,7 +257,12 @@ fn trial_names(rows: &[&TrialRow]) -> String {
 }
 
 /// Says that an older version wrote a folder, and which of its trials have `changed` since.
-fn older_folder(dir: &Path, is_complete: bool, changed: &[&TrialRow], is_mixed: bool) -> String {
+fn older_folder_note(
+    dir: &Path,
+    is_complete: bool,
+    changed: &[&TrialRow],
+    is_mixed: bool,
+) -> String {
     let dir = dir.display();
     let origin = if is_complete {
         tr!("{dir} was written by an older version.", "{dir} 由旧版本写入。")
@@ -294,7 +299,7 @@ fn text(provenance: &Provenance) -> Result<String, String> {
 }
 
 /// Lists the trial files in the folder.
-fn parts(dir: &Path) -> Result<Vec<PathBuf>, String> {
+fn trial_files(dir: &Path) -> Result<Vec<PathBuf>, String> {
     let listing = fs::read_dir(dir).map_err(|e| path_error(dir, &e))?;
     let mut files: Vec<PathBuf> = listing.filter_map(|f| f.ok().map(|f| f.path())).collect();
     files.retain(|f| f.extension().is_some_and(|e| e == "jsonl"));

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::bounds::{Differences, Sample, Value};
-use super::measure::{down_for, measure};
+use super::measure::{downtime_lower_bound, measure};
 use super::metric::{self, NEW_MASTER, PHASE};
 use super::recovery::{Recovery, RunLength, recovery};
 use super::report::conclusion::SIGNIFICANCE;
@@ -81,7 +81,7 @@ impl Figures {
         significant_change(&self.by_seed, &other.by_seed, tests)
     }
     /// Returns the smallest change of the outage that is worth an explanation, in ms.
-    pub(crate) fn noticeable(&self) -> f64 {
+    pub(crate) fn min_noticeable_change(&self) -> f64 {
         self.outage_at(0.5).unwrap_or_default() * NOTICEABLE
     }
     /// Returns the phases whose median is significantly and noticeably different from `other`, with
@@ -91,7 +91,7 @@ impl Figures {
         for (phase, mine) in &self.phases {
             if let Some(theirs) = other.phases.get(phase)
                 && let Some(change) = significant_change(mine, theirs, self.phases.len())
-                && change.abs() >= self.noticeable()
+                && change.abs() >= self.min_noticeable_change()
             {
                 changed.push((*phase, change));
             }
@@ -234,7 +234,7 @@ fn run_figures(
         _ if w.plan.has_sentinels() => metric::value(&metrics, NEW_MASTER),
         Recovery::Complete | Recovery::ClientsWaiting => latest.map(Value::Exact),
         state => {
-            let waiting = down_for(w, state).unwrap_or_default();
+            let waiting = downtime_lower_bound(w, state).unwrap_or_default();
             Some(Value::AtLeast(waiting.max(latest.unwrap_or_default())))
         }
     };
@@ -270,17 +270,17 @@ pub fn causes(
     trials: Trials,
     tick: &(dyn Fn() -> bool + Sync),
 ) -> Option<Vec<Cause>> {
-    let upgrade = Upgrade { s: scenario, older, newer, usual, trials, tick };
+    let upgrade = Upgrade { scenario, older, newer, baseline: usual, trials, tick };
     Some(upgrade.causes(least)?.into_iter().map(|effect| effect.cause).collect())
 }
 
 /// A change of versions whose effect on a scenario is to be explained.
 pub(crate) struct Upgrade<'a> {
-    pub s: &'a Scenario,
+    pub scenario: &'a Scenario,
     pub older: Version,
     pub newer: Version,
     /// The measurement of the newer version.
-    pub usual: &'a Figures,
+    pub baseline: &'a Figures,
     pub trials: Trials,
     pub tick: &'a (dyn Fn() -> bool + Sync),
 }
@@ -300,15 +300,15 @@ impl Upgrade<'_> {
         let newer = Rules::of(self.newer);
         let changed: Vec<&Rule> = all().filter(|r| older.value(r) != newer.value(r)).collect();
         let mut found = Vec::new();
-        let suspects = self.with_effect(&changed)?;
+        let suspects = self.rules_with_effect(&changed)?;
         for &rule in &suspects {
-            let without = self.without(&[rule], self.trials.count)?;
-            if let Some(worth) = without.longer_than(self.usual)
+            let without = self.measure_without(&[rule], self.trials.count)?;
+            if let Some(worth) = without.longer_than(self.baseline)
                 && worth.abs() >= least
             {
                 let cause =
                     Cause { key: rule.key, from: older.value(rule), to: newer.value(rule), worth };
-                let is_significant = without.change_since(self.usual, suspects.len()).is_some();
+                let is_significant = without.change_since(self.baseline, suspects.len()).is_some();
                 found.push(Effect { cause, without, is_significant });
             }
         }
@@ -317,27 +317,27 @@ impl Upgrade<'_> {
     }
 
     /// Returns those of the rules that change the outage of one of the first seeds at all.
-    fn with_effect(&self, rules: &[&'static Rule]) -> Option<Vec<&'static Rule>> {
-        let probe = self.without(rules, self.trials.count.min(PROBES))?;
-        if self.usual.by_seed.starts_with(&probe.by_seed) {
+    fn rules_with_effect(&self, rules: &[&'static Rule]) -> Option<Vec<&'static Rule>> {
+        let probe = self.measure_without(rules, self.trials.count.min(PROBES))?;
+        if self.baseline.by_seed.starts_with(&probe.by_seed) {
             return Some(Vec::new());
         }
         if rules.len() <= 1 {
             return Some(rules.to_vec());
         }
         let (first, second) = rules.split_at(rules.len() / 2);
-        Some([self.with_effect(first)?, self.with_effect(second)?].concat())
+        Some([self.rules_with_effect(first)?, self.rules_with_effect(second)?].concat())
     }
 
     /// Measures the newer version with the older values of these rules.
-    fn without(&self, reverted: &[&Rule], count: u64) -> Option<Figures> {
+    fn measure_without(&self, reverted: &[&Rule], count: u64) -> Option<Figures> {
         let older = Rules::of(self.older);
         let mut rules = Rules::of(self.newer);
         for rule in reverted {
             rules.set(rule.key, &older.value(rule)).unwrap_or_else(|e| unreachable!("{e}"));
         }
         let trials = Trials { count, ..self.trials };
-        figures_of_length(self.s, self.usual.length, &rules, trials, self.tick)
+        figures_of_length(self.scenario, self.baseline.length, &rules, trials, self.tick)
     }
 }
 

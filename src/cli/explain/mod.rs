@@ -235,7 +235,7 @@ fn write_bug_report(
     let outcome = hunt::run(scenario);
     let broken: Vec<_> =
         outcome.findings.iter().filter(|f| f.is_broken()).map(|f| f.invariant).collect();
-    if broken.is_empty() && !(outcome.ok() && Cost::least(scenario, &outcome).lost > 0) {
+    if broken.is_empty() && !(outcome.ok() && Cost::minimum(scenario, &outcome).lost > 0) {
         let file = args.file.display();
         return Err(with_help(
             tr!(

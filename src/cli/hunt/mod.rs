@@ -14,7 +14,7 @@ use crate::base::{Dur, Lang, tr};
 use crate::check::Invariant;
 use crate::fidelity::real::{folder, servers::Program};
 use crate::files::{check_writable, lookalike, read_text, write_whole};
-use crate::lab::hunt::search::{Driver, Options, Search, for_saving};
+use crate::lab::hunt::search::{Driver, Options, Search, prepare_for_saving};
 use crate::lab::hunt::shrink::shrink;
 use crate::lab::hunt::{self, Known};
 use crate::lab::parallel::set_threads;
@@ -193,14 +193,14 @@ impl HuntArgs {
     }
 
     /// Returns the number of seeds to run, or `None` if only the time limits it.
-    fn planned(&self) -> Option<u64> {
+    fn planned_seeds(&self) -> Option<u64> {
         let is_open_ended = self.time.is_some() && self.seeds.is_none();
         (!is_open_ended).then(|| self.seeds().count())
     }
 
     /// Returns `5 of 200 seeds`, or `5 seeds` if no more were planned.
     fn progress_text(&self, done: u64) -> String {
-        match self.planned() {
+        match self.planned_seeds() {
             Some(planned) if done < planned && planned > 1 => {
                 tr!("{} seeds", "{} 个种子", format_progress(done, planned))
             }
@@ -253,7 +253,7 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
         args.verify.iter().map(|p| Program::find(Some(p))).collect::<Result<_, _>>()?;
     if let Some(dir) = &args.report {
         let servers = programs.iter().map(|p| format!("{p} (--trials {})", args.trials));
-        for note in search.keep_in(dir, &args.overrides.source(file)?, servers.collect())? {
+        for note in search.open_store(dir, &args.overrides.source(file)?, servers.collect())? {
             output::note(note);
         }
     }
@@ -262,7 +262,8 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
     // If the simulator panics, the search continues without that seed.
     std::panic::set_hook(Box::new(|panic| output::error(panic.to_string())));
     let driver = Terminal {
-        bar: progress_bar(seeds.count(), &tr!("seeds", "个种子")).with_position(search.finished()),
+        bar: progress_bar(seeds.count(), &tr!("seeds", "个种子"))
+            .with_position(search.finished_seeds()),
         end: args.time.map(|time| Instant::now() + Duration::from_micros(time.0)),
         programs,
         trials: args.trials,
@@ -289,7 +290,7 @@ fn conclude(
     {
         let found = search.hunt.scenario(seed);
         let (small, runs) = shrink_with_progress(&found, &broken, stop);
-        reduced = Some(Reduced { found, small, broken, runs });
+        reduced = Some(Reduced { original: found, reduced_scenario: small, broken, runs });
     }
     // The finding is printed even if it cannot be saved, and saved even if it cannot be printed.
     let saved = args.save.as_deref().zip(reduced.as_ref()).map(|(path, run)| save(path, run));
@@ -315,7 +316,8 @@ fn conclude(
 }
 
 fn save(path: &Path, reduced: &Reduced) -> Result<(), String> {
-    let toml = scenario::write(&for_saving(reduced.small.clone(), &reduced.broken))?;
+    let toml =
+        scenario::write(&prepare_for_saving(reduced.reduced_scenario.clone(), &reduced.broken))?;
     write_whole(path, toml.as_bytes())
 }
 

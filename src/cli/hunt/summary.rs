@@ -33,8 +33,8 @@ pub(super) struct Summary<'a> {
 
 /// A run that violates invariants, before and after it was reduced.
 pub(super) struct Reduced {
-    pub found: Scenario,
-    pub small: Scenario,
+    pub original: Scenario,
+    pub reduced_scenario: Scenario,
     pub broken: Vec<&'static Invariant>,
     /// The number of runs that the reduction took.
     pub runs: u64,
@@ -60,7 +60,7 @@ impl Summary<'_> {
         }
         report.blank();
         if let Some(reduced) = &self.reduced {
-            reduced.write(report, shown(report, &violated));
+            reduced.write(report, listed_entries(report, &violated));
         }
         if let Some(dir) = &self.args.report {
             self.bug_reports(report, dir);
@@ -141,7 +141,7 @@ impl Summary<'_> {
                 "有 {known}出现了已知的违反，未计入结果。"
             ));
         }
-        if let Some(planned) = self.args.planned()
+        if let Some(planned) = self.args.planned_seeds()
             && done < planned
             && !self.is_stopped
         {
@@ -150,7 +150,7 @@ impl Summary<'_> {
         }
         if !self.results.panicked.is_empty() {
             let count = counted(self.results.panicked.len(), "seed", "个种子");
-            let shown = shown(report, &self.results.panicked);
+            let shown = listed_entries(report, &self.results.panicked);
             let mut seeds: Vec<String> = shown.iter().map(u64::to_string).collect();
             if seeds.len() < self.results.panicked.len() {
                 seeds.push(tr!("more (-v)", "其他（-v）"));
@@ -170,7 +170,7 @@ impl Summary<'_> {
             Column::right(tr!("first", "首个")),
             Column::left(tr!("example", "例子")),
         ]);
-        for tally in shown(report, violated) {
+        for tally in listed_entries(report, violated) {
             let Some((seed, seen)) = &tally.first else { continue };
             let tone = if self.is_expected(tally) { Tone::Warning } else { Tone::Bad };
             table.row([
@@ -181,7 +181,7 @@ impl Summary<'_> {
             ]);
         }
         report.table(table);
-        say_how_many_more(report, violated.len());
+        add_omitted_count(report, violated.len());
         let expected: Vec<&str> = violated
             .iter()
             .filter(|tally| self.is_expected(tally))
@@ -250,7 +250,7 @@ impl Summary<'_> {
         if !self.results.defects.is_empty() {
             report.text(tr!("Bug reports:", "缺陷报告："));
         }
-        for defect in shown(report, &self.results.defects) {
+        for defect in listed_entries(report, &self.results.defects) {
             let page = dir.join(&defect.name).join("report.md");
             let path = page.display();
             let seeds = counted(defect.seeds, "seed", "个种子");
@@ -263,7 +263,7 @@ impl Summary<'_> {
                 )
             });
         }
-        say_how_many_more(report, self.results.defects.len());
+        add_omitted_count(report, self.results.defects.len());
         if let Some((seed, broken)) = &self.unreported {
             report.text(tr!(
                 "Seed {seed} violates {}. Run the command again to write its report.",
@@ -300,11 +300,11 @@ impl Summary<'_> {
 impl Reduced {
     /// Describes the reduced run. `examples` are the violations that the report has shown already.
     fn write(&self, report: &mut Report, examples: &[Tally]) {
-        let seed = self.found.seed;
+        let seed = self.original.seed;
         let broken = names(&self.broken);
-        let plan = &self.small.plan;
+        let plan = &self.reduced_scenario.plan;
         let steps: Vec<_> = plan.scheduled().collect();
-        let before = counted(self.found.plan.scheduled().count(), "step", "个步骤");
+        let before = counted(self.original.plan.scheduled().count(), "step", "个步骤");
         let after = steps.len();
         let nodes = counted(plan.nodes.len(), "node", "个节点");
         report.text(if after == 0 {
@@ -319,12 +319,12 @@ impl Reduced {
             )
         });
         let mut table = Table::new([Column::right(""), Column::left("")]);
-        for (_, step, trigger) in shown(report, &steps) {
+        for (_, step, trigger) in listed_entries(report, &steps) {
             table.row([step.at.rounded(), step_in_words(plan, &step.action, trigger.as_ref())]);
         }
         report.table(table);
-        say_how_many_more(report, steps.len());
-        let mut findings = hunt::run(&self.small).findings;
+        add_omitted_count(report, steps.len());
+        let mut findings = hunt::run(&self.reduced_scenario).findings;
         if !report.is_verbose() {
             findings.retain(|f| self.broken.iter().any(|i| i.name == f.invariant.name));
             findings.retain(|f| !examples.iter().any(|tally| is_example(tally, f)));
@@ -392,11 +392,11 @@ fn names(invariants: &[&'static Invariant]) -> String {
 
 /// Returns the entries of a list that the report has room for. A single further entry takes no
 /// more room than the line that would replace it.
-fn shown<'a, T>(report: &Report, all: &'a [T]) -> &'a [T] {
+fn listed_entries<'a, T>(report: &Report, all: &'a [T]) -> &'a [T] {
     if report.is_verbose() || all.len() <= LISTED + 1 { all } else { &all[..LISTED] }
 }
 
-fn say_how_many_more(report: &mut Report, count: usize) {
+fn add_omitted_count(report: &mut Report, count: usize) {
     if !report.is_verbose() && count > LISTED + 1 {
         report.item(tr!("and {} more (-v)", "还有 {} 个（-v）", count - LISTED));
     }

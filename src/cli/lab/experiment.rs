@@ -159,7 +159,7 @@ fn stored_metrics(names: &[String], rows: &[TrialRow]) -> Result<Vec<String>, St
     for name in names {
         let name = metric::canonical(name, has_sentinels);
         if !known.contains(&name) {
-            return Err(metric::unknown(&name, &known));
+            return Err(metric::unknown_metric_error(&name, &known));
         }
         metrics.push(name);
     }

@@ -197,7 +197,7 @@ fn measure(
             let tests = versions.len() - 1;
             let change = rows.last().and_then(|row| figures.change_since(&row.figures, tests));
             let longer = rows.last().and_then(|row| figures.longer_than(&row.figures));
-            let differs = longer.is_some_and(|ms| ms.abs() >= figures.noticeable());
+            let differs = longer.is_some_and(|ms| ms.abs() >= figures.min_noticeable_change());
             let mut effects = None;
             // Changes of two phases may cancel each other out.
             let phases_differ =
@@ -208,14 +208,14 @@ fn measure(
                 let older = before.version;
                 let usual = &figures;
                 let upgrade = Upgrade {
-                    s: scenario,
+                    scenario,
                     older,
                     newer: version,
-                    usual,
+                    baseline: usual,
                     trials,
                     tick: &tick_extra,
                 };
-                effects = upgrade.causes(figures.noticeable());
+                effects = upgrade.causes(figures.min_noticeable_change());
             }
             rows.push(VersionRow { version, figures, change, differs, effects });
         }
@@ -294,7 +294,7 @@ impl VersionRow {
         if self.significant_effects().any(|effect| -effect.cause.worth * change > 0.0) {
             return;
         }
-        report.text(if change.abs() < self.figures.noticeable() {
+        report.text(if change.abs() < self.figures.min_noticeable_change() {
             tr!(
                 "The change with {version} is too small to trace to a rule.",
                 "{version} 的变化太小，无法归因到某条规则。"
@@ -658,7 +658,7 @@ impl Comparison<'_> {
 
 fn markdown_cells(row: &VersionRow) -> [String; 7] {
     let cell = |value: Option<bounds::Value>, decimals: usize| {
-        value.map_or("-".into(), |value| format!("{}{:.decimals$}", value.mark(), value.low()))
+        value.map_or("-".into(), |value| format!("{}{:.decimals$}", value.prefix(), value.low()))
     };
     [
         row.version.name(),

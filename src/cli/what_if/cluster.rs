@@ -16,7 +16,9 @@ use crate::base::{Dur, tr};
 use crate::production::what_if::grow::{add_host, add_masters};
 use crate::production::what_if::procedure::Rehearsed;
 use crate::production::what_if::procedure::cluster::{Task, rehearse};
-use crate::production::what_if::survey::{Case, MOST_NODES, Observer as _, Survey, relapse};
+use crate::production::what_if::survey::{
+    Case, MOST_NODES, Observer as _, Survey, worst_weakening,
+};
 use crate::production::what_if::{
     Class, Layout,
     loss::{Kind, Unit},
@@ -81,7 +83,7 @@ pub(super) fn run(
         Advice::default()
     };
     job.bar.finish_and_clear();
-    let stopped = job.is_stopped().then(|| survey.tried(args.trials));
+    let stopped = job.is_stopped().then(|| survey.progress(args.trials));
     let findings = Findings { args, survey, present, advice, stopped };
     let summary = findings.summary();
     match args.format {
@@ -114,7 +116,11 @@ fn find_advice(args: &WhatIfArgs, survey: &Survey<'_>, job: &Job) -> Result<Advi
     }
     let fatal = |layout: &Layout| {
         let shards = Shards::of(layout);
-        layout.units().iter().filter(|u| shards.toll(&u.nodes).class == Class::Fatal).count()
+        layout
+            .units()
+            .iter()
+            .filter(|u| shards.summarise_loss(&u.nodes).class == Class::Fatal)
+            .count()
     };
     let before = fatal(layout);
     let repair = |base: &Layout| repair_while(base, MAX_MOVES, &|| job.goes_on());
@@ -144,7 +150,7 @@ fn find_advice(args: &WhatIfArgs, survey: &Survey<'_>, job: &Job) -> Result<Advi
         needs_host,
         fatal_counts: (before, fatal(&after)),
         confirmed: survey.prove(&after, args.node_timeout, job)?,
-        relapse: relapse(&after, job),
+        relapse: worst_weakening(&after, job),
     })
 }
 
@@ -160,10 +166,10 @@ impl Findings<'_> {
             rank[u] = i;
         }
         let worst = |case: &&Case| {
-            let toll = (case.toll.stranded, case.toll.slots, case.toll.bare);
+            let toll = (case.summary.stranded, case.summary.slots, case.summary.bare);
             (Reverse(toll), rank[case.first()], case.second().map(|b| rank[b]))
         };
-        let mut out: Vec<&Case> = cases.iter().filter(|case| case.toll.class == class).collect();
+        let mut out: Vec<&Case> = cases.iter().filter(|case| case.summary.class == class).collect();
         if most < out.len() {
             out.select_nth_unstable_by_key(most, worst);
             out.truncate(most);
@@ -195,7 +201,7 @@ impl Findings<'_> {
                 grouped(MOST_NODES)
             ));
         }
-        if survey.takes_extracts() {
+        if survey.uses_extracts() {
             notes.push(tr!(
                 "Each trial has only the affected shards and the voting masters.",
                 "每次试验只模拟受影响的分片和参与投票的主节点。"
@@ -214,7 +220,7 @@ impl Findings<'_> {
             notes,
             singles: rows(&survey.singles, usize::MAX),
             doubles: Doubles {
-                counts: Doubles::count(survey.doubles.iter().map(|case| case.toll.class)),
+                counts: Doubles::count(survey.doubles.iter().map(|case| case.summary.class)),
                 worst: rows(&survey.doubles, Doubles::max_rows(args.show)),
             },
             repair: self.repair(),
@@ -226,7 +232,7 @@ impl Findings<'_> {
         let survey = &self.survey;
         FailureRow {
             targets: survey.lost(case).map(|unit| self.target(unit)).collect(),
-            class: case.toll.class,
+            class: case.summary.class,
             staggered: case.staggered,
             reason: survey.reason(case),
             guessed: survey.guessed(case),
@@ -306,7 +312,7 @@ impl Findings<'_> {
             already_failing: failing_addresses(layout),
             plan: Rehearsed::json(advice.plan.as_ref()),
             double: Cases(self, &self.survey.doubles),
-            extract: self.survey.takes_extracts().then_some(true),
+            extract: self.survey.uses_extracts().then_some(true),
             node_timeout_ms: self.args.node_timeout,
             nodes: self.survey.layout.members.len(),
             notes,

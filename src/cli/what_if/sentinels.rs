@@ -19,7 +19,9 @@ use crate::production::what_if::Class;
 use crate::production::what_if::loss::{Unit, are_two};
 use crate::production::what_if::procedure::Rehearsed;
 use crate::production::what_if::procedure::sentinel::procedure;
-use crate::production::what_if::rearrange::{after_failovers, fatal, prove, prove_next, repair};
+use crate::production::what_if::rearrange::{
+    after_failovers, fatal_count, prove, prove_next, repair,
+};
 use crate::production::what_if::sentinels::{ASKED, Judged, Part, Watch};
 use crate::production::what_if::survey::Observer as _;
 use crate::report::counted;
@@ -160,7 +162,7 @@ fn find_advice(watch: &Watch, asked: Option<&Address>, job: &Job) -> Advice {
     Advice {
         plan: Some(plan),
         is_rejected: false,
-        fatal: fatal(&after),
+        fatal: fatal_count(&after),
         fatal_after_failover: fatal_after_failover(&after),
         confirmed: prove(watch, &after, 1),
         confirmed_after_failover: prove_next(&after, 1),
@@ -169,7 +171,7 @@ fn find_advice(watch: &Watch, asked: Option<&Address>, job: &Job) -> Advice {
 
 fn no_advice(watch: &Watch) -> Advice {
     Advice {
-        fatal: fatal(watch),
+        fatal: fatal_count(watch),
         fatal_after_failover: fatal_after_failover(watch),
         ..Advice::default()
     }
@@ -177,7 +179,7 @@ fn no_advice(watch: &Watch) -> Advice {
 
 /// Returns the number of single points of failure after the least fortunate failover.
 fn fatal_after_failover(watch: &Watch) -> usize {
-    after_failovers(watch).iter().map(fatal).max().unwrap_or(0)
+    after_failovers(watch).iter().map(fatal_count).max().unwrap_or(0)
 }
 
 struct Findings<'a> {
@@ -260,7 +262,7 @@ impl Findings<'_> {
 
     fn repair(&self) -> Repair<'_> {
         let advice = &self.advice;
-        let now = fatal(self.watch);
+        let now = fatal_count(self.watch);
         let risk = |count: usize| {
             let points = counted(count, "single point", "个单点");
             tr!(

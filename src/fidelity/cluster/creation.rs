@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 
 impl Recorder<'_> {
     pub(super) fn creation(&mut self, variant: &str) {
-        self.w.run_until(SimTime::ZERO + self.executed);
+        self.w.run_until(SimTime::ZERO + self.launch_time);
         self.wait_up();
         let n = self.nodes.len();
-        let masters = self.o.masters as usize;
+        let masters = self.setup.masters as usize;
         let mut cli = None;
         self.t0 = self.now();
         if variant == "redis-cli" {
@@ -45,7 +45,7 @@ impl Recorder<'_> {
                 if state.contains_key(&h) && knows.contains_key(&h) && slots.contains_key(&h) {
                     continue;
                 }
-                self.takes(VIEW);
+                self.spend(VIEW);
                 let now = self.now();
                 let Some(bus) = self.w.bus(h) else { continue };
                 let real = bus.in_order().filter(|r| !r.is(Flags::HANDSHAKE)).count();
@@ -61,7 +61,7 @@ impl Recorder<'_> {
                 if state.contains_key(&h) {
                     continue;
                 }
-                self.takes(REQUEST);
+                self.spend(REQUEST);
                 if self.w.bus(h).is_some_and(|b| b.state_ok) {
                     state.insert(h, self.now());
                 }
@@ -75,30 +75,30 @@ impl Recorder<'_> {
         }
         if cli.is_some() {
             let done = cli_done.or(Some(self.now()));
-            self.put_rel("redis_cli_total", done, t0);
-            self.put_rel("first_meet_seen", meet, t0);
+            self.put_relative("redis_cli_total", done, t0);
+            self.put_relative("first_meet_seen", meet, t0);
         }
         for (name, seen) in [("knows_all", &knows), ("slots_agree", &slots), ("state_ok", &state)] {
             let times: Vec<f64> = seen.values().copied().collect();
             let last = if times.len() == n { max(&times) } else { None };
-            self.put_rel(&format!("{name}_first"), min(&times), t0);
-            self.put_rel(&format!("{name}_last"), last, t0);
+            self.put_relative(&format!("{name}_first"), min(&times), t0);
+            self.put_relative(&format!("{name}_last"), last, t0);
         }
         if variant == "meet" {
             for i in masters..n {
-                let id = self.w.names.node_name(self.about(self.nodes[i % masters])).to_string();
+                let id = self.w.names.node_name(self.node_id(self.nodes[i % masters])).to_string();
                 self.command(i, &["CLUSTER", "REPLICATE", &id]);
             }
         }
         let stable = self.wait_stable(60000.0).then(|| self.now());
-        self.put_rel("stable", stable, t0);
-        if self.o.idle_s > 0 && self.turn == 0 {
+        self.put_relative("stable", stable, t0);
+        if self.setup.idle_s > 0 && self.turn == 0 {
             self.idle_traffic();
         }
     }
 
     fn command(&mut self, i: usize, words: &[&str]) {
-        self.takes(REQUEST);
+        self.spend(REQUEST);
         self.send(self.nodes[i], words);
     }
 
@@ -112,10 +112,10 @@ impl Recorder<'_> {
             [of(Kind::Ping), of(Kind::Pong), all, r.w.net.bus_bytes.iter().sum()]
         };
         let before = count(self);
-        self.w.run_for(Dur::secs(self.o.idle_s));
+        self.w.run_for(Dur::secs(self.setup.idle_s));
         let after = count(self);
         let per = |i: usize| {
-            (after[i] - before[i]) as f64 / self.o.idle_s as f64 / self.nodes.len() as f64
+            (after[i] - before[i]) as f64 / self.setup.idle_s as f64 / self.nodes.len() as f64
         };
         let [ping, pong, sent, bytes] = std::array::from_fn(per);
         self.put("idle_ping_sent_per_s_per_node", round3(ping));

@@ -6,14 +6,14 @@ impl Recorder<'_> {
     /// S1 and S2.
     pub(super) fn master_dies(&mut self, variant: &str) {
         self.settle(true);
-        let lags = variant == "lag" && self.reps.len() > 1;
+        let lags = variant == "lag" && self.replicas.len() > 1;
         if lags {
-            let i = (self.turn / self.masters.len() as u64) as usize % self.reps.len();
-            self.cut_between(&[self.reps[i]], &[self.victim]);
+            let i = (self.turn / self.masters.len() as u64) as usize % self.replicas.len();
+            self.cut_between(&[self.replicas[i]], &[self.victim]);
             self.sleep(300.0);
         }
         for _ in 0..self.nodes.len() {
-            self.takes(VIEW);
+            self.spend(VIEW);
         }
         let live = self.live_without(&[self.victim]);
         self.t0 = self.now();
@@ -26,26 +26,26 @@ impl Recorder<'_> {
             self.sleep(15.0);
         }
         if self.promoted().is_some() {
-            self.takes(REQUEST);
+            self.spend(REQUEST);
             self.put_lost_writes();
         }
         self.read_logs();
         self.sleep(700.0);
         let base = self.restart(self.victim);
-        self.put_rel("restart_at", Some(base), self.t0);
+        self.put_relative("restart_at", Some(base), self.t0);
         let [ready, demoted, synced] = self.rejoin(self.victim, base);
-        self.put_rel("ready_after_restart", ready, base);
-        self.put_rel("demoted_after_restart", demoted, base);
-        self.put_rel("in_sync_after_restart", synced, base);
+        self.put_relative("ready_after_restart", ready, base);
+        self.put_relative("demoted_after_restart", demoted, base);
+        self.put_relative("in_sync_after_restart", synced, base);
         self.sleep(500.0);
-        self.cleared("after_restart", base);
+        self.put_fail_cleared("after_restart", base);
     }
 
     /// S3.
     pub(super) fn pause(&mut self) {
         self.settle(true);
         let live = self.live_without(&[self.victim]);
-        let hold = self.o.hold.unwrap_or(2 * self.o.node_timeout + 3000) as f64;
+        let hold = self.setup.hold.unwrap_or(2 * self.setup.node_timeout + 3000) as f64;
         self.t0 = self.now();
         let name = self.name(self.victim);
         self.act(Action::Pause { node: name.clone() });
@@ -57,12 +57,12 @@ impl Recorder<'_> {
         let unanswered = self.writes().iter().filter(|write| write.done.is_none()).count();
         let queued = self.writer.is_some().then_some(unanswered);
         self.act(Action::Resume { node: name });
-        self.put_rel("cont_at", Some(base), self.t0);
+        self.put_relative("cont_at", Some(base), self.t0);
         let [_, demoted, synced] = self.rejoin(self.victim, base);
-        self.put_rel("demoted_after_cont", demoted, base);
-        self.put_rel("in_sync_after_cont", synced, base);
+        self.put_relative("demoted_after_cont", demoted, base);
+        self.put_relative("in_sync_after_cont", synced, base);
         self.sleep(500.0);
-        self.cleared("after_cont", base);
+        self.put_fail_cleared("after_cont", base);
         if self.promoted().is_some() {
             let late = self.write_times(Outcome::Acked).into_iter().filter(|t| *t >= base).count();
             self.put("writes_queued_at_cont", queued.map(|q| q as f64));
@@ -74,13 +74,13 @@ impl Recorder<'_> {
     /// S4.
     pub(super) fn manual(&mut self, variant: &str) {
         self.settle(true);
-        let replica = self.reps[0];
+        let replica = self.replicas[0];
         let live = self.live_without(&[self.victim]);
         let killed = (variant != "manual").then(|| self.now());
         if killed.is_some() {
             self.kill_node(self.victim);
-            self.takes(KILL);
-            self.sleep(self.o.lead as f64);
+            self.spend(KILL);
+            self.sleep(self.setup.lead as f64);
         }
         let words: &[&str] = match variant {
             "force" => &["CLUSTER", "FAILOVER", "FORCE"],
@@ -88,16 +88,16 @@ impl Recorder<'_> {
             _ => &["CLUSTER", "FAILOVER"],
         };
         if variant == "takeover" {
-            self.fresh_logs = Some(LOGS_BESIDE_TAKEOVER.draw(&mut self.rng));
+            self.next_log_read = Some(LOGS_BESIDE_TAKEOVER.draw(&mut self.rng));
         }
         self.t0 = self.now();
-        self.takes(HALF_AFTER_SLEEP);
+        self.spend(HALF_AFTER_SLEEP);
         // The reply wakes the script, which either preempts the node until the logs have been read,
         // or runs in parallel while the node writes to the bus.
         let back = HALF_AFTER_SLEEP.draw(&mut self.rng);
         let beside = self.rng.below(PROCESSORS) == 0;
-        self.beside = Some((replica, beside));
-        let reads = match self.fresh_logs {
+        self.shares_processor = Some((replica, beside));
+        let reads = match self.next_log_read {
             Some(reads) if beside => back + reads,
             _ => Dur::ZERO,
         };
@@ -110,16 +110,18 @@ impl Recorder<'_> {
             self.hold_clients(later);
             self.w.run_for(later);
         }
-        self.put_rel("reply_ms", Some(self.now()), self.t0);
+        self.put_relative("reply_ms", Some(self.now()), self.t0);
         let watchers = if killed.is_some() { live.clone() } else { self.nodes.clone() };
         self.watch_failover(&watchers);
         self.sleep(300.0);
         self.evaluate(&live);
         let t0 = self.t0;
         let user = self
-            .first(t0, |h, f| h == replica && matches!(f, Fact::ManualAccepted { .. }))
-            .or_else(|| self.first(t0, |h, f| h == replica && matches!(f, Fact::TakingOver)));
-        self.put_rel("user_request_logged", user, t0);
+            .first_logged(t0, |h, f| h == replica && matches!(f, Fact::ManualAccepted { .. }))
+            .or_else(|| {
+                self.first_logged(t0, |h, f| h == replica && matches!(f, Fact::TakingOver))
+            });
+        self.put_relative("user_request_logged", user, t0);
         if variant == "manual" {
             let victim = self.victim;
             let steps: [(&str, HostId, Test); 4] = [
@@ -129,14 +131,14 @@ impl Recorder<'_> {
                 ("old_master_demoted", victim, |f| matches!(f, Fact::Reconfigured { .. })),
             ];
             for (name, host, is_it) in steps {
-                self.put_rel(name, self.first(t0, |h, f| h == host && is_it(f)), t0);
+                self.put_relative(name, self.first_logged(t0, |h, f| h == host && is_it(f)), t0);
             }
             let [_, _, synced] = self.rejoin(victim, t0);
-            self.put_rel("old_master_in_sync", synced, t0);
+            self.put_relative("old_master_in_sync", synced, t0);
             let last_ok = self.write_times(Outcome::Acked).last().copied();
             let first_bad = self.write_times(Outcome::Refused).first().copied();
-            self.put_rel("old_master_last_ack", last_ok, t0);
-            self.put_rel("old_master_first_moved", first_bad, t0);
+            self.put_relative("old_master_last_ack", last_ok, t0);
+            self.put_relative("old_master_first_moved", first_bad, t0);
             let served = self.m.get("slots_served").copied().flatten();
             if let (Some(served), Some(ok), Some(_)) = (served, last_ok, first_bad) {
                 self.put("writes_blocked_ms", Some(round1(served - round1(ok - t0))));
@@ -144,11 +146,11 @@ impl Recorder<'_> {
         }
         self.put_lost_writes();
         if let Some(at) = killed {
-            self.put_rel("killed_at", Some(at), t0);
+            self.put_relative("killed_at", Some(at), t0);
             self.sleep(700.0);
             let base = self.restart(self.victim);
             let [_, _, synced] = self.rejoin(self.victim, base);
-            self.put_rel("in_sync_after_restart", synced, base);
+            self.put_relative("in_sync_after_restart", synced, base);
         }
     }
 }

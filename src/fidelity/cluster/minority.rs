@@ -13,7 +13,7 @@ impl Recorder<'_> {
         let down: Vec<HostId> = (0..need).map(|j| self.masters[(start + j) % n]).collect();
         let survivor = self.masters.iter().copied().find(|m| !down.contains(m));
         let live = self.live_without(&down);
-        let hold = self.o.hold.unwrap_or(4 * self.o.node_timeout) as f64;
+        let hold = self.setup.hold.unwrap_or(4 * self.setup.node_timeout) as f64;
         self.t0 = self.now();
         let t0 = self.t0;
         for &d in &down {
@@ -23,7 +23,8 @@ impl Recorder<'_> {
             self.sleep(50.0);
         }
         for (j, &d) in down.iter().enumerate() {
-            let pfails: Vec<f64> = live.iter().filter_map(|&h| self.suspected(h, d)).collect();
+            let pfails: Vec<f64> =
+                live.iter().filter_map(|&h| self.first_suspicion(h, d)).collect();
             self.put_range(&format!("pfail_*_{}", j + 1), &pfails, t0);
         }
         let counted: [(&str, Test); 3] = [
@@ -32,7 +33,10 @@ impl Recorder<'_> {
             ("promotions", |f| matches!(f, Fact::ElectionWon { .. })),
         ];
         for (name, is_it) in counted {
-            self.put(format!("{name}_while_down"), self.all(t0, |_, f| is_it(f)).len() as f64);
+            self.put(
+                format!("{name}_while_down"),
+                self.find_logged(t0, |_, f| is_it(f)).len() as f64,
+            );
         }
         let state_fails: Vec<f64> = live
             .iter()
@@ -42,22 +46,22 @@ impl Recorder<'_> {
         if let Some(s) = survivor.filter(|s| self.probers.contains_key(s)) {
             let stop =
                 self.prober_changes(s).into_iter().find(|(t, ok)| *t >= t0 && !ok).map(|x| x.0);
-            self.put_rel("survivor_stops_writes", stop, t0);
+            self.put_relative("survivor_stops_writes", stop, t0);
         }
         // Restart one of the masters that are down.
         let back = *down.last().expect("at least one");
         let gone = down[0];
         let base = self.restart(back);
-        self.put_rel("back_at", Some(base), t0);
+        self.put_relative("back_at", Some(base), t0);
         let now_live = [&live[..], &[back]].concat();
         let done = |r: &Self| {
-            let w = r.all(base, is_win);
+            let w = r.find_logged(base, is_win);
             let Some(&(won, winner)) = w.last() else { return false };
             let is_ok = |h: HostId, s: (f64, bool)| s.1 && (h != winner || s.0 >= won - 1.0);
             now_live.iter().all(|&h| r.states(h, base).last().is_some_and(|&s| is_ok(h, s)))
         };
-        let limit = (6 * self.o.node_timeout + 10000) as f64;
-        self.watch(done, limit, &[]);
+        let limit = (6 * self.setup.node_timeout + 10000) as f64;
+        self.poll_until(done, limit, &[]);
         self.sleep(500.0);
         let first_ok = |h: HostId| self.states(h, base).iter().find(|s| s.1).map(|s| s.0);
         let final_ok = |h: HostId| self.states(h, base).last().filter(|s| s.1).map(|s| s.0);
@@ -66,19 +70,19 @@ impl Recorder<'_> {
         let back_ok = first_ok(back);
         let survivor_ok = survivor.and_then(first_ok);
         let last = |times: &[f64]| if times.len() == now_live.len() { max(times) } else { None };
-        self.put_rel("first_ok_first_node_after_back", min(&firsts), base);
-        self.put_rel("first_ok_last_node_after_back", last(&firsts), base);
-        self.put_rel("final_ok_last_node_after_back", last(&finals), base);
-        self.put_rel("returning_master_ok_after_back", back_ok, base);
-        self.put_rel("survivor_ok_after_back", survivor_ok, base);
-        self.put_rel("ready_after_back", self.ready(back, base), base);
+        self.put_relative("first_ok_first_node_after_back", min(&firsts), base);
+        self.put_relative("first_ok_last_node_after_back", last(&firsts), base);
+        self.put_relative("final_ok_last_node_after_back", last(&finals), base);
+        self.put_relative("returning_master_ok_after_back", back_ok, base);
+        self.put_relative("survivor_ok_after_back", survivor_ok, base);
+        self.put_relative("ready_after_back", self.ready(back, base), base);
         for (name, host) in
             [("fail_of_gone_first_after_back", gone), ("fail_of_back_after_back", back)]
         {
-            self.put_rel(name, min(&self.fail_times(host, &now_live, base)), base);
+            self.put_relative(name, min(&self.fail_times(host, &now_live, base)), base);
         }
-        let w = self.all(base, is_win);
-        self.put_rel("won_after_back", w.first().map(|x| x.0), base);
+        let w = self.find_logged(base, is_win);
+        self.put_relative("won_after_back", w.first().map(|x| x.0), base);
         self.put("promotions_after_back", Some(w.len() as f64));
         for d in down {
             if self.w.server(d).is_none() {
@@ -92,7 +96,7 @@ impl Recorder<'_> {
     pub(super) fn partition(&mut self) {
         self.settle(true);
         let rest = self.live_without(&[self.victim]);
-        let hold = self.o.hold.unwrap_or(4 * self.o.node_timeout) as f64;
+        let hold = self.setup.hold.unwrap_or(4 * self.setup.node_timeout) as f64;
         self.cut_between(&[self.victim], &rest);
         self.w.run_for(Dur::us(500));
         self.t0 = self.now();
@@ -103,25 +107,26 @@ impl Recorder<'_> {
         }
         self.evaluate(&rest);
         let victim = self.victim;
-        let pfails: Vec<f64> = rest.iter().filter_map(|&h| self.suspected(victim, h)).collect();
+        let pfails: Vec<f64> =
+            rest.iter().filter_map(|&h| self.first_suspicion(victim, h)).collect();
         self.put_range("minority_pfail_*", &pfails, t0);
         let fail = self.states(victim, t0).iter().find(|s| !s.1).map(|s| s.0);
-        self.put_rel("minority_state_fail", fail, t0);
+        self.put_relative("minority_state_fail", fail, t0);
         self.act(Action::Heal { from: vec![], to: vec![] });
         self.w.run_for(Dur::us(500));
         let base = self.now();
-        self.put_rel("heal_at", Some(base), t0);
+        self.put_relative("heal_at", Some(base), t0);
         let [_, demoted, synced] = self.rejoin(victim, base);
-        self.put_rel("demoted_after_heal", demoted, base);
-        self.put_rel("in_sync_after_heal", synced, base);
-        self.watch(|r| r.all_ok(&r.nodes), 20000.0, &[]);
+        self.put_relative("demoted_after_heal", demoted, base);
+        self.put_relative("in_sync_after_heal", synced, base);
+        self.poll_until(|r| r.all_ok(&r.nodes), 20000.0, &[]);
         self.sleep(500.0);
         let ok = self.states(victim, base).iter().rfind(|s| s.1).map(|s| s.0);
-        self.put_rel("old_master_state_ok_after_heal", ok, base);
-        self.cleared("after_heal", base);
+        self.put_relative("old_master_state_ok_after_heal", ok, base);
+        self.put_fail_cleared("after_heal", base);
         if self.promoted().is_some() {
             let acked = self.write_times(Outcome::Acked);
-            self.put_rel("minority_last_ack", acked.last().copied(), t0);
+            self.put_relative("minority_last_ack", acked.last().copied(), t0);
             self.put("writes_acked_after_cut", acked.iter().filter(|t| **t >= t0).count() as f64);
             self.put_lost_writes();
         }
@@ -130,10 +135,10 @@ impl Recorder<'_> {
     // ---- S7 -------------------------------------------------------------------------------------
 
     pub(super) fn validity(&mut self, variant: &str) {
-        let replica = self.reps[0];
-        let factor = self.o.validity_factor.unwrap_or(10);
-        let allowed = 10000 + factor * self.o.node_timeout;
-        let too_long = self.o.hold.unwrap_or(allowed + 2 * self.o.node_timeout + 3000);
+        let replica = self.replicas[0];
+        let factor = self.setup.validity_factor.unwrap_or(10);
+        let allowed = 10000 + factor * self.setup.node_timeout;
+        let too_long = self.setup.hold.unwrap_or(allowed + 2 * self.setup.node_timeout + 3000);
         let hold = if variant == "stale" { too_long } else { allowed / 3 } as f64;
         self.cut_between(&[replica], &[self.victim]);
         let cut = self.now();
@@ -142,28 +147,29 @@ impl Recorder<'_> {
         let live = self.live_without(&[self.victim]);
         self.t0 = self.now();
         let t0 = self.t0;
-        self.put_rel("cut_at", Some(cut), t0);
+        self.put_relative("cut_at", Some(cut), t0);
         self.kill_node(self.victim);
         if variant == "stale" {
-            self.watch(|_| false, (self.o.node_timeout * 4 + 8000) as f64, &live);
+            self.poll_until(|_| false, (self.setup.node_timeout * 4 + 8000) as f64, &live);
         } else {
             self.watch_failover(&live);
         }
         self.sleep(300.0);
         self.evaluate(&live);
-        let refusals = self.all(t0, |h, f| h == replica && matches!(f, Fact::CantFailover { .. }));
-        self.put_rel("refused_first", refusals.first().map(|x| x.0), t0);
+        let refusals =
+            self.find_logged(t0, |h, f| h == replica && matches!(f, Fact::CantFailover { .. }));
+        self.put_relative("refused_first", refusals.first().map(|x| x.0), t0);
         self.put("refusals_logged", Some(refusals.len() as f64));
         self.put("promoted", f64::from(u8::from(self.promoted().is_some())));
         self.act(Action::Heal { from: vec![], to: vec![] });
         self.sleep(10.0);
         let base = self.restart(self.victim);
-        self.put_rel("restart_at", Some(base), t0);
+        self.put_relative("restart_at", Some(base), t0);
         self.wait_stable(60000.0);
         if variant == "stale" {
-            let ok = self.times(base, |_, f| matches!(f, Fact::StateChanged { ok: true }));
+            let ok = self.logged_times(base, |_, f| matches!(f, Fact::StateChanged { ok: true }));
             self.put_range("state_ok_*_after_restart", &ok, base);
-            self.put_rel("won_after_restart", self.first(base, is_win), base);
+            self.put_relative("won_after_restart", self.first_logged(base, is_win), base);
         }
     }
 }

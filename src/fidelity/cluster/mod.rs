@@ -70,7 +70,7 @@ const KILL: Quantiles = Quantiles::new(800, 1100, 1500, 2500, 4000);
 
 /// The recorder's script on one simulated cluster.
 struct Recorder<'a> {
-    o: &'a Setup,
+    setup: &'a Setup,
     w: World,
     rng: Rng,
     turn: u64,
@@ -78,10 +78,10 @@ struct Recorder<'a> {
     nodes: Vec<HostId>,
     masters: Vec<HostId>,
     victim: HostId,
-    reps: Vec<HostId>,
+    replicas: Vec<HostId>,
     probers: BTreeMap<HostId, HostId>,
     writer: Option<HostId>,
-    wkey: String,
+    writer_key: String,
     /// Wall-clock time of the fault in ms, not rounded.
     t0: f64,
     /// Index of the trial's first event.
@@ -90,15 +90,15 @@ struct Recorder<'a> {
     view_ok: BTreeMap<HostId, f64>,
     /// Overrides `LOGS` as the duration of the next log read. Used for a trial's first read and
     /// during a takeover.
-    fresh_logs: Option<Dur>,
+    next_log_read: Option<Dur>,
     /// Pins whether one server shares the script's processor and is therefore blocked by the
     /// script's next computation. For all other servers, this is decided at random.
-    beside: Option<(HostId, bool)>,
+    shares_processor: Option<(HostId, bool)>,
     /// The script has read the log lines of all events before this index.
     read_until: usize,
     /// In S11, how long the script took to launch all servers, measured from the start of the run.
     /// Zero in other scenarios.
-    executed: Dur,
+    launch_time: Dur,
 }
 
 script!(Recorder<'_>);
@@ -133,7 +133,7 @@ impl<'a> Recorder<'a> {
         let w = World::new(Arc::new(plan), seed, Level::Headline);
         let nodes = w.node_hosts().collect();
         Recorder {
-            o,
+            setup: o,
             w,
             rng,
             turn: 0,
@@ -141,23 +141,23 @@ impl<'a> Recorder<'a> {
             nodes,
             masters: Vec::new(),
             victim: HostId(0),
-            reps: Vec::new(),
+            replicas: Vec::new(),
             probers: BTreeMap::new(),
             writer: None,
-            wkey: String::new(),
+            writer_key: String::new(),
             t0: 0.0,
             first_event: 0,
             view_ok: BTreeMap::new(),
-            fresh_logs: None,
-            beside: None,
+            next_log_read: None,
+            shares_processor: None,
             read_until: 0,
-            executed,
+            launch_time: executed,
         }
     }
 
     /// Stops the clients of the previous trial, like the recorder's `finish`, and discards the
     /// trial's metrics.
-    fn forget(&mut self) {
+    fn reset_trial(&mut self) {
         for c in std::mem::take(&mut self.probers).values().copied().chain(self.writer.take()) {
             self.w.stop_client(c);
         }
@@ -167,14 +167,14 @@ impl<'a> Recorder<'a> {
 
     /// Runs a trial. Returns false if the cluster fails to stabilise beforehand.
     fn run(&mut self, variant: &str, first: bool) -> bool {
-        if self.o.scenario == "S11" {
+        if self.setup.scenario == "S11" {
             self.creation(variant);
             return true;
         }
         if !self.begin(first) {
             return false;
         }
-        match self.o.scenario.as_str() {
+        match self.setup.scenario.as_str() {
             "S1" | "S2" => self.master_dies(variant),
             "S3" => self.pause(),
             "S4" => self.manual(variant),
@@ -196,20 +196,20 @@ impl<'a> Recorder<'a> {
         let late = (if busy { LATE_BESIDE_CLIENTS } else { LATE }).draw(&mut self.rng);
         self.w.run_for(Dur::us((ms * 1000.0) as u64) + late);
     }
-    fn takes(&mut self, time: Quantiles) {
+    fn spend(&mut self, time: Quantiles) {
         let time = time.draw(&mut self.rng);
         self.w.run_for(time);
     }
     /// Reads the new lines from all logs. Lines written during the read are picked up next time.
     fn read_logs(&mut self) {
         self.read_until = self.w.trace.events.len();
-        let time = self.fresh_logs.take().unwrap_or_else(|| LOGS.draw(&mut self.rng));
-        self.computes(time);
+        let time = self.next_log_read.take().unwrap_or_else(|| LOGS.draw(&mut self.rng));
+        self.compute_for(time);
     }
     /// Advances the world by `time` while the script is busy computing. Servers that share its
     /// processor are blocked, because the kernel does not migrate them that quickly.
-    fn computes(&mut self, time: Dur) {
-        let known = self.beside.take();
+    fn compute_for(&mut self, time: Dur) {
+        let known = self.shares_processor.take();
         self.hold_clients(time);
         for h in self.nodes.clone() {
             let beside = self.rng.below(PROCESSORS) == 0;
@@ -235,14 +235,14 @@ impl<'a> Recorder<'a> {
         self.w.run_for(half);
         sees
     }
-    fn put_rel(&mut self, name: &str, t: Option<f64>, base: f64) {
+    fn put_relative(&mut self, name: &str, t: Option<f64>, base: f64) {
         self.put(name, t.map(|t| round1(t - base)));
     }
     /// Stores the earliest and the latest time, relative to `base`. In `name`, `*` is replaced by
     /// `first` and `last`.
     fn put_range(&mut self, name: &str, times: &[f64], base: f64) {
-        self.put_rel(&name.replace('*', "first"), min(times), base);
-        self.put_rel(&name.replace('*', "last"), max(times), base);
+        self.put_relative(&name.replace('*', "first"), min(times), base);
+        self.put_relative(&name.replace('*', "last"), max(times), base);
     }
 
     // ---- logs -----------------------------------------------------------------------------------
@@ -253,19 +253,19 @@ impl<'a> Recorder<'a> {
             .iter()
             .map(|e| ((e.clock / 1000) as f64, e.host, &e.fact))
     }
-    fn all(&self, after: f64, pick: impl Fn(HostId, &Fact) -> bool) -> Vec<(f64, HostId)> {
+    fn find_logged(&self, after: f64, pick: impl Fn(HostId, &Fact) -> bool) -> Vec<(f64, HostId)> {
         self.log()
             .filter(|(t, h, f)| *t >= after - 1.0 && pick(*h, f))
             .map(|(t, h, _)| (t, h))
             .collect()
     }
-    fn times(&self, after: f64, pick: impl Fn(HostId, &Fact) -> bool) -> Vec<f64> {
-        self.all(after, pick).into_iter().map(|x| x.0).collect()
+    fn logged_times(&self, after: f64, pick: impl Fn(HostId, &Fact) -> bool) -> Vec<f64> {
+        self.find_logged(after, pick).into_iter().map(|x| x.0).collect()
     }
-    fn first(&self, after: f64, pick: impl Fn(HostId, &Fact) -> bool) -> Option<f64> {
-        self.all(after, pick).first().map(|x| x.0)
+    fn first_logged(&self, after: f64, pick: impl Fn(HostId, &Fact) -> bool) -> Option<f64> {
+        self.find_logged(after, pick).first().map(|x| x.0)
     }
-    fn about(&self, h: HostId) -> crate::trace::NodeId {
+    fn node_id(&self, h: HostId) -> crate::trace::NodeId {
         self.w.node_id(h).unwrap_or(crate::trace::NodeId::NONE)
     }
     fn promoted(&self) -> Option<HostId> {
@@ -304,7 +304,7 @@ impl<'a> Recorder<'a> {
     /// Runs `redis-cli --cluster create` with all nodes.
     fn create_cluster(&mut self) -> HostId {
         let addrs = self.nodes.iter().map(|&h| self.addr(h)).collect();
-        let admin = Program::Admin(Box::new(Admin::create(addrs, self.o.replicas)));
+        let admin = Program::Admin(Box::new(Admin::create(addrs, self.setup.replicas)));
         self.w.add_client("redis-cli", Ipv4Addr::LOCALHOST, admin)
     }
     /// Returns whether the redis-cli process on host `cli` has finished.
@@ -359,7 +359,7 @@ impl<'a> Recorder<'a> {
     /// the trial. Returns false if the cluster doesn't become stable.
     fn begin(&mut self, first: bool) -> bool {
         if first {
-            let formed = if self.o.scenario == "S8" {
+            let formed = if self.setup.scenario == "S8" {
                 self.form_with_spare()
             } else {
                 self.w.run_until_formed()
@@ -372,13 +372,13 @@ impl<'a> Recorder<'a> {
         if !self.wait_stable(60000.0) {
             return false;
         }
-        self.choose();
+        self.choose_shard();
         self.first_event = self.w.trace.events.len();
-        self.fresh_logs = Some(FIRST_LOGS.draw(&mut self.rng));
+        self.next_log_read = Some(FIRST_LOGS.draw(&mut self.rng));
         true
     }
 
-    fn choose(&mut self) {
+    fn choose_shard(&mut self) {
         let Some(bus) = self.w.bus(self.nodes[0]) else { return };
         let mut masters: Vec<(u16, HostId)> = bus
             .in_order()
@@ -390,7 +390,7 @@ impl<'a> Recorder<'a> {
         masters.sort();
         self.masters = masters.into_iter().map(|m| m.1).collect();
         self.victim = self.masters[(self.turn % self.masters.len() as u64) as usize];
-        self.reps = self.replicas_of(self.victim);
+        self.replicas = self.replicas_of(self.victim);
     }
 
     fn replicas_of(&self, master: HostId) -> Vec<HostId> {
@@ -411,8 +411,8 @@ impl<'a> Recorder<'a> {
 
     fn settle(&mut self, writer: bool) {
         let tag = self.tag(self.victim);
-        self.wkey = format!("w{}:{{{tag}}}", self.turn % self.o.numbers);
-        for r in self.reps.clone() {
+        self.writer_key = format!("w{}:{{{tag}}}", self.turn % self.setup.numbers);
+        for r in self.replicas.clone() {
             self.probe(r, &tag, 10, self.turn);
         }
         for m in self.masters.clone() {
@@ -420,17 +420,17 @@ impl<'a> Recorder<'a> {
                 self.probe(m, &self.tag(m), 20, self.turn);
             }
         }
-        if writer && self.o.rate > 0.0 {
+        if writer && self.setup.rate > 0.0 {
             let spec = ClientSpec::Writer {
                 node: self.addr(self.victim),
-                key: self.wkey.clone(),
-                interval: Dur::us((1_000_000.0 / self.o.rate) as u64),
+                key: self.writer_key.clone(),
+                interval: Dur::us((1_000_000.0 / self.setup.rate) as u64),
                 reconnects: false,
             };
             self.writer = Some(self.add_client(&format!("writer {}", self.turn), spec));
         }
         let extra = f64::from(self.rng.below(1_500_000)) / 1000.0;
-        self.sleep(self.o.settle as f64 + extra);
+        self.sleep(self.setup.settle as f64 + extra);
     }
 
     /// Adds a client that tests every `period_ms` whether the node accepts writes.
@@ -446,13 +446,13 @@ impl<'a> Recorder<'a> {
         self.nodes.iter().copied().filter(|h| !down.contains(h)).collect()
     }
 
-    fn limit(&self) -> f64 {
-        (10 * self.o.node_timeout + 15000) as f64
+    fn failover_timeout_ms(&self) -> f64 {
+        (10 * self.setup.node_timeout + 15000) as f64
     }
 
     /// Reads the logs every 20 ms until the condition holds, for at most `timeout` ms. After a
     /// promotion, also sends CLUSTER NODES to the nodes in `views` every 50 ms.
-    fn watch(&mut self, done: impl Fn(&Self) -> bool, timeout: f64, views: &[HostId]) {
+    fn poll_until(&mut self, done: impl Fn(&Self) -> bool, timeout: f64, views: &[HostId]) {
         let end = self.now() + timeout;
         let mut next_view = 0.0;
         while self.now() < end {
@@ -465,7 +465,7 @@ impl<'a> Recorder<'a> {
                 && self.now() >= next_view
             {
                 next_view = self.now() + 50.0;
-                let id = self.about(new);
+                let id = self.node_id(new);
                 for &h in views {
                     if !self.view_ok.contains_key(&h)
                         && self.w.bus(h).is_some()
@@ -483,7 +483,7 @@ impl<'a> Recorder<'a> {
     }
 
     fn watch_failover(&mut self, live: &[HostId]) {
-        self.watch(|r| r.failover_done(live), self.limit(), live);
+        self.poll_until(|r| r.failover_done(live), self.failover_timeout_ms(), live);
     }
 
     fn failover_done(&self, live: &[HostId]) -> bool {
@@ -493,15 +493,17 @@ impl<'a> Recorder<'a> {
     }
 
     /// Returns the log time in ms at which `by` first suspected `node` after the fault.
-    fn suspected(&self, by: HostId, node: HostId) -> Option<f64> {
-        let id = self.about(node);
-        self.first(self.t0, |h, f| h == by && matches!(f, Fact::Pfail { node } if *node == id))
+    fn first_suspicion(&self, by: HostId, node: HostId) -> Option<f64> {
+        let id = self.node_id(node);
+        self.first_logged(self.t0, |h, f| {
+            h == by && matches!(f, Fact::Pfail { node } if *node == id)
+        })
     }
 
     /// For each node in `by` that marked `victim` as failed since `after`, returns the log time in
     /// ms at which it first did so.
     fn fail_times(&self, victim: HostId, by: &[HostId], after: f64) -> Vec<f64> {
-        let id = self.about(victim);
+        let id = self.node_id(victim);
         let fails = |fact: &Fact| match fact {
             Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => *node == id,
             _ => false,
@@ -513,15 +515,17 @@ impl<'a> Recorder<'a> {
     /// Computes the metrics of the victim's failover.
     fn evaluate(&mut self, live: &[HostId]) {
         let t0 = self.t0;
-        let read = if self.o.unread.suspicions { &[] } else { live };
+        let read = if self.setup.unread.suspicions { &[] } else { live };
         let pfails: Vec<f64> =
-            read.iter().filter_map(|&h| self.suspected(h, self.victim)).collect();
+            read.iter().filter_map(|&h| self.first_suspicion(h, self.victim)).collect();
         let fails = self.fail_times(self.victim, live, t0);
         self.put_range("pfail_*", &pfails, t0);
         self.put("pfail_nodes", pfails.len() as f64);
         self.put_range("fail_*", &fails, t0);
         let new = self.promoted();
-        let won = self.first(t0, is_win).or_else(|| self.first(t0, |_, f| *f == Fact::TakingOver));
+        let won = self
+            .first_logged(t0, is_win)
+            .or_else(|| self.first_logged(t0, |_, f| *f == Fact::TakingOver));
         let counts =
             |t: f64, h: HostId| t >= t0 - 1.0 && Some(h) == new && won.is_some_and(|won| won >= t);
         let scheduled = self.log().rev().find_map(|(t, h, f)| match *f {
@@ -531,19 +535,21 @@ impl<'a> Recorder<'a> {
             _ => None,
         });
         if let Some((t, delay, rank)) = scheduled {
-            self.put_rel("scheduled", Some(t), t0);
+            self.put_relative("scheduled", Some(t), t0);
             self.put("announced_delay", Some(delay as f64));
             self.put("winner_rank", Some(f64::from(rank)));
         }
-        let starts = self.all(t0, |_, f| matches!(f, Fact::ElectionStarted { .. }));
+        let starts = self.find_logged(t0, |_, f| matches!(f, Fact::ElectionStarted { .. }));
         self.put("elections_started", Some(starts.len() as f64));
         let start = starts.iter().rfind(|s| Some(s.1) == new).map(|s| s.0);
-        self.put_rel("election_start", start, t0);
-        let new_id = new.map(|n| self.about(n));
-        let votes =
-            self.times(t0, |_, f| matches!(f, Fact::VoteGranted { to, .. } if Some(*to) == new_id));
+        self.put_relative("election_start", start, t0);
+        let new_id = new.map(|n| self.node_id(n));
+        let votes = self.logged_times(
+            t0,
+            |_, f| matches!(f, Fact::VoteGranted { to, .. } if Some(*to) == new_id),
+        );
         self.put_range("vote_*", &votes, t0);
-        self.put_rel("won", won, t0);
+        self.put_relative("won", won, t0);
         if let (Some(s), Some(w)) = (start, won) {
             self.put("start_to_won", Some(round1(w - s)));
         }
@@ -551,10 +557,10 @@ impl<'a> Recorder<'a> {
             self.put("fail_to_won", Some(round1(w - f)));
         }
         if let Some(new) = new.filter(|n| self.probers.contains_key(n)) {
-            self.put_rel("slots_served", self.first_ok(new, t0), t0);
+            self.put_relative("slots_served", self.first_ok(new, t0), t0);
         }
         if let Some(last) = self.view_ok.values().copied().reduce(f64::max) {
-            self.put_rel("views_converged", Some(last), t0);
+            self.put_relative("views_converged", Some(last), t0);
         }
         let mut first_downs = Vec::new();
         let mut last_oks = Vec::new();
@@ -564,9 +570,9 @@ impl<'a> Recorder<'a> {
             last_oks.extend(s.last().filter(|x| x.1).map(|x| x.0));
         }
         self.put_range("state_fail_*", &first_downs, t0);
-        self.put_rel("state_ok_first", min(&last_oks), t0);
+        self.put_relative("state_ok_first", min(&last_oks), t0);
         let last = if self.all_ok(live) { max(&last_oks) } else { None };
-        self.put_rel("state_ok_last", last, t0);
+        self.put_relative("state_ok_last", last, t0);
         let others =
             self.masters.iter().filter(|m| **m != self.victim && self.probers.contains_key(m));
         let downs: Vec<f64> = others.map(|&m| self.down_ms(m, t0)).collect();
@@ -578,10 +584,10 @@ impl<'a> Recorder<'a> {
     /// Returns when the node first logged "Ready to accept connections" after `base`, in wall-clock
     /// ms. `None` if it never did, or if the recorder doesn't recognise that line.
     fn ready(&self, node: HostId, base: f64) -> Option<f64> {
-        if self.o.unread.ready {
+        if self.setup.unread.ready {
             return None;
         }
-        self.first(base, |h, f| h == node && matches!(f, Fact::Ready { .. }))
+        self.first_logged(base, |h, f| h == node && matches!(f, Fact::Ready { .. }))
     }
 
     /// Waits until the node is a replica in sync, for at most a minute. Returns three wall-clock
@@ -596,7 +602,7 @@ impl<'a> Recorder<'a> {
                 // timers.
                 self.w.command_from_local_process(node, &["INFO", "replication"], Dur::ZERO);
             }
-            self.takes(REQUEST_AFTER_SLEEP);
+            self.spend(REQUEST_AFTER_SLEEP);
             if self.w.server(node).is_some_and(|s| s.repl.is_replica() && s.repl.is_connected()) {
                 up = Some(self.now());
                 break;
@@ -604,10 +610,11 @@ impl<'a> Recorder<'a> {
             self.sleep(50.0);
         }
         let ready = self.ready(node, base);
-        let demoted = self.first(base, |h, f| h == node && matches!(f, Fact::Reconfigured { .. }));
-        let synced = self.times(base, |h, f| match f {
+        let demoted =
+            self.first_logged(base, |h, f| h == node && matches!(f, Fact::Reconfigured { .. }));
+        let synced = self.logged_times(base, |h, f| match f {
             Fact::SyncDone => h == node,
-            Fact::PartialResync { .. } => h == node && !self.o.unread.resumed,
+            Fact::PartialResync { .. } => h == node && !self.setup.unread.resumed,
             _ => false,
         });
         [ready, demoted, synced.last().copied().or(up)]
@@ -616,7 +623,7 @@ impl<'a> Recorder<'a> {
     /// Records how many acknowledged writes are missing from the new master, if there is one.
     fn put_lost_writes(&mut self) {
         let Some(new) = self.promoted() else { return };
-        let value = self.w.server(new).and_then(|s| s.db.get(self.wkey.as_bytes()));
+        let value = self.w.server(new).and_then(|s| s.db.get(self.writer_key.as_bytes()));
         let has = |member: &[u8]| matches!(value, Some(Object::Set(set)) if set.contains(member));
         let client = self.writer.and_then(|h| self.w.client(h));
         let acked = client.into_iter().flat_map(|c| c.acked());
@@ -637,13 +644,17 @@ impl<'a> Recorder<'a> {
         self.kill(node);
     }
 
-    fn cleared(&mut self, suffix: &str, base: f64) {
-        let id = self.about(self.victim);
-        let times =
-            self.times(base, |_, f| matches!(f, Fact::FailCleared { node, .. } if *node == id));
+    fn put_fail_cleared(&mut self, suffix: &str, base: f64) {
+        let id = self.node_id(self.victim);
+        let times = self
+            .logged_times(base, |_, f| matches!(f, Fact::FailCleared { node, .. } if *node == id));
         if !times.is_empty() {
-            self.put_rel(&format!("fail_cleared_first_{suffix}"), times.first().copied(), base);
-            self.put_rel(&format!("fail_cleared_last_{suffix}"), times.last().copied(), base);
+            self.put_relative(
+                &format!("fail_cleared_first_{suffix}"),
+                times.first().copied(),
+                base,
+            );
+            self.put_relative(&format!("fail_cleared_last_{suffix}"), times.last().copied(), base);
         }
     }
 
@@ -651,27 +662,27 @@ impl<'a> Recorder<'a> {
     fn wait_up(&mut self) {
         for h in self.nodes.clone() {
             while self.w.server(h).is_none() {
-                self.takes(REQUEST);
+                self.spend(REQUEST);
                 self.sleep(20.0);
             }
-            self.takes(REQUEST);
-            self.takes(REQUEST);
+            self.spend(REQUEST);
+            self.spend(REQUEST);
         }
     }
 
     /// Advances the world by the time it takes to send three commands to every node.
-    fn look_at_all(&mut self) {
+    fn poll_all_nodes(&mut self) {
         for _ in 0..self.nodes.len() {
-            self.takes(REQUEST);
-            self.takes(VIEW);
-            self.takes(REQUEST);
+            self.spend(REQUEST);
+            self.spend(VIEW);
+            self.spend(REQUEST);
         }
     }
 
     fn wait_stable(&mut self, timeout: f64) -> bool {
         let end = self.now() + timeout;
         while self.now() < end {
-            self.look_at_all();
+            self.poll_all_nodes();
             if probe::is_stable(&self.w) {
                 return true;
             }

@@ -34,30 +34,32 @@ const SPAWN: Dur = Dur::ms(4);
 
 impl Recorder<'_> {
     pub(super) fn reshard(&mut self) {
-        let load = self.o.load;
+        let load = self.setup.load;
         self.victim = self.masters[0];
         let source = self.victim;
         let target = self.masters[1 + (self.turn % (self.masters.len() as u64 - 1)) as usize];
         let spec = self.spec(source);
-        let filler = self.setter("filler", Spec { pick: Pick::All, ..spec.clone() });
-        self.until(60_000.0, |r| r.set_by(filler).is_done());
+        let filler = self.add_setter("filler", Spec { pick: Pick::All, ..spec.clone() });
+        self.run_until(60_000.0, |r| r.setter_at(filler).is_done());
         self.sleep(1000.0);
-        let mut clients =
-            vec![("uniform", self.setter("uniform", Spec { pick: Pick::Uniform, ..spec.clone() }))];
+        let mut clients = vec![(
+            "uniform",
+            self.add_setter("uniform", Spec { pick: Pick::Uniform, ..spec.clone() }),
+        )];
         if load.chaser {
             clients.push((
                 "chaser",
-                self.setter("chaser", Spec { pick: Pick::Chaser, ..spec.clone() }),
+                self.add_setter("chaser", Spec { pick: Pick::Chaser, ..spec.clone() }),
             ));
         }
         self.sleep(1000.0);
         let base: Vec<(Answers, usize)> = clients
             .iter()
-            .map(|&(_, c)| (self.set_by(c).answers, self.set_by(c).latencies.len()))
+            .map(|&(_, c)| (self.setter_at(c).answers, self.setter_at(c).latencies.len()))
             .collect();
         self.t0 = self.now();
         self.w.run_for(SPAWN);
-        let id = |h: HostId| self.w.names.node_name(self.about(h)).to_string();
+        let id = |h: HostId| self.w.names.node_name(self.node_id(h)).to_string();
         let at = self.addr(source);
         let from = id(source);
         let to = id(target);
@@ -68,13 +70,13 @@ impl Recorder<'_> {
         );
         let words: Vec<String> = line.split(' ').map(String::from).collect();
         let cli = self.w.run_redis_cli(&words, &[]);
-        self.until(300_000.0, |r| r.is_done(cli));
+        self.run_until(300_000.0, |r| r.is_done(cli));
         let t0 = self.t0;
         let t1 = self.now();
-        self.put_rel("reshard_ms", Some(t1), t0);
+        self.put_relative("reshard_ms", Some(t1), t0);
         self.put("ms_per_slot", Some(((t1 - t0) / f64::from(load.slots) * 100.0).round() / 100.0));
-        let agreed = self.agreement(target, &spec);
-        self.put_rel("views_agree_after_reshard", agreed, t1);
+        let agreed = self.wait_for_agreement(target, &spec);
+        self.put_relative("views_agree_after_reshard", agreed, t1);
         self.sleep(1000.0);
         let lost = self.stop_and_count(&clients, target);
         let moved = match &self.w.hosts[cli].program {
@@ -87,10 +89,10 @@ impl Recorder<'_> {
         let keys = f64::from(load.slots * load.keys_per_slot);
         self.put(if load.chaser { "keys_preloaded" } else { "keys_moved" }, Some(keys));
         for (&(name, client), (before, from)) in clients.iter().zip(&base) {
-            self.counters(name, client, before, *from);
+            self.put_counters(name, client, before, *from);
         }
         self.put("writes_lost", Some(lost as f64));
-        let bumps = self.all(t0, |h, f| {
+        let bumps = self.find_logged(t0, |h, f| {
             h == target && matches!(f, Fact::EpochSet { cause: EpochCause::Import { .. }, .. })
         });
         self.put("epoch_bumps_importing", Some(bumps.len() as f64));
@@ -103,7 +105,7 @@ impl Recorder<'_> {
 
     /// Returns the settings for a client that writes to the source node's lowest slots.
     fn spec(&self, source: HostId) -> Spec {
-        let load = self.o.load;
+        let load = self.setup.load;
         let bus = self.w.bus(source).expect("a master runs");
         let mine = bus.me().id;
         let owned = (0..crate::slot::SLOTS).filter(|&s| bus.owners.get(s) == Some(mine));
@@ -125,17 +127,17 @@ impl Recorder<'_> {
             value: vec![b'0'; load.value_size as usize],
             source: self.addr(source),
             seed: self.addr(self.nodes[0]),
-            interval: Dur::us((1_000_000.0 / self.o.rate) as u64),
+            interval: Dur::us((1_000_000.0 / self.setup.rate) as u64),
         }
     }
 
-    fn setter(&mut self, name: &str, spec: Spec) -> HostId {
+    fn add_setter(&mut self, name: &str, spec: Spec) -> HostId {
         let name = format!("{name} {}", self.turn);
         let program = Program::Setter(Box::new(Setter::new(spec)));
         self.w.add_client(&name, Ipv4Addr::LOCALHOST, program)
     }
 
-    fn set_by(&self, client: HostId) -> &Setter {
+    fn setter_at(&self, client: HostId) -> &Setter {
         match &self.w.hosts[client].program {
             Some(Program::Setter(s)) => s,
             _ => panic!("not a client of this trial"),
@@ -143,7 +145,7 @@ impl Recorder<'_> {
     }
 
     /// Runs the world until the condition holds or the time limit is reached.
-    fn until(&mut self, limit_ms: f64, done: impl Fn(&Self) -> bool) {
+    fn run_until(&mut self, limit_ms: f64, done: impl Fn(&Self) -> bool) {
         let end = self.now() + limit_ms;
         while !done(self) && self.now() < end {
             self.w.run_for(Dur::us(500));
@@ -152,14 +154,14 @@ impl Recorder<'_> {
 
     /// Waits until every node knows the new owner of all moved slots. Returns the time at which the
     /// last node found out, or `None` after a 30 s timeout.
-    fn agreement(&mut self, target: HostId, spec: &Spec) -> Option<f64> {
-        let id = self.about(target);
+    fn wait_for_agreement(&mut self, target: HostId, spec: &Spec) -> Option<f64> {
+        let id = self.node_id(target);
         let mut left = self.nodes.clone();
         let end = self.now() + 30_000.0;
         let mut last = None;
         while !left.is_empty() && self.now() < end {
             for h in left.clone() {
-                self.takes(REQUEST);
+                self.spend(REQUEST);
                 let Some(bus) = self.w.bus(h) else { continue };
                 if spec.slots.iter().all(|(slot, _)| bus.owners.get(*slot) == Some(id)) {
                     left.retain(|&x| x != h);
@@ -178,11 +180,11 @@ impl Recorder<'_> {
                 s.stop();
             }
         }
-        self.until(5000.0, |r| clients.iter().all(|&(_, c)| r.set_by(c).is_done()));
+        self.run_until(5000.0, |r| clients.iter().all(|&(_, c)| r.setter_at(c).is_done()));
         let target = self.addr(target);
         let mut lost = 0;
         for &(_, client) in clients {
-            let s = self.set_by(client);
+            let s = self.setter_at(client);
             for (key, value) in &s.last_values {
                 let holds = |addr| {
                     let node = self.nodes.iter().find(|&&h| self.addr(h) == addr);
@@ -196,9 +198,9 @@ impl Recorder<'_> {
         lost
     }
 
-    fn counters(&mut self, name: &str, client: HostId, before: &Answers, from: usize) {
-        let after = self.set_by(client).answers;
-        let took = self.set_by(client).latencies[from..].to_vec();
+    fn put_counters(&mut self, name: &str, client: HostId, before: &Answers, from: usize) {
+        let after = self.setter_at(client).answers;
+        let took = self.setter_at(client).latencies[from..].to_vec();
         let counts = [
             ("moved", after.moved - before.moved),
             ("ask", after.ask - before.ask),
@@ -206,14 +208,14 @@ impl Recorder<'_> {
             ("clusterdown", after.clusterdown - before.clusterdown),
             ("other", after.other - before.other),
         ];
-        let metric = if self.o.load.chaser {
+        let metric = if self.setup.load.chaser {
             format!("{name}_ok_writes")
         } else {
             "writes_ok_during".into()
         };
         self.put(metric, (after.ok - before.ok) as f64);
         for (what, n) in counts {
-            if self.o.load.chaser {
+            if self.setup.load.chaser {
                 self.put(format!("{name}_{what}_seen"), Some(n as f64));
             } else if what != "other" {
                 self.put(format!("{what}_seen"), Some(n as f64));

@@ -197,7 +197,7 @@ impl Setup {
             if self.scenario == "S11" && i > 0 {
                 recorder = Recorder::new(self, seed.wrapping_add(i << 32));
             }
-            recorder.forget();
+            recorder.reset_trial();
             recorder.turn = k / self.variants.len().max(1) as u64;
             let before = recorder.w.dispatched();
             if !recorder.run(&variant, i == 0) {

@@ -31,29 +31,29 @@ const STEP: i64 = 100;
 struct Task {
     server: Option<usize>,
     /// Virtual runtime: the CPU time used so far. A new task starts at the average.
-    had: i64,
+    virtual_runtime: i64,
     /// Deadline: the virtual runtime at which the time slice ends.
-    until: i64,
+    deadline: i64,
 }
 
 #[derive(Default)]
 struct Processor {
-    runs: Option<Task>,
+    running: Option<Task>,
     ready: Vec<Task>,
 }
 
 impl Processor {
     fn load(&self) -> usize {
-        self.ready.len() + usize::from(self.runs.is_some())
+        self.ready.len() + usize::from(self.running.is_some())
     }
     fn average(&self) -> i64 {
-        let sum: i64 = self.ready.iter().chain(&self.runs).map(|t| t.had).sum();
+        let sum: i64 = self.ready.iter().chain(&self.running).map(|t| t.virtual_runtime).sum();
         sum / (self.load() as i64).max(1)
     }
     /// Removes and returns the next task to run. linux: pick_eevdf
-    fn next(&mut self) -> Option<Task> {
+    fn pick_next(&mut self) -> Option<Task> {
         let average = self.average();
-        let due = |t: &Task| (t.had > average, t.until);
+        let due = |t: &Task| (t.virtual_runtime > average, t.deadline);
         let best = (0..self.ready.len()).min_by_key(|&i| due(&self.ready[i]))?;
         Some(self.ready.remove(best))
     }
@@ -61,10 +61,10 @@ impl Processor {
     /// task. linux: place_entity, check_preempt_wakeup_fair
     fn add(&mut self, server: Option<usize>, more: i64, turn: i64) {
         let had = self.average() + more;
-        self.ready.push(Task { server, had, until: had + turn });
+        self.ready.push(Task { server, virtual_runtime: had, deadline: had + turn });
         let average = self.average();
-        if self.runs.is_some_and(|r| had + turn < r.until && had <= average) {
-            self.ready.extend(self.runs.take());
+        if self.running.is_some_and(|r| had + turn < r.deadline && had <= average) {
+            self.ready.extend(self.running.take());
         }
     }
 }
@@ -104,15 +104,19 @@ pub fn servers(n: usize, rng: &mut Rng) -> Started {
             }
             let cpu = &mut cpus[i];
             if (now - phase) % TICK == 0 && !cpu.ready.is_empty() {
-                cpu.ready.extend(cpu.runs.take().map(|t| Task { until: t.had + TIME_SLICE, ..t }));
+                cpu.ready.extend(
+                    cpu.running
+                        .take()
+                        .map(|t| Task { deadline: t.virtual_runtime + TIME_SLICE, ..t }),
+                );
             }
-            if cpu.runs.is_none() {
-                cpu.runs = cpu.next();
+            if cpu.running.is_none() {
+                cpu.running = cpu.pick_next();
             }
-            let Some(task) = &mut cpu.runs else { continue };
-            task.had += STEP;
-            if task.had >= task.until {
-                task.until += TIME_SLICE;
+            let Some(task) = &mut cpu.running else { continue };
+            task.virtual_runtime += STEP;
+            if task.virtual_runtime >= task.deadline {
+                task.deadline += TIME_SLICE;
             }
             match task.server {
                 None => {
@@ -120,8 +124,8 @@ pub fn servers(n: usize, rng: &mut Rng) -> Started {
                     if forking > 0 {
                         continue;
                     }
-                    more = (task.had - cpu.average()).clamp(-TIME_SLICE, TIME_SLICE);
-                    cpu.runs = None;
+                    more = (task.virtual_runtime - cpu.average()).clamp(-TIME_SLICE, TIME_SLICE);
+                    cpu.running = None;
                     home = i;
                     let loads = cpus.each_ref().map(Processor::load);
                     let least = loads.iter().min().expect("processors");
@@ -138,7 +142,7 @@ pub fn servers(n: usize, rng: &mut Rng) -> Started {
                     let was_executed = work[k] - left[k] >= EXEC;
                     left[k] = (left[k] - STEP).max(0);
                     if left[k] == 0 {
-                        cpu.runs = None;
+                        cpu.running = None;
                         up[k] = Dur::us((now + STEP) as u64);
                     }
                     if !was_executed && work[k] - left[k] >= EXEC {

@@ -19,17 +19,17 @@ impl Recorder<'_> {
             }
         }
         self.sleep(8000.0);
-        self.choose();
+        self.choose_shard();
         let rich = *self.masters.iter().min().expect("masters");
         self.restart(spare);
         self.sleep(500.0);
         let ip = self.addr(spare).ip.to_string();
         let port = self.addr(spare).port.to_string();
         self.send(self.nodes[0], &["CLUSTER", "MEET", &ip, &port]);
-        let id = self.w.names.node_name(self.about(rich)).to_string();
+        let id = self.w.names.node_name(self.node_id(rich)).to_string();
         for _ in 0..200 {
             self.sleep(100.0);
-            if self.w.bus(spare).is_some_and(|b| b.find(self.about(rich)).is_some()) {
+            if self.w.bus(spare).is_some_and(|b| b.find(self.node_id(rich)).is_some()) {
                 self.send(spare, &["CLUSTER", "REPLICATE", &id]);
                 break;
             }
@@ -45,27 +45,29 @@ impl Recorder<'_> {
             by_name.into_iter().filter(|&m| self.replicas_of(m).len() == 1).collect();
         let poor = single[(self.turn % single.len() as u64) as usize];
         self.victim = poor;
-        self.reps = self.replicas_of(poor);
+        self.replicas = self.replicas_of(poor);
         self.settle(true);
-        let rep = self.reps[0];
+        let rep = self.replicas[0];
         self.victim = if variant == "replica" { rep } else { poor };
         let live = self.live_without(&[self.victim]);
         self.t0 = self.now();
         let t0 = self.t0;
         self.kill_node(self.victim);
-        let migrations = |r: &Self| r.all(t0, |_, f| matches!(f, Fact::MigratingTo { .. }));
+        let migrations = |r: &Self| r.find_logged(t0, |_, f| matches!(f, Fact::MigratingTo { .. }));
         let synced = |r: &Self, t: f64, h: HostId| {
-            r.first(t, |x, f| x == h && matches!(f, Fact::SyncDone | Fact::PartialResync { .. }))
+            r.first_logged(t, |x, f| {
+                x == h && matches!(f, Fact::SyncDone | Fact::PartialResync { .. })
+            })
         };
         let done =
             |r: &Self| migrations(r).first().is_some_and(|&(t, h)| synced(r, t, h).is_some());
         let views = if variant == "master" { &live[..] } else { &[] };
-        self.watch(done, self.limit() + 30000.0, views);
+        self.poll_until(done, self.failover_timeout_ms() + 30000.0, views);
         self.sleep(500.0);
         self.evaluate(&live);
         let moves = migrations(self);
         if let Some(&(t, h)) = moves.first() {
-            self.put_rel("migrated", Some(t), t0);
+            self.put_relative("migrated", Some(t), t0);
             let own = self.fail_times(self.victim, &[h], t0).pop();
             let reference = if variant == "master" {
                 self.m.get("won").copied().flatten()
@@ -75,15 +77,15 @@ impl Recorder<'_> {
             if let Some(r) = reference {
                 self.put("migrated_after_orphaned", Some(round1(round1(t - t0) - r)));
             }
-            self.put_rel("migrated_in_sync", synced(self, t, h), t0);
+            self.put_relative("migrated_in_sync", synced(self, t, h), t0);
         }
         self.put("migrations", Some(moves.len() as f64));
         let base = self.restart(self.victim);
         let [_, _, synced] = self.rejoin(self.victim, base);
-        self.put_rel("in_sync_after_restart", synced, base);
+        self.put_relative("in_sync_after_restart", synced, base);
         self.wait_stable(60000.0);
         self.sleep(2000.0);
-        let again = self.all(base, |_, f| matches!(f, Fact::MigratingTo { .. })).len();
+        let again = self.find_logged(base, |_, f| matches!(f, Fact::MigratingTo { .. })).len();
         self.put("migrations_after_restart", Some(again as f64));
     }
 
@@ -119,24 +121,25 @@ impl Recorder<'_> {
             while self.w.server(n).is_some() && self.now() < stopping_at + 15000.0 {
                 self.w.run_for(Dur::us(100));
             }
-            self.takes(HALF_AFTER_SLEEP);
+            self.spend(HALF_AFTER_SLEEP);
             let stopped_at = self.now();
-            self.sleep(self.o.lead as f64);
+            self.sleep(self.setup.lead as f64);
             let started_at = self.restart(n);
             let end = self.now() + 60000.0;
             let mut ok_at = None;
             let mut stable = None;
             let is_ready = |r: &Self| {
-                r.first(started_at, |h, f| h == n && matches!(f, Fact::Ready { .. })).is_some()
+                r.first_logged(started_at, |h, f| h == n && matches!(f, Fact::Ready { .. }))
+                    .is_some()
             };
-            self.watch(is_ready, 10000.0, &[]);
+            self.poll_until(is_ready, 10000.0, &[]);
             while self.now() < end {
-                self.takes(REQUEST);
+                self.spend(REQUEST);
                 if ok_at.is_none() && self.w.bus(n).is_some_and(|stopped_at| stopped_at.state_ok) {
                     ok_at = Some(self.now());
                 }
                 if ok_at.is_some() {
-                    self.look_at_all();
+                    self.poll_all_nodes();
                     if probe::is_stable(&self.w) {
                         stable = Some(self.now());
                         break;
@@ -167,7 +170,7 @@ impl Recorder<'_> {
             let mid = quantile(&sorted(&v), 0.5);
             self.put(format!("{role}_{field}"), mid.map(round1));
         }
-        self.put_rel("total_ms", Some(self.now()), t0);
-        self.put("failovers", self.all(t0, is_win).len() as f64);
+        self.put_relative("total_ms", Some(self.now()), t0);
+        self.put("failovers", self.find_logged(t0, is_win).len() as f64);
     }
 }

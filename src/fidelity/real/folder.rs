@@ -34,16 +34,16 @@ pub(crate) fn write(
     page += "\n\n`slotscope run scenario.toml` repeats the simulated run of \
              [scenario.toml](scenario.toml).\n";
     for what in &script.left_out {
-        page += &format!("\nThe script leaves this out: {}\n", report::plain(what));
+        page += &format!("\nThe script leaves this out: {}\n", report::escape_markdown(what));
     }
     // Write the report before the trials, so that it exists even if a server does not work.
     write("report.md", &format!("{page}{details}"))?;
     for program in programs {
-        page += &match script::repeat(scenario, broken, &program.path, trials, stop) {
+        page += &match script::run_on_server(scenario, broken, &program.path, trials, stop) {
             Ok(shown) => {
                 format!("\n**{program}: {} of {trials} trials**{}\n", shown.len(), evidence(&shown))
             }
-            Err(e) => format!("\n**{program}:** {}\n", report::plain(&e)),
+            Err(e) => format!("\n**{program}:** {}\n", report::escape_markdown(&e)),
         };
         write("report.md", &format!("{page}{details}"))?;
     }

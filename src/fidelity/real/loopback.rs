@@ -53,7 +53,7 @@ pub(super) fn placed_with_writers(plan: &Plan, ports: &[u16]) -> Plan {
     }
     for step in &mut plan.steps {
         if let Action::Command { words, .. } | Action::RedisCli { words, .. } = &mut step.action {
-            *words = readdressed(words, &moves);
+            *words = rewrite_addresses(words, &moves);
         }
     }
     plan.clients.retain_mut(|client| {
@@ -160,7 +160,7 @@ pub fn is_talk(action: &Action) -> bool {
 
 // ---- helpers ----
 
-fn moved(host: &str, port: u16, moves: &[(Addr, Addr)]) -> Option<Addr> {
+fn new_address(host: &str, port: u16, moves: &[(Addr, Addr)]) -> Option<Addr> {
     let ip = Address::parse_ip(host)?;
     moves.iter().find(|(from, _)| *from == Addr { ip, port }).map(|&(_, to)| to)
 }
@@ -170,7 +170,7 @@ fn conf(conf: &Config, port: u16, moves: &[(Addr, Addr)]) -> Config {
     conf.port = port;
     conf.cluster_port = 0;
     if let Some(master) = &conf.replicaof
-        && let Some(to) = moved(&master.host, master.port, moves)
+        && let Some(to) = new_address(&master.host, master.port, moves)
     {
         conf.replicaof = Some(ReplicaOf { host: to.ip.to_string(), port: to.port });
     }
@@ -183,7 +183,7 @@ fn sentinel(conf: &SentinelConf, moves: &[(Addr, Addr)]) -> SentinelConf {
         let known = monitor.sentinels.iter_mut().map(|(host, port, _)| (host, port));
         let all = monitor.replicas.iter_mut().map(|(host, port)| (host, port)).chain(known);
         for (host, port) in all.chain([(&mut monitor.host, &mut monitor.port)]) {
-            if let Some(to) = moved(host, *port, moves) {
+            if let Some(to) = new_address(host, *port, moves) {
                 *host = to.ip.to_string();
                 *port = to.port;
             }
@@ -194,15 +194,15 @@ fn sentinel(conf: &SentinelConf, moves: &[(Addr, Addr)]) -> SentinelConf {
 
 /// Rewrites the node addresses in a command's arguments. An address is either one argument
 /// (`IP:PORT`) or two (`IP PORT`).
-fn readdressed(words: &[String], moves: &[(Addr, Addr)]) -> Vec<String> {
+fn rewrite_addresses(words: &[String], moves: &[(Addr, Addr)]) -> Vec<String> {
     let mut out: Vec<String> = words.to_vec();
     for i in 0..out.len() {
         if let Some((host, port)) = out[i].split_once(':')
-            && let Some(to) = port.parse().ok().and_then(|port| moved(host, port, moves))
+            && let Some(to) = port.parse().ok().and_then(|port| new_address(host, port, moves))
         {
             out[i] = format!("{}:{}", to.ip, to.port);
         } else if let Some(next) = words.get(i + 1)
-            && let Some(to) = next.parse().ok().and_then(|port| moved(&words[i], port, moves))
+            && let Some(to) = next.parse().ok().and_then(|port| new_address(&words[i], port, moves))
         {
             out[i] = to.ip.to_string();
             out[i + 1] = to.port.to_string();

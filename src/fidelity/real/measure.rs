@@ -82,8 +82,8 @@ fn of_cluster(plan: &Plan, logs: &[Log], actions: &[TimedAction]) -> Result<Metr
     let won = failovers.iter().filter(|f| f.winner.is_some()).count();
     metrics.insert("n_failovers".into(), Some(won as f64));
     metrics.insert("n_elections_without_winner".into(), Some((failovers.len() - won) as f64));
-    if let Some((node, clock)) = returned(actions) {
-        back(&mut metrics, &all, node, clock);
+    if let Some((node, clock)) = first_return(actions) {
+        add_return_metrics(&mut metrics, &all, node, clock);
     }
     Ok(metrics)
 }
@@ -106,7 +106,7 @@ fn masters(plan: &Plan, logs: &[Log]) -> Vec<(String, String)> {
 }
 
 /// Returns the first node that was restarted or resumed, and the time of that action in µs.
-fn returned(actions: &[TimedAction]) -> Option<(&str, u64)> {
+fn first_return(actions: &[TimedAction]) -> Option<(&str, u64)> {
     actions.iter().find_map(|timed| match &timed.action {
         Action::Start { node, .. } | Action::Resume { node } | Action::Restart { node, .. } => {
             Some((node.as_str(), timed.clock))
@@ -115,7 +115,7 @@ fn returned(actions: &[TimedAction]) -> Option<(&str, u64)> {
     })
 }
 
-fn back(metrics: &mut Metrics, all: &Ingested, node: &str, clock: u64) {
+fn add_return_metrics(metrics: &mut Metrics, all: &Ingested, node: &str, clock: u64) {
     let Some(host) = all.names.find_host(node) else { return };
     let started = |e: &&Event| {
         e.host == host && e.clock + 1000 >= clock && matches!(e.fact, Fact::Started { .. })

@@ -52,19 +52,20 @@ pub(crate) fn script(scenario: &Scenario, broken: &[&Invariant], ports: &[u16]) 
             continue;
         }
         let shown = format!("{}: {}", step.at, one_line(&in_words(&plan, &step.action)));
-        let wait = pause(step.at.saturating_sub(now));
-        let (wait, command) = if let Some(to_leader) = steps.to_leader(step, now, &outcome.world) {
-            to_leader
-        } else if let Some(command) = steps.command(&step.action) {
-            (wait, command)
-        } else {
-            steps.left_out.push(shown);
-            continue;
-        };
+        let wait = sleep_command(step.at.saturating_sub(now));
+        let (wait, command) =
+            if let Some(to_leader) = steps.command_for_leader(step, now, &outcome.world) {
+                to_leader
+            } else if let Some(command) = steps.command(&step.action) {
+                (wait, command)
+            } else {
+                steps.left_out.push(shown);
+                continue;
+            };
         let _ = writeln!(body, "{wait}# {shown}\n{command}");
         now = now.max(step.at);
     }
-    body += &pause(scenario.script.over().saturating_sub(now));
+    body += &sleep_command(scenario.script.over().saturating_sub(now));
     let mut left_out = steps.left_out;
     let wrong = plan.nodes.iter().filter(|n| n.clock != ClockSpec::default());
     left_out.extend(wrong.map(|n| format!("the wrong clock of {}", one_line(&n.name))));
@@ -74,8 +75,8 @@ pub(crate) fn script(scenario: &Scenario, broken: &[&Invariant], ports: &[u16]) 
     let all = ports.iter().map(u16::to_string).collect::<Vec<_>>().join(" ");
     let names: Vec<String> =
         plan.nodes.iter().map(|n| format!("{}={}", one_line(&n.name), n.conf.port)).collect();
-    let (mut criterion, question) = question(scenario, broken, &outcome.world, ports);
-    let Cost { lost, gap } = Cost::least(scenario, &outcome);
+    let (mut criterion, question) = detection_code(scenario, broken, &outcome.world, ports);
+    let Cost { lost, gap } = Cost::minimum(scenario, &outcome);
     let mut cost = if scenario.plan.clients.is_empty() { String::new() } else { COST.into() };
     if gap > Dur::ZERO {
         let _ = writeln!(cost, r#"[ "$1" -ge {lost} ] && [ "$3" -ge {} ] || found="#, gap.0 / 1000);
@@ -100,7 +101,7 @@ pub(crate) fn script(scenario: &Scenario, broken: &[&Invariant], ports: &[u16]) 
             ("@CONF@", &configurations(&plan)),
             ("@CRITERION@", &criterion),
             ("@QUESTION@", &question),
-            ("@FORM@", &form(&formed, &plan)),
+            ("@FORM@", &formation_commands(&formed, &plan)),
             ("@WRITERS@", &writers(scenario, &plan, &formed, &outcome)),
             ("@STEPS@", &body),
             ("@ENDED@", if cost.is_empty() { "" } else { "ended=$(date +%s)\n" }),
@@ -158,7 +159,7 @@ fn fill(mut template: &str, values: &[(&str, &str)]) -> String {
 ///
 /// # Errors
 /// If the script fails in every trial, or if `stop` is set.
-pub(crate) fn repeat(
+pub(crate) fn run_on_server(
     scenario: &Scenario,
     broken: &[&Invariant],
     server: &Path,
@@ -217,7 +218,7 @@ fn one_line(text: &str) -> String {
     printable(text).replace(['\n', '\r'], " ")
 }
 
-fn pause(time: Dur) -> String {
+fn sleep_command(time: Dur) -> String {
     if time == Dur::ZERO { String::new() } else { format!("sleep {}\n", time.0 as f64 / 1e6) }
 }
 
@@ -237,7 +238,12 @@ impl Steps<'_> {
     /// waits for the same log line and targets whichever sentinel logged it. Returns the shell code
     /// for the wait and for the command, or `None` for any other step. `previous` is the time of
     /// the previous step.
-    fn to_leader(&self, step: &Step, previous: Dur, w: &World) -> Option<(String, String)> {
+    fn command_for_leader(
+        &self,
+        step: &Step,
+        previous: Dur,
+        w: &World,
+    ) -> Option<(String, String)> {
         let Action::Command { node, words } = &step.action else { return None };
         let formed = w.formed_at?;
         let first = |name: &'static str| {
@@ -257,7 +263,7 @@ impl Steps<'_> {
              '*'\n",
             &name[1..]
         );
-        let wait = wait + &pause(Dur::ms((formed + step.at).since(e.at).0 / 1000));
+        let wait = wait + &sleep_command(Dur::ms((formed + step.at).since(e.at).0 / 1000));
         is_leading.then(|| (wait, format!("ask \"$who\" {}", self.words(words))))
     }
 
@@ -334,7 +340,7 @@ fn configurations(plan: &Plan) -> String {
 }
 
 /// Returns the commands that start the servers and recreate the deployment of `w`.
-fn form(w: &World, plan: &Plan) -> String {
+fn formation_commands(w: &World, plan: &Plan) -> String {
     let nodes = || plan.nodes.iter().filter(|n| n.start.is_by_itself());
     let clustered = || nodes().filter(|n| n.conf.cluster_enabled);
     let ports: Vec<String> = nodes().map(|n| n.conf.port.to_string()).collect();
@@ -387,7 +393,7 @@ fn form(w: &World, plan: &Plan) -> String {
         // Sentinels find each other and the replicas within 10 s.
         calm = Dur::secs(15);
     }
-    lines.push(pause(calm));
+    lines.push(sleep_command(calm));
     let mut out = String::new();
     for line in lines.iter().flat_map(|line| line.lines()) {
         let _ = writeln!(out, "    {line}");
@@ -398,7 +404,7 @@ fn form(w: &World, plan: &Plan) -> String {
 /// Returns a sentence that explains how to recognise the defect, and shell code that prints a
 /// message only if the defect occurred. If the violation is not visible through logs or redis-cli,
 /// the code compares roles and elections with the simulated run `w` instead.
-fn question(
+fn detection_code(
     scenario: &Scenario,
     broken: &[&Invariant],
     w: &World,

@@ -108,7 +108,7 @@ pub fn real(
     servers.program.clone_from(&subject.server);
     let mut run = Run { servers, proxy, plan: &plan, stop, actions: Vec::new() };
     run.form(seed)?;
-    let acked = run.act_with_writers(subject.end)?;
+    let acked = run.run_steps_with_writers(subject.end)?;
     let logs = run.servers.logs()?;
     let mut metrics = measure(&plan, &logs, &run.actions)?;
     count_lost(&mut metrics, &plan, &acked, |i, words| run.servers.ask(i, words).ok());
@@ -182,7 +182,7 @@ impl Run<'_> {
                 }
                 continue;
             }
-            if !self.in_sync(i) {
+            if !self.is_in_sync(i) {
                 return false;
             }
             if n.conf.cluster_enabled {
@@ -212,7 +212,7 @@ impl Run<'_> {
         }
     }
 
-    fn in_sync(&mut self, i: usize) -> bool {
+    fn is_in_sync(&mut self, i: usize) -> bool {
         let Some(text) = self.text(i, &["INFO", "replication"]) else { return false };
         let Ok(info) = parse_info(&text) else { return false };
         let get = |name: &str| info.iter().find_map(|section| section.get(name));
@@ -283,7 +283,7 @@ impl Run<'_> {
 
     /// Executes the steps while the scenario's writers run. Returns the acknowledged writes of each
     /// writer.
-    fn act_with_writers(&mut self, end: Dur) -> Result<Vec<Vec<usize>>, String> {
+    fn run_steps_with_writers(&mut self, end: Dur) -> Result<Vec<Vec<usize>>, String> {
         let plan = self.plan;
         let done = &AtomicBool::new(false);
         let mut routes = Vec::new();
@@ -299,7 +299,7 @@ impl Run<'_> {
         std::thread::scope(|scope| {
             let running: Vec<_> =
                 routes.iter().map(|(writer, to)| scope.spawn(|| writer.run(*to, done))).collect();
-            let acted = self.act(end);
+            let acted = self.run_steps(end);
             done.store(true, Ordering::Relaxed);
             acted.map(|()| {
                 running.into_iter().map(|thread| thread.join().expect("a writer")).collect()
@@ -308,7 +308,7 @@ impl Run<'_> {
     }
 
     /// Executes the steps on schedule, starting now, then waits until `end`.
-    fn act(&mut self, end: Dur) -> Result<(), String> {
+    fn run_steps(&mut self, end: Dur) -> Result<(), String> {
         let formed = Instant::now();
         let moment = |at: Dur| formed + Duration::from_micros(at.0);
         let mut steps: Vec<_> = self.plan.steps.iter().filter(|s| !is_talk(&s.action)).collect();
@@ -316,13 +316,13 @@ impl Run<'_> {
         for step in steps {
             sleep_until(moment(step.at), self.stop)?;
             let clock = clock();
-            self.action(&step.action).map_err(|e| format!("at {}: {e}", step.at))?;
+            self.perform(&step.action).map_err(|e| format!("at {}: {e}", step.at))?;
             self.actions.push(TimedAction { clock, action: step.action.clone() });
         }
         sleep_until(moment(end), self.stop)
     }
 
-    fn number(&self, name: &str) -> Result<usize, String> {
+    fn node_index(&self, name: &str) -> Result<usize, String> {
         self.plan
             .nodes
             .iter()
@@ -330,23 +330,25 @@ impl Run<'_> {
             .ok_or_else(|| tr!("there is no node {name}", "没有节点 {name}"))
     }
 
-    fn action(&mut self, action: &Action) -> Result<(), String> {
+    fn perform(&mut self, action: &Action) -> Result<(), String> {
         match action {
-            Action::Kill { node } => self.servers.kill(self.number(node)?),
-            Action::Start { node, wipe } => self.servers.start(self.number(node)?, *wipe)?,
+            Action::Kill { node } => self.servers.kill(self.node_index(node)?),
+            Action::Start { node, wipe } => self.servers.start(self.node_index(node)?, *wipe)?,
             Action::Restart { node, wipe } => {
-                let i = self.number(node)?;
+                let i = self.node_index(node)?;
                 self.servers.kill(i);
                 self.servers.start(i, *wipe)?;
             }
-            Action::Terminate { node } => self.servers.signal(self.number(node)?, Signal::TERM)?,
-            Action::Pause { node } => self.servers.signal(self.number(node)?, Signal::STOP)?,
-            Action::Resume { node } => self.servers.signal(self.number(node)?, Signal::CONT)?,
+            Action::Terminate { node } => {
+                self.servers.signal(self.node_index(node)?, Signal::TERM)?
+            }
+            Action::Pause { node } => self.servers.signal(self.node_index(node)?, Signal::STOP)?,
+            Action::Resume { node } => self.servers.signal(self.node_index(node)?, Signal::CONT)?,
             Action::Command { node, words } => {
                 let words = self.with_ids(words)?;
                 let words: Vec<&str> = words.iter().map(String::as_str).collect();
                 // Error replies are ignored, as in the simulator.
-                self.servers.ask(self.number(node)?, &words)?;
+                self.servers.ask(self.node_index(node)?, &words)?;
             }
             Action::RedisCli { words, .. } => {
                 let words = self.with_ids(words)?;

@@ -86,7 +86,7 @@ impl Recorder {
     // ---- time -----------------------------------------------------------------------------------
 
     /// Advances the simulation by `d`, sending the writes that fall due along the way.
-    fn pass(&mut self, d: Dur) {
+    fn advance(&mut self, d: Dur) {
         let end = self.w.now() + d;
         while let Some(w) = self.writer.as_mut().filter(|w| w.next() <= end) {
             let at = w.next();
@@ -99,18 +99,18 @@ impl Recorder {
         self.w.run_until(end);
     }
     /// Advances the simulation by a random number of microseconds from this range.
-    fn takes(&mut self, us: Range<u32>) {
+    fn spend(&mut self, us: Range<u32>) {
         let us = us.start + self.rng.below(us.end - us.start);
-        self.pass(Dur::us(u64::from(us)));
+        self.advance(Dur::us(u64::from(us)));
     }
 
     /// Sleeps for `seconds` seconds, plus the 60 to 360 us by which a real script oversleeps.
     fn sleep(&mut self, seconds: f64) {
         let late = 60 + u64::from(self.rng.below(300));
-        self.pass(Dur::us((seconds.max(0.0) * 1e6) as u64 + late));
+        self.advance(Dur::us((seconds.max(0.0) * 1e6) as u64 + late));
     }
     /// Checks the condition every `step` seconds until it holds. Returns `None` after [`LIMIT`].
-    fn until(&mut self, step: f64, mut holds: impl FnMut(&mut Self) -> bool) -> Option<()> {
+    fn poll_until(&mut self, step: f64, mut holds: impl FnMut(&mut Self) -> bool) -> Option<()> {
         let end = self.since() + LIMIT * 1000.0;
         while self.since() < end {
             if holds(self) {
@@ -124,9 +124,9 @@ impl Recorder {
     /// connection.
     fn ask(&mut self, host: HostId, words: &[&str], fresh: bool) -> Option<Value> {
         let us = if fresh { 300 + self.rng.below(400) } else { 60 + self.rng.below(120) };
-        self.pass(Dur::us(u64::from(us / 2)));
+        self.advance(Dur::us(u64::from(us / 2)));
         let answer = self.w.ask(host, words);
-        self.pass(Dur::us(u64::from(us / 2)));
+        self.advance(Dur::us(u64::from(us / 2)));
         answer
     }
     /// Changes the firewall with `nft`, as the recorder does. The change takes effect after 2 to 8
@@ -137,9 +137,9 @@ impl Recorder {
             Action::Heal { .. } => 9000 + self.rng.below(6000),
             _ => 500 + self.rng.below(1000),
         };
-        self.takes(2000..8000);
+        self.spend(2000..8000);
         self.w.act(&action);
-        self.pass(Dur::us(u64::from(ends)));
+        self.advance(Dur::us(u64::from(ends)));
     }
     // ---- commands -------------------------------------------------------------------------------
 
@@ -148,7 +148,7 @@ impl Recorder {
         self.wait_ping(host)
     }
     fn wait_ping(&mut self, host: HostId) -> Option<()> {
-        self.until(0.02, |r| r.ask(host, &["PING"], true) == Some(Value::status("PONG")))
+        self.poll_until(0.02, |r| r.ask(host, &["PING"], true) == Some(Value::status("PONG")))
     }
     fn is_connected(&mut self, host: HostId, fresh: bool) -> bool {
         let role = self.ask(host, &["ROLE"], fresh);
@@ -157,7 +157,7 @@ impl Recorder {
     /// Polls the first replica until it is connected to its master. Returns the time since `t0` in
     /// ms, or `None` after [`LIMIT`].
     fn wait_connected(&mut self, fresh: bool, every: f64) -> Option<f64> {
-        self.until(every, |r| r.is_connected(R1, fresh))?;
+        self.poll_until(every, |r| r.is_connected(R1, fresh))?;
         Some(self.since())
     }
     /// Returns the fields of INFO replication.
@@ -172,13 +172,13 @@ impl Recorder {
     }
     /// Starts the writer, a thread that connects and writes at a fixed rate. Its first write is
     /// sent 0.5 to 1.1 ms later, as measured with the recorder's code.
-    fn writer(&mut self, rate: u64) {
+    fn start_writer(&mut self, rate: u64) {
         if let Some(interval) = (CLOCK_STEPS + rate / 2).checked_div(rate) {
             let connects = 500 + self.rng.below(600);
             let first = self.w.now() + Dur::us(u64::from(connects));
             self.writer = Some(Writer { first, interval, written: 0 });
             // Account for the time that the script takes to start the thread.
-            self.takes(250..550);
+            self.spend(250..550);
         }
     }
 
@@ -225,12 +225,12 @@ impl Recorder {
         for host in 0..=replicas {
             self.exec(HostId(host));
             // Real processes took 6.4 ms to start, averaged over 12 starts.
-            self.takes(2000..11_000);
+            self.spend(2000..11_000);
         }
         for host in 0..=replicas {
             self.wait_ping(HostId(host))?;
         }
-        self.until(0.05, |r| {
+        self.poll_until(0.05, |r| {
             let info = r.info(M1, true);
             let online =
                 info.iter().filter(|(k, v)| k.starts_with("slave") && v.contains("state=online"));
@@ -246,11 +246,11 @@ impl Recorder {
             "rate1000" => 1000,
             _ => 0,
         };
-        self.writer(rate);
+        self.start_writer(rate);
         self.sleep(2.0);
         self.t0 = self.now();
         // The script first opens three connections.
-        self.takes(500..1400);
+        self.spend(500..1400);
         // Columns: time, master offset, acknowledged offset, lag, replica offset.
         let mut rows: Vec<[f64; 5]> = Vec::new();
         let mut next = self.since();
@@ -295,7 +295,7 @@ impl Recorder {
         let settle = self.uniform(1.0, 11.0);
         self.sleep(settle);
         let cut = Cut::of(&self.variant);
-        self.writer(cut.rate);
+        self.start_writer(cut.rate);
         self.sleep(2.0);
         self.t0 = self.now();
         let m1 = vec!["m1".to_string()];
@@ -433,7 +433,8 @@ fn plan(scenario: &str, variant: &str, base: &Plan) -> Plan {
         if i > 0 && scenario != "R1full" {
             conf.replicaof = Some(ReplicaOf { host: "127.0.2.1".into(), port: PORT });
         }
-        let disk = if scenario == "R1full" && i == 0 { blobs(variant) } else { Disk::default() };
+        let disk =
+            if scenario == "R1full" && i == 0 { initial_disk(variant) } else { Disk::default() };
         let name = if i == 0 { "m1".to_string() } else { format!("r{i}") };
         NodeSpec { ip: Ipv4Addr::new(127, 0, 2, 1 + i as u8), disk, ..NodeSpec::new(name, conf) }
     };
@@ -442,7 +443,7 @@ fn plan(scenario: &str, variant: &str, base: &Plan) -> Plan {
 
 /// Returns a disk holding the recorder's initial dataset of 1000-byte values. The suffix of the
 /// variant name gives the total size in MB.
-fn blobs(variant: &str) -> Disk {
+fn initial_disk(variant: &str) -> Disk {
     let mb: u64 = variant.rsplit_once('_').and_then(|(_, n)| n.parse().ok()).unwrap_or(1);
     let value = crate::base::Bytes::from(vec![b'x'; 1000]);
     let mut data = Databases::default();

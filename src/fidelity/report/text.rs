@@ -110,8 +110,8 @@ fn list_headlines(comparison: &Comparison, report: &mut Report) {
             _ => String::new(),
         };
         let why = if comparison.passes { None } else { row.notes.first().cloned() };
-        let simulated = middle(row, &row.simulated);
-        let real = middle(row, &row.recorded);
+        let simulated = median_or_share(row, &row.simulated);
+        let real = median_or_share(row, &row.recorded);
         table.row([name, simulated, real, difference, why.unwrap_or_default()]);
     }
     report.blank();
@@ -212,7 +212,7 @@ fn values(rows: &[&Row]) -> Table {
                 _ => String::new(),
             };
             let n = side.n.to_string();
-            table.row([name, who, n, end(side.p10), middle(row, side), end(side.p90)]);
+            table.row([name, who, n, end(side.p10), median_or_share(row, side), end(side.p90)]);
         }
     }
     table
@@ -249,7 +249,7 @@ fn tests(rows: &[&Row], level: f64) -> Table {
 }
 
 /// Returns the median of one side, or its share of trials.
-fn middle(row: &Row, side: &Side) -> String {
+fn median_or_share(row: &Row, side: &Side) -> String {
     match side.median {
         _ if row.kind == Kind::Share => percent(side.n as u64, side.trials as u64),
         Some(median) => quantity(median, row.unit),

@@ -28,11 +28,13 @@ pub fn machines_own(recording: &Recording) -> Exceptions {
             recording.trials.iter().filter(|t| t.variant == variant).collect();
         let nobody_promoted = || trials.iter().all(|t| value(t, "switch_first").is_none());
         let (why, gaps) = match (recording.scenario.as_str(), variant) {
-            ("T4", _) => (manual(&trials), &GAPS[..]),
-            ("T6", _) => (never_stopped(&trials, CUT_OFF[0]), &CUT_OFF[..]),
-            ("T10", _) if nobody_promoted() => (never_stopped(&trials, GAPS[0]), &GAPS[..]),
+            ("T4", _) => (explain_manual_gaps(&trials), &GAPS[..]),
+            ("T6", _) => (explain_unblocked_gaps(&trials, CUT_OFF[0]), &CUT_OFF[..]),
+            ("T10", _) if nobody_promoted() => {
+                (explain_unblocked_gaps(&trials, GAPS[0]), &GAPS[..])
+            }
             ("T2", "nomajority") | ("T5", _) | ("T7", "allprio0") => {
-                (before_the_fault(&trials), &GAPS[..])
+                (explain_early_gaps(&trials), &GAPS[..])
             }
             _ => continue,
         };
@@ -51,7 +53,7 @@ const MIN_SAMPLES: usize = 5;
 /// has too few votes.
 ///
 /// redis: sentinel.c sentinelVoteLeader @7.0.15
-pub fn saves(recording: &Recording) -> Option<Quantiles> {
+pub fn save_times(recording: &Recording) -> Option<Quantiles> {
     type PerSentinel = BTreeMap<String, f64>;
     let mut ms = Vec::new();
     for trial in &recording.trials {
@@ -69,7 +71,7 @@ pub fn saves(recording: &Recording) -> Option<Quantiles> {
 
 /// Returns the distribution of the time from the start of a server to its log line
 /// `Server initialized`. `None` if the recording has too few restarts.
-pub fn starts(recording: &Recording) -> Option<Quantiles> {
+pub fn startup_times(recording: &Recording) -> Option<Quantiles> {
     let mut ms = Vec::new();
     for trial in &recording.trials {
         let marks = trial
@@ -114,7 +116,7 @@ fn gaps<'a>(trials: &'a [&'a Trial]) -> impl Iterator<Item = f64> + 'a {
 /// Explains the gaps in a manual failover. The old master accepts writes until it becomes a
 /// replica, and then its clients only have to reconnect. So only the recording machine can have
 /// caused long gaps.
-fn manual(trials: &[&Trial]) -> String {
+fn explain_manual_gaps(trials: &[&Trial]) -> String {
     let most = gaps(trials).fold(0.0, f64::max);
     let both = |t: &&&Trial| GAPS.iter().all(|m| value(t, m).is_some_and(|gap| gap > STALL));
     tr!(
@@ -131,7 +133,7 @@ fn manual(trials: &[&Trial]) -> String {
 /// Explains the write gaps of a client that is never blocked, either because it is isolated along
 /// with the old master or because no failover occurs. Such gaps can only be caused by the recording
 /// machine.
-fn never_stopped(trials: &[&Trial], metric: &str) -> String {
+fn explain_unblocked_gaps(trials: &[&Trial], metric: &str) -> String {
     let gaps = trials.iter().filter_map(|t| value(t, metric));
     let least = gaps.fold(f64::INFINITY, f64::min);
     tr!(
@@ -144,7 +146,7 @@ fn never_stopped(trials: &[&Trial], metric: &str) -> String {
 
 /// Explains the gaps in trials without a failover. No write is acknowledged after the fault, so all
 /// gaps come before it, and only the recording machine can have caused them.
-fn before_the_fault(trials: &[&Trial]) -> String {
+fn explain_early_gaps(trials: &[&Trial]) -> String {
     let least = gaps(trials).fold(f64::INFINITY, f64::min);
     let most = gaps(trials).fold(0.0, f64::max);
     tr!(

@@ -31,7 +31,7 @@ pub struct Recorder<'a> {
     sentinels: Vec<HostId>,
     writers: Vec<HostId>,
     /// Index of the first event after the fault.
-    seen: usize,
+    first_event: usize,
 }
 
 script!(Recorder<'_>);
@@ -54,7 +54,7 @@ impl<'a> Recorder<'a> {
             sentinels: (n..n + knobs.sentinels).map(HostId).collect(),
             writers: Vec::new(),
             knobs,
-            seen: 0,
+            first_event: 0,
         }
     }
 
@@ -68,7 +68,7 @@ impl<'a> Recorder<'a> {
             "T4" => self.manual(),
             "T5" => self.two_sentinels(),
             "T6" => self.partition(),
-            "T7" => self.choice(),
+            "T7" => self.replica_selection(),
             "T8" => self.replica_dies(),
             "T9" => self.fast_restart(),
             _ => self.tilt(),
@@ -86,7 +86,7 @@ impl<'a> Recorder<'a> {
     /// Advances the world by the time taken by `count` commands, each on a new connection. The
     /// distribution was measured with 900 commands to idle sentinels, then scaled up by 50% because
     /// the writers run as threads in the same Python interpreter.
-    fn questions(&mut self, count: usize) {
+    fn spend_on_commands(&mut self, count: usize) {
         for _ in 0..count {
             self.w.run_for(Quantiles::new(200, 450, 900, 2700, 10_000).draw(&mut self.rng));
         }
@@ -116,7 +116,7 @@ impl<'a> Recorder<'a> {
 
     /// Polls a condition every `step` seconds. Returns `None` if it doesn't hold within `limit`
     /// seconds.
-    fn until(
+    fn poll_until(
         &mut self,
         limit: f64,
         step: f64,
@@ -124,7 +124,7 @@ impl<'a> Recorder<'a> {
     ) -> Option<()> {
         let end = self.now() + limit * 1000.0;
         while self.now() < end {
-            self.questions(1);
+            self.spend_on_commands(1);
             if ready(self) {
                 return Some(());
             }
@@ -142,9 +142,9 @@ impl<'a> Recorder<'a> {
             self.exec(h);
             self.sleep(0.002);
         }
-        self.until(20.0, 0.05, |r| {
+        self.poll_until(20.0, 0.05, |r| {
             r.w.server(r.master).is_some_and(|m| m.online_replicas() == r.replicas.len())
-                && r.replicas.iter().all(|&h| r.in_sync(h))
+                && r.replicas.iter().all(|&h| r.is_in_sync(h))
         })?;
         // Write some keys, so that the sentinels see a non-zero replication offset.
         for i in 0..10 {
@@ -156,14 +156,14 @@ impl<'a> Recorder<'a> {
             let wait = self.uniform(0.0, 0.3);
             self.sleep(wait);
         }
-        self.until(40.0, 0.1, |r| r.sentinels.iter().all(|&s| r.knows_all(s)))?;
+        self.poll_until(40.0, 0.1, |r| r.sentinels.iter().all(|&s| r.knows_all(s)))?;
         let (lo, hi) = self.knobs.settle;
         let settle = self.uniform(lo, hi);
         self.sleep(settle);
         Some(())
     }
 
-    fn in_sync(&self, h: HostId) -> bool {
+    fn is_in_sync(&self, h: HostId) -> bool {
         self.w.server(h).is_some_and(|s| s.repl.is_replica() && s.repl.is_connected())
     }
 
@@ -201,10 +201,10 @@ impl<'a> Recorder<'a> {
         let h = self.w.add_client(name, ip, Program::SentinelClient(Box::new(c)));
         self.writers.push(h);
     }
-    fn resolver(&mut self) {
+    fn add_resolving_client(&mut self) {
         self.client("w", Preset::Resolve, 1, Ipv4Addr::LOCALHOST);
     }
-    fn sticky(&mut self, name: &str, window: usize) {
+    fn add_sticky_client(&mut self, name: &str, window: usize) {
         self.client(name, Preset::Sticky, window, Ipv4Addr::LOCALHOST);
     }
 
@@ -212,15 +212,15 @@ impl<'a> Recorder<'a> {
 
     /// Advances time to account for the two commands that the recorder sends to each sentinel, then
     /// records the time of the fault. Call this immediately before injecting the fault.
-    fn inject(&mut self) {
-        self.questions(2 * self.sentinels.len());
+    fn mark_fault_time(&mut self) {
+        self.spend_on_commands(2 * self.sentinels.len());
         self.t0 = self.now();
-        self.seen = self.w.trace.events.len();
+        self.first_event = self.w.trace.events.len();
     }
 
     /// Returns the sentinel events since the fault.
     fn sentinel_events(&self) -> impl Iterator<Item = (HostId, &SentinelEvent)> {
-        self.w.trace.events[self.seen..].iter().filter_map(|e| match &e.fact {
+        self.w.trace.events[self.first_event..].iter().filter_map(|e| match &e.fact {
             Fact::Sentinel(event) => Some((e.host, &**event)),
             _ => None,
         })
@@ -283,7 +283,7 @@ impl<'a> Recorder<'a> {
 
     /// Polls ROLE until the node is a connected replica, for at most `limit` seconds.
     fn wait_synced(&mut self, h: HostId, limit: f64) {
-        self.until(limit, 0.05, |r| r.in_sync(h));
+        self.poll_until(limit, 0.05, |r| r.is_in_sync(h));
     }
 
     fn failover_happened(&self) -> f64 {
@@ -345,9 +345,9 @@ impl<'a> Recorder<'a> {
 
     /// T1: kills the master. In the `return` variant, the master is restarted after the failover.
     fn kill_master(&mut self) {
-        self.resolver();
+        self.add_resolving_client();
         self.sleep(1.0);
-        self.inject();
+        self.mark_fault_time();
         self.kill(self.master);
         self.wait_switch(self.knobs.down_after as f64 / 1000.0 + 60.0);
         self.sleep(1.0);
@@ -364,13 +364,13 @@ impl<'a> Recorder<'a> {
     /// T2: kills the master of a deployment with five sentinels. In the variant `nomajority`, three
     /// of them are killed first.
     fn five_sentinels(&mut self) {
-        self.resolver();
+        self.add_resolving_client();
         let dead = self.random_sentinels(if self.variant == "nomajority" { 3 } else { 0 });
         for &sentinel in &dead {
             self.kill(sentinel);
         }
         self.sleep(if dead.is_empty() { 1.0 } else { 3.0 });
-        self.inject();
+        self.mark_fault_time();
         self.kill(self.master);
         if !dead.is_empty() {
             self.expect_no_failover(48.0);
@@ -388,11 +388,11 @@ impl<'a> Recorder<'a> {
             "stop15" => 15.0,
             _ => 6.0,
         };
-        self.resolver();
-        self.sticky("sticky", 1);
-        self.sticky("stickypipe", 10_000);
+        self.add_resolving_client();
+        self.add_sticky_client("sticky", 1);
+        self.add_sticky_client("stickypipe", 10_000);
         self.sleep(1.0);
-        self.inject();
+        self.mark_fault_time();
         let node = self.name(self.master);
         self.act(Action::Pause { node: node.clone() });
         self.sleep(time - self.since() / 1000.0);
@@ -407,12 +407,12 @@ impl<'a> Recorder<'a> {
 
     /// Manual failover (recording T4): sends SENTINEL FAILOVER to a random sentinel.
     fn manual(&mut self) {
-        self.resolver();
-        self.sticky("sticky", 1);
+        self.add_resolving_client();
+        self.add_sticky_client("sticky", 1);
         self.sleep(1.0);
         let sentinel = self.random_sentinels(1)[0];
-        self.questions(1);
-        self.inject();
+        self.spend_on_commands(1);
+        self.mark_fault_time();
         // Account for the time that the command takes to reach the sentinel.
         self.w.run_for(Dur::us(100 + u64::from(self.rng.below(150))));
         self.w.ask(sentinel, &["SENTINEL", "FAILOVER", GROUP]);
@@ -428,10 +428,10 @@ impl<'a> Recorder<'a> {
 
     /// T5: kills the master and one of two sentinels.
     fn two_sentinels(&mut self) {
-        self.resolver();
+        self.add_resolving_client();
         self.sleep(1.0);
         let sentinel = self.random_sentinels(1)[0];
-        self.inject();
+        self.mark_fault_time();
         self.kill(self.master);
         self.kill(sentinel);
         self.expect_no_failover(48.0);
@@ -443,7 +443,7 @@ impl<'a> Recorder<'a> {
         self.client("minority", Preset::Sticky, 1, Ipv4Addr::new(127, 0, 2, 101));
         self.sleep(1.0);
         let minority = self.writers[1];
-        self.inject();
+        self.mark_fault_time();
         let rest = [&self.replicas[..], &self.sentinels, &self.writers[..1]].concat();
         self.cut_between(&[self.master, minority], &rest);
         self.sleep(15.0 - self.since() / 1000.0);
@@ -466,9 +466,9 @@ impl<'a> Recorder<'a> {
     }
 
     /// T7: kills the master, to find out which replica is promoted.
-    fn choice(&mut self) {
+    fn replica_selection(&mut self) {
         if self.variant != "tie" {
-            self.resolver();
+            self.add_resolving_client();
         }
         self.sleep(1.0);
         let run_id = |r: &Recorder<'_>, h: HostId| r.w.server(h).map(|s| s.run_id);
@@ -483,8 +483,8 @@ impl<'a> Recorder<'a> {
             // Wait until every sentinel has sent INFO again, which it does every 10 s.
             self.sleep(11.5);
         }
-        self.questions(self.replicas.len());
-        self.inject();
+        self.spend_on_commands(self.replicas.len());
+        self.mark_fault_time();
         self.kill(self.master);
         if self.variant == "allprio0" {
             self.expect_no_failover(30.0);
@@ -504,10 +504,10 @@ impl<'a> Recorder<'a> {
 
     /// T8: kills the selected replica during the failover.
     fn replica_dies(&mut self) {
-        self.resolver();
+        self.add_resolving_client();
         self.sleep(1.0);
         let kind = if self.variant == "at_selected" { Kind::Selected } else { Kind::WaitPromotion };
-        self.inject();
+        self.mark_fault_time();
         self.kill(self.master);
         if let Some((_, event)) = self.wait_event(kind, 40.0) {
             let at = event.about.map(|about| Addr::from(about.at));
@@ -523,10 +523,10 @@ impl<'a> Recorder<'a> {
 
     /// T9: restarts the master 300 ms after it stopped.
     fn fast_restart(&mut self) {
-        self.resolver();
+        self.add_resolving_client();
         self.sleep(2.0);
-        self.questions(self.replicas.len() + 1);
-        self.inject();
+        self.spend_on_commands(self.replicas.len() + 1);
+        self.mark_fault_time();
         if self.variant == "rdb_shutdown" {
             self.w.ask(self.master, &["SHUTDOWN", "SAVE"]);
             let end = self.now() + 5000.0;
@@ -540,16 +540,16 @@ impl<'a> Recorder<'a> {
         self.sleep(0.3);
         self.mark("restart");
         self.exec(self.master);
-        self.until(10.0, 0.02, |r| r.w.server(r.master).is_some_and(|s| !s.loading));
+        self.poll_until(10.0, 0.02, |r| r.w.server(r.master).is_some_and(|s| !s.loading));
         let answers = round1(self.since());
         let mut left = self.replicas.clone();
         let end = self.now() + 20_000.0;
         while !left.is_empty() && self.now() < end {
             for r in self.replicas.clone() {
-                self.questions(1);
+                self.spend_on_commands(1);
                 let offset = self.w.server(r).map_or(0, |s| s.repl.announced_offset());
                 if left.contains(&r)
-                    && self.in_sync(r)
+                    && self.is_in_sync(r)
                     && offset > 0
                     && answers < self.since() - 300.0
                 {
@@ -572,10 +572,10 @@ impl<'a> Recorder<'a> {
 
     /// T10: pauses one or two sentinels for 5 s. In some variants, the master is killed afterwards.
     fn tilt(&mut self) {
-        self.resolver();
+        self.add_resolving_client();
         self.sleep(1.0);
         let stopped = self.random_sentinels(if self.variant == "two_kill" { 2 } else { 1 });
-        self.inject();
+        self.mark_fault_time();
         for &sentinel in &stopped {
             self.act(Action::Pause { node: self.name(sentinel) });
         }

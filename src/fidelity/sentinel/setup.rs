@@ -127,8 +127,8 @@ impl Setup {
         // Server start-up time and the time a sentinel takes to save its state both depend on the
         // recording machine.
         let mut base = (*self.base).clone();
-        base.host.boot = machine::starts(recording).unwrap_or(base.host.boot);
-        base.host.rewrite = machine::saves(recording).unwrap_or(base.host.rewrite);
+        base.host.boot = machine::startup_times(recording).unwrap_or(base.host.boot);
+        base.host.rewrite = machine::save_times(recording).unwrap_or(base.host.rewrite);
         self.base = Arc::new(base);
     }
 

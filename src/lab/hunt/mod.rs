@@ -31,7 +31,7 @@ use swarm::Fault;
 pub struct Hunt {
     base: Scenario,
     faults: Vec<&'static Fault>,
-    aim: Option<Arc<OrderGoal>>,
+    order_goal: Option<Arc<OrderGoal>>,
 }
 
 /// The goal of a search over message [`orders`].
@@ -77,13 +77,13 @@ impl Hunt {
     /// # Errors
     /// If a named fault is unknown or doesn't apply to the deployment, or if no fault applies.
     pub fn new(base: &Scenario, names: &[String]) -> Result<Hunt, String> {
-        let faults = swarm::fitting(&base.plan, names)?;
+        let faults = swarm::select_faults(&base.plan, names)?;
         let mut base = base.clone();
         base.script.expectations.clear();
         base.script.breaks.clear();
         base.questions.clear();
         base.oracle = None;
-        Ok(Hunt { base, faults, aim: None })
+        Ok(Hunt { base, faults, order_goal: None })
     }
 
     /// Enables the search over message [`orders`]: for each seed, orders are tried until one
@@ -107,7 +107,8 @@ impl Hunt {
         if !with_faults {
             self.faults.clear();
         }
-        self.aim = Some(Arc::new(OrderGoal { targets: targets.to_vec(), known: known.clone() }));
+        self.order_goal =
+            Some(Arc::new(OrderGoal { targets: targets.to_vec(), known: known.clone() }));
         Ok(())
     }
 
@@ -119,7 +120,7 @@ impl Hunt {
     /// Returns the scenario with this seed's random faults added, followed by steps that heal them
     /// and time to recover.
     pub fn scenario(&self, seed: u64) -> Scenario {
-        match self.aim {
+        match self.order_goal {
             Some(_) => self.search(seed).0,
             None => self.with_faults(seed),
         }
@@ -138,7 +139,7 @@ impl Hunt {
         if !self.faults.is_empty() {
             let drawn = swarm::draw(plan, &self.faults, seed, end, WINDOW);
             end += WINDOW;
-            let mended = swarm::mend(plan, &drawn, end);
+            let mended = swarm::healing_steps(plan, &drawn, end);
             end = mended.last().map_or(end, |step| step.at);
             plan.steps.extend(drawn);
             plan.steps.extend(mended);
@@ -158,7 +159,7 @@ impl Hunt {
         let is_hit = |aim: &OrderGoal, v: &Verdict| {
             !aim.known.has(v) && smallest(std::slice::from_ref(v), &aim.targets).is_some()
         };
-        if let Some(aim) = &self.aim
+        if let Some(aim) = &self.order_goal
             && !is_hit(aim, &plain)
         {
             for order in orders::orders(&scenario, &world) {
@@ -229,7 +230,7 @@ pub fn run(scenario: &Scenario) -> Outcome {
 }
 
 /// Calls `run`, returning `None` if the simulator panics.
-fn guarded<T>(run: impl FnOnce() -> T) -> Option<T> {
+fn catch_panic<T>(run: impl FnOnce() -> T) -> Option<T> {
     catch_unwind(AssertUnwindSafe(run)).ok()
 }
 

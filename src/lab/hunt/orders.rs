@@ -37,13 +37,13 @@ pub(super) fn orders<'a>(
     scenario: &'a Scenario,
     finished: &World,
 ) -> impl Iterator<Item = Scenario> + use<'a> {
-    news(scenario, finished).into_iter().flat_map(move |news| {
+    announcements(scenario, finished).into_iter().flat_map(move |news| {
         let count = (1..=news.listeners.len()).product();
-        (0..count).map(move |k| news.in_order(scenario, permutation(&news.listeners, k)))
+        (0..count).map(move |k| news.scenario_for_order(scenario, permutation(&news.listeners, k)))
     })
 }
 
-fn news(scenario: &Scenario, finished: &World) -> Vec<Announcement> {
+fn announcements(scenario: &Scenario, finished: &World) -> Vec<Announcement> {
     let Some(formed) = finished.formed_at else { return Vec::new() };
     let events = &finished.trace.events;
     let mut all = Vec::new();
@@ -115,7 +115,7 @@ fn permutation(items: &[String], mut number: usize) -> Vec<String> {
 impl Announcement {
     /// Returns a scenario in which the first node in `order` learns of the event immediately, and
     /// the others follow one at a time.
-    fn in_order(&self, scenario: &Scenario, order: Vec<String>) -> Scenario {
+    fn scenario_for_order(&self, scenario: &Scenario, order: Vec<String>) -> Scenario {
         let after = |by| Trigger { event: self.event.clone(), by }.to_action();
         let mut hold = vec![after(Dur::ZERO)];
         let mut release = Vec::new();

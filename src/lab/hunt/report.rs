@@ -4,7 +4,7 @@
 use std::fmt::Write as _;
 use std::{collections::BTreeSet, path::Path, sync::Arc};
 
-use super::{guarded, run, signatures};
+use super::{catch_panic, run, signatures};
 use crate::base::{Dur, SimTime};
 use crate::check::{
     Expect, Invariant, Judgement, Outcome, Role, ledger, ledger::longest_gaps, role_of,
@@ -52,7 +52,7 @@ impl Cost {
     /// Returns the minimum cost at which another run counts as reproducing the defect. If the
     /// scenario has expectations about writes, the cost is part of the defect, and the minimum is
     /// half the cost of the scenario's own run. Otherwise, it is zero.
-    pub(crate) fn least(scenario: &Scenario, outcome: &Outcome) -> Cost {
+    pub(crate) fn minimum(scenario: &Scenario, outcome: &Outcome) -> Cost {
         if !scenario.script.expectations.iter().any(|e| matches!(e.expect, Expect::Writes(_))) {
             return Cost::default();
         }
@@ -66,7 +66,7 @@ struct Defect<'a> {
     scenario: &'a Scenario,
     invariants: &'a [&'static Invariant],
     violations: Vec<String>,
-    least: Cost,
+    min_cost: Cost,
 }
 
 impl<'a> Defect<'a> {
@@ -76,32 +76,36 @@ impl<'a> Defect<'a> {
         outcome: &Outcome,
     ) -> Defect<'a> {
         let violations = signatures(&outcome.findings, invariants);
-        Defect { scenario, invariants, violations, least: Cost::least(scenario, outcome) }
+        Defect { scenario, invariants, violations, min_cost: Cost::minimum(scenario, outcome) }
     }
 
     /// Runs the scenario with a different seed and modified rules. Returns the number of lost
     /// writes, or `None` if the defect does not occur.
-    fn lost(&self, seed: u64, change: &dyn Fn(&mut Rules)) -> Option<u64> {
+    fn lost_writes(&self, seed: u64, change: &dyn Fn(&mut Rules)) -> Option<u64> {
         let mut scenario = self.scenario.clone();
         scenario.seed = seed;
         let plan = Arc::make_mut(&mut scenario.plan);
         for n in &mut plan.nodes {
             change(Arc::make_mut(&mut n.rules));
         }
-        let outcome = guarded(|| run(&scenario))?;
+        let outcome = catch_panic(|| run(&scenario))?;
         if signatures(&outcome.findings, self.invariants) != self.violations {
             return None;
         }
         let cost = Cost::of(&outcome);
-        (cost.lost >= self.least.lost && cost.gap >= self.least.gap).then_some(cost.lost)
+        (cost.lost >= self.min_cost.lost && cost.gap >= self.min_cost.gap).then_some(cost.lost)
     }
 
     /// Runs the scenario with `runs` seeds. Returns the seeds that reproduce the defect, each with
     /// its number of lost writes.
-    fn seeds(&self, runs: u64, change: &(dyn Fn(&mut Rules) + Sync)) -> Vec<(u64, u64)> {
+    fn reproducing_seeds(
+        &self,
+        runs: u64,
+        change: &(dyn Fn(&mut Rules) + Sync),
+    ) -> Vec<(u64, u64)> {
         par_filter_map(runs as usize, |i| {
             let seed = self.scenario.seed.wrapping_add(i as u64);
-            Some((seed, self.lost(seed, change)?))
+            Some((seed, self.lost_writes(seed, change)?))
         })
     }
 
@@ -112,7 +116,7 @@ impl<'a> Defect<'a> {
         let mut hits = 0;
         for start in (0..MAX_FRESH_SEEDS).step_by(RUNS as usize) {
             let seed = |i: usize| self.scenario.seed.wrapping_add(runs + start + i as u64);
-            let shown = par_map(RUNS as usize, |i| self.lost(seed(i), &|_| ()).is_some());
+            let shown = par_map(RUNS as usize, |i| self.lost_writes(seed(i), &|_| ()).is_some());
             for (i, is_shown) in shown.into_iter().enumerate() {
                 seeds.push(seed(i));
                 hits += usize::from(is_shown);
@@ -137,13 +141,13 @@ impl<'a> Defect<'a> {
     }
 
     /// Returns the changes with which none of these seeds reproduces the defect.
-    fn preventing(&self, changes: &[Change], seeds: &[u64]) -> Vec<Change> {
+    fn preventing_changes(&self, changes: &[Change], seeds: &[u64]) -> Vec<Change> {
         par_filter_map(changes.len(), |i| {
             let (rule, value) = &changes[i];
             let set = |rules: &mut Rules| {
                 rules.set(rule.key, value).unwrap_or_else(|e| unreachable!("{e}"))
             };
-            let prevents = seeds.iter().all(|&seed| self.lost(seed, &set).is_none());
+            let prevents = seeds.iter().all(|&seed| self.lost_writes(seed, &set).is_none());
             prevents.then(|| changes[i].clone())
         })
     }
@@ -155,12 +159,12 @@ impl<'a> Defect<'a> {
         if shown.len() < MIN_HITS {
             return Cause::TooRare;
         }
-        let suspects = self.preventing(changes, shown);
+        let suspects = self.preventing_changes(changes, shown);
         if suspects.is_empty() {
             return Cause::NoRule;
         }
         let Some(fresh) = self.fresh_seeds(runs) else { return Cause::TooRare };
-        let changes = self.preventing(&suspects, &fresh);
+        let changes = self.preventing_changes(&suspects, &fresh);
         if changes.is_empty() {
             return Cause::NoRule;
         }
@@ -213,7 +217,7 @@ impl Cause {
                 own.version,
                 values.join("` or `"),
                 rule.doc,
-                source(rule.source)
+                format_sources(rule.source)
             );
         }
         out
@@ -223,14 +227,15 @@ impl Cause {
 /// Widens the gaps between steps if that makes more seeds reproduce the defect, so that real
 /// servers are more likely to reproduce it too. The returned scenario uses the seed that loses the
 /// most writes.
-pub(crate) fn steady(
+pub(crate) fn make_reproducible(
     original: &Scenario,
     invariants: &[&'static Invariant],
     runs: u64,
 ) -> Scenario {
     let outcome = run(original);
-    let seeds =
-        |scenario: &Scenario| Defect::new(scenario, invariants, &outcome).seeds(runs, &|_| ());
+    let seeds = |scenario: &Scenario| {
+        Defect::new(scenario, invariants, &outcome).reproducing_seeds(runs, &|_| ())
+    };
     let mut best = original.clone();
     let mut shown = seeds(original);
     for k in 0..original.plan.steps.len() {
@@ -265,7 +270,7 @@ pub(crate) fn markdown(
     let outcome = run(scenario);
     let defect = Defect::new(scenario, invariants, &outcome);
     let own = scenario.plan.nodes.first().map_or_else(Version::default, |n| n.rules.version);
-    let usual = defect.seeds(runs, &|_| ());
+    let usual = defect.reproducing_seeds(runs, &|_| ());
     let summary = summary(&defect, own, &outcome, &usual, runs);
     let mut out = String::new();
     let mut line = |text: String| out += &format!("{text}\n");
@@ -279,7 +284,7 @@ pub(crate) fn markdown(
         let shown = if version == own {
             usual.len()
         } else {
-            defect.seeds(runs, &|rules| *rules = rules.in_version(version)).len()
+            defect.reproducing_seeds(runs, &|rules| *rules = rules.in_version(version)).len()
         };
         line(format!("| {version} | {shown} of {runs} |"));
     }
@@ -287,7 +292,7 @@ pub(crate) fn markdown(
     line("\n## Cause\n".into());
     let shown: Vec<u64> = usual.iter().map(|&(seed, _)| seed).collect();
     line(defect.cause(&defect.possible_changes(), &shown, runs).markdown(scenario));
-    line(format!("\n## Timeline\n\n{}\n", setup(scenario)));
+    line(format!("\n## Timeline\n\n{}\n", node_table(scenario)));
     let ids = if scenario.plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
         " `<n1>` is the id of n1."
     } else {
@@ -313,21 +318,23 @@ fn summary(
     let Defect { scenario, invariants, .. } = defect;
     let seen =
         outcome.findings.iter().filter(|f| invariants.iter().any(|i| i.name == f.invariant.name));
-    let seen =
-        seen.filter_map(|f| Some(plain(violation(&f.held)?.1))).collect::<Vec<_>>().join("; ");
+    let seen = seen
+        .filter_map(|f| Some(escape_markdown(violation(&f.held)?.1)))
+        .collect::<Vec<_>>()
+        .join("; ");
     let rules: Vec<&str> = invariants.iter().map(|i| i.doc).collect();
     // A generated scenario's description just restates its invariants, whereas a hand-written one
     // has a real title and explanation.
     let story = scenario.teaches.iter().filter(|text| !rules.contains(&text.as_str()));
     let story: Vec<String> =
-        story.zip(1..).map(|(text, n)| format!("{n}. {}\n", plain(text))).collect();
+        story.zip(1..).map(|(text, n)| format!("{n}. {}\n", escape_markdown(text))).collect();
     let mut out = if story.is_empty() && !seen.is_empty() {
         format!("# {own}: {seen}\n\n")
     } else {
-        format!("# {own}: {}\n\n{}\n", plain(&scenario.title), story.concat())
+        format!("# {own}: {}\n\n{}\n", escape_markdown(&scenario.title), story.concat())
     };
     // If the scenario expects a cost, that is the defect. A violation only leads to it.
-    if !seen.is_empty() && defect.least == Cost::default() {
+    if !seen.is_empty() && defect.min_cost == Cost::default() {
         let _ = write!(out, "**Expected:** {}\n\n**Observed:** {seen}.\n\n", rules.join(" "));
     }
     let Cost { lost, gap } = Cost::of(outcome);
@@ -350,17 +357,17 @@ fn summary(
 }
 
 /// Returns a table of the nodes with their addresses and their roles before the first step.
-fn setup(scenario: &Scenario) -> String {
+fn node_table(scenario: &Scenario) -> String {
     let mut w = World::new(scenario.plan.clone(), scenario.seed, Level::Headline);
     w.run_until_formed();
     let rows = scenario.plan.nodes.iter().map(|n| {
         let role = match role_of(&w, &n.name) {
             _ if n.sentinel.is_some() => "sentinel".into(),
-            Role::ReplicaOf(master) => format!("replica of {}", plain(&master)),
+            Role::ReplicaOf(master) => format!("replica of {}", escape_markdown(&master)),
             Role::Down => "not started".into(),
             Role::Master | Role::Replica => "master".into(),
         };
-        format!("\n| {} | {} | {role} |", plain(&n.name), n.addr())
+        format!("\n| {} | {} | {role} |", escape_markdown(&n.name), n.addr())
     });
     format!(
         "| node | address | role at the start |\n| --- | --- | --- |{}",
@@ -388,7 +395,7 @@ pub(crate) fn in_words(plan: &Plan, action: &Action) -> String {
 
 /// Formats a rule's source references, writing pull requests as `owner/name#1` so that GitHub links
 /// them.
-fn source(source: &str) -> String {
+fn format_sources(source: &str) -> String {
     let (pulls, functions) = source.split_once(": ").unwrap_or(("", source));
     let mut repository = "";
     let pulls = pulls.split(", ").filter(|pull| !pull.is_empty()).map(|pull| {
@@ -484,7 +491,7 @@ fn timeline(scenario: &Scenario) -> String {
 }
 
 /// Escapes text so that Markdown renders it literally.
-pub(crate) fn plain(text: &str) -> String {
+pub(crate) fn escape_markdown(text: &str) -> String {
     let mut out = String::new();
     for c in printable(text).chars() {
         match c {
@@ -526,15 +533,15 @@ mod tests {
         let s = load("scenarios/regressions/replaced-master-returns.toml".as_ref())
             .expect("a scenario");
         let mut defect = Defect::new(&s, &s.script.breaks, &run(&s));
-        let lost = defect.lost(s.seed, &|_| ()).expect("the defect");
-        assert!(lost > 1 && defect.least.lost == lost.div_ceil(2));
-        defect.least.lost = lost + 1;
-        assert_eq!(defect.lost(s.seed, &|_| ()), None);
+        let lost = defect.lost_writes(s.seed, &|_| ()).expect("the defect");
+        assert!(lost > 1 && defect.min_cost.lost == lost.div_ceil(2));
+        defect.min_cost.lost = lost + 1;
+        assert_eq!(defect.lost_writes(s.seed, &|_| ()), None);
     }
 
     /// Returns the seeds among the first `runs` that reproduce the defect.
     fn shown(defect: &Defect, runs: u64) -> Vec<u64> {
-        defect.seeds(runs, &|_| ()).into_iter().map(|(seed, _)| seed).collect()
+        defect.reproducing_seeds(runs, &|_| ()).into_iter().map(|(seed, _)| seed).collect()
     }
 
     fn change(key: &str, value: &str) -> [Change; 1] {
@@ -547,7 +554,11 @@ mod tests {
         let defect = Defect::new(&s, &s.script.breaks, &run(&s));
         let shown = shown(&defect, RUNS);
         let changes = change("repl.download-apart", "yes");
-        assert_eq!(defect.preventing(&changes, &shown).len(), 1, "these seeds suggest the rule");
+        assert_eq!(
+            defect.preventing_changes(&changes, &shown).len(),
+            1,
+            "these seeds suggest the rule"
+        );
         assert!(matches!(defect.cause(&changes, &shown, RUNS), Cause::NoRule));
     }
 
@@ -576,13 +587,13 @@ mod tests {
         let defect = Defect::new(&s, &invariants, &run(&s));
         let without =
             |rules: &mut Rules| rules.set("election.none-for-best", "no").expect("a rule");
-        assert!(defect.lost(s.seed, &|_| ()).is_some_and(|lost| lost > 0));
-        assert_eq!(defect.lost(s.seed, &without), None);
+        assert!(defect.lost_writes(s.seed, &|_| ()).is_some_and(|lost| lost > 0));
+        assert_eq!(defect.lost_writes(s.seed, &without), None);
         assert_eq!(
-            source("valkey 1018, 2226, redis 14504 (8.6): setSlot, update"),
+            format_sources("valkey 1018, 2226, redis 14504 (8.6): setSlot, update"),
             "valkey-io/valkey#1018, valkey-io/valkey#2226, redis/redis#14504 (8.6), `setSlot`, \
              `update`"
         );
-        assert_eq!(plain("a`b`\n<c>"), "a\\`b\\` \\<c\\>");
+        assert_eq!(escape_markdown("a`b`\n<c>"), "a\\`b\\` \\<c\\>");
     }
 }

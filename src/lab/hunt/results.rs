@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Known, Tally, Verdict, guarded, run, signatures, smallest, tally, wanted};
+use super::{Known, Tally, Verdict, catch_panic, run, signatures, smallest, tally, wanted};
 use crate::check::Invariant;
 use crate::scenario::Scenario;
 
@@ -187,9 +187,10 @@ impl Found {
     }
 
     /// Returns whether a scenario violates the same invariants as this defect, in the same way.
-    pub(super) fn is_shown_by(&self, scenario: &Scenario) -> bool {
+    pub(super) fn is_reproduced_by(&self, scenario: &Scenario) -> bool {
         let checks = invariants(&self.checks);
-        let found = guarded(|| signatures(&run(scenario).findings, &checks)).unwrap_or_default();
+        let found =
+            catch_panic(|| signatures(&run(scenario).findings, &checks)).unwrap_or_default();
         found.len() == self.checks.len() && found.iter().all(|v| self.violations.contains(v))
     }
 }
@@ -208,8 +209,8 @@ mod tests {
 
     #[test]
     fn a_panic_costs_only_its_own_seed() {
-        assert_eq!(guarded(|| 1), Some(1));
-        assert_eq!(guarded(|| panic!("a defect of the simulator")), None::<u32>);
+        assert_eq!(catch_panic(|| 1), Some(1));
+        assert_eq!(catch_panic(|| panic!("a defect of the simulator")), None::<u32>);
         let mut results = Results::default();
         results.add(&Row { seed: 7, orders: 0, outcome: Outcome::Panicked });
         assert_eq!((results.seeds(), results.run, results.panicked), (1, 0, vec![7]));

@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::results::{Checked, Outcome, Results, Row, invariants};
 use super::store::Store;
-use super::{Hunt, Known, guarded, report, run, shrink::repeatable};
+use super::{Hunt, Known, catch_panic, report, run, shrink::keep_repeatable_steps};
 use crate::base::{Lang, tr};
 use crate::check::Invariant;
 use crate::lab::parallel::par_map_until;
@@ -119,7 +119,7 @@ impl Search {
     ///
     /// # Errors
     /// If the folder can't be written, is in use by another process or belongs to another search.
-    pub(crate) fn keep_in(
+    pub(crate) fn open_store(
         &mut self,
         dir: &Path,
         source: &Source,
@@ -133,7 +133,7 @@ impl Search {
     }
 
     /// Returns the number of seeds that have finished.
-    pub(crate) fn finished(&self) -> u64 {
+    pub(crate) fn finished_seeds(&self) -> u64 {
         self.results.seeds() + self.pending.len() as u64
     }
 
@@ -217,7 +217,7 @@ impl Search {
     }
 
     fn run_seed(&self, seed: u64) -> Row {
-        let Some((_, verdict, orders)) = guarded(|| self.hunt.search(seed)) else {
+        let Some((_, verdict, orders)) = catch_panic(|| self.hunt.search(seed)) else {
             return Row { seed, orders: 0, outcome: Outcome::Panicked };
         };
         let outcome = Outcome::of(&verdict, &self.options.targets, &self.options.known);
@@ -278,8 +278,8 @@ impl Search {
             Some(old) if old.is_repeatable => return Ok(ReportStatus::NotNeeded),
             _ if is_stopped() => return Ok(ReportStatus::Stopped),
             Some(old) => {
-                let scenario = repeatable(&self.hunt.scenario(seed));
-                if !old.is_shown_by(&scenario) {
+                let scenario = keep_repeatable_steps(&self.hunt.scenario(seed));
+                if !old.is_reproduced_by(&scenario) {
                     return Ok(ReportStatus::NotNeeded);
                 }
                 (old.name.clone(), scenario, invariants(&old.checks))
@@ -293,7 +293,8 @@ impl Search {
         if is_stopped() {
             return Ok(ReportStatus::Stopped);
         }
-        let small = for_saving(report::steady(&small, &broken, report::RUNS), &broken);
+        let small =
+            prepare_for_saving(report::make_reproducible(&small, &broken, report::RUNS), &broken);
         let is_repeatable = driver.write_report(&store.dir.join(&name), &small, &broken)?;
         if is_stopped() {
             return Ok(ReportStatus::Stopped);
@@ -311,7 +312,7 @@ enum ReportStatus {
 
 /// Adds the violations to the title and the description of a reduced scenario, makes it expect
 /// them, and records the version of the model.
-pub(crate) fn for_saving(mut small: Scenario, broken: &[&'static Invariant]) -> Scenario {
+pub(crate) fn prepare_for_saving(mut small: Scenario, broken: &[&'static Invariant]) -> Scenario {
     let names: Vec<&str> = broken.iter().map(|i| i.name).collect();
     let chinese = format!("{}：{}", small.title_in(Lang::Zh), names.join("、"));
     small.title = format!("{}: {}", small.title, names.join(", "));
@@ -333,6 +334,6 @@ mod tests {
     fn a_saved_run_names_the_model() {
         let text = "title = \"t\"\nend = \"1s\"\n[cluster]\nmasters = 3\nform = \"nodes.conf\"\n";
         let base = scenario::parse("t", text, Path::new("")).expect("a scenario");
-        assert_eq!(for_saving(base, &[]).model, Some(MODEL));
+        assert_eq!(prepare_for_saving(base, &[]).model, Some(MODEL));
     }
 }

@@ -15,7 +15,7 @@ use crate::scenario::Scenario;
 use crate::world::plan::{Action, Formation, Plan, Step};
 use crate::world::trigger::Trigger;
 
-use super::{guarded, run, signatures};
+use super::{catch_panic, run, signatures};
 
 /// Maximum number of runs to spend on shrinking a scenario.
 pub const MOST_RUNS: u64 = 3000;
@@ -26,7 +26,7 @@ struct Shrinker<'a> {
     best: Scenario,
     runs: u64,
     /// Called after each run. The search stops if it returns false.
-    go_on: &'a dyn Fn(&Scenario, u64) -> bool,
+    on_progress: &'a dyn Fn(&Scenario, u64) -> bool,
     stopped: bool,
 }
 
@@ -44,20 +44,20 @@ pub fn shrink(
     if wanted.len() < targets.len() {
         return (scenario.clone(), 0);
     }
-    let mut shrinker = Shrinker { wanted, best, runs: 0, go_on, stopped: false };
-    shrinker.try_one(|scenario| {
+    let mut shrinker = Shrinker { wanted, best, runs: 0, on_progress: go_on, stopped: false };
+    shrinker.try_change(|scenario| {
         let steps = scenario.plan.steps.len();
-        *scenario = repeatable(scenario);
+        *scenario = keep_repeatable_steps(scenario);
         scenario.plan.steps.len() < steps
     });
-    shrinker.without_captions();
+    shrinker.remove_captions();
     loop {
         let before = shrinker.size();
-        shrinker.fewer_steps();
-        shrinker.fewer_clients();
-        shrinker.fewer_nodes();
-        shrinker.earlier();
-        shrinker.shorter();
+        shrinker.remove_steps();
+        shrinker.remove_clients();
+        shrinker.remove_nodes();
+        shrinker.compress_times();
+        shrinker.shorten_run();
         if shrinker.stopped || shrinker.size() >= before {
             return (shrinker.best, shrinker.runs);
         }
@@ -66,7 +66,7 @@ pub fn shrink(
 
 /// Returns the scenario without injected errors and without network, clock and disk faults, because
 /// these are hard to reproduce on real servers.
-pub(crate) fn repeatable(scenario: &Scenario) -> Scenario {
+pub(crate) fn keep_repeatable_steps(scenario: &Scenario) -> Scenario {
     let mut scenario = scenario.clone();
     Arc::make_mut(&mut scenario.plan).steps.retain(|step| {
         !matches!(
@@ -92,7 +92,7 @@ impl Shrinker<'_> {
 
     /// Applies `change` to a copy of the best scenario, and keeps the copy if it still violates the
     /// invariants.
-    fn try_one(&mut self, change: impl FnOnce(&mut Scenario) -> bool) -> bool {
+    fn try_change(&mut self, change: impl FnOnce(&mut Scenario) -> bool) -> bool {
         if self.stopped || self.runs >= MOST_RUNS {
             self.stopped = true;
             return false;
@@ -102,12 +102,12 @@ impl Shrinker<'_> {
             return false;
         }
         self.runs += 1;
-        let found = guarded(|| signatures(&run(&scenario).findings, &scenario.script.breaks));
+        let found = catch_panic(|| signatures(&run(&scenario).findings, &scenario.script.breaks));
         let breaks = found.as_ref() == Some(&self.wanted);
         if breaks {
             self.best = scenario;
         }
-        self.stopped |= !(self.go_on)(&self.best, self.runs);
+        self.stopped |= !(self.on_progress)(&self.best, self.runs);
         breaks
     }
 
@@ -116,8 +116,8 @@ impl Shrinker<'_> {
     }
 
     /// Drops steps that only show a caption.
-    fn without_captions(&mut self) {
-        self.try_one(|scenario| {
+    fn remove_captions(&mut self) {
+        self.try_change(|scenario| {
             let steps = &mut Self::plan(scenario).steps;
             let before = steps.len();
             steps.retain(|step| !matches!(step.action, Action::Say { .. }));
@@ -127,7 +127,7 @@ impl Shrinker<'_> {
 
     /// Removes steps that the violation does not need, in smaller and smaller groups (the ddmin
     /// algorithm).
-    fn fewer_steps(&mut self) {
+    fn remove_steps(&mut self) {
         let mut parts = 2;
         while !self.stopped {
             let n = self.best.plan.steps.len();
@@ -137,7 +137,7 @@ impl Shrinker<'_> {
             parts = parts.min(n);
             let size = n.div_ceil(parts);
             let has_dropped = (0..n).step_by(size).any(|from| {
-                self.try_one(|scenario| {
+                self.try_change(|scenario| {
                     drop_steps(&mut Self::plan(scenario).steps, from..from + size);
                     true
                 })
@@ -154,23 +154,28 @@ impl Shrinker<'_> {
 
     /// Removes clients that the violation does not need. Keeps the first one, whose lost writes
     /// show the impact.
-    fn fewer_clients(&mut self) {
+    fn remove_clients(&mut self) {
         for k in (1..self.best.plan.clients.len()).rev() {
-            self.try_one(|scenario| {
+            self.try_change(|scenario| {
                 let name = Self::plan(scenario).clients.remove(k).name;
-                renamed(Self::plan(scenario), &|n| (n != name).then(|| n.to_string()))
+                rename_nodes(Self::plan(scenario), &|n| (n != name).then(|| n.to_string()))
             });
         }
     }
 
-    fn fewer_nodes(&mut self) {
-        while self.try_one(|scenario| drop_last(Self::plan(scenario), |n| n.sentinel.is_some())) {}
-        while self.try_one(|scenario| drop_last(Self::plan(scenario), |n| !n.start.is_by_itself()))
+    fn remove_nodes(&mut self) {
+        while self.try_change(|scenario| drop_last(Self::plan(scenario), |n| n.sentinel.is_some()))
+        {
+        }
+        while self
+            .try_change(|scenario| drop_last(Self::plan(scenario), |n| !n.start.is_by_itself()))
         {
         }
         loop {
-            let fewer_replicas = self.try_one(|scenario| smaller(Self::plan(scenario), 0, 1));
-            let fewer_masters = self.try_one(|scenario| smaller(Self::plan(scenario), 1, 0));
+            let fewer_replicas =
+                self.try_change(|scenario| reduce_topology(Self::plan(scenario), 0, 1));
+            let fewer_masters =
+                self.try_change(|scenario| reduce_topology(Self::plan(scenario), 1, 0));
             if !fewer_replicas && !fewer_masters {
                 return;
             }
@@ -179,7 +184,7 @@ impl Shrinker<'_> {
 
     /// Moves each step, along with all later ones, closer to the previous step. If the violation no
     /// longer reproduces, just rounds the step's time.
-    fn earlier(&mut self) {
+    fn compress_times(&mut self) {
         for k in 0..self.best.plan.steps.len() {
             if !self.move_earlier(k) {
                 self.round_time(k);
@@ -195,7 +200,7 @@ impl Shrinker<'_> {
         for at in after.into_iter().chain(near) {
             // Shift the later steps by the same amount.
             if (before..now).contains(&at)
-                && self.try_one(|scenario| shift(scenario, k, now.0 - at.0))
+                && self.try_change(|scenario| shift_earlier(scenario, k, now.0 - at.0))
             {
                 return true;
             }
@@ -211,20 +216,20 @@ impl Shrinker<'_> {
                 Self::plan(scenario).steps[k].at = at;
                 true
             };
-            if at != now && at <= next && self.try_one(set_time) {
+            if at != now && at <= next && self.try_change(set_time) {
                 return;
             }
         }
     }
 
-    fn shorter(&mut self) {
+    fn shorten_run(&mut self) {
         let last = self.best.plan.steps.iter().map(|step| step.at).max().unwrap_or_default();
         for tail in [5, 10, 20, 30, 45, 60] {
             let end = round_up(last, 1_000_000) + Dur::secs(tail);
             if end >= self.best.script.end {
                 return;
             }
-            let done = self.try_one(|scenario| {
+            let done = self.try_change(|scenario| {
                 scenario.script.end = end;
                 true
             });
@@ -243,7 +248,7 @@ fn round_up(time: Dur, unit_us: u64) -> Dur {
 /// dropped faults.
 fn drop_steps(steps: &mut Vec<Step>, dropped: Range<usize>) {
     let undo =
-        |i: usize| (i + 1..steps.len()).find(|&j| is_undone(&steps[i].action, &steps[j].action));
+        |i: usize| (i + 1..steps.len()).find(|&j| is_undone_by(&steps[i].action, &steps[j].action));
     let undos: Vec<Option<usize>> = (0..steps.len()).map(undo).collect();
     let stays = |i: usize| !dropped.contains(&i) && undos[i].is_none_or(|j| !dropped.contains(&j));
     let has_work = |j: usize| {
@@ -256,7 +261,7 @@ fn drop_steps(steps: &mut Vec<Step>, dropped: Range<usize>) {
 }
 
 /// Returns whether `undo` reverses `fault`.
-fn is_undone(fault: &Action, undo: &Action) -> bool {
+fn is_undone_by(fault: &Action, undo: &Action) -> bool {
     let covers =
         |all: &[String], names: &[String]| all.is_empty() || names.iter().all(|n| all.contains(n));
     match (fault, undo) {
@@ -291,7 +296,7 @@ fn is_undone(fault: &Action, undo: &Action) -> bool {
 }
 
 /// Moves step `k`, all later steps and the end of the run earlier by `by` microseconds.
-fn shift(scenario: &mut Scenario, k: usize, by: u64) -> bool {
+fn shift_earlier(scenario: &mut Scenario, k: usize, by: u64) -> bool {
     for step in &mut Arc::make_mut(&mut scenario.plan).steps[k..] {
         step.at.0 -= by;
     }
@@ -309,13 +314,13 @@ fn drop_last(plan: &mut Plan, is: impl Fn(&crate::world::plan::NodeSpec) -> bool
         return false;
     }
     let gone = plan.nodes.remove(k).name;
-    renamed(plan, &|name| (name != gone).then(|| name.to_string()))
+    rename_nodes(plan, &|name| (name != gone).then(|| name.to_string()))
 }
 
 /// Removes `masters` masters, and `replicas` replicas per master. Renumbers the remaining nodes and
 /// updates the steps, so that a step aimed at, say, the second master's first replica still targets
 /// that replica.
-fn smaller(plan: &mut Plan, masters: usize, replicas: usize) -> bool {
+fn reduce_topology(plan: &mut Plan, masters: usize, replicas: usize) -> bool {
     let deployed =
         plan.nodes.iter().filter(|n| n.sentinel.is_none() && n.start.is_by_itself()).count();
     let (old_masters, old_replicas) = match plan.formation {
@@ -344,7 +349,7 @@ fn smaller(plan: &mut Plan, masters: usize, replicas: usize) -> bool {
         _ => {}
     }
     plan.nodes.drain(new_masters * (new_replicas + 1)..deployed);
-    renamed(plan, &|name| match names.iter().position(|n| n == name) {
+    rename_nodes(plan, &|name| match names.iter().position(|n| n == name) {
         Some(k) => place(k).map(|k| names[k].clone()),
         None => Some(name.to_string()),
     })
@@ -352,9 +357,10 @@ fn smaller(plan: &mut Plan, masters: usize, replicas: usize) -> bool {
 
 /// Renames the nodes in all steps, and drops steps and clients whose node no longer exists. Always
 /// returns true, since renaming cannot fail.
-fn renamed(plan: &mut Plan, to: &dyn Fn(&str) -> Option<String>) -> bool {
+fn rename_nodes(plan: &mut Plan, to: &dyn Fn(&str) -> Option<String>) -> bool {
     let steps = std::mem::take(&mut plan.steps);
-    let renamed = |step: Step| Some(Step { at: step.at, action: action(step.action, to)? });
+    let renamed =
+        |step: Step| Some(Step { at: step.at, action: rename_in_action(step.action, to)? });
     plan.steps = steps.into_iter().filter_map(renamed).collect();
     let there: Vec<_> = plan.nodes.iter().map(|n| n.addr()).collect();
     plan.clients.retain_mut(|c| match &mut c.spec {
@@ -368,7 +374,7 @@ fn renamed(plan: &mut Plan, to: &dyn Fn(&str) -> Option<String>) -> bool {
     true
 }
 
-fn action(a: Action, to: &dyn Fn(&str) -> Option<String>) -> Option<Action> {
+fn rename_in_action(a: Action, to: &dyn Fn(&str) -> Option<String>) -> Option<Action> {
     let group = |names: Vec<String>| -> Option<Vec<String>> {
         let all: Vec<String> = names.iter().filter_map(|n| to(n)).collect();
         (names.is_empty() || !all.is_empty()).then_some(all)

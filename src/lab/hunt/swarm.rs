@@ -98,16 +98,16 @@ impl Fault {
         localized(self.doc, self.doc_zh).get(Lang::current())
     }
 
-    fn fits(&self, plan: &Plan) -> bool {
+    fn applies_to(&self, plan: &Plan) -> bool {
         let clustered = plan.nodes.iter().any(|n| n.conf.cluster_enabled);
         match self.kind {
             Kind::RestartEmpty => !clustered,
             Kind::Failover | Kind::Force | Kind::BumpEpoch => clustered,
             Kind::OneNeighbour | Kind::Reset | Kind::Forget => {
-                (1..plan.nodes.len()).contains(&masters(plan))
+                (1..plan.nodes.len()).contains(&master_count(plan))
             }
-            Kind::MoveSlot => masters(plan) >= 2,
-            Kind::MoveRange => masters(plan) >= 2 && move_command(plan).is_some(),
+            Kind::MoveSlot => master_count(plan) >= 2,
+            Kind::MoveRange => master_count(plan) >= 2 && move_command(plan).is_some(),
             Kind::SentinelFailover | Kind::SentinelReset => plan.has_sentinels(),
             Kind::Proxy => {
                 plan.has_sentinels() && plan.nodes.iter().any(|n| n.rules.replication.rdb_channel)
@@ -126,7 +126,7 @@ impl Fault {
 ///
 /// # Errors
 /// If a named fault is unknown or doesn't apply to the deployment, or if no fault applies.
-pub(super) fn fitting(plan: &Plan, names: &[String]) -> Result<Vec<&'static Fault>, String> {
+pub(super) fn select_faults(plan: &Plan, names: &[String]) -> Result<Vec<&'static Fault>, String> {
     let mut found: Vec<&'static Fault> = Vec::new();
     for name in names {
         let Some(fault) = FAULTS.iter().find(|f| f.name == name) else {
@@ -134,7 +134,7 @@ pub(super) fn fitting(plan: &Plan, names: &[String]) -> Result<Vec<&'static Faul
             let message = tr!("there is no fault `{name}`", "没有名为 `{name}` 的故障");
             return Err(with_help(message, suggestion(near)));
         };
-        if !fault.fits(plan) {
+        if !fault.applies_to(plan) {
             let message = tr!(
                 "the fault `{name}` does not suit this deployment",
                 "故障 `{name}` 不适用于这个部署"
@@ -144,7 +144,7 @@ pub(super) fn fitting(plan: &Plan, names: &[String]) -> Result<Vec<&'static Faul
         found.push(fault);
     }
     if names.is_empty() {
-        found = FAULTS.iter().filter(|f| f.fits(plan) && f.kind != Kind::Upgrade).collect();
+        found = FAULTS.iter().filter(|f| f.applies_to(plan) && f.kind != Kind::Upgrade).collect();
     }
     if plan.nodes.is_empty() || found.is_empty() {
         return Err(tr!("no fault suits this deployment", "没有适用于这个部署的故障"));
@@ -191,7 +191,7 @@ pub(super) fn draw(
     for _ in 0..=generator.rng.below(MAX_FAULTS) {
         let kind = kinds[generator.rng.below(kinds.len() as u32) as usize];
         let at = begin + Dur::ms(generator.rng.below64(span.as_ms()));
-        generator.fault(kind, at);
+        generator.inject(kind, at);
     }
     let previous =
         if kinds.contains(&Kind::Upgrade) { previous_version(generator.plan) } else { None };
@@ -221,7 +221,7 @@ pub(super) fn draw(
 /// Returns steps at time `at` that undo most faults: they restart killed nodes, resume paused ones,
 /// heal partitions, remove delays and undo CLUSTER SETSLOT. CLUSTER FORGET is undone with CLUSTER
 /// MEET after [`BLACKLIST_TIME`]. Powered-off machines stay off, and clock errors remain.
-pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
+pub(super) fn healing_steps(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
     let mut down = BTreeSet::new();
     let mut paused = BTreeSet::new();
     // Each slot for which CLUSTER SETSLOT was sent, with the node that received the command.
@@ -264,9 +264,9 @@ pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
     let hurry = slowed.then(|| Action::Slow { from: all.clone(), to: all, extra: Dur::ZERO });
     let resume = paused.into_iter().map(|node| Action::Resume { node });
     let start = down.into_iter().map(|node| Action::Start { node, wipe: false });
-    let masters = masters(plan);
+    let masters = master_count(plan);
     let back = moved.into_iter().flat_map(|(slot, node)| {
-        let owner = &plan.nodes[owner(slot, masters)].name;
+        let owner = &plan.nodes[initial_owner(slot, masters)].name;
         let line = |what: &str| format!("CLUSTER SETSLOT {slot} {what}");
         [line("STABLE"), line(&format!("NODE {{{owner}.id}}"))].map(|line| command(&node, &line))
     });
@@ -282,7 +282,7 @@ pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
 }
 
 /// Returns the initial number of masters in a cluster.
-fn masters(plan: &Plan) -> usize {
+fn master_count(plan: &Plan) -> usize {
     let n = plan.nodes.iter().filter(|n| n.start.is_by_itself()).count();
     match &plan.formation {
         Formation::RedisCli { replicas } => n / (*replicas as usize + 1),
@@ -292,7 +292,7 @@ fn masters(plan: &Plan) -> usize {
 }
 
 /// Returns the index of the node that owns a slot initially.
-fn owner(slot: u16, masters: usize) -> usize {
+fn initial_owner(slot: u16, masters: usize) -> usize {
     let owns = |i: &u32| {
         let (first, last) = master_range(*i, masters as u32);
         (first..=last).contains(&slot)
@@ -342,7 +342,7 @@ impl FaultGenerator<'_> {
     }
 
     /// Returns a random time up to `most_ms` after `at`, but not after the end of the window.
-    fn later(&mut self, at: Dur, most_ms: u32) -> Dur {
+    fn time_after(&mut self, at: Dur, most_ms: u32) -> Dur {
         let after = at + Dur::ms(1 + u64::from(self.rng.below(most_ms)));
         after.min(self.end).max(self.begin)
     }
@@ -352,33 +352,35 @@ impl FaultGenerator<'_> {
     }
 
     /// Picks a random node matching `fits` from the initial deployment.
-    fn node(&mut self, fits: impl Fn(&NodeSpec) -> bool) -> Option<String> {
+    fn pick_node(&mut self, fits: impl Fn(&NodeSpec) -> bool) -> Option<String> {
         let all: Vec<&NodeSpec> =
             self.plan.nodes.iter().filter(|n| n.start.is_by_itself() && fits(n)).collect();
         let k = self.rng.below(all.len() as u32) as usize;
         all.get(k).map(|n| n.name.clone())
     }
 
-    fn fault(&mut self, kind: Kind, at: Dur) {
+    fn inject(&mut self, kind: Kind, at: Dur) {
         let is_data = |n: &NodeSpec| n.sentinel.is_none();
         let target = match kind {
             Kind::RestartEmpty | Kind::Proxy | Kind::Failover | Kind::Force | Kind::BumpEpoch => {
-                self.node(is_data)
+                self.pick_node(is_data)
             }
-            Kind::SentinelFailover | Kind::SentinelReset => self.node(|n| n.sentinel.is_some()),
-            _ => self.node(|_| true),
+            Kind::SentinelFailover | Kind::SentinelReset => {
+                self.pick_node(|n| n.sentinel.is_some())
+            }
+            _ => self.pick_node(|_| true),
         };
         if let Some(node) = target {
-            self.strike(kind, at, node);
+            self.inject_at_node(kind, at, node);
         }
     }
 
-    fn strike(&mut self, kind: Kind, at: Dur, node: String) {
+    fn inject_at_node(&mut self, kind: Kind, at: Dur, node: String) {
         match kind {
             Kind::Kill | Kind::LostName => {
                 self.push(at, Action::Kill { node: node.clone() });
                 if !self.one_in(4) {
-                    let then = self.later(at, MAX_FAULT_MS);
+                    let then = self.time_after(at, MAX_FAULT_MS);
                     self.push(then, Action::Start { node, wipe: false });
                 }
             }
@@ -392,11 +394,11 @@ impl FaultGenerator<'_> {
             Kind::Pause => self.pause(at, node),
             Kind::Cut => self.cut(at, node),
             Kind::Slow => {
-                let (from, to) = self.alone(node);
+                let (from, to) = self.split_off(node);
                 let extra = Dur::ms(u64::from(20 + self.rng.below(1980)));
                 self.slow(at, from, to, extra, MAX_FAULT_MS);
             }
-            Kind::OneNeighbour => self.one_neighbour(at),
+            Kind::OneNeighbour => self.slow_all_but_one(at),
             Kind::Clock => {
                 let by = i64::from(100 + self.rng.below(59_900)) * 1000;
                 let by_us = if self.one_in(2) { -by } else { by };
@@ -432,20 +434,20 @@ impl FaultGenerator<'_> {
 
     fn pause(&mut self, at: Dur, node: String) {
         self.push(at, Action::Pause { node: node.clone() });
-        let then = self.later(at, MAX_FAULT_MS);
+        let then = self.time_after(at, MAX_FAULT_MS);
         self.push(then, Action::Resume { node });
     }
 
     /// Adds latency between two groups of hosts, and removes it after at most `most_ms` ms.
     fn slow(&mut self, at: Dur, from: Vec<String>, to: Vec<String>, extra: Dur, most_ms: u32) {
-        let then = self.later(at, most_ms);
+        let then = self.time_after(at, most_ms);
         self.push(at, Action::Slow { from: from.clone(), to: to.clone(), extra });
         self.push(then, Action::Slow { from, to, extra: Dur::ZERO });
     }
 
     /// Picks a random initial replica. Returns its index and its master's index.
-    fn replica(&mut self) -> (usize, usize) {
-        let masters = masters(self.plan);
+    fn pick_replica(&mut self) -> (usize, usize) {
+        let masters = master_count(self.plan);
         let replicas = self.plan.nodes.iter().filter(|n| n.start.is_by_itself()).count() - masters;
         let k = self.rng.below(replicas as u32) as usize;
         (masters + k, k % masters)
@@ -453,8 +455,8 @@ impl FaultGenerator<'_> {
 
     /// Delays packets between a replica and all hosts but one (its master or a random node). During
     /// the delay, pauses or kills a master, or sends CLUSTER FAILOVER to a replica.
-    fn one_neighbour(&mut self, at: Dur) {
-        let (node, master) = self.replica();
+    fn slow_all_but_one(&mut self, at: Dur) {
+        let (node, master) = self.pick_replica();
         let other = self.rng.below(self.plan.nodes.len() as u32) as usize;
         let neighbour = if self.one_in(2) { master } else { other };
         let node = self.plan.nodes[node].name.clone();
@@ -463,25 +465,25 @@ impl FaultGenerator<'_> {
         let others =
             all_hosts(self.plan).filter(|name| *name != node && *name != neighbour).collect();
         self.slow(at, vec![node], others, extra, 5000);
-        let then = self.later(at, 3000);
-        let (replica, other) = self.replica();
+        let then = self.time_after(at, 3000);
+        let (replica, other) = self.pick_replica();
         let failing = if self.one_in(2) { master } else { other };
         match self.rng.below(3) {
-            0 => self.strike(Kind::Pause, then, self.plan.nodes[failing].name.clone()),
-            1 => self.strike(Kind::Kill, then, self.plan.nodes[failing].name.clone()),
-            _ => self.strike(Kind::Failover, then, self.plan.nodes[replica].name.clone()),
+            0 => self.inject_at_node(Kind::Pause, then, self.plan.nodes[failing].name.clone()),
+            1 => self.inject_at_node(Kind::Kill, then, self.plan.nodes[failing].name.clone()),
+            _ => self.inject_at_node(Kind::Failover, then, self.plan.nodes[replica].name.clone()),
         }
     }
 
     /// Returns two groups: the node, and all other hosts.
-    fn alone(&self, node: String) -> (Vec<String>, Vec<String>) {
+    fn split_off(&self, node: String) -> (Vec<String>, Vec<String>) {
         let others = all_hosts(self.plan).filter(|name| *name != node).collect();
         (vec![node], others)
     }
 
     fn cut(&mut self, at: Dur, node: String) {
         let (from, to) = if self.one_in(2) {
-            self.alone(node)
+            self.split_off(node)
         } else {
             let all: Vec<String> = all_hosts(self.plan).collect();
             all.into_iter().partition(|name| *name == node || self.one_in(2))
@@ -493,7 +495,7 @@ impl FaultGenerator<'_> {
         let all: Vec<String> = all_hosts(self.plan).collect();
         self.push(at, Action::Cut { from: from.clone(), to, both });
         if !self.one_in(4) {
-            let then = self.later(at, MAX_FAULT_MS);
+            let then = self.time_after(at, MAX_FAULT_MS);
             // Keep the names in deployment order, as scenario files do.
             let from = all.iter().filter(|name| from.contains(name)).cloned().collect();
             self.push(then, Action::Heal { from, to: all });
@@ -501,7 +503,7 @@ impl FaultGenerator<'_> {
     }
 
     /// Picks a slot. Half of the time, it is one that a client writes to.
-    fn slot(&mut self) -> u16 {
+    fn pick_slot(&mut self) -> u16 {
         let any = self.rng.below(crate::slot::SLOTS.into()) as u16;
         let written = self.one_in(2);
         let k = self.rng.below(self.plan.clients.len() as u32) as usize;
@@ -523,7 +525,7 @@ impl FaultGenerator<'_> {
     /// failed over around the time of the handover.
     fn move_range(&mut self, at: Dur) {
         let plan = self.plan;
-        let masters = masters(self.plan);
+        let masters = master_count(self.plan);
         let Some(command) = move_command(plan) else { return };
         let from = self.rng.below(masters as u32) as usize;
         let to = (from + 1 + self.rng.below(masters as u32 - 1) as usize) % masters;
@@ -544,19 +546,19 @@ impl FaultGenerator<'_> {
         // other nodes learn of it.
         let is_late = self.one_in(2);
         if is_late {
-            let (target, others) = self.alone(target.clone());
+            let (target, others) = self.split_off(target.clone());
             let extra = Dur::ms(u64::from(20 + self.rng.below(1980)));
             self.slow(at, target, others, extra, MAX_FAULT_MS);
         }
-        let then = self.later(at, if is_late { 8000 } else { 100 });
+        let then = self.time_after(at, if is_late { 8000 } else { 100 });
         let failing = if self.one_in(2) { from } else { to };
         let successor = plan.nodes.get(failing + masters).filter(|n| n.start.is_by_itself());
         if let Some(replica) = successor
             && !self.one_in(3)
         {
-            self.strike(Kind::Force, then, replica.name.clone());
+            self.inject_at_node(Kind::Force, then, replica.name.clone());
         } else {
-            self.strike(Kind::Pause, then, plan.nodes[failing].name.clone());
+            self.inject_at_node(Kind::Pause, then, plan.nodes[failing].name.clone());
         }
     }
 
@@ -573,34 +575,34 @@ impl FaultGenerator<'_> {
             let line = format!("CONFIG SET bind-source-addr 127.0.0.6 replica-announce-ip {own}");
             self.command(at, &server.name, &line);
         }
-        let restart = self.later(at, 1000);
-        self.strike(Kind::Restart, restart, node.clone());
-        let then = self.later(restart, 5000);
+        let restart = self.time_after(at, 1000);
+        self.inject_at_node(Kind::Restart, restart, node.clone());
+        let then = self.time_after(restart, 5000);
         let id = 1 + self.rng.below(2 * self.plan.nodes.len() as u32);
         self.command(then, &node, &format!("CLIENT KILL ID {id}"));
     }
 
     /// Removes a replica from the cluster and adds it again.
     fn reset(&mut self, at: Dur) {
-        let (replica, master) = self.replica();
+        let (replica, master) = self.pick_replica();
         let node = &self.plan.nodes[replica];
         let master = &self.plan.nodes[master];
         let how = if self.one_in(2) { "HARD" } else { "SOFT" };
         self.command(at, &node.name, &format!("CLUSTER RESET {how}"));
-        let met = self.later(at, 2000);
+        let met = self.time_after(at, 2000);
         self.command(
             met,
             &node.name,
             &format!("CLUSTER MEET {} {}", master.address(), master.conf.port),
         );
-        let then = self.later(met, 5000);
+        let then = self.time_after(met, 5000);
         self.command(then, &node.name, &format!("CLUSTER REPLICATE {{{}.id}}", master.name));
     }
 
     /// Makes either all or about half of the other nodes forget a replica.
     fn forget(&mut self, at: Dur) {
         let plan = self.plan;
-        let replica = self.replica().0;
+        let replica = self.pick_replica().0;
         let all = self.one_in(2);
         for (k, node) in plan.nodes.iter().enumerate().filter(|(_, n)| n.start.is_by_itself()) {
             if k != replica && (all || self.one_in(2)) {
@@ -617,7 +619,7 @@ impl FaultGenerator<'_> {
     /// and replicas, then each master after a failover.
     fn upgrade(&mut self) {
         let plan = self.plan;
-        let masters = masters(self.plan);
+        let masters = master_count(self.plan);
         let nodes: Vec<&NodeSpec> = plan.nodes.iter().filter(|n| n.start.is_by_itself()).collect();
         let each = Dur(self.end.saturating_sub(self.begin).0 / nodes.len() as u64);
         for (turn, (k, node)) in (0..).zip(nodes.iter().enumerate().rev()) {
@@ -625,11 +627,11 @@ impl FaultGenerator<'_> {
             if k < masters
                 && let Some(replica) = nodes.get(k + masters)
             {
-                self.strike(Kind::Failover, at, replica.name.clone());
+                self.inject_at_node(Kind::Failover, at, replica.name.clone());
             } else if k == 0 && plan.has_sentinels() {
-                self.fault(Kind::SentinelFailover, at);
+                self.inject(Kind::SentinelFailover, at);
             }
-            let then = self.later(at, each.as_ms() as u32);
+            let then = self.time_after(at, each.as_ms() as u32);
             self.push(
                 then,
                 Action::Upgrade {
@@ -643,9 +645,9 @@ impl FaultGenerator<'_> {
 
     fn move_slot(&mut self, at: Dur) {
         let plan = self.plan;
-        let masters = masters(plan);
-        let slot = self.slot();
-        let owner = owner(slot, masters);
+        let masters = master_count(plan);
+        let slot = self.pick_slot();
+        let owner = initial_owner(slot, masters);
         let other = (owner + 1 + self.rng.below(masters as u32 - 1) as usize) % masters;
         let from = &plan.nodes[owner].name;
         let to = &plan.nodes[other].name;
@@ -664,7 +666,7 @@ impl FaultGenerator<'_> {
             let k = self.rng.below(all.len() as u32) as usize;
             let (node, what) = all.remove(k);
             self.command(at, node, &format!("CLUSTER SETSLOT {slot} {what}"));
-            at = self.later(at, 3000);
+            at = self.time_after(at, 3000);
         }
     }
 }

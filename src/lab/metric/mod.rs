@@ -91,14 +91,14 @@ pub(crate) fn is_bound(metric: &str) -> bool {
 
 /// Returns whether trials of earlier releases lack a metric: those of single clients, and those of
 /// the first write after a promotion by sentinels.
-pub(crate) fn is_recent(metric: &str) -> bool {
+pub(crate) fn is_missing_in_old_releases(metric: &str) -> bool {
     [LOST_OF, GAP_OF, GAP_AT_LEAST].iter().any(|prefix| metric.starts_with(prefix))
         || metric == FIRST_WRITE
         || metric.strip_prefix(PHASE) == Some(Phase::FirstWrite.key(true))
 }
 
 /// Returns the name under which a trial stores a metric.
-fn stored<'a>(metrics: &Metrics, name: &'a str) -> &'a str {
+fn stored_name<'a>(metrics: &Metrics, name: &'a str) -> &'a str {
     match name {
         OUTAGE if metrics.contains_key(FIRST_WRITE) => FIRST_WRITE,
         OUTAGE if metrics.contains_key(NEW_MASTER) => NEW_MASTER,
@@ -108,7 +108,7 @@ fn stored<'a>(metrics: &Metrics, name: &'a str) -> &'a str {
 }
 
 pub(crate) fn get(metrics: &Metrics, name: &str) -> Option<f64> {
-    metrics.get(stored(metrics, name)).copied().flatten()
+    metrics.get(stored_name(metrics, name)).copied().flatten()
 }
 
 /// Returns false if the trial ended before the deployment had recovered.
@@ -125,7 +125,7 @@ pub(crate) fn value(metrics: &Metrics, name: &str) -> Option<Value> {
     if name.starts_with(GAP_OF) {
         return gap(metrics, name);
     }
-    let name = stored(metrics, name);
+    let name = stored_name(metrics, name);
     let mut measured = get(metrics, name);
     if name.starts_with(LOST_BY) && metrics.contains_key(LOST) {
         measured = measured.or(Some(0.0));
@@ -176,7 +176,7 @@ pub(crate) fn canonical(name: &str, has_sentinels: bool) -> String {
 }
 
 /// Returns the name that people are shown for a stored metric. [`canonical`] accepts it.
-pub(crate) fn shown(metric: &str) -> String {
+pub(crate) fn display_name(metric: &str) -> String {
     match (metric, phase_of(metric)) {
         (SLOTS_SERVED | NEW_MASTER | FIRST_WRITE, _) => OUTAGE.into(),
         // With sentinels, two metrics measure the first write.
@@ -197,7 +197,7 @@ pub(crate) fn outage_of(scenario: &Scenario) -> &'static str {
 pub(crate) fn check(name: &str, scenarios: &[Scenario]) -> Result<(), String> {
     let mut known: Vec<String> = Vec::new();
     for scenario in scenarios {
-        let names = names(scenario);
+        let names = possible_metrics(scenario);
         if names.iter().any(|known| known == without_number(name)) {
             return Ok(());
         }
@@ -211,16 +211,17 @@ pub(crate) fn check(name: &str, scenarios: &[Scenario]) -> Result<(), String> {
             known = names;
         }
     }
-    Err(unknown(name, &known))
+    Err(unknown_metric_error(name, &known))
 }
 
 /// Returns the error for a name that is none of the `known` metrics.
-pub(crate) fn unknown(name: &str, known: &[String]) -> String {
-    let mut known: Vec<String> = known.iter().filter(|m| !is_bound(m)).map(|m| shown(m)).collect();
+pub(crate) fn unknown_metric_error(name: &str, known: &[String]) -> String {
+    let mut known: Vec<String> =
+        known.iter().filter(|m| !is_bound(m)).map(|m| display_name(m)).collect();
     known.sort_by_key(|metric| position(metric));
     let has = |metric: &str| known.iter().any(|known| known == metric);
     let is_of_writes = definitions::find(name).is_some_and(|m| m.needs == Needs::Clients);
-    let meant = Some(shown(name)).filter(|meant| has(meant));
+    let meant = Some(display_name(name)).filter(|meant| has(meant));
     let meant = meant.as_deref().or_else(|| nearest(name, known.iter().map(String::as_str)));
     let help = if is_of_writes && !has(LOST) {
         tr!("it needs a [[client]] that writes", "它需要一个会写入的 [[client]]")
@@ -249,7 +250,7 @@ pub(super) fn without_number(name: &str) -> &str {
 }
 
 /// Returns the metrics that a trial of the scenario can have.
-fn names(scenario: &Scenario) -> Vec<String> {
+fn possible_metrics(scenario: &Scenario) -> Vec<String> {
     let plan = &scenario.plan;
     let is_cluster = plan.nodes.iter().any(|node| node.conf.cluster_enabled);
     let applies = |needs: Needs| match needs {

@@ -67,10 +67,10 @@ fn of_metric(
     plot: impl FnOnce(&Study<'_>) -> Option<chart::Plot>,
 ) -> Option<String> {
     with_study(results, |study| {
-        if !study.has(metric) {
+        if !study.has_metric(metric) {
             return None;
         }
-        Some(plots::framed(study, metric, finding(study, metric).sentence, plot(study)?))
+        Some(plots::with_titles(study, metric, finding(study, metric).sentence, plot(study)?))
     })
 }
 

@@ -47,10 +47,10 @@ impl Conclusion {
 
 /// Returns the findings that are worth telling, the most important first.
 fn findings(study: &Study<'_>) -> Vec<Finding> {
-    if !study.asked.is_empty() {
-        return study.asked.iter().take(2).map(|metric| finding(study, metric)).collect();
+    if !study.asked_metrics.is_empty() {
+        return study.asked_metrics.iter().take(2).map(|metric| finding(study, metric)).collect();
     }
-    let has_outage = study.has(OUTAGE);
+    let has_outage = study.has_metric(OUTAGE);
     let mut metrics = Vec::new();
     if study.is_comparison() {
         let traffic = if has_outage { None } else { Some("bytes_bus_per_s") };
@@ -63,7 +63,7 @@ fn findings(study: &Study<'_>) -> Vec<Finding> {
         findings.retain(|finding| finding.metric != GAP);
     }
     for metric in [if has_outage { OUTAGE } else { FAILOVERS }, LOST] {
-        if study.has(metric) && findings.iter().all(|finding| finding.metric != metric) {
+        if study.has_metric(metric) && findings.iter().all(|finding| finding.metric != metric) {
             findings.push(finding(study, metric));
         }
     }
@@ -77,8 +77,8 @@ pub(super) fn finding(study: &Study<'_>, metric: &str) -> Finding {
     let mut is_significant = false;
     let sentence = match extremes {
         None => tr!("No trial has a value for `{metric}`.", "没有任何试验测到 `{metric}`。"),
-        Some(_) if let Some(sentence) = nothing_happened(metric, &measured) => sentence,
-        Some((only, _)) if !study.is_comparison() => single(study, metric, only.value),
+        Some(_) if let Some(sentence) = describe_zero(metric, &measured) => sentence,
+        Some((only, _)) if !study.is_comparison() => describe_single(study, metric, only.value),
         Some((low, high)) => {
             let comparison = Comparison { study, metric, measured: &measured, low, high };
             is_significant = comparison.is_significant();
@@ -89,7 +89,7 @@ pub(super) fn finding(study: &Study<'_>, metric: &str) -> Finding {
 }
 
 /// Returns the sentence for a count that is zero in all trials, if it has one of its own.
-fn nothing_happened(metric: &str, measured: &[Measured]) -> Option<String> {
+fn describe_zero(metric: &str, measured: &[Measured]) -> Option<String> {
     if measured.iter().any(|at| at.value.low() > 0.0) {
         return None;
     }
@@ -109,7 +109,7 @@ fn nothing_happened(metric: &str, measured: &[Measured]) -> Option<String> {
 }
 
 /// Fills in a sentence. Unlike `tr!`, this puts no spaces around Chinese parts.
-fn say(text: Localized, parts: &[&String]) -> String {
+fn fill_in(text: Localized, parts: &[&String]) -> String {
     let parts: Vec<&dyn std::fmt::Display> = parts.iter().map(|part| *part as _).collect();
     text.with(Lang::current(), &parts)
 }
@@ -122,11 +122,11 @@ fn quantity(study: &Study<'_>, metric: &str) -> String {
         Kind::Count => localized("mean number of {0}", "平均 {0}"),
         Kind::Flag => localized("share of {0}", "{0}所占的比例"),
     };
-    say(text, &[&study.label(metric)])
+    fill_in(text, &[&study.label(metric)])
 }
 
 /// Describes a metric in an experiment without sweeps.
-fn single(study: &Study<'_>, metric: &str, typical: Value) -> String {
+fn describe_single(study: &Study<'_>, metric: &str, typical: Value) -> String {
     let sample = study.sample(0, metric);
     let count = study.trials(0).len();
     let all = trials(count);
@@ -151,7 +151,7 @@ fn single(study: &Study<'_>, metric: &str, typical: Value) -> String {
         }
         Scale::Share => localized("The {0} is {1}.", "{0}是 {1}。"),
     };
-    let sentence = say(text, &[&quantity(study, metric), &scale.value(typical), &highest]);
+    let sentence = fill_in(text, &[&quantity(study, metric), &scale.value(typical), &highest]);
     if metric == OUTAGE && sample.len() < count {
         let some = grouped(study.count(0, FAILOVERS));
         return tr!(
@@ -221,7 +221,7 @@ impl Comparison<'_> {
             );
         }
         let gain = self.high.value.low() - self.low.value.low();
-        let gain = format!("{}{}", self.high.value.mark(), Scale::Time.exact(gain));
+        let gain = format!("{}{}", self.high.value.prefix(), Scale::Time.exact(gain));
         let is_time = scale(self.metric) == Scale::Time && self.low.value.exact().is_some();
         // The variant that comes first is the one that the other is compared with.
         let is_rise = self.low.point < self.high.point;
@@ -247,7 +247,7 @@ impl Comparison<'_> {
                 "{0}：{1} 为 {2}，低于 {3} 的 {4}。",
             ),
         };
-        say(text, &[&quantity(self.study, self.metric), &better, &low, &worse, &high, &gain])
+        fill_in(text, &[&quantity(self.study, self.metric), &better, &low, &worse, &high, &gain])
     }
 
     /// Describes a metric that only grows or only falls along the one numeric sweep.
@@ -282,7 +282,7 @@ impl Comparison<'_> {
         let first = self.study.short_name(from.point);
         let last = self.study.short_name(to.point);
         let quantity = quantity(self.study, self.metric);
-        Some(say(text, &[&quantity, key, &self.value(from), &first, &self.value(to), &last]))
+        Some(fill_in(text, &[&quantity, key, &self.value(from), &first, &self.value(to), &last]))
     }
 
     fn no_difference(&self) -> String {
@@ -316,6 +316,6 @@ impl Comparison<'_> {
             )
         };
         let [name, _] = self.names();
-        say(text, &[&quantity(self.study, self.metric), &low, &high, &name])
+        fill_in(text, &[&quantity(self.study, self.metric), &low, &high, &name])
     }
 }

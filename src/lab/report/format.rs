@@ -18,7 +18,7 @@ pub(crate) enum Scale {
 impl Scale {
     /// Writes a value, with `≥` before a lower bound: `≥10 s`.
     pub(crate) fn value(self, value: Value) -> String {
-        format!("{}{}", value.mark(), self.exact(value.low()))
+        format!("{}{}", value.prefix(), self.exact(value.low()))
     }
 
     /// Writes a statistic, or `-` if there is none.

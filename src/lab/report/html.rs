@@ -67,7 +67,7 @@ pub(crate) fn render(study: &Study<'_>) -> String {
 
 /// Adds a section for each metric that matters, beginning with the main one.
 fn sections(page: &mut Page, study: &Study<'_>, main: &str) {
-    let mut metrics = study.asked.clone();
+    let mut metrics = study.asked_metrics.clone();
     if metrics.is_empty() {
         metrics.push(main.into());
         let is_telling = |metric: &&str| {
@@ -117,7 +117,7 @@ fn appendix(page: &mut Page, study: &Study<'_>) {
         page.sheet(&sheet);
         page.sheet(&sheets::flags(study, &flags));
     }
-    for index in 0..study.results.grid.scenarios() {
+    for index in 0..study.results.grid.scenario_count() {
         let source = study.provenance.source(index);
         page.element("h2", "", &tr!("Scenario {}", "场景 {}", source.shown));
         page.element("pre", "", &source.text);

@@ -35,10 +35,10 @@ pub(super) fn chart(study: &Study<'_>, metric: &str, title: String) -> Chart {
         let axis = Axis { title: capitalised(&study.label(metric)), scale: scale(metric) };
         Plot::Histogram(Histogram { axis, sample: study.sample(0, metric) })
     };
-    framed(study, metric, title, plot)
+    with_titles(study, metric, title, plot)
 }
 
-pub(super) fn framed(study: &Study<'_>, metric: &str, title: String, plot: Plot) -> Chart {
+pub(super) fn with_titles(study: &Study<'_>, metric: &str, title: String, plot: Plot) -> Chart {
     Chart { title, subtitle: study.subject(), caption: caption(study, metric, &plot), plot }
 }
 
@@ -116,7 +116,7 @@ fn comparison(study: &Study<'_>, metric: &str) -> Plot {
     match numeric {
         Some(numeric) if colours <= MAX_LINES => lines(study, metric, layout, numeric),
         _ if colours > 1 && colours <= MAX_LINES && count <= MAX_BARS => {
-            grouped(study, metric, layout)
+            grouped_bars(study, metric, layout)
         }
         _ => grid(study, metric).unwrap_or_else(|| bars(study, metric)),
     }
@@ -169,7 +169,7 @@ fn lines(study: &Study<'_>, metric: &str, layout: Layout, numeric: Numeric) -> P
     })
 }
 
-fn grouped(study: &Study<'_>, metric: &str, layout: Layout) -> Plot {
+fn grouped_bars(study: &Study<'_>, metric: &str, layout: Layout) -> Plot {
     let mut bars = Vec::new();
     for (index, label) in study.values(layout.sweep).into_iter().enumerate() {
         for (series, (_, estimates)) in layout.series.iter().enumerate() {
@@ -186,7 +186,7 @@ fn grouped(study: &Study<'_>, metric: &str, layout: Layout) -> Plot {
 }
 
 /// Returns the points that fit into a bar chart with their labels, and the title of these.
-fn labelled(study: &Study<'_>) -> (Vec<(usize, String)>, String) {
+fn labelled_points(study: &Study<'_>) -> (Vec<(usize, String)>, String) {
     let mut points = study.points();
     points.truncate(MAX_BARS);
     if points.iter().all(|&point| width(&study.name(point)) <= 24) {
@@ -201,7 +201,7 @@ fn labelled(study: &Study<'_>) -> (Vec<(usize, String)>, String) {
 
 /// Draws one bar for each variant.
 pub(super) fn bars(study: &Study<'_>, metric: &str) -> Plot {
-    let (points, labels_title) = labelled(study);
+    let (points, labels_title) = labelled_points(study);
     let bar = |(point, label)| Bar::new(label, estimate(study, point, metric));
     Plot::Bars(Bars {
         axis: axis(study, metric),
@@ -226,7 +226,7 @@ pub(super) fn grid(study: &Study<'_>, metric: &str) -> Option<Plot> {
 
 /// Draws the median length of each phase of the outage. `None` if no trial has one.
 pub(super) fn phases(study: &Study<'_>) -> Option<Chart> {
-    let (points, labels_title) = labelled(study);
+    let (points, labels_title) = labelled_points(study);
     let usual: Vec<_> = points.iter().map(|(point, _)| usual_phases(study, *point)).collect();
     let mut phases: Vec<_> = usual.iter().flatten().map(|(phase, _)| *phase).collect();
     phases.sort();

@@ -12,7 +12,7 @@ use super::sheets::{all_statistics, statistics_sheet};
 use super::{Scale, spark::Glyphs, verdict::trials};
 use crate::base::tr;
 use crate::lab::bounds::Value;
-use crate::lab::metric::is_recent;
+use crate::lab::metric::is_missing_in_old_releases;
 use crate::lab::samples::{Samples, Unit, VariantSamples};
 use crate::lab::stats::{Bootstrap, Summary};
 use crate::lab::{parallel::par_filter_map, remaining::Progress};
@@ -44,7 +44,7 @@ impl TrialRow {
     /// row may lack some metrics.
     pub(crate) fn agrees_with(&self, other: &TrialRow) -> bool {
         let is_in = |row: &TrialRow, (name, value): (&String, &Option<f64>)| {
-            row.metrics.get(name).map_or(is_recent(name), |theirs| theirs == value)
+            row.metrics.get(name).map_or(is_missing_in_old_releases(name), |theirs| theirs == value)
         };
         (self.trial, self.seed, self.ok) == (other.trial, other.seed, other.ok)
             && (&self.variant, &self.digest) == (&other.variant, &other.digest)
@@ -147,10 +147,10 @@ pub fn write_csv(out: &mut impl Write, trials: &[TrialRow]) -> io::Result<()> {
     let metrics: BTreeSet<&String> = trials.iter().flat_map(|trial| trial.metrics.keys()).collect();
     // The columns of earlier releases keep their positions.
     let mut metrics: Vec<&String> = metrics.into_iter().collect();
-    metrics.sort_by_key(|metric| is_recent(metric));
+    metrics.sort_by_key(|metric| is_missing_in_old_releases(metric));
     write!(out, "trial,seed,variant,ok,digest")?;
     for metric in &metrics {
-        write!(out, ",{}", field(metric))?;
+        write!(out, ",{}", csv_field(metric))?;
     }
     writeln!(out)?;
     for trial in trials {
@@ -159,9 +159,9 @@ pub fn write_csv(out: &mut impl Write, trials: &[TrialRow]) -> io::Result<()> {
             "{},{},{},{},{}",
             trial.trial,
             trial.seed,
-            field(&trial.variant),
+            csv_field(&trial.variant),
             trial.ok,
-            field(&trial.digest)
+            csv_field(&trial.digest)
         )?;
         for m in &metrics {
             match trial.metrics.get(*m) {
@@ -209,9 +209,9 @@ pub(crate) fn describe_summary(report: &mut Report, samples: &Samples, table: &S
 
 /// Quotes a CSV field if necessary. Text that a spreadsheet would evaluate as a formula is prefixed
 /// with an apostrophe.
-fn field(text: &str) -> String {
+fn csv_field(text: &str) -> String {
     if text.starts_with(['=', '+', '-', '@']) {
-        return field(&format!("'{text}"));
+        return csv_field(&format!("'{text}"));
     }
     if text.contains([',', '"', '\n', '\r']) {
         format!("\"{}\"", text.replace('"', "\"\""))
@@ -241,7 +241,7 @@ mod tests {
 
     #[test]
     fn spreadsheets_calculate_nothing() {
-        let fields = ["=1+1", "+1", "-1", "@a,b", "a=1"].map(field);
+        let fields = ["=1+1", "+1", "-1", "@a,b", "a=1"].map(csv_field);
         assert_eq!(fields, ["'=1+1", "'+1", "'-1", "\"'@a,b\"", "a=1"]);
     }
 

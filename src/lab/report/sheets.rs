@@ -106,12 +106,12 @@ fn distributions(study: &Study<'_>, most: usize, has_sparks: bool) -> Sheet {
 /// Returns the label and the metric of each row of [`distributions`].
 fn main_rows(study: &Study<'_>, most: usize) -> Vec<(String, String)> {
     let row = |metric: &str| (study.label(metric), metric.to_string());
-    if !study.asked.is_empty() {
-        let numbers = study.asked.iter().filter(|metric| Kind::of(metric) != Kind::Flag);
+    if !study.asked_metrics.is_empty() {
+        let numbers = study.asked_metrics.iter().filter(|metric| Kind::of(metric) != Kind::Flag);
         return numbers.map(|metric| row(metric)).collect();
     }
     let mut rows = Vec::new();
-    if study.has(OUTAGE) {
+    if study.has_metric(OUTAGE) {
         rows.push(row(OUTAGE));
     }
     for (phase, metric) in usual_phases(study, 0) {
@@ -128,7 +128,7 @@ fn main_rows(study: &Study<'_>, most: usize) -> Vec<(String, String)> {
     for (total, prefix) in [(LOST, LOST_OF), (GAP, GAP_OF)] {
         if is_by_client {
             rows.extend(clients.iter().map(|client| row(&format!("{prefix}{client}"))));
-        } else if study.has(total) {
+        } else if study.has_metric(total) {
             rows.push(row(total));
         }
     }
@@ -202,14 +202,15 @@ impl Statistic {
 
 fn statistics(study: &Study<'_>) -> Vec<Statistic> {
     let points = study.points();
-    let mut metrics = study.asked.clone();
+    let mut metrics = study.asked_metrics.clone();
     if metrics.is_empty() {
         let failovers = study.measured(FAILOVERS);
         let is_varied = failovers.windows(2).any(|pair| pair[0].value.low() != pair[1].value.low());
         let is_telling = is_varied && points.iter().all(|&point| study.not_recovered(point) == 0);
-        let first = if study.has(OUTAGE) { OUTAGE } else { "bytes_bus_per_s" };
+        let first = if study.has_metric(OUTAGE) { OUTAGE } else { "bytes_bus_per_s" };
         let names = [Some(first), is_telling.then_some(FAILOVERS), Some(LOST), Some(GAP)];
-        metrics = names.into_iter().flatten().filter(|m| study.has(m)).map(String::from).collect();
+        metrics =
+            names.into_iter().flatten().filter(|m| study.has_metric(m)).map(String::from).collect();
     }
     let mut columns = Vec::new();
     for (i, metric) in metrics.into_iter().enumerate() {
@@ -221,7 +222,7 @@ fn statistics(study: &Study<'_>) -> Vec<Statistic> {
     if points.iter().any(|&point| study.not_recovered(point) > 0) {
         columns.push(Statistic::NotRecovered);
     }
-    let is_asked = study.asked.iter().any(|metric| metric == FAILED);
+    let is_asked = study.asked_metrics.iter().any(|metric| metric == FAILED);
     if !is_asked && study.results.rows.iter().any(|row| !row.ok) {
         columns.push(Statistic::Failed);
     }
@@ -234,7 +235,7 @@ fn variants(study: &Study<'_>, most: usize) -> Sheet {
     let mut points = study.points();
     let mut clients = study.clients();
     let is_by_client =
-        study.asked.is_empty() && clients.len() > 1 && points.len() * clients.len() <= most;
+        study.asked_metrics.is_empty() && clients.len() > 1 && points.len() * clients.len() <= most;
     let mut labels = study.keys();
     if is_by_client {
         labels.push(tr!("client", "客户端"));
@@ -273,7 +274,7 @@ fn variants(study: &Study<'_>, most: usize) -> Sheet {
 /// Returns the name that `--metric` takes or, in Chinese, the label.
 fn name_or_label(study: &Study<'_>, metric: &str) -> String {
     match Lang::current() {
-        Lang::En => metric::shown(metric),
+        Lang::En => metric::display_name(metric),
         Lang::Zh => study.label(metric),
     }
 }
@@ -395,13 +396,13 @@ pub(super) fn typical_values(study: &Study<'_>, most: usize) -> Sheet {
 }
 
 /// Returns the metrics that get a section of their own in a detailed comparison.
-pub(super) fn detailed(study: &Study<'_>) -> Vec<String> {
-    let mut metrics = study.asked.clone();
+pub(super) fn detailed_metrics(study: &Study<'_>) -> Vec<String> {
+    let mut metrics = study.asked_metrics.clone();
     if metrics.is_empty() {
         let main = study.results.metrics(&[]);
         metrics.extend(main.iter().map(|metric| metric::canonical(metric, false)));
         metrics.dedup();
-        if study.has(GAP) {
+        if study.has_metric(GAP) {
             metrics.push(GAP.into());
         }
         if study.results.rows.iter().any(|row| !row.ok) {

@@ -22,7 +22,7 @@ pub(crate) struct Study<'a> {
     pub results: &'a Results<'a>,
     pub provenance: &'a Provenance,
     /// The metrics of `--metric`.
-    pub asked: Vec<String>,
+    pub asked_metrics: Vec<String>,
     /// The notes of the results, which a caller may translate.
     pub notes: Vec<String>,
     /// The trials of each point of the grid.
@@ -51,8 +51,8 @@ impl<'a> Study<'a> {
         }
         let mut title = grid.identity.title.clone();
         let mut expectations = BTreeMap::new();
-        for index in 0..grid.scenarios() {
-            let point = index * grid.points.len() / grid.scenarios();
+        for index in 0..grid.scenario_count() {
+            let point = index * grid.points.len() / grid.scenario_count();
             // The machine that merges folders may lack the scenario's configuration files.
             let Ok(scenario) = load(&provenance.source(index), &grid.settings(point)) else {
                 continue;
@@ -66,7 +66,15 @@ impl<'a> Study<'a> {
             }
         }
         let notes = results.notes.clone();
-        Study { results, provenance, asked: asked.to_vec(), notes, trials, title, expectations }
+        Study {
+            results,
+            provenance,
+            asked_metrics: asked.to_vec(),
+            notes,
+            trials,
+            title,
+            expectations,
+        }
     }
 
     /// Returns the points that have trials.
@@ -120,7 +128,7 @@ impl<'a> Study<'a> {
         self.points().into_iter().filter_map(at).collect()
     }
 
-    pub(super) fn has(&self, metric: &str) -> bool {
+    pub(super) fn has_metric(&self, metric: &str) -> bool {
         self.points().into_iter().any(|point| self.typical(point, metric).is_some())
     }
 
@@ -139,11 +147,11 @@ impl<'a> Study<'a> {
     pub(super) fn metrics(&self) -> Vec<String> {
         let mut names = BTreeSet::new();
         for metric in self.results.known().into_iter().filter(|name| !metric::is_bound(name)) {
-            let is_outage = metric::shown(metric) == metric::OUTAGE;
+            let is_outage = metric::display_name(metric) == metric::OUTAGE;
             names.insert(if is_outage { metric::OUTAGE } else { metric });
         }
         let mut names: Vec<String> = names.into_iter().map(String::from).collect();
-        names.retain(|metric| self.has(metric));
+        names.retain(|metric| self.has_metric(metric));
         names.sort_by_cached_key(|metric| metric::position(metric));
         names
     }
@@ -164,8 +172,8 @@ impl<'a> Study<'a> {
     pub(super) fn subject(&self) -> String {
         let grid = self.results.grid;
         let mut title = self.title.clone();
-        if grid.scenarios() > 1 {
-            title = counted(grid.scenarios(), "scenario", "个场景");
+        if grid.scenario_count() > 1 {
+            title = counted(grid.scenario_count(), "scenario", "个场景");
         }
         let sizes: BTreeSet<usize> = self.trials.iter().map(|rows| rows.len()).collect();
         let each = counted(sizes.last().copied().unwrap_or(0), "trial", "次试验");
@@ -216,11 +224,11 @@ impl<'a> Study<'a> {
     /// Names a point by its scenario and its settings: `client.wait=off`.
     pub(super) fn name(&self, point: usize) -> String {
         let word = |s: Setting| if s.key == SCENARIO { s.value } else { s.to_string() };
-        self.results.grid.swept(point).map(word).collect::<Vec<_>>().join(" ")
+        self.results.grid.swept_settings(point).map(word).collect::<Vec<_>>().join(" ")
     }
 
     /// Returns the command that shows a trial in the player.
-    pub(super) fn replay(&self, point: usize, row: &TrialRow) -> String {
+    pub(super) fn replay_command(&self, point: usize, row: &TrialRow) -> String {
         let grid = self.results.grid;
         let file = self.provenance.source(grid.scenario_of(point)).shown;
         let mut command = format!("slotscope play {} --seed {}", shell_quote(&file), row.seed);

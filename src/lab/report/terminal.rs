@@ -33,7 +33,7 @@ pub(crate) fn describe(report: &mut Report, study: &Study<'_>) {
     let most = |limit: usize| if is_verbose { usize::MAX } else { limit };
     table(report, &sheets::overview(study, most(ROWS), true));
     if !study.is_comparison() {
-        let mut flags = study.asked.clone();
+        let mut flags = study.asked_metrics.clone();
         flags.retain(|metric| Kind::of(metric) == Kind::Flag);
         report.table(sheets::flags(study, &flags).table());
     }
@@ -61,7 +61,7 @@ pub(crate) fn describe(report: &mut Report, study: &Study<'_>) {
 
 fn table(report: &mut Report, sheet: &Sheet) {
     report.table(sheet.table());
-    if let Some(more) = verdict::more(sheet.omitted) {
+    if let Some(more) = verdict::omitted_note(sheet.omitted) {
         report.item(more);
     }
 }
@@ -71,7 +71,8 @@ fn remarks(report: &mut Report, study: &Study<'_>) {
     if let Some(remark) = repeated_elections(study) {
         report.text(remark);
     }
-    let shows_gaps = study.asked.is_empty() || study.asked.iter().any(|name| name.starts_with(GAP));
+    let shows_gaps = study.asked_metrics.is_empty()
+        || study.asked_metrics.iter().any(|name| name.starts_with(GAP));
     if shows_gaps && let Some(remark) = verdict::waiting_clients(study) {
         report.text(remark);
     }
@@ -85,7 +86,7 @@ fn remarks(report: &mut Report, study: &Study<'_>) {
 
 /// Names the usual reason for outages that are far above the median.
 fn repeated_elections(study: &Study<'_>) -> Option<String> {
-    if study.is_comparison() || !study.asked.is_empty() {
+    if study.is_comparison() || !study.asked_metrics.is_empty() {
         return None;
     }
     let split = study.count(0, "mechanism: split vote");
@@ -103,7 +104,11 @@ fn repeated_elections(study: &Study<'_>) -> Option<String> {
 
 fn details(report: &mut Report, study: &Study<'_>) {
     if !study.is_comparison() {
-        let all = if study.asked.is_empty() { study.metrics() } else { study.asked.clone() };
+        let all = if study.asked_metrics.is_empty() {
+            study.metrics()
+        } else {
+            study.asked_metrics.clone()
+        };
         let of_kind = |kinds: &[Kind]| -> Vec<String> {
             all.iter().filter(|metric| kinds.contains(&Kind::of(metric))).cloned().collect()
         };
@@ -117,7 +122,7 @@ fn details(report: &mut Report, study: &Study<'_>) {
                 sheets::metrics(study, &of_kind(&[Kind::Total])),
             ),
         ];
-        if study.asked.is_empty() {
+        if study.asked_metrics.is_empty() {
             tables.push((tr!("Trials", "试验"), sheets::flags(study, &of_kind(&[Kind::Flag]))));
         }
         for (heading, sheet) in tables.into_iter().filter(|(_, sheet)| !sheet.rows.is_empty()) {
@@ -126,14 +131,14 @@ fn details(report: &mut Report, study: &Study<'_>) {
         }
         return;
     }
-    for metric in sheets::detailed(study) {
+    for metric in sheets::detailed_metrics(study) {
         let label = capitalised(&study.label(&metric));
-        report.heading(tr!("{label} (`{}`)", "{label}（`{}`）", metric::shown(&metric)));
+        report.heading(tr!("{label} (`{}`)", "{label}（`{}`）", metric::display_name(&metric)));
         report.table(sheets::details(study, &metric).table());
         report.blank();
         report.table(sheets::differences(study, &metric).table());
     }
-    if study.asked.is_empty() {
+    if study.asked_metrics.is_empty() {
         report.heading(all_metrics_heading());
         report.table(sheets::typical_values(study, VARIANTS).table());
     }
@@ -158,7 +163,7 @@ pub(super) fn worst_trial(study: &Study<'_>, main: &str) -> Option<(String, Stri
     }
     candidates.into_iter().find_map(|(metric, intro)| {
         let (point, row) = highest(study, metric)?;
-        Some((intro, study.replay(point, row)))
+        Some((intro, study.replay_command(point, row)))
     })
 }
 

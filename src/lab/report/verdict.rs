@@ -170,13 +170,13 @@ impl Failures {
             tr!("{text} ({}, first {case})", "{text}（{}，首例：{case}）", trials(*count))
         };
         let mut lines: Vec<String> = self.reasons.iter().take(most).map(line).collect();
-        lines.extend(more(self.reasons.len().saturating_sub(most)));
+        lines.extend(omitted_note(self.reasons.len().saturating_sub(most)));
         lines
     }
 }
 
 /// Says that a list has been cut short, if it has.
-pub(super) fn more(omitted: usize) -> Option<String> {
+pub(super) fn omitted_note(omitted: usize) -> Option<String> {
     (omitted > 0).then(|| tr!("and {omitted} more", "还有 {omitted} 行"))
 }
 

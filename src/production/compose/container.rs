@@ -60,7 +60,7 @@ pub(super) fn start<'a>(project: &'a Project, service: &'a Service) -> Container
         container.dir = container.absolute(dir);
     }
     for (target, source) in &service.mounts {
-        container.put(target, source.clone());
+        container.put_file(target, source.clone());
     }
     if let Some(entrypoint) = &service.entrypoint {
         container.entrypoint = entrypoint.clone();
@@ -70,14 +70,14 @@ pub(super) fn start<'a>(project: &'a Project, service: &'a Service) -> Container
         container.command = command.clone();
     }
     let words = [container.entrypoint.clone(), container.command.clone()].concat();
-    container.enter(&words);
+    container.run_entrypoint(&words);
     container
 }
 
 impl Container<'_> {
     /// Returns whether it has an image of Redis, and runs something other than a server or the
     /// creation of a cluster.
-    pub fn is_puzzling(&self) -> bool {
+    pub fn runs_unknown_program(&self) -> bool {
         self.image.is_known() && self.servers.is_empty() && self.creations.is_empty()
     }
 
@@ -98,7 +98,7 @@ impl Container<'_> {
         format!("/{}", parts.join("/"))
     }
 
-    pub fn put(&mut self, path: &str, source: Source) {
+    pub fn put_file(&mut self, path: &str, source: Source) {
         self.files.insert(self.absolute(path), source);
     }
 
@@ -122,7 +122,7 @@ impl Container<'_> {
     }
 
     /// Returns whether there is such a file, or would be if the project were complete.
-    pub fn has(&self, path: &str) -> bool {
+    pub fn has_file(&self, path: &str) -> bool {
         self.files.contains_key(&self.absolute(path)) || self.read(path).is_some()
     }
 
@@ -138,7 +138,7 @@ impl Container<'_> {
     }
 
     /// Like [`Container::read`], but remembers a file that is not there.
-    pub fn need(&mut self, path: &str) -> Option<String> {
+    pub fn read_required(&mut self, path: &str) -> Option<String> {
         let text = self.read(path);
         if text.is_none() {
             let name = match self.sources(path).first() {
@@ -154,7 +154,7 @@ impl Container<'_> {
     pub fn copy(&mut self, from: &str, to: &str) {
         let text = self.read(from).map(Source::Text);
         if let Some(source) = text.or(self.sources(from).into_iter().next()) {
-            self.put(to, source);
+            self.put_file(to, source);
         }
     }
 

@@ -69,7 +69,7 @@ pub(super) fn choose<'a>(
             tr!("The servers of {others}.", "{others} 中的服务器。")
         });
     }
-    let puzzling = containers.iter().filter(|container| container.is_puzzling());
+    let puzzling = containers.iter().filter(|container| container.runs_unknown_program());
     let mut puzzling: Vec<&str> = puzzling.map(|container| &*container.service.name).collect();
     puzzling.retain(|name| !used.contains(name));
     if !puzzling.is_empty() {
@@ -100,18 +100,18 @@ impl<'a> Finder<'a> {
         let mut found = Vec::new();
         for container in containers {
             for creation in &container.creations {
-                found.extend(self.created(container, &creation.nodes, creation.replicas));
+                found.extend(self.created_cluster(container, &creation.nodes, creation.replicas));
             }
         }
         if found.is_empty() {
-            let members = self.free(|server| server.is_cluster_node());
+            let members = self.unassigned(|server| server.is_cluster_node());
             found.extend(self.cluster(&members, None));
         }
         found.extend(self.replications());
         found
     }
 
-    fn free(&self, is_suitable: impl Fn(&Server) -> bool) -> Vec<usize> {
+    fn unassigned(&self, is_suitable: impl Fn(&Server) -> bool) -> Vec<usize> {
         let all = 0..self.servers.len();
         all.filter(|&i| !self.is_taken[i] && is_suitable(self.servers[i].server)).collect()
     }
@@ -157,7 +157,7 @@ impl<'a> Finder<'a> {
 
     /// Returns the cluster that a container creates. If the addresses do not tell the servers
     /// apart, it consists of those that may be nodes of a cluster.
-    fn created(
+    fn created_cluster(
         &mut self,
         creator: &'a Container<'a>,
         nodes: &[Address],
@@ -169,7 +169,7 @@ impl<'a> Finder<'a> {
         }
         let is_exact = !nodes.is_empty() && members.len() == nodes.len();
         if !is_exact {
-            members = self.free(|server| server.is_cluster_node() || server.is_incomplete);
+            members = self.unassigned(|server| server.is_cluster_node() || server.is_incomplete);
             if nodes.len() >= 3 {
                 members.truncate(nodes.len());
             }
@@ -213,7 +213,7 @@ impl<'a> Finder<'a> {
 
     /// Returns each master that has replicas or sentinels.
     fn replications(&self) -> Vec<Deployment<'a>> {
-        let members = self.free(|server| !server.is_cluster_node());
+        let members = self.unassigned(|server| !server.is_cluster_node());
         let is_called = |i: usize, names: [&str; 2]| {
             name_words(&self.servers[i].host).iter().any(|word| names.contains(&word.as_str()))
         };
@@ -232,7 +232,7 @@ impl<'a> Finder<'a> {
         let mut found: BTreeMap<usize, Deployment<'a>> = BTreeMap::new();
         let mut join = |process: &Process<'a>, address: Option<Address>, name| {
             let exact = address.as_ref().and_then(|at| self.resolve(at, process.container));
-            let top = exact.and_then(|server| self.top(server));
+            let top = exact.and_then(|server| self.top_master(server));
             let Some(master) = top.or(likely) else { return };
             let deployment = found.entry(master).or_insert_with(|| Deployment {
                 nodes: vec![self.servers[master].clone()],
@@ -245,7 +245,7 @@ impl<'a> Finder<'a> {
             }
             if exact != Some(master) {
                 let master = &self.servers[master].host;
-                deployment.remarks.assume(guess(process, address, top.is_some(), master));
+                deployment.remarks.assume(explain_guess(process, address, top.is_some(), master));
             }
         };
         for i in replicas {
@@ -266,7 +266,7 @@ impl<'a> Finder<'a> {
     }
 
     /// Returns the master at the top of a server's chain, unless the chain is broken or a circle.
-    fn top(&self, mut server: usize) -> Option<usize> {
+    fn top_master(&self, mut server: usize) -> Option<usize> {
         for _ in 0..self.servers.len() {
             let process = &self.servers[server];
             match &process.master {
@@ -280,7 +280,12 @@ impl<'a> Finder<'a> {
 }
 
 /// Says why a replica or sentinel was given this master.
-fn guess(process: &Process<'_>, address: Option<Address>, is_chain: bool, master: &str) -> String {
+fn explain_guess(
+    process: &Process<'_>,
+    address: Option<Address>,
+    is_chain: bool,
+    master: &str,
+) -> String {
     match address.map(|address| address.shown()) {
         Some(address) if is_chain => tr!(
             "{master} takes the place of its replica {address} as a master.",

@@ -71,10 +71,10 @@ fn copy(container: &mut Container<'_>, context: &Path, source: &str, target: &st
     let host = context.join(source.trim_start_matches("./").trim_start_matches('/'));
     if !host.is_dir() {
         // Whether the target is a folder of the image is not known, so both readings are kept.
-        container.put(&format!("{target}/{name}"), Source::Path(host.clone()));
+        container.put_file(&format!("{target}/{name}"), Source::Path(host.clone()));
     }
     if host.is_dir() || !target.ends_with(['/', '.']) {
-        container.put(target, Source::Path(host));
+        container.put_file(target, Source::Path(host));
     }
 }
 

@@ -89,8 +89,8 @@ fn owned(words: &[&str]) -> Vec<String> {
 
 impl Container<'_> {
     /// Starts the container's program. Without one, or with options only, the image decides.
-    pub fn enter(&mut self, words: &[String]) {
-        let has_own_entrypoint = self.entrypoint.is_empty() && self.has(ENTRYPOINT);
+    pub fn run_entrypoint(&mut self, words: &[String]) {
+        let has_own_entrypoint = self.entrypoint.is_empty() && self.has_file(ENTRYPOINT);
         match words.first() {
             _ if has_own_entrypoint => shell::run(self, &[&[ENTRYPOINT.into()], words].concat()),
             Some(first) if !is_for_the_image(first) => shell::run(self, words),
@@ -103,7 +103,7 @@ impl Container<'_> {
         match self.image.kind {
             Kind::Server => self.start_server(options),
             Kind::Stack => {
-                let file = self.existing("/redis-stack.conf");
+                let file = self.path_if_exists("/redis-stack.conf");
                 self.start_server(&[file, options.to_vec(), self.words_of("ARGS")].concat());
             }
             Kind::BitnamiServer | Kind::BitnamiCluster => self.start_bitnami_server(options),
@@ -135,7 +135,7 @@ impl Container<'_> {
         self.setting(names).unwrap_or_else(|| default.into())
     }
 
-    fn is_on(&self, name: &str, default: &str) -> bool {
+    fn is_enabled(&self, name: &str, default: &str) -> bool {
         matches!(&*self.setting_or(&[name], default).to_lowercase(), "yes" | "true" | "1")
     }
 
@@ -149,7 +149,7 @@ impl Container<'_> {
     }
 
     /// Returns the path as a list of one word if there is such a file, and otherwise no word.
-    fn existing(&self, path: &str) -> Vec<String> {
+    fn path_if_exists(&self, path: &str) -> Vec<String> {
         self.read(path).map(|_| path.to_string()).into_iter().collect()
     }
 
@@ -160,7 +160,7 @@ impl Container<'_> {
         let exact = paths.clone().find(|p| p.contains("bitnami") && names.contains(&file_name(p)));
         let folder = paths.find(|path| path.ends_with("/mounted-etc"));
         let inside = names.iter().filter_map(|name| Some(format!("{}/{name}", folder?)));
-        exact.map(String::from).or(inside.flat_map(|path| self.existing(&path)).next())
+        exact.map(String::from).or(inside.flat_map(|path| self.path_if_exists(&path)).next())
     }
 
     fn bitnami_master(&self, default: &str) -> [String; 2] {
@@ -176,10 +176,10 @@ impl Container<'_> {
         if let Some(file) = self.bitnami_file(&["redis.conf", "valkey.conf"]) {
             words.push(file);
         } else {
-            let appendonly = if self.is_on("AOF_ENABLED", "yes") { "yes" } else { "no" };
+            let appendonly = if self.is_enabled("AOF_ENABLED", "yes") { "yes" } else { "no" };
             words.extend(owned(&["--appendonly", appendonly]));
             let save = self.setting_or(&["RDB_POLICY"], "").replace('#', " ");
-            if !save.is_empty() || self.is_on("RDB_POLICY_DISABLED", "no") {
+            if !save.is_empty() || self.is_enabled("RDB_POLICY_DISABLED", "no") {
                 words.extend(["--save".into(), save]);
             }
         }
@@ -196,7 +196,7 @@ impl Container<'_> {
             words.extend(["--include".into(), file]);
         }
         self.start_server(&[words, self.words_of("EXTRA_FLAGS"), options.to_vec()].concat());
-        if is_cluster && self.is_on("CLUSTER_CREATOR", "no") {
+        if is_cluster && self.is_enabled("CLUSTER_CREATOR", "no") {
             let nodes = self.setting_or(&["NODES"], "");
             let nodes = nodes.split([' ', ',', ';']).filter(|node| !node.is_empty());
             self.creations.push(Creation {
@@ -237,8 +237,8 @@ impl Container<'_> {
     }
 
     fn start_client_libs_test(&mut self, options: &[String]) {
-        let is_cluster = self.is_on("CLUSTER", "no");
-        let mut words = self.existing("/redis/config-default/redis.conf");
+        let is_cluster = self.is_enabled("CLUSTER", "no");
+        let mut words = self.path_if_exists("/redis/config-default/redis.conf");
         words.extend_from_slice(options);
         if is_cluster {
             words.extend(owned(&["--cluster-enabled", "yes"]));

@@ -35,7 +35,7 @@ pub(super) fn processes<'a>(
         let service = container.service;
         let mut servers: Vec<&Server> = container.servers.iter().collect();
         if servers.is_empty() && container.creations.is_empty() {
-            servers.extend(by_name(container));
+            servers.extend(guess_from_name(container));
         }
         let copies = service.copies.unwrap_or(1);
         if copies.saturating_mul(servers.len()).saturating_add(all.len()) > MAX_NODES {
@@ -71,7 +71,7 @@ pub(super) fn name_words(name: &str) -> Vec<String> {
 }
 
 /// Guesses from its name what a container runs whose image or script is unknown.
-fn by_name(container: &Container<'_>) -> Option<&'static Server> {
+fn guess_from_name(container: &Container<'_>) -> Option<&'static Server> {
     const WORDS: [&str; 9] =
         ["redis", "valkey", "sentinel", "master", "primary", "slave", "replica", "node", "cluster"];
     let words = name_words(&container.service.name);

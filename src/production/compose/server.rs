@@ -132,7 +132,7 @@ impl Container<'_> {
             match next.as_slice() {
                 [include, path] if include == "include" && files < MAX_DEPTH => {
                     files += 1;
-                    let text = self.need(path);
+                    let text = self.read_required(path);
                     server.is_incomplete |= text.is_none();
                     pending.extend(text.unwrap_or_default().lines().rev().filter_map(line));
                 }

@@ -157,7 +157,9 @@ fn directives(
             Ok(true) if !has_effect(name, &value) => {
                 without_effect.insert(name.into());
             }
-            Err(_) if has_effect(name, &value) => remarks.leave_out(unusable(name, &value)),
+            Err(_) if has_effect(name, &value) => {
+                remarks.leave_out(unusable_value_note(name, &value))
+            }
             _ => {}
         }
     }
@@ -186,7 +188,7 @@ fn is_about_access(directive: &Directive) -> bool {
 }
 
 /// Says why the value of a setting cannot be used.
-fn unusable(name: &str, value: &str) -> String {
+fn unusable_value_note(name: &str, value: &str) -> String {
     // Words after the first one may belong to something else.
     let first = shown(value.split(' ').next().unwrap_or_default());
     if is_unknown(value) {
@@ -254,8 +256,10 @@ fn monitor(
         let Some(value) = own.and_then(|line| line.get(position)) else { continue };
         match value.parse() {
             Ok(number) if (1..=most).contains(&number) => *field = number,
-            _ => remarks
-                .leave_out(unusable(if option == "monitor" { "quorum" } else { option }, value)),
+            _ => remarks.leave_out(unusable_value_note(
+                if option == "monitor" { "quorum" } else { option },
+                value,
+            )),
         }
     }
     monitor

@@ -41,7 +41,7 @@ fn replace_placeholders(text: &str, replace: impl Fn(&str) -> String) -> String 
 }
 
 /// Returns the length of the text up to and including the `close` that matches its first character.
-pub(super) fn enclosed(text: &str, open: char, close: char) -> usize {
+pub(super) fn enclosed_len(text: &str, open: char, close: char) -> usize {
     let mut depth = 0;
     for (at, c) in text.char_indices() {
         if c == close && depth == 1 {
@@ -84,7 +84,7 @@ impl<'a> Reference<'a> {
             let len = name_len(text);
             return (len > 0).then(|| Reference { name: &text[..len], modifier: "", len });
         }
-        let len = enclosed(text, '{', '}');
+        let len = enclosed_len(text, '{', '}');
         let inner = text[1..len].strip_suffix('}')?;
         let (name, modifier) = inner.split_at(name_len(inner));
         Some(Reference { name, modifier, len })

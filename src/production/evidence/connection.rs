@@ -16,7 +16,7 @@ const MAX_REPLY_BYTES: usize = 2 << 20;
 pub(crate) struct Connection {
     stream: TcpStream,
     reader: ReplyReader,
-    patience: Duration,
+    timeout: Duration,
 }
 
 impl Connection {
@@ -25,7 +25,7 @@ impl Connection {
         let stream = TcpStream::connect_timeout(&to, patience)?;
         stream.set_write_timeout(Some(patience))?;
         stream.set_nodelay(true)?;
-        Ok(Connection { stream, reader: ReplyReader::new(MAX_REPLY_BYTES), patience })
+        Ok(Connection { stream, reader: ReplyReader::new(MAX_REPLY_BYTES), timeout: patience })
     }
 
     /// Returns the reply to a command.
@@ -36,7 +36,7 @@ impl Connection {
         let mut request = Vec::new();
         encode_command(words, &mut request);
         self.stream.write_all(&request)?;
-        let deadline = Instant::now() + self.patience;
+        let deadline = Instant::now() + self.timeout;
         let mut bytes = [0; 16_384];
         let mut size = 0;
         loop {

@@ -18,7 +18,7 @@ use crate::report::with_help;
 use crate::text::paste::host_and_port;
 use crate::text::{NodeLine, NodeName, NodesText};
 pub(crate) use connection::Connection;
-pub(crate) use read::{Reading, is_about_sentinels, not_answers};
+pub(crate) use read::{Reading, is_about_sentinels, missing_replies_error};
 pub(crate) use records::Record;
 pub(crate) use trouble::HUNG;
 

@@ -2,7 +2,7 @@
 
 use super::records::{self, ANSWERS, Record, has_records};
 use super::roll::{Source, WitnessMerger};
-use super::trouble::{Trouble, shown, sounds_bad, trouble};
+use super::trouble::{Trouble, looks_like_trouble, shown, trouble};
 use super::{Address, Complaint, Evidence, Fields, Silence, Witness};
 use crate::base::tr;
 use crate::files::lookalike;
@@ -61,13 +61,13 @@ fn read(name: &str, transcript: &Transcript<'_>) -> Result<Reading, Vec<String>>
     let has_reply = witnesses.iter().any(Witness::has_replied);
     if witnesses.is_empty() || !has_reply && !unused.is_empty() && exchanges.len() == 1 {
         if is_sentinel_conf(&pasted.text) {
-            return Err(vec![not_answers(name, &pasted.text)]);
+            return Err(vec![missing_replies_error(name, &pasted.text)]);
         }
         return Err(not_nodes(name, &pasted.text));
     }
     unused.sort_unstable();
     for (line, text) in pasted.lines() {
-        if unused.binary_search(&line).is_ok() && sounds_bad(text) {
+        if unused.binary_search(&line).is_ok() && looks_like_trouble(text) {
             complaints.push(Complaint { line, text: shown(text) });
         }
     }
@@ -88,7 +88,7 @@ fn is_sentinel_conf(text: &str) -> bool {
 }
 
 /// Returns the error for a text without the replies of a sentinel.
-pub(crate) fn not_answers(name: &str, text: &str) -> String {
+pub(crate) fn missing_replies_error(name: &str, text: &str) -> String {
     match mistaken(text, &ANSWERS) {
         Some(says) => tr!(
             "{name}: {says}, then the same with `replicas NAME` and `sentinels NAME`",
@@ -139,7 +139,7 @@ impl Reader<'_> {
         let info = take_info(question, &mut lines);
         let is_empty = lines.iter().all(|(_, line)| line.trim().is_empty());
         if is_empty && info.is_empty() && expects_reply && !had_trouble && !question.is_filtered {
-            self.roll.silence(&source, exchange.line, Silence::TimedOut);
+            self.roll.add_silence(&source, exchange.line, Silence::TimedOut);
         }
         if !is_empty {
             let has_list = is_list || question.is("sentinel master");
@@ -149,9 +149,9 @@ impl Reader<'_> {
             // INFO without a prompt of its own may be from any process.
             let is_own = question.is("info") || fields.contains_key("cluster_state");
             if index == 0 && is_own {
-                self.roll.fields(&source, fields);
+                self.roll.add_fields(&source, fields);
             } else {
-                self.roll.fields(&Source::default(), fields);
+                self.roll.add_fields(&Source::default(), fields);
             }
         }
         Ok(())
@@ -182,16 +182,16 @@ impl Reader<'_> {
             match trouble {
                 Trouble::Harmless => {}
                 Trouble::NoConnection(address, silence) => {
-                    self.roll.silence(&source.at(address), line, silence);
+                    self.roll.add_silence(&source.at(address), line, silence);
                 }
                 Trouble::NoReply(Silence::Error(error)) if question.is("config get") => {
-                    self.roll.refused_settings(&source, error);
+                    self.roll.add_settings_error(&source, error);
                 }
                 Trouble::NoReply(silence) if is_question || question.is("config get") => {
-                    self.roll.silence(&source, line, silence);
+                    self.roll.add_silence(&source, line, silence);
                 }
                 Trouble::NoReply(silence) if question.command.is_empty() => {
-                    self.roll.silence(&Source::default(), line, silence);
+                    self.roll.add_silence(&Source::default(), line, silence);
                 }
                 Trouble::NoReply(_) | Trouble::Complaint => {
                     self.complaints.push(Complaint { line, text: shown(text) });
@@ -216,7 +216,7 @@ impl Reader<'_> {
         } else if expects_records || has_records(lines) {
             self.records(&source, records::records(lines).map_err(in_file)?);
         } else if let Some(fields) = short_reply(question, lines) {
-            self.roll.fields(&source, fields);
+            self.roll.add_fields(&source, fields);
         } else {
             let unused = lines.iter().filter(|(_, text)| !text.trim().is_empty());
             self.unused.extend(unused.map(|(line, _)| *line));
@@ -237,7 +237,7 @@ impl Reader<'_> {
                 None if added.len() == 1 => source.clone(),
                 None => Source::default(),
             };
-            self.roll.table(&source, view.table.clone(), view.is_check);
+            self.roll.add_table(&source, view.table.clone(), view.is_check);
         }
     }
 
@@ -248,12 +248,12 @@ impl Reader<'_> {
         for record in records {
             let is_same = |(_, other): &Record| other.get("name") == record.1.get("name");
             if record.1.contains_key("quorum") && own.iter().any(is_same) {
-                self.roll.records(&source, std::mem::take(&mut own));
+                self.roll.add_records(&source, std::mem::take(&mut own));
                 source = Source::default();
             }
             own.push(record);
         }
-        self.roll.records(&source, own);
+        self.roll.add_records(&source, own);
     }
 }
 

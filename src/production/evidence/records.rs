@@ -78,7 +78,7 @@ fn parse(lines: &[(usize, &str)], mut found: Records) -> Result<Vec<Record>, Str
     // Whether lines have the form `key value`, in which case a key on its own has an empty value.
     let mut is_spaced = false;
     for &(number, line) in lines {
-        for said in said(line, open.is_none(), &mut is_spaced) {
+        for said in tokenize(line, open.is_none(), &mut is_spaced) {
             match (said, open.take()) {
                 (Token::EmptyLine, None) => {}
                 (Token::EmptyLine, Some((at, key, shown))) if shown => {
@@ -96,26 +96,26 @@ fn parse(lines: &[(usize, &str)], mut found: Records) -> Result<Vec<Record>, Str
                     open = Some((number, text, shown));
                 }
                 (Token::Word { text, .. }, Some((at, key, _))) => found.field(at, key, text)?,
-                (Token::Field(..), Some((at, key, _))) => return Err(cut_off(at, &key)),
+                (Token::Field(..), Some((at, key, _))) => return Err(cut_off_error(at, &key)),
             }
         }
     }
     match open {
         // At the end of the text, the empty line after `runid` may be missing.
         Some((at, key, false)) if key == "runid" => found.field(at, key, String::new())?,
-        Some((at, key, _)) => return Err(cut_off(at, &key)),
+        Some((at, key, _)) => return Err(cut_off_error(at, &key)),
         None => {}
     }
     Ok(found.0)
 }
 
-fn cut_off(line: usize, key: &str) -> String {
+fn cut_off_error(line: usize, key: &str) -> String {
     tr!("{line}: `{key}` has no value: the text is cut off", "{line}: `{key}` 没有值：文本被截断了")
 }
 
 /// Parses the keys and values in a line. `at_key` is true if a key comes next. Sets `is_spaced` if
 /// the line shows that keys and values are separated by spaces.
-fn said(line: &str, at_key: bool, is_spaced: &mut bool) -> Vec<Token> {
+fn tokenize(line: &str, at_key: bool, is_spaced: &mut bool) -> Vec<Token> {
     let line = line.trim();
     let rest = without_numbers(line);
     if line.is_empty() {
@@ -225,7 +225,9 @@ impl Records {
             }
             Value::Array(items) if items.first().is_some_and(Value::is_string) => {
                 for pair in items.chunks(2) {
-                    let [key, value] = pair else { return Err(cut_off(line, &text(&pair[0]))) };
+                    let [key, value] = pair else {
+                        return Err(cut_off_error(line, &text(&pair[0])));
+                    };
                     self.field(line, text(key), text(value))?;
                 }
             }

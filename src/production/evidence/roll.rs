@@ -36,11 +36,11 @@ struct Entry {
     /// The addresses and routes by which the process was asked, or that it gave as its own.
     sources: Vec<Source>,
     /// The line that shows the witness's silence.
-    silent_in: usize,
+    silence_line: usize,
     /// The error in reply to CONFIG GET.
     refused_settings: Option<String>,
     /// When the process was last mentioned.
-    turn: usize,
+    last_mention: usize,
 }
 
 impl Entry {
@@ -48,7 +48,7 @@ impl Entry {
         Some(self.witness.table.as_ref()?.myself()?.name)
     }
 
-    fn answers_to(&self, source: &Source) -> bool {
+    fn matches_source(&self, source: &Source) -> bool {
         self.sources.iter().any(|known| match &source.address {
             Some(_) => known.address == source.address,
             None => source.route.is_some() && known.route == source.route,
@@ -60,7 +60,7 @@ impl Entry {
         let witness = &mut self.witness;
         if later.witness.has_replied() || later.witness.silence.is_some() {
             witness.silence = later.witness.silence;
-            self.silent_in = later.silent_in;
+            self.silence_line = later.silence_line;
         }
         if later.witness.table.is_some() {
             witness.table = later.witness.table;
@@ -70,7 +70,7 @@ impl Entry {
         let lines = later.witness.record_lines;
         replace_records(witness, lines.into_iter().zip(later.witness.records).collect());
         self.sources.extend(later.sources);
-        self.turn = self.turn.max(later.turn);
+        self.last_mention = self.last_mention.max(later.last_mention);
     }
 }
 
@@ -80,26 +80,26 @@ pub(super) struct WitnessMerger {
     entries: Vec<Entry>,
     /// The error replies of processes that went on to answer other questions.
     passed_errors: Vec<Complaint>,
-    turn: usize,
+    mentions: usize,
 }
 
 impl WitnessMerger {
-    pub fn silence(&mut self, source: &Source, line: usize, silence: Silence) {
-        let at = self.find(source, |_| false);
+    pub fn add_silence(&mut self, source: &Source, line: usize, silence: Silence) {
+        let at = self.find_or_add(source, |_| false);
         self.entries[at].witness.silence = Some(silence);
-        self.entries[at].silent_in = line;
+        self.entries[at].silence_line = line;
     }
 
-    pub fn refused_settings(&mut self, source: &Source, error: String) {
-        let at = self.find(source, |_| false);
+    pub fn add_settings_error(&mut self, source: &Source, error: String) {
+        let at = self.find_or_add(source, |_| false);
         self.entries[at].refused_settings = Some(error);
     }
 
-    pub fn fields(&mut self, source: &Source, fields: Fields) {
+    pub fn add_fields(&mut self, source: &Source, fields: Fields) {
         let run_id = fields.get("run_id").cloned();
         let own = |entry: &Entry| entry.witness.fields.get("run_id").cloned();
-        let at = self.find(source, |entry| differ(own(entry), run_id.clone()));
-        let witness = self.replied(at);
+        let at = self.find_or_add(source, |entry| differ(own(entry), run_id.clone()));
+        let witness = self.mark_replied(at);
         // A new reply to INFO REPLICATION also replaces the fields that it lacks.
         if fields.contains_key("connected_slaves") {
             witness
@@ -112,15 +112,15 @@ impl WitnessMerger {
         }
     }
 
-    pub fn table(&mut self, source: &Source, table: NodesText, is_check: bool) {
+    pub fn add_table(&mut self, source: &Source, table: NodesText, is_check: bool) {
         let id = table.myself().map(|me| me.name);
         let own_address = table.myself().and_then(Address::of_node);
         let mut source = source.clone();
         if source.address.is_none() && source.route.is_none() {
             source.address.clone_from(&own_address);
         }
-        let at = self.find(&source, |entry| differ(entry.id(), id));
-        let witness = self.replied(at);
+        let at = self.find_or_add(&source, |entry| differ(entry.id(), id));
+        let witness = self.mark_replied(at);
         if !is_check || witness.table.is_none() || witness.is_check {
             witness.table = Some(table);
             witness.is_check = is_check;
@@ -132,13 +132,13 @@ impl WitnessMerger {
         self.entries[at].sources.push(own.clone());
         self.merge(at, |entry| match entry.id() {
             Some(other) => Some(other) == id,
-            None => is_remote && entry.answers_to(&own),
+            None => is_remote && entry.matches_source(&own),
         });
     }
 
-    pub fn records(&mut self, source: &Source, records: Vec<Record>) {
-        let at = self.find(source, |_| false);
-        replace_records(self.replied(at), records);
+    pub fn add_records(&mut self, source: &Source, records: Vec<Record>) {
+        let at = self.find_or_add(source, |_| false);
+        replace_records(self.mark_replied(at), records);
     }
 
     /// Returns the witnesses, and adds the errors that they do not record to `complaints`.
@@ -172,12 +172,12 @@ impl WitnessMerger {
                 let own_peers = peers(&entry.witness);
                 let is_nameless = entry.sources.iter().all(|source| source.address.is_none());
                 let listed = Source { address: self.listed_address(&entry.witness), route: None };
-                let is_new = listed.address.is_some() && !entry.answers_to(&listed);
+                let is_new = listed.address.is_some() && !entry.matches_source(&listed);
                 if is_new {
                     self.entries[at].sources.push(listed.clone());
                 }
                 self.merge(at, |other| {
-                    is_new && other.answers_to(&listed)
+                    is_new && other.matches_source(&listed)
                         || is_nameless && own_peers.len() > 1 && peers(&other.witness) == own_peers
                 });
             }
@@ -196,19 +196,19 @@ impl WitnessMerger {
     /// Returns the index of the process that `source` most recently referred to, or of a new one.
     /// `is_other` tells that a reply cannot be from a process. A loopback address may stand for
     /// many processes. At any other address, a process has replaced the earlier one.
-    fn find(&mut self, source: &Source, is_other: impl Fn(&Entry) -> bool) -> usize {
-        let known = (0..self.entries.len()).filter(|&at| self.entries[at].answers_to(source));
+    fn find_or_add(&mut self, source: &Source, is_other: impl Fn(&Entry) -> bool) -> usize {
+        let known = (0..self.entries.len()).filter(|&at| self.entries[at].matches_source(source));
         let is_unique = source.address.as_ref().is_some_and(|address| !address.is_loopback());
-        let at = match known.max_by_key(|&at| self.entries[at].turn) {
+        let at = match known.max_by_key(|&at| self.entries[at].last_mention) {
             Some(at) if is_unique || !is_other(&self.entries[at]) => at,
             _ => {
                 self.entries.push(Entry::default());
                 self.entries.len() - 1
             }
         };
-        self.turn += 1;
+        self.mentions += 1;
         let entry = &mut self.entries[at];
-        entry.turn = self.turn;
+        entry.last_mention = self.mentions;
         if !entry.sources.iter().any(|s| s.address == source.address && s.route == source.route) {
             entry.sources.push(source.clone());
         }
@@ -216,10 +216,10 @@ impl WitnessMerger {
     }
 
     /// Ends the silence of a process.
-    fn replied(&mut self, at: usize) -> &mut Witness {
+    fn mark_replied(&mut self, at: usize) -> &mut Witness {
         let entry = &mut self.entries[at];
         if let Some(Silence::Error(text)) = entry.witness.silence.take() {
-            self.passed_errors.push(Complaint { line: entry.silent_in, text });
+            self.passed_errors.push(Complaint { line: entry.silence_line, text });
         }
         &mut entry.witness
     }
@@ -230,7 +230,7 @@ impl WitnessMerger {
         let Some(other) = same else { return };
         let mut later = self.entries.remove(at.max(other));
         let kept = &mut self.entries[at.min(other)];
-        if later.turn < kept.turn {
+        if later.last_mention < kept.last_mention {
             std::mem::swap(kept, &mut later);
         }
         kept.absorb(later);

@@ -62,7 +62,7 @@ fn no_connection(text: &str) -> Option<Trouble> {
 }
 
 /// Returns whether a line that no reader understands seems to report trouble.
-pub(super) fn sounds_bad(line: &str) -> bool {
+pub(super) fn looks_like_trouble(line: &str) -> bool {
     let line = line.to_lowercase();
     line.contains("timed out") || SIGNS.split(' ').any(|sign| line.contains(sign))
 }

@@ -13,20 +13,20 @@ pub(super) struct Causes {
     /// For each host, the event in which it learned of a node's FAIL state, and the failed node.
     failed: BTreeMap<HostId, (FactId, NodeId)>,
     /// For each replica, the event in which it accepted a manual failover.
-    asked: BTreeMap<HostId, FactId>,
+    manual_accepted: BTreeMap<HostId, FactId>,
     /// The last election that each host scheduled.
-    planned: BTreeMap<HostId, FactId>,
+    scheduled: BTreeMap<HostId, FactId>,
     /// The last election that each host started, with its epoch.
     started: BTreeMap<HostId, (FactId, u64)>,
     /// For each host, the last event in which it won an election or took over without one.
     won: BTreeMap<HostId, FactId>,
     /// The master that each replica asked for a manual failover.
-    asks: BTreeMap<HostId, HostId>,
+    manual_masters: BTreeMap<HostId, HostId>,
     /// The master of each replica, if the user or the replica's log names it.
-    follows: BTreeMap<HostId, NodeId>,
+    masters: BTreeMap<HostId, NodeId>,
     /// The masters that each host replaced, in the order of its log. They are collected in advance,
     /// because the logs may name them later than the promotion.
-    told: BTreeMap<HostId, VecDeque<Option<NodeId>>>,
+    replaced_masters: BTreeMap<HostId, VecDeque<Option<NodeId>>>,
 }
 
 pub(super) fn node_of(host: HostId, names: &Registry) -> Option<NodeId> {
@@ -57,7 +57,7 @@ impl Causes {
         for (replica, master) in &known.masters {
             let node = names.find_host(master).and_then(|master| node_of(master, names));
             if let (Some(replica), Some(node)) = (names.find_host(replica), node) {
-                causes.follows.insert(replica, node);
+                causes.masters.insert(replica, node);
             }
         }
         for winner in servers.all() {
@@ -66,7 +66,7 @@ impl Causes {
                 let old = old
                     .or_else(|| node_of(servers.stepped_down_for(winner.host, *at)?, names))
                     .or_else(|| seen_replaced(winner.host, *at, events, servers));
-                causes.told.entry(winner.host).or_default().push_back(old);
+                causes.replaced_masters.entry(winner.host).or_default().push_back(old);
             }
         }
         causes
@@ -75,32 +75,32 @@ impl Causes {
     /// Expands a logged fact into the facts to record. An election win or takeover is followed by
     /// [`Fact::Promoted`] with the old master, if known. A `Promoted` from the log itself is
     /// dropped, because it has already been added.
-    pub(super) fn completed(&mut self, host: HostId, fact: Fact, names: &Registry) -> Vec<Fact> {
+    pub(super) fn expand(&mut self, host: HostId, fact: Fact, names: &Registry) -> Vec<Fact> {
         match fact {
             Fact::ElectionWon { .. } | Fact::TakingOver => {}
             // `Promoted` was already added when the election was won.
             Fact::Promoted { .. } => return Vec::new(),
             _ => return vec![fact],
         }
-        let told = self.told.get_mut(&host).and_then(VecDeque::pop_front).flatten();
-        let asked = || node_of(*self.asks.get(&host)?, names);
+        let told = self.replaced_masters.get_mut(&host).and_then(VecDeque::pop_front).flatten();
+        let asked = || node_of(*self.manual_masters.get(&host)?, names);
         let failed = self.failed.get(&host).map(|(_, node)| *node);
-        let is_by_command = self.asked.contains_key(&host) || fact == Fact::TakingOver;
+        let is_by_command = self.manual_accepted.contains_key(&host) || fact == Fact::TakingOver;
         // A command needs no failure, so a node that has failed may belong to another shard.
-        let likely = if is_by_command { self.follows.get(&host).copied() } else { failed };
+        let likely = if is_by_command { self.masters.get(&host).copied() } else { failed };
         let from = told.or_else(asked).or(likely);
         [Some(fact), from.map(|from| Fact::Promoted { from })].into_iter().flatten().collect()
     }
 
-    pub(super) fn of(&self, host: HostId, fact: &Fact) -> FactId {
+    pub(super) fn cause_of(&self, host: HostId, fact: &Fact) -> FactId {
         let last = |map: &BTreeMap<HostId, FactId>| map.get(&host).copied();
         let failed = || self.failed.get(&host).map(|(id, _)| *id);
         let found = match fact {
-            Fact::ElectionScheduled { .. } => last(&self.asked).or_else(failed),
+            Fact::ElectionScheduled { .. } => last(&self.manual_accepted).or_else(failed),
             Fact::CantFailover { .. } | Fact::StateChanged { ok: false } => failed(),
-            Fact::ManualReady | Fact::ManualOffset { .. } => last(&self.asked),
+            Fact::ManualReady | Fact::ManualOffset { .. } => last(&self.manual_accepted),
             Fact::ElectionStarted { .. } => {
-                last(&self.planned).or(last(&self.asked)).or_else(failed)
+                last(&self.scheduled).or(last(&self.manual_accepted)).or_else(failed)
             }
             Fact::VoteGranted { epoch, .. } => {
                 self.started.values().find(|(_, e)| e == epoch).map(|(id, _)| *id)
@@ -114,13 +114,13 @@ impl Causes {
         found.unwrap_or(FactId::NONE)
     }
 
-    pub(super) fn note(&mut self, id: FactId, event: &Event, names: &Registry) {
+    pub(super) fn record(&mut self, id: FactId, event: &Event, names: &Registry) {
         let host = event.host;
         match event.fact {
             // A replica only schedules an election after its own master has failed. Once the
             // election is scheduled, ignore failures of other nodes.
             Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. }
-                if !self.planned.contains_key(&host) || !self.failed.contains_key(&host) =>
+                if !self.scheduled.contains_key(&host) || !self.failed.contains_key(&host) =>
             {
                 self.failed.insert(host, (id, node));
             }
@@ -128,26 +128,26 @@ impl Causes {
                 if self.failed.get(&host).is_some_and(|(_, n)| *n == node) =>
             {
                 self.failed.remove(&host);
-                self.planned.remove(&host);
+                self.scheduled.remove(&host);
             }
             Fact::Reconfigured { master } | Fact::MigratingTo { master } => {
-                self.follows.insert(host, master);
-                self.asked.remove(&host);
-                self.asks.remove(&host);
+                self.masters.insert(host, master);
+                self.manual_accepted.remove(&host);
+                self.manual_masters.remove(&host);
                 self.failed.remove(&host);
-                self.planned.remove(&host);
+                self.scheduled.remove(&host);
             }
             Fact::ManualAccepted { .. } => {
-                self.asked.insert(host, id);
-                self.planned.remove(&host);
+                self.manual_accepted.insert(host, id);
+                self.scheduled.remove(&host);
             }
             Fact::ManualRequested { by } | Fact::Successor { node: by } => {
                 if let Some(replica) = names.owner(by) {
-                    self.asks.insert(replica, host);
+                    self.manual_masters.insert(replica, host);
                 }
             }
             Fact::ElectionScheduled { .. } => {
-                self.planned.insert(host, id);
+                self.scheduled.insert(host, id);
             }
             Fact::ElectionStarted { epoch, .. } => {
                 self.started.insert(host, (id, epoch));
@@ -156,12 +156,12 @@ impl Causes {
                 self.won.insert(host, id);
             }
             Fact::ManualTimedOut => {
-                self.asked.remove(&host);
+                self.manual_accepted.remove(&host);
             }
             Fact::Promoted { .. } => {
-                self.asked.remove(&host);
-                self.asks.remove(&host);
-                self.planned.remove(&host);
+                self.manual_accepted.remove(&host);
+                self.manual_masters.remove(&host);
+                self.scheduled.remove(&host);
                 self.failed.remove(&host);
             }
             _ => {}

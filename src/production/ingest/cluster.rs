@@ -47,14 +47,14 @@ enum End {
 #[derive(Default)]
 struct NodeHistory {
     /// When the node lost contact with its master. Reset to `None` once it has a master again.
-    lost: Option<u64>,
+    link_lost_at: Option<u64>,
     timed_out: Option<u64>,
     /// When the node was told to take over by a command.
-    asked: Option<u64>,
+    commanded_at: Option<u64>,
     /// The option of that command, if it was FORCE or TAKEOVER.
     option: Option<&'static str>,
     /// The nodes that it has marked FAIL.
-    marked: BTreeSet<NodeId>,
+    marked_failed: BTreeSet<NodeId>,
     /// Whether it reports `cluster_state:fail` because of one of these.
     misses_slots: bool,
     /// In a manual failover, when the master paused writes, when its offset arrived, and when the
@@ -63,7 +63,7 @@ struct NodeHistory {
     offset_known: Option<u64>,
     caught_up: Option<u64>,
     /// When the node last scheduled an election, and the election delay in milliseconds.
-    planned: Option<(u64, i64)>,
+    scheduled: Option<(u64, i64)>,
     /// The number of replicas that were ahead of the node then.
     rank: u32,
     elections: Vec<u64>,
@@ -72,10 +72,10 @@ struct NodeHistory {
     /// Votes in the last election, according to the logs of the voters or the node's own count.
     votes: u32,
     /// The most recent reason the node logged for being unable to fail over.
-    hindered: Option<CantFailover>,
+    cant_failover: Option<CantFailover>,
     /// The most recent reason for which each master refused to vote for the node.
     denied: BTreeMap<HostId, DenyReason>,
-    victim: Option<NodeId>,
+    failed_master: Option<NodeId>,
     /// When the node failed or exited, and the evidence for that time.
     down: Option<(u64, Sign)>,
 }
@@ -93,14 +93,14 @@ struct Reader<'a> {
     /// The cluster state that each node last reported. True means ok.
     states: BTreeMap<HostId, bool>,
     /// Times of faults that hit processes with neither a log nor a known node id.
-    loose: Vec<u64>,
+    unattributed_faults: Vec<u64>,
     history: History,
     /// The masters that have been replaced, and have not been promoted since.
     replaced: BTreeSet<HostId>,
     /// Nodes that won an election but do not serve the slots yet, with the index of the outage in
     /// `out`.
     waiting: BTreeMap<HostId, usize>,
-    out: Vec<Incident>,
+    incidents: Vec<Incident>,
 }
 
 /// The masters that voted for a candidate in an epoch.
@@ -143,38 +143,38 @@ pub(super) fn outages(
         hosts: BTreeMap::new(),
         voters: voters(trace, names),
         states: BTreeMap::new(),
-        loose: Vec::new(),
+        unattributed_faults: Vec::new(),
         history: History::default(),
         replaced: BTreeSet::new(),
         waiting: BTreeMap::new(),
-        out: Vec::new(),
+        incidents: Vec::new(),
     };
     for (i, e) in trace.events.iter().enumerate() {
-        reader.hear(FactId::new(i), e);
+        reader.process_event(FactId::new(i), e);
     }
     let (verdict, lost) = shards::judge(servers, &reader.history);
     let is_lost = |node: &NodeId| names.owner(*node).is_some_and(|host| lost.contains(&host));
     for node in reader.nodes.keys().copied().filter(is_lost).collect::<Vec<_>>() {
-        reader.not_replaced(node, end, End::Unknown);
+        reader.close_failure(node, end, End::Unknown);
     }
     if verdict.writable() == Some(false) {
-        reader.unfinished(end);
-        reader.down(end);
+        reader.add_unfinished_elections(end);
+        reader.add_cluster_down(end);
     }
-    (reader.out, Some(verdict))
+    (reader.incidents, Some(verdict))
 }
 
 impl NodeHistory {
     /// Says what a failover with FORCE or TAKEOVER has skipped. The master was marked FAIL at
     /// `failed`.
-    fn forced(&self, name: &str, option: &str, failed: Option<u64>) -> Vec<String> {
+    fn forced_remarks(&self, name: &str, option: &str, failed: Option<u64>) -> Vec<String> {
         let mut remarks = vec![tr!(
             "{option} does not wait for the master's data, and the logs do not show how much of it \
              {name} lacked",
             "{option} 不等待主节点的数据，日志中看不出 {name} 缺少多少数据"
         )];
-        let lost = self.lost.or(self.timed_out);
-        if let Some(before) = lost.and_then(|lost| self.asked?.checked_sub(lost)) {
+        let lost = self.link_lost_at.or(self.timed_out);
+        if let Some(before) = lost.and_then(|lost| self.commanded_at?.checked_sub(lost)) {
             let before = Dur(before).rounded();
             remarks.push(tr!(
                 "{name} had lost its master {before} before the command",
@@ -189,8 +189,8 @@ impl NodeHistory {
 
     /// Describes the delay that the node announced for its election. Its parts are only known if
     /// the node follows Redis's formula.
-    fn delay(&self, name: &str, is_like_redis: bool) -> Option<String> {
-        let (_, ms) = self.planned.filter(|(_, ms)| *ms > 0)?;
+    fn describe_delay(&self, name: &str, is_like_redis: bool) -> Option<String> {
+        let (_, ms) = self.scheduled.filter(|(_, ms)| *ms > 0)?;
         // redis: cluster.c clusterHandleSlaveFailover @7.0.15
         let behind = 1000 * i64::from(self.rank);
         let random = ms - 500 - behind;
@@ -214,7 +214,7 @@ fn refusal(voter: &str, why: &DenyReason) -> String {
 }
 
 impl Reader<'_> {
-    fn hear(&mut self, id: FactId, e: &Event) {
+    fn process_event(&mut self, id: FactId, e: &Event) {
         let host = e.host;
         let now = e.clock;
         let said = self.hosts.entry(host).or_default();
@@ -222,8 +222,8 @@ impl Reader<'_> {
             Fact::Started { .. } | Fact::Resumed => *said = NodeHistory::default(),
             Fact::Killed | Fact::Crashed | Fact::Paused => {
                 said.down = Some((now, Sign::Fault));
-                if node_of(host, self.names).is_none() && !self.signs.wrote(host) {
-                    self.loose.push(now);
+                if node_of(host, self.names).is_none() && !self.signs.has_log(host) {
+                    self.unattributed_faults.push(now);
                 }
             }
             Fact::ShutdownRequested | Fact::Exited { .. } => {
@@ -234,19 +234,19 @@ impl Reader<'_> {
                 // If the replica closed the connection because of a timeout, the master was lost
                 // much earlier, so ignore this timestamp.
                 let is_late = said.timed_out.is_some_and(|at| now.saturating_sub(at) < SECOND);
-                said.lost = said.lost.or((!is_late).then_some(now));
+                said.link_lost_at = said.link_lost_at.or((!is_late).then_some(now));
             }
             Fact::SyncDone | Fact::PartialResync { .. } => {
-                said.lost = None;
+                said.link_lost_at = None;
                 said.timed_out = None;
                 // If the master that the replica tried to replace is unknown, discard the replica's
                 // elections once it has synced with any master.
-                if said.victim.is_none() {
+                if said.failed_master.is_none() {
                     said.elections.clear();
                 }
             }
             Fact::ManualAccepted { .. } | Fact::TakingOver => {
-                said.asked = Some(now);
+                said.commanded_at = Some(now);
                 said.option = match e.fact {
                     Fact::TakingOver => Some("TAKEOVER"),
                     Fact::ManualAccepted { forced: true } => Some("FORCE"),
@@ -266,25 +266,28 @@ impl Reader<'_> {
             }
             Fact::ManualOffset { .. } => said.offset_known = said.offset_known.or(Some(now)),
             Fact::ManualReady => said.caught_up = Some(now),
-            Fact::ReplacedReturned { node, by, .. } => self.succeeded(*node, *by, now),
-            Fact::SubReplica { .. } | Fact::MigratingTo { .. } => said.asked = None,
+            Fact::ReplacedReturned { node, by, .. } => {
+                self.record_unlogged_successor(*node, *by, now)
+            }
+            Fact::SubReplica { .. } | Fact::MigratingTo { .. } => said.commanded_at = None,
             Fact::Reconfigured { master } => {
-                said.asked = None;
+                said.commanded_at = None;
                 said.elections.clear();
-                let victim = said.victim.take();
+                let victim = said.failed_master.take();
                 let process = self.servers.get(host);
                 let was_master = process.is_some_and(|p| p.demotions.contains(&(now, *master)));
                 let old = if was_master { node_of(host, self.names) } else { victim };
                 if let Some(old) = old {
-                    self.succeeded(old, *master, now);
+                    self.record_unlogged_successor(old, *master, now);
                 }
                 let name = self.names.host_name(host);
-                let last = self.out.iter_mut().rfind(|incident| incident.recap.master == name);
+                let last =
+                    self.incidents.iter_mut().rfind(|incident| incident.recap.master == name);
                 if let Some(replaced) = last.filter(|last| last.recap.successor.is_some()) {
                     replaced.recap.rejoined.get_or_insert(SimTime(now));
                 }
             }
-            Fact::ManualTimedOut => self.timed_out(host, now),
+            Fact::ManualTimedOut => self.record_manual_timeout(host, now),
             Fact::Pfail { node } => {
                 let about = self.nodes.entry(*node).or_default();
                 if about.failed.is_none() {
@@ -292,32 +295,32 @@ impl Reader<'_> {
                 }
             }
             Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => {
-                said.marked.insert(*node);
+                said.marked_failed.insert(*node);
                 self.nodes.entry(*node).or_default().failed.get_or_insert((now, host));
             }
             Fact::FailCleared { node, why } => {
-                said.marked.remove(node);
+                said.marked_failed.remove(node);
                 match why {
                     FailClearReason::ReplicaReachable => {
                         self.nodes.remove(node);
                     }
-                    FailClearReason::MasterWithoutSlots => self.served(&[*node], now),
-                    _ => self.not_replaced(*node, now, End::Back),
+                    FailClearReason::MasterWithoutSlots => self.record_slots_served(&[*node], now),
+                    _ => self.close_failure(*node, now, End::Back),
                 }
             }
-            Fact::StateChanged { ok } => self.state(host, now, *ok),
+            Fact::StateChanged { ok } => self.record_state(host, now, *ok),
             Fact::DownBecause { minority } => {
-                self.state(host, now, false);
+                self.record_state(host, now, false);
                 self.hosts.entry(host).or_default().misses_slots = !minority;
             }
             Fact::ElectionScheduled { delay_ms, rank, .. } => {
                 said.rank = *rank;
-                said.planned = Some((now, *delay_ms));
-                self.tries(id, host);
+                said.scheduled = Some((now, *delay_ms));
+                self.record_attempt(id, host);
             }
             Fact::CantFailover { why } => {
-                said.hindered = Some(*why);
-                self.tries(id, host);
+                said.cant_failover = Some(*why);
+                self.record_attempt(id, host);
             }
             Fact::ElectionStarted { epoch, .. } => {
                 said.elections.push(now);
@@ -331,11 +334,11 @@ impl Reader<'_> {
             }
             Fact::VotesCounted { votes, .. } => said.votes = said.votes.max(*votes),
             Fact::VoteGranted { to, .. } => {
-                if let Some(candidate) = self.unlogged(*to) {
+                if let Some(candidate) = self.host_without_log(*to) {
                     self.history.unlogged_candidates.insert(candidate, now);
                 }
             }
-            Fact::Promoted { from } => self.promoted(host, now, Some(*from)),
+            Fact::Promoted { from } => self.record_promotion(host, now, Some(*from)),
             Fact::EpochSet { epoch, .. } => {
                 // The line comes directly after that of the promotion.
                 let mut own = self.history.successions.iter_mut().filter(|s| s.new == Some(host));
@@ -349,15 +352,15 @@ impl Reader<'_> {
             // The next fact may identify the master that the winner replaces.
             let next = self.trace.get(FactId::new(id.index() + 1)).map(|e| &e.fact);
             if !matches!(next, Some(Fact::Promoted { .. })) {
-                self.promoted(host, now, None);
+                self.record_promotion(host, now, None);
             }
         }
     }
 
     /// Records a CLUSTER FAILOVER that the replica gave up.
-    fn timed_out(&mut self, host: HostId, now: u64) {
+    fn record_manual_timeout(&mut self, host: HostId, now: u64) {
         let said = self.hosts.entry(host).or_default();
-        let Some(asked) = said.asked.take() else { return };
+        let Some(asked) = said.commanded_at.take() else { return };
         let name = self.names.host_name(host);
         let mut incident = Incident::new(None, Some((asked, Sign::Command)));
         incident.title =
@@ -379,37 +382,37 @@ impl Reader<'_> {
         for (voter, why) in std::mem::take(&mut said.denied) {
             incident.remarks.push(refusal(self.names.host_name(voter), &why));
         }
-        self.out.push(incident);
+        self.incidents.push(incident);
     }
 
     /// Returns the host of a node that certainly wrote none of the logs.
-    fn unlogged(&self, node: NodeId) -> Option<HostId> {
+    fn host_without_log(&self, node: NodeId) -> Option<HostId> {
         let is_anonymous_winner = |server: &Process| {
             !server.promotions.is_empty() && node_of(server.host, self.names).is_none()
         };
         let host = self.names.owner(node)?;
-        let may_have_log = self.signs.wrote(host) || self.servers.all().any(is_anonymous_winner);
+        let may_have_log = self.signs.has_log(host) || self.servers.all().any(is_anonymous_winner);
         (!may_have_log).then_some(host)
     }
 
     /// Records that `new` has the slots of `old`, if no log has that promotion.
-    fn succeeded(&mut self, old: NodeId, new: NodeId, now: u64) {
-        let Some(winner) = self.unlogged(new) else { return };
+    fn record_unlogged_successor(&mut self, old: NodeId, new: NodeId, now: u64) {
+        let Some(winner) = self.host_without_log(new) else { return };
         let old_host = self.names.owner(old);
         if old_host.is_some_and(|host| self.replaced.contains(&host)) {
             return;
         }
         self.nodes.entry(old).or_default().is_missed = true;
-        self.not_replaced(old, now, End::Replaced(Some(winner)));
+        self.close_failure(old, now, End::Replaced(Some(winner)));
     }
 
     /// Handles a sign that the slots are served although these nodes have failed.
-    fn served(&mut self, nodes: &[NodeId], now: u64) {
+    fn record_slots_served(&mut self, nodes: &[NodeId], now: u64) {
         let mut missed = nodes.to_vec();
         missed.retain(|&node| self.may_have_unlogged_successor(node));
         let [only] = missed[..] else {
             for node in missed {
-                self.not_replaced(node, now, End::Undecided);
+                self.close_failure(node, now, End::Undecided);
             }
             return;
         };
@@ -417,7 +420,7 @@ impl Reader<'_> {
             [winner] => Some(winner),
             _ => None,
         };
-        self.not_replaced(only, now, End::Replaced(winner));
+        self.close_failure(only, now, End::Replaced(winner));
     }
 
     /// Returns the nodes without a log that got a vote after a node had failed.
@@ -437,32 +440,32 @@ impl Reader<'_> {
         // The log of a replica would show who has replaced its master.
         let is_witnessed = self.servers.directory.had_logged_replica(host)
             || self.servers.get(host).is_some_and(|server| server.was_ever_replica)
-            || self.hosts.values().any(|said| said.victim == Some(node))
+            || self.hosts.values().any(|said| said.failed_master == Some(node))
             || self.history.successions.iter().any(|succession| succession.old.is_none());
         !is_witnessed || !self.candidates(node).is_empty()
     }
 
     /// Records that a replica is trying to replace a failed node.
-    fn tries(&mut self, id: FactId, host: HostId) {
-        let is_asked = self.hosts.get(&host).is_some_and(|said| said.asked.is_some());
-        if !is_asked && let Some(node) = self.victim(id, host) {
+    fn record_attempt(&mut self, id: FactId, host: HostId) {
+        let is_asked = self.hosts.get(&host).is_some_and(|said| said.commanded_at.is_some());
+        if !is_asked && let Some(node) = self.failed_master_of(id, host) {
             self.nodes.entry(node).or_default().is_missed = true;
-            self.hosts.entry(host).or_default().victim = Some(node);
+            self.hosts.entry(host).or_default().failed_master = Some(node);
         }
     }
 
     /// Returns the failed node that a replica follows or, if that is unknown, the last to fail.
-    fn victim(&self, id: FactId, replica: HostId) -> Option<NodeId> {
+    fn failed_master_of(&self, id: FactId, replica: HostId) -> Option<NodeId> {
         let master = self.servers.get(replica).and_then(|node| self.servers.master_of(node));
-        let marked = &self.hosts.get(&replica)?.marked;
+        let marked = &self.hosts.get(&replica)?.marked_failed;
         let own = marked.iter().find(|node| master.is_some() && self.names.owner(**node) == master);
         own.copied().or_else(|| failed_node(self.trace, id))
     }
 
-    fn state(&mut self, host: HostId, now: u64, ok: bool) {
+    fn record_state(&mut self, host: HostId, now: u64, ok: bool) {
         self.states.insert(host, ok);
         let said = self.hosts.entry(host).or_default();
-        let marked: Vec<NodeId> = said.marked.iter().copied().collect();
+        let marked: Vec<NodeId> = said.marked_failed.iter().copied().collect();
         if !ok {
             for node in &marked {
                 if let Some(watched) = self.nodes.get_mut(node)
@@ -475,11 +478,11 @@ impl Reader<'_> {
             return;
         }
         let missed_slots = std::mem::take(&mut said.misses_slots);
-        if let Some(outage) = self.waiting.remove(&host).and_then(|i| self.out.get_mut(i)) {
+        if let Some(outage) = self.waiting.remove(&host).and_then(|i| self.incidents.get_mut(i)) {
             outage.ended = Some(now);
             outage.recap.milestones.writable = Some(SimTime(now));
         } else if missed_slots {
-            self.served(&marked, now);
+            self.record_slots_served(&marked, now);
         }
     }
 
@@ -490,7 +493,12 @@ impl Reader<'_> {
     }
 
     /// Returns when the node was lost, and the evidence for that time.
-    fn began(&self, node: NodeId, failed: u64, winner: Option<HostId>) -> Option<(u64, Sign)> {
+    fn outage_start(
+        &self,
+        node: NodeId,
+        failed: u64,
+        winner: Option<HostId>,
+    ) -> Option<(u64, Sign)> {
         /// Maximum time between a node going down and being marked FAIL, as a multiple of the node
         /// timeout. Timeouts below 15 s are treated as 15 s.
         const MAX_TIMEOUTS_TO_FAIL: u64 = 20;
@@ -500,18 +508,19 @@ impl Reader<'_> {
         };
         let down = || self.hosts.get(&owner?)?.down.filter(|(at, _)| *at <= failed);
         let loose = || {
-            if owner.is_some_and(|host| self.signs.wrote(host)) {
+            if owner.is_some_and(|host| self.signs.has_log(host)) {
                 return None;
             }
-            self.loose.iter().copied().rfind(is_near).map(|at| (at, Sign::Fault))
+            self.unattributed_faults.iter().copied().rfind(is_near).map(|at| (at, Sign::Fault))
         };
-        let lost = || self.hosts.get(&winner?)?.lost.filter(is_near).map(|at| (at, Sign::Link));
-        let last = || Some((self.signs.last(owner?, failed)?, Sign::LastLine));
+        let lost =
+            || self.hosts.get(&winner?)?.link_lost_at.filter(is_near).map(|at| (at, Sign::Link));
+        let last = || Some((self.signs.last_silence_before(owner?, failed)?, Sign::LastLine));
         down().or_else(loose).or_else(lost).or_else(last)
     }
 
     /// Adds the milestones up to the point where the node is marked FAIL.
-    fn detection(
+    fn add_detection(
         &self,
         incident: &mut Incident,
         suspected: &[(u64, HostId)],
@@ -533,7 +542,7 @@ impl Reader<'_> {
         incident.recap.first_to_confirm = Some(name(failed.1));
     }
 
-    fn succession(&mut self, old: Option<HostId>, new: Option<HostId>) {
+    fn record_succession(&mut self, old: Option<HostId>, new: Option<HostId>) {
         self.replaced.extend(old);
         if let Some(new) = new {
             self.replaced.remove(&new);
@@ -542,13 +551,14 @@ impl Reader<'_> {
         self.history.successions.push(Succession { old, new, epoch: None });
     }
 
-    fn promoted(&mut self, host: HostId, now: u64, from: Option<NodeId>) {
+    fn record_promotion(&mut self, host: HostId, now: u64, from: Option<NodeId>) {
         let winner = self.names.host_name(host).to_string();
         let watched = from.and_then(|node| self.nodes.remove(&node)).unwrap_or_default();
-        let began =
-            from.zip(watched.failed).and_then(|(node, (at, _))| self.began(node, at, Some(host)));
+        let began = from
+            .zip(watched.failed)
+            .and_then(|(node, (at, _))| self.outage_start(node, at, Some(host)));
         let said = std::mem::take(self.hosts.entry(host).or_default());
-        let began = said.asked.map(|asked| (asked, Sign::Command)).or(began);
+        let began = said.commanded_at.map(|asked| (asked, Sign::Command)).or(began);
         let old_host = match from {
             Some(node) => self.names.owner(node),
             None => self.servers.stepped_down_for(host, now),
@@ -558,26 +568,27 @@ impl Reader<'_> {
             promotions.iter().find(|(at, _)| *at == now)?.1.address.clone()
         });
         let mut incident = Incident::new(old, began);
-        if let Some(option) = said.asked.and(said.option) {
+        if let Some(option) = said.commanded_at.and(said.option) {
             incident.option = Some(option);
-            incident.remarks = said.forced(&winner, option, watched.failed.map(|(at, _)| at));
+            incident.remarks =
+                said.forced_remarks(&winner, option, watched.failed.map(|(at, _)| at));
         }
         let milestones = &mut incident.recap.milestones;
         milestones.asked = said.elections.last().copied().map(SimTime);
         milestones.promoted = Some(SimTime(now));
-        if let Some(command) = said.asked {
+        if let Some(command) = said.commanded_at {
             milestones.is_manual = true;
             milestones.paused = said.paused.filter(|at| *at >= command).map(SimTime);
             milestones.offset_known = said.offset_known.map(SimTime);
             milestones.caught_up = said.caught_up.map(SimTime);
         } else {
-            if let ([_, .., _], Some((planned, _))) = (&said.elections[..], said.planned) {
+            if let ([_, .., _], Some((planned, _))) = (&said.elections[..], said.scheduled) {
                 milestones.retried = Some(SimTime(planned));
             }
             if let Some(failed) = watched.failed {
-                self.detection(&mut incident, &watched.suspected, failed);
+                self.add_detection(&mut incident, &watched.suspected, failed);
             }
-            let delay = said.delay(&winner, !self.signs.ranks_shards.contains(&host));
+            let delay = said.describe_delay(&winner, !self.signs.ranks_shards.contains(&host));
             if let Some(why) = delay {
                 incident.recap.reasons.insert(Phase::ElectionDelay, why);
             }
@@ -586,29 +597,32 @@ impl Reader<'_> {
         incident.recap.votes = (said.votes > 1).then_some(said.votes);
         incident.recap.successor = Some(winner);
         incident.ended = Some(now);
-        self.succession(old_host, Some(host));
+        self.record_succession(old_host, Some(host));
         if self.states.get(&host) != Some(&true) {
-            self.waiting.insert(host, self.out.len());
+            self.waiting.insert(host, self.incidents.len());
         }
-        self.out.push(incident);
+        self.incidents.push(incident);
     }
 
     /// Stops tracking a node whose replacement, if any, left no log. Records an outage if the node
     /// had failed and either its slots had no master or a replica tried to take over. The outage
     /// ends at `now`, or stays open if `end` is [`End::Unknown`].
-    fn not_replaced(&mut self, node: NodeId, now: u64, end: End) {
+    fn close_failure(&mut self, node: NodeId, now: u64, end: End) {
         let candidates = self.candidates(node);
         let Some(watched) = self.nodes.remove(&node) else { return };
         let is_replaced = self.names.owner(node).is_some_and(|host| self.replaced.contains(&host));
         if is_replaced || !watched.is_missed && candidates.is_empty() {
             return;
         }
-        let first =
-            self.hosts.iter().find(|(_, said)| said.victim == Some(node)).map(|(&host, _)| host);
-        let began = watched.failed.and_then(|(at, _)| self.began(node, at, first));
+        let first = self
+            .hosts
+            .iter()
+            .find(|(_, said)| said.failed_master == Some(node))
+            .map(|(&host, _)| host);
+        let began = watched.failed.and_then(|(at, _)| self.outage_start(node, at, first));
         let mut incident = Incident::new(Some(self.name(node)), began);
         if let Some(failed) = watched.failed {
-            self.detection(&mut incident, &watched.suspected, failed);
+            self.add_detection(&mut incident, &watched.suspected, failed);
         }
         incident.ended = (end != End::Unknown).then_some(now);
         incident.lasted_until = Some(now);
@@ -620,8 +634,8 @@ impl Reader<'_> {
             ));
             incident.recap.successor =
                 name.or_else(|| Some(tr!("A node whose log is missing", "一个没有日志的节点")));
-            self.succession(self.names.owner(node), winner);
-            self.out.push(incident);
+            self.record_succession(self.names.owner(node), winner);
+            self.incidents.push(incident);
             return;
         }
         if watched.failed.is_none() {
@@ -630,9 +644,9 @@ impl Reader<'_> {
         if end == End::Undecided || end == End::Unknown && !candidates.is_empty() {
             incident.is_undecided = true;
             if end == End::Undecided {
-                self.succession(self.names.owner(node), None);
+                self.record_succession(self.names.owner(node), None);
             }
-            self.out.push(incident);
+            self.incidents.push(incident);
             return;
         }
         if end == End::Back {
@@ -645,26 +659,26 @@ impl Reader<'_> {
                 "没有从节点尝试接替：要么没有从节点在运行，要么缺少它的日志"
             ));
         }
-        let tried = self.hosts.iter().filter(|(_, said)| said.victim == Some(node));
+        let tried = self.hosts.iter().filter(|(_, said)| said.failed_master == Some(node));
         let tried: Vec<HostId> = tried.map(|(&host, _)| host).collect();
         for host in tried {
-            incident.remarks.extend(self.why_not(host, &self.hosts[&host]));
+            incident.remarks.extend(self.explain_no_takeover(host, &self.hosts[&host]));
             let said = self.hosts.entry(host).or_default();
-            said.victim = None;
-            said.hindered = None;
+            said.failed_master = None;
+            said.cant_failover = None;
             said.elections.clear();
             said.denied.clear();
         }
-        self.out.push(incident);
+        self.incidents.push(incident);
     }
 
     /// Adds an outage if replicas were still asking for votes at the end of the logs, and no log
     /// says which master they wanted to replace.
-    fn unfinished(&mut self, end: u64) {
+    fn add_unfinished_elections(&mut self, end: u64) {
         let servers = self.servers;
         let asks = |host: &HostId, said: &mut NodeHistory| {
             let is_trying = servers.get(*host).is_some_and(|node| node.run.election.is_some());
-            is_trying && !said.elections.is_empty() && said.victim.is_none()
+            is_trying && !said.elections.is_empty() && said.failed_master.is_none()
         };
         let tried: Vec<(HostId, NodeHistory)> = self.hosts.extract_if(.., asks).collect();
         let firsts = tried.iter().filter_map(|(_, said)| said.elections.first());
@@ -673,14 +687,14 @@ impl Reader<'_> {
         incident.recap.milestones.asked = Some(SimTime(first));
         incident.lasted_until = Some(end);
         for (host, said) in &tried {
-            incident.remarks.extend(self.why_not(*host, said));
+            incident.remarks.extend(self.explain_no_takeover(*host, said));
         }
-        self.out.push(incident);
+        self.incidents.push(incident);
     }
 
     /// Adds an outage if some nodes still report `cluster_state:fail` at the end of the logs, and
     /// no other unfinished outage explains this.
-    fn down(&mut self, end: u64) {
+    fn add_cluster_down(&mut self, end: u64) {
         // A node that the others have marked FAIL speaks only for itself.
         let is_marked = |host: HostId| {
             let watched = node_of(host, self.names).and_then(|node| self.nodes.get(&node));
@@ -689,21 +703,21 @@ impl Reader<'_> {
         let lines = self.servers.all().filter_map(Process::says_fail);
         let failing = lines.filter(|line| !is_marked(line.host));
         let Some(since) = failing.map(|line| line.clock).min() else { return };
-        if since + SECOND > end || !self.out.iter().all(Incident::is_over) {
+        if since + SECOND > end || !self.incidents.iter().all(Incident::is_over) {
             return;
         }
         let mut incident = Incident::new(None, Some((since, Sign::Command)));
         incident.title = Some(tr!("The cluster is down", "集群不可用"));
         incident.lasted_until = Some(end);
-        self.out.push(incident);
+        self.incidents.push(incident);
     }
 
     /// Explains why a replica did not take over.
-    fn why_not(&self, host: HostId, said: &NodeHistory) -> Vec<String> {
+    fn explain_no_takeover(&self, host: HostId, said: &NodeHistory) -> Vec<String> {
         let name = self.names.host_name(host);
         let Some(&last) = said.elections.last() else {
             let why = said
-                .hindered
+                .cant_failover
                 .map(|why| headline_in(&Fact::CantFailover { why }, self.names, Lang::current()));
             return why.into_iter().map(|why| format!("{name} {why}")).collect();
         };

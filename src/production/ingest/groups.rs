@@ -37,20 +37,22 @@ impl<'a> Judge<'a> {
             ..Verdict::default()
         };
         let mut named: BTreeMap<&str, Vec<Sentinel<'a>>> = BTreeMap::new();
-        for &(host, view) in running.iter().filter(|(_, view)| view.named_down().is_none()) {
-            named.entry(view.named()).or_default().push((host, view));
+        for &(host, view) in
+            running.iter().filter(|(_, view)| view.announced_master_down().is_none())
+        {
+            named.entry(view.announced_master()).or_default().push((host, view));
         }
-        let unfit: Vec<Problem> = named.keys().filter_map(|at| self.unfit(at)).collect();
-        named.retain(|at, _| self.unfit(at).is_none());
+        let unfit: Vec<Problem> = named.keys().filter_map(|at| self.unfit_master(at)).collect();
+        named.retain(|at, _| self.unfit_master(at).is_none());
         let master = named.first_key_value().map(|(at, _)| *at);
         match master {
             None if unfit.is_empty() => verdict.problems.extend(self.master_down(&running)),
             None => verdict.problems.extend(unfit),
             Some(_) if named.len() > 1 => verdict.problems.extend(self.two_masters(&named)),
             Some(master) => {
-                self.dissent(master, &named[master], &running, &mut verdict);
-                self.other_masters(master, &named[master], &mut verdict);
-                self.replicas(master, &named[master], &mut verdict);
+                self.add_dissenters(master, &named[master], &running, &mut verdict);
+                self.add_other_masters(master, &named[master], &mut verdict);
+                self.add_replica_problems(master, &named[master], &mut verdict);
                 verdict.problems.extend(self.missing_sentinels(&named[master]));
                 if let Some(server) = self.server_at(master) {
                     verdict.problems.extend(server.disk_problem(self.servers.name(server.host)));
@@ -73,7 +75,7 @@ impl<'a> Judge<'a> {
     fn members(&self) -> impl Iterator<Item = &'a Process> {
         let mut addresses: BTreeSet<&str> = BTreeSet::new();
         for view in self.views.by_host.values() {
-            addresses.insert(view.named());
+            addresses.insert(view.announced_master());
             addresses.extend(view.replicas.keys().map(|at| &**at));
         }
         let mut members: Vec<&Process> = self.servers.all().collect();
@@ -88,7 +90,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Returns the problem of a master that sentinels consider up, if its own log says otherwise.
-    fn unfit(&self, address: &str) -> Option<Problem> {
+    fn unfit_master(&self, address: &str) -> Option<Problem> {
         let server = self.server_at(address)?;
         let name = self.servers.name(server.host);
         if server.run.is_replica {
@@ -99,7 +101,7 @@ impl<'a> Judge<'a> {
             let line = server.role_line.as_ref()?;
             return Some(Problem::new(Harm::Outage, text, line).at(Gate::Suspicion));
         }
-        let line = self.servers.end_of(server)?;
+        let line = self.servers.exit_evidence(server)?;
         let is_refused = self.servers.get(line.host).is_some_and(|replica| {
             matches!(replica.run.link, Link::Down(_))
                 && replica.ties.upstream.address.as_deref() == Some(address)
@@ -123,12 +125,14 @@ impl<'a> Judge<'a> {
 
     fn master_down(&self, running: &[Sentinel<'a>]) -> Option<Problem> {
         let views = || running.iter().map(|(_, view)| *view);
-        let Some(first) = views().filter_map(View::named_down).min_by_key(|line| line.clock) else {
+        let Some(first) =
+            views().filter_map(View::announced_master_down).min_by_key(|line| line.clock)
+        else {
             let text = tr!("No sentinel in these logs is running.", "这些日志中没有哨兵在运行。");
             let last = self.views.by_host.values().filter_map(|view| view.last.as_ref());
             return Some(Problem::new(Harm::Doubt, text, last.max_by_key(|line| line.clock)?));
         };
-        let address = self.views.by_host[&first.host].named();
+        let address = self.views.by_host[&first.host].announced_master();
         let name = self.name;
         let text = tr!(
             "The sentinels consider the master of {name}, {address}, down.",
@@ -140,12 +144,12 @@ impl<'a> Judge<'a> {
         if agreed.is_none() {
             problem.gate = Some(Gate::Agreement);
             problem.details = self.views.without_agreement(self.servers.names);
-            problem.evidence = views().find_map(View::lonely_reset).unwrap_or(first).clone();
+            problem.evidence = views().find_map(View::reset_without_peers).unwrap_or(first).clone();
             if self.lacks_logs(running) {
                 problem.harm = Harm::Doubt;
             }
         } else {
-            self.failed_attempts(running, &mut problem);
+            self.explain_failed_attempts(running, &mut problem);
         }
         problem.details.extend(self.idle_sentences());
         if let Some(server) = self.server_at(address).filter(|server| server.run.is_replica) {
@@ -166,7 +170,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Sets the gate at which the attempt that came furthest has stopped.
-    fn failed_attempts(&self, running: &[Sentinel<'a>], problem: &mut Problem) {
+    fn explain_failed_attempts(&self, running: &[Sentinel<'a>], problem: &mut Problem) {
         const FURTHEST_LAST: [Kind; 6] = [
             Kind::TryFailover,
             Kind::AbortNotElected,
@@ -247,7 +251,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Adds the sentinels that do not consider `master` a working master, or cannot judge it.
-    fn dissent(
+    fn add_dissenters(
         &self,
         master: &str,
         supporters: &[Sentinel<'a>],
@@ -258,16 +262,16 @@ impl<'a> Judge<'a> {
             if 2 * supporters.len() > running.len() { Harm::Disagreement } else { Harm::Doubt };
         for (host, view) in running {
             let name = self.servers.name(*host);
-            if view.named() != master
+            if view.announced_master() != master
                 && let Some(line) = &view.last
             {
                 let text = tr!(
                     "{name} names {} as the master, not {master}.",
                     "{name} 认为主节点是 {}，而不是 {master}。",
-                    view.named()
+                    view.announced_master()
                 );
                 verdict.problems.push(Problem::new(harm, text, line).at(Gate::Clients));
-            } else if let Some(line) = view.named_down() {
+            } else if let Some(line) = view.announced_master_down() {
                 let text = tr!(
                     "{name} considers the master down, but not all sentinels do.",
                     "{name} 认为主节点已下线，但并非所有哨兵都这样认为。"
@@ -287,7 +291,7 @@ impl<'a> Judge<'a> {
 
     /// Adds the servers that may be masters too. Without sentinels that reach it, a replaced
     /// master goes on accepting writes.
-    fn other_masters(&self, master: &str, supporters: &[Sentinel<'a>], verdict: &mut Verdict) {
+    fn add_other_masters(&self, master: &str, supporters: &[Sentinel<'a>], verdict: &mut Verdict) {
         let doubt = |name: &str, line: &Quote| {
             let text = tr!(
                 "{name} has not become a replica of {master}.",
@@ -312,7 +316,7 @@ impl<'a> Judge<'a> {
                 self.server_at(&peer.address).is_some_and(|other| other.host == server.host)
             };
             let seen_down = down.iter().find(is_it).and_then(|peer| peer.down.as_ref());
-            if let Some(line) = self.servers.end_of(server) {
+            if let Some(line) = self.servers.exit_evidence(server) {
                 verdict.problems.push(stopped(name, line));
             } else if let Some(line) = seen_down.or(server.role_line.as_ref()) {
                 verdict.problems.push(doubt(name, line));
@@ -320,7 +324,7 @@ impl<'a> Judge<'a> {
         }
         for peer in down {
             let server = self.server_at(&peer.address);
-            if server.is_none() && self.views.former.contains(&peer.address) {
+            if server.is_none() && self.views.former_masters.contains(&peer.address) {
                 if let Some(line) = &peer.down {
                     verdict.problems.push(doubt(&peer.address, line));
                 }
@@ -344,13 +348,18 @@ impl<'a> Judge<'a> {
         let at = &replica.address;
         let text = tr!("The replica {at} is unreachable.", "从节点 {at} 连不上。");
         let mut problem = Problem::new(Harm::Replica, text, replica.down.as_ref()?);
-        if !self.views.former.contains(at) {
-            problem.details.extend(never_up(replica));
+        if !self.views.former_masters.contains(at) {
+            problem.details.extend(never_up_hint(replica));
         }
         Some(problem)
     }
 
-    fn replicas(&self, master: &str, supporters: &[Sentinel<'a>], verdict: &mut Verdict) {
+    fn add_replica_problems(
+        &self,
+        master: &str,
+        supporters: &[Sentinel<'a>],
+        verdict: &mut Verdict,
+    ) {
         let down = self.down_replicas(supporters);
         for server in self.members().filter(|server| server.run.is_replica) {
             let is_it = |peer: &&Peer| {
@@ -366,7 +375,7 @@ impl<'a> Judge<'a> {
             } else if let Some(problem) = server.link_problem(name) {
                 verdict.problems.push(problem);
             } else if let Some(other) = followed.filter(|at| *at != master)
-                && self.views.former.contains(other)
+                && self.views.former_masters.contains(other)
                 && let Some(line) = &server.role_line
             {
                 let text = tr!(
@@ -391,7 +400,7 @@ impl<'a> Judge<'a> {
         let needed = votes_needed(known, self.views.quorum);
         let reached = reached(view);
         // A log that begins later names only the sentinels that are down.
-        let knows_all = view.sentinels.values().all(|peer| peer.found.is_some());
+        let knows_all = view.sentinels.values().all(|peer| peer.discovered_at.is_some());
         if reached < needed && knows_all {
             let gate = if reached < self.views.quorum { Gate::Agreement } else { Gate::Votes };
             let text = tr!(
@@ -403,7 +412,7 @@ impl<'a> Judge<'a> {
             problem =
                 Problem::new(Harm::Risk, text, &problem.evidence).at(gate).because(problem.text);
         }
-        problem.details.extend(never_up(first));
+        problem.details.extend(never_up_hint(first));
         Some(problem)
     }
 
@@ -420,7 +429,7 @@ impl<'a> Judge<'a> {
 }
 
 /// Says what to check if a peer may never have answered.
-fn never_up(peer: &Peer) -> Option<String> {
+fn never_up_hint(peer: &Peer) -> Option<String> {
     Some(tr!(
         "{} has been down since {} after its discovery. Check its announced address and its \
          password.",

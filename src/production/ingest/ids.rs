@@ -21,7 +21,7 @@ pub(super) fn find(
     wrong: &mut Vec<String>,
     notes: &mut Vec<String>,
 ) -> Vec<Option<String>> {
-    let mut own: Vec<Option<String>> = looks.iter().map(|l| l.said.clone()).collect();
+    let mut own: Vec<Option<String>> = looks.iter().map(|l| l.own_id.clone()).collect();
     for (name, id) in &known.ids {
         match logs.iter().position(|log| *log == name.as_str()) {
             _ if NodeName::from_hex(id).is_none() => {
@@ -44,7 +44,7 @@ pub(super) fn find(
         looks.iter().flat_map(|l| l.mentioned.keys()).map(String::as_str).collect();
     let can_tell = looks.iter().all(|l| l.mentioned.len() <= MAX_IDS);
     loop {
-        let former = looks.iter().flat_map(|look| &look.former);
+        let former = looks.iter().flat_map(|look| &look.former_ids);
         let taken: Vec<&str> = own.iter().flatten().chain(former).map(String::as_str).collect();
         let free = |k: usize| -> Vec<&str> {
             let is_free = |id: &&str| !taken.contains(id) && !looks[k].mentioned.contains_key(*id);

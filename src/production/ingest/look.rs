@@ -20,11 +20,11 @@ pub(super) struct LogScan {
     /// The processes that share the log.
     pub writers: Writers,
     /// The results for each process.
-    pub looks: Vec<ProcessScan>,
+    pub processes: Vec<ProcessScan>,
     /// Number of lines that could not be parsed and were ignored.
-    pub unread: u64,
+    pub skipped: u64,
     /// The first ignored line, with its line number.
-    pub first_unread: Option<(u64, String)>,
+    pub first_skipped: Option<(u64, String)>,
     /// The year from the first timestamp that includes a year.
     pub year: Option<u64>,
     /// The time of the last line.
@@ -38,9 +38,9 @@ pub(super) struct LogScan {
 #[derive(Debug, Default)]
 pub(super) struct ProcessScan {
     /// The last id that the process logged as its own.
-    pub said: Option<String>,
+    pub own_id: Option<String>,
     /// The ids that it had before.
-    pub former: Vec<String>,
+    pub former_ids: Vec<String>,
     /// Ids of other nodes in the log, with their names if known.
     pub mentioned: BTreeMap<String, String>,
     /// Epochs in which the process was elected.
@@ -52,8 +52,8 @@ pub(super) struct ProcessScan {
     /// The pids seen so far, for detecting interleaved output from several processes.
     pids: BTreeSet<u32>,
     /// Pids that reappeared after a line from another process.
-    back: BTreeSet<u32>,
-    last: u32,
+    returned_pids: BTreeSet<u32>,
+    last_pid: u32,
     starts: bool,
 }
 
@@ -71,7 +71,7 @@ pub(super) struct Writers {
 
 impl Writers {
     /// Returns the index of the process that wrote a line. Adds the process if it is new.
-    pub fn of(&mut self, from: Option<&str>, pid: u32) -> usize {
+    pub fn index_of(&mut self, from: Option<&str>, pid: u32) -> usize {
         let is_name = |label: &&str| !self.is_numbered || line_number(label).is_none();
         let from = from.filter(is_name).unwrap_or("");
         let is_pid = |rest: &str| rest.strip_prefix('#').is_some_and(|n| n.parse() == Ok(pid));
@@ -91,7 +91,7 @@ impl Writers {
 impl LogScan {
     /// Scans a log and appends any error to `wrong`. At least one line must come from a server.
     /// Other lines are tolerated, because they occur in crash reports.
-    pub fn at(log: &impl Source, wrong: &mut Vec<String>) -> LogScan {
+    pub fn scan(log: &impl Source, wrong: &mut Vec<String>) -> LogScan {
         let mut looked = LogScan::default();
         let is_numbered = match has_line_numbers(log) {
             Ok(is_numbered) => is_numbered,
@@ -109,9 +109,9 @@ impl LogScan {
         }
         if let Err(e) = read {
             wrong.push(e);
-        } else if looked.looks.is_empty() {
-            let (number, text) = looked.first_unread.clone().unwrap_or((1, String::new()));
-            let what = missing(&text)
+        } else if looked.processes.is_empty() {
+            let (number, text) = looked.first_skipped.clone().unwrap_or((1, String::new()));
+            let what = missing_parts_error(&text)
                 .unwrap_or_else(|| tr!("this is not a Redis log", "这不是 Redis 的日志"));
             let example = "1234:M 23 Nov 2026 09:48:33.119 * Ready";
             wrong.push(with_help(
@@ -129,11 +129,11 @@ impl LogScan {
         log.read(&mut |number, text| {
             let unwrapped = unwrapper.line(text);
             let Some(line) = line(unwrapped.text) else {
-                self.pass_over(number, unwrapped.text);
+                self.skip_line(number, unwrapped.text);
                 return Ok(());
             };
             if is_broken(line.text) {
-                self.pass_over(number, unwrapped.text);
+                self.skip_line(number, unwrapped.text);
             }
             if self.year.is_none() {
                 self.year = read::year(line.clock);
@@ -141,27 +141,27 @@ impl LogScan {
             self.steps[0] += u64::from(line.clock > self.last && self.last > 0);
             self.steps[1] += u64::from(line.clock < self.last);
             self.last = line.clock;
-            let writer = self.writers.of(unwrapped.from, line.pid);
-            if writer == self.looks.len() {
-                self.looks.push(ProcessScan::default());
+            let writer = self.writers.index_of(unwrapped.from, line.pid);
+            if writer == self.processes.len() {
+                self.processes.push(ProcessScan::default());
             }
             // In Redis 2.8 and earlier, lines start with `[` and do not identify child processes,
             // so multiple pids do not imply that multiple servers share the log.
             let is_marked = !unwrapped.text.starts_with('[');
-            is_mixed |= self.looks[writer].take(&line) && is_marked;
+            is_mixed |= self.processes[writer].process_line(&line) && is_marked;
             Ok(())
         })?;
         Ok(is_mixed)
     }
 
-    fn pass_over(&mut self, number: u64, text: &str) {
+    fn skip_line(&mut self, number: u64, text: &str) {
         // The start-up logo and stack traces are indented, and signal handlers use another format.
         let is_known = text.trim().is_empty()
             || text.starts_with([' ', '\t'])
             || text.contains(":signal-handler (");
         if !is_known {
-            self.unread += 1;
-            self.first_unread
+            self.skipped += 1;
+            self.first_skipped
                 .get_or_insert_with(|| (number, text.trim_end().chars().take(200).collect()));
         }
     }
@@ -174,10 +174,10 @@ impl LogScan {
 
     /// Returns a note about ignored lines.
     pub fn note(&self, log: &str) -> Option<String> {
-        let (number, text) = self.first_unread.as_ref()?;
+        let (number, text) = self.first_skipped.as_ref()?;
         let cut: String = text.chars().take(120).collect();
         let dots = if cut.len() < text.len() { "..." } else { "" };
-        Some(match self.unread {
+        Some(match self.skipped {
             1 => tr!(
                 "{log}: skipped line {number}: `{cut}{dots}`",
                 "{log}: 跳过了第 {number} 行：`{cut}{dots}`"
@@ -192,7 +192,7 @@ impl LogScan {
 
 /// If a line looks like a server log line with parts stripped off, returns an error that names the
 /// missing parts.
-fn missing(text: &str) -> Option<String> {
+fn missing_parts_error(text: &str) -> Option<String> {
     let message = text.trim_start_matches(['#', '*', ' ']);
     if message.starts_with(['+', '-']) && read::fact(message, &mut |_| None).is_some() {
         return Some(tr!(
@@ -244,15 +244,15 @@ fn missing(text: &str) -> Option<String> {
 impl ProcessScan {
     /// Processes a line. Returns true if the log interleaves the output of several processes. At
     /// least two pids must have reappeared, because a single one could be due to a corrupt line.
-    fn take(&mut self, line: &Line<'_>) -> bool {
+    fn process_line(&mut self, line: &Line<'_>) -> bool {
         self.is_server |= matches!(line.role, 'M' | 'S');
         self.is_sentinel |= line.role == 'X';
-        if let Some(id) = said(line)
-            && let Some(before) = self.said.replace(id.to_string())
+        if let Some(id) = own_id_in(line)
+            && let Some(before) = self.own_id.replace(id.to_string())
             && before != id
-            && self.former.len() < MAX_IDS
+            && self.former_ids.len() < MAX_IDS
         {
-            self.former.push(before);
+            self.former_ids.push(before);
         }
         for (id, name) in mentioned(line.text) {
             if self.mentioned.len() <= MAX_IDS
@@ -262,24 +262,24 @@ impl ProcessScan {
             }
         }
         if self.granted.len() + self.won.len() < MAX_IDS {
-            self.elections(line.text);
+            self.record_elections(line.text);
         }
         let is_start = is_start(line.text);
         self.starts |= is_start;
         if line.role == 'C' {
             return false;
         }
-        if line.pid != self.last && !self.pids.insert(line.pid) && !self.starts {
-            self.back.insert(line.pid);
+        if line.pid != self.last_pid && !self.pids.insert(line.pid) && !self.starts {
+            self.returned_pids.insert(line.pid);
         }
         // This is the last line that a process logs, so the next one must come from a new process.
         let says_bye = line.text.ends_with(" is now ready to exit, bye bye...");
-        self.last = line.pid;
+        self.last_pid = line.pid;
         self.starts = is_start || says_bye;
-        self.back.len() > 1
+        self.returned_pids.len() > 1
     }
 
-    fn elections(&mut self, text: &str) {
+    fn record_elections(&mut self, text: &str) {
         if let Some(rest) = text.strip_prefix("Failover auth granted to ")
             && let Some((id, (_, epoch))) = rest.get(..40).zip(rest.split_once(" for epoch "))
         {
@@ -317,7 +317,7 @@ pub(super) fn is_start_up(text: &str) -> bool {
 }
 
 /// Returns the node or sentinel id of the process that wrote the line, if the line states it.
-fn said<'a>(line: &Line<'a>) -> Option<&'a str> {
+fn own_id_in<'a>(line: &Line<'a>) -> Option<&'a str> {
     const HEADS: [&str; 5] = [
         "No cluster configuration found, I'm ",
         "Node configuration loaded, I'm ",
@@ -380,7 +380,7 @@ mod tests {
 
     fn looked(text: &str) -> LogScan {
         let mut wrong = Vec::new();
-        let looked = LogScan::at(&Log { name: "n".into(), text: text.into() }, &mut wrong);
+        let looked = LogScan::scan(&Log { name: "n".into(), text: text.into() }, &mut wrong);
         assert_eq!(wrong, [""; 0], "{text}");
         looked
     }
@@ -399,7 +399,7 @@ mod tests {
                 "[9] 20 Dec 10:00:00.000 * a\n[8] 20 Dec 10:00:00.000 * b\n[9] 20 Dec \
                  10:00:00.000 * c"
             )
-            .looks
+            .processes
             .len(),
             1
         );

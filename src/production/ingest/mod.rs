@@ -138,7 +138,7 @@ pub const MAX_EVENTS: usize = 2_000_000;
 /// Fails if a text is not a log, two logs have the same name, an id is invalid, a fault refers to
 /// an unknown node, or there are more than [`MAX_EVENTS`] events.
 pub fn ingest(logs: &[Log], known: &Known) -> Result<Ingested, Vec<String>> {
-    Ok(join(logs, known, &ALWAYS, &mut |_, _| {})?.all)
+    Ok(merge_logs(logs, known, &ALWAYS, &mut |_, _| {})?.all)
 }
 
 /// An unlimited time range.
@@ -163,7 +163,7 @@ pub(crate) fn analyse(
     known: &Known,
     within: &RangeInclusive<u64>,
 ) -> Result<Analysis, Vec<String>> {
-    join(files, known, within, &mut |_, _| {})
+    merge_logs(files, known, within, &mut |_, _| {})
 }
 
 /// Like [`ingest_streams`], but also returns the phases and metrics of the first Sentinel failover.
@@ -176,7 +176,7 @@ pub fn ingest_files(
     within: &RangeInclusive<u64>,
 ) -> Result<(Ingested, Option<sentinel::Story>), Vec<String>> {
     let mut heard = sentinel::CollectedLines::default();
-    let all = join(files, known, within, &mut |name, line| heard.hear(name, line))?.all;
+    let all = merge_logs(files, known, within, &mut |name, line| heard.add_line(name, line))?.all;
     let injected = known.faults.iter().map(|f| f.clock).min();
     Ok((all, heard.story(injected)))
 }
@@ -185,7 +185,7 @@ pub fn ingest_files(
 struct Writer {
     /// Index of the log that the process wrote to.
     log: usize,
-    place: usize,
+    index_in_log: usize,
     name: String,
 }
 
@@ -209,7 +209,7 @@ fn writers<S: Source>(logs: &[S], looked: &[LogScan]) -> Vec<Writer> {
             };
             let is_taken = out.iter().any(|w| w.name == name) && names.len() > 1;
             let name = if is_taken { format!("{of_log}/{name}") } else { name };
-            out.push(Writer { log, place, name });
+            out.push(Writer { log, index_in_log: place, name });
         }
     }
     out
@@ -217,7 +217,7 @@ fn writers<S: Source>(logs: &[S], looked: &[LogScan]) -> Vec<Writer> {
 
 /// Merges the logs. If any come from sentinels, also calls `hear` with each line and its writer's
 /// name, one log at a time.
-fn join<S: Source>(
+fn merge_logs<S: Source>(
     logs: &[S],
     known: &Known,
     within: &RangeInclusive<u64>,
@@ -229,7 +229,7 @@ fn join<S: Source>(
             wrong.push(tr!("two logs have the name {}", "有两份日志都叫 {}", log.name()));
         }
     }
-    let looked: Vec<LogScan> = logs.iter().map(|log| LogScan::at(log, &mut wrong)).collect();
+    let looked: Vec<LogScan> = logs.iter().map(|log| LogScan::scan(log, &mut wrong)).collect();
     let mut names = Registry::default();
     let writers = writers(logs, &looked);
     for writer in &writers {
@@ -237,12 +237,12 @@ fn join<S: Source>(
     }
     let called: Vec<&str> = writers.iter().map(|writer| writer.name.as_str()).collect();
     let looks: Vec<&ProcessScan> =
-        writers.iter().map(|writer| &looked[writer.log].looks[writer.place]).collect();
+        writers.iter().map(|writer| &looked[writer.log].processes[writer.index_in_log]).collect();
     let mut notes: Vec<String> =
         (logs.iter().zip(&looked)).filter_map(|(log, l)| l.note(log.name())).collect();
     let own = ids::find(&called, &looks, known, &mut wrong, &mut notes);
     for (k, own) in own.iter().enumerate() {
-        for name in own.iter().chain(&looks[k].former).filter_map(|id| NodeName::from_hex(id)) {
+        for name in own.iter().chain(&looks[k].former_ids).filter_map(|id| NodeName::from_hex(id)) {
             let node = names.node(name);
             names.set_owner(node, HostId::new(k));
         }
@@ -270,11 +270,11 @@ fn join<S: Source>(
         let mut hear_line = |_: u64, text: &str| {
             let unwrapped = unwrapper.line(text);
             let Some(mut line) = read::line(unwrapped.text) else { return Ok(()) };
-            let process = &mut processes[first + shared.of(unwrapped.from, line.pid)];
+            let process = &mut processes[first + shared.index_of(unwrapped.from, line.pid)];
             line.clock = process.years.put(line.clock);
             if line.clock < *within.start() && line.is_notice() {
                 // Only earlier lines say whose replica a node is.
-                process.ties.hear(&line, fact_of(&line, &mut names).as_ref());
+                process.ties.process_line(&line, fact_of(&line, &mut names).as_ref());
             }
             if !within.contains(&line.clock) {
                 return Ok(());
@@ -283,12 +283,12 @@ fn join<S: Source>(
                 hear(&writers[process.host.index()].name, &line);
             }
             zero = zero.min(line.clock);
-            signs.put(process.host, line.clock);
+            signs.record_line(process.host, line.clock);
             if line.text.starts_with("Start of election") && line.text.contains("primary rank") {
                 signs.ranks_shards.insert(process.host);
             }
-            reading.hear(process, &line, &mut names);
-            if reading.events.len() <= MAX_EVENTS { Ok(()) } else { Err(too_many()) }
+            reading.process_line(process, &line, &mut names);
+            if reading.events.len() <= MAX_EVENTS { Ok(()) } else { Err(too_many_events()) }
         };
         let is_turned = looked[k].is_newest_first();
         let read = if is_turned { log.read_back(&mut hear_line) } else { log.read(&mut hear_line) };
@@ -297,19 +297,20 @@ fn join<S: Source>(
     let mut events = reading.events;
     events.extend(faults);
     events.sort_by_key(|e| e.at);
-    name_the_lost(&events, &looks, &mut names);
+    name_nodes_without_logs(&events, &looks, &mut names);
     let directory = Directory::new(&processes, &names);
     let servers = Servers { processes: &processes, directory: &directory, names: &names };
     let span = (zero <= signs.end()).then(|| (zero, signs.end()));
     let zero = events.iter().map(|e| e.clock.min(zero)).min().unwrap_or(0);
     let trace = Trace {
         level: Level::Debug,
-        events: caused(events, zero, servers, known),
+        events: assign_causes(events, zero, servers, known),
         digest: Digest::default(),
     };
     let plan = plan(&called, known);
     let (incidents, verdict) = outage::find(&trace, servers, &signs, known.node_timeout);
-    let warnings = reading.warnings.unexplained(&explained(&incidents, &verdict, signs.end()));
+    let warnings =
+        reading.warnings.unexplained(&explained_periods(&incidents, &verdict, signs.end()));
     let outages = incidents.iter().map(Incident::outage).collect();
     let findings = watched::shared_ids(&trace);
     let all = Ingested { trace, names, plan, zero, notes, outages, findings };
@@ -317,7 +318,7 @@ fn join<S: Source>(
 }
 
 /// Returns the periods whose symptoms the report accounts for. The logs end at `end`.
-fn explained(incidents: &[Incident], verdict: &Verdict, end: u64) -> Vec<(u64, u64)> {
+fn explained_periods(incidents: &[Incident], verdict: &Verdict, end: u64) -> Vec<(u64, u64)> {
     let mut periods = Vec::new();
     for incident in incidents {
         let (first, last) = incident.span();
@@ -334,7 +335,7 @@ fn explained(incidents: &[Incident], verdict: &Verdict, end: u64) -> Vec<(u64, u
     periods
 }
 
-fn too_many() -> String {
+fn too_many_events() -> String {
     tr!(
         "more than {MAX_EVENTS} events: select a time range with --from and --to",
         "事件超过了 {MAX_EVENTS} 个：请用 --from 和 --to 选择时间段"
@@ -342,7 +343,7 @@ fn too_many() -> String {
 }
 
 /// For nodes without a log of their own, adopts the names that other logs use for them.
-fn name_the_lost(events: &[Event], looks: &[&ProcessScan], names: &mut Registry) {
+fn name_nodes_without_logs(events: &[Event], looks: &[&ProcessScan], names: &mut Registry) {
     let mut mentioned = Vec::new();
     for e in events {
         match e.fact {
@@ -425,7 +426,7 @@ fn event(clock: u64, host: HostId, fact: Fact) -> Event {
 }
 
 /// Sets the times and causes of sorted events, and adds the events that they imply.
-fn caused(events: Vec<Event>, zero: u64, servers: Servers<'_>, known: &Known) -> Vec<Event> {
+fn assign_causes(events: Vec<Event>, zero: u64, servers: Servers<'_>, known: &Known) -> Vec<Event> {
     let names = servers.names;
     let mut causes = Causes::from(&events, known, servers);
     // There may be many events, so rewrite them in place by treating the vector as a queue.
@@ -433,10 +434,10 @@ fn caused(events: Vec<Event>, zero: u64, servers: Servers<'_>, known: &Known) ->
     let mut made = 0;
     for _ in 0..all.len() {
         let Some(e) = all.pop_front() else { break };
-        for fact in causes.completed(e.host, e.fact, names) {
-            let cause = causes.of(e.host, &fact);
+        for fact in causes.expand(e.host, e.fact, names) {
+            let cause = causes.cause_of(e.host, &fact);
             let event = Event { at: SimTime(e.at.0 - zero), cause, fact, ..e };
-            causes.note(FactId::new(made), &event, names);
+            causes.record(FactId::new(made), &event, names);
             all.push_back(event);
             made += 1;
         }
@@ -458,7 +459,7 @@ struct Collector {
 }
 
 impl Collector {
-    fn hear(&mut self, process: &mut Process, line: &Line<'_>, names: &mut Registry) {
+    fn process_line(&mut self, process: &mut Process, line: &Line<'_>, names: &mut Registry) {
         /// A clock that goes back by less than this was corrected, and the order of the lines
         /// holds. A larger step means that parts of a log were joined in the wrong order.
         const CORRECTION: u64 = 600_000_000;
@@ -470,9 +471,9 @@ impl Collector {
         let at = SimTime(*latest);
         let mut facts = Vec::from_iter(process.start(line));
         let fact = if line.role == 'C' { None } else { fact_of(line, names) };
-        self.warnings.hear(host, line, fact.as_ref(), process.run.started);
+        self.warnings.process_line(host, line, fact.as_ref(), process.run.started);
         if line.role != 'C' {
-            process.hear(line, fact.as_ref());
+            process.process_line(line, fact.as_ref());
         }
         let is_last = fact == Some(Fact::ByeBye);
         facts.extend(fact);

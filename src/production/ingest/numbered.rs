@@ -39,14 +39,14 @@ pub(super) fn has_line_numbers(log: &impl Source) -> Result<bool, String> {
 }
 
 fn begin_with_line_numbers(pids: &[String]) -> bool {
-    let steps = pids.windows(2).filter(|pair| counts_on(&pair[0], &pair[1])).count();
+    let steps = pids.windows(2).filter(|pair| are_consecutive(&pair[0], &pair[1])).count();
     let never_repeat = pids.iter().collect::<BTreeSet<_>>().len() == pids.len();
     never_repeat && steps >= 3 && steps * 2 >= pids.len()
 }
 
 /// Returns whether two numbers have the same ending after consecutive numbers, like 91001 and
 /// 101001.
-fn counts_on(first: &str, second: &str) -> bool {
+fn are_consecutive(first: &str, second: &str) -> bool {
     let ending = first.bytes().rev().zip(second.bytes().rev()).take_while(|(a, b)| a == b).count();
     let head = |pid: &str| pid[..pid.len() - ending].parse::<u64>().ok();
     ending > 0 && head(first).is_some_and(|number| head(second) == Some(number + 1))

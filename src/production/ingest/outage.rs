@@ -86,24 +86,24 @@ pub(super) struct LogActivity {
 struct Activity {
     last: u64,
     /// For each gap in the log, the time of the last line before it and the gap's length.
-    ends: Vec<(u64, u64)>,
-    shortest: u64,
+    gaps: Vec<(u64, u64)>,
+    min_gap: u64,
 }
 
 impl LogActivity {
     /// Records that the host wrote a log line at this time.
-    pub fn put(&mut self, host: HostId, clock: u64) {
+    pub fn record_line(&mut self, host: HostId, clock: u64) {
         /// Maximum number of log gaps to keep. Short ones are dropped first, because only gaps of
         /// at least a node timeout matter.
         const MAX_GAPS: usize = 1 << 16;
         const MIN_GAP: u64 = 500_000;
         let life = self.hosts.entry(host).or_default();
         let pause = clock.saturating_sub(life.last);
-        if pause > life.shortest.max(MIN_GAP) && life.last > 0 {
-            life.ends.push((life.last, pause));
-            if life.ends.len() > MAX_GAPS {
-                life.shortest = life.shortest.max(MIN_GAP) * 2;
-                life.ends.retain(|(_, pause)| *pause > life.shortest);
+        if pause > life.min_gap.max(MIN_GAP) && life.last > 0 {
+            life.gaps.push((life.last, pause));
+            if life.gaps.len() > MAX_GAPS {
+                life.min_gap = life.min_gap.max(MIN_GAP) * 2;
+                life.gaps.retain(|(_, pause)| *pause > life.min_gap);
             }
         }
         life.last = clock;
@@ -115,15 +115,15 @@ impl LogActivity {
     }
 
     /// Returns whether the host has a log.
-    pub fn wrote(&self, host: HostId) -> bool {
+    pub fn has_log(&self, host: HostId) -> bool {
         self.hosts.contains_key(&host)
     }
 
     /// Returns the last time, at or before `missed`, that the host's log went silent, temporarily
     /// or permanently. `missed` is when other nodes noticed the failure.
-    pub fn last(&self, host: HostId, missed: u64) -> Option<u64> {
+    pub fn last_silence_before(&self, host: HostId, missed: u64) -> Option<u64> {
         let life = self.hosts.get(&host)?;
-        let ends = life.ends.iter().map(|(end, _)| *end).chain([life.last]);
+        let ends = life.gaps.iter().map(|(end, _)| *end).chain([life.last]);
         ends.filter(|end| *end <= missed).max()
     }
 }
@@ -144,7 +144,7 @@ pub(super) fn find(
     let (mut all, of_cluster) = cluster::outages(trace, servers, signs, node_timeout, end);
     let (of_groups, of_sentinels) = watched::outages(trace, servers, end);
     all.extend(of_groups);
-    all.extend(servers.emptied());
+    all.extend(servers.empty_restart_incidents());
     all.sort_by_key(|incident| incident.span().0);
     let parts = of_cluster.into_iter().chain(of_sentinels);
     let mut verdict = parts.reduce(Verdict::and).unwrap_or_else(|| servers.verdict());

@@ -56,7 +56,7 @@ pub(super) struct Process {
     /// The time of the last line.
     pub last: u64,
     /// The role letter of the last line.
-    letter: Option<char>,
+    role_letter: Option<char>,
     pub is_cluster_node: bool,
     /// Whether it has been a replica since its last election, so that it has no slots.
     pub has_no_slots: bool,
@@ -91,7 +91,7 @@ impl Process {
             is_starting: false,
             first: 0,
             last: 0,
-            letter: None,
+            role_letter: None,
             is_cluster_node: false,
             has_no_slots: false,
             was_ever_replica: false,
@@ -110,7 +110,7 @@ impl Process {
     }
 
     pub fn is_server(&self) -> bool {
-        matches!(self.letter, Some('M' | 'S'))
+        matches!(self.role_letter, Some('M' | 'S'))
     }
 
     pub fn says_ok(&self) -> bool {
@@ -144,7 +144,7 @@ impl Process {
         let is_restart = before.is_some();
         let is_new = is_restart || self.is_starting || is_start_up(line.text);
         self.run = Run { started: is_new.then_some(line.clock), is_restart, ..Run::default() };
-        self.letter = None;
+        self.role_letter = None;
         self.role_line = None;
         self.is_starting = false;
         self.first = line.clock;
@@ -152,21 +152,21 @@ impl Process {
     }
 
     /// Applies a line that is not from a child process. `fact` is its meaning, if it has one.
-    pub fn hear(&mut self, line: &Line<'_>, fact: Option<&Fact>) {
+    pub fn process_line(&mut self, line: &Line<'_>, fact: Option<&Fact>) {
         self.last = line.clock;
-        if self.letter.replace(line.role) != Some(line.role) {
+        if self.role_letter.replace(line.role) != Some(line.role) {
             self.set_role(line.role == 'S', line);
         }
         if !line.is_notice() || line.role == 'X' {
             return;
         }
-        self.ties.hear(line, fact);
+        self.ties.process_line(line, fact);
         match fact {
             Some(fact) => {
-                self.server_fact(line, fact);
-                self.cluster_fact(line, fact);
+                self.apply_server_fact(line, fact);
+                self.apply_cluster_fact(line, fact);
             }
-            None => self.other_line(line),
+            None => self.apply_other_line(line),
         }
     }
 
@@ -194,12 +194,12 @@ impl Process {
         }
     }
 
-    fn server_fact(&mut self, line: &Line<'_>, fact: &Fact) {
+    fn apply_server_fact(&mut self, line: &Line<'_>, fact: &Fact) {
         match fact {
             Fact::ByeBye | Fact::Exited { .. } => self.run.exit = Some(self.quote(line)),
             Fact::MasterModeEnabled { .. } => {
                 self.set_role(false, line);
-                self.ties.leave();
+                self.ties.take_upstream();
             }
             Fact::MasterLinkLost | Fact::MasterTimedOut => self.lose_link(line),
             Fact::FullResync { .. } => self.is_copying = self.run.has_data,
@@ -217,7 +217,7 @@ impl Process {
         }
     }
 
-    fn cluster_fact(&mut self, line: &Line<'_>, fact: &Fact) {
+    fn apply_cluster_fact(&mut self, line: &Line<'_>, fact: &Fact) {
         let quote = self.quote(line);
         let run = &mut self.run;
         match *fact {
@@ -257,7 +257,7 @@ impl Process {
                 run.is_asked_to_take_over = false;
                 self.set_role(false, line);
                 self.has_no_slots = false;
-                self.promotions.push((line.clock, self.ties.leave()));
+                self.promotions.push((line.clock, self.ties.take_upstream()));
             }
             Fact::Promoted { from } => {
                 if let Some((_, upstream)) = self.promotions.last_mut() {
@@ -280,7 +280,7 @@ impl Process {
         self.is_cluster_node = true;
     }
 
-    fn other_line(&mut self, line: &Line<'_>) {
+    fn apply_other_line(&mut self, line: &Line<'_>) {
         let is = |phrase: &str| captures(phrase, line.text).is_some();
         if connects_to(line.text).is_some() {
             self.set_role(true, line);

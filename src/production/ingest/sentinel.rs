@@ -59,7 +59,7 @@ struct Writer {
 struct CollectedLine {
     clock: u64,
     /// Index of the line's writer in `CollectedLines::writers`.
-    by: u32,
+    writer: u32,
     level: LogLevel,
     text: Box<str>,
 }
@@ -69,14 +69,14 @@ impl CollectedLines {
         let mut heard = CollectedLines::default();
         for log in logs {
             for line in log.text.lines().filter_map(read::line) {
-                heard.hear(&log.name, &line);
+                heard.add_line(&log.name, &line);
             }
         }
         heard
     }
 
     /// Adds a line. Each writer's lines must be added in order.
-    pub(super) fn hear(&mut self, name: &str, line: &read::Line<'_>) {
+    pub(super) fn add_line(&mut self, name: &str, line: &read::Line<'_>) {
         let by = self.writers.iter().rposition(|w| w.name == name).unwrap_or_else(|| {
             self.writers.push(Writer { name: name.into(), is_sentinel: false, id: None });
             self.writers.len() - 1
@@ -94,7 +94,7 @@ impl CollectedLines {
         if sentinel_metrics::is_read(&text) {
             self.lines.push(CollectedLine {
                 clock: line.clock,
-                by: by as u32,
+                writer: by as u32,
                 level: line.level,
                 text: text.into(),
             });
@@ -145,7 +145,7 @@ impl CollectedLines {
         let [_, _, _, ip, port, ..] = words[..] else { return None };
         let address = format!("{ip} {port}");
         let zero = injected.unwrap_or(down.clock);
-        let names: Vec<String> = self.writers.iter().map(Writer::called).collect();
+        let names: Vec<String> = self.writers.iter().map(Writer::metric_name).collect();
         let old = self.writers.iter().position(|w| w.name == old).map_or("", |k| &names[k]);
         let ids: Vec<(&str, &str)> = (self.writers.iter().zip(&names))
             .filter_map(|(w, name)| Some((w.id.as_deref()?, name.as_str())))
@@ -156,7 +156,7 @@ impl CollectedLines {
                 text = text.replace(id, name);
             }
             let ms = (l.clock as f64 - zero as f64) / 1000.0;
-            Line { ms, node: names[l.by as usize].clone(), level: l.level, text }
+            Line { ms, node: names[l.writer as usize].clone(), level: l.level, text }
         };
         let events: Vec<Line> =
             self.lines.into_iter().filter(|l| l.clock + 1000 >= zero).map(line).collect();
@@ -167,7 +167,7 @@ impl CollectedLines {
 impl Writer {
     /// Returns the writer's name for use in metrics, adding a prefix if needed so that it starts
     /// with `s` if and only if the writer is a sentinel.
-    fn called(&self) -> String {
+    fn metric_name(&self) -> String {
         match (self.is_sentinel, self.name.starts_with('s')) {
             (true, false) => format!("s-{}", self.name),
             (false, true) => format!("n-{}", self.name),

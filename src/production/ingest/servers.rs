@@ -75,7 +75,7 @@ impl<'a> Servers<'a> {
 
     /// Returns the line that shows that a server's process has ended: its own last line, or a
     /// connection that was refused after that.
-    pub fn end_of(self, server: &'a Process) -> Option<&'a Quote> {
+    pub fn exit_evidence(self, server: &'a Process) -> Option<&'a Quote> {
         if server.run.exit.is_some() {
             return server.run.exit.as_ref();
         }
@@ -91,7 +91,7 @@ impl<'a> Servers<'a> {
         let mut running = Vec::new();
         for server in self.all() {
             let name = self.name(server.host);
-            if let Some(line) = self.end_of(server) {
+            if let Some(line) = self.exit_evidence(server) {
                 let mut problem = stopped(name, line);
                 if !server.run.is_replica && masters.len() == 1 {
                     problem.harm = Harm::Doubt;
@@ -118,7 +118,7 @@ impl<'a> Servers<'a> {
     }
 
     /// Returns an incident for each master that restarted without data and was then copied.
-    pub fn emptied(self) -> Vec<Incident> {
+    pub fn empty_restart_incidents(self) -> Vec<Incident> {
         let mut incidents = Vec::new();
         for master in self.all() {
             for (replid, &started) in &master.empty_starts {

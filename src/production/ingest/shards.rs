@@ -64,11 +64,11 @@ pub(super) fn judge(servers: Servers<'_>, history: &History) -> (Verdict, BTreeS
     };
     judge.verdict.shows_writes = judge.witnesses.iter().any(|node| node.says_ok());
     for shard in judge.shards().values() {
-        judge.shard(shard);
+        judge.judge_shard(shard);
     }
-    judge.elections();
-    judge.states();
-    judge.replicas();
+    judge.judge_elections();
+    judge.judge_states();
+    judge.judge_replicas();
     judge.verdict.running = judge.running_address();
     (judge.verdict, judge.lost)
 }
@@ -151,13 +151,13 @@ impl<'a> Judge<'a> {
     }
 
     /// Returns the line that shows that a master is gone, frozen or cut off.
-    fn loss(&self, host: HostId) -> Option<&'a Quote> {
+    fn loss_evidence(&self, host: HostId) -> Option<&'a Quote> {
         let marked = self.failed.get(&host).copied();
         let Some(node) = self.servers.get(host) else { return marked };
         let own = node.new_identity.as_ref().or(node.run.exit.as_ref());
         own.or(marked).or_else(|| {
             // Without a majority, nobody marks it. Its replicas still find its port closed.
-            let line = self.servers.end_of(node)?;
+            let line = self.servers.exit_evidence(node)?;
             let is_still_refused = |replica: &&Process| {
                 replica.host == line.host
                     && self.servers.master_of(replica) == Some(host)
@@ -167,18 +167,18 @@ impl<'a> Judge<'a> {
         })
     }
 
-    fn refuses(&self, host: HostId) -> Option<&'a Quote> {
+    fn fail_state_line(&self, host: HostId) -> Option<&'a Quote> {
         self.servers.get(host)?.says_fail()
     }
 
-    fn shard(&mut self, shard: &Shard) {
+    fn judge_shard(&mut self, shard: &Shard) {
         let last = shard.last.map(|i| &self.history.successions[i]);
         let is_served_by_unknown = last.is_some_and(|last| last.new.is_none());
         let winner = last.and_then(|last| last.new).filter(|new| shard.masters.contains(new));
         let mut up = shard.masters.clone();
-        up.retain(|&host| self.loss(host).is_none());
+        up.retain(|&host| self.loss_evidence(host).is_none());
         let mut serving = up.clone();
-        serving.retain(|&host| self.refuses(host).is_none());
+        serving.retain(|&host| self.fail_state_line(host).is_none());
         // A replaced master without a log may have stepped down long ago.
         serving.retain(|&host| self.servers.get(host).is_some() || winner == Some(host));
         let is_winner_serving = winner.is_some_and(|host| serving.contains(&host));
@@ -189,17 +189,17 @@ impl<'a> Judge<'a> {
         };
         for &host in &shard.masters {
             if Some(host) == current {
-                self.master(host, last.is_some() && winner.is_some_and(|new| new != host));
+                self.judge_master(host, last.is_some() && winner.is_some_and(|new| new != host));
             } else {
-                self.former_master(host, serving.contains(&host));
+                self.judge_former_master(host, serving.contains(&host));
             }
         }
     }
 
     /// Judges the node that should serve a shard. If it `is_outvoted`, it has been replaced by a
     /// node that does not serve either.
-    fn master(&mut self, host: HostId, is_outvoted: bool) {
-        if let Some(line) = self.loss(host) {
+    fn judge_master(&mut self, host: HostId, is_outvoted: bool) {
+        if let Some(line) = self.loss_evidence(host) {
             let problem = self.lost_master(host, line);
             self.verdict.problems.push(problem);
             self.lost.insert(host);
@@ -207,7 +207,7 @@ impl<'a> Judge<'a> {
         }
         self.serving.push(host);
         if is_outvoted {
-            self.former_master(host, true);
+            self.judge_former_master(host, true);
         }
         if let Some(node) = self.servers.get(host) {
             self.verdict.problems.extend(node.disk_problem(self.servers.name(host)));
@@ -218,15 +218,15 @@ impl<'a> Judge<'a> {
         }
     }
 
-    fn former_master(&mut self, host: HostId, seems_to_serve: bool) {
+    fn judge_former_master(&mut self, host: HostId, seems_to_serve: bool) {
         let name = self.servers.name(host);
         if !seems_to_serve {
-            let problem = self.absent(host).or_else(|| {
+            let problem = self.absence_problem(host).or_else(|| {
                 let text = tr!(
                     "{name} was replaced, but has not become a replica.",
                     "{name} 已被接替，但还没有成为从节点。"
                 );
-                let line = self.loss(host).or(self.refuses(host))?;
+                let line = self.loss_evidence(host).or(self.fail_state_line(host))?;
                 Some(Problem::new(Harm::Replica, text, line))
             });
             self.verdict.problems.extend(problem);
@@ -242,7 +242,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Returns the problem of a node without slots that has exited or is marked FAIL.
-    fn absent(&self, host: HostId) -> Option<Problem> {
+    fn absence_problem(&self, host: HostId) -> Option<Problem> {
         let name = self.servers.name(host);
         let node = self.servers.get(host);
         if let Some(line) = node.and_then(|node| node.run.exit.as_ref()) {
@@ -349,7 +349,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Adds the replicas that try to replace a master whose failure is not in the logs.
-    fn elections(&mut self) {
+    fn judge_elections(&mut self) {
         for replica in &self.witnesses {
             if let Some((gate, line)) = &replica.run.election
                 && replica.marks.is_empty()
@@ -365,7 +365,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Adds the nodes that report `cluster_state:fail`, unless a lost master explains that.
-    fn states(&mut self) {
+    fn judge_states(&mut self) {
         let failing: Vec<&Quote> = self.witnesses.iter().filter_map(|n| n.says_fail()).collect();
         let healthy = self.witnesses.iter().filter(|node| node.says_ok()).count();
         let is_one_isolated = self.servers.all().any(|node| node.run.is_isolated);
@@ -409,10 +409,10 @@ impl<'a> Judge<'a> {
         self.verdict.problems.push(problem);
     }
 
-    fn replicas(&mut self) {
+    fn judge_replicas(&mut self) {
         for node in self.servers.all().filter(|node| node.has_no_slots) {
             let name = self.servers.name(node.host);
-            let mut problem = self.absent(node.host).or_else(|| node.link_problem(name));
+            let mut problem = self.absence_problem(node.host).or_else(|| node.link_problem(name));
             let master = self.servers.master_of(node);
             if problem.is_none()
                 && let Some(line) = &node.role_line
@@ -425,7 +425,7 @@ impl<'a> Judge<'a> {
                         "{name} does not follow a working master.",
                         "{name} 没有跟随正常工作的主节点。"
                     );
-                    let loss = master.and_then(|master| self.loss(master));
+                    let loss = master.and_then(|master| self.loss_evidence(master));
                     problem = Some(Problem::new(Harm::Replica, text, loss.unwrap_or(line)));
                 }
             }
@@ -438,7 +438,7 @@ impl<'a> Judge<'a> {
         let mut hosts = self.serving.clone();
         // If a majority is lost, a master that still says `ok` is one of the silent ones.
         if self.witnesses.iter().any(|node| node.says_fail().is_some()) {
-            hosts.retain(|&host| self.refuses(host).is_some());
+            hosts.retain(|&host| self.fail_state_line(host).is_some());
         }
         hosts.iter().find_map(|&host| self.servers.directory.address_of(host)).map(str::to_string)
     }

@@ -90,7 +90,7 @@ struct Part {
     /// Size of the file when it was opened. Lines written later are ignored.
     len: u64,
     /// A copy of piped input, which cannot be read twice.
-    kept: Option<Arc<File>>,
+    spooled: Option<Arc<File>>,
 }
 
 impl LogFile {
@@ -102,13 +102,13 @@ impl LogFile {
     pub fn open(path: &Path) -> Result<LogFile, String> {
         let shown = path.display();
         if path == Path::new("-") {
-            return LogFile::keep("stdin", io::stdin())
+            return LogFile::spool("stdin", io::stdin())
                 .map_err(|e| tr!("standard input: {e}", "标准输入：{e}"));
         }
         let meta = std::fs::metadata(path).map_err(|e| format!("{shown}: {e}"))?;
         if !meta.is_file() {
             let pipe = File::open(path).map_err(|e| format!("{shown}: {e}"))?;
-            return LogFile::keep(&shown.to_string(), pipe).map_err(|e| format!("{shown}: {e}"));
+            return LogFile::spool(&shown.to_string(), pipe).map_err(|e| format!("{shown}: {e}"));
         }
         if meta.len() > MAX_LOG_BYTES {
             return Err(format!("{shown}: {}", too_large()));
@@ -116,12 +116,12 @@ impl LogFile {
         let name = path
             .file_name()
             .map_or_else(|| shown.to_string(), |n| n.to_string_lossy().into_owned());
-        let part = Part { path: path.to_path_buf(), len: meta.len(), kept: None };
+        let part = Part { path: path.to_path_buf(), len: meta.len(), spooled: None };
         Ok(LogFile { name: plain(stem(&name)).trim().into(), parts: vec![part] })
     }
 
     /// Spools a stream to an anonymous temporary file, which is deleted when the process exits.
-    fn keep(name: &str, input: impl Read) -> io::Result<LogFile> {
+    fn spool(name: &str, input: impl Read) -> io::Result<LogFile> {
         let mut input = input.take(MAX_LOG_BYTES + 1);
         let mut head = Vec::new();
         input.by_ref().take(MAX_LOG_LINE as u64 + 1).read_to_end(&mut head)?;
@@ -134,7 +134,7 @@ impl LogFile {
         if len > MAX_LOG_BYTES {
             return Err(io::Error::other(too_large()));
         }
-        let part = Part { path: name.into(), len, kept: Some(Arc::new(file)) };
+        let part = Part { path: name.into(), len, spooled: Some(Arc::new(file)) };
         Ok(LogFile { name: name.into(), parts: vec![part] })
     }
 
@@ -152,7 +152,7 @@ impl LogFile {
                 Ok(log) => {
                     match logs
                         .iter_mut()
-                        .find(|other| other.name == log.name && other.is_beside(path))
+                        .find(|other| other.name == log.name && other.is_rotation_of(path))
                     {
                         Some(other) => other.parts.extend(log.parts),
                         None => logs.push(log),
@@ -177,7 +177,7 @@ impl LogFile {
         Ok(logs)
     }
 
-    fn is_beside(&self, path: &Path) -> bool {
+    fn is_rotation_of(&self, path: &Path) -> bool {
         let is_rotated =
             |path: &Path| path.file_name().is_some_and(|n| is_log(&n.to_string_lossy()));
         self.parts.iter().all(|p| p.path.parent() == path.parent() && is_rotated(&p.path))
@@ -203,7 +203,7 @@ fn stem(name: &str) -> &str {
 impl Part {
     fn read(&self, hear: &mut Hearer<'_>) -> Result<(), String> {
         let shown = self.path.display();
-        let open = || match &self.kept {
+        let open = || match &self.spooled {
             None => File::open(&self.path),
             Some(kept) => kept.try_clone().and_then(|mut file| file.rewind().map(|()| file)),
         };

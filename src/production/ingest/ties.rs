@@ -30,7 +30,7 @@ pub(super) struct Ties {
 }
 
 impl Ties {
-    pub fn hear(&mut self, line: &Line<'_>, fact: Option<&Fact>) {
+    pub fn process_line(&mut self, line: &Line<'_>, fact: Option<&Fact>) {
         let word = |phrase: &str, at: usize| {
             let word = captures(phrase, line.text)?.words[at];
             word.split(' ').next().map(str::to_string)
@@ -67,7 +67,7 @@ impl Ties {
     }
 
     /// Returns the master that a promoted replica has had until now.
-    pub fn leave(&mut self) -> Upstream {
+    pub fn take_upstream(&mut self) -> Upstream {
         std::mem::take(&mut self.upstream)
     }
 }

@@ -15,7 +15,7 @@ use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, Subject, Watche
 pub(super) struct Peer {
     pub address: String,
     /// When it was discovered, if the log shows that.
-    pub found: Option<u64>,
+    pub discovered_at: Option<u64>,
     pub down: Option<Quote>,
     has_recovered: bool,
 }
@@ -51,7 +51,7 @@ pub(super) struct Views {
     /// Zero if the logs do not show it.
     pub quorum: usize,
     /// The addresses of the masters that were replaced.
-    pub former: BTreeSet<String>,
+    pub former_masters: BTreeSet<String>,
     /// The address of every sentinel that was ever seen, by id.
     pub addresses: BTreeMap<Arc<str>, String>,
 }
@@ -74,19 +74,19 @@ impl Peer {
     pub fn down_from_the_start(&self) -> Option<Dur> {
         /// A little more than the default `down-after-milliseconds`.
         const SOON: Dur = Dur::secs(35);
-        let after = Dur(self.down.as_ref()?.clock.checked_sub(self.found?)?);
+        let after = Dur(self.down.as_ref()?.clock.checked_sub(self.discovered_at?)?);
         (!self.has_recovered && after <= SOON).then_some(after)
     }
 }
 
 impl View {
     /// Returns the address that the sentinel gives to clients.
-    pub fn named(&self) -> &str {
+    pub fn announced_master(&self) -> &str {
         self.promoted.as_deref().unwrap_or(&self.master)
     }
 
-    /// Returns the line that says that the master at [`View::named`] is down.
-    pub fn named_down(&self) -> Option<&Quote> {
+    /// Returns the line that says that the master at [`View::announced_master`] is down.
+    pub fn announced_master_down(&self) -> Option<&Quote> {
         match &self.promoted {
             Some(promoted) => self.replicas.get(promoted.as_str())?.down.as_ref(),
             None => self.down.as_ref(),
@@ -94,7 +94,7 @@ impl View {
     }
 
     /// Returns the line of a SENTINEL RESET after which it has found no other sentinel.
-    pub fn lonely_reset(&self) -> Option<&Quote> {
+    pub fn reset_without_peers(&self) -> Option<&Quote> {
         if self.sentinels.is_empty() { self.reset.as_ref() } else { None }
     }
 
@@ -123,7 +123,7 @@ impl View {
         self.reset.is_some() && other.id.as_ref().is_none_or(|id| !self.sentinels.contains_key(id))
     }
 
-    fn hear_of_master(&mut self, kind: Kind, line: Quote) {
+    fn apply_master_event(&mut self, kind: Kind, line: Quote) {
         match kind {
             Kind::Sdown => self.down = Some(line),
             Kind::SdownCleared => {
@@ -154,7 +154,7 @@ impl View {
         }
     }
 
-    fn hear_of_peer(&mut self, kind: Kind, about: &Subject, line: Quote) {
+    fn apply_peer_event(&mut self, kind: Kind, about: &Subject, line: Quote) {
         let at = address(&about.at);
         let peer = if about.kind == Watched::Sentinel {
             self.sentinels.entry(about.name.clone()).or_default()
@@ -164,7 +164,7 @@ impl View {
         peer.address.clone_from(&at);
         match kind {
             Kind::Slave | Kind::Sentinel => {
-                *peer = Peer { address: at, found: Some(line.clock), ..Peer::default() };
+                *peer = Peer { address: at, discovered_at: Some(line.clock), ..Peer::default() };
             }
             Kind::Sdown => peer.down = Some(line),
             Kind::SdownCleared => {
@@ -178,7 +178,7 @@ impl View {
 }
 
 impl Views {
-    pub fn hear(&mut self, line: Quote, event: &SentinelEvent, about: &Subject) {
+    pub fn apply_event(&mut self, line: Quote, event: &SentinelEvent, about: &Subject) {
         let view = self.by_host.entry(line.host).or_default();
         if let Detail::Agree { quorum, .. } | Detail::Quorum(quorum) = event.detail {
             self.quorum = usize::try_from(quorum).unwrap_or(0);
@@ -191,13 +191,13 @@ impl Views {
         if event.event == Kind::Switch
             && let Some(to) = switched_to(&event.detail)
         {
-            self.former.insert(std::mem::replace(&mut view.master, to));
+            self.former_masters.insert(std::mem::replace(&mut view.master, to));
             view.forget_master();
             view.replicas.clear();
         } else if about.kind == Watched::Master {
-            view.hear_of_master(event.event, line);
+            view.apply_master_event(event.event, line);
         } else {
-            view.hear_of_peer(event.event, about, line);
+            view.apply_peer_event(event.event, about, line);
         }
         if about.kind == Watched::Sentinel {
             self.addresses.insert(about.name.clone(), address(&about.at));
@@ -220,7 +220,8 @@ impl Views {
     /// Returns whether every running sentinel considers its master down.
     pub fn is_down(&self) -> bool {
         let running = self.running();
-        !running.is_empty() && running.iter().all(|(_, view)| view.named_down().is_some())
+        !running.is_empty()
+            && running.iter().all(|(_, view)| view.announced_master_down().is_some())
     }
 
     /// Returns when the master was first considered down, and by which sentinel.
@@ -249,7 +250,7 @@ impl Views {
                 "{sentinels}认为它已下线，但没有哪个哨兵得到了足够多的确认。"
             ),
         }];
-        let reset = down.iter().filter(|(_, view)| view.lonely_reset().is_some());
+        let reset = down.iter().filter(|(_, view)| view.reset_without_peers().is_some());
         let reset: Vec<&str> = reset.map(|(host, _)| names.host_name(*host)).collect();
         if !reset.is_empty() {
             reasons.push(tr!(

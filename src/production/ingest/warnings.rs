@@ -89,7 +89,7 @@ pub(super) struct Warnings(BTreeMap<(Class, String), Vec<Warning>>);
 
 impl Warnings {
     /// Adds a line if it reports trouble. `started` is when its process started.
-    pub fn hear(
+    pub fn process_line(
         &mut self,
         host: HostId,
         line: &Line<'_>,

@@ -79,10 +79,10 @@ struct Group {
     /// The master's name and address.
     master: String,
     views: Views,
-    asked: Option<u64>,
+    commanded_at: Option<u64>,
     attempts: Vec<Attempt>,
     /// When the last failover ended.
-    over: u64,
+    last_failover_end: u64,
     /// The address of the master that it promoted.
     successor: Option<String>,
     /// The last REPLICAOF that a sentinel sent to each data node, keyed by the node's address.
@@ -97,11 +97,11 @@ struct Order {
 }
 
 /// A failover attempt that a sentinel aborted at time `given_up`. `at` is the index of the outage
-/// in `Reader::out`.
+/// in `Reader::incidents`.
 struct AbortedAttempt {
     group: Arc<str>,
     by: HostId,
-    at: usize,
+    incident: usize,
     given_up: u64,
 }
 
@@ -127,8 +127,8 @@ struct Reader<'a> {
     /// Host names that could not be resolved.
     unresolved: BTreeSet<Arc<str>>,
     /// When the logs end.
-    last: u64,
-    out: Vec<Incident>,
+    logs_end: u64,
+    incidents: Vec<Incident>,
 }
 
 /// Returns the outages in the logs, which end at `end`, and the verdict for each group.
@@ -150,8 +150,8 @@ pub(super) fn outages(
         failed: Vec::new(),
         tilts: BTreeMap::new(),
         unresolved: BTreeSet::new(),
-        last: end,
-        out: Vec::new(),
+        logs_end: end,
+        incidents: Vec::new(),
     };
     for e in &trace.events {
         reader.look_ahead(e.host, e.clock, &e.fact);
@@ -165,16 +165,16 @@ pub(super) fn outages(
             Fact::SyncDone | Fact::PartialResync { .. } => {
                 reader.lost.remove(&e.host);
             }
-            Fact::Started { .. } => reader.restarted(e.host, false),
-            Fact::Exited { .. } => reader.restarted(e.host, true),
+            Fact::Started { .. } => reader.record_restart(e.host, false),
+            Fact::Exited { .. } => reader.record_restart(e.host, true),
             Fact::MasterModeEnabled { .. } => reader.masters.push((e.clock, e.host)),
-            Fact::Sentinel(event) => reader.event(e.host, e.clock, event),
-            Fact::SentinelNote(note) => reader.note(e.host, e.clock, note),
+            Fact::Sentinel(event) => reader.process_event(e.host, e.clock, event),
+            Fact::SentinelNote(note) => reader.process_note(e.host, e.clock, note),
             _ => {}
         }
     }
-    let verdicts = reader.end();
-    (reader.out, verdicts)
+    let verdicts = reader.finish();
+    (reader.incidents, verdicts)
 }
 
 /// Detects ids accidentally shared by two sentinels, which appear in the logs as one sentinel
@@ -215,7 +215,7 @@ pub(super) fn shared_ids(trace: &Trace) -> Vec<String> {
 }
 
 /// Returns the name and address of the master in an event.
-fn called(about: &Subject) -> String {
+fn master_label(about: &Subject) -> String {
     format!("{} ({}:{})", about.group, about.host(), about.at.port)
 }
 
@@ -261,7 +261,7 @@ impl Reader<'_> {
     }
 
     /// Forgets what a process had in its memory.
-    fn restarted(&mut self, host: HostId, has_exited: bool) {
+    fn record_restart(&mut self, host: HostId, has_exited: bool) {
         self.lost.remove(&host);
         self.tilts.remove(&host);
         for group in self.groups.values_mut() {
@@ -273,10 +273,10 @@ impl Reader<'_> {
         }
     }
 
-    fn note(&mut self, host: HostId, now: u64, note: &SentinelNote) {
+    fn process_note(&mut self, host: HostId, now: u64, note: &SentinelNote) {
         match note {
             SentinelNote::Manual { group } => {
-                self.groups.entry(group.clone()).or_default().asked = Some(now)
+                self.groups.entry(group.clone()).or_default().commanded_at = Some(now)
             }
             SentinelNote::VoteHeard { by, .. } => {
                 let mut groups = self.groups.values_mut();
@@ -289,8 +289,11 @@ impl Reader<'_> {
             SentinelNote::Delay { until, .. } => {
                 let at = &time_of_day(until * 1_000_000)[..8];
                 let next = tr!("next attempt at {at}", "下一次尝试在 {at}");
-                let last =
-                    self.failed.iter().rfind(|f| f.by == host).and_then(|f| self.out.get_mut(f.at));
+                let last = self
+                    .failed
+                    .iter()
+                    .rfind(|f| f.by == host)
+                    .and_then(|f| self.incidents.get_mut(f.incident));
                 if let Some(out) = last.filter(|out| !out.remarks.contains(&next)) {
                     out.remarks.push(next);
                 }
@@ -307,7 +310,7 @@ impl Reader<'_> {
         Some(self.names.node_name(node_of(host, self.names)?).to_string().into())
     }
 
-    fn event(&mut self, host: HostId, now: u64, e: &SentinelEvent) {
+    fn process_event(&mut self, host: HostId, now: u64, e: &SentinelEvent) {
         let line = || Quote::new(host, now, &format!("{} {e}", e.event.name()));
         let id = self.id(host);
         if let Detail::Vote { leader, epoch } = &e.detail {
@@ -329,15 +332,15 @@ impl Reader<'_> {
         let Some(about) = &e.about else { return };
         let is_master = about.kind == Watched::Master;
         if is_master && e.event == Kind::SdownCleared {
-            self.came_back(host, now, about);
+            self.record_return(host, now, about);
         }
         let group = self.groups.entry(about.group.clone()).or_default();
         let first_down = group.views.first_down(&address(&about.master));
-        group.views.hear(line(), e, about);
+        group.views.apply_event(line(), e, about);
         let view = group.views.by_host.entry(host).or_default();
         view.id = id;
         if is_master && (group.master.is_empty() || e.event == Kind::Sdown) {
-            group.master = called(about);
+            group.master = master_label(about);
         }
         let follow = match e.event {
             Kind::ConvertToSlave | Kind::FixSlaveConfig => Some(Some(address(&about.master))),
@@ -351,10 +354,10 @@ impl Reader<'_> {
             Kind::Reset => group.attempts.retain(|attempt| attempt.by != host),
             Kind::TryFailover => {
                 let agreed = view.agreed.as_ref().map(|line| line.clock);
-                let mut attempt = Attempt::new(host, called(about), first_down, now);
+                let mut attempt = Attempt::new(host, master_label(about), first_down, now);
                 attempt.agreeing = view.agreeing;
                 let milestones = &mut attempt.milestones;
-                milestones.began = group.asked.take().map(SimTime);
+                milestones.began = group.commanded_at.take().map(SimTime);
                 milestones.is_manual = milestones.began.is_some();
                 milestones.failed = agreed.map(SimTime);
                 milestones.asked = Some(SimTime(now));
@@ -365,11 +368,11 @@ impl Reader<'_> {
             | Kind::AbortNoGoodSlave
             | Kind::AbortSlaveTimeout
             | Kind::AbortMasterTimeout => {
-                self.given_up(host, now, &about.group, e);
+                self.record_abort(host, now, &about.group, e);
                 return;
             }
             Kind::Switch => {
-                self.switched(host, now, about, e, first_down);
+                self.record_switch(host, now, about, e, first_down);
                 return;
             }
             _ => {}
@@ -391,23 +394,23 @@ impl Reader<'_> {
             _ => return,
         };
         *reached = Some(SimTime(now));
-        if let Some(outage) = attempt.outage.and_then(|i| self.out.get_mut(i)) {
+        if let Some(outage) = attempt.outage.and_then(|i| self.incidents.get_mut(i)) {
             outage.recap.milestones.reconfigured = attempt.milestones.reconfigured;
         } else if e.event == Kind::Promoted {
             let attempt = attempt.clone();
-            self.replaced(&about.group, &attempt, address(&about.at), now);
+            self.record_replacement(&about.group, &attempt, address(&about.at), now);
         }
     }
 
     /// Ends the outage of a master that answers again, although it has not been replaced.
-    fn came_back(&mut self, host: HostId, now: u64, about: &Subject) {
+    fn record_return(&mut self, host: HostId, now: u64, about: &Subject) {
         /// A shorter suspicion without agreement only counts as a warning.
         const LONG: u64 = 5_000_000;
         let Some(group) = self.groups.get(&about.group) else { return };
         let views = &group.views;
         let Some(view) = views.by_host.get(&host) else { return };
         let Some(down) = &view.down else { return };
-        let master = called(about);
+        let master = master_label(about);
         let back = match view.rebooted.filter(|at| *at >= down.clock) {
             Some(_) => {
                 tr!("it was back at {}, after a restart", "它重启后在 {} 恢复", time_of_day(now))
@@ -417,7 +420,7 @@ impl Reader<'_> {
         let is_its = |incident: &&mut Incident| {
             incident.recap.master == master && incident.span().1 >= down.clock
         };
-        if let Some(tried) = self.out.iter_mut().rfind(is_its) {
+        if let Some(tried) = self.incidents.iter_mut().rfind(is_its) {
             if !tried.is_over() {
                 tried.ended = Some(now);
                 tried.lasted_until = Some(now);
@@ -444,16 +447,16 @@ impl Reader<'_> {
         incident.remarks.push(back);
         incident.lasted_until = Some(now);
         incident.ended = Some(now);
-        self.out.push(incident);
+        self.incidents.push(incident);
     }
 
     /// Returns when the master was lost, and the evidence: a known fault or, failing that, the
     /// first time a replica lost its connection.
-    fn began(&self, name: &str, group: &Group, attempt: &Attempt) -> Option<(u64, Sign)> {
+    fn outage_start(&self, name: &str, group: &Group, attempt: &Attempt) -> Option<(u64, Sign)> {
         /// Maximum plausible `down-after-milliseconds`, in microseconds.
         const LONG: u64 = 600_000_000;
         let until = attempt.milestones.suspected.map_or(attempt.began, |at| at.0);
-        let is_near = |at: u64| at > group.over && at <= until && until - at < LONG;
+        let is_near = |at: u64| at > group.last_failover_end && at <= until && until - at < LONG;
         let is_named = |host: HostId| {
             let called = self.names.host_name(host);
             called == name || attempt.master.contains(&format!("({called})"))
@@ -472,7 +475,7 @@ impl Reader<'_> {
 
     fn incident(&self, name: &str, group: &Group, attempt: &Attempt) -> Incident {
         let command = attempt.milestones.began.map(|at| (at.0, Sign::Command));
-        let began = command.or_else(|| self.began(name, group, attempt));
+        let began = command.or_else(|| self.outage_start(name, group, attempt));
         let mut incident = Incident::new(Some(attempt.master.clone()), began);
         let recap = &mut incident.recap;
         recap.milestones = Milestones { began: recap.milestones.began, ..attempt.milestones };
@@ -496,11 +499,11 @@ impl Reader<'_> {
         Some(ballot.hosts.len().max(ballot.ids.len() + usize::from(is_own_missing)))
     }
 
-    fn given_up(&mut self, host: HostId, now: u64, name: &Arc<str>, event: &SentinelEvent) {
+    fn record_abort(&mut self, host: HostId, now: u64, name: &Arc<str>, event: &SentinelEvent) {
         let Some(group) = self.groups.get_mut(name) else { return };
         let Some(at) = group.attempts.iter().position(|a| a.by == host) else { return };
         let attempt = group.attempts.remove(at);
-        if group.over > attempt.began {
+        if group.last_failover_end > attempt.began {
             // In the meantime, another sentinel has replaced the master.
             return;
         }
@@ -526,16 +529,21 @@ impl Reader<'_> {
         // Several sentinels may attempt a failover at the same time and all fail. Report this as
         // one outage.
         let other = self.failed.iter().rfind(|f| f.group == *name && f.given_up >= attempt.began);
-        let at = other.map_or(self.out.len(), |f| f.at);
-        match self.out.get_mut(at) {
+        let at = other.map_or(self.incidents.len(), |f| f.incident);
+        match self.incidents.get_mut(at) {
             Some(other) => other.remarks.push(why),
-            None => self.out.push(Incident { remarks: vec![why], ..incident }),
+            None => self.incidents.push(Incident { remarks: vec![why], ..incident }),
         }
-        self.failed.push(AbortedAttempt { group: name.clone(), by: host, at, given_up: now });
+        self.failed.push(AbortedAttempt {
+            group: name.clone(),
+            by: host,
+            incident: at,
+            given_up: now,
+        });
     }
 
     /// Records the failover that a `+switch-master` reveals, unless its promotion is in the logs.
-    fn switched(
+    fn record_switch(
         &mut self,
         host: HostId,
         now: u64,
@@ -549,7 +557,7 @@ impl Reader<'_> {
         group.master = format!("{name} ({to})");
         let own = group.attempts.iter().position(|a| a.by == host);
         let own = own.map(|i| group.attempts.remove(i));
-        if let Some(outage) = own.as_ref().and_then(|a| self.out.get_mut(a.outage?)) {
+        if let Some(outage) = own.as_ref().and_then(|a| self.incidents.get_mut(a.outage?)) {
             outage.ended = Some(now);
             return;
         }
@@ -560,12 +568,13 @@ impl Reader<'_> {
             return;
         }
         let led = own.filter(Attempt::is_elected);
-        let attempt = led.unwrap_or_else(|| Attempt::new(host, called(about), first_down, now));
-        self.replaced(name, &attempt, to, now);
+        let attempt =
+            led.unwrap_or_else(|| Attempt::new(host, master_label(about), first_down, now));
+        self.record_replacement(name, &attempt, to, now);
     }
 
     /// Records that the server at `to` is the master from `now` on.
-    fn replaced(&mut self, name: &Arc<str>, attempt: &Attempt, to: String, now: u64) {
+    fn record_replacement(&mut self, name: &Arc<str>, attempt: &Attempt, to: String, now: u64) {
         let mut incident = self.incident(name, &self.groups[name], attempt);
         // If no log shows the promotion, it was no later than the switch.
         incident.recap.milestones.promoted.get_or_insert(SimTime(now));
@@ -599,17 +608,17 @@ impl Reader<'_> {
         }
         incident.ended = Some(now);
         if let Some(group) = self.groups.get_mut(name) {
-            group.over = now;
+            group.last_failover_end = now;
             group.successor = Some(to);
             for open in group.attempts.iter_mut().filter(|open| open.by == attempt.by) {
-                open.outage = Some(self.out.len());
+                open.outage = Some(self.incidents.len());
             }
         }
-        self.out.push(incident);
+        self.incidents.push(incident);
     }
 
     /// Returns the verdicts, and adds the outages that go on when the logs end.
-    fn end(&mut self) -> Vec<Verdict> {
+    fn finish(&mut self) -> Vec<Verdict> {
         let idleness = self.idle_sentinels();
         let mut verdicts = Vec::new();
         for (name, group) in &self.groups {
@@ -628,9 +637,9 @@ impl Reader<'_> {
                 open.push(incident);
                 verdict.problems.insert(0, problem);
             } else if open.is_empty() && verdict.writable() != Some(true) {
-                open.extend(self.untried(name, group));
+                open.extend(self.untried_outage(name, group));
             }
-            self.out.extend(open);
+            self.incidents.extend(open);
             verdicts.push(verdict);
         }
         verdicts
@@ -639,7 +648,7 @@ impl Reader<'_> {
     fn unfinished(&self, name: &str, group: &Group) -> Vec<Incident> {
         let running = group.views.running();
         let mut open = Vec::new();
-        for attempt in group.attempts.iter().filter(|a| group.over < a.began) {
+        for attempt in group.attempts.iter().filter(|a| group.last_failover_end < a.began) {
             if attempt.outage.is_none() && running.iter().any(|(host, _)| *host == attempt.by) {
                 let mut incident = self.incident(name, group, attempt);
                 incident.remarks.push(tr!(
@@ -653,32 +662,34 @@ impl Reader<'_> {
     }
 
     /// Returns the outage of a master that is lost, and that no sentinel has tried to replace.
-    fn untried(&self, name: &str, group: &Group) -> Option<Incident> {
+    fn untried_outage(&self, name: &str, group: &Group) -> Option<Incident> {
         let is_open = |failed: &AbortedAttempt| {
-            *failed.group == *name && failed.given_up > group.over && !self.out[failed.at].is_over()
+            *failed.group == *name
+                && failed.given_up > group.last_failover_end
+                && !self.incidents[failed.incident].is_over()
         };
         if self.failed.iter().any(is_open) {
             return None;
         }
         let (host, view) = *group.views.running().first()?;
-        let master = format!("{name} ({})", view.named());
+        let master = format!("{name} ({})", view.announced_master());
         let mut out = if group.views.is_down() {
-            let first = group.views.first_down(view.named());
-            self.incident(name, group, &Attempt::new(host, master, first, self.last))
+            let first = group.views.first_down(view.announced_master());
+            self.incident(name, group, &Attempt::new(host, master, first, self.logs_end))
         } else {
             let is_orphan = |replica: &&Process| {
                 let its = replica.ties.upstream.address.as_deref();
                 matches!(replica.run.link, Link::Down(_))
-                    && its.map_or(self.groups.len() == 1, |at| at == view.named())
+                    && its.map_or(self.groups.len() == 1, |at| at == view.announced_master())
             };
             let replicas = self.servers.all().filter(is_orphan);
             let since = *replicas.filter_map(|replica| self.lost.get(&replica.host)).min()?;
-            if since < group.over || self.tilts.is_empty() {
+            if since < group.last_failover_end || self.tilts.is_empty() {
                 return None;
             }
             Incident::new(Some(master), Some((since, Sign::Link)))
         };
-        out.lasted_until = Some(self.last);
+        out.lasted_until = Some(self.logs_end);
         Some(out)
     }
 
@@ -700,7 +711,7 @@ impl Reader<'_> {
             ));
         }
         incident.title = Some(tr!("{name} has no master", "{name} 没有主节点"));
-        incident.lasted_until = Some(self.last);
+        incident.lasted_until = Some(self.logs_end);
         let text = tr!(
             "The sentinels have told every server of {name} to follow another one.",
             "哨兵让 {name} 的每台服务器都去跟随另一台。"

@@ -8,7 +8,7 @@ pub(super) struct Guess {
     pub fate: Fate,
     /// Whether the files of stopped masters have more than their replicas, or nothing.
     pub has_files: bool,
-    pub twist: Option<Complication>,
+    pub complication: Option<Complication>,
 }
 
 /// What has become of the nodes that do not reply.
@@ -41,14 +41,14 @@ impl Guess {
     /// Returns the guesses that differ in something that matters, the most likely first.
     pub fn all(picture: &Picture) -> Vec<Guess> {
         let any = |test: fn(&Node) -> bool| picture.nodes.iter().any(test);
-        let unsure = picture.all(|node| node.presence.is_unsure());
+        let unsure = picture.indices_where(|node| node.presence.is_unsure());
         let mut fates = vec![Fate::Stopped];
         if any(|node| node.presence == Presence::Silent) {
             fates.push(Fate::Frozen);
         }
         if !unsure.is_empty() {
             fates.push(Fate::CutOff);
-            if any(|node| node.runs() && !node.was_asked) && picture.witnesses().len() == 1 {
+            if any(|node| node.is_running() && !node.was_asked) && picture.witnesses().len() == 1 {
                 fates.push(Fate::LinksDown);
             }
         }
@@ -58,19 +58,19 @@ impl Guess {
         }
         let mut guesses = Vec::new();
         for fate in fates {
-            guesses.push(Guess { fate, has_files: true, twist: None });
+            guesses.push(Guess { fate, has_files: true, complication: None });
             let is_stopped = |&master: &usize| match picture.nodes[master].presence {
                 Presence::Stopped => true,
                 presence => presence.is_unsure() && fate == Fate::Stopped,
             };
             if picture.masters().iter().any(is_stopped) {
-                guesses.push(Guess { fate, has_files: false, twist: None });
+                guesses.push(Guess { fate, has_files: false, complication: None });
             }
         }
         let mut add = |twist| {
-            guesses.push(Guess { fate: Fate::Stopped, has_files: true, twist: Some(twist) })
+            guesses.push(Guess { fate: Fate::Stopped, has_files: true, complication: Some(twist) })
         };
-        let heirs: Vec<Vec<&Node>> = picture.heirs().collect();
+        let heirs: Vec<Vec<&Node>> = picture.surviving_replicas().collect();
         if heirs.iter().flatten().any(|heir| heir.keys().is_none()) {
             add(Complication::ReplicasEmpty);
         }
@@ -90,8 +90,8 @@ impl Guess {
 
     /// Says what is assumed about the nodes whose fate matters.
     pub fn supposition(self, picture: &Picture) -> String {
-        let lost = picture.all(|node| node.tag.is_some() && !node.runs());
-        match (self.twist, self.fate) {
+        let lost = picture.indices_where(|node| node.tag.is_some() && !node.is_running());
+        match (self.complication, self.fate) {
             (Some(Complication::ReplicasEmpty), _) => {
                 tr!("a replica has restarted without data", "有从节点重启后没有数据")
             }
@@ -116,11 +116,11 @@ impl Guess {
 
     /// Says what the operator would find on looking. Empty if that makes no difference.
     pub fn finding(self, picture: &Picture) -> Option<String> {
-        let unsure = picture.all(|node| node.tag.is_some() && node.presence.is_unsure());
+        let unsure = picture.indices_where(|node| node.tag.is_some() && node.presence.is_unsure());
         let names = picture.names(&unsure);
         let has = if unsure.len() == 1 { "has" } else { "have" };
         let is_rejected = picture.nodes.iter().any(|node| node.is_rejecting);
-        Some(match (self.twist, self.fate) {
+        Some(match (self.complication, self.fate) {
             (Some(Complication::DiskFull), _) => tr!("the error is MISCONF", "错误是 MISCONF"),
             (Some(Complication::ReplicasKeptData), _) => self.supposition(picture),
             (Some(_), _) => return None,
@@ -142,14 +142,17 @@ impl Guess {
 impl Picture {
     /// Returns the nodes whose own view is known.
     pub fn witnesses(&self) -> Vec<usize> {
-        self.all(|node| node.is_witness)
+        self.indices_where(|node| node.is_witness)
     }
 
     /// Returns the running replicas of each master that does not run.
-    fn heirs(&self) -> impl Iterator<Item = Vec<&Node>> {
-        let lost = self.all(|node| node.tag.is_some() && !node.runs());
+    fn surviving_replicas(&self) -> impl Iterator<Item = Vec<&Node>> {
+        let lost = self.indices_where(|node| node.tag.is_some() && !node.is_running());
         lost.into_iter().map(|master| {
-            self.nodes.iter().filter(|node| node.master == Some(master) && node.runs()).collect()
+            self.nodes
+                .iter()
+                .filter(|node| node.master == Some(master) && node.is_running())
+                .collect()
         })
     }
 }

@@ -56,7 +56,7 @@ impl<'a> HealthyDeployment<'a> {
         world.run_until_formed().then_some(HealthyDeployment { picture, world })
     }
 
-    pub fn play(&self, guess: &Guess) -> Reconstruction {
+    pub fn reconstruct(&self, guess: &Guess) -> Reconstruction {
         let played = self.run(guess, false);
         let is_replaced = |opinion: &Opinion| is_agreed(&played.case.world, opinion).is_none();
         // The real master has not been replaced, for a reason that the evidence does not show.
@@ -76,9 +76,11 @@ impl<'a> HealthyDeployment<'a> {
         let fits = picture.opinions.iter().all(|o| is_agreed(&world, o) == Some(o.is_agreed));
         let plan = Plan { steps: history.steps, ..Plan::clone(&self.world.plan) };
         let case = Case {
-            silent: hosts(&picture.all(|node| node.presence.is_unsure())),
-            masters: hosts(&picture.all(|node| node.presence.is_unsure() && node.tag.is_some())),
-            dispensable: hosts(&picture.all(|node| node.is_dispensable)),
+            silent: hosts(&picture.indices_where(|node| node.presence.is_unsure())),
+            masters: hosts(
+                &picture.indices_where(|node| node.presence.is_unsure() && node.tag.is_some()),
+            ),
+            dispensable: hosts(&picture.indices_where(|node| node.is_dispensable)),
             unchecked: unchecked(picture),
             supposition: guess.supposition(picture),
             finding: guess.finding(picture),
@@ -126,9 +128,10 @@ fn unchecked(picture: &Picture) -> BTreeMap<HostId, Vec<HostId>> {
         let shard = [picture.replicas(master), vec![master]].concat();
         for &node in &shard {
             let mut holders = shard.clone();
-            holders.retain(|&other| picture.covers(other, node));
+            holders.retain(|&other| picture.has_all_writes_of(other, node));
             // While a master that still runs is suspected, any replica may win an election.
-            let may_win = |other: &usize| picture.nodes[*other].runs() && !holders.contains(other);
+            let may_win =
+                |other: &usize| picture.nodes[*other].is_running() && !holders.contains(other);
             if picture.is_suspected(master) && shard.iter().any(may_win) {
                 holders.clear();
             }
@@ -156,23 +159,23 @@ impl History<'_> {
         self.write_old_keys(&masters);
         self.hold_back_replicas(&masters);
         for &master in &masters {
-            if self.dies_first(master) {
+            if self.may_have_unreplicated_writes(master) {
                 self.command(master, "CLIENT KILL TYPE replica");
                 self.set(master, "unreplicated");
             }
         }
-        self.strike();
-        self.pause(INSTANT);
+        self.inject_faults();
+        self.wait(INSTANT);
         for action in &picture.consequences {
             self.act(action.clone());
         }
-        self.pause(picture.age);
+        self.wait(picture.age);
         self.write_behind_the_cut(&masters);
-        for action in &picture.latest {
+        for action in &picture.last_actions {
             self.act(action.clone());
         }
         self.write_to_rivals();
-        self.pause(INSTANT);
+        self.wait(INSTANT);
     }
 
     fn node(&self, node: usize) -> &Node {
@@ -180,13 +183,13 @@ impl History<'_> {
     }
 
     /// Returns whether a master may have had writes under way when it lost its replicas.
-    fn dies_first(&self, master: usize) -> bool {
+    fn may_have_unreplicated_writes(&self, master: usize) -> bool {
         let is_cut = |replica: usize| {
             let cuts = &self.picture.cuts;
-            !self.node(replica).runs() || cuts.contains(&(replica, master))
+            !self.node(replica).is_running() || cuts.contains(&(replica, master))
         };
         let is_watched_away = self.picture.cuts.iter().any(|&(_, to)| to == master);
-        !self.node(master).runs()
+        !self.node(master).is_running()
             || is_watched_away
             || self.picture.replicas(master).into_iter().any(is_cut)
     }
@@ -198,7 +201,7 @@ impl History<'_> {
         };
         for opinion in &self.picture.opinions {
             for replica in self.picture.replicas(opinion.master) {
-                if self.node(replica).runs() {
+                if self.node(replica).is_running() {
                     self.command(replica, setting);
                 }
             }
@@ -210,14 +213,14 @@ impl History<'_> {
             self.set(master, "old-1");
             self.set(master, "old-2");
         }
-        self.pause(MOMENT);
+        self.wait(MOMENT);
     }
 
     /// Writes a key that the replicas with less data do not receive.
     fn hold_back_replicas(&mut self, masters: &[usize]) {
         let mut held = Vec::new();
-        for &master in masters.iter().filter(|&&master| !self.picture.nodes[master].runs()) {
-            let laggards = self.laggards(master);
+        for &master in masters.iter().filter(|&&master| !self.picture.nodes[master].is_running()) {
+            let laggards = self.lagging_replicas(master);
             for &replica in &laggards {
                 self.cut(&[replica], &[master]);
             }
@@ -228,16 +231,16 @@ impl History<'_> {
             }
         }
         if !held.is_empty() {
-            self.pause(MOMENT);
+            self.wait(MOMENT);
             self.act(Action::Heal { from: Vec::new(), to: Vec::new() });
         }
     }
 
     /// Returns the running replicas of a master that have less data than another one, or may have.
-    fn laggards(&self, master: usize) -> Vec<usize> {
+    fn lagging_replicas(&self, master: usize) -> Vec<usize> {
         let mut replicas = self.picture.replicas(master);
-        replicas.retain(|&replica| self.node(replica).runs());
-        if self.guess.twist != Some(Complication::LastReplicaAhead) {
+        replicas.retain(|&replica| self.node(replica).is_running());
+        if self.guess.complication != Some(Complication::LastReplicaAhead) {
             replicas.reverse();
         }
         let history = |replica: &usize| self.node(*replica).field("master_replid");
@@ -256,7 +259,7 @@ impl History<'_> {
     }
 
     /// Carries out the faults.
-    fn strike(&mut self) {
+    fn inject_faults(&mut self) {
         let picture = self.picture;
         let mut apart = Vec::new();
         for (i, node) in picture.nodes.iter().enumerate() {
@@ -297,22 +300,22 @@ impl History<'_> {
             let to = picture.cuts.range((from, 0)..(from + 1, 0)).map(|&(_, to)| to);
             self.cut(&[from], &Vec::from_iter(to));
         }
-        for node in picture.all(Node::runs) {
-            self.disturb(node);
+        for node in picture.indices_where(Node::is_running) {
+            self.reproduce_symptoms(node);
         }
     }
 
     /// Does to a running node what it shows the marks of.
-    fn disturb(&mut self, i: usize) {
+    fn reproduce_symptoms(&mut self, i: usize) {
         let picture = self.picture;
         let node = &picture.nodes[i];
         let name = picture.name(i);
-        let is_orphan = node.master.is_some_and(|master| !picture.nodes[master].runs());
+        let is_orphan = node.master.is_some_and(|master| !picture.nodes[master].is_running());
         let may_be_empty =
-            node.keys().is_none() && self.guess.twist == Some(Complication::ReplicasEmpty);
+            node.keys().is_none() && self.guess.complication == Some(Complication::ReplicasEmpty);
         let has_data = |replica: usize| match picture.nodes[replica].keys() {
             Some(keys) => keys > 0,
-            None => self.guess.twist == Some(Complication::ReplicasKeptData),
+            None => self.guess.complication == Some(Complication::ReplicasKeptData),
         };
         if node.is_emptied && picture.replicas(i).into_iter().any(has_data) {
             self.act(Action::Move { node: name, ip: ip(9, i), wipe: true });
@@ -326,7 +329,7 @@ impl History<'_> {
             self.command(i, "SAVE");
             self.act(Action::Restart { node: name, wipe: false });
         } else if node.has_disk_error()
-            || node.is_rejecting && self.guess.twist == Some(Complication::DiskFull)
+            || node.is_rejecting && self.guess.complication == Some(Complication::DiskFull)
         {
             self.command(i, "CONFIG SET appendfsync everysec");
             self.act(Action::DiskFull { node: name, full: true });
@@ -344,7 +347,9 @@ impl History<'_> {
         self.picture.replicas(master).into_iter().any(|i| {
             let replica = self.node(i);
             let has_more = node.keys().is_some() && replica.keys() > node.keys();
-            has_more && !self.picture.covers(master, i) && self.picture.cuts.contains(&(i, master))
+            has_more
+                && !self.picture.has_all_writes_of(master, i)
+                && self.picture.cuts.contains(&(i, master))
         })
     }
 
@@ -355,7 +360,7 @@ impl History<'_> {
         self.act(Action::Start { node: self.picture.name(node), wipe: false });
         if self.node(node).tag.is_some() && keys > Some(0) {
             // A master of a cluster accepts no write during its first two seconds.
-            self.pause(MOMENT * 2);
+            self.wait(MOMENT * 2);
             self.set(node, "since-restart");
         }
     }
@@ -385,7 +390,8 @@ impl History<'_> {
     /// Gives each of several masters under sentinels writes of its own, and most to the largest.
     fn write_to_rivals(&mut self) {
         let picture = self.picture;
-        let mut rivals = picture.all(|node| node.runs() && node.field("role") == Some("master"));
+        let mut rivals =
+            picture.indices_where(|node| node.is_running() && node.field("role") == Some("master"));
         if picture.group.is_none() || rivals.len() < 2 {
             return;
         }
@@ -421,7 +427,7 @@ impl History<'_> {
         self.steps.push(Step { at: self.now, action });
     }
 
-    fn pause(&mut self, time: Dur) {
+    fn wait(&mut self, time: Dur) {
         self.now += time;
     }
 }

@@ -73,7 +73,7 @@ impl Trouble {
             return None;
         }
         let stage = HealthyDeployment::new(picture)?;
-        let mut worlds = each(workers, &Guess::all(picture), |guess| stage.play(guess))?;
+        let mut worlds = each(workers, &Guess::all(picture), |guess| stage.reconstruct(guess))?;
         if worlds.iter().any(|world| world.fits) {
             worlds.retain(|world| world.fits);
         }

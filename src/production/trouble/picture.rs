@@ -43,7 +43,7 @@ pub(super) struct Picture {
     /// What happens right after the faults.
     pub consequences: Vec<Action>,
     /// What happens just before the evidence is taken.
-    pub latest: Vec<Action>,
+    pub last_actions: Vec<Action>,
     /// Whether a failover is under way, so that the evidence is already outdated.
     pub is_changing: bool,
     /// Whether the text may lack nodes that matter, so that no plan can be based on it.
@@ -158,7 +158,7 @@ impl Node {
     }
 
     /// Takes over what the node has replied, or how it has failed to.
-    pub fn hear(&mut self, witness: &Witness) {
+    pub fn apply_replies(&mut self, witness: &Witness) {
         self.presence = Presence::of(witness).unwrap_or(self.presence);
         self.was_asked = witness.silence.is_some() || !witness.fields.is_empty();
         if self.presence == Presence::Running {
@@ -174,7 +174,7 @@ impl Node {
         Arc::make_mut(&mut self.spec.conf)
     }
 
-    pub fn runs(&self) -> bool {
+    pub fn is_running(&self) -> bool {
         self.presence == Presence::Running
     }
 
@@ -244,7 +244,7 @@ impl Picture {
             age: Dur::ZERO,
             opinions: Vec::new(),
             consequences: Vec::new(),
-            latest: Vec::new(),
+            last_actions: Vec::new(),
             is_changing: false,
             is_cut_short: false,
             facts: Vec::new(),
@@ -269,23 +269,23 @@ impl Picture {
         }
     }
 
-    pub fn all(&self, test: impl Fn(&Node) -> bool) -> Vec<usize> {
+    pub fn indices_where(&self, test: impl Fn(&Node) -> bool) -> Vec<usize> {
         (0..self.nodes.len()).filter(|&i| test(&self.nodes[i])).collect()
     }
 
     pub fn masters(&self) -> Vec<usize> {
-        self.all(|node| node.tag.is_some())
+        self.indices_where(|node| node.tag.is_some())
     }
 
     pub fn replicas(&self, master: usize) -> Vec<usize> {
-        self.all(|node| node.master == Some(master))
+        self.indices_where(|node| node.master == Some(master))
     }
 
     /// Returns whether anything is wrong in the shard of a master.
     pub fn is_troubled(&self, master: usize) -> bool {
         let is_troubled = |member: usize| {
             let node = &self.nodes[member];
-            !node.runs()
+            !node.is_running()
                 || node.is_emptied
                 || node.has_moved
                 || node.is_link_down()
@@ -309,7 +309,7 @@ impl Picture {
     }
 
     /// Returns whether the evidence shows that one server of a shard has all writes of another.
-    pub fn covers(&self, holder: usize, other: usize) -> bool {
+    pub fn has_all_writes_of(&self, holder: usize, other: usize) -> bool {
         let has = &self.nodes[holder];
         let had = &self.nodes[other];
         if holder == other || had.keys() == Some(0) {
@@ -318,15 +318,15 @@ impl Picture {
         if had.is_emptied && !had.was_asked {
             return false;
         }
-        if !has.runs() || !had.runs() {
+        if !has.is_running() || !had.is_running() {
             // A master that has stopped had whatever it sent to its replicas.
-            return had.runs() && had.master == Some(holder);
+            return had.is_running() && had.master == Some(holder);
         }
         let (Some(history), Some(_)) = (had.field("master_replid"), has.field("master_replid"))
         else {
             let is_apart = |i: usize| {
                 let node = &self.nodes[i];
-                let has_master = node.master.is_some_and(|master| self.nodes[master].runs());
+                let has_master = node.master.is_some_and(|master| self.nodes[master].is_running());
                 self.is_cut(i)
                     || has_master && (node.is_link_down() || node.field("role") == Some("master"))
             };
@@ -371,7 +371,7 @@ impl Picture {
 
     /// Adds a fact about the nodes that pass a test, if there are any.
     pub fn add_fact(&mut self, test: impl Fn(&Node) -> bool, text: impl Fn(&str) -> String) {
-        let nodes = self.all(test);
+        let nodes = self.indices_where(test);
         if !nodes.is_empty() {
             self.facts.push(text(&self.names(&nodes)));
         }
@@ -379,7 +379,7 @@ impl Picture {
 
     /// Adds the cuts and facts that do not depend on the kind of deployment.
     pub fn add_common_facts(&mut self) {
-        for replica in self.all(|node| node.runs() && node.has_lost_touch()) {
+        for replica in self.indices_where(|node| node.is_running() && node.has_lost_touch()) {
             let node = &self.nodes[replica];
             let followed = node.field("master_host").zip(node.field("master_port"));
             let is_followed = |&master: &usize| {
@@ -387,7 +387,7 @@ impl Picture {
                 let address = master.entry.address.as_ref();
                 let is_there =
                     |(host, port): &(String, u16)| followed == Some((host, &port.to_string()));
-                master.runs()
+                master.is_running()
                     && master.field("role") != Some("slave")
                     && address.is_some_and(is_there)
             };
@@ -422,9 +422,9 @@ impl Picture {
             tr!("writes to disk fail on {names}", "{names} 写磁盘失败")
         });
         let is_apart = |node: &Node| {
-            node.is_link_down() && node.master.is_some_and(|master| self.nodes[master].runs())
+            node.is_link_down() && node.master.is_some_and(|master| self.nodes[master].is_running())
         };
-        let apart = self.all(is_apart);
+        let apart = self.indices_where(is_apart);
         if !apart.is_empty() {
             let names = self.names(&apart);
             self.facts.push(tr!("replication is down on {names}", "{names} 的复制已中断"));

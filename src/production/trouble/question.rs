@@ -79,7 +79,7 @@ fn address(node: &Node) -> Option<String> {
 }
 
 fn url(picture: &Picture) -> String {
-    let mut nodes: Vec<&Node> = picture.nodes.iter().filter(|node| node.runs()).collect();
+    let mut nodes: Vec<&Node> = picture.nodes.iter().filter(|node| node.is_running()).collect();
     nodes.retain(|node| node.is_sentinel() == picture.group.is_some());
     nodes.sort_by_key(|node| !node.is_witness);
     let address = nodes.into_iter().find_map(address);

@@ -129,8 +129,8 @@ impl Trouble {
     /// Returns how much of a rehearsal must also hold in the real deployment.
     fn promise(&self) -> Promise {
         let picture = &self.picture;
-        let is_untidy = !picture.cuts.is_empty() || !picture.latest.is_empty();
-        let has_silent_nodes = !picture.nodes.iter().all(Node::runs);
+        let is_untidy = !picture.cuts.is_empty() || !picture.last_actions.is_empty();
+        let has_silent_nodes = !picture.nodes.iter().all(Node::is_running);
         if is_untidy || self.is_open() {
             Promise::Nothing
         } else if has_silent_nodes {
@@ -190,7 +190,8 @@ impl Trouble {
             return;
         }
         if depends {
-            let unsure = self.picture.all(|node| node.tag.is_some() && node.presence.is_unsure());
+            let unsure =
+                self.picture.indices_where(|node| node.tag.is_some() && node.presence.is_unsure());
             let names = self.picture.names(&unsure);
             report.text(tr!(
                 "No plan is safe in every case, so first log in to {names} and look.",
@@ -231,7 +232,7 @@ impl Trouble {
 
     /// Returns the addresses of the nodes that do not run, or may not.
     pub fn failing(&self) -> Vec<&str> {
-        let failing = self.picture.nodes.iter().filter(|node| !Node::runs(node));
+        let failing = self.picture.nodes.iter().filter(|node| !Node::is_running(node));
         failing.map(|node| node.entry.name.as_str()).collect()
     }
 

@@ -36,7 +36,7 @@ fn address(fields: &Fields, host: &str, port: &str) -> Option<Address> {
 }
 
 /// Returns whether a sentinel gets replies from a process, even if they are errors.
-fn hears(record: &Fields) -> bool {
+fn gets_replies(record: &Fields) -> bool {
     let is_down = has_flag(record, "s_down") || has_flag(record, "disconnected");
     match number(record, "last-ping-reply") {
         Some(ms) if is_down => ms < FRESH_MS && number(record, "last-ping-sent") != Some(ms),
@@ -45,7 +45,7 @@ fn hears(record: &Fields) -> bool {
 }
 
 fn is_rejected(record: &Fields) -> bool {
-    hears(record) && number(record, "last-ok-ping-reply").is_some_and(|ms| ms > 2 * FRESH_MS)
+    gets_replies(record) && number(record, "last-ok-ping-reply").is_some_and(|ms| ms > 2 * FRESH_MS)
 }
 
 /// Returns whether the process of a record says that it is a replica.
@@ -181,7 +181,7 @@ pub(super) fn picture(evidence: &Evidence, assumed: Assumptions) -> Option<Pictu
     picture.add_common_facts();
     add_denials(&mut picture, &roster);
     add_roles(&mut picture, &roster);
-    add_forgetfulness(&mut picture, &roster);
+    add_resets(&mut picture, &roster);
     Some(picture)
 }
 
@@ -191,24 +191,25 @@ fn node(i: usize, roster: &Roster<'_>, assumed: Assumptions) -> Node {
     let greets =
         |record: &Fields| number(record, "last-hello-message").is_some_and(|ms| ms < 2 * FRESH_MS);
     let shows_life =
-        |record: &Fields| hears(record) || has_flag(record, "s_down") && greets(record);
+        |record: &Fields| gets_replies(record) || has_flag(record, "s_down") && greets(record);
     if records().next().is_some() && !records().any(shows_life) {
         node.presence = Presence::Silent;
     }
-    let newest = records().filter(|record| hears(record)).min_by_key(|r| number(r, "info-refresh"));
+    let newest =
+        records().filter(|record| gets_replies(record)).min_by_key(|r| number(r, "info-refresh"));
     node.fields = newest.map(info_in).unwrap_or_default();
     let own = roster.owners.iter().position(|&owner| owner == i).map(|view| &roster.views[view]);
     for witness in &roster.evidence.witnesses {
         let is_there = witness.address.is_some() && witness.address == roster.addresses[i];
         if is_there || own.is_some_and(|view| std::ptr::eq(view.witness, witness)) {
-            node.hear(witness);
+            node.apply_replies(witness);
         }
     }
     if i >= roster.servers {
         make_sentinel(&mut node, i - roster.servers, own.unwrap_or(&roster.views[0]).master);
         return node;
     }
-    if node.runs() && node.field("role").is_none() && records().next().is_none() {
+    if node.is_running() && node.field("role").is_none() && records().next().is_none() {
         // It is only known because a replica follows it.
         node.fields.insert("role".into(), "master".into());
     }
@@ -271,11 +272,11 @@ fn make_sentinel(node: &mut Node, position: usize, master: &Fields) {
 }
 
 fn add_links(picture: &mut Picture, roster: &Roster<'_>) {
-    for process in picture.all(Node::runs) {
+    for process in picture.indices_where(Node::is_running) {
         for (sentinel, record) in roster.records(process) {
             // A process that has just started was not there when the sentinel last tried.
             let is_new = picture.nodes[process].number("uptime_in_seconds").is_some_and(|s| s < 2);
-            if !hears(record) && !is_new {
+            if !gets_replies(record) && !is_new {
                 picture.cuts.insert((sentinel, process));
             }
         }
@@ -285,8 +286,8 @@ fn add_links(picture: &mut Picture, roster: &Roster<'_>) {
         picture.cuts.iter().filter(|(_, to)| *to == node).map(|(from, _)| *from).collect()
     };
     let is_apart = |&replica: &usize| {
-        picture.nodes[replica].runs()
-            && picture.nodes[0].runs()
+        picture.nodes[replica].is_running()
+            && picture.nodes[0].is_running()
             && sides(replica) != sides(0)
             && (picture.nodes[replica].field("master_link_status") != Some("up")
                 || followed(picture, roster, replica) != Some(0))
@@ -317,7 +318,7 @@ fn add_age(picture: &mut Picture, roster: &Roster<'_>) {
     else {
         return;
     };
-    if has_flag(record, "s_down") || !picture.nodes[0].runs() {
+    if has_flag(record, "s_down") || !picture.nodes[0].is_running() {
         picture.citation = record.get("flags").map(|flags| (witness, format!("flags {flags}")));
     }
     let down = time(record, "s-down-time");
@@ -329,7 +330,7 @@ fn add_age(picture: &mut Picture, roster: &Roster<'_>) {
             master: 0,
             is_agreed: has_flag(record, "o_down"),
         });
-    } else if picture.nodes[0].runs() && !picture.cuts.iter().any(|&(_, to)| to == 0) {
+    } else if picture.nodes[0].is_running() && !picture.cuts.iter().any(|&(_, to)| to == 0) {
         picture.age = down_after + SETTLED;
     } else {
         // A recent failure is simulated from before its detection, so that no forecast is early.
@@ -349,7 +350,7 @@ fn add_denials(picture: &mut Picture, roster: &Roster<'_>) {
         let is_answered = number(record, "last-ping-sent") == Some(0) && !is_rejected(record);
         has_flag(record, "disconnected") && !has_flag(record, "s_down") && is_answered
     };
-    let mut deaf = picture.all(|node| node.runs() && !node.is_sentinel());
+    let mut deaf = picture.indices_where(|node| node.is_running() && !node.is_sentinel());
     deaf.retain(|&server| roster.records(server).any(|(_, record)| is_deaf(record)));
     for &server in &deaf {
         picture.consequences.push(picture.command(server, "ACL SETUSER default resetchannels"));
@@ -404,7 +405,7 @@ fn add_roles(picture: &mut Picture, roster: &Roster<'_>) {
         let quorum = own.quorum.to_string();
         let down_after = own.down_after_ms.to_string();
         let timeout = own.failover_timeout_ms.to_string();
-        picture.latest.extend([
+        picture.last_actions.extend([
             order(sentinel, "REMOVE", &[]),
             order(sentinel, "MONITOR", &[&ip, &port, &quorum]),
             order(
@@ -428,12 +429,14 @@ fn add_roles(picture: &mut Picture, roster: &Roster<'_>) {
             "各哨兵指向不同的主节点：{masters}"
         ));
     }
-    for server in picture.all(|node| node.runs() && !node.is_sentinel()).into_iter().rev() {
+    for server in
+        picture.indices_where(|node| node.is_running() && !node.is_sentinel()).into_iter().rev()
+    {
         let name = picture.names(&[server]);
         let upstream = followed(picture, roster, server);
         let role = picture.nodes[server].field("role");
         if role == Some("master") && server != 0 && server != named {
-            picture.latest.push(picture.command(server, "REPLICAOF NO ONE"));
+            picture.last_actions.push(picture.command(server, "REPLICAOF NO ONE"));
             picture.facts.push(tr!("{name} is a master, too", "{name} 也是主节点"));
         } else if role == Some("slave")
             && (server == named || upstream.is_some_and(|m| m != named && m != 0))
@@ -447,7 +450,7 @@ fn add_roles(picture: &mut Picture, roster: &Roster<'_>) {
             });
             if let Some(master) = upstream {
                 let line = format!("REPLICAOF {} {PORT}", picture.nodes[master].spec.address());
-                picture.latest.push(picture.command(server, &line));
+                picture.last_actions.push(picture.command(server, &line));
             }
             picture.opinions.clear();
         }
@@ -455,7 +458,7 @@ fn add_roles(picture: &mut Picture, roster: &Roster<'_>) {
 }
 
 /// Resets the sentinels that do not know all running processes.
-fn add_forgetfulness(picture: &mut Picture, roster: &Roster<'_>) {
+fn add_resets(picture: &mut Picture, roster: &Roster<'_>) {
     let mut forgetful = Vec::new();
     for (view, &sentinel) in roster.views.iter().zip(&roster.owners) {
         let is_unknown = |process: usize| {
@@ -467,11 +470,11 @@ fn add_forgetfulness(picture: &mut Picture, roster: &Roster<'_>) {
             process != sentinel && !is_listed && number(view.master, count) == Some(listed as i64)
         };
         if picture
-            .all(|node| node.runs() && node.entry.address.is_some())
+            .indices_where(|node| node.is_running() && node.entry.address.is_some())
             .into_iter()
             .any(is_unknown)
         {
-            picture.latest.push(picture.command(sentinel, "SENTINEL RESET *"));
+            picture.last_actions.push(picture.command(sentinel, "SENTINEL RESET *"));
             forgetful.push(sentinel);
         }
     }

@@ -7,7 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::sentinels::{ASKED, Part, Process, Watch};
 use crate::base::tr;
 use crate::files::lookalike;
-use crate::production::evidence::{Address, Fields, Reading, Record, Witness, not_answers};
+use crate::production::evidence::{
+    Address, Fields, Reading, Record, Witness, missing_replies_error,
+};
 use crate::redis::rules::Version;
 use crate::text::paste::clean;
 
@@ -63,7 +65,11 @@ pub(super) fn read(file: &str, text: &str) -> Result<(Watch, Option<Address>), V
         }
     }
     let errors = first_errors.unwrap_or_else(|| {
-        vec![evidence.first_trouble(file).unwrap_or_else(|| not_answers(file, &clean(text).text))]
+        vec![
+            evidence
+                .first_trouble(file)
+                .unwrap_or_else(|| missing_replies_error(file, &clean(text).text)),
+        ]
     });
     Err(lookalike::explain(errors, file, text))
 }
@@ -84,8 +90,8 @@ fn watch(file: &str, records: &[Record]) -> Result<Watch, Vec<String>> {
     let Some((at, master)) = masters.first() else {
         let unknown = records.iter().find(|(_, record)| part(record).is_none());
         return Err(vec![match unknown {
-            Some((line, record)) => no_part(file, *line, record),
-            None => not_answers(file, ""),
+            Some((line, record)) => unknown_role_error(file, *line, record),
+            None => missing_replies_error(file, ""),
         }]);
     };
     if let Some((line, second)) = masters.get(1) {
@@ -142,7 +148,7 @@ fn watch(file: &str, records: &[Record]) -> Result<Watch, Vec<String>> {
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
     for (line, record) in records {
         let Some(part) = part(record) else {
-            wrong.push(no_part(file, *line, record));
+            wrong.push(unknown_role_error(file, *line, record));
             continue;
         };
         let ip = get(record, "ip");
@@ -159,7 +165,7 @@ fn watch(file: &str, records: &[Record]) -> Result<Watch, Vec<String>> {
                 "{file}:{line}: {addr} 出现了两次，第一次在第 {first} 行"
             ));
         } else {
-            watch.take(part, addr, record, master);
+            watch.add_process(part, addr, record, master);
         }
     }
     let have = |part| watch.processes.iter().filter(|p| p.part == part).count();
@@ -198,7 +204,7 @@ fn get<'a>(record: &'a Fields, key: &str) -> &'a str {
     record.get(key).map_or("", String::as_str)
 }
 
-fn no_part(file: &str, line: usize, record: &Fields) -> String {
+fn unknown_role_error(file: &str, line: usize, record: &Fields) -> String {
     tr!(
         "{file}:{line}: flags `{}` are not those of a master, replica or sentinel",
         "{file}:{line}: flags `{}` 不属于主节点、从节点或哨兵",
@@ -237,7 +243,7 @@ fn part(record: &Fields) -> Option<Part> {
 }
 
 impl Watch {
-    fn take(&mut self, part: Part, addr: String, record: &Fields, master: &Fields) {
+    fn add_process(&mut self, part: Part, addr: String, record: &Fields, master: &Fields) {
         let ms = |key: &str| get(record, key).parse::<i64>().ok();
         let down = is_down(record);
         if is_unconnected(record) {
@@ -248,7 +254,7 @@ impl Watch {
         }
         let greets = part == Part::Sentinel
             && down
-            && ms("last-hello-message").is_some_and(|age| age < self.fresh());
+            && ms("last-hello-message").is_some_and(|age| age < self.max_hello_age());
         if greets {
             self.notes.push(tr!(
                 "{addr} cannot be reached, but says hello, so it runs",
@@ -281,7 +287,7 @@ impl Watch {
 
     /// Returns the maximum age, in ms, at which a hello message still counts as evidence that its
     /// sentinel is running.
-    fn fresh(&self) -> i64 {
+    fn max_hello_age(&self) -> i64 {
         (self.down_after_ms - 2000).clamp(2500, MAX_HELLO_AGE_MS)
     }
 

@@ -31,7 +31,7 @@ const MASTERS_PER_REPLICA: usize = 4;
 /// replicas come first.
 pub fn extracts(layout: &Layout, shards: &Shards, losses: &[BTreeSet<usize>]) -> Vec<Extract> {
     let heirs = |lost: &BTreeSet<usize>| -> BTreeSet<usize> {
-        let masters = lost.iter().filter(|&&m| shards.votes(m));
+        let masters = lost.iter().filter(|&&m| shards.is_voter(m));
         masters.flat_map(|&m| shards.replicas(m)).copied().collect()
     };
     let mut by_size: Vec<(usize, BTreeSet<usize>)> = losses.iter().map(heirs).enumerate().collect();
@@ -41,7 +41,7 @@ pub fn extracts(layout: &Layout, shards: &Shards, losses: &[BTreeSet<usize>]) ->
         match groups.last_mut() {
             Some((group, all))
                 if all.union(&heirs).count()
-                    <= MIN_MASTERS.min(shards.size() as usize) / MASTERS_PER_REPLICA =>
+                    <= MIN_MASTERS.min(shards.voter_count() as usize) / MASTERS_PER_REPLICA =>
             {
                 group.push(k);
                 all.extend(heirs);
@@ -62,7 +62,7 @@ fn extract(
     group: Vec<usize>,
     heirs: &BTreeSet<usize>,
 ) -> Extract {
-    let masters = |k: &usize| losses[*k].iter().copied().filter(|&m| shards.votes(m));
+    let masters = |k: &usize| losses[*k].iter().copied().filter(|&m| shards.is_voter(m));
     let struck: BTreeSet<usize> = group.iter().flat_map(masters).collect();
     let worst = group.iter().map(|k| masters(k).count()).max().unwrap_or(0);
     // Keep enough spare votes, and one master that never fails.

@@ -34,7 +34,7 @@ pub(crate) fn add_masters(layout: &Layout) -> Option<(Vec<Task>, Layout)> {
     let mut masters: Vec<usize> =
         (0..grown.members.len()).filter(|&k| takes_slots(&grown.members[k])).collect();
     while masters.len() < MIN_MASTERS {
-        if let Some(spare) = spare(&grown) {
+        if let Some(spare) = spare_replica(&grown) {
             grown.members[spare].master = None;
             tasks.push(Task::Detach(spare));
             masters.push(spare);
@@ -51,10 +51,10 @@ pub(crate) fn add_masters(layout: &Layout) -> Option<(Vec<Task>, Layout)> {
     }
     // Add a new replica for each master without one, unless a spare replica can move to it.
     for k in masters {
-        if grown.replicas(k).next().is_none() && spare(&grown).is_none() {
-            let host = quiet_host(&grown, k);
+        if grown.replicas(k).next().is_none() && spare_replica(&grown).is_none() {
+            let host = least_loaded_host(&grown, k);
             let node = join(&mut grown, &mut tasks, host);
-            carry_out(&mut grown, &mut tasks, Move { node, deed: Deed::Replicate(k) });
+            apply_move(&mut grown, &mut tasks, Move { node, deed: Deed::Replicate(k) });
         }
     }
     Some((tasks, grown))
@@ -78,8 +78,8 @@ pub(crate) fn add_host(layout: &Layout) -> Option<(Vec<Task>, Layout)> {
         // without it.
         for &master in masters.iter().skip(voters - (voters / 2 + 1)) {
             let node = join(&mut grown, &mut tasks, THIRD_HOST.into());
-            carry_out(&mut grown, &mut tasks, Move { node, deed: Deed::Replicate(master) });
-            carry_out(&mut grown, &mut tasks, Move { node, deed: Deed::Failover });
+            apply_move(&mut grown, &mut tasks, Move { node, deed: Deed::Replicate(master) });
+            apply_move(&mut grown, &mut tasks, Move { node, deed: Deed::Failover });
         }
     }
     (!tasks.is_empty()).then_some((tasks, grown))
@@ -95,14 +95,14 @@ fn join(layout: &mut Layout, tasks: &mut Vec<Task>, host: String) -> usize {
     layout.members.len() - 1
 }
 
-fn carry_out(layout: &mut Layout, tasks: &mut Vec<Task>, change: Move) {
+fn apply_move(layout: &mut Layout, tasks: &mut Vec<Task>, change: Move) {
     change.apply(layout);
     tasks.push(Task::Move(change));
 }
 
 /// Picks a spare replica from the master with the most healthy replicas. Returns `None` if no
 /// master has more than one.
-fn spare(layout: &Layout) -> Option<usize> {
+fn spare_replica(layout: &Layout) -> Option<usize> {
     let alive = |m: usize| layout.replicas(m).filter(|&r| !layout.members[r].failing);
     let richest = layout
         .voters()
@@ -115,7 +115,7 @@ fn spare(layout: &Layout) -> Option<usize> {
 }
 
 /// Returns the host with the fewest nodes, excluding the one that `master` runs on.
-fn quiet_host(layout: &Layout, master: usize) -> String {
+fn least_loaded_host(layout: &Layout, master: usize) -> String {
     let nodes = |host: &str| layout.members.iter().filter(|m| m.host == host).count();
     let others = layout
         .members

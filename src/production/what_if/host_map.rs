@@ -51,13 +51,13 @@ pub(super) struct HostMap {
     /// Notes about text that was ignored.
     pub notes: Vec<String>,
     /// Names the ignored columns, if the rack or the zone is missing and may be among them.
-    doubt: Option<String>,
+    ignored_columns: Option<String>,
 }
 
 /// Fails if a gate could pass only because the racks or zones are in a column that is ignored.
 /// Other mistakes are reported when the map is matched with the nodes.
 pub(crate) fn check_for_gate(text: &str) -> Result<(), String> {
-    match read(text).ok().and_then(|map| map.doubt) {
+    match read(text).ok().and_then(|map| map.ignored_columns) {
         Some(ignored) => Err(tr!(
             "{ignored}, so --gate may miss a fatal rack or zone: name a column `rack` or `zone` \
              to check it, or `note` to skip it",
@@ -120,7 +120,7 @@ pub(super) fn read(text: &str) -> Result<HostMap, String> {
                 "{ignored}；只读取节点、端口、主机、机架和可用区"
             ));
             let lacks_rack_or_zone = header.columns[2..=3].contains(&None);
-            map.doubt = lacks_rack_or_zone.then_some(ignored);
+            map.ignored_columns = lacks_rack_or_zone.then_some(ignored);
         }
     }
     Ok(map)

@@ -42,7 +42,7 @@ impl Member {
 
     /// Returns a `redis-cli` command line that connects to the node. The caller appends the Redis
     /// command.
-    pub(super) fn ask(&self) -> String {
+    pub(super) fn cli_prefix(&self) -> String {
         let (host, port) = self.addr.rsplit_once(':').unwrap_or((&self.addr, ""));
         format!("{} -h {} -p {}", self.redis_cli(), shell_quote(host), shell_quote(port))
     }

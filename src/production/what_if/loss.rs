@@ -146,10 +146,10 @@ pub fn judge(layout: &Layout, lost: &BTreeSet<usize>) -> Verdict {
 
 /// Like [`judge`], for callers that already have the shards of the layout.
 pub(crate) fn verdict(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>) -> Verdict {
-    let toll = shards.toll(lost);
+    let toll = shards.summarise_loss(lost);
     Verdict {
         class: toll.class,
-        masters: lost.iter().copied().filter(|&k| shards.votes(k)).collect(),
+        masters: lost.iter().copied().filter(|&k| shards.is_voter(k)).collect(),
         slots: toll.slots,
         stranded: toll.stranded,
         votes: toll.votes as usize,
@@ -190,7 +190,9 @@ fn orphan(
     lost: &BTreeSet<usize>,
 ) -> Option<(usize, Orphan, usize)> {
     let gone = |k: usize| lost.contains(&k);
-    let mut orphaned = lost.iter().filter(|&&m| shards.votes(m) && shards.heir(m, gone).is_none());
+    let mut orphaned = lost
+        .iter()
+        .filter(|&&m| shards.is_voter(m) && shards.promotable_replica(m, gone).is_none());
     let master = *orphaned.next()?;
     let why = match shards.replicas(master) {
         [] => Orphan::NoReplica,
@@ -202,9 +204,10 @@ fn orphan(
 
 /// Explains in the reader's language what happens to the cluster when these nodes fail.
 pub(super) fn reason(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>) -> Reason {
-    let LossSummary { class, masters, slots, stranded, votes, needed, bare } = shards.toll(lost);
+    let LossSummary { class, masters, slots, stranded, votes, needed, bare } =
+        shards.summarise_loss(lost);
     let specific = |specific| Reason { specific, ..Reason::default() };
-    let all = shards.size();
+    let all = shards.voter_count();
     match class {
         Class::Survivable if bare == 0 => {
             return specific(tr!("every master keeps a replica", "每个主节点都仍有从节点"));
@@ -277,7 +280,7 @@ fn why(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>, toll: &LossSumm
             return format!("{masters} {plural}, {votes} votes for {needed} needed");
         }
         (Class::Fatal, _) if votes < needed => {
-            let all = shards.size();
+            let all = shards.voter_count();
             return format!(
                 "no majority: {votes} of {all} masters left, an election needs {needed} votes"
             );
@@ -310,7 +313,8 @@ pub fn judge_loss(layout: &Layout, loss: &Loss) -> Verdict {
     let nodes = |u: &Unit| -> BTreeSet<usize> { u.nodes.union(&already).copied().collect() };
     let mut result = verdict(layout, &shards, &loss.units.iter().flat_map(nodes).collect());
     if let [a, b] = &loss.units[..] {
-        let one_by_one = |a: &Unit, b: &Unit| Aftermath::new(&shards, nodes(a)).then(&b.nodes);
+        let one_by_one =
+            |a: &Unit, b: &Unit| Aftermath::new(&shards, nodes(a)).class_after(&b.nodes);
         result.staggered = Some(one_by_one(a, b).max(one_by_one(b, a)));
     }
     result
@@ -319,7 +323,7 @@ pub fn judge_loss(layout: &Layout, loss: &Loss) -> Verdict {
 /// Returns the layout after the cluster has recovered. See `Shards::recovered`.
 pub fn recovered(layout: &Layout, lost: &BTreeSet<usize>) -> Layout {
     let mut after = layout.clone();
-    Shards::of(layout).recovered(lost).put_into(&mut after);
+    Shards::of(layout).recovered(lost).apply_to(&mut after);
     after
 }
 
@@ -327,7 +331,7 @@ pub fn recovered(layout: &Layout, lost: &BTreeSet<usize>) -> Layout {
 pub fn promote(layout: &mut Layout, replica: usize) {
     let mut shards = Shards::of(layout);
     shards.promote(replica);
-    shards.put_into(layout);
+    shards.apply_to(layout);
 }
 
 #[cfg(test)]

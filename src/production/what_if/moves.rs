@@ -29,7 +29,7 @@ pub enum Deed {
 impl Move {
     /// Returns the `redis-cli` command line for this move.
     pub fn command(&self, layout: &Layout) -> String {
-        let ask = layout.members[self.node].ask();
+        let ask = layout.members[self.node].cli_prefix();
         match self.deed {
             Deed::Failover => format!("{ask} cluster failover"),
             Deed::Replicate(m) => {
@@ -60,26 +60,26 @@ pub fn repair_while(
     wanted: &dyn Fn() -> bool,
 ) -> (Vec<Move>, Layout) {
     let start = Exposure::of(layout);
-    let moves = necessary(&start, greedy(&mut start.clone(), most, wanted));
+    let moves = drop_unnecessary(&start, greedy(&mut start.clone(), most, wanted));
     let mut exposure = start;
     let mut after = layout.clone();
     for m in &moves {
         exposure.apply(m);
     }
-    exposure.shards.put_into(&mut after);
+    exposure.shards.apply_to(&mut after);
     (moves, after)
 }
 
 /// Drops moves that do not help, such as a move that a later one undoes. A move helps if it reduces
 /// the number of nodes, hosts, racks and zones whose loss would be fatal.
-fn necessary(start: &Exposure, mut moves: Vec<Move>) -> Vec<Move> {
+fn drop_unnecessary(start: &Exposure, mut moves: Vec<Move>) -> Vec<Move> {
     let fatal = |moves: &[Move]| {
         let mut exposure = start.clone();
         for m in moves {
             if !exposure.accepts(m) {
                 return None;
             }
-            exposure.carry_out(m)?;
+            exposure.apply_undoably(m)?;
         }
         Some(exposure.fatal)
     };
@@ -157,7 +157,7 @@ struct Exposure {
     shards: Shards,
     /// For each node, the units that contain it: the node itself, and its host, rack and zone. If
     /// its host is unknown, all possible hosts are included.
-    of_node: Vec<SmallVec<[usize; 4]>>,
+    units_of_node: Vec<SmallVec<[usize; 4]>>,
     /// Nodes that are down and cannot execute commands.
     down: Vec<bool>,
     units: Vec<UnitCounts>,
@@ -172,7 +172,7 @@ struct UnitCounts {
     masters: i64,
     slots: i64,
     orphans: i64,
-    orphaned: i64,
+    orphaned_slots: i64,
 }
 
 impl Exposure {
@@ -187,42 +187,46 @@ impl Exposure {
         let down = layout.members.iter().map(|m| m.failing).collect();
         let shards = Shards::of(layout);
         let units = vec![UnitCounts::default(); units.len()];
-        let mut exposure = Exposure { shards, of_node, down, units, fatal: 0, stranded: 0 };
+        let mut exposure =
+            Exposure { shards, units_of_node: of_node, down, units, fatal: 0, stranded: 0 };
         for m in exposure.shards.voters().collect::<Vec<_>>() {
-            exposure.count(m, true);
+            exposure.count_master(m, true);
         }
         exposure
     }
 
     /// Returns the number of slots that stay without a master if the unit is lost, or `None` if
     /// that loss is not fatal.
-    fn fatal(&self, unit: usize) -> Option<u64> {
+    fn stranded_if_lost(&self, unit: usize) -> Option<u64> {
         let counts = self.units[unit];
-        let no_majority =
-            i64::from(self.shards.size()) - counts.masters < i64::from(self.shards.needed());
-        let slots = if no_majority { counts.slots } else { counts.orphaned };
+        let no_majority = i64::from(self.shards.voter_count()) - counts.masters
+            < i64::from(self.shards.votes_needed());
+        let slots = if no_majority { counts.slots } else { counts.orphaned_slots };
         (counts.masters > 0 && (no_majority || counts.orphans > 0)).then_some(slots as u64)
     }
 
     /// Adds a master to the counts of all units that contain it, or removes it from them.
-    fn count(&mut self, master: usize, is_added: bool) {
-        if !self.shards.votes(master) {
+    fn count_master(&mut self, master: usize, is_added: bool) {
+        if !self.shards.is_voter(master) {
             return;
         }
         let sign = if is_added { 1 } else { -1 };
         let slots = i64::from(self.shards.slots(master));
-        for i in 0..self.of_node[master].len() {
-            let unit = self.of_node[master][i];
-            let before = self.fatal(unit);
-            let orphan = self.shards.heir(master, |r| self.of_node[r].contains(&unit)).is_none();
+        for i in 0..self.units_of_node[master].len() {
+            let unit = self.units_of_node[master][i];
+            let before = self.stranded_if_lost(unit);
+            let orphan = self
+                .shards
+                .promotable_replica(master, |r| self.units_of_node[r].contains(&unit))
+                .is_none();
             let counts = &mut self.units[unit];
             counts.masters += sign;
             counts.slots += sign * slots;
             if orphan {
                 counts.orphans += sign;
-                counts.orphaned += sign * slots;
+                counts.orphaned_slots += sign * slots;
             }
-            let after = self.fatal(unit);
+            let after = self.stranded_if_lost(unit);
             self.fatal = self.fatal + usize::from(after.is_some()) - usize::from(before.is_some());
             self.stranded = self.stranded + after.unwrap_or(0) - before.unwrap_or(0);
         }
@@ -241,46 +245,47 @@ impl Exposure {
     }
 
     /// Applies a move, and returns the information needed to undo it.
-    fn carry_out(&mut self, change: &Move) -> Option<Undo> {
+    fn apply_undoably(&mut self, change: &Move) -> Option<Undo> {
         let master = self.shards.master(change.node);
         match (change.deed, master) {
             (Deed::Failover, Some(master)) => {
-                self.count(master, false);
+                self.count_master(master, false);
                 self.shards.promote(change.node);
-                self.count(change.node, true);
+                self.count_master(change.node, true);
                 Some(Undo::Failover(master))
             }
             (Deed::Failover, None) => None,
             (Deed::Replicate(other), _) => {
-                self.hand_over(change.node, Some(other));
+                self.set_master(change.node, Some(other));
                 Some(Undo::Follow(change.node, master))
             }
         }
     }
 
     /// Changes the master of a node.
-    fn hand_over(&mut self, node: usize, to: Option<usize>) {
+    fn set_master(&mut self, node: usize, to: Option<usize>) {
         let both = [self.shards.master(node), to];
         for &m in both.iter().flatten() {
-            self.count(m, false);
+            self.count_master(m, false);
         }
-        self.shards.follow(node, to);
+        self.shards.set_master(node, to);
         for &m in both.iter().flatten() {
-            self.count(m, true);
+            self.count_master(m, true);
         }
     }
 
     /// Returns the cost that the deployment would have after these moves. Undoes them before
     /// returning.
-    fn after(&mut self, moves: &[Move]) -> (usize, u64) {
-        let undo: SmallVec<[Option<Undo>; 2]> = moves.iter().map(|m| self.carry_out(m)).collect();
+    fn cost_after(&mut self, moves: &[Move]) -> (usize, u64) {
+        let undo: SmallVec<[Option<Undo>; 2]> =
+            moves.iter().map(|m| self.apply_undoably(m)).collect();
         let cost = self.cost();
         for undo in undo.into_iter().rev().flatten() {
             match undo {
                 Undo::Failover(node) => {
-                    self.carry_out(&Move { node, deed: Deed::Failover });
+                    self.apply_undoably(&Move { node, deed: Deed::Failover });
                 }
-                Undo::Follow(node, master) => self.hand_over(node, master),
+                Undo::Follow(node, master) => self.set_master(node, master),
             }
         }
         cost
@@ -289,7 +294,7 @@ impl Exposure {
     /// Returns whether the loss of the node, its host, its rack or its zone is fatal. If not,
     /// moving the node to another shard cannot help.
     fn is_threatened(&self, k: usize) -> bool {
-        self.of_node[k].iter().any(|&unit| self.fatal(unit).is_some())
+        self.units_of_node[k].iter().any(|&unit| self.stranded_if_lost(unit).is_some())
     }
 }
 
@@ -320,10 +325,10 @@ impl SearchProblem for Exposure {
         let idle: Vec<usize> = all().filter(|&k| self.shards.is_idle(k)).collect();
         let masters: Vec<usize> = self.shards.voters().collect();
         let threatened: Vec<bool> = (0..self.shards.len()).map(|k| self.is_threatened(k)).collect();
-        let mut ask = |e: &mut Exposure, moves: &[Move]| each(moves, e.after(moves));
+        let mut ask = |e: &mut Exposure, moves: &[Move]| each(moves, e.cost_after(moves));
         let to = |node, m| Move { node, deed: Deed::Replicate(m) };
         let down = self.down.clone();
-        let of_node = self.of_node.clone();
+        let of_node = self.units_of_node.clone();
         // Whether two nodes share a host, rack or zone.
         let together = |a: usize, b: usize| of_node[a].iter().any(|unit| of_node[b].contains(unit));
         let helps = |a: usize, b: usize| a != b && (threatened[a] || threatened[b]);
@@ -360,7 +365,7 @@ impl SearchProblem for Exposure {
     }
 
     fn apply(&mut self, change: &Move) {
-        self.carry_out(change);
+        self.apply_undoably(change);
     }
 }
 

@@ -93,8 +93,9 @@ fn match_lines(name: &str, text: &str, keys: &[Key]) -> Result<Matched, Vec<Stri
             continue;
         }
         // If a name is spelled in several ways, use the first spelling everywhere.
-        let mut spelled =
-            |name: &String| spellings.entry(folded(name)).or_insert_with(|| name.clone()).clone();
+        let mut spelled = |name: &String| {
+            spellings.entry(normalize_name(name)).or_insert_with(|| name.clone()).clone()
+        };
         let place = Place {
             host: spelled(host),
             rack: word(2).map(&mut spelled),
@@ -174,11 +175,11 @@ fn complete_hosts(places: &mut [Place]) {
     let mut full: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for host in places.iter().map(|p| &p.host).filter(|host| host.parse::<IpAddr>().is_err()) {
         if let Some((short, _)) = host.split_once('.') {
-            full.entry(folded(short)).or_default().insert(host.clone());
+            full.entry(normalize_name(short)).or_default().insert(host.clone());
         }
     }
     for p in places.iter_mut().filter(|p| !p.host.contains('.')) {
-        if let Some(names) = full.get(&folded(&p.host))
+        if let Some(names) = full.get(&normalize_name(&p.host))
             && names.len() == 1
             && let Some(name) = names.first()
         {
@@ -200,8 +201,9 @@ impl<'a> Names<'a> {
         let mut names = Names { hosts: BTreeMap::new(), ids: BTreeMap::new() };
         for (k, key) in keys.iter().enumerate() {
             let (ip, port) = key.addr.rsplit_once(':').unwrap_or((&key.addr, ""));
-            let mut add =
-                |name: &str, exact| names.hosts.entry(folded(name)).or_default().push((k, exact));
+            let mut add = |name: &str, exact| {
+                names.hosts.entry(normalize_name(name)).or_default().push((k, exact))
+            };
             add(&key.addr, true);
             for host in [ip, &key.hostname].into_iter().filter(|host| !host.is_empty()) {
                 add(&format!("{host}:{port}"), true);
@@ -215,7 +217,7 @@ impl<'a> Names<'a> {
     /// Returns the processes whose address or hostname is `name`, or whose node id starts with it.
     /// The flag is false for a match on a host without a port, which may run several processes.
     fn find(&self, name: &str) -> Vec<(usize, bool)> {
-        let name = folded(name);
+        let name = normalize_name(name);
         let ids =
             self.ids.range(&*name..).take_while(|(id, _)| name.len() >= 4 && id.starts_with(&name));
         let hosts = self.hosts.get(&name).into_iter().flatten().copied();
@@ -227,7 +229,7 @@ impl<'a> Names<'a> {
 }
 
 /// Normalises a name for comparison. Case, colour codes and a trailing dot do not matter.
-fn folded(name: &str) -> String {
+fn normalize_name(name: &str) -> String {
     lookalike::normalized(&without_colours(name)).trim_end_matches('.').to_lowercase()
 }
 
@@ -280,7 +282,7 @@ mod tests {
         assert_eq!(read("10.0.0.1 db1.a.org\n10.0.0.2 DB2\n"), same);
         let same = ["db1.a.org|None|None"; 3];
         assert_eq!(read("10.0.0.1 db1.a.org\n10.0.0.2 DB1\n"), same);
-        assert_eq!(folded("Mu\u{308}nchen"), folded("m\u{fc}nchen"));
+        assert_eq!(normalize_name("Mu\u{308}nchen"), normalize_name("m\u{fc}nchen"));
         // Typical ways to write the map by hand.
         let same = [r#"a|("r1")|None"#, "b|None|None", "b|None|None"];
         for text in [

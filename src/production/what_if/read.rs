@@ -32,10 +32,10 @@ pub(super) fn read(file: &str, text: &NodesText) -> Result<Layout, Vec<String>> 
     let followed: BTreeSet<NodeName> = all.iter().filter_map(|node| node.master).collect();
     // Ignore nodes that have no known address, no slots and no replicas.
     let belongs = |node: &&NodeLine| {
-        !is_lost(node) || !node.slots.is_empty() || followed.contains(&node.name)
+        !has_no_address(node) || !node.slots.is_empty() || followed.contains(&node.name)
     };
     let (nodes, left): (Vec<&NodeLine>, Vec<&NodeLine>) = all.iter().partition(belongs);
-    notes.extend(left.iter().map(|node| leftover(node)));
+    notes.extend(left.iter().map(|node| leftover_note(node)));
     let wrong = mistakes(file, &nodes);
     if !wrong.is_empty() {
         return Err(wrong);
@@ -51,15 +51,15 @@ pub(super) fn read(file: &str, text: &NodesText) -> Result<Layout, Vec<String>> 
         .find(|(node, _)| node.flags.has(NodeFlags::MYSELF))
         .map(|(_, m)| m.host.clone());
     match asked.filter(|host| !is_loopback(host)) {
-        Some(host) => notes.extend(misnamed(&mut members, &host)),
+        Some(host) => notes.extend(place_loopback_nodes(&mut members, &host)),
         None => place_those_that_were_asked(&mut members),
     }
-    notes.extend(newborn(&members));
+    notes.extend(new_cluster_note(&members));
     Ok(Layout { members, notes, version: Version::default() })
 }
 
 /// Returns whether the node has no known address, or has not completed its handshake.
-fn is_lost(node: &NodeLine) -> bool {
+fn has_no_address(node: &NodeLine) -> bool {
     let is_named = !node.ip.is_empty() || node.flags.has(NodeFlags::MYSELF);
     node.flags.has(NodeFlags::NOADDR) || node.flags.has(NodeFlags::HANDSHAKE) || !is_named
 }
@@ -67,10 +67,10 @@ fn is_lost(node: &NodeLine) -> bool {
 /// Returns whether CLUSTER NODES shows the node as PFAIL or FAIL, in a handshake, or without a
 /// known address.
 pub(super) fn is_failing(node: &NodeLine) -> bool {
-    node.flags.has(NodeFlags::PFAIL) || node.flags.has(NodeFlags::FAIL) || is_lost(node)
+    node.flags.has(NodeFlags::PFAIL) || node.flags.has(NodeFlags::FAIL) || has_no_address(node)
 }
 
-fn leftover(node: &NodeLine) -> String {
+fn leftover_note(node: &NodeLine) -> String {
     let id = &node.name.as_str()[..8];
     if node.flags.has(NodeFlags::HANDSHAKE) {
         let addr = format!("{}:{}", node.ip, node.port);
@@ -88,7 +88,7 @@ fn leftover(node: &NodeLine) -> String {
 
 /// Returns a node's address, falling back to a prefix of its id.
 fn address(node: &NodeLine) -> String {
-    if is_lost(node) {
+    if has_no_address(node) {
         let id = &node.name.as_str()[..8];
         let was = if node.ip.is_empty() {
             tr!("no address", "无地址")
@@ -108,7 +108,7 @@ fn member(node: &NodeLine, master: Option<usize>) -> Member {
         slots: node.slots.clone(),
         no_failover: node.flags.has(NodeFlags::NOFAILOVER),
         failing: is_failing(node),
-        host: if is_lost(node) {
+        host: if has_no_address(node) {
             addr.clone()
         } else {
             addr.rsplit_once(':').map_or("", |(ip, _)| ip).into()
@@ -223,7 +223,7 @@ fn open_slots(nodes: &[&NodeLine], members: &[Member]) -> Option<String> {
 
 /// Places nodes with a loopback address on the host of the node that printed the table, because no
 /// other host can reach such an address. Returns a note about this.
-fn misnamed(members: &mut [Member], asked: &str) -> Option<String> {
+fn place_loopback_nodes(members: &mut [Member], asked: &str) -> Option<String> {
     let mut here: Vec<&mut Member> = members.iter_mut().filter(|m| is_loopback(&m.host)).collect();
     for m in &mut here {
         m.host = asked.into();
@@ -307,7 +307,7 @@ impl<'a> Guess<'a> {
     }
 }
 
-fn newborn(members: &[Member]) -> Option<String> {
+fn new_cluster_note(members: &[Member]) -> Option<String> {
     let idle =
         members.iter().filter(|m| m.master.is_none() && m.slots.is_empty() && !m.failing).count();
     let followed: BTreeSet<usize> = members.iter().filter_map(|m| m.master).collect();

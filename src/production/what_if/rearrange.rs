@@ -60,13 +60,13 @@ pub fn repair(watch: &Watch, most: usize) -> (Vec<Change>, Watch) {
     // Once sentinels have been added, lowering the quorum may no longer be necessary.
     let lean: Vec<Change> =
         changes.iter().filter(|c| !matches!(c, Change::Quorum(_))).cloned().collect();
-    let leaner = changed(watch, &lean);
+    let leaner = with_changes(watch, &lean);
     let is_enough = lean.len() < changes.len() && leaner.cost() <= after.cost();
     if is_enough { (lean, leaner) } else { (changes, after) }
 }
 
 /// Returns the deployment after these changes.
-fn changed(watch: &Watch, changes: &[Change]) -> Watch {
+fn with_changes(watch: &Watch, changes: &[Change]) -> Watch {
     let mut watch = watch.clone();
     for change in changes {
         change.apply(&mut watch);
@@ -83,12 +83,12 @@ impl SearchProblem for Watch {
         // An ongoing outage is worse than any hypothetical one.
         let down = self.judge(&self.down()).class == Class::Fatal;
         let now = if down { self.units().len() } else { 0 };
-        (now + fatal(self) + after_failovers(self).iter().map(fatal).sum::<usize>(), 0)
+        (now + fatal_count(self) + after_failovers(self).iter().map(fatal_count).sum::<usize>(), 0)
     }
 
     fn candidates(&mut self, each: CandidateVisitor<'_, Change>) {
         for changes in candidates(self) {
-            if !each(&changes, changed(self, &changes).cost()) {
+            if !each(&changes, with_changes(self, &changes).cost()) {
                 return;
             }
         }
@@ -100,7 +100,7 @@ impl SearchProblem for Watch {
 
 /// Returns the number of processes, hosts, racks and zones whose loss is fatal. Ignores those that
 /// are already down.
-pub(crate) fn fatal(watch: &Watch) -> usize {
+pub(crate) fn fatal_count(watch: &Watch) -> usize {
     let down = watch.down();
     let units = watch.units().into_iter().filter(|u| !u.nodes.is_subset(&down));
     units.filter(|u| watch.judge(&u.nodes).class == Class::Fatal).count()
@@ -110,8 +110,8 @@ pub(crate) fn fatal(watch: &Watch) -> usize {
 /// master is then a replica.
 pub(crate) fn after_failovers(watch: &Watch) -> Vec<Watch> {
     (0..watch.processes.len())
-        .filter(|&i| watch.is_heir(i))
-        .map(|i| changed(watch, &[Change::Failover(i)]))
+        .filter(|&i| watch.is_promotable(i))
+        .map(|i| with_changes(watch, &[Change::Failover(i)]))
         .collect()
 }
 
@@ -166,7 +166,7 @@ fn candidates(watch: &Watch) -> Vec<Vec<Change>> {
             .filter(|&i| watch.processes[i].priority == 0)
             .map(|i| vec![Change::Allow(i)]),
     );
-    let heirs = up(Part::Replica).filter(|&i| watch.is_heir(i));
+    let heirs = up(Part::Replica).filter(|&i| watch.is_promotable(i));
     out.extend(heirs.map(|i| vec![Change::Failover(i)]));
     let elsewhere = |i: usize| places.iter().filter(move |at| at.host != watch.processes[i].host);
     for part in [Part::Sentinel, Part::Replica] {
@@ -178,7 +178,7 @@ fn candidates(watch: &Watch) -> Vec<Vec<Change>> {
     for part in [Part::Sentinel, Part::Replica] {
         out.extend(places.iter().map(|at| vec![Change::Add(part, at.clone())]));
     }
-    if out.iter().any(|changes| changed(watch, changes).cost().0 == 0) {
+    if out.iter().any(|changes| with_changes(watch, changes).cost().0 == 0) {
         return out;
     }
     let alone: Vec<Change> =
@@ -196,7 +196,7 @@ fn candidates(watch: &Watch) -> Vec<Vec<Change>> {
         out.extend(
             alone[i + 1..]
                 .iter()
-                .filter(|b| !a.same_process(b))
+                .filter(|b| !a.affects_same_process(b))
                 .map(|b| vec![a.clone(), b.clone()]),
         );
     }
@@ -205,7 +205,7 @@ fn candidates(watch: &Watch) -> Vec<Vec<Change>> {
 
 impl Change {
     /// Returns whether both changes affect the same process.
-    fn same_process(&self, other: &Change) -> bool {
+    fn affects_same_process(&self, other: &Change) -> bool {
         let about = |c: &Change| match c {
             Change::Allow(i) | Change::Failover(i) | Change::Go(i, _) => Some(*i),
             _ => None,

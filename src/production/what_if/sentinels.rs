@@ -90,9 +90,9 @@ struct Survivors {
     /// Number of votes that elect a leader.
     needed: usize,
     /// Number of running replicas that can be promoted.
-    heirs: usize,
+    promotable: usize,
     /// Whether the master has failed.
-    master: bool,
+    is_master_lost: bool,
 }
 
 /// Returns whether the text looks like output from a SENTINEL command, or like a sentinel's INFO or
@@ -178,7 +178,7 @@ impl Watch {
     }
 
     pub(crate) fn is_master_down(&self) -> bool {
-        self.of(Part::Master).any(|p| p.down)
+        self.processes_of(Part::Master).any(|p| p.down)
     }
 
     /// Determines the effect of losing `units`. If the loss is fatal and involves a process whose
@@ -200,12 +200,12 @@ impl Watch {
     }
 
     /// Returns whether process `i` is a replica that is eligible for promotion.
-    pub(super) fn is_heir(&self, i: usize) -> bool {
+    pub(super) fn is_promotable(&self, i: usize) -> bool {
         let p = &self.processes[i];
         p.part == Part::Replica && p.priority > 0 && !p.stale && !p.down
     }
 
-    fn of(&self, part: Part) -> impl Iterator<Item = &Process> {
+    fn processes_of(&self, part: Part) -> impl Iterator<Item = &Process> {
         self.processes.iter().filter(move |p| p.part == part)
     }
 
@@ -215,7 +215,8 @@ impl Watch {
     /// redis: sentinel.c sentinelCheckObjectivelyDown, sentinelGetLeader,
     /// sentinelSelectSlave @7.0.15
     pub fn judge(&self, lost: &BTreeSet<usize>) -> Judged {
-        let Survivors { all, votes, needed, heirs, master } = self.survivors(lost);
+        let Survivors { all, votes, needed, promotable: heirs, is_master_lost: master } =
+            self.survivors(lost);
         let authorised = votes >= needed && votes >= self.quorum;
         let class = if !master {
             Class::Survivable
@@ -253,21 +254,22 @@ impl Watch {
 
     fn survivors(&self, lost: &BTreeSet<usize>) -> Survivors {
         let lives = |i: usize| !lost.contains(&i) && !self.processes[i].down;
-        let all = self.of(Part::Sentinel).count();
+        let all = self.processes_of(Part::Sentinel).count();
         let living = || (0..self.processes.len()).filter(|&i| lives(i));
         Survivors {
             all,
             votes: living().filter(|&i| self.processes[i].part == Part::Sentinel).count(),
             needed: votes_needed(all, self.quorum),
-            heirs: living().filter(|&i| self.is_heir(i)).count(),
-            master: (0..self.processes.len())
+            promotable: living().filter(|&i| self.is_promotable(i)).count(),
+            is_master_lost: (0..self.processes.len())
                 .any(|i| self.processes[i].part == Part::Master && !lives(i)),
         }
     }
 
     /// Explains in the reader's language what happens when these processes fail.
     pub(crate) fn reason(&self, lost: &BTreeSet<usize>) -> Reason {
-        let Survivors { all, votes, needed, heirs, master } = self.survivors(lost);
+        let Survivors { all, votes, needed, promotable: heirs, is_master_lost: master } =
+            self.survivors(lost);
         let sentinels = counted(all, "sentinel", "个哨兵");
         let quorum = self.quorum;
         let general = if master && votes < quorum {

@@ -16,7 +16,7 @@ pub struct Shards {
     replicas: Vec<Vec<usize>>,
     voters: u32,
     /// Number of masters that own slots but have no replica.
-    bare: u32,
+    without_replica: u32,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -24,8 +24,8 @@ struct Node {
     master: Option<usize>,
     slots: u32,
     /// Index of the node that owned this node's slots in the original layout.
-    estate: usize,
-    may_lead: bool,
+    original_owner: usize,
+    is_promotable: bool,
     /// The node's position when all nodes are sorted by id.
     rank: usize,
 }
@@ -56,8 +56,8 @@ impl Shards {
         let node = |(k, m): (usize, &super::Member)| Node {
             master: m.master,
             slots: m.owned(),
-            estate: k,
-            may_lead: !m.no_failover && !m.failing,
+            original_owner: k,
+            is_promotable: !m.no_failover && !m.failing,
             rank: 0,
         };
         let mut nodes: Vec<Node> = layout.members.iter().enumerate().map(node).collect();
@@ -70,23 +70,24 @@ impl Shards {
                 replicas[m].push(k);
             }
         }
-        let mut shards = Shards { nodes, replicas, voters: 0, bare: 0 };
-        shards.count();
+        let mut shards = Shards { nodes, replicas, voters: 0, without_replica: 0 };
+        shards.recount();
         shards
     }
 
-    fn count(&mut self) {
+    fn recount(&mut self) {
         self.voters = self.voters().count() as u32;
-        self.bare = self.voters().filter(|&m| self.replicas[m].is_empty()).count() as u32;
+        self.without_replica =
+            self.voters().filter(|&m| self.replicas[m].is_empty()).count() as u32;
     }
 
     /// Applies these roles and slots to the layout.
-    pub fn put_into(&self, layout: &mut Layout) {
+    pub fn apply_to(&self, layout: &mut Layout) {
         let mut slots: Vec<_> =
             layout.members.iter_mut().map(|m| std::mem::take(&mut m.slots)).collect();
         for (m, n) in layout.members.iter_mut().zip(&self.nodes) {
             m.master = n.master;
-            m.slots = std::mem::take(&mut slots[n.estate]);
+            m.slots = std::mem::take(&mut slots[n.original_owner]);
         }
     }
 
@@ -104,66 +105,74 @@ impl Shards {
     }
     /// Returns the masters with slots, which are the voters.
     pub fn voters(&self) -> impl Iterator<Item = usize> + '_ {
-        (0..self.nodes.len()).filter(|&k| self.votes(k))
+        (0..self.nodes.len()).filter(|&k| self.is_voter(k))
     }
-    pub fn votes(&self, k: usize) -> bool {
+    pub fn is_voter(&self, k: usize) -> bool {
         self.nodes[k].master.is_none() && self.nodes[k].slots > 0
     }
     /// Returns the number of voters.
-    pub fn size(&self) -> u32 {
+    pub fn voter_count(&self) -> u32 {
         self.voters
     }
     /// Returns the number of votes needed to win an election.
-    pub fn needed(&self) -> u32 {
+    pub fn votes_needed(&self) -> u32 {
         self.voters / 2 + 1
     }
     /// Returns the master's first surviving replica that is eligible for promotion, if any.
-    pub fn heir(&self, master: usize, gone: impl Fn(usize) -> bool) -> Option<usize> {
-        self.replicas[master].iter().copied().find(|&r| !gone(r) && self.nodes[r].may_lead)
+    pub fn promotable_replica(&self, master: usize, gone: impl Fn(usize) -> bool) -> Option<usize> {
+        self.replicas[master].iter().copied().find(|&r| !gone(r) && self.nodes[r].is_promotable)
     }
 
     /// Calculates the effect of losing all the nodes in `lost` simultaneously.
     ///
     /// redis: cluster.c clusterUpdateState, clusterHandleSlaveFailover @7.0.15
-    pub fn toll(&self, lost: &BTreeSet<usize>) -> LossSummary {
+    pub fn summarise_loss(&self, lost: &BTreeSet<usize>) -> LossSummary {
         let gone = |k: usize| lost.contains(&k);
         let mut masters = 0;
         let mut slots = 0;
         let mut orphaned = 0;
         let mut orphans = 0;
-        for &m in lost.iter().filter(|&&k| self.votes(k)) {
+        for &m in lost.iter().filter(|&&k| self.is_voter(k)) {
             masters += 1;
             slots += self.slots(m);
-            if self.heir(m, gone).is_none() {
+            if self.promotable_replica(m, gone).is_none() {
                 orphans += 1;
                 orphaned += self.slots(m);
             }
         }
         let votes = self.voters - masters;
-        let needed = self.needed();
+        let needed = self.votes_needed();
         let class = match masters {
             0 => Class::Survivable,
             _ if votes < needed || orphans > 0 => Class::Fatal,
             _ => Class::Degraded,
         };
         let stranded = if votes < needed { slots } else { orphaned };
-        LossSummary { class, masters, slots, stranded, votes, needed, bare: self.bare_after(lost) }
+        LossSummary {
+            class,
+            masters,
+            slots,
+            stranded,
+            votes,
+            needed,
+            bare: self.without_replica_after(lost),
+        }
     }
 
     /// Returns the number of masters left without a replica once these nodes are lost and the
     /// failovers have completed.
-    fn bare_after(&self, lost: &BTreeSet<usize>) -> u32 {
+    fn without_replica_after(&self, lost: &BTreeSet<usize>) -> u32 {
         let mut touched: Vec<usize> = lost.iter().map(|&k| self.master(k).unwrap_or(k)).collect();
         touched.extend(lost.iter().copied().filter(|&k| self.master(k).is_some()));
         touched.sort();
         touched.dedup();
-        touched.retain(|&m| self.votes(m));
+        touched.retain(|&m| self.is_voter(m));
         let before = touched.iter().filter(|&&m| self.replicas[m].is_empty()).count();
         let is_bare = |&&m: &&usize| {
             let left = self.replicas[m].iter().filter(|r| !lost.contains(r)).count();
             left == usize::from(lost.contains(&m))
         };
-        self.bare + touched.iter().filter(is_bare).count() as u32 - before as u32
+        self.without_replica + touched.iter().filter(is_bare).count() as u32 - before as u32
     }
 
     /// Returns the shards after replicas have replaced the lost masters, and spare replicas have
@@ -173,8 +182,8 @@ impl Shards {
     pub fn recovered(&self, lost: &BTreeSet<usize>) -> Shards {
         let gone = |k: usize| lost.contains(&k);
         let mut after = self.clone();
-        for &m in lost.iter().filter(|&&m| self.votes(m)) {
-            if let Some(heir) = self.heir(m, gone) {
+        for &m in lost.iter().filter(|&&m| self.is_voter(m)) {
+            if let Some(heir) = self.promotable_replica(m, gone) {
                 after.promote(heir);
             }
         }
@@ -191,11 +200,11 @@ impl Shards {
                 let spare = after.replicas[rich].iter().copied().filter(|&r| !gone(r));
                 let mover = spare.min_by_key(|&r| after.nodes[r].rank);
                 if let Some(r) = mover {
-                    after.follow(r, Some(m));
+                    after.set_master(r, Some(m));
                 }
             }
         }
-        after.count();
+        after.recount();
         after
     }
 
@@ -203,14 +212,14 @@ impl Shards {
     pub fn promote(&mut self, replica: usize) {
         let Some(master) = self.nodes[replica].master else { return };
         for k in std::mem::take(&mut self.replicas[master]).into_iter().chain([master]) {
-            self.follow(k, (k != replica).then_some(replica));
+            self.set_master(k, (k != replica).then_some(replica));
         }
         let old = self.nodes[master];
         let new = self.nodes[replica];
         self.nodes[replica].slots = old.slots;
-        self.nodes[replica].estate = old.estate;
+        self.nodes[replica].original_owner = old.original_owner;
         self.nodes[master].slots = new.slots;
-        self.nodes[master].estate = new.estate;
+        self.nodes[master].original_owner = new.original_owner;
     }
 
     /// Returns whether node `k` is a master with neither slots nor replicas.
@@ -219,7 +228,7 @@ impl Shards {
     }
 
     /// Makes `node` a replica of `master`, or a master without slots if `master` is `None`.
-    pub fn follow(&mut self, node: usize, master: Option<usize>) {
+    pub fn set_master(&mut self, node: usize, master: Option<usize>) {
         if let Some(before) = std::mem::replace(&mut self.nodes[node].master, master) {
             self.replicas[before].retain(|&r| r != node);
         }
@@ -240,16 +249,16 @@ pub struct Aftermath {
 
 impl Aftermath {
     pub fn new(before: &Shards, lost: BTreeSet<usize>) -> Aftermath {
-        let class = before.toll(&lost).class;
+        let class = before.summarise_loss(&lost).class;
         let shards = (class != Class::Fatal).then(|| before.recovered(&lost));
         Aftermath { class, lost, shards }
     }
 
     /// Returns the effect of also losing `more` after the recovery, or the effect of the first loss
     /// if that was worse.
-    pub fn then(&self, more: &BTreeSet<usize>) -> Class {
+    pub fn class_after(&self, more: &BTreeSet<usize>) -> Class {
         let Some(shards) = &self.shards else { return self.class };
-        shards.toll(&self.lost.union(more).copied().collect()).class.max(self.class)
+        shards.summarise_loss(&self.lost.union(more).copied().collect()).class.max(self.class)
     }
 }
 
@@ -339,10 +348,10 @@ pub(super) mod tests {
         fn a_loss_is_counted_from_its_own_shards(l in layouts(), lost in prop::collection::btree_set(0..28usize, 0..6)) {
             let lost: BTreeSet<usize> = lost.into_iter().filter(|&k| k < l.members.len()).collect();
             let shards = Shards::of(&l);
-            prop_assert_eq!(shards.toll(&lost), plainly(&l, &lost));
+            prop_assert_eq!(shards.summarise_loss(&lost), plainly(&l, &lost));
             // The results also agree after replicas have replaced the lost masters.
             let after = recovered(&l, &lost);
-            prop_assert_eq!(shards.recovered(&lost).toll(&lost), plainly(&after, &lost));
+            prop_assert_eq!(shards.recovered(&lost).summarise_loss(&lost), plainly(&after, &lost));
             prop_assert_eq!(after.members.iter().map(Member::owned).sum::<u32>(), l.members.iter().map(Member::owned).sum::<u32>());
         }
     }

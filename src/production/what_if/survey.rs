@@ -18,13 +18,13 @@ use crate::lab::parallel::{par_filter_map, par_map};
 /// because a survey can have a million cases.
 #[derive(Clone, Copy, Debug)]
 pub struct Case {
-    pub toll: LossSummary,
+    pub summary: LossSummary,
     /// For a pair of units, the effect of losing them one at a time, with time to recover in
     /// between, in whichever order is worse.
     pub staggered: Option<Class>,
     first: u32,
     second: Option<u32>,
-    kind: Option<u32>,
+    group: Option<u32>,
 }
 
 /// A class of equivalent losses (see the module documentation). Only its first member is simulated.
@@ -65,10 +65,10 @@ pub struct Survey<'a> {
     pub doubles: Vec<Case>,
     shards: Shards,
     /// Nodes that were already down.
-    already: BTreeSet<usize>,
+    already_down: BTreeSet<usize>,
     /// Nodes whose host is unknown.
     unplaced: BTreeSet<usize>,
-    kinds: Vec<LossGroup>,
+    groups: Vec<LossGroup>,
     /// Number of unit pairs left unchecked because the job was cancelled.
     untried: u64,
 }
@@ -97,22 +97,22 @@ impl<'a> Survey<'a> {
             layout,
             units,
             shards,
-            already,
+            already_down: already,
             unplaced,
             singles: Vec::new(),
             doubles: Vec::new(),
-            kinds: Vec::new(),
+            groups: Vec::new(),
             untried: 0,
         };
         let lost_now = (0..survey.units.len() as u32).filter(|&a| !survey.is_gone(a as usize));
-        survey.singles = lost_now.map(|a| survey.judged(a, None, None)).collect();
+        survey.singles = lost_now.map(|a| survey.judge_case(a, None, None)).collect();
         // A small cluster is surveyed in milliseconds, so don't check for cancellation.
         let goes_on = || layout.members.len() <= SMALL || watch.goes_on();
         let with_doubles = with_doubles && layout.members.len() <= MOST_NODES;
         if with_doubles {
             survey.doubles = survey.pairs(&goes_on);
         }
-        survey.sort_into_kinds(&goes_on);
+        survey.group_equivalent_cases(&goes_on);
         if with_doubles && !goes_on() {
             survey.untried = survey.count_pairs().saturating_sub(survey.doubles.len() as u64);
         }
@@ -129,20 +129,24 @@ impl<'a> Survey<'a> {
         of_kind.into_values().map(|n| n * (n - 1) / 2).sum()
     }
 
-    fn judged(&self, first: u32, second: Option<u32>, staggered: Option<Class>) -> Case {
-        let toll = self.shards.toll(&self.gone(first, second));
-        Case { toll, staggered, first, second, kind: None }
+    fn judge_case(&self, first: u32, second: Option<u32>, staggered: Option<Class>) -> Case {
+        let toll = self.shards.summarise_loss(&self.down_nodes(first, second));
+        Case { summary: toll, staggered, first, second, group: None }
     }
 
     /// Returns whether all nodes of a unit are already down.
     fn is_gone(&self, unit: usize) -> bool {
-        self.units[unit].nodes.is_subset(&self.already)
+        self.units[unit].nodes.is_subset(&self.already_down)
     }
 
     /// Returns the nodes of these units, and the nodes that were already down.
-    fn gone(&self, first: u32, second: Option<u32>) -> BTreeSet<usize> {
+    fn down_nodes(&self, first: u32, second: Option<u32>) -> BTreeSet<usize> {
         let units = [Some(first), second].into_iter().flatten();
-        units.flat_map(|u| &self.units[u as usize].nodes).chain(&self.already).copied().collect()
+        units
+            .flat_map(|u| &self.units[u as usize].nodes)
+            .chain(&self.already_down)
+            .copied()
+            .collect()
     }
 
     fn pairs(&self, goes_on: &(dyn Fn() -> bool + Sync)) -> Vec<Case> {
@@ -157,8 +161,10 @@ impl<'a> Survey<'a> {
             if !goes_on() {
                 return None;
             }
-            let end = Aftermath::new(&self.shards, self.gone(a as u32, None));
-            Some(all.clone().map(|b| fits(a, b).then(|| end.then(&units[b].nodes))).collect())
+            let end = Aftermath::new(&self.shards, self.down_nodes(a as u32, None));
+            Some(
+                all.clone().map(|b| fits(a, b).then(|| end.class_after(&units[b].nodes))).collect(),
+            )
         };
         let in_turn: Vec<Vec<Option<Class>>> = par_filter_map(units.len(), in_turn);
         if in_turn.len() < units.len() {
@@ -166,7 +172,7 @@ impl<'a> Survey<'a> {
         }
         let pair = |a: usize, b: usize| {
             let staggered = in_turn[a][b]?.max(in_turn[b][a]?);
-            Some(self.judged(a as u32, Some(b as u32), Some(staggered)))
+            Some(self.judge_case(a as u32, Some(b as u32), Some(staggered)))
         };
         let of_one = |a: usize| {
             goes_on().then(|| (a + 1..units.len()).filter_map(|b| pair(a, b)).collect::<Vec<_>>())
@@ -174,7 +180,7 @@ impl<'a> Survey<'a> {
         par_filter_map(units.len(), of_one).into_iter().flatten().collect()
     }
 
-    fn sort_into_kinds(&mut self, goes_on: &dyn Fn() -> bool) {
+    fn group_equivalent_cases(&mut self, goes_on: &dyn Fn() -> bool) {
         let mut known: BTreeMap<EquivalenceKey, u32> = BTreeMap::new();
         let mut singles = std::mem::take(&mut self.singles);
         let mut doubles = std::mem::take(&mut self.doubles);
@@ -184,16 +190,16 @@ impl<'a> Survey<'a> {
                 break;
             }
             sorted += 1;
-            if case.toll.class != Class::Degraded {
+            if case.summary.class != Class::Degraded {
                 continue;
             }
-            let lost = self.gone(case.first, case.second);
-            let like = likeness(&self.shards, &lost);
+            let lost = self.down_nodes(case.first, case.second);
+            let like = equivalence_key(&self.shards, &lost);
             let kind = *known.entry(like).or_insert_with(|| {
-                self.kinds.push(LossGroup { lost, outages: Vec::new() });
-                self.kinds.len() as u32 - 1
+                self.groups.push(LossGroup { lost, outages: Vec::new() });
+                self.groups.len() as u32 - 1
             });
-            case.kind = Some(kind);
+            case.group = Some(kind);
         }
         doubles.truncate(usize::saturating_sub(sorted, singles.len()));
         self.singles = singles;
@@ -202,7 +208,7 @@ impl<'a> Survey<'a> {
 
     /// Returns the number of simulations that [`Survey::simulate`] will run.
     pub fn simulations(&self, trials: u64) -> u64 {
-        self.kinds.len() as u64 * trials
+        self.groups.len() as u64 * trials
     }
 
     /// Simulates one representative of each group of equivalent losses, with `trials` different
@@ -218,9 +224,9 @@ impl<'a> Survey<'a> {
     ) -> Result<(), String> {
         watch.expects(self.simulations(trials));
         let losses: Vec<BTreeSet<usize>> =
-            self.kinds.iter().map(|kind| kind.lost.clone()).collect();
+            self.groups.iter().map(|kind| kind.lost.clone()).collect();
         let known = outages(self.layout, &self.shards, &losses, timeout_ms, trials, watch)?;
-        for (kind, outages) in self.kinds.iter_mut().zip(known) {
+        for (kind, outages) in self.groups.iter_mut().zip(known) {
             kind.outages = outages;
         }
         Ok(())
@@ -229,14 +235,14 @@ impl<'a> Survey<'a> {
     /// Returns the sorted outage durations in ms for this loss or an equivalent one. `f64::MAX`
     /// means that some slots never got a new master. Empty if nothing was simulated.
     pub fn outages(&self, case: &Case) -> &[f64] {
-        case.kind.map_or(&[], |k| &self.kinds[k as usize].outages)
+        case.group.map_or(&[], |k| &self.groups[k as usize].outages)
     }
 
     /// Returns the nodes that are down, excluding slot-owning masters. The advice treats these
     /// nodes as permanently lost. It assumes that slot-owning masters will come back, because no
     /// moves are possible without them.
     fn dead(&self) -> impl Iterator<Item = usize> + '_ {
-        self.already.iter().copied().filter(|&k| !self.shards.votes(k))
+        self.already_down.iter().copied().filter(|&k| !self.shards.is_voter(k))
     }
 
     /// Returns two counts: the units (nodes, hosts, racks or zones) whose loss is fatal now but not
@@ -261,13 +267,13 @@ impl<'a> Survey<'a> {
             let with_dead = |u: &Unit| -> BTreeSet<usize> {
                 u.nodes.iter().copied().chain(self.dead()).collect()
             };
-            if self.shards.toll(&with_dead(unit)).class != Class::Fatal {
+            if self.shards.summarise_loss(&with_dead(unit)).class != Class::Fatal {
                 continue;
             }
             let lost = with_dead(now.get(&(unit.kind, unit.name.as_str())).unwrap_or(&unit));
-            if shards.toll(&lost).class != Class::Fatal {
+            if shards.summarise_loss(&lost).class != Class::Fatal {
                 mended += 1;
-                kinds.entry(likeness(&shards, &lost)).or_insert((0, lost)).0 += 1;
+                kinds.entry(equivalence_key(&shards, &lost)).or_insert((0, lost)).0 += 1;
             }
         }
         let (members, losses): (Vec<usize>, Vec<BTreeSet<usize>>) = kinds.into_values().unzip();
@@ -280,22 +286,24 @@ impl<'a> Survey<'a> {
 
     /// Returns whether outages are simulated on extracts instead of the whole cluster. See
     /// [`super::extract`].
-    pub fn takes_extracts(&self) -> bool {
-        self.layout.members.len() > SMALL && !self.kinds.is_empty()
+    pub fn uses_extracts(&self) -> bool {
+        self.layout.members.len() > SMALL && !self.groups.is_empty()
     }
 
     /// Returns the number of finished cases and the total. A case that needs simulating is finished
     /// after `trials` runs.
-    pub fn tried(&self, trials: u64) -> (u64, u64) {
+    pub fn progress(&self, trials: u64) -> (u64, u64) {
         let all = || self.singles.iter().chain(&self.doubles);
-        let is_settled =
-            |c: &&Case| c.toll.class != Class::Degraded || self.outages(c).len() as u64 >= trials;
+        let is_settled = |c: &&Case| {
+            c.summary.class != Class::Degraded || self.outages(c).len() as u64 >= trials
+        };
         (all().filter(is_settled).count() as u64, all().count() as u64 + self.untried)
     }
 
     /// Returns the effect of this case on the cluster, with the reason.
     pub fn verdict(&self, case: &Case) -> Verdict {
-        let mut result = verdict(self.layout, &self.shards, &self.gone(case.first, case.second));
+        let mut result =
+            verdict(self.layout, &self.shards, &self.down_nodes(case.first, case.second));
         result.staggered = case.staggered;
         if let Some(guessed) = self.guessed(case) {
             result.why += &format!(", if {guessed} runs there");
@@ -304,7 +312,7 @@ impl<'a> Survey<'a> {
     }
 
     pub fn reason(&self, case: &Case) -> Reason {
-        reason(self.layout, &self.shards, &self.gone(case.first, case.second))
+        reason(self.layout, &self.shards, &self.down_nodes(case.first, case.second))
     }
 
     /// If this case is fatal, returns its nodes that are only assumed to run on the failed hosts.
@@ -317,7 +325,7 @@ impl<'a> Survey<'a> {
         };
         let guessed = self.unplaced.iter().filter(is_guess).map(|&k| members[k].addr.as_str());
         let guessed: Vec<&str> = guessed.collect();
-        (case.toll.class == Class::Fatal && !guessed.is_empty()).then(|| listed(&guessed))
+        (case.summary.class == Class::Fatal && !guessed.is_empty()).then(|| listed(&guessed))
     }
 
     /// Returns the one or two units that are lost in this case.
@@ -329,13 +337,16 @@ impl<'a> Survey<'a> {
 /// Finds the node, host, rack or zone whose temporary failure weakens the cluster the most. The
 /// resulting failovers can make the loss of other units fatal. Returns the failed unit, the first
 /// unit whose loss is now fatal, and the number of such units.
-pub(crate) fn relapse(layout: &Layout, watch: &impl Observer) -> Option<(Unit, Unit, usize)> {
+pub(crate) fn worst_weakening(
+    layout: &Layout,
+    watch: &impl Observer,
+) -> Option<(Unit, Unit, usize)> {
     let shards = Shards::of(layout);
     let units = layout.units();
-    let is_fatal = |s: &Shards, u: &Unit| s.toll(&u.nodes).class == Class::Fatal;
+    let is_fatal = |s: &Shards, u: &Unit| s.summarise_loss(&u.nodes).class == Class::Fatal;
     let before: Vec<bool> = units.iter().map(|u| is_fatal(&shards, u)).collect();
     let after = |i: usize| {
-        if !watch.goes_on() || shards.toll(&units[i].nodes).class != Class::Degraded {
+        if !watch.goes_on() || shards.summarise_loss(&units[i].nodes).class != Class::Degraded {
             return None;
         }
         let s = shards.recovered(&units[i].nodes);
@@ -352,12 +363,12 @@ pub(crate) fn relapse(layout: &Layout, watch: &impl Observer) -> Option<(Unit, U
 
 /// Returns the [`EquivalenceKey`] of an outage. `lost` contains all nodes that are down, including
 /// those that were down before.
-fn likeness(shards: &Shards, lost: &BTreeSet<usize>) -> EquivalenceKey {
+fn equivalence_key(shards: &Shards, lost: &BTreeSet<usize>) -> EquivalenceKey {
     let left = |m: usize| shards.replicas(m).iter().filter(|r| !lost.contains(r)).count();
     let mut heirs: Vec<usize> =
-        lost.iter().copied().filter(|&k| shards.votes(k)).map(left).collect();
+        lost.iter().copied().filter(|&k| shards.is_voter(k)).map(left).collect();
     heirs.sort();
-    let toll = shards.toll(lost);
+    let toll = shards.summarise_loss(lost);
     (heirs, toll.votes.saturating_sub(toll.needed).min(MANY_VOTES))
 }
 
@@ -392,7 +403,7 @@ mod tests {
         let l = ring(60, &["a", "b", "c", "d", "e", "f"]);
         let all = Survey::new(&l, true, &Counter(AtomicU64::new(0), 1));
         let none = Survey::new(&l, true, &Counter(AtomicU64::new(0), 0));
-        assert_eq!((none.doubles.len(), none.tried(1).1), (0, all.tried(1).1));
+        assert_eq!((none.doubles.len(), none.progress(1).1), (0, all.progress(1).1));
         assert_eq!(none.singles.len(), all.singles.len());
     }
 
@@ -400,7 +411,7 @@ mod tests {
     fn tries_no_double_losses_in_very_large_clusters() {
         let l = ring(MOST_NODES / 2 + 1, &["a", "b", "c"]);
         let s = Survey::new(&l, true, &Counter(AtomicU64::new(0), 0));
-        assert_eq!(s.tried(1).1, s.singles.len() as u64);
+        assert_eq!(s.progress(1).1, s.singles.len() as u64);
     }
 
     #[test]
@@ -413,7 +424,7 @@ mod tests {
         assert_eq!((s.singles.len(), s.doubles.len()), (180, 120 * 119 / 2 + 60 * 59 / 2));
         // Only two kinds of losses need a simulation: one lost master, and two lost masters.
         assert_eq!(s.simulations(20), 2 * 20);
-        assert_eq!(s.tried(20).1, 180 + 120 * 119 / 2 + 60 * 59 / 2);
+        assert_eq!(s.progress(20).1, 180 + 120 * 119 / 2 + 60 * 59 / 2);
     }
 
     #[test]
@@ -422,10 +433,10 @@ mod tests {
         let mut s = Survey::new(&l, false, &Counter(AtomicU64::new(0), 1));
         let watch = Counter(AtomicU64::new(0), 2);
         s.simulate(1000, 50, &watch).unwrap();
-        let (tried, all) = s.tried(50);
+        let (tried, all) = s.progress(50);
         let known = s.outages(&s.singles[0]).len();
         assert!((1..50).contains(&known) && tried < all, "{known} {tried} {all}");
-        assert_eq!(s.tried(known as u64), (all, all));
+        assert_eq!(s.progress(known as u64), (all, all));
     }
 
     /// Simulates the loss of single nodes, hosts, racks and zones, both on the complete cluster and
@@ -442,16 +453,17 @@ mod tests {
             let mut s = Survey::new(&l, false, &Counter(AtomicU64::new(0), 1));
             s.simulate(1000, 1, &Counter(AtomicU64::new(0), u64::MAX)).unwrap();
             // Disable replica migration, because the survey's rules ignore it.
-            let formed =
-                |l: &Layout| Base::while_wanted(l, 1000, seed, false, &|| true).unwrap().unwrap();
+            let formed = |l: &Layout| {
+                Base::new_cancellable(l, 1000, seed, false, &|| true).unwrap().unwrap()
+            };
             let whole = formed(&l);
             let losses: Vec<BTreeSet<usize>> =
-                s.singles.iter().map(|c| s.gone(c.first, c.second)).collect();
+                s.singles.iter().map(|c| s.down_nodes(c.first, c.second)).collect();
             for part in extracts(&l, &s.shards, &losses) {
                 let base = formed(&part.layout);
                 for (k, lost) in &part.losses {
                     let c = &s.singles[*k];
-                    let survives = c.toll.class != Class::Fatal;
+                    let survives = c.summary.class != Class::Fatal;
                     let ends = [whole.outage(&losses[*k]), base.outage(lost)];
                     assert_eq!(
                         ends.map(|ms| ms.is_some()),
@@ -463,7 +475,7 @@ mod tests {
                     let kind = s.outages(c).first().copied();
                     assert_eq!(
                         kind.is_some_and(|ms| ms != f64::MAX),
-                        c.toll.class == Class::Degraded
+                        c.summary.class == Class::Degraded
                     );
                 }
             }

@@ -66,12 +66,12 @@ impl Base {
     /// # Errors
     /// Fails if the cluster does not form, which should not happen with a valid layout.
     pub fn new(layout: &Layout, node_timeout_ms: u64, seed: u64) -> Result<Base, String> {
-        let base = Base::while_wanted(layout, node_timeout_ms, seed, true, &|| true)?;
+        let base = Base::new_cancellable(layout, node_timeout_ms, seed, true, &|| true)?;
         base.ok_or_else(|| "nobody waits for it".into())
     }
 
     /// Like [`Base::new`], but stops if `wanted` returns false. `moves` enables replica migration.
-    pub(super) fn while_wanted(
+    pub(super) fn new_cancellable(
         layout: &Layout,
         node_timeout_ms: u64,
         seed: u64,
@@ -111,7 +111,7 @@ impl Base {
 
     /// Returns a copy whose random generators are reseeded with `number`. Zero leaves them
     /// unchanged.
-    fn future(&self, number: u64) -> Base {
+    fn branch(&self, number: u64) -> Base {
         let mut base = self.clone();
         if number > 0 {
             base.world.branch(number);
@@ -122,12 +122,16 @@ impl Base {
     /// Kills the nodes in a copy of the cluster. Returns the time in ms until all slots are served
     /// again, or `None` if that takes longer than an election plus one retry.
     pub fn outage(&self, lost: &BTreeSet<usize>) -> Option<f64> {
-        self.clone().lose(lost, &|| true).filter(|ms| *ms != f64::MAX)
+        self.clone().simulate_loss(lost, &|| true).filter(|ms| *ms != f64::MAX)
     }
 
     /// Like [`Base::outage`], but without cloning the world. Returns `f64::MAX` if some slots never
     /// recover, or `None` if cancelled.
-    pub(super) fn lose(self, lost: &BTreeSet<usize>, wanted: &dyn Fn() -> bool) -> Option<f64> {
+    pub(super) fn simulate_loss(
+        self,
+        lost: &BTreeSet<usize>,
+        wanted: &dyn Fn() -> bool,
+    ) -> Option<f64> {
         let mut w = self.world;
         let at = w.now();
         for &k in lost {
@@ -136,7 +140,7 @@ impl Base {
         // Allow time for failure detection, an election, and one retry after 4 x node-timeout.
         let limit = at + Dur(self.timeout.0 * 8) + Dur::secs(10);
         let mut t = at;
-        while covered(&w) < SLOTS.into() {
+        while served_slots(&w) < SLOTS.into() {
             if t >= limit {
                 return Some(f64::MAX);
             }
@@ -179,14 +183,14 @@ pub(super) fn outages(
     let known: Mutex<Vec<Vec<f64>>> = Mutex::new(vec![Vec::new(); losses.len()]);
     let wanted = || watch.goes_on();
     let lose = |base: Base, k: usize, lost: &BTreeSet<usize>| {
-        if let Some(outage) = base.lose(lost, &wanted) {
+        if let Some(outage) = base.simulate_loss(lost, &wanted) {
             known.lock().unwrap_or_else(PoisonError::into_inner)[k].push(outage);
             watch.one_more();
         }
     };
     if layout.members.len() <= SMALL {
         let trial = |i: usize| -> Result<(), String> {
-            let base = Base::while_wanted(layout, node_timeout_ms, i as u64 + 1, true, &wanted)?;
+            let base = Base::new_cancellable(layout, node_timeout_ms, i as u64 + 1, true, &wanted)?;
             let Some(base) = base else { return Ok(()) };
             for (k, lost) in losses.iter().enumerate() {
                 lose(base.clone(), k, lost);
@@ -199,7 +203,8 @@ pub(super) fn outages(
         for part in extracts(layout, shards, losses).iter().filter(|part| !part.losses.is_empty()) {
             for first in (0..trials).step_by(TRIALS_PER_CLUSTER as usize) {
                 let seed = first / TRIALS_PER_CLUSTER + 1;
-                let base = Base::while_wanted(&part.layout, node_timeout_ms, seed, false, &wanted)?;
+                let base =
+                    Base::new_cancellable(&part.layout, node_timeout_ms, seed, false, &wanted)?;
                 let Some(base) = base else { break };
                 let futures = 0..(trials - first).min(TRIALS_PER_CLUSTER);
                 let all: Vec<_> =
@@ -210,7 +215,7 @@ pub(super) fn outages(
                 let next = AtomicUsize::new(0);
                 par_map(at_once, |_| {
                     while let Some(&(i, (k, lost))) = all.get(next.fetch_add(1, Relaxed)) {
-                        lose(base.future(i), *k, lost);
+                        lose(base.branch(i), *k, lost);
                     }
                 });
             }
@@ -221,7 +226,7 @@ pub(super) fn outages(
 }
 
 /// Returns the number of slots served by running masters whose cluster state is `ok`.
-fn covered(w: &World) -> usize {
+fn served_slots(w: &World) -> usize {
     let buses = w.servers().filter_map(|(_, s)| s.bus.as_ref());
     let mut all = SlotSet::default();
     for b in buses.filter(|b| b.state_ok && b.me().is_master()) {

@@ -59,7 +59,11 @@ impl Bars {
         let ruler = self.ruler(area, size);
         let ticks = ruler.ticks(8);
         for &tick in &ticks {
-            canvas.line(&[(ruler.at(tick), area.top), (ruler.at(tick), area.bottom)], GRID, 1);
+            canvas.line(
+                &[(ruler.pixel_of(tick), area.top), (ruler.pixel_of(tick), area.bottom)],
+                GRID,
+                1,
+            );
         }
         canvas.x_axis(area, &ruler, &ticks);
 
@@ -99,14 +103,14 @@ impl Bars {
     fn draw_bar(&self, canvas: &Canvas<'_, '_>, ruler: &Ruler, bar: &Bar, row: BarGeometry) {
         let BarGeometry { y, thickness, size } = row;
         let Some(estimate) = bar.estimate else {
-            canvas.text("-", Font::new(size, SOFT), (ruler.at(0.0) + 14.0, y));
+            canvas.text("-", Font::new(size, SOFT), (ruler.pixel_of(0.0) + 14.0, y));
             return;
         };
         // A pale bar is only a lower bound.
         let opacity = if estimate.value.exact().is_some() { 0.8 } else { 0.3 };
         let fill = |from: f64, to: f64, series: usize| {
-            let right = ruler.at(to).max(ruler.at(0.0) + 3.0);
-            let corner = (ruler.at(from), y - thickness / 2.0);
+            let right = ruler.pixel_of(to).max(ruler.pixel_of(0.0) + 3.0);
+            let corner = (ruler.pixel_of(from), y - thickness / 2.0);
             canvas.rectangle(corner, (right, y + thickness / 2.0), colour(series).mix(opacity));
         };
         if bar.parts.is_empty() {
@@ -119,14 +123,14 @@ impl Bars {
         }
         if let Some((low, high)) = estimate.spread.filter(|(low, high)| low < high) {
             let cap = (thickness / 4.0).min(11.0);
-            canvas.line(&[(ruler.at(low), y), (ruler.at(high), y)], INK, 3);
-            for x in [ruler.at(low), ruler.at(high)] {
+            canvas.line(&[(ruler.pixel_of(low), y), (ruler.pixel_of(high), y)], INK, 3);
+            for x in [ruler.pixel_of(low), ruler.pixel_of(high)] {
                 canvas.line(&[(x, y - cap), (x, y + cap)], INK, 3);
             }
         }
         let font = Font::new(size, INK).bold();
         let value = self.axis.scale.value(estimate.value);
-        let x = ruler.at(estimate.top()) + 16.0;
+        let x = ruler.pixel_of(estimate.top()) + 16.0;
         canvas.text(&value, font, (x, y));
         if let Some(warning) = estimate.warning() {
             canvas.text(&warning, Font::new(SMALL, WARNING), (x + font.width(&value) + 16.0, y));

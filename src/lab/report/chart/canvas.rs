@@ -61,17 +61,17 @@ impl Font {
 
     /// Returns the width of an average letter. The viewer picks the font, so this assumes a wide
     /// one.
-    fn letter(self) -> f64 {
+    fn letter_width(self) -> f64 {
         self.size * if self.is_bold { 0.61 } else { 0.56 }
     }
 
     pub fn width(self, text: &str) -> f64 {
-        width(text) as f64 * self.letter()
+        width(text) as f64 * self.letter_width()
     }
 
     /// Returns the number of Latin letters that fit into this many pixels.
     pub fn columns(self, room: f64) -> usize {
-        (room / self.letter()).round() as usize
+        (room / self.letter_width()).round() as usize
     }
 }
 
@@ -109,7 +109,7 @@ impl Ruler {
     }
 
     /// Returns the pixel of a value.
-    pub fn at(&self, value: f64) -> f64 {
+    pub fn pixel_of(&self, value: f64) -> f64 {
         let (first, last) = self.ends;
         first + (last - first) * (value - self.low) / (self.high - self.low)
     }
@@ -146,24 +146,24 @@ impl<'a, 'b> Canvas<'a, 'b> {
             pos: Pos::new(font.anchor, VPos::Center),
         };
         if !text.is_empty() {
-            done(self.0.draw_text(&printable(text), &style, pixel(at)));
+            expect_drawn(self.0.draw_text(&printable(text), &style, pixel(at)));
         }
     }
 
     pub fn line(&self, points: &[Xy], colour: RGBColor, width: u32) {
-        done(self.0.draw(&PathElement::new(pixels(points), colour.stroke_width(width))));
+        expect_drawn(self.0.draw(&PathElement::new(pixels(points), colour.stroke_width(width))));
     }
 
     pub fn polygon(&self, points: &[Xy], colour: RGBAColor) {
-        done(self.0.draw(&Polygon::new(pixels(points), colour.filled())));
+        expect_drawn(self.0.draw(&Polygon::new(pixels(points), colour.filled())));
     }
 
     pub fn rectangle(&self, from: Xy, to: Xy, colour: RGBAColor) {
-        done(self.0.draw(&Rectangle::new([pixel(from), pixel(to)], colour.filled())));
+        expect_drawn(self.0.draw(&Rectangle::new([pixel(from), pixel(to)], colour.filled())));
     }
 
     pub fn dot(&self, at: Xy, radius: i32, colour: RGBColor) {
-        done(self.0.draw(&Circle::new(pixel(at), radius, colour.filled())));
+        expect_drawn(self.0.draw(&Circle::new(pixel(at), radius, colour.filled())));
     }
 
     /// Draws the name of each colour in rows from the top of the area, and takes their room from
@@ -207,7 +207,7 @@ impl<'a, 'b> Canvas<'a, 'b> {
         let widest = ticks.iter().map(|&tick| font.width(&ruler.label(tick))).fold(0.0, f64::max);
         area.left += widest + 18.0;
         for tick in ticks {
-            let y = ruler.at(tick);
+            let y = ruler.pixel_of(tick);
             self.line(&[(area.left, y), (area.right, y)], GRID, 1);
             self.text(&ruler.label(tick), font, (area.left - 14.0, y));
         }
@@ -219,7 +219,7 @@ impl<'a, 'b> Canvas<'a, 'b> {
         let y = area.bottom;
         self.line(&[(area.left, y), (area.right, y)], SOFT, 2);
         for &tick in ticks {
-            let x = ruler.at(tick);
+            let x = ruler.pixel_of(tick);
             self.line(&[(x, y), (x, y + 7.0)], SOFT, 2);
             self.text(&ruler.label(tick), Font::new(TEXT, SOFT).centred(), (x, y + 25.0));
         }
@@ -239,6 +239,6 @@ fn pixels(points: &[Xy]) -> Vec<(i32, i32)> {
     points.iter().copied().map(pixel).collect()
 }
 
-fn done(drawn: Drawn) {
+fn expect_drawn(drawn: Drawn) {
     drawn.expect("drawing into a string does not fail");
 }

@@ -32,7 +32,7 @@ impl Histogram {
         if open > 0 {
             area.right -= OPEN_ROOM;
             let x = area.right + OPEN_ROOM / 2.0;
-            let top = y.at(open as f64).min(area.bottom - 3.0);
+            let top = y.pixel_of(open as f64).min(area.bottom - 3.0);
             canvas.rectangle((x - 30.0, top), (x + 30.0, area.bottom), WARNING.to_rgba());
             let font = Font::new(TEXT, WARNING).centred();
             canvas.text(&grouped(open), font.bold(), (x, top - 18.0));
@@ -45,14 +45,18 @@ impl Histogram {
         for (i, &count) in counts.iter().enumerate().filter(|(_, count)| **count > 0) {
             let from = low + width * i as f64;
             // A single slow trial must stay visible.
-            let corner = (x.at(from) + 1.0, y.at(count as f64).min(area.bottom - 4.0));
-            canvas.rectangle(corner, (x.at(from + width) - 1.0, area.bottom), colour(0).to_rgba());
+            let corner = (x.pixel_of(from) + 1.0, y.pixel_of(count as f64).min(area.bottom - 4.0));
+            canvas.rectangle(
+                corner,
+                (x.pixel_of(from + width) - 1.0, area.bottom),
+                colour(0).to_rgba(),
+            );
         }
         let mut ticks = x.ticks(10);
         ticks.retain(|tick| !self.is_whole() || tick.fract() == 0.0);
         canvas.x_axis(area, &x, &ticks);
         if let Some(Value::Exact(median)) = self.sample.quantile(0.5) {
-            let at = x.at(median);
+            let at = x.pixel_of(median);
             canvas.line(&[(at, area.top - 6.0), (at, area.bottom)], INK, 2);
             let value = self.axis.scale.exact(median);
             let label = tr!("median {value}", "中位数 {value}");

@@ -60,12 +60,12 @@ impl Lines {
         xs.dedup();
         let range = (xs.first().copied().unwrap_or(0.0), xs.last().copied().unwrap_or(1.0));
         let x = Ruler::new(&self.x, range, (area.left + 80.0, area.right - 80.0));
-        let gaps = xs.windows(2).map(|pair| x.at(pair[1]) - x.at(pair[0]));
+        let gaps = xs.windows(2).map(|pair| x.pixel_of(pair[1]) - x.pixel_of(pair[0]));
         let room = gaps.fold(f64::INFINITY, f64::min);
         let is_sparse = room >= 64.0;
         canvas.x_axis(area, &x, &if is_sparse { xs } else { x.ticks(10) });
 
-        let place = |at: f64, value: f64| (x.at(at), y.at(value));
+        let place = |at: f64, value: f64| (x.pixel_of(at), y.pixel_of(value));
         for (i, line) in self.lines.iter().enumerate() {
             line.draw_band(canvas, colour(i), place);
         }
@@ -97,12 +97,12 @@ impl Lines {
         for guide in &self.guides {
             match guide {
                 Guide::Horizontal(value, label) => {
-                    let at = y.at(*value);
+                    let at = y.pixel_of(*value);
                     canvas.line(&[(area.left, at), (area.right, at)], SOFT, 2);
                     canvas.text(label, font, (area.left + 6.0, at - 16.0));
                 }
                 Guide::Vertical(value, label) => {
-                    let at = x.at(*value);
+                    let at = x.pixel_of(*value);
                     canvas.line(&[(at, label_y - 10.0), (at, area.bottom)], SOFT, 2);
                     if area.right - at > at - area.left {
                         canvas.text(&fit(label, font, area.right - at), font, (at + 10.0, label_y));

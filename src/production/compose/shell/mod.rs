@@ -94,7 +94,7 @@ impl<'c, 'a> Shell<'c, 'a> {
     }
 
     /// Does something that the real shell does if `condition` holds.
-    fn given(
+    fn run_if(
         &mut self,
         condition: Option<bool>,
         work: impl FnOnce(&mut Self) -> Outcome,
@@ -114,10 +114,10 @@ impl<'c, 'a> Shell<'c, 'a> {
     }
 
     fn sequence(&mut self, commands: &[Command]) -> Outcome {
-        self.nested(|shell| shell.follow(commands))
+        self.nested(|shell| shell.run_commands(commands))
     }
 
-    fn follow(&mut self, mut commands: &[Command]) -> Outcome {
+    fn run_commands(&mut self, mut commands: &[Command]) -> Outcome {
         let mut printed = String::new();
         let mut last = Outcome::printing("");
         let mut condition = Some(true);
@@ -138,28 +138,28 @@ impl<'c, 'a> Shell<'c, 'a> {
                 printed += &std::mem::take(&mut input);
             }
             if condition != Some(false) {
-                last = self.given(condition, |shell| shell.redirected(block, input));
+                last = self.run_if(condition, |shell| shell.run_redirected(block, input));
             }
         }
         Outcome { printed: printed + &last.printed, success: last.success }
     }
 
     /// Follows a command or a block, with the redirections at its end.
-    fn redirected(&mut self, block: &[Command], piped: String) -> Outcome {
+    fn run_redirected(&mut self, block: &[Command], piped: String) -> Outcome {
         let end = &block[block.len() - 1];
         let input = match &end.input {
             None => piped,
             Some(Input::File(path)) => {
-                let path = self.word(path);
+                let path = self.expand_word(path);
                 self.contents(&path)
             }
-            Some(Input::Word(word)) => self.word(word) + "\n",
+            Some(Input::Word(word)) => self.expand_word(word) + "\n",
             Some(Input::Document { text, is_literal: true }) => text.clone(),
-            Some(Input::Document { text, .. }) => self.document(text),
+            Some(Input::Document { text, .. }) => self.expand_document(text),
         };
         let mut outcome = self.block(block, &input);
         if let Some(output) = &end.output {
-            let path = self.word(&output.path);
+            let path = self.expand_word(&output.path);
             self.write(&path, std::mem::take(&mut outcome.printed), output.appends);
         }
         outcome
@@ -167,7 +167,7 @@ impl<'c, 'a> Shell<'c, 'a> {
 
     fn contents(&mut self, path: &str) -> String {
         let is_secret = path.contains("secret");
-        let text = if is_secret { None } else { self.container.need(path) };
+        let text = if is_secret { None } else { self.container.read_required(path) };
         text.unwrap_or_else(|| format!("{UNKNOWN}\n"))
     }
 
@@ -176,7 +176,7 @@ impl<'c, 'a> Shell<'c, 'a> {
             text.insert_str(0, &self.container.read(path).unwrap_or_default());
         }
         self.spend(text.len());
-        self.container.put(path, Source::Text(text));
+        self.container.put_file(path, Source::Text(text));
     }
 
     fn block(&mut self, block: &[Command], input: &str) -> Outcome {
@@ -186,7 +186,7 @@ impl<'c, 'a> Shell<'c, 'a> {
             ("if", _) => self.branches(block),
             ("for", [_, name, _, values @ ..]) => {
                 let mut printed = String::new();
-                for value in self.fields(values) {
+                for value in self.expand_fields(values) {
                     self.container.is_uncertain |= is_unknown(&value);
                     self.container.variables.set(name, value);
                     printed += &self.sequence(inside).printed;
@@ -194,7 +194,7 @@ impl<'c, 'a> Shell<'c, 'a> {
                 Outcome::printing(printed)
             }
             ("case", [_, word, _]) => self.case(word, inside),
-            ("for" | "while" | "until", _) => self.given(None, |shell| shell.sequence(inside)),
+            ("for" | "while" | "until", _) => self.run_if(None, |shell| shell.sequence(inside)),
             ("{", _) => self.sequence(inside),
             (FUNCTION, [_, name]) => {
                 self.functions.insert(name.clone(), block[1..].into());
@@ -216,7 +216,7 @@ impl<'c, 'a> Shell<'c, 'a> {
                 continue;
             }
             if condition != Some(false) {
-                printed += &self.given(is_open.and(condition), |s| s.sequence(body)).printed;
+                printed += &self.run_if(is_open.and(condition), |s| s.sequence(body)).printed;
             }
             match condition {
                 Some(true) => break,
@@ -229,11 +229,11 @@ impl<'c, 'a> Shell<'c, 'a> {
     }
 
     fn case(&mut self, word: &str, inside: &[Command]) -> Outcome {
-        let value = without_unset(&self.word(word));
+        let value = without_unset(&self.expand_word(word));
         for (head, body) in sections(inside, &[PATTERN]) {
-            let patterns = self.fields(head.words.get(1..).unwrap_or_default());
+            let patterns = self.expand_fields(head.words.get(1..).unwrap_or_default());
             if is_unknown(&value) {
-                self.given(None, |shell| shell.sequence(body));
+                self.run_if(None, |shell| shell.sequence(body));
             } else if patterns.iter().any(|p| glob_match(p.as_bytes(), value.as_bytes(), false)) {
                 return self.sequence(body);
             }

@@ -17,7 +17,7 @@ impl Shell<'_, '_> {
         while let Some((first, rest)) = words.split_first() {
             match first.split_once('=') {
                 Some((name, value)) if is_name(name) => {
-                    let value = self.word(value);
+                    let value = self.expand_word(value);
                     self.container.variables.set(name, value);
                 }
                 _ if matches!(&**first, "export" | "local" | "readonly" | "env") => {}
@@ -25,7 +25,7 @@ impl Shell<'_, '_> {
             }
             words = rest;
         }
-        let fields = self.fields(words);
+        let fields = self.expand_fields(words);
         let start = fields.iter().position(|field| !is_empty(field)).unwrap_or(fields.len());
         self.program(&fields[start..], input)
     }
@@ -121,14 +121,14 @@ impl Shell<'_, '_> {
     /// Follows a script of the project or of the image.
     fn other_program(&mut self, program: &str, arguments: &[String]) -> Outcome {
         if let Some(script) = self.container.script(program) {
-            return self.child(arguments, &script);
+            return self.run_in_subshell(arguments, &script);
         }
         let name = file_name(program);
         let is_of_the_image = self.container.image.is_known()
             && (program.starts_with("/opt/bitnami/")
                 || [ENTRYPOINT, file_name(ENTRYPOINT), "/entrypoint.sh", "/run.sh"]
                     .contains(&program))
-            && !self.container.has(program);
+            && !self.container.has_file(program);
         if is_of_the_image {
             match arguments.first() {
                 Some(first) if !is_for_the_image(first) => return self.program(arguments, ""),
@@ -138,7 +138,7 @@ impl Shell<'_, '_> {
             // A wrapper, such as one that waits for a port.
             return self.program(&arguments[end + 1..], "");
         } else if name.ends_with(".sh") {
-            self.container.need(program);
+            self.container.read_required(program);
         }
         Outcome::unknown()
     }
@@ -149,21 +149,23 @@ impl Shell<'_, '_> {
         let (options, rest) = arguments.split_at(arguments.iter().take_while(is_option).count());
         let has_script = options.iter().any(|word| !word.starts_with("--") && word.contains('c'));
         match rest {
-            [script, rest @ ..] if has_script => self.child(rest.get(1..).unwrap_or(&[]), script),
+            [script, rest @ ..] if has_script => {
+                self.run_in_subshell(rest.get(1..).unwrap_or(&[]), script)
+            }
             [path, rest @ ..] => self.script_file(path, rest),
-            [] => self.child(&[], input),
+            [] => self.run_in_subshell(&[], input),
         }
     }
 
     fn script_file(&mut self, path: &str, arguments: &[String]) -> Outcome {
         match self.container.read(path) {
-            Some(script) => self.child(arguments, &script),
+            Some(script) => self.run_in_subshell(arguments, &script),
             None => self.other_program(path, arguments),
         }
     }
 
     /// Follows a script in a shell of its own.
-    fn child(&mut self, arguments: &[String], script: &str) -> Outcome {
+    fn run_in_subshell(&mut self, arguments: &[String], script: &str) -> Outcome {
         let outcome = self.with_arguments(arguments, |shell| shell.script(script));
         self.has_ended = false;
         outcome
@@ -187,7 +189,7 @@ impl Shell<'_, '_> {
             if let Some((key, command)) = line.split_once('=')
                 && key.trim() == "command"
             {
-                self.child(&[], command);
+                self.run_in_subshell(&[], command);
             }
         }
         Outcome::printing("")
@@ -241,7 +243,7 @@ impl Shell<'_, '_> {
             _ if words.iter().any(|word| is_unknown(word)) => return None,
             [value] | ["-n", value] => !value.is_empty(),
             ["-z", value] => value.is_empty(),
-            ["-f" | "-e" | "-s" | "-r", path] => self.container.has(path),
+            ["-f" | "-e" | "-s" | "-r", path] => self.container.has_file(path),
             [left, "=" | "==" | "-eq", right] => left == right,
             [left, "!=" | "-ne", right] => left != right,
             [left, comparison @ ("-lt" | "-le" | "-gt" | "-ge"), right] => {

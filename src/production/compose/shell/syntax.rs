@@ -2,7 +2,7 @@
 //!
 //! Blocks are not nested. Each keyword is a command of its own, and parentheses become braces.
 
-use super::super::variables::enclosed;
+use super::super::variables::enclosed_len;
 
 /// The first word of the command that a pattern of `case` becomes.
 pub(super) const PATTERN: &str = ")";
@@ -218,10 +218,10 @@ impl<'a> Lexer<'a> {
             let rest = &text[at..];
             at += match c {
                 '\\' => rest.chars().take(2).map(char::len_utf8).sum(),
-                '$' if rest.starts_with("$(") => 1 + enclosed(&rest[1..], '(', ')'),
-                '$' if rest.starts_with("${") => 1 + enclosed(&rest[1..], '{', '}'),
-                '`' => enclosed(rest, c, c),
-                '\'' if !is_quoted => enclosed(rest, c, c),
+                '$' if rest.starts_with("$(") => 1 + enclosed_len(&rest[1..], '(', ')'),
+                '$' if rest.starts_with("${") => 1 + enclosed_len(&rest[1..], '{', '}'),
+                '`' => enclosed_len(rest, c, c),
+                '\'' if !is_quoted => enclosed_len(rest, c, c),
                 c if !is_quoted && " \t\r\n;&|()<>".contains(c) => break,
                 c => c.len_utf8(),
             };

@@ -1,6 +1,6 @@
 //! Replaces the quotes, variables and substitutions in the words of a script.
 
-use super::super::variables::{Reference, Replacement, UNKNOWN, enclosed};
+use super::super::variables::{Reference, Replacement, UNKNOWN, enclosed_len};
 use super::Shell;
 
 /// A part of a word, and whether it is protected from being split at spaces.
@@ -11,7 +11,7 @@ struct Piece {
 
 impl Shell<'_, '_> {
     /// Expands words to the arguments of a program.
-    pub(super) fn fields(&mut self, words: &[String]) -> Vec<String> {
+    pub(super) fn expand_fields(&mut self, words: &[String]) -> Vec<String> {
         let mut fields = Vec::new();
         for word in words {
             if word == "\"$@\"" {
@@ -27,12 +27,12 @@ impl Shell<'_, '_> {
     }
 
     /// Expands a word without splitting it.
-    pub(super) fn word(&mut self, word: &str) -> String {
+    pub(super) fn expand_word(&mut self, word: &str) -> String {
         self.pieces(word, false).into_iter().map(|piece| piece.text).collect()
     }
 
     /// Expands a here-document, in which quotes are ordinary characters.
-    pub(super) fn document(&mut self, text: &str) -> String {
+    pub(super) fn expand_document(&mut self, text: &str) -> String {
         self.pieces(text, true).into_iter().map(|piece| piece.text).collect()
     }
 
@@ -64,7 +64,7 @@ impl Shell<'_, '_> {
                     (String::new(), 1)
                 }
                 '\'' if !is_quoted => {
-                    let len = enclosed(rest, c, c);
+                    let len = enclosed_len(rest, c, c);
                     (rest[..len].trim_matches(c).into(), len)
                 }
                 '\\' => match after.chars().next() {
@@ -97,11 +97,11 @@ impl Shell<'_, '_> {
     fn substitute(&mut self, text: &str) -> Option<(String, usize)> {
         let after = &text[1..];
         if text.starts_with('`') {
-            let len = enclosed(text, '`', '`');
+            let len = enclosed_len(text, '`', '`');
             return Some((self.output_of(text[..len].trim_matches('`')), len));
         }
         if after.starts_with('(') {
-            let len = enclosed(after, '(', ')');
+            let len = enclosed_len(after, '(', ')');
             let inner = after[1..len].strip_suffix(')').unwrap_or_default();
             let value = match inner.strip_prefix('(').and_then(|sum| sum.strip_suffix(')')) {
                 Some(sum) => self.calculate(sum).map_or(UNKNOWN.into(), |n| n.to_string()),
@@ -125,7 +125,7 @@ impl Shell<'_, '_> {
         }
         let value = match self.container.variables.replacement(&reference) {
             Replacement::Value(value) => value,
-            Replacement::Word(default) => self.word(default),
+            Replacement::Word(default) => self.expand_word(default),
         };
         if reference.assigns() {
             self.container.variables.set(reference.name, value.clone());
@@ -139,7 +139,7 @@ impl Shell<'_, '_> {
 
     /// Calculates an expression with `+`, `-`, `*` and parentheses.
     fn calculate(&mut self, expression: &str) -> Option<i64> {
-        let mut text = self.document(expression);
+        let mut text = self.expand_document(expression);
         while let Some((before, rest)) = text.rsplit_once('(')
             && self.spend(text.len())
         {

@@ -94,11 +94,11 @@ fn node(
         return node;
     }
     let lines = || roster.lines(i);
-    if !lines().any(|(view, line)| view.sees(line)) {
+    if !lines().any(|(view, line)| view.gets_replies_from(line)) {
         node.presence = Presence::Silent;
     }
     for witness in &member.witnesses {
-        node.hear(witness);
+        node.apply_replies(witness);
     }
     node.is_emptied = member.is_replaced && member.new_id.is_some();
     if member.is_replaced && !node.was_asked && lines().any(|(_, l)| l.flags.has(NodeFlags::NOADDR))
@@ -108,7 +108,9 @@ fn node(
         node.presence = Presence::Running;
     }
     let is_spare = |(view, line): (&View, &NodeLine)| match line.master {
-        Some(master) => view.line(Some(master)).is_some_and(|master| view.sees(master)),
+        Some(master) => {
+            view.line(Some(master)).is_some_and(|master| view.gets_replies_from(master))
+        }
         None => line.slots.is_empty(),
     };
     let is_agreed =
@@ -125,8 +127,8 @@ fn node(
     }
     let own = roster.own_line(i).and_then(Address::of_node);
     let is_elsewhere = |line: &NodeLine| Address::of_node(line).is_some_and(|at| Some(at) != own);
-    node.has_moved =
-        own.is_some() && lines().any(|(view, line)| !view.sees(line) && is_elsewhere(line));
+    node.has_moved = own.is_some()
+        && lines().any(|(view, line)| !view.gets_replies_from(line) && is_elsewhere(line));
 
     let age = node.number("master_link_down_since_seconds").unwrap_or(0).max(0) as u64;
     let conf = node.conf();
@@ -138,12 +140,12 @@ fn node(
 
 fn add_links(picture: &mut Picture, roster: &Roster) {
     for (i, node) in picture.nodes.iter().enumerate() {
-        if !node.runs() || node.is_emptied || node.has_moved {
+        if !node.is_running() || node.is_emptied || node.has_moved {
             continue;
         }
         for (view, line) in roster.lines(i) {
-            if let Some(viewer) = view.owner.filter(|&viewer| picture.nodes[viewer].runs())
-                && !view.sees(line)
+            if let Some(viewer) = view.owner.filter(|&viewer| picture.nodes[viewer].is_running())
+                && !view.gets_replies_from(line)
             {
                 picture.cuts.insert((viewer, i));
             }
@@ -156,15 +158,16 @@ fn add_age(picture: &mut Picture, roster: &Roster, timeout: Dur) {
     let silence = |(view, line): (&View, &NodeLine)| {
         let is_flagged = line.flags.has(NodeFlags::PFAIL) || line.flags.has(NodeFlags::FAIL);
         let least = if is_flagged { timeout } else { Dur::ZERO };
-        (!view.sees(line)).then(|| view.silence(line).max(least))
+        (!view.gets_replies_from(line)).then(|| view.silence(line).max(least))
     };
     let age_of = |node: usize| roster.lines(node).filter_map(silence).max();
     // By then, nodes have agreed and held an election, if they ever will.
     let settled = timeout * 2 + Dur::secs(5);
-    let lost = picture.all(|node| node.tag.is_some() && (!node.runs() || node.is_emptied));
+    let lost =
+        picture.indices_where(|node| node.tag.is_some() && (!node.is_running() || node.is_emptied));
     let ages: Vec<Dur> = lost.iter().map(|&master| age_of(master).unwrap_or_default()).collect();
     let oldest = picture
-        .all(|node| node.presence != Presence::Gone)
+        .indices_where(|node| node.presence != Presence::Gone)
         .into_iter()
         .filter_map(age_of)
         .max()
@@ -176,8 +179,9 @@ fn add_age(picture: &mut Picture, roster: &Roster, timeout: Dur) {
         picture.age = settled;
     }
     for master in lost {
-        let owning =
-            roster.lines(master).filter(|(view, line)| !line.slots.is_empty() && !view.sees(line));
+        let owning = roster
+            .lines(master)
+            .filter(|(view, line)| !line.slots.is_empty() && !view.gets_replies_from(line));
         let Some((view, line)) = owning.max_by_key(|(_, line)| line.flags.has(NodeFlags::FAIL))
         else {
             continue;
@@ -194,8 +198,8 @@ fn add_age(picture: &mut Picture, roster: &Roster, timeout: Dur) {
 
 fn add_facts(picture: &mut Picture, roster: &Roster) {
     let witnesses = picture.witnesses();
-    if picture.all(|node| node.presence.is_unsure()).len() > 1
-        && picture.all(Node::runs) == witnesses
+    if picture.indices_where(|node| node.presence.is_unsure()).len() > 1
+        && picture.indices_where(Node::is_running) == witnesses
         && witnesses.len() == 1
     {
         let witness = picture.names(&witnesses);

@@ -64,7 +64,7 @@ impl<'a> View<'a> {
     }
 
     /// Returns whether the writer of the table gets replies from a node.
-    pub fn sees(&self, line: &NodeLine) -> bool {
+    pub fn gets_replies_from(&self, line: &NodeLine) -> bool {
         let is_waiting = line.ping_sent > 0 && self.silence(line) >= OVERDUE;
         // The flag FAIL outlasts the failure.
         let is_back = line.connected && line.ping_sent == 0 && line.pong_received > 0;
@@ -78,7 +78,7 @@ impl<'a> View<'a> {
     /// Returns whether the writer of the table reaches most masters with slots.
     pub fn sees_majority(&self) -> bool {
         let masters = self.table.nodes.iter().filter(|line| !line.slots.is_empty());
-        2 * masters.clone().filter(|line| self.sees(line)).count() > masters.count()
+        2 * masters.clone().filter(|line| self.gets_replies_from(line)).count() > masters.count()
     }
 
     /// Returns whether the table omits failing nodes, or the owner of some slots.
@@ -148,7 +148,9 @@ impl<'a> Roster<'a> {
         }
         for i in 0..self.members.len() {
             let mut lines: Vec<_> = self.lines(i).collect();
-            lines.sort_by_key(|(view, line)| (!view.sees(line), line.flags.has(NodeFlags::MYSELF)));
+            lines.sort_by_key(|(view, line)| {
+                (!view.gets_replies_from(line), line.flags.has(NodeFlags::MYSELF))
+            });
             let address = lines.iter().find_map(|(_, line)| Address::of_node(line));
             let is_replaced = lines.iter().any(|(_, line)| line.flags.has(NodeFlags::NOADDR));
             self.members[i].address = address;
@@ -190,7 +192,7 @@ impl<'a> Roster<'a> {
         while i < self.members.len() {
             let is_new =
                 self.best_line(i).is_some_and(|l| l.slots.is_empty() && l.master.is_none())
-                    && self.lines(i).any(|(view, line)| view.sees(line));
+                    && self.lines(i).any(|(view, line)| view.gets_replies_from(line));
             let is_old = |&old: &usize| {
                 let member = &self.members[old];
                 let has_place = member.address == self.members[i].address
@@ -198,8 +200,8 @@ impl<'a> Roster<'a> {
                 old != i
                     && has_place
                     && member.new_id.is_none()
-                    && (self.matters(old) || self.lines(i).count() < self.views.len())
-                    && !self.lines(old).any(|(view, line)| view.sees(line))
+                    && (self.has_slots_or_replicas(old) || self.lines(i).count() < self.views.len())
+                    && !self.lines(old).any(|(view, line)| view.gets_replies_from(line))
             };
             if is_new && let Some(old) = (0..self.members.len()).find(is_old) {
                 let new = std::mem::take(&mut self.members[i]);
@@ -224,7 +226,7 @@ impl<'a> Roster<'a> {
     }
 
     /// Returns whether a member has slots or replicas.
-    fn matters(&self, member: usize) -> bool {
+    fn has_slots_or_replicas(&self, member: usize) -> bool {
         let id = self.members[member].id;
         let mut all = self.views.iter().flat_map(|view| &view.table.nodes);
         all.any(|line| line.master == id || Some(line.name) == id && !line.slots.is_empty())
@@ -234,13 +236,13 @@ impl<'a> Roster<'a> {
     fn mark_leftovers(&mut self) {
         let is_leftover = |i: usize| {
             let member = &self.members[i];
-            let is_seen = |i: usize| self.lines(i).any(|(view, line)| view.sees(line));
+            let is_seen = |i: usize| self.lines(i).any(|(view, line)| view.gets_replies_from(line));
             let has_successor = || {
                 (0..self.members.len())
                     .any(|other| self.members[other].address == member.address && is_seen(other))
             };
             let is_gone = member.id.is_some() && !is_seen(i) && member.new_id.is_none();
-            is_gone && (member.is_replaced || has_successor()) && !self.matters(i)
+            is_gone && (member.is_replaced || has_successor()) && !self.has_slots_or_replicas(i)
         };
         for i in Vec::from_iter((0..self.members.len()).filter(|&i| is_leftover(i))) {
             self.members[i] =

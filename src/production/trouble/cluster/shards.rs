@@ -169,7 +169,7 @@ impl Shards {
     fn assign_strays(&mut self, roster: &Roster<'_>) {
         for i in 0..self.layout.len() {
             let node = &self.layout[i];
-            let is_seen = roster.lines(i).any(|(view, line)| view.sees(line));
+            let is_seen = roster.lines(i).any(|(view, line)| view.gets_replies_from(line));
             let has_master = node.master.is_some_and(|m| !self.layout[m as usize].slots.is_empty());
             let is_idle = node.master.is_none() && (is_seen || roster.members[i].is_leftover);
             if !node.slots.is_empty() || has_master || is_idle {

@@ -54,7 +54,7 @@ fn view_of<'r, 'a>(roster: &'r Roster<'a>, node: usize) -> Option<&'r View<'a>> 
 fn add_slot_views(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
     let mut outdated = Vec::new();
     // An owner has to give a slot up before the others, or they learn of it again.
-    let mut nodes = picture.all(|node| node.runs() && !node.is_emptied);
+    let mut nodes = picture.indices_where(|node| node.is_running() && !node.is_emptied);
     nodes.sort_by_key(|&node| picture.nodes[node].tag.is_none());
     for node in nodes {
         let Some(view) = view_of(roster, node).filter(|view| view.table.nodes.len() > 1) else {
@@ -73,7 +73,7 @@ fn add_slot_views(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
             if is_master && usize::from(wrong.len()) <= MOST_SLOTS {
                 for slot in wrong.iter() {
                     let line = format!("CLUSTER SETSLOT {slot} NODE {{{}.id}}", picture.name(i));
-                    picture.latest.push(picture.command(node, &line));
+                    picture.last_actions.push(picture.command(node, &line));
                     outdated.push(node);
                 }
             } else if picture.nodes[node].tag.is_some() {
@@ -89,7 +89,7 @@ fn add_slot_views(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
                 }
                 _ => format!("CLUSTER DELSLOTSRANGE {} {}", range.start(), range.end()),
             };
-            picture.latest.push(picture.command(node, &line));
+            picture.last_actions.push(picture.command(node, &line));
         }
     }
     let free = SlotSet::from_range(0..=SLOTS - 1).without(&shards.claimed);
@@ -133,7 +133,7 @@ fn add_open_slots(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
                 lines.extend(["ASKING".into(), format!("SET {key} 1")]);
             }
             for line in lines {
-                picture.latest.push(picture.command(master, &line));
+                picture.last_actions.push(picture.command(master, &line));
             }
         }
     }
@@ -143,7 +143,7 @@ fn add_open_slots(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
 /// Names the replicas whose line has `-` for the master, unless other trouble may explain that.
 fn add_unknown_masters(picture: &mut Picture, roster: &Roster<'_>) {
     let lacks_master = |line: &NodeLine| line.flags.has(NodeFlags::SLAVE) && line.master.is_none();
-    let mut replicas = picture.all(Node::runs);
+    let mut replicas = picture.indices_where(Node::is_running);
     replicas.retain(|&node| roster.lines(node).any(|(_, line)| lacks_master(line)));
     if picture.facts.is_empty() && !replicas.is_empty() {
         let names = picture.names(&replicas);
@@ -156,7 +156,7 @@ fn add_unknown_masters(picture: &mut Picture, roster: &Roster<'_>) {
 
 fn add_strangers(picture: &mut Picture, roster: &Roster<'_>) {
     let mut strangers = BTreeSet::new();
-    let running = picture.all(|node| node.runs() && !node.is_emptied);
+    let running = picture.indices_where(|node| node.is_running() && !node.is_emptied);
     let lacks = |node: usize, other: usize| {
         let member = &roster.members[other];
         view_of(roster, node).is_some_and(|view| {
@@ -167,7 +167,7 @@ fn add_strangers(picture: &mut Picture, roster: &Roster<'_>) {
         let unknown = Vec::from_iter((0..picture.nodes.len()).filter(|&other| lacks(node, other)));
         let is_idle = picture.nodes[node].tag.is_none() && picture.nodes[node].master.is_none();
         if is_idle && unknown.len() > 1 {
-            picture.latest.push(picture.command(node, "CLUSTER RESET"));
+            picture.last_actions.push(picture.command(node, "CLUSTER RESET"));
             strangers.insert(node);
             continue;
         }
@@ -179,7 +179,7 @@ fn add_strangers(picture: &mut Picture, roster: &Roster<'_>) {
             };
             if !(spreads && running.iter().any(is_known)) {
                 let line = format!("CLUSTER FORGET {{{}.id}}", picture.name(other));
-                picture.latest.push(picture.command(node, &line));
+                picture.last_actions.push(picture.command(node, &line));
             }
             if roster.members[other].id.is_some() {
                 strangers.insert(other);

@@ -62,7 +62,7 @@ pub(crate) fn rehearse(
         return whole.rehearse(watch);
     }
     let (part, first) = extract(layout, &tasks);
-    let (time, scenario) = write(&part, &first, node_timeout_ms).follow(watch)?;
+    let (time, scenario) = write(&part, &first, node_timeout_ms).simulate(watch)?;
     let summary = tr!(
         "An extract of {} nodes with a few keys was used to rehearse {} of the {} changes. That \
          took {} and lost no key.",
@@ -82,25 +82,25 @@ pub(crate) fn procedure(layout: &Layout, tasks: &[Task]) -> Procedure {
 
 fn write(layout: &Layout, tasks: &[Task], node_timeout_ms: u64) -> Procedure {
     let mut writer = Writer {
-        procedure: stage(layout, tasks, node_timeout_ms),
+        procedure: empty_procedure(layout, tasks, node_timeout_ms),
         layout: layout.clone(),
         contact: layout.voters().find(|&k| !layout.members[k].failing).unwrap_or(0),
         new_masters: BTreeSet::new(),
         reassigned: BTreeSet::new(),
         departures: Vec::new(),
         demoted: BTreeSet::new(),
-        pinned: BTreeSet::new(),
+        migration_disabled: BTreeSet::new(),
         exposed: BTreeSet::new(),
     };
     for task in tasks {
         writer.add(task);
     }
-    writer.unpin();
+    writer.restore_migration();
     writer.finish()
 }
 
 /// Returns a procedure without steps, for the cluster and the nodes that will join it.
-fn stage(layout: &Layout, tasks: &[Task], node_timeout_ms: u64) -> Procedure {
+fn empty_procedure(layout: &Layout, tasks: &[Task], node_timeout_ms: u64) -> Procedure {
     let has_remote = layout.members.iter().any(|m| is_remote(&m.addr));
     let known = |m: &Member| Contact {
         id: Some(m.id.clone()),
@@ -155,7 +155,7 @@ struct Writer {
     /// The former masters. Until a node hears from one, its successor may seem to have no replica.
     demoted: BTreeSet<usize>,
     /// The nodes on which replica migration is turned off.
-    pinned: BTreeSet<usize>,
+    migration_disabled: BTreeSet<usize>,
     /// The masters whose last replica has left at some point.
     exposed: BTreeSet<usize>,
 }
@@ -168,16 +168,16 @@ impl Writer {
             Task::Join(_) => self.join(self.layout.members.len()),
             Task::Detach(node) => self.detach(node),
             Task::Rebalance => {
-                self.pin(&after);
+                self.disable_migration(&after);
                 self.rebalance(&after);
             }
             Task::Move(Move { node, deed: Deed::Replicate(master) }) => {
-                self.pin(&after);
+                self.disable_migration(&after);
                 self.replicate(node, master);
             }
             Task::Move(Move { node, deed: Deed::Failover }) => {
                 self.demoted.extend(self.layout.members[node].master);
-                self.pin(&after);
+                self.disable_migration(&after);
                 self.fail_over(node);
             }
         }
@@ -206,7 +206,7 @@ impl Writer {
     fn rebalance(&mut self, after: &Layout) {
         for node in after.voters() {
             for master in after.voters().filter(|&master| master != node) {
-                self.introduce(node, master);
+                self.wait_until_master_known(node, master);
             }
         }
         let contact = Word::Address(HostId::new(self.contact));
@@ -215,7 +215,7 @@ impl Writer {
     }
 
     /// Waits until a node knows a master, if either has not always been one.
-    fn introduce(&mut self, node: usize, master: usize) {
+    fn wait_until_master_known(&mut self, node: usize, master: usize) {
         if self.new_masters.contains(&node) || self.new_masters.contains(&master) {
             let node = HostId::new(node);
             let master = HostId::new(master);
@@ -239,7 +239,7 @@ impl Writer {
         {
             self.exposed.insert(former);
         }
-        self.introduce(node, master);
+        self.wait_until_master_known(node, master);
         let id = Word::Id(HostId::new(master));
         self.procedure.command(HostId::new(node), "CLUSTER REPLICATE", [id]);
         // Until the node has changed its master, the link that is up is the old one.
@@ -269,13 +269,13 @@ impl Writer {
 
     /// Turns migration off on the spare replicas, if another master lacks a replica or seems to.
     /// They would move there after five seconds, which is less than a sync or the gossip takes.
-    fn pin(&mut self, after: &Layout) {
+    fn disable_migration(&mut self, after: &Layout) {
         let mut lures = orphans(after);
         lures.extend(self.demoted.iter().map(|&node| after.members[node].master.unwrap_or(node)));
         let donors = after.voters().filter(|master| lures.iter().any(|lure| lure != master));
         let shards = donors.map(|master| running_replicas(after, master));
         for replica in shards.filter(|replicas| replicas.len() > 1).flatten() {
-            if self.pinned.insert(replica) {
+            if self.migration_disabled.insert(replica) {
                 let words = [Word::of(MIGRATION), Word::of("no")];
                 self.procedure.command(HostId::new(replica), "CONFIG SET", words);
             }
@@ -283,9 +283,9 @@ impl Writer {
     }
 
     /// Restores the setting, once no replica has an outdated view that would make it migrate.
-    fn unpin(&mut self) {
+    fn restore_migration(&mut self) {
         let layout = self.layout.clone();
-        let pinned = self.pinned.clone();
+        let pinned = self.migration_disabled.clone();
         for &node in &pinned {
             let Some(own) = layout.members[node].master else { continue };
             let is_spare = running_replicas(&layout, own).len() > 1;

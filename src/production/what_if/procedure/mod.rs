@@ -90,7 +90,7 @@ impl Procedure {
     fn new(mut plan: Plan, entries: Vec<Contact>) -> Procedure {
         let title = localized("A rehearsal of the changes", "改动演练");
         plan.title = title.en.into();
-        plan.translations = vec![both(title), both(CAPTION)];
+        plan.translations = vec![translations_of(title), translations_of(CAPTION)];
         plan.epoch_us = EPOCH_US;
         Procedure {
             plan,
@@ -144,7 +144,7 @@ impl Procedure {
     /// Returns `None` if a wait does not end, a key is lost, the result is not the intended one,
     /// or the work is cancelled.
     pub fn rehearse(&self, watch: &impl Observer) -> Option<Rehearsed> {
-        let (time, scenario) = self.follow(watch)?;
+        let (time, scenario) = self.simulate(watch)?;
         let summary = tr!(
             "In a rehearsal with a few keys, the script took {} and lost none.",
             "在只有少量键的演练中，脚本用时 {}，没有丢失任何键。",
@@ -166,7 +166,7 @@ impl Procedure {
     }
 
     /// Takes the steps in a simulation. Returns their time, and the run as a scenario.
-    fn follow(&self, watch: &impl Observer) -> Option<(Dur, Scenario)> {
+    fn simulate(&self, watch: &impl Observer) -> Option<(Dur, Scenario)> {
         let mut plan = self.plan.clone();
         plan.formations = plan.usual_formations();
         let mut world = World::new(Arc::new(plan.clone()), 1, Level::Headline);
@@ -210,7 +210,7 @@ impl Procedure {
 
 const CAPTION: Localized = localized("The script starts here.", "脚本从这里开始。");
 
-fn both(text: Localized) -> [String; 2] {
+fn translations_of(text: Localized) -> [String; 2] {
     Lang::ALL.map(|lang| text.get(lang).to_string())
 }
 
@@ -230,7 +230,7 @@ fn take(rehearsal: &mut Rehearsal, step: &Step) -> bool {
 /// Returns a few keys for each master, with that master.
 fn some_keys(w: &World) -> BTreeMap<String, HostId> {
     let mut keys = BTreeMap::new();
-    for master in writers(w) {
+    for master in serving_masters(w) {
         let is_own =
             |key: &String| w.claimed(master).is_none_or(|s| s.contains(key_slot(key.as_bytes())));
         let names = (0..KEY_NAMES).map(|number| format!("key:{number}"));
@@ -240,7 +240,7 @@ fn some_keys(w: &World) -> BTreeMap<String, HostId> {
 }
 
 /// Returns the running masters, except those of a cluster that have no slots.
-fn writers(w: &World) -> Vec<HostId> {
+fn serving_masters(w: &World) -> Vec<HostId> {
     let has_slots = |node: HostId| w.claimed(node).is_some_and(|slots| !slots.is_empty());
     let masters = w.servers().filter(|(_, server)| !server.repl.is_replica());
     masters.map(|(node, _)| node).filter(|&node| !w.is_cluster() || has_slots(node)).collect()
@@ -263,7 +263,7 @@ impl Goal {
             group.is_some_and(|group| group.quorum == quorum as i64 && group.sentinels.len() < most)
         };
         let kept: BTreeSet<Vec<u8>> = self.masters.iter().flat_map(|&node| keys(node)).collect();
-        writers(w) == self.masters
+        serving_masters(w) == self.masters
             && kept == *written
             && self.replicas.iter().all(follows)
             && self.sentinels.iter().all(is_set)

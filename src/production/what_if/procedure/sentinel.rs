@@ -29,11 +29,11 @@ pub(crate) fn procedure(watch: &Watch, asked: Option<&Address>, changes: &[Chang
         nodes[i] = HostId::new(place);
     }
     let processes = order.iter().map(|&i| all[i].clone()).collect();
-    let mut procedure = stage(&Watch { processes, ..watch.clone() }, asked);
+    let mut procedure = empty_procedure(&Watch { processes, ..watch.clone() }, asked);
     let unborn = nodes.split_off(old);
-    lead_to(&mut procedure, watch, &nodes, &unborn);
+    write_prologue(&mut procedure, watch, &nodes, &unborn);
 
-    let mut writer = Writer { procedure, watch: watch.clone(), nodes, unborn };
+    let mut writer = Writer { procedure, watch: watch.clone(), nodes, not_started: unborn };
     for change in changes {
         writer.add(change);
     }
@@ -60,7 +60,7 @@ fn newcomers(watch: &Watch, changes: &[Change]) -> Vec<Process> {
 }
 
 /// Returns a procedure without steps, for the present and the future processes.
-fn stage(all: &Watch, asked: Option<&Address>) -> Procedure {
+fn empty_procedure(all: &Watch, asked: Option<&Address>) -> Procedure {
     let has_remote = all.processes.iter().any(|p| is_remote(&p.addr));
     let mut plan = all.plan();
     let mut entries = Vec::new();
@@ -96,7 +96,7 @@ fn stage(all: &Watch, asked: Option<&Address>) -> Procedure {
 }
 
 /// Writes the prologue. A scenario starts with all of its sentinels, so the future ones leave.
-fn lead_to(procedure: &mut Procedure, watch: &Watch, nodes: &[HostId], unborn: &[HostId]) {
+fn write_prologue(procedure: &mut Procedure, watch: &Watch, nodes: &[HostId], unborn: &[HostId]) {
     let sentinels = |nodes: &[HostId]| -> Vec<String> {
         let specs = nodes.iter().map(|node| &procedure.plan.nodes[node.index()]);
         specs.filter(|spec| spec.sentinel.is_some()).map(|spec| spec.name.clone()).collect()
@@ -136,7 +136,7 @@ struct Writer {
     /// The simulated node of each of its processes.
     nodes: Vec<HostId>,
     /// The nodes that have not been started yet, in order.
-    unborn: Vec<HostId>,
+    not_started: Vec<HostId>,
 }
 
 impl Writer {
@@ -192,13 +192,13 @@ impl Writer {
             }
             Change::Failover(i) => self.fail_over(self.nodes[i], former_master),
             Change::Go(i, _) => {
-                let old = std::mem::replace(&mut self.nodes[i], self.unborn.remove(0));
+                let old = std::mem::replace(&mut self.nodes[i], self.not_started.remove(0));
                 self.launch(i, Some(old));
                 self.procedure.command(old, "SHUTDOWN", []);
                 self.reset();
             }
             Change::Add(..) => {
-                self.nodes.push(self.unborn.remove(0));
+                self.nodes.push(self.not_started.remove(0));
                 self.launch(self.nodes.len() - 1, None);
             }
         }
